@@ -9,6 +9,7 @@ import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { suites as api } from './api/suite';
 import { suites as chaos } from './chaos/suite';
+import { suite as clients } from './clients/suite';
 import { suite as cluster } from './cluster/suite';
 import { suites as commands } from './commands/suite';
 import { suite as compaction } from './compaction/suite';
@@ -60,6 +61,7 @@ import { suites as windows } from './windows/suite';
 
 const SUITES: readonly AnySuite[] = [
   ...api,
+  clients,
   cluster,
   ...commands,
   compaction,
@@ -125,6 +127,7 @@ const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [
                 idle: runs the tests of the shop several times;
                 registry-avro: tries that many times as many seeds
   --runs        guarantees: runs each test N times, with all its setups in turn; 6 covers all;
+                clients: runs each test N times, with ottla's default timeouts;
                 sinks: runs each check N times
   --seed        guarantees and moving-clusters: chooses the setups; by default a random number
   --sample      runs only a sample of each large matrix, chosen by this seed; also sets --seed

@@ -76,6 +76,7 @@ const ROWS = [
   ['sinks', 'ci', 'timed', 122, 109],
   ['diagnoses', 'ci', 'timed', 72, 55],
   ['idle', 'ci', 'timed', 93, 40],
+  ['clients', 'ci', 'timed', 45, 25],
   ['prometheus', 'ci', 'timed', 33, 27],
   ['differences', 'all', 'timed', 30, 25],
 

@@ -38,7 +38,7 @@ const IMPLEMENTATIONS: Record<Client, readonly [Library, ServiceName]> = {
   Java: ['Java', 'billing'],
   Spring: ['Java', 'spring-billing'],
   Streams: ['Java', 'streams-billing'],
-  'kafka-go': ['kafka-go', 'billing'],
+  'kafka-go': ['Go', 'billing'],
 };
 
 interface Run extends Result {
@@ -166,7 +166,7 @@ export const suite: ClientTestsSuite = {
   missing: async ({ includesLong }) =>
     (await missingLibrary('confluent-kafka')) ??
     (await missingLibrary('Java')) ??
-    (includesLong ? missingLibrary('kafka-go') : undefined),
+    (includesLong ? missingLibrary('Go') : undefined),
   async runTests({ only = '', includesLong, runs, seed }) {
     const isSelected = ({ name, isLong }: Setup) =>
       new RegExp(only).test(name) && (includesLong || !isLong);

@@ -25,13 +25,12 @@ const RIGHT_AND_WRONG = [
   scenarios.lateDuplicateFails,
   scenarios.nothingLeaksAcrossReset,
 ];
-const verdictsWith = (framework: string, ...more: scenarios.Scenario[]) => ({
+const verdictsWith = (framework: string) => ({
   name: `right tests pass and wrong tests fail with ${framework}`,
-  scenarios: [...RIGHT_AND_WRONG, ...more],
+  scenarios: RIGHT_AND_WRONG,
 });
 
 export const FRAMEWORKS: readonly Framework[] = [
-  { ...verdictsWith('Spring Kafka'), library: 'Java', service: 'slow-spring' },
   {
     ...verdictsWith('Kafka Streams'),
     library: 'Java',
@@ -78,12 +77,6 @@ export const FRAMEWORKS: readonly Framework[] = [
     ...verdictsWith('stateful Quix Streams'),
     library: 'Python frameworks',
     service: 'slow-quix',
-    isLong: true,
-  },
-  {
-    ...verdictsWith('kafka-go, also after a rebalance', scenarios.messageAfterRebalanceFails),
-    library: 'kafka-go',
-    service: 'slow-go',
     isLong: true,
   },
 ];

@@ -41,16 +41,6 @@ export async function nothingLeaksAcrossReset(broker: RunningBroker): Promise<vo
   await broker.expectMessages('invoices', 0);
 }
 
-/** kafka-go closes its connections when a JoinGroup with its old id fails, and rejoins 5 s later. */
-export async function messageAfterRebalanceFails(broker: RunningBroker): Promise<void> {
-  const join = await broker.hold({ api: 'JoinGroup', nth: 1 });
-  await broker.rebalance('billing', { wait: false });
-  await join.waitForRequests();
-  await join.release();
-  await order(broker, 0);
-  await findsOneMore(broker, 0);
-}
-
 export async function timeoutNamesCommitInterval(broker: RunningBroker): Promise<void> {
   const bill = async (count: number) => {
     await order(broker, 0);

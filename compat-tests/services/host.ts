@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { EventEmitter } from 'node:events';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { cache, cacheFor, missingDownloads, NEW_NODE, nestPackages } from '../embed/examples';
@@ -11,17 +11,24 @@ import { missingJars, QUICK_JVM } from '../support/apache-kafka';
 import { cacheDir, installOnce } from '../support/cache';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
 import { isInstalled, killOnExit, runOrThrow } from '../support/process';
-import { GO_HOST, missingGoHost, missingPythonFrameworks, PYTHON_FRAMEWORKS } from './install';
+import { CONFLUENT_DIR, CONFLUENT_NODE, missingConfluentJavaScript } from './confluent-javascript';
+import {
+  GO_HOST,
+  listSources,
+  missingGoHost,
+  missingPythonFrameworks,
+  PYTHON_FRAMEWORKS,
+} from './install';
 
 export type Library =
   | ('kafkajs' | '@platformatic/kafka' | 'confluent-kafka' | 'Java')
-  | ('NestJS' | 'Python frameworks' | 'kafka-go');
+  | ('NestJS' | 'Python frameworks' | 'Go' | '@confluentinc/kafka-javascript');
 
 export type ServiceName =
-  | ('consumer' | 'producer' | 'topic-lister' | 'invoicer' | 'copier' | 'recorder')
+  | ('consumer' | 'producer' | 'topic-lister' | 'invoicer' | 'copier' | 'recorder' | 'snippet')
   | ('billing' | 'spring-billing' | 'streams-billing')
   | ('wallet' | `${'spring' | 'nestjs' | 'faststream'}-defaults`)
-  | `slow-${'nestjs' | 'faststream' | 'quix' | 'librdkafka' | 'spring' | 'streams' | 'go'}`;
+  | `slow-${'nestjs' | 'faststream' | 'quix' | 'librdkafka' | 'streams'}`;
 
 /** The options of the shared client code. A library implements only those that its tests use. */
 export interface ConsumerOptions {
@@ -46,8 +53,7 @@ const [KAFKA, SPRING, LOG4J] = ['4.4.0', '4.2.0', '2.24.3'];
 const [SPRING_JDBC, PGJDBC] = ['7.1.0', '42.7.8'];
 const JARS_DIR = cacheDir(`services-jars-${[KAFKA, SPRING, LOG4J, SPRING_JDBC, PGJDBC].join('-')}`);
 const JARS = join(JARS_DIR, 'libs', '*');
-const JAVA_DIR = join(__dirname, 'java');
-const javaSources = () => readdirSync(JAVA_DIR).map((file) => join(JAVA_DIR, file));
+const javaSources = () => listSources('java');
 
 function classesDir(): string {
   const hash = createHash('sha256').update(JARS);
@@ -84,8 +90,14 @@ export async function missingLibrary(library: Library): Promise<string | undefin
   if (library === 'Java') return missingJava();
   if (library === 'NestJS') return missingDownloads(nestPackages);
   if (library === 'Python frameworks') return missingPythonFrameworks();
-  if (library === 'kafka-go') return missingGoHost();
+  if (library === 'Go') return missingGoHost();
+  if (library === '@confluentinc/kafka-javascript') return missingConfluentJavaScript();
   return (await missingNode(NEW_NODE)) ?? missingDownloads();
+}
+
+/** The snippets are outside this directory, so they find their client through NODE_PATH. */
+function withPackagesOf(dir: string) {
+  return { cwd: dir, env: { ...process.env, NODE_PATH: join(dir, 'node_modules') } };
 }
 
 function spawnHost(library: Library) {
@@ -95,7 +107,9 @@ function spawnHost(library: Library) {
     case 'kafkajs':
       return spawn(process.execPath, [nodeHost, library], { cwd: __dirname });
     case '@platformatic/kafka':
-      return spawn(nodeProgram(NEW_NODE), [nodeHost, library], { cwd: cache });
+      return spawn(nodeProgram(NEW_NODE), [nodeHost, library], withPackagesOf(cache));
+    case '@confluentinc/kafka-javascript':
+      return spawn(CONFLUENT_NODE, [nodeHost, library], withPackagesOf(CONFLUENT_DIR));
     case 'NestJS':
       return spawn(process.execPath, [nodeHost, 'kafkajs'], { cwd: cacheFor(nestPackages) });
     case 'confluent-kafka':
@@ -104,7 +118,7 @@ function spawnHost(library: Library) {
       const env = { ...process.env, PYTHONPATH: PYTHON_FRAMEWORKS };
       return spawn(confluentPython, pythonArgs, { env });
     }
-    case 'kafka-go':
+    case 'Go':
       return spawn(GO_HOST);
     case 'Java': {
       const options = ['-Xmx2g', ...QUICK_JVM];

@@ -1,4 +1,4 @@
-// The host for Go, with the services for kafka-go. See ../README.md.
+// The host for Go. See ../README.md.
 package main
 
 import (
@@ -19,12 +19,12 @@ type request struct {
 	Command string
 	Name    string
 	Options struct {
-		Servers, Group, Variant string
-		ShortIntervals          bool
+		Servers, Group, Variant, File string
+		ShortIntervals                bool
 	}
 }
 
-var services = map[string]func(context.Context, request) error{"slow-go": slow, "billing": billing}
+var services = map[string]func(context.Context, request) error{"snippet": snippet, "billing": billing}
 
 func main() {
 	stops := map[int]context.CancelFunc{}
@@ -48,40 +48,6 @@ func main() {
 			stops[service.ID]()
 		default:
 			log.Fatal("unsupported command: ", service.Command)
-		}
-	}
-}
-
-// See idle/frameworks.ts.
-func slow(ctx context.Context, service request) error {
-	reader := kafka.NewReader(kafka.ReaderConfig{
-		Brokers: []string{service.Options.Servers},
-		GroupID: service.Options.Group,
-		Topic:   "orders",
-	})
-	defer reader.Close()
-	writer := kafka.Writer{Addr: kafka.TCP(service.Options.Servers), Topic: "invoices"}
-	defer writer.Close()
-	fmt.Println(service.ID, "started")
-	for {
-		// ReadMessage would commit the order before it is handled.
-		message, err := reader.FetchMessage(ctx)
-		if err != nil {
-			return err
-		}
-		var order struct{ DelaysMs []int }
-		if err := json.Unmarshal(message.Value, &order); err != nil {
-			return err
-		}
-		for _, delayMs := range order.DelaysMs {
-			time.Sleep(time.Duration(delayMs) * time.Millisecond)
-			if err := writer.WriteMessages(ctx, kafka.Message{Value: message.Value}); err != nil {
-				return err
-			}
-		}
-		if err := reader.CommitMessages(ctx, message); err != nil {
-			// After a rebalance, the reader gets the order again.
-			fmt.Println(service.ID, "log", err)
 		}
 	}
 }

@@ -16,7 +16,7 @@ public final class Host {
         "streams-billing", StreamsBilling::run,
         "wallet", SpringWallet::run,
         "spring-defaults", SpringDefaults::run,
-        "slow-spring", SlowSpring::run,
+        "snippet", Snippet::run,
         "slow-streams", SlowStreams::run);
 
     public static void main(String[] args) throws IOException {

@@ -1,0 +1,7 @@
+public interface Handler {
+    void handle(String value, Sender sender) throws Exception;
+
+    interface Sender {
+        void send(String topic, String value) throws Exception;
+    }
+}
