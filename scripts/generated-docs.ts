@@ -38,6 +38,7 @@ function withExamples(document: string): string {
 export function generatedDocs(): ReadonlyMap<string, string> {
   return new Map([
     ['../README.md', withExamples('README.md')],
+    ['guides/clients.md', withExamples('docs/guides/clients.md')],
     ['guides/junit.md', withExamples('docs/guides/junit.md')],
     ['guides/spring-boot.md', withExamples('docs/guides/spring-boot.md')],
     ['guides/from-testcontainers.md', withExamples('docs/guides/from-testcontainers.md')],

@@ -25,7 +25,7 @@ const ALL_TESTS = Object.keys(USER_TESTS) as UserTest[];
 const LIBRARIES: readonly Library[] = ['kafkajs', '@platformatic/kafka', 'confluent-kafka'];
 /**
  * This client commits records when it fetches them, before the handler sees them. So no broker can
- * tell that its handler hangs. docs/reference/test-helpers.md warns of that.
+ * tell that its handler hangs. docs/guides/clients.md warns of that.
  */
 const COMMITS_AHEAD = '@platformatic/kafka';
 const TARGETS = { 'one node': startBroker, 'three nodes': startCluster };

@@ -23,12 +23,11 @@ class Shop:
             try:
                 invoice = invoice_for(json.loads(message.value()))
                 charge(invoice)
-                producer.produce("invoices", json.dumps(invoice), message.key())
+                send(producer, "invoices", json.dumps(invoice), message.key())
             except (json.JSONDecodeError, ConnectionError) as error:
                 is_final = message.topic() == "retries" or isinstance(error, json.JSONDecodeError)
                 topic = "dead-letters" if is_final else "retries"
-                producer.produce(topic, message.value(), message.key(), headers={"error": str(error)})
-            producer.flush()
+                send(producer, topic, message.value(), message.key(), headers={"error": str(error)})
             consumer.commit(message)
 
         self._consume("billing", ["orders", "retries"], bill)
@@ -84,6 +83,14 @@ class Shop:
                 consumer.close()
 
         self._readers.append(self._threads.submit(read))
+
+
+def send(producer, topic, value, key, **options):
+    errors = []
+    producer.produce(topic, value, key, on_delivery=lambda error, _: errors.append(error), **options)
+    producer.flush()  # It waits, but reports no errors.
+    if errors[0] is not None:
+        raise KafkaException(errors[0])
 
 
 def invoice_for(order):

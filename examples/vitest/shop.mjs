@@ -29,7 +29,8 @@ export class Shop {
         next = { topic: isFinal ? 'dead-letters' : 'retries', key, value, headers };
       }
       await producer.send({ messages: [next] });
-      await message.commit();
+      // A commit can fail in a rebalance. The group then gets the message again.
+      await message.commit().catch(console.warn);
     });
   }
 

@@ -71,14 +71,16 @@ const toLiteral = (name: string) => `'${JSON.stringify(name).slice(1, -1).replac
 
 const quoted = (names: readonly string[]) => formatList([...new Set(names)].map(toLiteral));
 
-/** Undefined for groups that have no commit interval, or none by default. */
+/**
+ * Undefined for groups that have no commit interval, or none by default. Only Kafka Streams gets a
+ * setting, because a shorter interval makes some clients commit during their handler.
+ */
 function commitAdvice({ state, isConnected }: WatchedGroup): string | undefined {
   if (!isConnected || state?.type === 'share' || state?.isKafkaJs) return undefined;
-  return state?.isKafkaStreams
+  const advice = state?.isKafkaStreams
     ? 'Kafka Streams commits every 30 s by default: set commit.interval.ms=100 in tests.'
-    : 'If it commits on a timer, set auto.commit.interval.ms=100 in tests, or the commit ' +
-        'interval of your framework. It must commit only what it has handled, so with librdkafka ' +
-        'also set enable.auto.offset.store=false and store each offset after your handler.';
+    : 'A service must commit soon after its handler has finished, and never earlier.';
+  return `${advice} See ottla's docs/guides/clients.md for each client.`;
 }
 
 /** The line to print when a record has been uncommitted for a second, if there is any advice. */

@@ -108,7 +108,8 @@ export class IdleWaits {
           'reset',
           `ottla: a reset gave up waiting, so output may reach later tests: ${error.message}. ` +
             'If this is your service, call waitForIdle() at the end of the test, or raise the ' +
-            'option resetQuietPeriod. Otherwise name only your services in the option groups.',
+            'option resetQuietPeriod. Otherwise name only your services in the option groups. ' +
+            "For a client that commits on a timer, see ottla's docs/guides/clients.md.",
         );
       }
     });

@@ -252,7 +252,9 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
     const { message } = await helpers.expectMessages('invoices', 0, NOW).catch((error) => error);
     expect(message).toContain(`expectMessages('invoices', 0) timed out after 0 ms: ${UNCOMMITTED}`);
     expect(message).toContain("'billing' to the option ignoreGroups");
-    expect(message).toContain('auto.commit.interval.ms=100');
+    expect(message).toContain('docs/guides/clients.md');
+    // No setting is right for all clients.
+    expect(message).not.toMatch(/\w\.\w+=/);
     const negated = async () => expect(helpers).not.toHaveMessage('invoices', {}, NOW);
     await expect(negated()).rejects.toThrow(UNCOMMITTED);
   });

@@ -3,9 +3,12 @@ package shop;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
@@ -28,14 +31,20 @@ public class Billing {
             consumer.subscribe(List.of("orders"));
             while (isRunning) {
                 var orders = consumer.poll(Duration.ofMillis(100));
+                if (orders.isEmpty()) continue;
                 for (var order : orders) {
                     if (order.value().contains("cents")) {
-                        producer.send(new ProducerRecord<>("invoices", order.key(), order.value()));
+                        producer.send(new ProducerRecord<>("invoices", order.key(), order.value())).get();
                     }
                 }
-                producer.flush();
-                if (!orders.isEmpty()) consumer.commitSync();
+                try {
+                    consumer.commitSync();
+                } catch (CommitFailedException | RebalanceInProgressException error) {
+                    System.err.println("The orders will come again after the rebalance: " + error);
+                }
             }
+        } catch (ExecutionException | InterruptedException error) {
+            throw new IllegalStateException("An invoice was not written", error);
         }
     }
 
