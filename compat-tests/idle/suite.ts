@@ -6,6 +6,7 @@ import { HostPool, type Library, missingLibrary } from '../services/host';
 import { runOrThrow } from '../support/process';
 import type { ClientTestsSuite, SuiteOptions } from '../support/suite';
 import { checkFramework, FRAMEWORKS } from './frameworks';
+import { runGroupsTests } from './groups/run';
 
 const NAME = 'idle';
 
@@ -35,6 +36,16 @@ const TESTS: readonly Test[] = [
     library: 'kafkajs',
     run: (_, { rounds }) => checkShop(rounds),
   },
+  ...[{}, { groups: ['billing'] }].map(
+    (options): Test => ({
+      name: `right tests need only the option groups on a broker with ${JSON.stringify(options)}`,
+      library: 'Python frameworks',
+      isLong: true,
+      async run() {
+        for (const line of await runGroupsTests(options)) print(line);
+      },
+    }),
+  ),
   ...FRAMEWORKS.map((framework) => ({
     ...framework,
     run: async (hosts: HostPool) => checkFramework(framework, await hosts.get(framework.library)),
