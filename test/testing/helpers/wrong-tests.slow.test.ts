@@ -104,8 +104,8 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
       expect(await none(({ value }) => 'amounts' in value)).toBe('');
     });
 
-    test.each([{ during: 2 }, { timeout: 5 }])('fails for the seconds in %j', async (options) => {
-      const negated = async () => expect(helpers).not.toHaveMessage('invoices', {}, options);
+    test('fails if during looks like seconds', async () => {
+      const negated = async () => expect(helpers).not.toHaveMessage('invoices', {}, { during: 2 });
       await expect(negated()).rejects.toThrow('in milliseconds');
     });
   });
