@@ -77,7 +77,12 @@ const alsoAllowed = {
   ],
   'tools/schemas': ['tools/admin/messages'],
   'tools/admin': ['state-machine/record-codec', '(group|transaction|share/coordinator)/records'],
-  'testing/runners': ['index', 'testing/(plumbing|wait-timeout)', 'testing/embed/child-messages'],
+  'testing/runners': [
+    'index',
+    'platform/child-isolation',
+    'testing/(plumbing|wait-timeout|control/api|options/exec-context)',
+    'testing/embed/child-messages',
+  ],
   'cli/shared': ['broker/node'],
   'testing/embed': ['tools/registry/port'],
   'cli/container': [
@@ -186,7 +191,7 @@ module.exports = {
       severity: 'error',
       from: {
         path: '^src/',
-        pathNot: '^src/(platform|tools/http|cli)/',
+        pathNot: '^src/(platform|tools/http|testing/runners|cli)/',
       },
       to: {
         dependencyTypes: ['core'],

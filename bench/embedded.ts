@@ -17,7 +17,7 @@ export async function measureEmbedded({ repetitions }: EmbeddedCommand): Promise
   const { startBroker, startCluster }: typeof Ottla = require(join(process.cwd(), 'dist/index.js'));
   const topics = ['t'];
   await measure('one node', repetitions, () => startBroker({ topics }));
-  await measure('three nodes', repetitions, () => startCluster({ brokers: 3, topics }));
+  await measure('three nodes', repetitions, () => startCluster({ nodes: 3, topics }));
 }
 
 async function measure(

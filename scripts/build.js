@@ -93,6 +93,9 @@ async function main() {
       ...common,
       entryPoints: [
         'src/testing/runners/**/*.ts',
+        'src/platform/child-isolation.ts',
+        'src/platform/host-process.ts',
+        'src/testing/options/exec-context.ts',
         'src/testing/plumbing.ts',
         'src/testing/wait-timeout.ts',
       ],

@@ -16,6 +16,7 @@ import { FAST_DEFAULTS, LENIENCIES, PERMANENT_DIFFERENCES } from '../src/setting
 import { GROUP_SETTINGS } from '../src/settings/group-settings';
 import { TOPIC_SETTINGS } from '../src/settings/topic-settings';
 import { REPORTERS } from '../src/tools/metrics/catalog';
+import { generateOptionsJson, generateOptionsPage, generateOptionTypes } from './generated-options';
 
 /**
  * Fills each code block after `<!-- examples/FILE -->` with that file, which CI runs. A diff is
@@ -51,6 +52,9 @@ export function generatedDocs(): ReadonlyMap<string, string> {
     ['reference/authorization.md', authorizationText()],
     ['reference/differences.md', differencesText()],
     ['guides/monitoring.md', monitoringText()],
+    ['reference/options.md', generateOptionsPage()],
+    ['../packages/options.json', generateOptionsJson()],
+    ['../src/testing/options/types.ts', generateOptionTypes()],
     ['reference/settings.md', settingsText()],
   ]);
 }

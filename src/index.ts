@@ -12,14 +12,11 @@ export type {
   Sink,
 } from './testing/delivery/types';
 export {
-  type RunnerOptions,
   type RunningBroker,
-  type StartBrokerOptions,
   startBroker,
 } from './testing/embed/start-broker';
 export {
   type RunningCluster,
-  type StartClusterOptions,
   startCluster,
 } from './testing/embed/start-cluster';
 export type {
@@ -42,5 +39,10 @@ export type {
   TestHelpers,
   WaitForIdleOptions,
 } from './testing/helpers/types';
+export type {
+  RunnerOptions,
+  StartBrokerOptions,
+  StartClusterOptions,
+} from './testing/options/types';
 export type { AdvanceTimeOptions, ResetOptions, Snapshot } from './testing/state/types';
 export type { ClusterNode, TopicOptions } from './testing/types';

@@ -107,7 +107,7 @@ describe('sources', () => {
     // These belong to the packages cross-spawn and Jest.
     expect(others.flatMap(privateUses)).toEqual([
       'src/cli/windows-command.ts _parse',
-      'src/testing/runners/jest/running-test.ts getOwnPropertySymbols',
+      'src/testing/runners/jest/state.ts getOwnPropertySymbols',
     ]);
   });
 

@@ -208,7 +208,7 @@ export const BROKEN_DELIVERY: readonly Scenario[] = [
     name: 'the partition is below min.insync.replicas',
     library: JS,
     broker: {
-      brokers: 3,
+      nodes: 3,
       topics: [{ topic: 'orders', replicationFactor: 3, settings: { 'min.insync.replicas': 3 } }],
     },
     async run(fixture) {
@@ -222,7 +222,7 @@ export const BROKEN_DELIVERY: readonly Scenario[] = [
     name: 'the only replica of a partition is down',
     library: PYTHON,
     isLong: true,
-    broker: { brokers: 3, topics: [{ topic: 'orders', partitions: 3, replicationFactor: 1 }] },
+    broker: { nodes: 3, topics: [{ topic: 'orders', partitions: 3, replicationFactor: 1 }] },
     async run(fixture) {
       await fixture.join();
       await (fixture.broker as RunningCluster).node(3).stop();

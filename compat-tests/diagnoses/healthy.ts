@@ -246,7 +246,7 @@ export const HEALTHY: readonly Scenario[] = [
     name: 'healthy: the leader and the coordinator have moved',
     library: PYTHON,
     isLong: true,
-    broker: { brokers: 3, topics: [{ topic: 'orders', replicationFactor: 3 }] },
+    broker: { nodes: 3, topics: [{ topic: 'orders', replicationFactor: 3 }] },
     async run(fixture) {
       await fixture.write();
       await fixture.consume({}, 'received');

@@ -79,7 +79,7 @@ async function runBatch(scenarios: readonly Scenario[]): Promise<[Scenario, Resu
   const brokers: Fixture['broker'][] = [];
   const run = async (scenario: Scenario): Promise<Result> => {
     const options = { topics: ['orders'], ...scenario.broker };
-    const broker = await ('brokers' in options ? startCluster(options) : startBroker(options));
+    const broker = await ('nodes' in options ? startCluster(options) : startBroker(options));
     brokers.push(broker);
     const fixture = new Fixture(broker, hosts, scenario.library);
     return watch(scenario, fixture).finally(() => fixture.finish());

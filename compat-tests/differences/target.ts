@@ -197,7 +197,7 @@ export class Target {
     const settings = { ...shared, 'ottla.metadata.visible.timeout.ms': VISIBLE_TIMEOUT_MS };
     const strict = this.kind === 'strict';
     const cluster = await ottla().startCluster({
-      brokers: 3,
+      nodes: 3,
       settings,
       strict,
       logLevel: 'silent',

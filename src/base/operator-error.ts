@@ -7,3 +7,15 @@
 export class OperatorError extends Error {
   override readonly name: string = 'OperatorError';
 }
+
+/** Another process has a port or a directory. A caller that knows more can suggest another fix. */
+export class InUseError extends OperatorError {
+  /** `problem` and `fix` are sentences. */
+  constructor(
+    readonly problem: string,
+    fix: string,
+    options?: ErrorOptions,
+  ) {
+    super(`${problem} ${fix}`, options);
+  }
+}

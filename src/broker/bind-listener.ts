@@ -1,5 +1,5 @@
 /** Opens a listener on all addresses of its host, with the same port. */
-import { OperatorError } from '../base/operator-error';
+import { InUseError, OperatorError } from '../base/operator-error';
 import { systemErrorCode } from '../base/system-error';
 import type { ListeningSocket } from '../platform/platform';
 import type { ListenerOptions, Server } from '../server/server';
@@ -104,9 +104,9 @@ function bindError(plan: Plan, error: unknown): unknown {
   const where = `${plan.host === '' ? 'every address' : plan.host}, port ${plan.port}`;
   switch (systemErrorCode(error)) {
     case 'EADDRINUSE':
-      return new OperatorError(
-        `The listener ${plan.name} cannot use port ${plan.port}, because it is in use: stop the ` +
-          'other program, or choose another port (0 means any free port).',
+      return new InUseError(
+        `The listener ${plan.name} cannot use port ${plan.port}, because it is in use.`,
+        'Stop the other program, or choose another port (0 means any free port).',
       );
     case 'EACCES':
       return new OperatorError(

@@ -58,21 +58,22 @@ export function clientAccess(
   platform: Platform,
   localHost: () => string,
 ): StoredAccess | undefined {
-  const { user: users = [], 'users-file': usersFile, tls = false } = options;
-  // `--acls=` stands for the empty list.
-  const acls = options.acls?.filter((line) => line !== '');
+  const { user: users = [], 'users-file': usersFile, acls, tls = false } = options;
   if (users.length === 0 && usersFile === undefined && acls === undefined && !tls) return undefined;
   const properties = toSettings(plan);
   rejectConflicts(options, properties);
   const dir = dirOfFiles(options, properties);
   const { random } = platform;
-  const given = usersFile === undefined ? [] : readProperties(usersFile);
-  const passwords = resolvePasswords(given, properties, platform);
+  const given = new Map(usersFile === undefined ? [] : readProperties(usersFile));
   for (const user of users) {
     const file = propertiesFile(dir, user);
     const known = existsSync(file) ? passwordIn(readProperties(file)) : undefined;
-    passwords.set(user, known ?? randomPassword(random));
+    given.set(
+      user,
+      options.passwords?.get(user) ?? given.get(user) ?? known ?? randomPassword(random),
+    );
   }
+  const passwords = resolvePasswords(given, properties, platform);
   if (passwords.size === 0 && usersFile !== undefined) {
     throw new ExitError(USAGE, `ottla: ${usersFile} contains no users: write name=password.`);
   }

@@ -1,5 +1,5 @@
 /** The errors that storage throws. A batch that is rejected is not an error, see `AppendResult`. */
-import { OperatorError } from '../base/operator-error';
+import { InUseError, OperatorError } from '../base/operator-error';
 import { isOutOfDescriptors } from '../base/system-error';
 
 /**
@@ -32,7 +32,7 @@ export class OffsetsOutOfOrderError extends Error {
 }
 
 /** Another process uses the log directory. */
-export class DirLockedError extends OperatorError {
+export class DirLockedError extends InUseError {
   override readonly name = 'DirLockedError';
 }
 

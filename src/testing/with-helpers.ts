@@ -3,7 +3,6 @@
  * return. Each part is loaded when it is first used.
  */
 import { invariant } from '../base/invariant';
-import { duplicateFlags } from '../platform/duplicate-flags';
 import { printWarning } from '../platform/host-process';
 import { keepProcessAlive } from '../platform/keep-alive';
 import type { TestCluster } from './cluster';
@@ -14,41 +13,18 @@ import { faultHandle, holdHandle } from './helpers/fault-handle';
 import type { LocalHelpers } from './helpers/local-helpers';
 import { HELPER_METHODS } from './helpers/methods';
 import type { TestHelpers } from './helpers/types';
+import type { BrokerOptions } from './options/types';
 import { type FlatBroker, hidePlumbing, type WithPlumbing } from './plumbing';
 import type { StateHelpers } from './state/types';
+import type { DuplicateOptions } from './traffic/duplicates';
 import { STRICT_WAIT_TIMEOUT_MS, WAIT_TIMEOUT_MS } from './wait-timeout';
 
 /** Brokers for tests keep a journal for the helper `requests()`. */
 export const JOURNAL_SIZE = ['ottla.request.journal.size', '10000'] as const;
 
-export interface HelperOptions {
-  /**
-   * The milliseconds after which waits and matchers fail, unless they have a `timeout`. By default
-   * the environment variable OTTLA_WAIT_TIMEOUT, or else 12,000, or 20,000 with `strict`.
-   */
-  readonly waitTimeout?: number;
-  /**
-   * The groups of the services under test, including every stage of a pipeline. Assertions,
-   * `waitForIdle()` and resets wait only for them. By default, they wait for all running groups.
-   * `[]` turns the wait off.
-   */
-  readonly groups?: readonly string[];
-  /** Groups that no assertion, `waitForIdle()` or reset waits for. `*` matches any characters. */
-  readonly ignoreGroups?: readonly string[];
-  /** The same for topics. */
-  readonly ignoreTopics?: readonly string[];
-  /** The default `quietPeriod` of `reset()`, in milliseconds; 1000 by default. */
-  readonly resetQuietPeriod?: number;
-  /** Opens the control port on 127.0.0.1, for `connectBroker()` and for other languages. */
-  readonly control?: boolean;
-  /** Decides which requests a fault with a `probability` hits; 0 by default. */
-  readonly seed?: number;
-  /**
-   * Turns off the differences that could let a test pass with ottla and fail with Apache Kafka
-   * (docs/reference/differences.md). Groups then form as slowly as in Kafka.
-   */
-  readonly strict?: boolean;
-}
+/** The other options of the helpers reach them as settings of the broker. */
+export type HelperOptions = Pick<BrokerOptions, 'waitTimeout' | 'control' | 'seed' | 'dataDir'> &
+  DuplicateOptions;
 
 export interface WithHelpers
   extends TestHelpers,
@@ -86,7 +62,7 @@ export interface WithHelpers
 /** Mutates and returns `broker`. If it rejects, the cluster is stopped. */
 export async function withHelpers<Broker extends { readonly bootstrapServers: string }>(
   cluster: TestCluster,
-  { control, seed = 0, dataDir, ...options }: HelperOptions & { readonly dataDir?: string },
+  { control, seed = 0, dataDir, ...options }: HelperOptions,
   broker: Broker,
   controlAddress?: ControlAddress,
 ): Promise<Broker & WithHelpers> {
@@ -105,7 +81,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   const load = (): LocalHelpers => {
     if (local !== undefined) return local;
     const loaded: typeof import('./helpers/local-helpers') = require('./helpers/local-helpers');
-    local = new loaded.LocalHelpers(cluster, seed, waitTimeout, idleDefaults);
+    local = new loaded.LocalHelpers(cluster, seed, waitTimeout, idleDefaults, options);
     return local;
   };
   cluster.traffic.onReset = () => local?.onReset();
@@ -150,7 +126,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   let waitTimeout = settings.get('ottla.strict') ? STRICT_WAIT_TIMEOUT_MS : WAIT_TIMEOUT_MS;
   try {
     waitTimeout = options.waitTimeout ?? timeoutFromEnv() ?? waitTimeout;
-    if (duplicateFlags().length > 0) load();
+    if (options.duplicate !== undefined) load();
     if (control === true) {
       const { openControlPort }: typeof import('./control/server') = require('./control/server');
       port = await openControlPort(cluster, broker, controlAddress);

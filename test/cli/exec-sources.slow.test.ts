@@ -165,8 +165,14 @@ test.each([
   [['secure.yml', '--file', 'secure.yml'], /only one file/],
   [['--memory'], /exec has no option --memory: see --help/],
   [['--env', 'A=1'], /to set a variable, write --export A=1/],
-  [['--nodes', '3', '--port', '9092,9094'], /--port needs 1 or 3 different ports/],
-  [['--nodes', '2', '--port', '9092,9092'], /--port needs 1 or 2 different ports/],
+  [
+    ['--nodes', '3', '--port', '9092,9094'],
+    /'port' needs one port, or a different one for each of 3/,
+  ],
+  [
+    ['--nodes', '2', '--port', '9092,9092'],
+    /'port' needs one port, or a different one for each of 2/,
+  ],
   [['--nodes', '3', '--host', '0.0.0.0'], /with --nodes the host is localhost/],
 ])('%j is rejected, and the command does not run', async (options, message) => {
   place.write('secure.yml', compose(19_092, 'SASL_PLAINTEXT'));

@@ -170,7 +170,7 @@ test('--log-file gets the log also if the command succeeds, and must be writable
     expect(readFileSync(file, 'utf8')).toMatch(/^(\{.*"level":"info".*\}\n)+$/);
     expect(await place.run('exec', '--log-file', path, 'unused')).toMatchObject({
       exitCode: 2,
-      stderr: expect.stringContaining('cannot use --log-file'),
+      stderr: expect.stringContaining('Cannot write the log file'),
     });
   } finally {
     end();

@@ -24,7 +24,7 @@ function capture(report: () => number): { readonly text: string; readonly exitCo
 
 test.each([
   new OperatorError('The port is taken.'),
-  new DirLockedError('The directory is in use.'),
+  new DirLockedError('The directory is in use.', 'Stop that process.'),
   new MetaPropertiesError('meta.properties is corrupt.'),
   new StorageError('The disk is full.'),
   new CorruptLogError('The log is damaged.'),

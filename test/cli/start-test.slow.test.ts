@@ -89,10 +89,10 @@ test('a fault that has never hit a request is reported at the end', async () => 
 });
 
 test.each([
-  [['--data', 'directory'], /Unknown option '--data'. See `ottla start --test --help`/],
+  [['--durable'], /Unknown option '--durable'. See `ottla start --test --help`/],
   [['--set', 'num.partition=3'], /num\.partitions/],
   [['--topics', 'no spaces'], /no spaces/],
-  [['--registry', '--registry-url', 'http://localhost:1'], /--registry-url cannot be combined/],
+  [['--registry', '--registry-url', 'http://localhost:1'], /'registryUrl' cannot be combined/],
   [['a.yml', 'b.yml'], /only one file/],
 ])('a start with %j ends with its reason and without a ready line', async (flags, reason) => {
   const server = place.launch(['--test', ...flags]);

@@ -163,7 +163,7 @@ describe('ottla start exits with code 2 and explains why', () => {
   test('if the port is in use', async () => {
     const port = String(portOf(await place.start('--memory', '--port', '0')));
     expect(await errorOf('--memory', '--port', port)).toMatch(
-      new RegExp(`port ${port}, because it is in use: stop the other program`),
+      new RegExp(`port ${port}, because it is in use. Stop the other program`),
     );
   });
 

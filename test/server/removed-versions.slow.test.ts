@@ -80,7 +80,7 @@ describe('a silent broker for tests', () => {
   }
 
   test('prints one line for all nodes, also after a restart and a reset', async () => {
-    const cluster = await startCluster({ brokers: 2 });
+    const cluster = await startCluster({ nodes: 2 });
     for (const { port } of cluster.nodes) await sendOldVersion(port);
     await cluster.node(1).kill();
     await cluster.reset();
@@ -102,7 +102,7 @@ describe('a silent broker for tests', () => {
   });
 
   test('prints nothing for its own nodes, its helpers and kafkajs', async () => {
-    const cluster = await startCluster({ brokers: 2, topics: ['t:2'], registry: true });
+    const cluster = await startCluster({ nodes: 2, topics: ['t:2'], registry: true });
     await cluster.produce('t', [{ value: 'a' }]);
     await cluster.registerSchema('s', { type: 'string' });
     await cluster.moveLeader('t', 0);

@@ -429,7 +429,7 @@ describe('the defaults that make tests fast', () => {
 
   test('apply to startBroker() and, with large internal topics, to startCluster()', async () => {
     expect(await valuesOf(startBroker())).toEqual(FAST);
-    expect(await valuesOf(startCluster({ brokers: 1 }))).toEqual({
+    expect(await valuesOf(startCluster({ nodes: 1 }))).toEqual({
       ...FAST,
       'metadata.max.retention.bytes': '104857600',
       'offsets.topic.num.partitions': '50',
@@ -440,7 +440,7 @@ describe('the defaults that make tests fast', () => {
 
   test("give way to Kafka's with the option strict", async () => {
     expect(await valuesOf(startBroker({ strict: true }))).toEqual(KAFKA);
-    expect(await valuesOf(startCluster({ brokers: 1, strict: true }))).toEqual(KAFKA);
+    expect(await valuesOf(startCluster({ nodes: 1, strict: true }))).toEqual(KAFKA);
   });
 
   test('give way to a setting, in both modes', async () => {

@@ -6,16 +6,19 @@ import { parseArgs } from 'node:util';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { nodeClientProperties } from '../../broker/plan/client-access';
 import { workerFile } from '../../broker/worker-file';
+import { openLogFile } from '../../platform/log-file';
 import { MEMORY_FULL_EVENT } from '../../platform/memory-account';
 import { nodePlatform } from '../../platform/node';
+import { checkOptions } from '../../testing/options/check';
+import type { ExecContext } from '../../testing/options/exec-context';
+import type { BrokerOptions } from '../../testing/options/types';
 import { PLUMBING } from '../../testing/plumbing';
-import { startForTests } from '../exec/broker';
+import { reserveTemporaryFile, startForTests } from '../exec/broker';
 import { printDuplicates } from '../exec/duplicate';
+import { BROKER_FLAGS, parseFlags, resolvePaths } from '../exec/flags';
 import { ExitError, FAILED, printError, reportCrash, USAGE } from '../shared/output';
 import { onStop, onStopSignal } from '../shared/signals';
 import { killProcessTree, spawnOnWindows } from '../windows-command';
-import { EXEC_OPTIONS, logFileWriter } from './exec-options';
-import { logLevelOf } from './start-options';
 
 /** No command has such a name, so it is recognized without `--file`. */
 const SETTINGS_FILE = /\.(ya?ml|properties)$/i;
@@ -29,13 +32,18 @@ const NOT_FOUND = 127;
 
 /** `args` are the arguments after `exec`. Sets the process's exit code to the command's. */
 export async function execCommand(args: readonly string[]): Promise<void> {
-  const { options, optionWords, command } = parseExec(args);
-  const logFile = options['log-file'];
+  const { flags, command } = parseExec(args);
+  const options = parseFlags(flags);
+  checkOptions('command', options);
+  const { logFile, duplicate } = options;
+  if (duplicate?.length === 0) {
+    throw new ExitError(USAGE, 'ottla: --duplicate needs topics, like orders,payments.');
+  }
   const warnings: string[] = [];
   const errors: string[] = [];
-  const appendToFile = logFileWriter(logFile);
+  const appendToFile = logFile === undefined ? undefined : openLogFile(logFile);
   const platform = nodePlatform({
-    level: chooseLogLevel(options['log-level'], logFile),
+    level: chooseLogLevel(options),
     onLog: (line) => {
       if (line.includes('"level":"warn"')) warnings.push(line);
       if (line.includes('"level":"error"')) errors.push(line);
@@ -47,19 +55,25 @@ export async function execCommand(args: readonly string[]): Promise<void> {
     workerFile,
     keepsProcessAlive: false,
   });
-  const started = await startForTests(options, platform);
-  const { broker, failed, access, files, variables, duplicate } = started;
+  const duplicatesFile = reserveTemporaryFile();
+  const { broker, failed, access, files } = await startForTests(options, platform, duplicatesFile);
   if (broker.consoleUrl !== undefined) printError(`ottla: the console is at ${broker.consoleUrl}`);
   let crashCode = 0;
   failed.catch((error: unknown) => {
     crashCode = reportCrash(error);
   });
-  // A test runner can use these options to start the same kind of broker for each worker.
-  const OTTLA_EXEC_OPTIONS = JSON.stringify(optionWords);
-  const env = { ...variables, OTTLA_EXEC_OPTIONS };
+  const context: ExecContext = {
+    options: resolvePaths(options),
+    controlUrl: broker.controlUrl ?? '',
+    controlToken: broker.controlToken ?? '',
+    pid: process.pid,
+    waitTimeout: broker.waitTimeout,
+    duplicatesFile,
+    usedFile: reserveTemporaryFile(),
+  };
+  const env = { ...broker.env, OTTLA_EXEC_OPTIONS: JSON.stringify(context) };
   const exitCode = await run(command, env, hintIfMissing(command));
   process.exitCode = exitCode || crashCode;
-  // The broker needs no shutdown: its data is in memory, and it does not keep the process alive.
   const unusedFaults = await broker[PLUMBING].checkFaults().then(() => undefined, errorMessage);
   if (exitCode === 0) {
     if (unusedFaults !== undefined) {
@@ -75,7 +89,11 @@ export async function execCommand(args: readonly string[]): Promise<void> {
     const logLines = [...warnings, ...errors];
     printError(await failureReport({ broker, logLines, unusedFaults, logFile, security }));
   }
-  if (duplicate !== undefined && printDuplicates(duplicate) === 0) process.exitCode ||= FAILED;
+  if (duplicate !== undefined && printDuplicates(duplicatesFile, duplicate) === 0) {
+    process.exitCode ||= FAILED;
+  }
+  // A broker in memory needs no shutdown, and does not keep the process alive.
+  if (options.dataDir !== undefined) await broker.stop();
 }
 
 /** This cannot wait for a failure: with `acks=0`, a command loses records and still succeeds. */
@@ -86,20 +104,19 @@ function printIfMemoryIsFull(logLine: string): void {
 }
 
 /** Throws ExitError if nobody would see the lines of the given level. */
-function chooseLogLevel(given: string | undefined, logFile: string | undefined) {
-  const level = logLevelOf(given ?? 'info');
+function chooseLogLevel({ logLevel: given, logFile }: BrokerOptions) {
   if (logFile === undefined && (given === 'info' || given === 'debug')) {
     throw new ExitError(
       USAGE,
       `ottla: exec prints only warnings and errors. For --log-level ${given}, add --log-file FILE.`,
     );
   }
-  return level;
+  return given ?? 'info';
 }
 
 /** Finds `--help` or `--version`. Options after the user's command belong to that command. */
 export function findHelpOrVersion(args: readonly string[]): string | undefined {
-  const config = { args: [...args], options: EXEC_OPTIONS, strict: false, tokens: true } as const;
+  const config = { args: [...args], options: BROKER_FLAGS, strict: false, tokens: true } as const;
   for (const token of parseArgs(config).tokens) {
     if (token.kind !== 'option') {
       if (token.kind === 'option-terminator' || !SETTINGS_FILE.test(token.value)) break;
@@ -111,7 +128,7 @@ export function findHelpOrVersion(args: readonly string[]): string | undefined {
 /** The command starts after `--`, or else at the first argument that is not an option or file. */
 function parseExec(args: readonly string[]) {
   const usage = 'Example: ottla exec --topics orders:6 -- npm test';
-  const config = { args: [...args], options: EXEC_OPTIONS };
+  const config = { args: [...args], options: BROKER_FLAGS };
   const { tokens } = parseArgs({ ...config, strict: false, tokens: true });
   const end = tokens.find(({ kind }) => kind === 'option-terminator')?.index ?? args.length;
   const [first, second] = tokens.filter((token) => token.kind === 'positional');
@@ -120,7 +137,7 @@ function parseExec(args: readonly string[]) {
   if (program === undefined) throw new ExitError(USAGE, `ottla: the command is missing. ${usage}`);
   const start = program.index;
   for (const token of tokens) {
-    if (token.kind !== 'option' || token.index > start || token.name in EXEC_OPTIONS) continue;
+    if (token.kind !== 'option' || token.index > start || token.name in BROKER_FLAGS) continue;
     throw new ExitError(USAGE, `ottla: exec has no option ${token.rawName}: see --help. ${usage}`);
   }
   // Docker has `--env NAME=value`.
@@ -130,10 +147,8 @@ function parseExec(args: readonly string[]) {
   try {
     const { values } = parseArgs({ ...config, args: args.slice(0, start), allowPositionals: true });
     if (isFile && values.file !== undefined) throw new Error('there can be only one file');
-    const options = isFile ? { ...values, file: first.value } : values;
     return {
-      options,
-      optionWords: args.slice(0, Math.min(start, end)),
+      flags: isFile ? { ...values, file: first.value } : values,
       command: args.slice(start),
     };
   } catch (error) {

@@ -2,6 +2,7 @@
 import type { Argv } from 'yargs';
 import { isTypo } from '../../base/closest';
 import type * as Admin from '../admin';
+import { BROKER_FLAGS } from '../exec/flags';
 import {
   FORMAT_OPTIONS,
   type FormatFlags,
@@ -12,7 +13,6 @@ import {
 import { ExitError, FAILED, printLine, USAGE } from '../shared/output';
 import { readProperties } from '../shared/properties-file';
 import { CLUSTER_OPTIONS, type ClusterOptions, clusterCommand } from './cluster';
-import { EXEC_OPTIONS } from './exec-options';
 import { logCommands } from './log';
 import { READY_OPTIONS, type ReadyOptions, readyCommand } from './ready';
 import { startCommand } from './start';
@@ -132,7 +132,7 @@ function startFlags(yargs: Argv, args: readonly string[]): Argv {
 
 /** Only for the help: `main.ts` runs this command. */
 function execFlags(yargs: Argv): Argv {
-  return yargs.usage('$0 exec [file] [options] -- <command> [arguments]').options(EXEC_OPTIONS);
+  return yargs.usage('$0 exec [file] [options] -- <command> [arguments]').options(BROKER_FLAGS);
 }
 
 function storage(yargs: Argv): Argv {

@@ -9,7 +9,6 @@ import {
   NO_HTTP_PORT,
   REGISTRY_HOST,
   REGISTRY_PORT,
-  REGISTRY_URL,
 } from '../../settings/http-port';
 import { ExitError, USAGE } from '../shared/output';
 import { MAX_PARTITIONS, parseInteger } from '../shared/values';
@@ -22,15 +21,14 @@ type Value<Option> = Option extends { type: 'boolean' }
 /** The values for a table of options, as the user typed them. */
 export type OptionsOf<Table> = { readonly [Name in keyof Table]?: Value<Table[Name]> };
 
+/** The flags of `ottla start`, and what only the options of a test broker can say. */
 export type StartOptions = OptionsOf<typeof START_OPTIONS> & {
   readonly file?: string;
   readonly acls?: readonly string[];
-  readonly registry?: boolean;
-  readonly 'registry-url'?: string;
-  readonly groups?: readonly string[];
-  readonly 'ignore-groups'?: readonly string[];
-  readonly 'ignore-topics'?: readonly string[];
-  readonly 'reset-quiet-period'?: string;
+  /** They replace `--topics`, which cannot have settings. */
+  readonly plannedTopics?: readonly PlannedTopic[];
+  /** Passwords for the names in `--user`. The missing ones are generated. */
+  readonly passwords?: ReadonlyMap<string, string | undefined>;
 };
 
 /** Used by `parseArgs` and by yargs. */
@@ -101,17 +99,9 @@ export function httpFlags(options: StartOptions): Map<string, string> {
   throw new ExitError(USAGE, 'ottla: --no-http cannot be used with --http-port or --console.');
 }
 
-/** The settings that `--registry`, `--registry-port` and `--registry-url` stand for. */
-export function registryFlags(options: StartOptions): Map<string, string> {
-  const { registry, 'registry-port': port = registry === true ? '0' : undefined, host } = options;
-  const url = options['registry-url'];
-  if (port === undefined) return new Map(url === undefined ? [] : [[REGISTRY_URL, url]]);
-  if (url !== undefined) {
-    throw new ExitError(
-      USAGE,
-      'ottla: --registry-url cannot be combined with the built-in registry.',
-    );
-  }
+/** The settings that `--registry-port` stands for. */
+export function registryFlags({ 'registry-port': port, host }: StartOptions): Map<string, string> {
+  if (port === undefined) return new Map();
   const properties = new Map([[REGISTRY_PORT, `${parseInteger('--registry-port', port, 65_535)}`]]);
   return host === undefined ? properties : properties.set(REGISTRY_HOST, host);
 }

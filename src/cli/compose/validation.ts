@@ -45,7 +45,9 @@ export function withServiceContext<T>(service: Service, work: () => T): T {
 
 function serviceError(service: Service, error: unknown): OperatorError {
   const message = errorMessage(error).replace(/^ottla: /, '');
-  return new OperatorError(`service ${service.name}: ${message}${variablesIn(message, service)}`);
+  return new OperatorError(`service ${service.name}: ${message}${variablesIn(message, service)}`, {
+    cause: error,
+  });
 }
 
 /** The same for an error during a node's startup, such as a wrong password of a key store. */

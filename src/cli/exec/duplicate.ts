@@ -1,30 +1,24 @@
-/** The flag `--duplicate` of `ottla exec` and `ottla start --test`. */
-import { randomUUID } from 'node:crypto';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { splitList } from '../../base/split-list';
-import { addDuplicateFlag, type DuplicateFlag } from '../../platform/duplicate-flags';
-import { ExitError, printError, USAGE } from '../shared/output';
+/**
+ * Counts the records of the option `duplicate`. All brokers under one `ottla exec` append to one
+ * file, and do so at once, because they may be killed.
+ */
+import { readFileSync } from 'node:fs';
+import { openLogFile } from '../../platform/log-file';
+import { printError } from '../shared/output';
 
-/** Applies to the brokers that start afterwards. */
-export function startDuplicating(lists: readonly string[]): DuplicateFlag {
-  const topics = lists.flatMap(splitList);
-  if (topics.length === 0) {
-    throw new ExitError(USAGE, 'ottla: --duplicate needs topics, like orders,payments.');
-  }
-  const file = join(tmpdir(), `ottla-duplicates-${randomUUID()}`);
-  writeFileSync(file, '');
-  process.on('exit', () => rmSync(file, { force: true }));
-  addDuplicateFlag({ topics, file });
-  return { topics, file };
+/** Returns the callback with which a broker reports the records that it has duplicated. */
+export function countDuplicates(file: string): (topic: string, count: number) => void {
+  const append = openLogFile(file);
+  return (topic, count) => append(`${topic} ${count}\n`);
 }
 
-/** Returns the number of records that were duplicated. */
-export function printDuplicates({ topics, file }: DuplicateFlag): number {
+/** Returns the number of records of these topics that were duplicated. */
+export function printDuplicates(file: string, topics: readonly string[]): number {
   const counts = new Map(topics.map((topic) => [topic, 0]));
-  for (const [, topic = '', count] of readFileSync(file, 'utf8').matchAll(/^(.+) (\d+)$/gm)) {
-    counts.set(topic, (counts.get(topic) ?? 0) + Number(count));
+  const lines = readFileSync(file, 'utf8');
+  for (const [, topic = '', count] of lines.matchAll(/^(.+) (\d+)$/gm)) {
+    const earlierCount = counts.get(topic);
+    if (earlierCount !== undefined) counts.set(topic, earlierCount + Number(count));
   }
   const total = [...counts.values()].reduce((sum, count) => sum + count);
   const records = total === 1 ? '1 record' : `${total} records`;

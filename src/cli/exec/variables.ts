@@ -1,24 +1,25 @@
 /** The environment variables that `ottla exec` gives its command (docs/reference/commands.md). */
 
 import { type ClientAccess, protocolFor } from '../../broker/plan/client-access';
+import { REGISTRY_PORT, REGISTRY_URL } from '../../settings/http-port';
+import type { BrokerOptions } from '../../testing/options/types';
+import { collectSettings, parseUsers } from '../../testing/options/values';
 import type { ClientFiles } from '../client-files';
-import { registryFlags, type StartOptions } from '../commands/start-options';
 import { ExitError, USAGE } from '../shared/output';
 import type { Running } from '../start/run-embedded';
-
-type Options = StartOptions & { readonly export?: readonly string[] };
 
 /** What `--export NAME=…` can contain, and whether the options provide it. */
 const PLACEHOLDERS = {
   brokers: () => true,
   host: () => true,
   port: () => true,
-  protocol: (options: Options) => hasUsers(options) || options.tls === true,
+  protocol: (options: BrokerOptions) => hasUsers(options) || options.tls === true,
   user: hasUsers,
   password: hasUsers,
-  properties: ({ user }: Options) => user !== undefined,
-  ca: ({ tls }: Options) => tls === true,
-  registry: (options: Options) => registryFlags(options).size > 0,
+  properties: ({ users }: BrokerOptions) => parseUsers(users).size > 0,
+  ca: ({ tls }: BrokerOptions) => tls === true,
+  registry: (options: BrokerOptions) =>
+    [REGISTRY_PORT, REGISTRY_URL].some((name) => collectSettings(options).has(name)),
 };
 const PLACEHOLDER = /\{(\w+)\}/g;
 
@@ -31,8 +32,8 @@ const SECURITY_VARIABLES = {
   KAFKA_COMMAND_CONFIG: 'properties',
 } as const;
 
-function hasUsers(options: Options): boolean {
-  return (options.user ?? options['users-file']) !== undefined;
+function hasUsers(options: BrokerOptions): boolean {
+  return parseUsers(options.users).size > 0 || options.usersFile !== undefined;
 }
 
 /** A name without a value stands for the addresses of the brokers. */
@@ -42,7 +43,7 @@ function parseExport(text: string): readonly [name: string, template: string] {
 }
 
 /** Call it before the broker starts. Throws ExitError. */
-export function checkExports(options: Options): void {
+export function checkExports(options: BrokerOptions): void {
   const usable = Object.entries(PLACEHOLDERS)
     .filter(([, isProvided]) => isProvided(options))
     .map(([name]) => `{${name}}`);
@@ -60,12 +61,12 @@ export function checkExports(options: Options): void {
 }
 
 /** Undefined if clients need no login. */
-const firstUser = (options: Options, { passwords }: ClientAccess): string | undefined =>
-  options.user?.[0] ?? passwords.keys().next().value;
+const firstUser = (options: BrokerOptions, { passwords }: ClientAccess): string | undefined =>
+  [...parseUsers(options.users).keys(), ...passwords.keys()][0];
 
 /** `{host}` and `{port}` are those of the first broker, and `{user}` is the first user. */
 export function commandVariables(
-  options: Options,
+  options: BrokerOptions,
   { env, bootstrapServers, registryUrl }: NonNullable<Running['helpers']>,
   access: ClientAccess | undefined,
   files: ClientFiles | undefined,

@@ -1,5 +1,6 @@
 /** The output and exit codes of the command. */
 import { types } from 'node:util';
+import { ArgumentError } from '../../base/argument-error';
 import { InvariantError } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
 import { systemErrorCode } from '../../base/system-error';
@@ -41,13 +42,18 @@ export function printError(line: string): void {
 }
 
 /** Prints an error and returns the exit code. Adds the stack trace only if users cannot fix it. */
-export function reportFailure(error: unknown): number {
+export function reportFailure(error: unknown, print = printError): number {
   if (error instanceof ExitError) {
-    printError(error.message);
+    print(error.message);
     return error.exitCode;
   }
+  // Its message starts with the name of what was called.
+  if (error instanceof ArgumentError) {
+    print(error.message);
+    return USAGE;
+  }
   if (error instanceof OperatorError || isSystemError(error)) {
-    printError(`ottla: ${error.message}`);
+    print(`ottla: ${error.message}`);
     return USAGE;
   }
   return reportCrash(error);

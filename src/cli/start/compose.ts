@@ -21,7 +21,7 @@ import { Settings } from '../../settings/settings';
 import { META_PROPERTIES_FILE } from '../../storage/log-dir/meta-properties';
 import { freePorts } from '../../testing/embed/free-ports';
 import type * as Access from '../../tools/endpoints/registry-access';
-import { registryFlags, type StartOptions, topicsOf } from '../commands/start-options';
+import { type StartOptions, topicsOf } from '../commands/start-options';
 import { type PlacedNode, restrictToLoopback } from '../compose/addresses';
 import { formCluster } from '../compose/quorum';
 import { type Compose, inFile, readCompose, serviceNotes } from '../compose/read';
@@ -53,7 +53,11 @@ const SINGLE_NODE_FLAGS = [
 export const composeOf = (options: StartOptions, shell: NodeJS.ProcessEnv, log: Logger) =>
   readCompose(
     options.file ?? '',
-    { shell, overriding: options.env === true ? shell : {}, topics: topicsOf(options.topics) },
+    {
+      shell,
+      overriding: options.env === true ? shell : {},
+      topics: options.plannedTopics ?? topicsOf(options.topics),
+    },
     log,
   );
 
@@ -89,7 +93,8 @@ export async function composeSetups(
 
 /** The brokers of a compose file must start even if its schema registry cannot. */
 function checkRegistry(given: NodePlan, options: StartOptions) {
-  const isAskedFor = registryFlags(options).size > 0;
+  const isAskedFor =
+    options['registry-port'] !== undefined || settingsOf(options.set ?? []).has(REGISTRY_PORT);
   if (isAskedFor || !given.settings.has(REGISTRY_PORT)) return { plan: given, notes: [] };
   const { loginsOf }: typeof Access = require('../../tools/endpoints/registry-access');
   const logins = loginsOf({ settings: new Settings(toSettings(given)), listeners: [] });

@@ -10,7 +10,12 @@ import { clientSecurity } from '../../testing/embed/client-security';
 import { EmbeddedCluster } from '../../testing/embed/embedded-cluster';
 import type { EmbeddedNode } from '../../testing/embed/embedded-node';
 import { runningBroker } from '../../testing/embed/start-broker';
-import { JOURNAL_SIZE, type WithHelpers, withHelpers } from '../../testing/with-helpers';
+import {
+  type HelperOptions,
+  JOURNAL_SIZE,
+  type WithHelpers,
+  withHelpers,
+} from '../../testing/with-helpers';
 import type { NodeHost } from '../../tools/endpoints/node-host';
 import type { StoredAccess } from '../client-files';
 import type { StartOptions } from '../commands/start-options';
@@ -38,8 +43,12 @@ export async function runEmbedded(
   setups: readonly (readonly NodeSetup[])[],
   { memory, control }: StartOptions,
   platform: Platform,
-  { isExec, access }: { isExec: boolean; access?: StoredAccess | undefined },
+  {
+    testOptions,
+    access,
+  }: { testOptions: HelperOptions | undefined; access?: StoredAccess | undefined },
 ): Promise<Running> {
+  const isExec = testOptions !== undefined;
   const isSingle = setups.flat().length === 1;
   const hasHelpers = isExec || control === true;
   const hasJournal = isSingle ? isExec : hasHelpers;
@@ -69,7 +78,9 @@ export async function runEmbedded(
     return {
       clusters,
       access,
-      helpers: hasHelpers ? await withHelpers(first, { control: true }, broker) : undefined,
+      helpers: hasHelpers
+        ? await withHelpers(first, { ...testOptions, control: true }, broker)
+        : undefined,
       failed: Promise.race(all.map(({ failed }) => failed)),
       async openHttpPorts(isWanted) {
         for (const cluster of all) await cluster.openHttpPorts(isWanted);

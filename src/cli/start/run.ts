@@ -11,6 +11,7 @@ import { memoryDisk } from '../../platform/memory-disk';
 import type { Platform } from '../../platform/platform';
 import { enablesHttpPort } from '../../settings/http-port';
 import { Settings } from '../../settings/settings';
+import type { HelperOptions } from '../../testing/with-helpers';
 import { NodeHost } from '../../tools/endpoints/node-host';
 import { clientAccess } from '../client-files';
 import type { StartOptions } from '../commands/start-options';
@@ -19,27 +20,28 @@ import type { Running } from './run-embedded';
 import type { NodeSetup } from './setup';
 
 /**
- * Starts the nodes of each cluster in this process. `isExec` is true for `ottla exec`.
+ * Starts the nodes of each cluster in this process. Only a test broker has `testOptions`.
  * Rejects with an ExitError or OperatorError that says which option or setting is wrong.
  */
 export async function run(
   clusters: readonly (readonly NodeSetup[])[],
   options: StartOptions,
   base: Platform,
-  isExec = false,
+  testOptions?: HelperOptions,
 ): Promise<Running> {
   const [first, ...others] = clusters.flat() as [NodeSetup, ...NodeSetup[]];
   const platform = { ...base, variables: first.variables };
   const embedded = (): typeof import('./run-embedded') => require('./run-embedded');
-  if (others.length > 0) return embedded().runEmbedded(clusters, options, platform, { isExec });
+  if (others.length > 0)
+    return embedded().runEmbedded(clusters, options, platform, { testOptions });
   const problem = singleNodeOnlyError(options);
   if (problem !== undefined && !isSingleNodeCluster(new Settings(toSettings(first.plan)))) {
     throw new ExitError(USAGE, `ottla: ${problem}`);
   }
   const access = clientAccess(options, first.plan, platform, localHost);
   const setup = { ...first, plan: withClientAccess(first.plan, access) };
-  if (isExec || options.control === true) {
-    return embedded().runEmbedded([[setup]], options, platform, { isExec, access });
+  if (testOptions !== undefined || options.control === true) {
+    return embedded().runEmbedded([[setup]], options, platform, { testOptions, access });
   }
   const warn = (fix: string) => platform.log.error(MEMORY_FULL_EVENT, { fix });
   const disk =

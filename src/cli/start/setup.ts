@@ -27,12 +27,6 @@ import { parseInteger, settingsOf } from '../shared/values';
 
 /** The path of the data on the disk in memory. */
 export const MEMORY_DIR = '/ottla';
-const IDLE_FLAGS = [
-  ['groups', 'ottla.idle.groups'],
-  ['ignore-groups', 'ottla.idle.ignore.groups'],
-  ['ignore-topics', 'ottla.idle.ignore.topics'],
-  ['reset-quiet-period', 'ottla.reset.quiet.period.ms'],
-] as const;
 export const DEFAULT_DIR = 'ottla-data';
 const MAX_NODE_ID = 2 ** 31 - 1;
 
@@ -124,7 +118,7 @@ export async function readSources(
   variables: NodeJS.ProcessEnv,
   log: Logger,
 ): Promise<Sources> {
-  const topics = topicsOf(options.topics);
+  const topics = options.plannedTopics ?? topicsOf(options.topics);
   const inFile = options.file === undefined ? new Map() : fileProperties(options.file);
   const inSet = settingsOf(options.set ?? []);
   // One source can define a provider that another one uses.
@@ -165,9 +159,6 @@ export function flagProperties(options: StartOptions): Properties {
     properties.set('node.id', String(parseInteger('--node-id', nodeId, MAX_NODE_ID)));
   }
   if (strict === true) properties.set('ottla.strict', 'true');
-  for (const [flag, setting] of IDLE_FLAGS) {
-    if (options[flag] !== undefined) properties.set(setting, String(options[flag]));
-  }
   if (durable === true) properties.set('log.flush.interval.messages', '1');
   if (memory === true) properties.set('log.dirs', MEMORY_DIR);
   if (data !== undefined) properties.set('log.dirs', resolve(data));

@@ -140,8 +140,8 @@ function takeLock({ disk, log }: StorageContext, path: string): DiskLock {
   const lock = disk.lock(`${path}/.lock`);
   if (lock === undefined) {
     throw new DirLockedError(
-      `The log directory ${path} is in use by another process. ` +
-        'Stop that process, or set log.dirs to another directory.',
+      `The log directory ${path} is in use by another process.`,
+      'Stop that process, or set log.dirs to another directory.',
     );
   }
   if (!lock.isEnforced) {

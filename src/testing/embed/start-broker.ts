@@ -1,60 +1,25 @@
 /** `startBroker`: a broker in the process of a test, by default in memory and on a free port. */
 import { resolve } from 'node:path';
+import { ArgumentError } from '../../base/argument-error';
 import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
 import { nodeIdOf } from '../../broker/format/existing-dir';
 import { withClientAccess } from '../../broker/plan/client-access';
 import { completeSingleNode, withDefaultListener } from '../../broker/plan/complete-plans';
-import { planOf } from '../../broker/plan/node-plan';
+import { type NodePlan, planOf } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/keep-alive';
+import { resolvePlaceholders } from '../../settings/config-providers';
 import { withFastDefaults } from '../../settings/differences';
 import { advertisedAddresses, hostAndPort } from '../../settings/listeners';
-import { BOOLEAN, checkFields, integer, NAME, type OptionNames, rule } from '../helpers/arguments';
-import type { ResetOptions } from '../state/types';
+import type { Properties } from '../../settings/settings';
+import { checkCombination, checkOptions } from '../options/check';
+import type { StartBrokerOptions } from '../options/types';
+import { collectSettings } from '../options/values';
 import type { ClientSecurity } from '../types';
 import { JOURNAL_SIZE, type WithHelpers, withHelpers } from '../with-helpers';
 import { clientAccess, clientSecurity } from './client-security';
 import { EmbeddedCluster } from './embedded-cluster';
-import {
-  clusterOptionsFor,
-  platformFor,
-  type Running,
-  SHARED_OPTIONS,
-  type SharedOptions,
-} from './shared';
-import { brokerSettings } from './topics';
-
-export interface StartBrokerOptions extends SharedOptions {
-  /** By default 0, which chooses a free port. */
-  readonly port?: number;
-  /** The host to listen on. By default `localhost`, with IPv4 and IPv6. */
-  readonly host?: string;
-  /** 1 by default. */
-  readonly nodeId?: number;
-  /**
-   * Runs the broker in a child process, which exits with this one. The broker then keeps working
-   * while this process is blocked, for example by `spawnSync` or by a debugger.
-   */
-  readonly process?: boolean;
-}
-
-const OPTION_NAMES: OptionNames<StartBrokerOptions> = {
-  ...SHARED_OPTIONS,
-  port: rule(
-    'a number from 0 to 65535',
-    (value) => integer(0)(value) === undefined && Number(value) < 2 ** 16,
-  ),
-  host: NAME,
-  nodeId: integer(0),
-  process: BOOLEAN,
-};
-
-/** The options of `ottla/jest`, `ottla/vitest` and `ottla/node-test`. */
-export interface RunnerOptions extends Omit<StartBrokerOptions, 'control' | 'onLog'> {
-  /** All workers use one broker, which is never reset. By default, each worker has its own. */
-  readonly shared?: boolean;
-  /** Calls `reset()` before each test, with these options. By default, only before each file. */
-  readonly resetBeforeEach?: boolean | ResetOptions;
-}
+import { clusterOptionsFor, platformFor, type Running } from './shared';
+import { planTopics } from './topics';
 
 /** A running broker. */
 export interface RunningBroker extends Running {
@@ -87,16 +52,17 @@ export function startBroker(options: StartBrokerOptions = {}): Promise<RunningBr
 }
 
 async function start(options: StartBrokerOptions): Promise<RunningBroker> {
-  checkFields('startBroker', 'options', options, OPTION_NAMES);
+  checkOptions('startBroker', options);
+  checkCombination('startBroker', options);
   if (options.process === true) {
     const { startBrokerInChild }: typeof import('./broker-in-child') = require('./broker-in-child');
     return (await startBrokerInChild(options)) as RunningBroker;
   }
   const platform = platformFor(options);
-  const { host = 'localhost', port = 0, dataDir } = options;
-  const nodeId = options.nodeId ?? (dataDir === undefined ? 1 : nodeIdOf(platform.disk, dataDir));
-  const settings = brokerSettings(platform, options);
-  const access = clientAccess(options, host, settings, platform);
+  const { host = 'localhost', advertisedHost = host, dataDir } = options;
+  const nodeId = dataDir === undefined ? 1 : nodeIdOf(platform.disk, dataDir);
+  const settings = resolvePlaceholders(collectSettings(options), platform);
+  const access = clientAccess(options, [host, advertisedHost], settings, platform);
   const given = new Map([
     JOURNAL_SIZE,
     ['node.id', String(nodeId)],
@@ -104,17 +70,35 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
     ...settings,
   ]);
   const use = dataDir === undefined ? 'tests with one broker in memory' : 'tests';
-  const open = withDefaultListener(planOf(withFastDefaults(given, use)), { host, port });
+  const open = planListener(withFastDefaults(given, use), options);
   const plan = withClientAccess(completeSingleNode(open), access);
   const cluster = new EmbeddedCluster(platform, [{ plan, localHost: () => 'localhost' }], {
     ...clusterOptionsFor(options),
     access,
   });
-  await cluster.start(options.topics ?? []);
+  await cluster.start(planTopics(options.topics));
   if ((options.logLevel ?? 'silent') !== 'silent') {
     void warnOfUnknownHosts(cluster.runningNode.listeners, platform.log);
   }
   return withHelpers(cluster, options, runningBroker(cluster, clientSecurity(access)));
+}
+
+/** Throws an ArgumentError if both an option and a setting say where the broker is. */
+function planListener(settings: Properties, options: StartBrokerOptions): NodePlan {
+  const { host = 'localhost', advertisedHost } = options;
+  if (settings.has('listeners') && (options.port ?? options.host ?? advertisedHost) !== undefined) {
+    throw new ArgumentError(
+      "startBroker: with the setting listeners, remove 'port', 'host' and 'advertisedHost'.",
+    );
+  }
+  const [port = 0] = [options.port ?? []].flat();
+  const plan = withDefaultListener(planOf(settings), { host, port });
+  if (advertisedHost === undefined) return plan;
+  const endpoints = plan.advertised.length > 0 ? plan.advertised : plan.listeners;
+  return {
+    ...plan,
+    advertised: endpoints.map((endpoint) => ({ ...endpoint, host: advertisedHost })),
+  };
 }
 
 /** The broker of a single-node cluster, without the test helpers. */

@@ -11,39 +11,20 @@ import { defaultControllerCount } from '../../broker/plan/complete-plans';
 import { planOf, toSettings } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import type { Platform } from '../../platform/platform';
+import { resolvePlaceholders } from '../../settings/config-providers';
 import { withFastDefaults } from '../../settings/differences';
 import { withOwnHttpPort } from '../../settings/http-port';
 import { type Properties, withNodeId } from '../../settings/settings';
-import { checkFields, integer, type OptionNames } from '../helpers/arguments';
+import { checkCombination, checkOptions, DEFAULT_CLUSTER_NODES } from '../options/check';
+import type { StartClusterOptions } from '../options/types';
+import { collectSettings } from '../options/values';
 import type { ClientSecurity, ClusterNode } from '../types';
-import { JOURNAL_SIZE, type WithHelpers, withHelpers } from '../with-helpers';
-import { clientAccess, clientSecurity, type SecurityOptions } from './client-security';
+import { type HelperOptions, JOURNAL_SIZE, type WithHelpers, withHelpers } from '../with-helpers';
+import { clientAccess, clientSecurity } from './client-security';
 import { EmbeddedCluster } from './embedded-cluster';
 import { freePorts } from './free-ports';
-import {
-  clusterOptionsFor,
-  platformFor,
-  type Running,
-  SHARED_OPTIONS,
-  type SharedOptions,
-} from './shared';
-import { brokerSettings } from './topics';
-
-export interface StartClusterOptions extends SharedOptions {
-  /** The number of brokers; 3 by default. Their ids start at the setting `node.id`, or at 1. */
-  readonly brokers?: number;
-  /** How many brokers are also controllers: by default 3, or 1 if there are fewer brokers. */
-  readonly controllers?: number;
-  /** The port of the first broker; the others get the next ones. By default they are free ones. */
-  readonly port?: number;
-}
-
-const OPTION_NAMES: OptionNames<StartClusterOptions> = {
-  ...SHARED_OPTIONS,
-  brokers: integer(1),
-  controllers: integer(1),
-  port: integer(0),
-};
+import { clusterOptionsFor, platformFor, type Running } from './shared';
+import { planTopics } from './topics';
 
 /** A running cluster. */
 export interface RunningCluster extends Running {
@@ -65,33 +46,33 @@ export function startCluster(options: StartClusterOptions = {}): Promise<Running
 }
 
 async function start(options: StartClusterOptions): Promise<RunningCluster> {
-  checkFields('startCluster', 'options', options, OPTION_NAMES);
+  checkOptions('startCluster', options);
+  checkCombination('startCluster', options);
   const base = platformFor(options);
-  const settings = brokerSettings(base, options);
-  const access = clientAccess(options, 'localhost', settings, base);
+  const settings = resolvePlaceholders(collectSettings(options), base);
+  const access = clientAccess(options, [], settings, base);
   return startNodes(base, options, withFastDefaults(settings, 'tests'), access);
 }
 
 /** Like `startCluster`, for a caller that has already read the settings and generated passwords. */
 export async function startNodes(
   base: Platform,
-  options: Omit<StartClusterOptions, 'settings' | keyof SecurityOptions>,
+  options: HelperOptions &
+    Pick<StartClusterOptions, 'nodes' | 'controllers' | 'port' | 'dataDir' | 'topics' | 'logLevel'>,
   settings: Properties,
   access: ClientAccess | undefined,
-  clientPorts: readonly number[] = [options.port ?? 0],
 ): Promise<RunningCluster> {
   const {
-    brokers = 3,
-    controllers = defaultControllerCount(brokers),
+    nodes = DEFAULT_CLUSTER_NODES,
+    controllers = defaultControllerCount(nodes),
     dataDir,
-    topics = [],
   } = options;
-  const ports = await portsOf(base, brokers, clientPorts);
+  const ports = await portsOf(base, nodes, [options.port ?? 0].flat());
   const shared = new Map([...settings].filter(([name]) => !/^(node|broker)\.id$/.test(name)));
   const dir = dataDir === undefined ? '/ottla' : resolve(dataDir);
   const local = newLocalCluster(base.random, {
     controllers,
-    firstId: firstIdOf(settings, brokers),
+    firstId: firstIdOf(settings, nodes),
     ports,
     dataDir: (nodeId) => (dataDir === undefined ? dir : `${dir}/node-${nodeId}`),
   });
@@ -109,7 +90,7 @@ export async function startNodes(
     }),
     { ...clusterOptionsFor(options), access },
   );
-  await cluster.start(topics);
+  await cluster.start(planTopics(options.topics));
   return withHelpers(cluster, options, running(cluster, clientSecurity(access)));
 }
 
@@ -127,11 +108,6 @@ function firstIdOf(settings: Properties, brokers: number): number {
 async function portsOf({ network, random }: Platform, brokers: number, given: readonly number[]) {
   const [first = 0] = given;
   const wanted = Array.from({ length: brokers }, (_, at) => given[at] ?? (first && first + at));
-  if (wanted.some((port) => port > 65_535)) {
-    throw new OperatorError(
-      `The port must be a number from 0 to ${65_536 - brokers}, not ${first}.`,
-    );
-  }
   const free = await freePorts(network, random, 2 * brokers);
   const spare = free.filter((port) => !wanted.includes(port));
   return wanted.flatMap((port) => [port || spare.pop(), spare.pop()] as number[]);

@@ -105,7 +105,7 @@ export type OptionNames<Options> = Readonly<Record<keyof Options, Rule | true>>;
 const SYNONYMS: readonly (readonly [RegExp, string])[] = [
   [/conf|propert|^set$|^env/i, 'settings'],
   [/dir|folder|path|^data/i, 'dataDir'],
-  [/^(nodes|size|count)$/, 'brokers'],
+  [/^(brokers|size|count)$/, 'nodes'],
   [/^(id|brokerId)$/, 'nodeId'],
   [/^(log|debug|verbose)/, 'logLevel'],
   [/^ssl$/, 'tls'],
@@ -120,8 +120,7 @@ function suggestion(name: string, known: readonly string[]): string | undefined 
   const synonym = SYNONYMS.find(([words, field]) => words.test(name) && known.includes(field));
   if (synonym !== undefined) return `'${synonym[1]}'`;
   if (hasSettings) {
-    if (/^(brokers|nodes|controllers)$/.test(name)) return 'startCluster({ brokers })';
-    if (/^(resetBeforeEach|shared)$/.test(name)) return "a preset like 'ottla/jest'";
+    if (name === 'brokers') return 'startCluster({ nodes })';
     if (/replica/i.test(name)) return "the broker setting 'default.replication.factor'";
     if (/partitions/i.test(name) && known.includes('topics')) {
       return 'topics: [{ topic, partitions }]';

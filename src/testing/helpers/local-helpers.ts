@@ -5,7 +5,6 @@ import { isTypo } from '../../base/closest';
 import { OperatorError } from '../../base/operator-error';
 import { inTurns } from '../../base/steps';
 import { withResponseTimeout } from '../../client/channel';
-import { duplicateFlags } from '../../platform/duplicate-flags';
 import type { Clock } from '../../platform/platform';
 import { APIS } from '../../protocol/apis';
 import { Errors } from '../../protocol/errors';
@@ -18,7 +17,7 @@ import type { Delivery } from '../delivery/delivery';
 import type { HoldFilter } from '../delivery/types';
 import { type IdleDefaults, IdleWaits } from '../idle/idle-waits';
 import { RunningNodes } from '../state/running-nodes';
-import { Duplicates, firstCopyPositions } from '../traffic/duplicates';
+import { type DuplicateOptions, Duplicates, firstCopyPositions } from '../traffic/duplicates';
 import { EFFECTS, Faults } from '../traffic/faults';
 import {
   check,
@@ -87,13 +86,14 @@ export class LocalHelpers implements MessageSource {
     seed: number,
     readonly waitTimeout: number,
     idleDefaults: IdleDefaults,
+    duplicateOptions: DuplicateOptions,
   ) {
     this.clock = cluster.platform.clock;
     this.#nodes = new Nodes(cluster);
     this.#groups = new GroupReader(this.#nodes, cluster.traffic.reads);
     this.#faults = new Faults(cluster.traffic, seed);
     const wallMs = () => (cluster.running[0]?.services.clock ?? this.clock).wallMs();
-    this.#duplicates = new Duplicates(this.#faults, duplicateFlags(), wallMs);
+    this.#duplicates = new Duplicates(this.#faults, duplicateOptions, wallMs);
     cluster.traffic.append = (...args) => this.#duplicates.append(...args);
     cluster.traffic.countCopies = (...args) => this.#duplicates.countCopies(...args);
     this.idle = new IdleWaits(cluster, idleDefaults, {

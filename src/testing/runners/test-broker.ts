@@ -1,11 +1,5 @@
 /** What the integrations of all test runners have in common. */
-import {
-  connectBroker,
-  type RemoteBroker,
-  type RunnerOptions,
-  type RunningBroker,
-  startBroker,
-} from '../../index';
+import type { RemoteBroker, RunnerOptions } from '../../index';
 import { PLUMBING } from '../plumbing';
 import { requireAwait, requireRedelivery } from './test-checks';
 
@@ -37,24 +31,6 @@ const WAITS = [
   'rebalance',
 ] as const;
 
-/**
- * Starts a broker that `connectBroker()` can reach. By default it runs in a child process, so that
- * a test that calls `spawnSync` does not block it. Rejects if the options are invalid.
- */
-export async function startTestBroker(options: RunnerOptions): Promise<RunningBroker> {
-  const { shared, resetBeforeEach, ...brokerOptions } = options;
-  if (shared && resetBeforeEach) {
-    throw new Error(
-      "Remove ottla's option 'shared' or 'resetBeforeEach': " +
-        'a reset would delete the data of tests that run in other workers.',
-    );
-  }
-  return await startBroker({ process: true, ...brokerOptions, control: true });
-}
-
-export const connectTo = (env: RemoteBroker['env'], { waitTimeout }: RunnerOptions = {}) =>
-  connectBroker(env.OTTLA_URL, { token: env.OTTLA_TOKEN, waitTimeout });
-
 /** A global, because test runners load a module several times. */
 const CURRENT = Symbol.for('ottla.broker');
 const globals = globalThis as { [CURRENT]?: RemoteBroker };
@@ -63,7 +39,7 @@ const globals = globalThis as { [CURRENT]?: RemoteBroker };
 export const currentBroker = (): RemoteBroker | undefined => globals[CURRENT];
 
 /** Exposes the broker to the tests, and through `process.env` to the application. */
-export function setCurrentBroker<Broker extends RemoteBroker>(broker: Broker): Broker {
+export function setCurrentBroker(broker: RemoteBroker): RemoteBroker {
   broker.redeliver = requireRedelivery(broker);
   for (const name of WAITS) {
     const wait = broker[name] as (...values: unknown[]) => Promise<never>;
@@ -76,13 +52,6 @@ export function setCurrentBroker<Broker extends RemoteBroker>(broker: Broker): B
   Object.assign(process.env, broker.env);
   return broker;
 }
-
-/** What a preset does before a file whose broker has served another file. */
-export const resetForFile = (broker: RemoteBroker, { registry = false }: RunnerOptions = {}) =>
-  broker.reset({
-    deleteTopics: true,
-    deleteSubjects: typeof registry === 'boolean' ? registry : 'port' in registry,
-  });
 
 /** What a preset does before each test. Other tests may be using a shared broker. */
 export async function prepareTest(broker: RemoteBroker, options: RunnerOptions = {}) {

@@ -30,7 +30,7 @@ const TURNS_TO_CLOSE = 4;
 const MAX_FETCH_WAIT_MS = 600;
 const RESET_OPTIONS = {
   deleteTopics: rule("true, false or 'new'", (value) => value === 'new' || !BOOLEAN(value)),
-  deleteSubjects: BOOLEAN,
+  deleteSubjects: rule("true, false or 'own'", (value) => value === 'own' || !BOOLEAN(value)),
   quietPeriod: MILLISECONDS,
 };
 
@@ -65,7 +65,7 @@ export class ClusterState implements StateHelpers {
   async reset(options: ResetOptions = {}): Promise<void> {
     checkFields('reset', 'options', options, RESET_OPTIONS);
     const { ownRegistry, registryUrl, traffic } = this.cluster;
-    if (options.deleteSubjects && ownRegistry === undefined && registryUrl !== undefined) {
+    if (options.deleteSubjects === true && ownRegistry === undefined && registryUrl !== undefined) {
       throw new ArgumentError(
         'reset: deleteSubjects does not change an external registry, because others may use it.',
       );

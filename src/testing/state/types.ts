@@ -39,9 +39,10 @@ export interface ResetOptions {
   readonly deleteTopics?: boolean | 'new' | undefined;
   /**
    * Removes all subjects, configs and modes of the broker's own schema registry, so that versions
-   * start at 1 again. Ids stay readable. Without it, the registry stays as it is.
+   * start at 1 again. Ids stay readable. Without it, the registry stays as it is. An external
+   * registry is never changed: `true` is then an error, and `'own'` is not.
    */
-  readonly deleteSubjects?: boolean | undefined;
+  readonly deleteSubjects?: boolean | 'own' | undefined;
   /**
    * The wait for idle gives up after this many milliseconds without a commit or a write, and 0
    * skips it. By default the broker's `resetQuietPeriod`, which is 1000.

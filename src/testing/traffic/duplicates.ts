@@ -1,24 +1,29 @@
 /** The fault `duplicate`: appends each record twice, as if its sender had written it again. */
 import { isSystemTopic } from '../../base/ids';
-import { type DuplicateFlag, reportDuplicates } from '../../platform/duplicate-flags';
 import * as batch from '../../protocol/records/batch';
 import { buildBatch } from '../../protocol/records/builder';
 import { readAllRecords } from '../../protocol/records/record';
 import type { AppendOutcome, Partition } from '../../replication/partition/partition';
 import { ProducerAppendInfo } from '../../storage/producers/append-info';
 import type { MessagePosition } from '../helpers/types';
+import type { BrokerOptions } from '../options/types';
 import type { Faults } from './faults';
+
+export interface DuplicateOptions extends Pick<BrokerOptions, 'duplicate'> {
+  /** The commands count the records with it. */
+  readonly onDuplicated?: ((topic: string, count: number) => void) | undefined;
+}
 
 export class Duplicates {
   constructor(
     private readonly faults: Faults,
-    private readonly flags: readonly DuplicateFlag[],
+    private readonly options: DuplicateOptions,
     private readonly wallMs: () => number,
   ) {}
 
   appliesTo(topic: string): boolean {
     if (isSystemTopic(topic)) return false;
-    return this.faults.duplicates(topic) || this.flags.some(({ topics }) => topics.includes(topic));
+    return this.faults.duplicates(topic) || this.options.duplicate?.includes(topic) === true;
   }
 
   countCopies(topic: string, bytes: Buffer): number {
@@ -39,7 +44,7 @@ export class Duplicates {
     if (outcome.kind === 'rejected') return outcome;
     const count = batch.recordCount(bytes, 0);
     this.faults.onDuplicated(topic, count, this.wallMs());
-    reportDuplicates(this.flags, topic, count);
+    this.options.onDuplicated?.(topic, count);
     return outcome;
   }
 }

@@ -1,6 +1,6 @@
 /** The options and settings of the HTTP port. */
 import { isLoopback } from '../../base/addresses';
-import { OperatorError } from '../../base/operator-error';
+import { InUseError, OperatorError } from '../../base/operator-error';
 import { splitList } from '../../base/split-list';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import type { KafkaNode } from '../../broker/node';
@@ -151,13 +151,15 @@ export function listClientListeners({
 
 /** Says what to change if the HTTP port or the port of the schema registry cannot open. */
 export function listenError(kind: 'http' | 'registry', { host, port }: Address, cause: unknown) {
-  const problem =
-    systemErrorCode(cause) === 'EADDRINUSE'
-      ? `it is in use. Choose another one with --${kind}-port or ottla.${kind}.port`
-      : `${errorMessage(cause)}. Check ottla.${kind}.host and ottla.${kind}.port`;
   const name = kind === 'http' ? 'HTTP port' : "schema registry's port";
   const address = hostAndPort({ host: host || '0.0.0.0', port });
-  return new OperatorError(`Cannot open the ${name} ${address}: ${problem}.`, { cause });
+  const failure = `Cannot open the ${name} ${address}`;
+  if (systemErrorCode(cause) === 'EADDRINUSE') {
+    const fix = `Choose another one with --${kind}-port or ottla.${kind}.port.`;
+    return new InUseError(`${failure}: it is in use.`, fix, { cause });
+  }
+  const fix = `Check ottla.${kind}.host and ottla.${kind}.port.`;
+  return new OperatorError(`${failure}: ${errorMessage(cause)}. ${fix}`, { cause });
 }
 
 /** Throws an HttpError until the node has started. */

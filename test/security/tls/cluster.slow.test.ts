@@ -16,7 +16,7 @@ const ALL_SSL = {
 };
 
 test('three nodes replicate and elect leaders over mutual TLS', async () => {
-  cluster = await startCluster({ brokers: 3, settings: ALL_SSL, topics: ['orders'] });
+  cluster = await startCluster({ nodes: 3, settings: ALL_SSL, topics: ['orders'] });
   const { brokers } = cluster;
   const ssl = { ca: AUTHORITY, key: SERVER.key, cert: SERVER.cert };
   const kafka = new Kafka({ brokers, ssl, logLevel: logLevel.NOTHING });

@@ -6,8 +6,9 @@ test.each([
   [{ dataFolder: 'x' }, "Did you mean 'dataDir'?"],
   [{ config: {} }, "Did you mean 'settings'?"],
   [{ 'num.partitions': 3 }, "Did you mean settings: { 'num.partitions': … }?"],
-  [{ brokers: 3 }, 'Did you mean startCluster({ brokers })?'],
-  [{ resetBeforeEach: true }, "Did you mean a preset like 'ottla/jest'?"],
+  [{ brokers: 3 }, 'Did you mean startCluster({ nodes })?'],
+  [{ nodes: 3 }, "'nodes' is only for startCluster(), ottla exec, test runners"],
+  [{ resetBeforeEach: true }, "'resetBeforeEach' is only for test runners"],
   [{ topics: [{ topic: 'a', numPartitions: 3 }] }, "Did you mean 'partitions'?"],
   [{ topics: 'orders' }, 'topics must be an array'],
   [{ topics: null }, 'topics must be an array'],
@@ -23,11 +24,11 @@ test.each([
 });
 
 test('startCluster rejects unknown options too', async () => {
-  await expect(startCluster({ nodes: 3 } as never)).rejects.toThrow("Did you mean 'brokers'?");
+  await expect(startCluster({ brokers: 3 } as never)).rejects.toThrow("Did you mean 'nodes'?");
 });
 
-test.each([1.5, 0, '3'])('startCluster rejects %j brokers', async (brokers) => {
-  await expect(startCluster({ brokers } as never)).rejects.toThrow('must be an integer');
+test.each([1.5, 0, '3'])('startCluster rejects %j nodes', async (nodes) => {
+  await expect(startCluster({ nodes } as never)).rejects.toThrow('must be an integer');
 });
 
 test('a wrong topic is a TypeError, in this process and in another, and creates nothing', async () => {

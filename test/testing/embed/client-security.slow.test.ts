@@ -75,7 +75,7 @@ test('the nodes of a cluster log in to each other', async () => {
 
 test('with an authorizer, the users of a cluster need ACLs, but its nodes do not', async () => {
   await using cluster = await startCluster({
-    brokers: 2,
+    nodes: 2,
     users: ['admin', 'bob'],
     topics: ['orders'],
     settings: {

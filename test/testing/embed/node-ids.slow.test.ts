@@ -4,7 +4,7 @@ import { connectBroker, startCluster } from '../../../src';
 jest.setTimeout(120_000);
 
 test('the ids of a cluster also count up from broker.id, the old name of node.id', async () => {
-  const cluster = await startCluster({ brokers: 2, settings: { 'broker.id': 7 } });
+  const cluster = await startCluster({ nodes: 2, settings: { 'broker.id': 7 } });
   await cluster.stop();
   expect(cluster.nodes.map(({ nodeId }) => nodeId)).toEqual([7, 8]);
 });

@@ -23,7 +23,7 @@ test('restarts at the same time all resolve, whether the broker runs or not', as
 });
 
 test('of three overlapping calls on a node, the last one decides its state', async () => {
-  await using cluster = await startCluster({ brokers: 1 });
+  await using cluster = await startCluster({ nodes: 1 });
   const node = cluster.node(1);
   const names = ['restart', 'stop', 'kill'] as const;
   const orders = names.flatMap((a) => names.flatMap((b) => names.map((c) => [a, b, c])));
@@ -48,7 +48,7 @@ test('of three overlapping calls on a node, the last one decides its state', asy
 
 test('a kill ends a node that waits for its controlled shutdown', async () => {
   const settings = { 'broker.session.timeout.ms': 3_600_000 };
-  await using cluster = await startCluster({ brokers: 2, topics: ['orders:2'], settings });
+  await using cluster = await startCluster({ nodes: 2, topics: ['orders:2'], settings });
   const node = cluster.node(2);
   node.partition();
   const stopping = node.stop();

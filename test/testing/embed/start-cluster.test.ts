@@ -91,7 +91,7 @@ describe('a cluster in this process', () => {
   });
 
   test('rejects if a node is stopped while it starts or creates topics', async () => {
-    await using cluster = await startCluster({ brokers: 1 });
+    await using cluster = await startCluster({ nodes: 1 });
     const node = cluster.node(1);
     const creating = cluster.createTopics(['t']);
     node.kill();
@@ -108,7 +108,7 @@ describe('a cluster in this process', () => {
   });
 
   test('does not start a node if stop() is called after start()', async () => {
-    const cluster = await startCluster({ brokers: 1 });
+    const cluster = await startCluster({ nodes: 1 });
     const node = cluster.node(1);
     for (const end of [() => node.kill(), () => node.stop(), () => cluster.stop()]) {
       const stopping = node.stop();
@@ -121,7 +121,7 @@ describe('a cluster in this process', () => {
   });
 
   test('can stop a paused node, and its stop() waits for all nodes', async () => {
-    const cluster = await startCluster({ brokers: 1 });
+    const cluster = await startCluster({ nodes: 1 });
     const node = cluster.node(1);
     node.pause();
     const order: string[] = [];

@@ -5,7 +5,7 @@ jest.mock('node:path', () => jest.requireActual('node:path').win32);
 
 test.each([
   ['a broker', () => startBroker({ topics: ['orders'] })],
-  ['a cluster', () => startCluster({ brokers: 2, topics: ['orders'] })],
+  ['a cluster', () => startCluster({ nodes: 2, topics: ['orders'] })],
   [
     'a broker with drive letters in log.dirs',
     () => startBroker({ topics: ['orders'], settings: { 'log.dirs': 'C:\\a,D:\\b' } }),

@@ -279,8 +279,8 @@ test('the control API takes and returns the fields as exact JSON', async () => {
 
 test('a cluster decodes with an external registry, and says when that is gone', async () => {
   const owner = await start({ registry: true });
-  const registry = { url: String(owner.registryUrl) };
-  await using cluster = await startCluster({ registry, waitTimeout: LONG_TIMEOUT.timeout });
+  const registryUrl = String(owner.registryUrl);
+  await using cluster = await startCluster({ registryUrl, waitTimeout: LONG_TIMEOUT.timeout });
   await cluster.registerSchema('orders-value', ORDER);
   await cluster.produce('orders', [{ value: order }], { schema: true });
   await expect(cluster).toHaveMessage('orders', { value: order });

@@ -21,7 +21,7 @@ afterAll(() => local.stop());
 
 test('each kind of broker object has at most 29 methods, and no plumbing among them', async () => {
   await using child = await startBroker({ process: true });
-  await using cluster = await startCluster({ brokers: 1 });
+  await using cluster = await startCluster({ nodes: 1 });
   for (const broker of [local, remote, child, cluster]) {
     const methods = Object.values(broker).filter((value) => typeof value === 'function');
     expect(methods.length).toBeLessThanOrEqual(29);

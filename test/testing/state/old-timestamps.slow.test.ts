@@ -119,7 +119,7 @@ test('embedded nodes without the test helpers count from the timestamp', async (
   const open = planOf(settings, [{ topic: 't' }]);
   const plan = completeSingleNode(withDefaultListener(open, { host: 'localhost', port: 0 }));
   const running = await runEmbedded([[{ plan, variables: {} }]], { memory: true }, nodePlatform(), {
-    isExec: false,
+    testOptions: undefined,
   });
   atEnd(() => running.stop());
   const port = Number(running.clusters[0]?.[0]?.address?.split(':')[1]);

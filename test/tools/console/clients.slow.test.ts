@@ -22,7 +22,7 @@ async function produce(brokers: readonly string[], clientId: string, acks: numbe
 
 test('the clients of all nodes are shown, including those from before the console was opened', async () => {
   const topics = [{ topic: 'orders', partitions: 3, replicationFactor: 3 }];
-  await using cluster = await startCluster({ brokers: 3, console: true, topics });
+  await using cluster = await startCluster({ nodes: 3, console: true, topics });
   const list = () => get<Clients>(cluster.consoleUrl, '/clients');
   // The console's own requests are left out, but its name hides nobody.
   await produce(cluster.brokers, 'ottla-console', 1);

@@ -35,7 +35,7 @@ test('the live list follows a reset, a deleted topic and a restart', async () =>
 
 test('the live list follows new leaders, and names a partition that has none', async () => {
   await using cluster = await startCluster({
-    brokers: 3,
+    nodes: 3,
     console: true,
     topics: [
       { topic: 'moved', replicationFactor: 3 },

@@ -5,7 +5,6 @@ import { dirname } from 'node:path';
 import { freePort } from '../../../compat-tests/support/free-port';
 import { run } from '../../../compat-tests/support/process';
 import { connectBroker, startBroker, startCluster } from '../../../src';
-import { resetForFile } from '../../../src/testing/runners/test-broker';
 import { createAcls } from '../../../src/tools/admin/acls';
 import { listTopics } from '../../../src/tools/admin/topics';
 import { COMMAND, ENV, Sandbox } from '../../cli/command';
@@ -57,7 +56,7 @@ describe('startBroker', () => {
 
   test('keeps the URL and the schemas when it is killed, and closes the port at the end', async () => {
     const port = await freePort();
-    const broker = await started(startBroker({ registry: { port }, control: true }));
+    const broker = await started(startBroker({ registryPort: port, control: true }));
     const remote = await connectBroker(broker.controlUrl, { token: broker.controlToken });
     const url = `http://127.0.0.1:${port}`;
     expect(remote).toMatchObject({ registryUrl: url, env: { SCHEMA_REGISTRY_URL: url } });
@@ -90,7 +89,7 @@ describe('startBroker', () => {
     await broker.advanceTime('400d');
     expect(await get(broker, '/subjects')).toEqual(['a', 'b']);
 
-    await resetForFile(remote, { registry: true });
+    await remote.reset({ deleteTopics: true, deleteSubjects: 'own' });
     expect(await get(broker, '/subjects')).toEqual([]);
     expect(await get(broker, '/config')).toEqual({ compatibilityLevel: 'BACKWARD' });
     expect((await get(broker, '/config/empty')).error_code).toBe(40408);
@@ -99,11 +98,11 @@ describe('startBroker', () => {
   });
 
   test('never deletes the subjects of an external registry', async () => {
-    const options = { registry: { url: 'http://127.0.0.1:1' } };
+    const options = { registryUrl: 'http://127.0.0.1:1' };
     const broker = await started(startBroker(options));
-    expect(broker.env.SCHEMA_REGISTRY_URL).toBe(options.registry.url);
+    expect(broker.env.SCHEMA_REGISTRY_URL).toBe(options.registryUrl);
     await expect(broker.reset({ deleteSubjects: true })).rejects.toThrow('external registry');
-    await resetForFile(broker, options);
+    await broker.reset({ deleteSubjects: 'own' });
   });
 });
 

@@ -278,7 +278,7 @@ test('a consumer that uses assign() has no problem, with or without commits', as
 test('records that are acknowledged below min.insync.replicas are named', async () => {
   const settings = { 'min.insync.replicas': '2' };
   await using broker = await startCluster({
-    brokers: 3,
+    nodes: 3,
     settings: { 'offsets.topic.num.partitions': 1 },
     topics: [{ topic: 'orders', replicationFactor: 2, settings }],
   });

@@ -113,7 +113,7 @@ test('the active controller counts partitions without a leader, and unclean elec
 });
 
 test('a scrape describes whole topics, although they come and go meanwhile', async () => {
-  await using cluster = await startCluster({ brokers: 1, settings: SETTINGS });
+  await using cluster = await startCluster({ nodes: 1, settings: SETTINGS });
   const admin = adminOf(cluster.bootstrapServers);
   let isChanging = true;
   const changes = (async () => {

@@ -1,8 +1,5 @@
-/** Stops the brokers, because Jest's watch mode starts new ones for each run. */
-import type { SetupGlobals } from './global-setup';
-
-/** Stops the brokers of the global setup. */
-export default async function globalTeardown(): Promise<void> {
-  const { ottlaBrokers = [] } = globalThis as SetupGlobals;
-  await Promise.all(ottlaBrokers.map((broker) => broker.stop()));
-}
+/**
+ * Stops the brokers of tests that ran in Jest's main process. A user's own `globalTeardown`
+ * replaces this one, and the brokers then exit with that process.
+ */
+export { stopBrokers as default } from '../worker-brokers';

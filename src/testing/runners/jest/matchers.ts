@@ -1,6 +1,6 @@
 /** `ottla/jest/matchers`: adds the matchers to Jest's `expect`. The preset loads this file. */
 import { type BrokerMatchers, checkAllAwaited, matchers } from '../matchers';
-import { runningTest } from './running-test';
+import { hasTestFailed } from './state';
 
 export type { BrokerMatchers, MatcherOptions } from '../matchers';
 
@@ -19,6 +19,6 @@ declare module 'expect' {
 const { afterAll, afterEach, expect } = require('@jest/globals');
 
 expect.extend(matchers);
-afterEach(() => checkAllAwaited(expect.getState(), runningTest().errors.length > 0));
+afterEach(() => checkAllAwaited(expect.getState(), hasTestFailed()));
 // Jest runs no `afterEach` for concurrent tests.
 afterAll(() => checkAllAwaited());

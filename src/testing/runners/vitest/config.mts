@@ -1,6 +1,7 @@
 /** `ottla/vitest/config`. It is separate, because a configuration must not import `vitest`. */
 import { fileURLToPath } from 'node:url';
 import type { RunnerOptions } from '../../../index.js';
+import { readExecContext } from '../../options/exec-context.js';
 import { STRICT_WAIT_TIMEOUT_MS, WAIT_TIMEOUT_MS } from '../../wait-timeout.js';
 import { runnerTimeout } from '../test-broker.js';
 
@@ -24,11 +25,15 @@ interface UserConfig {
 export function ottla(options: RunnerOptions = {}): { name: string; config(user: object): object } {
   const test = {
     provide: { ottlaOptions: options },
-    globalSetup: options.shared ? [pathOf('global-setup.mjs')] : [],
+    globalSetup: [pathOf('global-setup.mjs')],
     setupFiles: [pathOf('setup-file.mjs')],
   };
   const config = ({ test: own = {} }: UserConfig) => {
-    const waitTimeout = waitTimeoutOf(options, { ...process.env, ...own.env });
+    // Under `ottla exec`, the brokers get one of the two.
+    const waitTimeout = Math.max(
+      waitTimeoutOf(options, { ...process.env, ...own.env }),
+      readExecContext()?.waitTimeout ?? 0,
+    );
     // Vitest applies its command line afterwards.
     const {
       testTimeout = runnerTimeout(TEST_TIMEOUT_MS, waitTimeout),

@@ -1,12 +1,17 @@
-/** Runs the shared broker in Vitest's main process. */
+/** Tells the workers about the run, and keeps a shared broker alive while they come and go. */
+import { randomUUID } from 'node:crypto';
 import type { TestProject } from 'vitest/node';
-import { startTestBroker } from '../test-broker.js';
+import type { TestRun } from '../broker-command.js';
+import { provideBroker, stopBrokers } from '../worker-brokers.js';
 
 export default async function globalSetup(project: TestProject): Promise<() => Promise<void>> {
+  const hasSeveralWorkers = Number(project.vitest.config.maxWorkers) > 1;
+  const run: TestRun = { runner: 'vitest', id: randomUUID(), hasSeveralWorkers };
+  project.provide('ottlaRun', run);
   const { ottlaOptions } = project.getProvidedContext();
-  // No test runs in this process, so none can block the broker.
-  const broker = await startTestBroker({ process: false, ...ottlaOptions });
-  const { brokers, bootstrapServers, env } = broker;
-  project.provide('ottla', { brokers, bootstrapServers, env });
-  return () => broker.stop();
+  if (ottlaOptions.shared) {
+    const { brokers, bootstrapServers, env, waitTimeout } = await provideBroker(ottlaOptions, run);
+    project.provide('ottla', { brokers, bootstrapServers, env, waitTimeout });
+  }
+  return stopBrokers;
 }

@@ -1,7 +1,9 @@
 /** `ottla/vitest` as test files import it. */
 import { test as base, type TestAPI } from 'vitest';
 import type { RemoteBroker, RunnerOptions } from '../../../index.js';
-import { currentBroker, setCurrentBroker, startTestBroker } from '../test-broker.js';
+import type { TestRun } from '../broker-command.js';
+import { currentBroker, setCurrentBroker } from '../test-broker.js';
+import { provideBroker } from '../worker-brokers.js';
 
 // Loading this file adds the matchers, also without the plugin.
 export { addMatchers, type BrokerMatchers, type MatcherOptions } from './matchers.mjs';
@@ -9,9 +11,11 @@ export { addMatchers, type BrokerMatchers, type MatcherOptions } from './matcher
 declare module 'vitest' {
   interface ProvidedContext {
     /** The addresses of the shared broker; undefined without the option `shared`. */
-    ottla: Pick<RemoteBroker, 'brokers' | 'bootstrapServers' | 'env'> | undefined;
+    ottla: Pick<RemoteBroker, 'brokers' | 'bootstrapServers' | 'env' | 'waitTimeout'> | undefined;
     /** The options of the plugin in `ottla/vitest/config`. */
     ottlaOptions: RunnerOptions;
+    /** Not part of the API. */
+    ottlaRun: TestRun;
   }
 }
 
@@ -22,7 +26,8 @@ declare module 'vitest' {
 export const test: TestAPI<{ broker: RemoteBroker }> = base.extend<{ broker: RemoteBroker }>({
   // biome-ignore lint/correctness/noEmptyPattern: Vitest finds a fixture's dependencies here.
   broker: async ({}, use) => {
-    const broker = currentBroker() ?? setCurrentBroker(await startTestBroker({}));
+    const run: TestRun = { runner: 'vitest', id: String(process.pid), hasSeveralWorkers: false };
+    const broker = currentBroker() ?? setCurrentBroker(await provideBroker({}, run));
     await use(broker);
   },
 });

@@ -5,7 +5,7 @@ import { runTool } from '../../../../src/cli/kafka-scripts/run';
 jest.setTimeout(120_000);
 let cluster: RunningCluster;
 beforeAll(async () => {
-  cluster = await startCluster({ brokers: 2 });
+  cluster = await startCluster({ nodes: 2 });
 });
 afterAll(() => cluster.stop());
 

@@ -1,0 +1,47 @@
+/** The broker that `ottla start --test` runs for its parent process. */
+import { errorMessage } from '../../base/system-error';
+import { workerFile } from '../../broker/worker-file';
+import { openLogFile } from '../../platform/log-file';
+import { nodePlatform } from '../../platform/node';
+import type { ReadyLine } from '../../testing/control/api';
+import { infoOf } from '../../testing/control/methods';
+import type { BrokerOptions } from '../../testing/options/types';
+import { PLUMBING } from '../../testing/plumbing';
+import { FAILED, printError } from '../shared/output';
+import { exitOnFailure } from '../shared/signals';
+import { reserveTemporaryFile, startForTests } from './broker';
+import { printDuplicates } from './duplicate';
+
+export interface ChildBroker {
+  readonly readyLine: ReadyLine;
+  /** Call it once, when the parent no longer needs the broker. Resolves with the exit code. */
+  end(stopsCleanly: boolean): Promise<number>;
+}
+
+/** With `execDuplicatesFile`, `ottla exec` prints the count of the option `duplicate`. */
+export async function startChildBroker(
+  options: BrokerOptions,
+  execDuplicatesFile?: string,
+): Promise<ChildBroker> {
+  const { logLevel, logFile, duplicate, dataDir } = options;
+  const platform = nodePlatform({
+    level: logLevel ?? (logFile === undefined ? 'warn' : 'info'),
+    onLog: logFile === undefined ? (line) => process.stderr.write(line) : openLogFile(logFile),
+    workerFile,
+  });
+  const duplicatesFile = execDuplicatesFile ?? reserveTemporaryFile();
+  const { broker, failed } = await startForTests(options, platform, duplicatesFile);
+  exitOnFailure({ failed });
+  const { controlUrl = '', controlToken = '' } = broker;
+  return {
+    readyLine: { ready: true, ...infoOf(broker), controlUrl, controlToken, pid: process.pid },
+    async end(stopsCleanly) {
+      const unusedFaults = await broker[PLUMBING].checkFaults().then(() => undefined, errorMessage);
+      if (unusedFaults !== undefined) printError(`ottla: ${unusedFaults}`);
+      // A count of 0 is not a failure, because this broker may have served only some tests.
+      if (duplicate?.length && !execDuplicatesFile) printDuplicates(duplicatesFile, duplicate);
+      if (stopsCleanly || dataDir !== undefined) await broker.stop();
+      return unusedFaults === undefined ? 0 : FAILED;
+    },
+  };
+}

@@ -1,0 +1,62 @@
+/** The rule of precedence for all test runners and languages (docs/reference/options.md). */
+import { HTTP_PORT, REGISTRY_PORT } from '../../settings/http-port';
+import { merge } from '../../settings/merge';
+import { OPTIONS, type OptionType } from '../../testing/options/table';
+import type { BrokerOptions } from '../../testing/options/types';
+import { collectSettings, parseUsers, stringifySettings } from '../../testing/options/values';
+
+/** Returns the options for a test runner's own broker under `ottla exec`. */
+export function inheritOptions(ofSuite: BrokerOptions, ofExec: BrokerOptions): BrokerOptions {
+  // The broker of `exec` is using these ports and files.
+  const { port, registryPort, httpPort, dataDir, clientFiles, logFile, ...inherited } = ofExec;
+  const settings = { ...ofExec.settings };
+  const freePorts: Record<string, number> = {};
+  for (const name of [HTTP_PORT, REGISTRY_PORT]) {
+    const isOpen = Number(collectSettings(ofExec).get(name)) >= 0;
+    if (!isOpen) continue;
+    delete settings[name];
+    freePorts[name] = 0;
+  }
+  const hasListeners = ofExec.file !== undefined || ofExec.env || 'listeners' in settings;
+  const defaults = { settings: freePorts, ...(hasListeners && { port: 0 }) };
+  // A level that was meant for a file would flood the output of the tests.
+  if (logFile !== undefined) delete inherited.logLevel;
+  return mergeOptions(mergeOptions(defaults, ofSuite), { ...inherited, settings });
+}
+
+/** Both must be valid. Where they disagree, `overrides` wins. */
+export function mergeOptions(base: BrokerOptions, overrides: BrokerOptions): BrokerOptions {
+  const merged: Record<string, unknown> = { ...base, ...overrides };
+  for (const { name, type, setting } of OPTIONS) {
+    const baseValue: unknown = Reflect.get(base, name);
+    const override: unknown = Reflect.get(overrides, name);
+    if (baseValue === undefined) continue;
+    if (override !== undefined) merged[name] = mergeValues(type, baseValue, override);
+    // Otherwise `strict: true` would win against `--set ottla.strict=false`.
+    else if (setting !== undefined && overrides.settings?.[setting] !== undefined)
+      delete merged[name];
+  }
+  return merged;
+}
+
+function mergeValues(type: OptionType, base: unknown, override: unknown): unknown {
+  if (Array.isArray(override) && override.length === 0) return override;
+  const values = [base, override];
+  switch (type) {
+    case 'list':
+    case 'lines':
+    case 'topics':
+      return values.flat();
+    case 'users':
+      return (values as BrokerOptions['users'][]).flatMap(listUsers);
+    case 'settings':
+      return Object.fromEntries(
+        merge(...(values as object[]).map((settings) => stringifySettings('settings', settings))),
+      );
+    default:
+      return override;
+  }
+}
+
+const listUsers = (users: BrokerOptions['users']): string[] =>
+  Array.from(parseUsers(users), ([name, password]) => (password ? `${name}=${password}` : name));

@@ -1,0 +1,155 @@
+/**
+ * Chooses the broker for a worker of a test runner: that of `ottla exec`, one that the workers
+ * share, or its own. This is the only place that does so, for all languages.
+ */
+import { existsSync, writeFileSync } from 'node:fs';
+import { Server, type Socket } from 'node:net';
+import { createInterface } from 'node:readline';
+import { InUseError, OperatorError } from '../../base/operator-error';
+import { connectBroker } from '../../testing/connect-broker';
+import type { ReadyLine } from '../../testing/control/api';
+import { infoOf } from '../../testing/control/methods';
+import { checkCombination } from '../../testing/options/check';
+import { type ExecContext, readExecContext } from '../../testing/options/exec-context';
+import type { BrokerOptions } from '../../testing/options/types';
+import { type ChildBroker, startChildBroker } from './child-broker';
+import { listenOrConnect } from './local-socket';
+import { inheritOptions, mergeOptions } from './merge';
+
+export interface Worker {
+  /** The name of the test runner, such as `jest`. */
+  readonly runner: string;
+  /** What the user has configured for the suite. */
+  readonly options: BrokerOptions;
+  /** What the integration of the runner sets unless the user does. */
+  readonly defaults: BrokerOptions;
+  /** False if there is one worker, or if the runner does not say. */
+  readonly hasSeveralWorkers: boolean;
+  /** With the option `shared`, an id that all workers of this run have. */
+  readonly sharedRunId: string | undefined;
+}
+
+const JAVA_FIX = 'run one test at a time in one JVM (-DforkCount=1, or maxParallelForks = 1)';
+/** How each runner gets by with one broker. */
+const ONE_BROKER_FIXES = new Map([
+  ['jest', "set the option 'shared', or run Jest with --runInBand"],
+  ['vitest', "set the option 'shared', or run Vitest with --no-file-parallelism"],
+  ['node:test', "set the option 'shared', or run Node.js with --test-concurrency=1"],
+  ['pytest', "set the option 'shared', or run pytest with -n 0"],
+  ['junit', JAVA_FIX],
+  ['spring', JAVA_FIX],
+]);
+
+/** Rejects with an error that says which option is wrong. */
+export async function provideBroker(worker: Worker): Promise<ChildBroker> {
+  // These two configure the runner, and not the broker.
+  const { shared = false, resetBeforeEach = false, ...ofSuite } = worker.options;
+  checkCombination('runner', { shared, resetBeforeEach });
+  const exec = readExecContext();
+  if (exec !== undefined && Object.keys(ofSuite).length === 0) {
+    const broker = await useExecBroker(exec, worker);
+    if (broker !== undefined) return broker;
+  }
+  const withDefaults = mergeOptions(worker.defaults, ofSuite);
+  const options = exec ? inheritOptions(withDefaults, exec.options) : withDefaults;
+  const duplicatesFile = exec?.options.duplicate && exec.duplicatesFile;
+  const start = () =>
+    startChildBroker(options, duplicatesFile).catch((error: unknown) => {
+      throw explainCollision(error, worker, exec);
+    });
+  if (worker.sharedRunId === undefined) return start();
+  return shareBroker(`${worker.sharedRunId} ${JSON.stringify(options)}`, start);
+}
+
+/** Returns undefined if this worker needs a broker of its own. */
+async function useExecBroker(exec: ExecContext, worker: Worker): Promise<ChildBroker | undefined> {
+  const { controlUrl, controlToken, waitTimeout, usedFile } = exec;
+  const isShared = worker.sharedRunId !== undefined;
+  if (!isShared && (worker.hasSeveralWorkers || !(await lockUntilExit(usedFile)))) return undefined;
+  const broker = await connectBroker(controlUrl, { token: controlToken, waitTimeout });
+  // The first worker keeps what a script has prepared before the tests.
+  if (!isShared && existsSync(usedFile)) {
+    await broker.reset({ deleteTopics: true, deleteSubjects: 'own' });
+  }
+  writeFileSync(usedFile, '');
+  return useOtherProcess({
+    ready: true,
+    ...infoOf(broker),
+    controlUrl,
+    controlToken,
+    pid: exec.pid,
+  });
+}
+
+/** Returns false if another process has the lock. */
+async function lockUntilExit(name: string): Promise<boolean> {
+  const endpoint = await listenOrConnect(name);
+  if (endpoint instanceof Server) endpoint.on('connection', (socket) => socket.destroy());
+  else endpoint.destroy();
+  return endpoint instanceof Server;
+}
+
+/** The process that runs the broker also ends it, and reports its problems. */
+const useOtherProcess = (readyLine: ReadyLine): ChildBroker => ({ readyLine, end: async () => 0 });
+
+/** The first process with this name starts the broker. The others stay connected to it. */
+async function shareBroker(name: string, start: () => Promise<ChildBroker>): Promise<ChildBroker> {
+  for (;;) {
+    const endpoint = await listenOrConnect(name);
+    if (endpoint instanceof Server) return serveBroker(endpoint, start());
+    const line = await readLine(endpoint);
+    // Without a line, the first process has ended, or could not start the broker.
+    if (line !== undefined) return useOtherProcess(JSON.parse(line));
+  }
+}
+
+function readLine(socket: Socket): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    const onEnd = () => resolve(undefined);
+    socket.on('error', onEnd);
+    createInterface({ input: socket }).once('line', resolve).on('error', onEnd).on('close', onEnd);
+  });
+}
+
+/** The broker outlives its own worker for as long as other workers use it. */
+async function serveBroker(server: Server, starting: Promise<ChildBroker>): Promise<ChildBroker> {
+  const closings = new Set<Promise<unknown>>();
+  server.on('connection', (socket) => {
+    closings.add(new Promise((resolve) => socket.on('close', resolve)));
+    socket.on('error', () => socket.destroy()).resume();
+    starting.then(
+      ({ readyLine }) => socket.write(`${JSON.stringify(readyLine)}\n`),
+      () => socket.destroy(),
+    );
+  });
+  const broker = await starting;
+  return {
+    readyLine: broker.readyLine,
+    async end(stopsCleanly) {
+      // The loop also visits the connections that arrive while it waits.
+      for (const closing of closings) await closing;
+      // A worker that comes now gets no line, and starts a new broker after this one is gone.
+      server.removeAllListeners('connection');
+      return broker.end(stopsCleanly);
+    },
+  };
+}
+
+/** The usual advice is to stop the other program, but here that is probably another test broker. */
+function explainCollision(error: unknown, worker: Worker, exec: ExecContext | undefined): unknown {
+  // The reader of compose files wraps an error to add the name of the service.
+  const collision = [error, (error as Error).cause].find((cause) => cause instanceof InUseError);
+  if (collision === undefined) return error;
+  const sentences = [collision.problem];
+  if (worker.sharedRunId === undefined) {
+    const fix = ONE_BROKER_FIXES.get(worker.runner) ?? 'run one worker';
+    sentences.push(`Each worker starts its own broker. If there are several, ${fix}.`);
+  } else {
+    sentences.push('Workers share a broker only if their options are equal.');
+  }
+  if (exec !== undefined) {
+    sentences.push("If you also gave it to 'ottla exec', remove it there.");
+  }
+  sentences.push('Otherwise another program is using it.');
+  return new OperatorError(sentences.join(' '), { cause: error });
+}
