@@ -109,6 +109,8 @@ const go = part(
       writeFileSync(file, broken);
       match(await failure(ottla), /waitForMessages: .*coffee.*checkFaults: /s);
       match(await failure(undefined), /set OTTLA/);
+      writeFileSync(file, broken.replace('"topics"', '"topcis"'));
+      match(await failure(ottla), /could not start: .*topcis/);
     },
     'examples/go',
   ),

@@ -111,21 +111,24 @@ const withOnlyMaven: Case = {
 };
 
 const withDuplicates: Case = {
-  name: 'Maven duplicates records and shows how many, also under ottla exec',
+  name: 'under ottla exec, Maven duplicates records and shows how many',
   isLong: true,
   run: () =>
     inProject(EXAMPLE, async (project) => {
       await installJar(project);
       const options = { env: WITH_NODE };
       const test = (name: string) => [...BATCH, WITH_JAR, `-Dtest=BillingTest#${name}*`, 'test'];
-      const withProperty = [...test('aLostResponse'), '-Dottla.duplicate=orders'];
-      const failed = await project.run('mvn', withProperty, options);
+      const exec = [join(ROOT, 'dist/ottla.js'), 'exec', '--duplicate', 'orders', '--', 'mvn'];
+      const failed = await project.run(
+        process.execPath,
+        [...exec, ...test('aLostResponse')],
+        options,
+      );
       match(failed.stdout, /aLostResponseCausesNoSecondInvoice.*FAILURE/);
       match(failed.stdout + failed.stderr, /ottla: duplicated 1 record/);
       equal(failed.exitCode, 1);
 
-      const exec = [join(ROOT, 'dist/ottla.js'), 'exec', '--duplicate', 'orders', '--'];
-      const underExec = [...exec, 'mvn', ...test('aBrokenOrder')];
+      const underExec = [...exec, ...test('aBrokenOrder')];
       const { stderr } = await project.runOrThrow(process.execPath, underExec, options);
       match(stderr, /ottla: duplicated 1 record/);
     }),

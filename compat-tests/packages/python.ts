@@ -94,6 +94,7 @@ export const parts = [
     ownTests('a broker of Python starts, fails and ends as it should', 'process'),
     uninstall,
     long(ownTests('the plugin for pytest works in projects, with xdist and under exec', 'plugin')),
+    long(ownTests('Python has the common options, also with xdist and under exec', 'options')),
     long(ownTests('Python checks a guarantee', 'delivery', 'sink')),
     {
       name: 'the Python package passes mypy --strict',

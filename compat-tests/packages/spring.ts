@@ -14,6 +14,7 @@ import {
   needs,
   type Project,
   part,
+  ROOT,
   replaceIn,
 } from './support';
 
@@ -60,7 +61,7 @@ function withoutServer({ dir }: Project): void {
 
 function withoutKafkaTest({ dir }: Project): void {
   replaceIn(join(dir, 'pom.xml'), /<!-- Only MovedTest.*?<\/dependency>/s, '');
-  const checks = ['KafkaBrokerTest', 'KafkaBrokerClassTest'].map(
+  const checks = ['KafkaBrokerTest', 'KafkaBrokerClassTest', 'UnderExecCheck'].map(
     (name) => `${CHECKS}/${name}.java`,
   );
   for (const file of [MOVED_TEST, ...checks]) fs.rmSync(join(dir, file));
@@ -103,6 +104,22 @@ const withMaven = (name: string, tests: number, change?: (project: Project) => v
     }),
 });
 
+const underExec: Case = {
+  name: '@EmbeddedOttla follows ottla exec, and the service logs in over TLS',
+  matrix: 'Spring Boot',
+  isLong: true,
+  run: () =>
+    inProject(EXAMPLE, async ({ dir, runOrThrow }) => {
+      const check = 'UnderExecCheck.java';
+      fs.cpSync(join(__dirname, 'spring', check), join(dir, CHECKS, check));
+      await useBuiltJar(dir);
+      const flags = ['--nodes=2', '--set=num.partitions=3', '--users=billing', '--tls'];
+      const maven = ['mvn', ...BATCH, '-Dtest=BillingTest,UnderExecCheck*', 'test'];
+      const args = [join(ROOT, 'dist/ottla.js'), 'exec', ...flags, '--', ...maven];
+      match((await runOrThrow(process.execPath, args, { env })).stdout, passed('7'));
+    }),
+};
+
 const withGradle: Case = {
   name: '@EmbeddedOttla works with Gradle',
   matrix: 'Spring Boot',
@@ -120,14 +137,15 @@ const withGradle: Case = {
 export const parts = [
   part(
     needs('mvn'),
-    withMaven('with Spring Boot 4', 24),
+    withMaven('with Spring Boot 4', 27),
     ...[
-      withMaven('with Spring Boot 3.5', 24, (project) => useOlderBoot(project, '3.5.16')),
-      withMaven('with Spring Boot 3.1', 24, (project) => useOlderBoot(project, '3.1.12')),
-      withMaven('with Spring Boot 2.7 and JUnit 4', 24, withJUnit4),
-      withMaven("without Kafka's server and Scala", 23, withoutServer),
-      withMaven('without spring-kafka-test', 14, withoutKafkaTest),
+      withMaven('with Spring Boot 3.5', 27, (project) => useOlderBoot(project, '3.5.16')),
+      withMaven('with Spring Boot 3.1', 27, (project) => useOlderBoot(project, '3.1.12')),
+      withMaven('with Spring Boot 2.7 and JUnit 4', 27, withJUnit4),
+      withMaven("without Kafka's server and Scala", 26, withoutServer),
+      withMaven('without spring-kafka-test', 17, withoutKafkaTest),
     ].map(long),
+    underExec,
   ),
   part(missingGradle, withGradle),
 ];

@@ -19,11 +19,13 @@ type Broker struct {
 	Brokers      []string
 	ControlURL   string
 	ControlToken string
+	Env          map[string]string
+	Error        string
 	input        io.Closer
 	process      *exec.Cmd
 }
 
-// Args are the arguments of a helper. Use it for nested objects too.
+// Args are the options of a broker or the arguments of a helper. Use it for nested objects too.
 type Args map[string]any
 
 // MarshalJSON keeps the meaning of bytes and durations. By default, the broker would get
@@ -45,9 +47,14 @@ func (args Args) MarshalJSON() ([]byte, error) {
 }
 
 // StartBroker runs `ottla start --test`. The broker also exits if this process is killed.
-func StartBroker(options ...string) (*Broker, error) {
-	program := cmp.Or(os.Getenv("OTTLA"), "ottla")
-	process := exec.Command(program, append([]string{"start", "--test"}, options...)...)
+// Under `ottla exec`, it takes the options or the broker of that command.
+func StartBroker(options Args) (*Broker, error) {
+	encoded, err := json.Marshal(options)
+	if err != nil {
+		return nil, err
+	}
+	process := exec.Command(cmp.Or(os.Getenv("OTTLA"), "ottla"), "start", "--test", "--runner=go")
+	process.Env = append(os.Environ(), "OTTLA_OPTIONS="+string(encoded))
 	process.Stderr = os.Stderr
 	input, err := process.StdinPipe()
 	if err != nil {
@@ -64,9 +71,17 @@ func StartBroker(options ...string) (*Broker, error) {
 	if err := json.NewDecoder(output).Decode(broker); err != nil {
 		return nil, fmt.Errorf("ottla printed no ready line (%w): %v", err, broker.Stop())
 	}
+	if broker.Error != "" {
+		broker.Stop()
+		return nil, fmt.Errorf("ottla could not start: %s", broker.Error)
+	}
 	if broker.APIVersion != 1 {
 		broker.Stop()
 		return nil, fmt.Errorf("ottla has API version %d, not 1", broker.APIVersion)
+	}
+	// Otherwise a service that reads these variables would use the broker of `ottla exec`.
+	for name, value := range broker.Env {
+		os.Setenv(name, value)
 	}
 	return broker, nil
 }

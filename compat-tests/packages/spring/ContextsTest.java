@@ -250,6 +250,65 @@ class ContextsTest {
         assertThat(run.property("spring.kafka.properties.schema.registry.url")).startsWith("http://");
     }
 
+    @EmbeddedOttla(port = FreePorts.FIRST)
+    static class NeedsPort extends Base {}
+
+    @TestPropertySource(properties = "another=context")
+    static class NeedsPortToo extends NeedsPort {}
+
+    @Test
+    void theAttributePortNeverFallsBackToAFreePort() throws Exception {
+        try (var other = new ServerSocket(FreePorts.FIRST, 1, InetAddress.getLoopbackAddress())) {
+            assertThatThrownBy(() -> new Run(NeedsPortInOtherFork.class)).hasStackTraceContaining("-DforkCount=1");
+        }
+        assertThat(new Run(NeedsPort.class).property(SERVERS)).isEqualTo("localhost:" + FreePorts.FIRST);
+        assertThatThrownBy(() -> new Run(NeedsPortToo.class)).hasStackTraceContaining("@DirtiesContext");
+    }
+
+    /** Spring does not load a configuration again after it has failed. */
+    @TestPropertySource(properties = "another=fork")
+    static class NeedsPortInOtherFork extends NeedsPort {}
+
+    interface Conflicts {
+        @EmbeddedOttla(count = 2, nodes = 3)
+        class Nodes extends Base {}
+
+        @EmbeddedOttla(port = 1, ports = 2)
+        class Ports extends Base {}
+
+        @EmbeddedOttla(port = 1, brokerProperties = "listeners=PLAINTEXT://localhost:2")
+        class Listeners extends Base {}
+
+        @EmbeddedOttla(nodeId = 1, brokerProperties = "broker.id=2")
+        class Ids extends Base {}
+
+        @EmbeddedOttla(partitions = 3, settings = "num.partitions=4")
+        class Partitions extends Base {}
+
+        @EmbeddedOttla(settings = "num.partitions=4", brokerProperties = "num.partitions=5")
+        class Settings extends Base {}
+
+        @EmbeddedOttla(file = "server.properties", brokerProperties = "num.partitions=5")
+        class Files extends Base {}
+    }
+
+    @Test
+    void attributesThatContradictEachOtherAreRefused() {
+        for (Class<?> testClass : Conflicts.class.getClasses()) {
+            assertThatThrownBy(() -> new Run(testClass)).hasStackTraceContaining("@EmbeddedOttla has both");
+        }
+    }
+
+    @EmbeddedOttla(topics = "a:5", nodeId = 4, export = "APP_PORT={port}")
+    static class CommonOptions extends Base {}
+
+    @Test
+    void theCommonOptionsOverrideTheDefaultsAndTheContextGetsTheVariables() {
+        Run run = new Run(CommonOptions.class);
+        assertThat(run.kafka.moveLeader("a", 4)).isEqualTo(4);
+        assertThat("localhost:" + run.property("app.port")).isEqualTo(run.kafka.bootstrapServers());
+    }
+
     @EmbeddedOttla(brokerProperties = "num.partitions=many")
     static class WrongSetting extends Base {}
 

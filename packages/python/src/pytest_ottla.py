@@ -2,23 +2,36 @@
 
 from __future__ import annotations
 
+import inspect
 import json
 import os
+import re
 import sys
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, suppress
 from importlib.machinery import ModuleSpec, PathFinder
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, Generator, Iterator, Sequence
 
 import pytest
 
 if TYPE_CHECKING:
     from ottla import Broker
+    from ottla._runner import RunnerBroker
 
 __tracebackhide__ = True
-_EARLY = pytest.StashKey["Broker"]()
-_RUNNING = pytest.StashKey["Broker"]()
+_RUNNING = pytest.StashKey["RunnerBroker"]()
+_CLEANUP = pytest.StashKey[ExitStack]()
 _LOG_START = pytest.StashKey[int]()
 _USES_KAFKA = pytest.StashKey[bool]()
+_HAS_CALLED_FIXTURE = pytest.StashKey[bool]()
+# The options of test runners, by their names in Python.
+_OPTIONS = {
+    re.sub("[A-Z]", r"_\g<0>", option["name"]).lower(): option
+    for option in json.loads((Path(__file__).parent / "ottla.libs/options.json").read_bytes())
+    if "runner" in option["entryPoints"]
+}
+# pytest 7 replaces a default of None with an empty value, but an empty list has a meaning.
+_UNSET = object()
 
 
 class _WithoutAssertionRewriting:
@@ -38,111 +51,187 @@ sys.meta_path.insert(0, _WithoutAssertionRewriting())
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    parser.addini("ottla_args", "options of the broker, as for `ottla exec`", "args")
-    parser.addini("ottla_node_id", "the id of the first node, 1 by default")
-    parser.addini("ottla_wait_timeout", "seconds after which the waits of the helpers fail")
-    parser.addini("ottla_ignore_groups", "groups that waits for idle ignore: audit,metrics-*")
-    parser.addini("ottla_ignore_topics", "topics that waits for idle ignore")
-    parser.addini("ottla_reset_quiet_period", "seconds without progress until a reset gives up")
-    parser.addini("ottla_clean", "what `kafka` removes: topics (default), messages or nothing")
     parser.addini("ottla_early", "start the broker before conftest.py is imported", "bool", False)
-    parser.getgroup("ottla").addoption(
-        "--ottla-duplicate", metavar="TOPICS", help="append each record twice: orders,payments"
-    )
+    for name, option in _OPTIONS.items():
+        unit = " (in seconds)" if option["type"] == "duration" else ""
+        ini_type: Any = "string"
+        if option["type"] in ("boolean", "reset"):
+            ini_type = "bool"
+        elif option["type"] in ("list", "lines", "topics", "users", "settings"):
+            ini_type = "linelist"
+        parser.addini(f"ottla_{name}", option["description"] + unit, ini_type, _UNSET)
 
 
-@contextmanager
-def _broker(config: pytest.Config, options: dict[str, Any]) -> Iterator[Broker]:
-    from ottla import Broker
-
-    options = {**_ini_options(config), **options}
-    args = config.getini("ottla_args")
-    of_exec = os.environ.get("OTTLA_EXEC_OPTIONS")
-    timeout = config.getini("ottla_wait_timeout")
-    if of_exec and not _needs_own_broker(config) and not options:
-        broker = Broker.connect()
-        if timeout:
-            broker.wait_timeout = float(timeout)
-    else:
-        # The broker of `ottla exec` already has the ports that its options may name.
-        inherited = json.loads(of_exec or "[]")
-        for port in ("--port", "--registry-port", "--http-port"):
-            if of_exec and (port == "--port" or any(word.startswith(port) for word in inherited)):
-                inherited.append(f"{port}=0")
-        options.setdefault("wait_timeout", float(timeout) if timeout else None)
-        broker = Broker.start(**{**options, "args": [*inherited, *args, *options.get("args", ())]})
-    with broker, pytest.MonkeyPatch.context() as patch:
-        for name, value in broker.env.items():
-            patch.setenv(name, value)
-        config.stash[_RUNNING], config.stash[_LOG_START] = broker, 0
-        yield broker
-
-
-def _ini_options(config: pytest.Config) -> dict[str, Any]:
-    options: dict[str, Any] = {}
-    for name in ("ignore_groups", "ignore_topics"):
-        if names := config.getini(f"ottla_{name}"):
-            options[name] = names.replace(",", " ").split()
-    if seconds := config.getini("ottla_reset_quiet_period"):
-        options["reset_quiet_period"] = float(seconds)
-    if node_id := config.getini("ottla_node_id"):
-        options["node_id"] = node_id
+def _read_ini(config: pytest.Config) -> dict[str, Any]:
+    """Returns the options that the ini file or `-o` sets, as arguments of `Broker.start()`."""
+    directory = config.inipath.parent if config.inipath else config.invocation_params.dir
+    options = {}
+    for name, option in _OPTIONS.items():
+        try:
+            value = config.getini(f"ottla_{name}")
+            if value is not _UNSET and value != "":
+                options[name] = _parse_ini_value(option["type"], value, directory)
+        except (TypeError, ValueError, pytest.UsageError) as error:
+            raise pytest.UsageError(f"ottla_{name} is invalid: {error}") from None
     return options
 
 
-def _needs_own_broker(config: pytest.Config) -> bool:
-    """If workers shared a broker, one would empty the topics of the other."""
-    has_options = bool(config.getini("ottla_args") or _ini_options(config))
-    return "PYTEST_XDIST_WORKER" in os.environ or "OTTLA_DUPLICATE" in os.environ or has_options
+def _parse_ini_value(option_type: str, value: Any, directory: Path) -> object:
+    if option_type == "integer":
+        return int(value)
+    if option_type == "duration":
+        return float(value)
+    if option_type == "path":
+        return directory / value
+    if option_type == "ports":
+        ports = [int(port) for port in _split_list(value)]
+        return ports[0] if len(ports) == 1 else ports
+    if option_type in ("list", "topics", "users"):
+        return _split_list(value)
+    if option_type == "settings":
+        return _parse_settings(value)
+    return value
 
 
-def _export_duplicate(config: pytest.Config, topics: str | None) -> None:
-    """The variable also reaches the brokers that tests start themselves."""
-    if topics:
-        patch = pytest.MonkeyPatch()
-        patch.setenv("OTTLA_DUPLICATE", topics)
-        config.add_cleanup(patch.undo)
+def _split_list(value: str | list[object]) -> list[str]:
+    text = value if isinstance(value, str) else " ".join(map(str, value))
+    return text.replace(",", " ").split()
+
+
+def _parse_settings(lines: list[str]) -> dict[str, str]:
+    settings = {}
+    for line in lines:
+        name, separator, value = line.partition("=")
+        if not separator:
+            raise ValueError(f"write one name=value in each line, not {line!r}.")
+        settings[name.strip()] = value.strip()
+    return settings
+
+
+def _reject_unknown_keys(config: pytest.Config) -> None:
+    """pytest would only warn. It has no public list of these keys."""
+    for key in sorted(getattr(config, "_get_unknown_ini_keys", list)()):
+        if key.startswith(("ottla_", "ottla-")):
+            from difflib import get_close_matches
+
+            similar = get_close_matches(key[len("ottla_") :], [*_OPTIONS, "early"], cutoff=0.75)
+            advice = f"Did you mean ottla_{similar[0]}?" if similar else "See `pytest --help`."
+            raise pytest.UsageError(f"ottla has no option {key}. {advice}")
+
+
+def _start(config: pytest.Config, fixture_options: dict[str, Any]) -> RunnerBroker:
+    """Keeps a broker that was started early if it has these options, and replaces it otherwise."""
+    from ottla._runner import RunnerBroker
+
+    ini_options = _read_ini(config)
+    options = {**ini_options, **fixture_options}
+    if "settings" in ini_options:
+        options["settings"] = {**ini_options["settings"], **(options["settings"] or {})}
+    if _RUNNING in config.stash and config.stash[_RUNNING].options == options:
+        return config.stash[_RUNNING]
+    _stop(config)
+    running = RunnerBroker("pytest", options)
+    cleanup = ExitStack()
+    cleanup.callback(running.stop)
+    config.add_cleanup(cleanup.close)
+    patch = cleanup.enter_context(pytest.MonkeyPatch.context())
+    for name, value in running.broker.env.items():
+        patch.setenv(name, value)
+    config.stash[_RUNNING] = running
+    config.stash[_CLEANUP] = cleanup
+    config.stash[_LOG_START] = 0
+    return running
+
+
+def _stop(config: pytest.Config) -> None:
+    if _RUNNING in config.stash:
+        del config.stash[_RUNNING]
+        config.stash[_CLEANUP].close()
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
-    _export_duplicate(early_config, early_config.known_args_namespace.ottla_duplicate)
     # Under `ottla exec`, the application may read the variables as soon as it is imported.
-    replaces_exec = "OTTLA_EXEC_OPTIONS" in os.environ and _needs_own_broker(early_config)
-    if replaces_exec or early_config.getini("ottla_early"):
+    may_replace_exec = "OTTLA_EXEC_OPTIONS" in os.environ and (
+        "PYTEST_XDIST_WORKER" in os.environ or _read_ini(early_config)
+    )
+    if may_replace_exec or early_config.getini("ottla_early"):
         from ottla import OttlaError
 
-        stack = ExitStack()
-        early_config.add_cleanup(stack.close)
         try:
-            early_config.stash[_EARLY] = stack.enter_context(_broker(early_config, {}))
+            _start(early_config, {})
         except OttlaError as error:
             raise pytest.UsageError(error) from None
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    # If a conftest.py loads this plugin, the hook above does not run.
-    _export_duplicate(config, config.option.ottla_duplicate)
+    _reject_unknown_keys(config)
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_xdist_setupnodes(config: pytest.Config, specs: Sequence[object]) -> None:
+    """Runs in xdist's main process, which has no tests, before it starts the workers."""
+    # A worker may need the port of this broker.
+    _stop(config)
+    if options := _read_ini(config):
+        from ottla import ArgumentError
+        from ottla._runner import check_options
+
+        # The fixture may add `shared`. In that case, the workers check the complete options.
+        workers = 1 if _find_options_fixtures(config) else len(specs)
+        try:
+            check_options(options, workers)
+        except ArgumentError as error:
+            raise pytest.UsageError(error) from None
+
+
+def _find_options_fixtures(config: pytest.Config) -> list[Any]:
+    """Returns the functions that override `ottla_options` in the conftest.py files so far."""
+    modules = filter(inspect.ismodule, config.pluginmanager.get_plugins())
+    fixtures = [getattr(module, "ottla_options", ottla_options) for module in modules]
+    return [inspect.unwrap(fixture) for fixture in fixtures if fixture is not ottla_options]
+
+
+def pytest_collectstart(collector: pytest.Collector) -> None:
+    """Under `ottla exec`, starts the broker of `ottla_options` before the tests are imported."""
+    config = collector.config
+    if "OTTLA_EXEC_OPTIONS" not in os.environ or not isinstance(collector, pytest.Module):
+        return
+    functions = _find_options_fixtures(config)
+    if len(functions) != 1 or _HAS_CALLED_FIXTURE in config.stash or config.getini("ottla_early"):
+        return
+    # pytest runs fixtures only after the collection, but a plain function does not need pytest.
+    [function] = functions
+    if inspect.signature(function).parameters or inspect.isgeneratorfunction(function):
+        return
+    config.stash[_HAS_CALLED_FIXTURE] = True
+    # `kafka_session` repeats both calls, and then pytest reports the error with its test.
+    with suppress(Exception, pytest.skip.Exception):
+        _start(config, function())
 
 
 @pytest.fixture(scope="session")
 def ottla_options() -> dict[str, Any]:
-    """The arguments of `ottla.Broker.start()`. Override this fixture in your top conftest.py."""
+    """The arguments of `ottla.Broker.start()`, and also `shared` and `reset_before_each`.
+
+    Override this fixture in your top conftest.py. Its options override those of the ini file.
+    """
     return {}
 
 
 @pytest.fixture(scope="session")
 def kafka_session(pytestconfig: pytest.Config, ottla_options: dict[str, Any]) -> Iterator[Broker]:
     """The broker of this process, never cleaned. Sets KAFKA_BOOTSTRAP_SERVERS and the like."""
-    early = pytestconfig.stash.get(_EARLY, None)
-    if early and not ottla_options:
-        yield early
-        early._check_faults()
-    elif pytestconfig.getini("ottla_early"):
-        raise pytest.UsageError("ottla_options cannot be used with ottla_early. Use ottla_args.")
+    if ottla_options and pytestconfig.getini("ottla_early"):
+        raise pytest.UsageError("With ottla_early, move ottla_options to the ini file.")
+    early = pytestconfig.stash.get(_RUNNING, None)
+    running = _start(pytestconfig, ottla_options)
+    yield running.broker
+    # Clients that were created during the imports need an early broker until the end.
+    if running is early:
+        running.check_faults()
     else:
-        with _broker(pytestconfig, ottla_options) as broker:
-            yield broker
+        _stop(pytestconfig)
 
 
 @pytest.fixture
@@ -156,23 +245,11 @@ def kafka(kafka_session: Broker, _ottla_clean: None) -> Broker:
 
 @pytest.fixture
 def _ottla_clean(kafka_session: Broker, request: pytest.FixtureRequest) -> Iterator[None]:
-    from ottla import FailedError
-
-    clean = request.config.getini("ottla_clean") or "topics"
-    if clean not in ("topics", "messages", "nothing"):
-        raise pytest.UsageError(f"ottla_clean must be topics, messages or nothing, not {clean}.")
-    if clean != "nothing":
-        kafka_session.reset()
-    kafka_session._start_test()
+    running = request.config.stash[_RUNNING]
+    running.start_test()
     request.node.stash[_USES_KAFKA] = True
     yield
-    # A test that has failed or was skipped must not pass its unused faults on to the next one.
-    with suppress(FailedError):
-        kafka_session._check_faults()
-    kafka_session.remove_faults()
-    # Fixtures with a wider scope run before the next `kafka`, and must find a clean broker too.
-    if clean != "nothing":
-        kafka_session.reset(delete_topics="new" if clean == "topics" else False)
+    running.end_test()
 
 
 @pytest.fixture(autouse=True)
@@ -186,15 +263,15 @@ def _ottla_clean_first(request: pytest.FixtureRequest) -> None:
 def pytest_runtest_call(item: pytest.Item) -> None:
     """Runs after a test that has passed. In a fixture, this would count as an error."""
     __tracebackhide__ = False  # Otherwise pytest adds a note that the whole traceback is hidden.
-    broker = item.config.stash.get(_RUNNING, None)
-    if broker is None:
+    running = item.config.stash.get(_RUNNING, None)
+    if running is None:
         return
     from ottla import FailedError
 
     try:
         if _USES_KAFKA in item.stash:
-            broker._check_faults()
-        broker.aio._check_awaits()
+            running.check_faults()
+        running.broker.aio._check_awaits()
     except FailedError as error:
         raise pytest.fail.Exception(str(error), pytrace=False) from None
 
@@ -206,7 +283,7 @@ def pytest_runtest_makereport(
     """Adds the broker's log to a failure."""
     stash = item.config.stash
     if _RUNNING in stash:
-        log = stash[_RUNNING].log
+        log = stash[_RUNNING].broker.log
         item.add_report_section(call.when, "log of ottla", log[stash[_LOG_START] :])
         stash[_LOG_START] = len(log)
     yield

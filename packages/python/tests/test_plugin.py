@@ -1,17 +1,10 @@
 """The fixtures and the base class, each in a project of its own."""
 
-import os
 import sys
 
 import pytest
 
-
-@pytest.fixture(autouse=True)
-def without_the_outer_broker(monkeypatch):
-    for name in list(os.environ):
-        if name.startswith(("KAFKA_", "OTTLA_", "PYTEST_XDIST")) and name != "OTTLA_NODE":
-            monkeypatch.delenv(name)
-    monkeypatch.setenv("OTTLA_WAIT_TIMEOUT", "60000")
+pytestmark = pytest.mark.usefixtures("without_the_outer_broker")
 
 
 def test_other_tests_neither_import_ottla_nor_lose_their_own_fixture_kafka(pytester):
@@ -60,18 +53,6 @@ def test_each_test_starts_clean_and_wider_fixtures_keep_working(pytester):
     pytester.runpytest().assert_outcomes(passed=3)
 
 
-@pytest.mark.parametrize("clean, count", [("messages", 0), ("nothing", 1)])
-def test_ottla_clean_keeps_more(pytester, clean, count):
-    pytester.makepyfile(f"""
-        def test_first(kafka):
-            kafka.produce("t", value="a")
-
-        def test_second(kafka):
-            assert len(kafka.messages("t")) == {count}
-    """)
-    pytester.runpytest("-o", f"ottla_clean={clean}").assert_outcomes(passed=2)
-
-
 def test_a_failure_is_short_has_the_log_and_spares_the_next_test(pytester):
     pytester.makepyfile("""
         import asyncio
@@ -108,9 +89,9 @@ def test_a_failure_is_short_has_the_log_and_spares_the_next_test(pytester):
 
 def test_wrong_options_show_the_message_of_the_broker(pytester):
     pytester.makepyfile("def test(kafka): pass")
-    result = pytester.runpytest("-o", "ottla_args=--nodes many")
+    result = pytester.runpytest("-o", "ottla_nodes=500")
     result.assert_outcomes(errors=1)
-    result.stdout.fnmatch_lines(["E*--nodes*many*"])
+    result.stdout.fnmatch_lines(["E*nodes*500*"])
 
 
 def test_ottla_node_id_can_be_0_also_for_an_early_broker(pytester):
@@ -138,7 +119,7 @@ TWO_WORKERS = ["-n", "2", "--dist", "each"]
 
 
 def test_each_worker_has_its_own_broker_before_the_imports(pytester):
-    pytester.makeini("[pytest]\nottla_early = true\nottla_args = --topics orders:6")
+    pytester.makeini("[pytest]\nottla_early = true\nottla_topics = orders:6")
     pytester.makeconftest("import os; os.environ['KAFKA_BOOTSTRAP_SERVERS']")
     pytester.makepyfile(READS_AT_IMPORT)
     pytester.runpytest_subprocess(*TWO_WORKERS).assert_outcomes(passed=2)
@@ -156,14 +137,14 @@ def test_the_options_of_ottla_exec_apply(pytester, workers, count):
 @pytest.mark.parametrize(
     "command",
     [
-        "pytest --ottla-duplicate orders,other",
-        "pytest --ottla-duplicate orders -n 1 -o ottla_early=true",
-        "ottla exec -- PYTHON -m pytest --ottla-duplicate orders",
+        "pytest -o ottla_duplicate=orders,other",
+        "pytest -o ottla_duplicate=orders -n 1 -o ottla_early=true",
+        "ottla exec -- PYTHON -m pytest -o ottla_duplicate=orders",
         "ottla exec --duplicate orders -- PYTHON -m pytest",
         "ottla exec --duplicate orders -- PYTHON -m pytest -n 1",
     ],
 )
-def test_each_broker_of_a_run_duplicates_records_and_says_so(pytester, command):
+def test_only_the_broker_of_the_fixtures_duplicates_records_and_says_so(pytester, command):
     pytester.makepyfile("""
         from ottla import Broker
 
@@ -173,7 +154,8 @@ def test_each_broker_of_a_run_duplicates_records_and_says_so(pytester, command):
 
         def test_own_broker():
             with Broker.start() as kafka:
-                test_fixture(kafka)
+                kafka.produce("orders", value="tea")
+                assert len(kafka.messages("orders")) == 1
 
         def test_without_records(kafka):
             pass
@@ -181,7 +163,7 @@ def test_each_broker_of_a_run_duplicates_records_and_says_so(pytester, command):
     words = [word.replace("PYTHON", sys.executable) for word in command.split()]
     result = pytester.run(sys.executable, "-m", *words)
     result.assert_outcomes(passed=3)
-    result.stderr.fnmatch_lines(["ottla: duplicated [12] record*"])
+    result.stderr.fnmatch_lines(["ottla: duplicated 1 record*"])
     assert result.ret == 0
 
 

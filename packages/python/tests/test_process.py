@@ -69,7 +69,7 @@ def test_node_id_host_and_port_are_those_of_the_first_node(ids):
 
 
 def test_an_invalid_node_id_is_rejected():
-    with pytest.raises(NotRunningError, match=r"node\.id"):
+    with pytest.raises(NotRunningError, match="node_id must be an integer"):
         Broker.start(node_id="first")
 
 

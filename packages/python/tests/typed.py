@@ -9,6 +9,8 @@ from ottla import Broker, Group, GuaranteeReport, Message, Sink
 
 
 async def types(kafka: Broker) -> None:
+    Broker.start(topics=["orders"], wait_timeout=1)
+    Broker.start(brokers=3)  # type: ignore[call-arg]
     kafka.produce("orders", [{"key": "a", "value": {"id": 1}}])
     assert_type(await kafka.aio.wait_for_messages("a", where=lambda m: m.offset > 0), List[Message])
     assert_type(await kafka.aio.wait_for_group("billing", timeout=1), Group)

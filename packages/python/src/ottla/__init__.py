@@ -3,6 +3,7 @@
 from ._broker import AsyncHelpers, Broker, Fault, Hold
 from ._check import Sink
 from ._errors import ArgumentError, FailedError, NotRunningError, OttlaError, WaitTimeoutError
+from ._options import BrokerOptions
 from ._types import (
     Diagnosis,
     Explanation,
@@ -22,6 +23,7 @@ __all__ = [
     "ArgumentError",
     "AsyncHelpers",
     "Broker",
+    "BrokerOptions",
     "Diagnosis",
     "Explanation",
     "FailedError",

@@ -29,6 +29,7 @@ from urllib.parse import urlsplit
 from ._arguments import milliseconds, new_message, selector, to_json, with_timestamp
 from ._check import Check, Sink
 from ._errors import ArgumentError, FailedError, NotRunningError, OttlaError, WaitTimeoutError
+from ._options import BrokerOptions, encode_options
 from ._process import Process
 from ._types import (
     Explanation,
@@ -95,60 +96,16 @@ class Broker:
         self._broker_timeout_ms = info["waitTimeout"]
 
     @classmethod
-    def start(
-        cls,
-        *,
-        topics: Iterable[str] = (),
-        settings: Mapping[str, str | float] | None = None,
-        nodes: int | None = None,
-        node_id: int | None = None,
-        port: int | None = None,
-        registry: bool | str = False,
-        strict: bool = False,
-        users: Iterable[str] = (),
-        tls: bool = False,
-        console: bool = False,
-        export: Iterable[str] = (),
-        file: str | os.PathLike[str] | None = None,
-        log_level: Literal["debug", "info", "warn", "error"] | None = None,
-        wait_timeout: Seconds = None,
-        ignore_groups: Iterable[str] = (),
-        ignore_topics: Iterable[str] = (),
-        reset_quiet_period: Seconds = None,
-        args: Iterable[str] = (),
-    ) -> Broker:
-        """Starts a broker in memory. Use it in `with`, or call `stop()`. Raises NotRunningError.
+    def start(cls, **options: Unpack[BrokerOptions]) -> Broker:
+        """Starts a broker: `Broker.start(topics=["orders:6"])`. Use it in `with`, or call `stop()`.
 
-        The options are those of `ottla exec --help`, and `args` takes any of them as arguments.
-        `topics` are strings like "orders:6". `registry` can be the URL of another schema registry.
-        `node_id` sets `node.id`: the id of the first node, 1 by default. The others count up.
-        `users` are names, which get passwords. `export` adds variable names to `env`.
-        `ignore_groups` and `ignore_topics` apply to every wait for idle, and `reset_quiet_period`
-        is the default `quiet_period` of `reset()`.
+        `help(ottla.BrokerOptions)` lists the options. It inherits none from `ottla exec`. Raises
+        ArgumentError for an unknown option, and NotRunningError with the broker's own message.
         """
-        timeout = milliseconds("wait_timeout", wait_timeout)
-        flags = {"registry": registry is True, "strict": strict, "tls": tls, "console": console}
-        values: list[tuple[str, object]] = [
-            ("topics", ",".join(_listed(topics)) or None),
-            ("nodes", nodes),
-            ("port", port),
-            ("registry-url", registry if isinstance(registry, str) else None),
-            ("file", file),
-            ("log-level", log_level),
-            ("ignore-groups", ",".join(_listed(ignore_groups)) or None),
-            ("ignore-topics", ",".join(_listed(ignore_topics)) or None),
-            ("reset-quiet-period", milliseconds("reset_quiet_period", reset_quiet_period, 60)),
-            *(("user", name) for name in _listed(users)),
-            *(("export", name) for name in _listed(export)),
-        ]
-        if node_id is not None:
-            settings = {**(settings or {}), "node.id": node_id}
-        for name, value in (settings or {}).items():
-            text = value if isinstance(value, str) else to_json(value, name)
-            values.append(("set", f"{name}={text}"))
-        argv = [*_listed(args), *(f"--{name}" for name, is_on in flags.items() if is_on)]
-        argv += [f"--{name}={one}" for name, one in values if one is not None]
-        process = Process(argv, timeout)
+        return cls._from_process(Process(encode_options(options)))
+
+    @classmethod
+    def _from_process(cls, process: Process) -> Broker:
         return cls(process.ready["controlUrl"], process.ready["controlToken"], _process=process)
 
     @classmethod

@@ -11,11 +11,14 @@ import sys
 import tempfile
 import threading
 from pathlib import Path
+from typing import Sequence
 
 from ._errors import NotRunningError
+from ._options import translate_option_names
 from ._wording import in_python
 
 __tracebackhide__ = True
+_STOP_TIMEOUT_SECONDS = 10
 _advice: list[str] = []
 
 
@@ -47,16 +50,14 @@ def command(*arguments: str) -> list[str]:
 class Process:
     """The broker also exits by itself if this process is killed."""
 
-    def __init__(self, options: list[str], wait_timeout_ms: int | None) -> None:
+    def __init__(self, options_json: str, flags: Sequence[str] = ()) -> None:
         self._owner = os.getpid()
         self._lock = threading.Lock()
         self._log = ""
-        argv = command("start", "--test", *options)
-        if topics := os.environ.get("OTTLA_DUPLICATE"):
-            argv.append(f"--duplicate={topics}")
+        self._is_shared = any(flag.startswith("--shared=") for flag in flags)
+        argv = command("start", "--test", *flags)
         env = {name: value for name, value in os.environ.items() if name != "NODE_OPTIONS"}
-        if wait_timeout_ms is not None:
-            env["OTTLA_WAIT_TIMEOUT"] = str(wait_timeout_ms)
+        env["OTTLA_OPTIONS"] = options_json
         # Unlike a pipe, a file never fills, and has each line as soon as the broker has written it.
         with tempfile.NamedTemporaryFile(prefix="ottla-") as log:
             pipe = subprocess.PIPE
@@ -72,12 +73,18 @@ class Process:
         try:
             line = self._child.stdout.readline().decode(errors="replace")
             if not line.startswith('{"ready":true'):
-                problem = self.exit_reason(wait=5) or "It did not report that it is ready."
-                raise NotRunningError(f"ottla could not start. {problem}\n{line}".strip())
+                problem = translate_option_names(self._describe_failed_start(line))
+                raise NotRunningError(f"ottla could not start. {problem}")
         except BaseException:
             self.stop()
             raise
         self.ready = json.loads(line)
+
+    def _describe_failed_start(self, line: str) -> str:
+        if line.startswith('{"ready":false'):
+            return in_python(json.loads(line)["error"])
+        problem = self.exit_reason(wait=5) or "It did not report that it is ready."
+        return f"{problem}\n{line}".strip()
 
     def log(self) -> str:
         with self._lock:
@@ -111,14 +118,18 @@ class Process:
         with self._lock:
             if not self.is_owned:
                 return
-            atexit.unregister(self.stop)
             if os.name != "nt":  # A forked child may keep the broker's standard input open.
                 self._child.terminate()
             try:
-                self._child.communicate(timeout=10)
+                self._child.communicate(timeout=_STOP_TIMEOUT_SECONDS)
             except subprocess.TimeoutExpired:
-                self._child.kill()
-                self._child.communicate()
+                # A shared broker exits by itself when the last worker has finished.
+                if not self._is_shared:
+                    self._child.kill()
+                    self._child.communicate()
+            # Python warns if it collects the object of a running child, so atexit keeps that.
+            if self._child.returncode is not None:
+                atexit.unregister(self.stop)
             self._read_log()
             self._reader.close()
         for line in filter(is_advice, self._log.splitlines()):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import atexit
 import os
 import sys
 import unittest
@@ -10,6 +11,20 @@ from unittest import mock
 
 from ._broker import Broker
 from ._process import is_advice
+from ._runner import RunnerBroker
+
+# These brokers run until Python exits.
+_shared_brokers: list[RunnerBroker] = []
+
+
+def _find_or_start_shared(options: Mapping[str, Any]) -> RunnerBroker:
+    for running in _shared_brokers:
+        if running.options == options:
+            return running
+    running = RunnerBroker("unittest", options)
+    _shared_brokers.append(running)
+    atexit.register(_print_log, running.broker)
+    return running
 
 
 def _print_log(broker: Broker) -> None:
@@ -20,18 +35,25 @@ def _print_log(broker: Broker) -> None:
 class KafkaTestCase(unittest.TestCase):
     """Gives the class a broker, `kafka_class`, and each test the same one as a clean `kafka`.
 
-    `kafka_options` are the arguments of `Broker.start()`. Call `super()` first in `setUpClass` and
-    `setUp`. For asyncio, write `class Tests(KafkaTestCase, unittest.IsolatedAsyncioTestCase)`.
+    `kafka_options` are the arguments of `Broker.start()`, and also `reset_before_each` (True by
+    default) and `shared`, which gives all classes with equal options one broker without resets.
+    Call `super()` first in `setUpClass` and `setUp`. For asyncio, write
+    `class Tests(KafkaTestCase, unittest.IsolatedAsyncioTestCase)`.
     """
 
     kafka_options: ClassVar[Mapping[str, Any]] = {}
     kafka_class: ClassVar[Broker]
+    _ottla: ClassVar[RunnerBroker]
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.kafka_class = Broker.start(**cls.kafka_options)
-        cls.addClassCleanup(_print_log, cls.kafka_class)
-        cls.addClassCleanup(cls.kafka_class.stop)
+        if cls.kafka_options.get("shared"):
+            cls._ottla = _find_or_start_shared(cls.kafka_options)
+        else:
+            cls._ottla = RunnerBroker("unittest", cls.kafka_options)
+            cls.addClassCleanup(_print_log, cls._ottla.broker)
+            cls.addClassCleanup(cls._ottla.stop)
+        cls.kafka_class = cls._ottla.broker
         variables = mock.patch.dict(os.environ, cls.kafka_class.env)
         variables.start()
         cls.addClassCleanup(variables.stop)
@@ -39,8 +61,7 @@ class KafkaTestCase(unittest.TestCase):
 
     def setUp(self) -> None:
         self.kafka = self.kafka_class
-        self.kafka.reset()
-        self.kafka._start_test()
-        self.addCleanup(self.kafka.reset, delete_topics="new")
-        self.addCleanup(self.kafka._check_faults)
+        self._ottla.start_test()
+        self.addCleanup(self._ottla.end_test)
+        self.addCleanup(self._ottla.check_faults)
         super().setUp()

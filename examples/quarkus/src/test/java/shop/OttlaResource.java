@@ -3,6 +3,7 @@ package shop;
 import dev.ottla.Ottla;
 import io.quarkus.test.common.QuarkusTestResource;
 import io.quarkus.test.common.QuarkusTestResourceLifecycleManager;
+import java.util.HashMap;
 import java.util.Map;
 
 @QuarkusTestResource(OttlaResource.class)
@@ -11,8 +12,10 @@ public class OttlaResource implements QuarkusTestResourceLifecycleManager {
 
     @Override
     public Map<String, String> start() {
-        kafka = Ottla.builder().topics("orders", "invoices").start();
-        return Map.of("kafka.bootstrap.servers", kafka.bootstrapServers());
+        kafka = Ottla.builder().topics("orders", "invoices").startFor("quarkus");
+        var properties = new HashMap<String, String>();
+        kafka.clientProperties().forEach((name, value) -> properties.put("kafka." + name, value.toString()));
+        return properties;
     }
 
     @Override

@@ -11,8 +11,10 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutionException;
@@ -37,21 +39,31 @@ final class BrokerProcess {
     private final CompletableFuture<Void> endOfOutput = new CompletableFuture<>();
     private volatile boolean isStopped;
 
-    private BrokerProcess(List<String> flags) throws IOException {
+    private BrokerProcess(List<String> flags, Map<String, Object> options, Map<String, Object> defaults) throws IOException {
         var arguments = new ArrayList<>(command());
-        if (Log.LOGGER.isLoggable(DEBUG)) arguments.add("--log-level=debug");
         arguments.addAll(flags);
-        String duplicatedTopics = setting("ottla.duplicate");
-        if (duplicatedTopics != null) arguments.add("--duplicate=" + duplicatedTopics);
-        process = NodeJs.launch(arguments);
+        var allDefaults = new HashMap<>(defaults);
+        if (Log.LOGGER.isLoggable(DEBUG)) allDefaults.put("logLevel", "debug");
+        var variables = Map.of("OTTLA_OPTIONS", toAsciiJson(options), "OTTLA_DEFAULT_OPTIONS", toAsciiJson(allDefaults));
+        process = NodeJs.launch(arguments, variables);
         var reader = new Thread(this::readOutput, "ottla-" + process.pid());
         reader.setDaemon(true);
         reader.start();
     }
 
-    static Control start(List<String> flags) {
+    /** Java encodes variables with the charset of the locale, which is often ASCII in CI. */
+    private static String toAsciiJson(Map<String, Object> options) {
+        var json = new StringBuilder();
+        for (char character : Json.tree(options).toString().toCharArray()) {
+            if (character < 128) json.append(character);
+            else json.append(String.format("\\u%04x", (int) character));
+        }
+        return json.toString();
+    }
+
+    static Ottla start(List<String> flags, Map<String, Object> options, Map<String, Object> defaults) {
         try {
-            var broker = new BrokerProcess(flags);
+            var broker = new BrokerProcess(flags, options, defaults);
             // This prepares Gson while Node.js starts.
             Json.RESULTS.getAdapter(Results.Info.class);
             String line = broker.readyLine.completeOnTimeout(null, 120, SECONDS).join();
@@ -61,7 +73,12 @@ final class BrokerProcess {
                 throw new IllegalStateException("ottla did not become ready. " + state);
             }
             var ready = JsonParser.parseString(line).getAsJsonObject();
-            return new Control(ready.get("controlUrl").getAsString(), ready.get("controlToken").getAsString(), broker, ready);
+            if (!ready.get("ready").getAsBoolean()) {
+                broker.stop();
+                throw new IllegalStateException("ottla cannot start. " + ready.get("error").getAsString());
+            }
+            var control = new Control(ready.get("controlUrl").getAsString(), ready.get("controlToken").getAsString(), broker, ready);
+            return new Ottla(control, null);
         } catch (IOException error) {
             throw new IllegalStateException("ottla cannot start. " + error.getMessage(), error);
         }
@@ -97,7 +114,7 @@ final class BrokerProcess {
     private void readOutput() {
         try (var lines = process.inputReader(UTF_8)) {
             for (String line; (line = lines.readLine()) != null; ) {
-                if (line.startsWith("{\"ready\":true") && readyLine.complete(line)) continue;
+                if (line.startsWith("{\"ready\":") && readyLine.complete(line)) continue;
                 log.add(line);
                 if (log.size() > KEPT_LINES) log.remove();
                 // Such a line is advice for the author of the tests, even if they pass.

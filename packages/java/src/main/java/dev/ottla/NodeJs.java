@@ -65,9 +65,10 @@ final class NodeJs {
     }
 
     /** Starts a command without the options that the user's own Node.js project may have set. */
-    static Process launch(List<String> command) throws IOException {
+    static Process launch(List<String> command, Map<String, String> variables) throws IOException {
         var builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().remove("NODE_OPTIONS");
+        builder.environment().putAll(variables);
         return builder.start();
     }
 
@@ -99,7 +100,7 @@ final class NodeJs {
 
     /** This takes a few milliseconds once for each JVM, and also finds broken shims. */
     private String checked(String program) throws IOException, InterruptedException {
-        var process = launch(List.of(program, "--version"));
+        var process = launch(List.of(program, "--version"), Map.of());
         try {
             if (!process.waitFor(30, SECONDS)) throw new IOException(program + " --version did not exit within 30 seconds.");
             String output = new String(process.getInputStream().readAllBytes(), UTF_8).strip();

@@ -12,11 +12,10 @@ import dev.ottla.Results.Request;
 import dev.ottla.Results.SchemaVersion;
 import dev.ottla.Results.Snapshot;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 
 /**
  * A Kafka-compatible broker for tests, with its helpers. Get one from {@link OttlaTest}, {@link
@@ -31,72 +30,14 @@ public final class Ottla implements AutoCloseable {
     /** Null stands for the broker's default. */
     private final Duration timeout;
 
-    private Ottla(Control control, Duration timeout) {
+    Ottla(Control control, Duration timeout) {
         this.control = control;
         this.timeout = timeout;
     }
 
-    /** Collects the options of a new broker. They are those of {@code ottla exec}. */
-    public static final class Builder {
-        final List<String> flags = new ArrayList<>();
-
-        private Builder() {}
-
-        /** Topics that always exist, as {@code "orders"}, or {@code "orders:6"} for 6 partitions. */
-        public Builder topics(String... topics) { return list("--topics", topics); }
-
-        /** A setting of Kafka's brokers, such as {@code num.partitions}. */
-        public Builder setting(String name, Object value) { return arguments("--set", name + "=" + value); }
-
-        /** The number of brokers, by default one. Their ids count up from 1, or from the setting {@code node.id}. */
-        public Builder nodes(int count) { return arguments("--nodes=" + count); }
-
-        /** The port of the first broker. The others take the ports after it. By default, all take free ones. */
-        public Builder port(int port) { return arguments("--port=" + port); }
-
-        /** The port of each broker, where 0 stands for a free one. */
-        public Builder ports(int... ports) {
-            return arguments("--port=" + String.join(",", IntStream.of(ports).mapToObj(String::valueOf).toList()));
-        }
-
-        /** Whether a schema registry runs too. */
-        public Builder registry(boolean isOn) { return isOn ? arguments("--registry") : this; }
-
-        /** Whether the broker behaves as strictly, and rebalances as slowly, as Apache Kafka. */
-        public Builder strict(boolean isOn) { return isOn ? arguments("--strict") : this; }
-
-        /** Groups that waits for idle ignore, such as one that never commits. A name can contain {@code *}. */
-        public Builder ignoreGroups(String... groups) { return list("--ignore-groups", groups); }
-
-        /** The same for the records of these topics. */
-        public Builder ignoreTopics(String... topics) { return list("--ignore-topics", topics); }
-
-        /** The default quiet period of {@link Ottla#reset(Duration, Delete...)}. */
-        public Builder resetQuietPeriod(Duration period) { return arguments("--reset-quiet-period=" + period.toMillis()); }
-
-        /** Further options of the command, such as {@code "--user", "alice"}. */
-        public Builder arguments(String... arguments) {
-            flags.addAll(List.of(arguments));
-            return this;
-        }
-
-        /**
-         * Starts the broker as a child process, which exits with {@link Ottla#close()} or with this JVM.
-         *
-         * @throws IllegalStateException with the broker's own message, or if there is no Node.js
-         */
-        public Ottla start() {
-            return new Ottla(BrokerProcess.start(flags), null);
-        }
-
-        private Builder list(String flag, String... names) {
-            return names.length == 0 ? this : arguments(flag, String.join(",", names));
-        }
-    }
-
     /** The options for a new broker: {@code Ottla.builder().topics("orders").start()}. */
-    public static Builder builder() {
-        return new Builder();
+    public static OttlaBuilder builder() {
+        return new OttlaBuilder();
     }
 
     /** Uses the control port of a running broker. {@link #close()} leaves that broker running. */
@@ -111,7 +52,7 @@ public final class Ottla implements AutoCloseable {
 
     /**
      * The same broker with another timeout: {@code kafka.withTimeout(ofSeconds(30)).waitForIdle()}.
-     * The default is 12 seconds, 20 for a strict broker, or the milliseconds in OTTLA_WAIT_TIMEOUT. It is 45
+     * The default is the option {@link OttlaBuilder#waitTimeout}. It is 45
      * seconds for {@link #redeliver}, {@link #rebalance} and each step of {@link #checkGuarantee}.
      */
     public Ottla withTimeout(Duration timeout) {
@@ -129,6 +70,33 @@ public final class Ottla implements AutoCloseable {
 
     /** Environment variables for a child process, such as KAFKA_BOOTSTRAP_SERVERS. */
     public Map<String, String> env() { return info().env(); }
+
+    /**
+     * The settings that Kafka's Java clients need: {@code bootstrap.servers} and, with the options {@code users} and
+     * {@code tls}, the login of the first user and the certificate to trust. The map is a copy that you can add to.
+     */
+    public Map<String, Object> clientProperties() {
+        var properties = new HashMap<String, Object>();
+        properties.put("bootstrap.servers", bootstrapServers());
+        String protocol = env().get("KAFKA_SECURITY_PROTOCOL");
+        if (protocol != null) properties.put("security.protocol", protocol);
+        String user = env().get("KAFKA_SASL_USERNAME");
+        if (user != null) {
+            properties.put("sasl.mechanism", "PLAIN");
+            properties.put("sasl.jaas.config", "org.apache.kafka.common.security.plain.PlainLoginModule required"
+                    + " username=" + quote(user) + " password=" + quote(env().get("KAFKA_SASL_PASSWORD")) + ";");
+        }
+        String certificate = env().get("KAFKA_SSL_CA_LOCATION");
+        if (certificate != null) {
+            properties.put("ssl.truststore.type", "PEM");
+            properties.put("ssl.truststore.location", certificate);
+        }
+        return properties;
+    }
+
+    private static String quote(String text) {
+        return '"' + text.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
+    }
 
     /** Creates topics, given as {@code "orders"} or {@code "orders:6"}. Fails if one exists. */
     public void createTopics(String... topics) {

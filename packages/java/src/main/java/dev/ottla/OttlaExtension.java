@@ -7,13 +7,13 @@ import static org.junit.platform.commons.support.ReflectionSupport.findFields;
 import dev.ottla.Ottla.Delete;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -41,7 +41,14 @@ final class OttlaExtension
     }
 
     /** Tests with equal keys can use the same broker. */
-    private record Key(List<String> flags) {}
+    private record Key(Map<String, Object> options) {
+        /** Whether the broker may have a port or a directory that a broker with other options needs too. */
+        boolean isExclusive() {
+            boolean hasListeners = options.get("settings") instanceof Map<?, ?> settings && settings.containsKey("listeners");
+            return hasListeners
+                    || Stream.of("port", "registryPort", "httpPort", "dataDir", "file", "env").anyMatch(options::containsKey);
+        }
+    }
 
     /** Only the test that holds the lock may use the broker. */
     private record Lease(Ottla broker, Semaphore lock) {}
@@ -55,11 +62,11 @@ final class OttlaExtension
 
     @Override
     public void beforeEach(ExtensionContext context) throws Exception {
-        boolean isShared = existingLease(context) != null;
+        boolean mayHaveData = existingLease(context) != null || !options(context).dataDir().isEmpty();
         var lease = lease(context);
         lease.lock.acquire();
         atEnd(context, lease.lock::release);
-        TestLifecycle.beforeTest(lease.broker, isShared && options(context).resetBeforeEach());
+        TestLifecycle.beforeTest(lease.broker, mayHaveData && options(context).resetBeforeEach());
         fillInstances(context);
     }
 
@@ -91,13 +98,9 @@ final class OttlaExtension
     }
 
     private static Key key(ExtensionContext context) {
-        var options = options(context);
-        var builder = Ottla.builder().topics(options.topics()).registry(options.registry()).strict(options.strict());
-        builder.ignoreGroups(options.ignoreGroups()).ignoreTopics(options.ignoreTopics());
-        if (options.resetQuietPeriod() != -1) builder.resetQuietPeriod(Duration.ofMillis(options.resetQuietPeriod()));
-        if (options.nodes() != 1) builder.nodes(options.nodes());
-        for (String setting : options.settings()) builder.arguments("--set", setting);
-        return new Key(builder.arguments(options.arguments()).flags);
+        var options = RunnerSupport.readAttributes(options(context), text -> text);
+        options.remove("resetBeforeEach");
+        return new Key(options);
     }
 
     /** A store also finds what the stores of the classes around it have. */
@@ -113,13 +116,10 @@ final class OttlaExtension
         var idle = IDLE.computeIfAbsent(key, unused -> new ConcurrentLinkedQueue<>());
         Ottla found = idle.poll();
         boolean isReused = found != null && found.process().process.isAlive();
-        var builder = Ottla.builder().arguments(key.flags.toArray(String[]::new));
-        Ottla broker = isReused ? found : builder.start();
+        Ottla broker = isReused ? found : RunnerSupport.start("junit", key.options, Map.of());
         if (isReused) broker.reset(Delete.TOPICS, Delete.SUBJECTS);
         else atEnd(context.getRoot(), broker::close);
-        // An idle broker must not keep a fixed port from a broker with other options.
-        boolean hasPort = key.flags.stream().anyMatch(flag -> flag.matches("--(.*-)?port(=.*)?|--file.*|listeners=.*"));
-        atEnd(context, hasPort ? broker::close : () -> idle.add(broker));
+        atEnd(context, key.isExclusive() ? broker::close : () -> idle.add(broker));
         return new Lease(broker, new Semaphore(1));
     }
 

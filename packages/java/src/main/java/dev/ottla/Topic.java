@@ -10,6 +10,9 @@ public final class Topic extends Options<Topic> {
     /** The number of partitions. */
     public Topic partitions(int count) { return with("partitions", count); }
 
+    /** The number of replicas of each partition. */
+    public Topic replicationFactor(int count) { return with("replicationFactor", count); }
+
     /** A setting of Kafka's topics, as a String, a number or a boolean. */
     public Topic setting(String name, Object value) { return with("settings", name, value); }
 

@@ -69,7 +69,7 @@ class ProcessTest {
 
     @Test
     void aDeadBrokerIsNamedWithItsExitCodeAndItsLog() {
-        try (var kafka = Ottla.builder().arguments("--log-level", "info").start()) {
+        try (var kafka = Ottla.builder().logLevel("info").start()) {
             kafka.process().process.toHandle().destroyForcibly();
             kafka.process().process.onExit().join();
             assertSays(IllegalStateException.class, kafka::reset, "exited with code", "Its log ends with");

@@ -11,7 +11,9 @@ import org.springframework.core.annotation.AliasFor;
 
 /**
  * Starts a broker for the Spring context of a test class. It replaces {@code @EmbeddedKafka}, and has all of its
- * attributes.
+ * attributes. It also has the options in ottla's docs/reference/options.md, and the start fails if two attributes
+ * contradict each other. An attribute with its default value, such as -1, is not set. Strings can contain placeholders
+ * like {@code ${app.topic}}. Under {@code ottla exec}, the options of that command override the attributes.
  *
  * <p>The broker starts before the first bean, and stops after the last one. Its address is in the properties
  * {@code spring.kafka.bootstrap-servers} and {@code spring.embedded.kafka.brokers}, which are also system properties.
@@ -42,13 +44,13 @@ public @interface EmbeddedOttla {
     /** The number of partitions of {@link #topics}, and of topics that clients create by using them. */
     int partitions() default 2;
 
-    /** The names of the topics to create. They can contain placeholders like {@code ${app.topic}}. */
+    /** The topics to create, as {@code "orders"}, or {@code "orders:6"} for 6 partitions. */
     String[] topics() default {};
 
     /**
      * Settings of the broker like {@code "auto.create.topics.enable=false"}, which can contain placeholders. An unknown
      * name causes a warning. So do the settings for directories, ZooKeeper and the controller's address, which have no
-     * effect: the data is in memory, and ottla configures its own controller.
+     * effect: only {@link #dataDir} chooses a directory, and ottla configures its own controller.
      */
     String[] brokerProperties() default {};
 
@@ -70,23 +72,110 @@ public @interface EmbeddedOttla {
     /** How many seconds {@code EmbeddedKafkaBroker.addTopics} waits. */
     int adminTimeout() default 10;
 
+    /** The same as {@link #count}. */
+    int nodes() default -1;
+
+    /** How many of the nodes are also controllers. The default is 3, or 1 if there are fewer nodes. */
+    int controllers() default -1;
+
+    /** The id of the first node, by default 0. The others count up from it. */
+    int nodeId() default -1;
+
+    /** Like {@link #ports}, but the start fails if a port is in use. */
+    int[] port() default {};
+
+    /** The host to listen on, by default localhost. */
+    String host() default "";
+
+    /** The host that clients are told to connect to. */
+    String advertisedHost() default "";
+
+    /** A directory that keeps the data. By default, the data is in memory. */
+    String dataDir() default "";
+
+    /** Like {@link #brokerProperties}, but the start fails if a name is unknown. */
+    String[] settings() default {};
+
+    /**
+     * A server.properties or docker-compose.yml with settings. It replaces the defaults for the node id and the
+     * partitions, and cannot be combined with {@link #brokerProperties}.
+     */
+    String file() default "";
+
+    /** Whether the broker reads settings from KAFKA_* variables, as Kafka's images do. */
+    boolean env() default false;
+
+    /** Whether the broker behaves as strictly, and rebalances as slowly, as Apache Kafka. */
+    boolean strict() default false;
+
+    /**
+     * Makes clients log in. A user is {@code "name=password"}, or {@code "name"} for a generated password. The login
+     * of the first one goes into {@code spring.kafka.properties}.
+     */
+    String[] users() default {};
+
+    /** A file with a line {@code name=password} for each user. */
+    String usersFile() default "";
+
+    /**
+     * Switches the authorizer on, even if the list is empty. A grant is like {@code "billing read,describe topic
+     * orders"}.
+     */
+    String[] acls() default "<unset>";
+
+    /** Makes clients use TLS. The generated certificate goes into {@code spring.kafka.properties}. */
+    boolean tls() default false;
+
+    /** The directory for the certificate and the users' properties files. */
+    String clientFiles() default "";
+
     /** Also starts a schema registry, and puts its URL into {@code spring.kafka.properties.schema.registry.url}. */
     boolean registry() default false;
 
-    /** Turns off the defaults that make tests fast, and all else in which ottla is more lenient than Kafka. */
-    boolean strict() default false;
+    /** Runs the schema registry on this port. */
+    int registryPort() default -1;
 
-    /** Groups that waits for idle ignore, such as one that never commits. A name can contain {@code *} and placeholders. */
+    /** Lets the helpers use the schema registry at this URL. */
+    String registryUrl() default "";
+
+    /** Whether the broker serves the web console. */
+    boolean console() default false;
+
+    /** The port for the console, metrics and health checks. */
+    int httpPort() default -1;
+
+    /** The groups of your services, which assertions and resets wait for. An empty list turns that wait off. */
+    String[] groups() default "<unset>";
+
+    /** Groups that waits for idle ignore, such as one that never commits. A name can contain {@code *}. */
     String[] ignoreGroups() default {};
 
-    /** The same for the records of these topics. */
+    /** Topics whose records waits for idle ignore. A name can contain {@code *}. */
     String[] ignoreTopics() default {};
 
+    /** The milliseconds after which a wait fails. The default is 12 seconds, or 20 for a strict broker. */
+    long waitTimeout() default -1;
+
     /**
-     * The milliseconds without a commit or a write after which a reset gives up waiting for idle. With 0, it does not
-     * wait. -1 keeps the broker's default, 1000.
+     * The milliseconds without a commit or a write after which a reset stops waiting for idle. The default is 1
+     * second.
      */
     long resetQuietPeriod() default -1;
+
+    /** Decides which requests a fault with a probability hits. */
+    long seed() default -1;
+
+    /** Topics in which each record is appended twice. */
+    String[] duplicate() default {};
+
+    /** More variables for the context: {@code "NAME"} for the brokers, or a template like {@code "NAME={host}:{port}"}. */
+    String[] export() default {};
+
+    /** debug, info, warn, error or silent. The default is warn, unless the logger dev.ottla has the level DEBUG. */
+    String logLevel() default "";
+
+    /** The file to which the log is appended, as JSON lines. */
+    String logFile() default "";
 
     /** Before each test, waits until the listeners are idle, and empties all topics. The listeners keep running. */
     boolean resetBeforeEach() default false;

@@ -20,6 +20,8 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.AuthorizationException;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.kafka.test.core.BrokerAddress;
@@ -59,7 +61,22 @@ record KafkaBrokerMethods(TestBroker broker) {
     }
 
     int getPartitionsPerTopic() {
-        return broker.options.partitions();
+        if (!broker.setup.mayOverridePartitions()) return broker.options.partitions();
+        try (AdminClient admin = admin()) {
+            String nodeId = admin.describeCluster().nodes().get().iterator().next().idString();
+            var node = new ConfigResource(ConfigResource.Type.BROKER, nodeId);
+            var settings = admin.describeConfigs(List.of(node)).all().get().get(node);
+            return Integer.parseInt(settings.get("num.partitions").value());
+        } catch (ExecutionException | InterruptedException failure) {
+            // The option acls rarely lets a service read the settings of a broker.
+            if (failure.getCause() instanceof AuthorizationException) return broker.options.partitions();
+            if (failure instanceof InterruptedException) Thread.currentThread().interrupt();
+            throw new KafkaException("Cannot read num.partitions from the broker.", failure);
+        }
+    }
+
+    private short countBrokers() {
+        return (short) broker.ottla.info().brokers().size();
     }
 
     Set<String> getTopics() {
@@ -86,7 +103,7 @@ record KafkaBrokerMethods(TestBroker broker) {
     }
 
     private AdminClient admin() {
-        return AdminClient.create(Map.<String, Object>of("bootstrap.servers", getBrokersAsString()));
+        return AdminClient.create(broker.ottla.clientProperties());
     }
 
     void addTopics(String... names) {
@@ -108,7 +125,7 @@ record KafkaBrokerMethods(TestBroker broker) {
         for (NewTopic topic : topics) {
             boolean isNew = broker.topics.add(topic.name());
             if (!isNew) throw new IllegalArgumentException("topic already exists: " + topic);
-            if (topic.replicationFactor() > broker.options.count()) {
+            if (topic.replicationFactor() > countBrokers()) {
                 throw new IllegalArgumentException("Raise the count of @EmbeddedOttla for the replication factor of " + topic);
             }
         }
@@ -140,9 +157,10 @@ record KafkaBrokerMethods(TestBroker broker) {
     }
 
     private NewTopic[] newTopics(String... names) {
+        int partitions = getPartitionsPerTopic();
         return Arrays.stream(names)
                 .distinct()
-                .map(name -> new NewTopic(name, getPartitionsPerTopic(), (short) broker.options.count()))
+                .map(name -> new NewTopic(name, partitions, countBrokers()))
                 .toArray(NewTopic[]::new);
     }
 

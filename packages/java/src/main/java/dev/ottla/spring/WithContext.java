@@ -2,6 +2,7 @@ package dev.ottla.spring;
 
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.springframework.beans.factory.ObjectFactory;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
@@ -10,6 +11,7 @@ import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.test.context.ContextConfigurationAttributes;
 import org.springframework.test.context.ContextCustomizer;
 import org.springframework.test.context.ContextCustomizerFactory;
@@ -49,7 +51,11 @@ final class WithContext implements ContextCustomizerFactory, TestExecutionListen
             var source = new MapPropertySource("ottla", broker.properties);
             context.getEnvironment().getPropertySources()
                     .addBefore(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME, source);
-            for (int port : broker.foreignPorts) rejectForeignPort(broker, port, context.getEnvironment());
+            // The variables of the JVM may be those of `ottla exec`. Spring Boot recognizes variables by this suffix.
+            String systemVariables = StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME;
+            var variables = new SystemEnvironmentPropertySource("ottla-" + systemVariables, Map.copyOf(broker.ottla.env()));
+            context.getEnvironment().getPropertySources().addBefore(systemVariables, variables);
+            for (int port : broker.setup.foreignPorts) rejectForeignPort(broker, port, context.getEnvironment());
 
             var beans = (DefaultListableBeanFactory) context.getBeanFactory();
             // Spring destroys beans in reverse order, so all clients can still disconnect cleanly.
@@ -76,7 +82,8 @@ final class WithContext implements ContextCustomizerFactory, TestExecutionListen
                 if (!address.matcher(environment.resolvePlaceholders("" + listed.getProperty(name))).find()) continue;
                 broker.close();
                 throw new IllegalStateException("The property " + name + " refers to port " + port
-                        + ", but a port that the broker needs is in use. Set it to ${spring.embedded.kafka.brokers}.");
+                        + ", but a port that the broker needs is in use. Set it to ${spring.embedded.kafka.brokers}. "
+                        + "If another fork of Maven has the port, you can also pass -DforkCount=1.");
             }
         }
     }

@@ -1,0 +1,60 @@
+package dev.ottla;
+
+import java.lang.annotation.Annotation;
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+
+/**
+ * Starts the broker of an annotation. It is public only for the package {@code dev.ottla.spring}, so use
+ * {@link OttlaBuilder#startFor} instead. Its maps have the form of the variable OTTLA_OPTIONS.
+ */
+public final class RunnerSupport {
+    private RunnerSupport() {}
+
+    /** Returns the attributes that differ from their defaults. {@code resolve} replaces placeholders in strings. */
+    public static Map<String, Object> readAttributes(Annotation annotation, UnaryOperator<String> resolve) {
+        var options = new HashMap<String, Object>();
+        for (Method attribute : annotation.annotationType().getDeclaredMethods()) {
+            Object value = readAttribute(annotation, attribute);
+            if (Objects.deepEquals(value, attribute.getDefaultValue())) continue;
+            options.put(attribute.getName(), encode(attribute.getName(), value, resolve));
+        }
+        return options;
+    }
+
+    /** The command merges both maps with the options of {@code ottla exec}, or offers the broker of that command. */
+    public static Ottla start(String runner, Map<String, Object> options, Map<String, Object> defaults) {
+        return BrokerProcess.start(List.of("--runner=" + runner), options, defaults);
+    }
+
+    private static Object readAttribute(Annotation annotation, Method attribute) {
+        try {
+            return attribute.invoke(annotation);
+        } catch (ReflectiveOperationException error) {
+            throw new IllegalStateException("Cannot read " + attribute + ".", error);
+        }
+    }
+
+    private static Object encode(String name, Object value, UnaryOperator<String> resolve) {
+        if (value instanceof int[] ports) return Arrays.stream(ports).boxed().toList();
+        if (value instanceof String text) return resolve.apply(text);
+        if (!(value instanceof String[] texts)) return value;
+        List<String> items = Arrays.stream(texts).map(resolve).toList();
+        return name.equals("settings") ? parseSettings(items) : items;
+    }
+
+    private static Map<String, String> parseSettings(List<String> lines) {
+        var settings = new HashMap<String, String>();
+        for (String line : lines) {
+            String[] parts = line.split("=", 2);
+            if (parts.length != 2) throw new IllegalArgumentException("The option settings needs name=value, not '" + line + "'.");
+            settings.put(parts[0].strip(), parts[1].strip());
+        }
+        return settings;
+    }
+}
