@@ -190,8 +190,9 @@ export class Check {
   /** Confirms the number of effects per input with several inputs at once. */
   async #observeBatch(): Promise<void> {
     const phase = await this.#startPhase();
-    const messages = total(await this.#produceBatch());
+    // If `produce` is slow, the service gets its input and commits before the batch is complete.
     phase.delaysCommits = this.options.sink !== undefined;
+    const messages = total(await this.#produceBatch());
     const inputs = phase.inputs.length;
     this.#baseline.inputSize = messages / inputs;
     // A topic's missing effects mean nothing until we know whether the service merges inputs.

@@ -2,6 +2,7 @@
 import { connectBroker, type GuaranteeCheck, type Sink, startBroker } from '../../../src';
 import { deferred } from '../../../src/base/deferred';
 import { testChecks } from '../../../src/testing/runners/test-checks';
+import { LONG_TIMEOUT } from '../state/support';
 import { order, startService, TOPICS, type Tools } from './services';
 
 jest.setTimeout(400_000);
@@ -47,11 +48,13 @@ interface Case extends Partial<Omit<GuaranteeCheck, 'sink' | 'produce'>> {
   /** Replaces methods of the table. */
   readonly sink?: Partial<Record<keyof Sink, unknown>>;
   readonly beforeInput?: (table: Table) => unknown;
+  /** `produce` returns for this input only when the service has committed it. */
+  readonly slowInput?: number;
 }
 
 /** The summary of the check, or the message of its error. The sink must be restored by then. */
 async function verdictOn(handler: Handler, given: Case): Promise<string> {
-  const { autoCommit = true, sink, beforeInput, ...options } = given;
+  const { autoCommit = true, sink, beforeInput, slowInput, ...options } = given;
   const settings = { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1 };
   const broker = await startBroker({ ...TOPICS, settings, control: true });
   const remote = await connectBroker(broker.controlUrl, { token: broker.controlToken });
@@ -68,6 +71,7 @@ async function verdictOn(handler: Handler, given: Case): Promise<string> {
       async produce(n) {
         await beforeInput?.(table);
         await order(broker, String(n));
+        if (n === slowInput) await broker.waitForIdle('billing', LONG_TIMEOUT);
       },
       sink: table,
       failFor: 1000,
@@ -89,6 +93,11 @@ const correct: Handler = (table, id) => table.insert(id);
 const notIdempotent: Handler = (table, id) => table.insert(id, { isUnique: false });
 const swallows: Handler = (table, id) => table.insert(id).catch(ignore);
 const toDeadLetters: Handler = (table, id, { send }) => table.insert(id).catch(() => send('dead'));
+const commitsBatch: Handler = async (table, id, { consumer }) => {
+  await table.insert(id);
+  // The inputs 2 to 4 arrive together, and input n has the offset n - 1.
+  await consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: id === '2' ? '4' : id }]);
+};
 const throwsDuring = (fault: string): Case => ({
   beforeInput: (table) => table.fault === fault && Promise.reject(new Error('no input')),
 });
@@ -98,6 +107,8 @@ const DEAD_LETTERS = { ...FULL_OUTAGE, deadLetters: ['dead'] };
 const BOTH = { guarantee: 'at-least-once', outputs: ['invoices'] } as const;
 const KEPT = /^billing kept its guarantee(?![^$]*Warning)/;
 const BLOCKED = /^billing loses messages: .* while the sink was blocked(?![^$]*outbox)/;
+const BATCH_LOST =
+  /^billing loses messages: it committed offset 4 .* before its write had reached the sink/;
 const FAILED = /^billing loses messages: .* after writes to the sink had failed/;
 
 const CASES: [string, Handler, Case, RegExp | string][] = [
@@ -131,15 +142,15 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
   ],
   [
     'finds a commit of the whole batch after its first write',
-    async (table, id, { consumer }) => {
-      await table.insert(id);
-      // The inputs 2 to 4 arrive together, and input n has the offset n - 1.
-      await consumer.commitOffsets([
-        { topic: 'orders', partition: 0, offset: id === '2' ? '4' : id },
-      ]);
-    },
+    commitsBatch,
     { autoCommit: false },
-    /^billing loses messages: it committed offset 4 .* before its write had reached the sink/,
+    BATCH_LOST,
+  ],
+  [
+    'finds a commit of the whole batch that arrives before a slow produce has returned',
+    commitsBatch,
+    { autoCommit: false, slowInput: 4 },
+    BATCH_LOST,
   ],
   [
     'finds a service that writes a dead letter for the first failure, and drops the rest',
