@@ -172,9 +172,10 @@ const VERDICT_DETAILS = [
   '0.02 s  the test produced input 9',
   '0.12 s  wallet committed offset 9 of deposits-0',
   '0.13 s  the test undid sink.fail()',
+  'This verdict assumes that sink.fail() looks like an outage, not like bad data. ' +
+    'If the service saves failed messages in another table, make that one fail too.',
   'Suggested fix: await the write, and let its error leave the handler. ' +
     'If the service skips messages that it has seen, mark each only after its write.',
-  'If it saves failed messages in another table, make that one fail too.',
 ];
 
 /** Matches the lines of the README's failure message in their order, with any numbers. */

@@ -250,7 +250,9 @@ export class UserSink implements CheckedSink {
     return {
       text: 'without an effect, after writes to the sink had failed',
       defect: 'ignoredSinkError',
-      note: 'If it saves failed messages in another table, make that one fail too.',
+      note:
+        'This verdict assumes that sink.fail() looks like an outage, not like bad data. ' +
+        'If the service saves failed messages in another table, make that one fail too.',
     };
   }
 

@@ -152,7 +152,7 @@ export class Verdicts {
 
   #error(verdict: string, defect?: Defect, notes: readonly (string | undefined)[] = []): Error {
     const fix = defect && `Suggested fix: ${suggestFix(defect, this.baseline.client)}.`;
-    const lines = [verdict.replace(/\.?$/, '.'), this.phase.timeline, fix, ...notes];
+    const lines = [verdict.replace(/\.?$/, '.'), this.phase.timeline, ...notes, fix];
     return new GuaranteeError(lines.filter(Boolean).join('\n'));
   }
 }

@@ -137,7 +137,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     'finds acks=0',
     ({ send }) => send('invoices', 0),
     {},
-    /loses messages[^$]*Suggested fix: set acks=all/,
+    /loses messages[^$]*Suggested fix: pass acks: -1/,
   ],
   [
     'finds a swallowed error after long pauses between the attempts',
