@@ -50,6 +50,7 @@ import { suite as resetStreams } from './reset/streams';
 import { suites as reset } from './reset/suite';
 import { suites as security } from './security/suite';
 import { suites as share } from './share/suite';
+import { suite as sinkRecipes } from './sink-recipes/suite';
 import { suite as sinks } from './sinks/suite';
 import * as streamsGroups from './streams/groups';
 import { suite as streams } from './streams/suite';
@@ -104,6 +105,7 @@ const SUITES: readonly AnySuite[] = [
   ...share,
   shareState,
   sinks,
+  sinkRecipes,
   streams,
   streamsGroups.onKafka,
   streamsGroups.onOttla,

@@ -74,6 +74,7 @@ const ROWS = [
   ['groups-librdkafka', 'all', 'timed', 498, 119],
   ['false-passes', 'ci', 'timed', 103, 108],
   ['sinks', 'ci', 'timed', 122, 109],
+  ['sink-recipes', 'all', 'timed', 60, 15],
   ['diagnoses', 'ci', 'timed', 72, 55],
   ['idle', 'ci', 'timed', 93, 40],
   ['clients', 'ci', 'timed', 45, 25],

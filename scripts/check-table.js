@@ -106,6 +106,7 @@ module.exports = {
   'compat-tests/services/':
     'clients diagnoses false-passes guarantees idle reset reset-random sinks',
   'compat-tests/share/': 'share share-more share-kafka',
+  'compat-tests/sink-recipes/': 'sink-recipes',
   'compat-tests/sinks/': 'sinks',
   'compat-tests/streams/': 'streams-groups streams-groups-kafka streams-connect',
   'compat-tests/support/': 'slow chaos security',
@@ -114,6 +115,7 @@ module.exports = {
   'examples/clients/': 'clients',
   'examples/go/': 'packages',
   'examples/junit/': 'packages',
+  'examples/lost-messages/': 'examples sink-recipes',
   'examples/spring-boot/': 'packages',
   'examples/quarkus/': 'packages',
   'examples/pytest/': 'packages',

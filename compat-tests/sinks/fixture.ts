@@ -8,7 +8,7 @@ export const GROUP = 'wallet';
 /** For ordinary waits. `checkGuarantee` keeps its own default. */
 export const LONG_TIMEOUT = { timeout: 120_000 };
 /** Otherwise empty fetches and internal topics would take most of the CPU. */
-const SETTINGS = { 'ottla.fetch.max.wait.ms': 500, 'offsets.topic.num.partitions': 1 };
+export const SETTINGS = { 'ottla.fetch.max.wait.ms': 500, 'offsets.topic.num.partitions': 1 };
 
 export interface ServiceSpec {
   readonly library: Library;

@@ -1,5 +1,6 @@
 const { broker } = require('ottla/jest');
 const { Pool } = require('pg');
+const { postgresSink } = require('./postgres-sink');
 const { startWallet } = require('./wallet');
 
 const db = new Pool({ connectionString: process.env.DATABASE_URL });
@@ -13,13 +14,12 @@ afterEach(() => stop());
 afterAll(() => db.end());
 
 const deposit = (id) => broker.produce('deposits', [{ key: 'alice', value: { id, cents: 250 } }]);
-const count = async (id) =>
-  (await db.query('SELECT * FROM ledger WHERE deposit = $1', [id])).rowCount;
+const sink = postgresSink(db);
 
 test('a deposit is booked', async () => {
   await deposit(1);
   await broker.waitForIdle();
-  expect(await count(1)).toBe(1);
+  expect(await sink.count(1)).toBe(1);
 });
 
 test('the wallet keeps its guarantee', async () => {
@@ -27,18 +27,7 @@ test('the wallet keeps its guarantee', async () => {
     group: 'wallet',
     guarantee: 'exactly-once',
     produce: deposit,
-    sink: {
-      count,
-      async block() {
-        const connection = await db.connect();
-        await connection.query('BEGIN; LOCK TABLE ledger IN EXCLUSIVE MODE');
-        return () => connection.query('COMMIT').finally(() => connection.release());
-      },
-      async fail() {
-        await db.query('ALTER TABLE ledger ADD CONSTRAINT outage CHECK (false) NOT VALID');
-        return () => db.query('ALTER TABLE ledger DROP CONSTRAINT outage');
-      },
-    },
+    sink,
   });
   console.log(summary);
 }, 180_000);

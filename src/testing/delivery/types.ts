@@ -79,7 +79,10 @@ export interface Sink {
   count(n: number): number | bigint | string | PromiseLike<number | bigint | string>;
   /** Makes the service's writes wait until the returned function is called. */
   block(): Undo | PromiseLike<Undo>;
-  /** Makes the service's writes fail until the returned function is called. */
+  /**
+   * Makes the service's writes fail until the returned function is called. The error must look like
+   * an outage, not like bad data. Stop only the effect, not the mark that deduplicates it.
+   */
   fail?(): Undo | PromiseLike<Undo>;
 }
 

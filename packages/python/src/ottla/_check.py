@@ -25,6 +25,9 @@ class Sink:
     `count(n)` returns how many effects input n has had. `block()` makes the service's writes wait,
     and `fail()` makes them fail. Both return a function that undoes that. The check calls it once,
     also after an error, a timeout or a cancellation, and does not call `count` until then.
+
+    `fail()` must look like an outage, not like bad data. It must stop only the effect, not the mark
+    that deduplicates it.
     """
 
     count: Callable[[int], int | Awaitable[int]]

@@ -9,7 +9,8 @@ import java.util.concurrent.Callable;
  *
  * @param count how many effects an input has had
  * @param block makes the service's writes wait until its result is closed
- * @param fail makes them fail until its result is closed. It can be null.
+ * @param fail makes them fail until its result is closed. It can be null. The error must look like an outage, not like
+ *     bad data. Stop only the effect, not the mark that deduplicates it.
  */
 public record Sink(Count count, Callable<AutoCloseable> block, Callable<AutoCloseable> fail) {
     /** Rejects a missing function. */
