@@ -1,6 +1,6 @@
 /** Tests how a CI job installs ottla without the image: from npm, or with the GitHub action. */
 import { doesNotMatch, ok } from 'node:assert';
-import { existsSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packedPackage, ROOT } from '../embed/project';
 import { cacheDir, installFromCondaForge } from '../support/cache';
@@ -21,6 +21,11 @@ export const suites: readonly OwnBrokersSuite[] = [
         name: 'npm warns of no script, and the command works without optional packages',
         isLong: true,
         run: installWithoutOptional,
+      },
+      {
+        name: "the preset works and its matchers have types with pnpm's hoist=false",
+        isLong: true,
+        run: installWithPnpm,
       },
     ],
   },
@@ -62,6 +67,32 @@ async function installWithoutOptional(): Promise<void> {
     } finally {
       await node.stop();
     }
+  } finally {
+    end();
+  }
+}
+
+async function installWithPnpm(): Promise<void> {
+  const { path: cwd, end } = temporaryDir();
+  try {
+    writeFileSync(join(cwd, 'package.json'), '{}');
+    writeFileSync(join(cwd, '.npmrc'), 'hoist=false\n');
+    const options = { cwd, env: { npm_config_prefer_offline: 'true' }, timeoutMs: TIMEOUT_MS };
+    const packages = ['jest@30', '@jest/globals@30', '@types/jest@30', '@types/node@20', 'kafkajs'];
+    await runOrThrow(
+      'npx',
+      ['--yes', 'pnpm@10', 'add', '-D', ...packages, await packedPackage()],
+      options,
+    );
+
+    copyFileSync(join(__dirname, '../embed/projects/types/jest.ts'), join(cwd, 'jest.ts'));
+    const flags = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'node16'];
+    await runOrThrow(join(ROOT, 'node_modules/.bin/tsc'), [...flags, 'jest.ts'], options);
+
+    for (const name of ['billing.js', 'billing.test.js', 'jest.config.js']) {
+      copyFileSync(join(ROOT, 'examples/first-test', name), join(cwd, name));
+    }
+    await runOrThrow(join(cwd, 'node_modules/.bin/jest'), [], options);
   } finally {
     end();
   }

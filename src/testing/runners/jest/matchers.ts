@@ -11,7 +11,7 @@ declare global {
   }
 }
 
-// The types of `@jest/globals`.
+// The types of `@jest/globals`. `expect` is an optional peer dependency, so that pnpm links it.
 declare module 'expect' {
   interface Matchers<R> extends BrokerMatchers {}
 }
