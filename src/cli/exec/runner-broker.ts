@@ -12,6 +12,7 @@ import { infoOf } from '../../testing/control/methods';
 import { checkCombination } from '../../testing/options/check';
 import { type ExecContext, readExecContext } from '../../testing/options/exec-context';
 import type { BrokerOptions } from '../../testing/options/types';
+import { printError } from '../shared/output';
 import { type ChildBroker, startChildBroker } from './child-broker';
 import { listenOrConnect } from './local-socket';
 import { inheritOptions, mergeOptions } from './merge';
@@ -50,6 +51,7 @@ export async function provideBroker(worker: Worker): Promise<ChildBroker> {
     const broker = await useExecBroker(exec, worker);
     if (broker !== undefined) return broker;
   }
+  if (exec !== undefined && ofSuite.port === undefined) warnOfFixedPort(exec);
   const withDefaults = mergeOptions(worker.defaults, ofSuite);
   const options = exec ? inheritOptions(withDefaults, exec.options) : withDefaults;
   const duplicatesFile = exec?.options.duplicate && exec.duplicatesFile;
@@ -59,6 +61,15 @@ export async function provideBroker(worker: Worker): Promise<ChildBroker> {
     });
   if (worker.sharedRunId === undefined) return start();
   return shareBroker(`${worker.sharedRunId} ${JSON.stringify(options)}`, start);
+}
+
+/** A service with a fixed address would use another broker than its tests, which could pass. */
+function warnOfFixedPort({ options: { port = 0 } }: ExecContext): void {
+  if ([port].flat().every((number) => number === 0)) return;
+  printError(
+    `ottla: the tests do not use port ${port} of 'ottla exec', because they have options or ` +
+      "several workers. If your service has a fixed address, move 'port' to their options.",
+  );
 }
 
 /** Returns undefined if this worker needs a broker of its own. */

@@ -1,0 +1,57 @@
+/** The brokers that `ottla start --test --runner` shares between the workers of a test runner. */
+import { randomUUID } from 'node:crypto';
+import { Server } from '../../compat-tests/support/process';
+import { connectBroker } from '../../src';
+import { COMMAND, ENV } from './command';
+
+const servers: Server[] = [];
+afterEach(() => Promise.all(servers.splice(0).map((server) => server.stop())));
+
+/** Resolves with the first line of the command's output. */
+async function start(args: string[], env = {}) {
+  const server = new Server(process.execPath, [COMMAND, ...args], { ...ENV, ...env });
+  servers.push(server);
+  const [line = ''] = await server.until(/^\{.*\n/m);
+  return { server, line };
+}
+
+async function startWorker(flags: string[], env = {}) {
+  const { server, line } = await start(['start', '--test', '--runner=go', ...flags], env);
+  const { controlUrl, controlToken } = JSON.parse(line);
+  return { server, broker: await connectBroker(controlUrl, { token: controlToken }) };
+}
+
+test('a shared broker outlives the worker that started it, and ends with the last one', async () => {
+  const flags = [`--shared=${randomUUID()}`];
+  const first = await startWorker(flags);
+  const second = await startWorker(flags);
+  const firstExit = first.server.stop();
+  const third = await startWorker(flags);
+  await second.server.stop();
+  await third.broker.produce('orders', [{ value: 'a' }]);
+  expect(third.broker.clusterId).toBe(first.broker.clusterId);
+  await third.server.stop();
+  await firstExit;
+  expect(first.server.exitCode).toBe(0);
+});
+
+test('after a shared broker was killed, the next worker starts a new one', async () => {
+  const flags = [`--shared=${randomUUID()}`];
+  const first = await startWorker(flags);
+  await first.server.stop('SIGKILL');
+  expect((await startWorker(flags)).broker.clusterId).not.toBe(first.broker.clusterId);
+});
+
+test('the broker of exec serves one worker at a time, and is reset for all but the first', async () => {
+  const script = 'console.log(JSON.stringify(process.env)); setInterval(() => {}, 1000);';
+  const env = JSON.parse((await start(['exec', process.execPath, '-e', script])).line);
+  const ofExec = await connectBroker(env.OTTLA_URL, { token: env.OTTLA_TOKEN });
+  await ofExec.produce('orders', [{ value: 'prepared' }]);
+  const first = await startWorker([], env);
+  expect((await startWorker([], env)).broker.clusterId).not.toBe(ofExec.clusterId);
+  expect(await first.broker.messages('orders')).toHaveLength(1);
+  await first.server.stop();
+  const next = await startWorker([], env);
+  expect(next.broker.clusterId).toBe(ofExec.clusterId);
+  await expect(next.broker.messages('orders')).rejects.toThrow('does not exist');
+});

@@ -1,0 +1,82 @@
+/** Configurations of Jest that differ from the examples. */
+import { readFileSync } from 'node:fs';
+import { freePort } from '../../../compat-tests/support/free-port';
+import { COMMAND, type Sandbox } from '../../cli/command';
+import { JEST, NODE, newProject, runIn } from './project';
+
+/** Appends a line with the name of its file, the broker, and the offset of its record. */
+const TEST = `
+  const { broker } = require('ottla/jest');
+  test('writes', async () => {
+    const [{ offset }] = await broker.produce('orders', [{ value: 'a' }]);
+    const file = require('node:path').basename(__filename);
+    const { clusterId, waitTimeout } = broker;
+    const line = JSON.stringify({ file, clusterId, waitTimeout, offset });
+    require('node:fs').appendFileSync('reports', line + '\\n');
+  });`;
+const PASSED = { exitCode: 0 };
+
+let place: Sandbox;
+beforeEach(() => {
+  place = newProject();
+  for (const name of ['a', 'b']) place.write(`${name}.test.js`, TEST);
+});
+afterEach(() => place.end());
+
+const configure = (ottla: object) => ({ preset: 'ottla/jest', transform: {}, globals: { ottla } });
+
+function runJest(config: object, flags: string[], prefix: string[] = []) {
+  place.write('jest.config.json', JSON.stringify(config));
+  return runIn(place, [...prefix, ...JEST, ...flags]);
+}
+
+function readReports(): { clusterId: string; waitTimeout: number; offset: number }[] {
+  const lines = readFileSync(place.path('reports'), 'utf8').trim().split('\n');
+  return lines.sort().map((line) => JSON.parse(line));
+}
+
+test.each([
+  { flag: '--runInBand', shared: false, hasFixedPort: true },
+  { flag: '--maxWorkers=2', shared: true, hasFixedPort: false },
+])('each project gets its own options: %j', async ({ flag, shared, hasFixedPort }) => {
+  const common = { shared, port: hasFixedPort ? await freePort() : 0 };
+  const projects = [
+    { ...configure({ ...common, waitTimeout: 60_001 }), testMatch: ['**/a.test.js'] },
+    { ...configure({ ...common, waitTimeout: 60_002 }), testMatch: ['**/b.test.js'] },
+  ];
+  expect(await runJest({ projects }, [flag])).toMatchObject(PASSED);
+  expect(readReports()).toMatchObject([{ waitTimeout: 60_001 }, { waitTimeout: 60_002 }]);
+});
+
+test("with the user's global setup and teardown, files reuse a clean broker and leak no handle", async () => {
+  place.write('hook.js', "module.exports = () => console.log('hook');");
+  const config = { ...configure({}), globalSetup: './hook.js', globalTeardown: './hook.js' };
+  const result = await runJest(config, ['--detectOpenHandles']);
+  expect(result).toMatchObject({ ...PASSED, stdout: 'hook\nhook\n' });
+  expect(result.stderr).not.toContain('open handle');
+  const reports = readReports();
+  const expected = { clusterId: reports[0]?.clusterId, offset: 0 };
+  expect(reports).toMatchObject([expected, expected]);
+});
+
+test('a consumer that a test has left running is named, and does not keep Jest alive', async () => {
+  place.write(
+    'a.test.js',
+    `const { Kafka } = require('kafkajs');
+    const { brokers } = require('ottla/jest').broker;
+    test('forgets', async () => {
+      const consumer = new Kafka({ brokers, clientId: 'forgotten', logLevel: 0 }).consumer({ groupId: 'g' });
+      await consumer.subscribe({ topic: 'orders' });
+      await consumer.run({ eachMessage: async () => {} });
+    });`,
+  );
+  const { stderr } = await runJest(configure({}), ['--runInBand', 'a.test.js']);
+  expect(stderr).toMatch(/still connected.*forgotten/);
+});
+
+test('a suite that does not get the fixed port of exec says so', async () => {
+  const port = await freePort();
+  const exec = [NODE, COMMAND, 'exec', `--port=${port}`, '--'];
+  const { stderr } = await runJest(configure({ seed: 1 }), ['--runInBand'], exec);
+  expect(stderr).toContain(`the tests do not use port ${port} of 'ottla exec'`);
+});
