@@ -40,8 +40,9 @@ export function remediesFor(
   ];
   if (work.length > 0) remedies.push('If this is your service, look for an error in its log.');
   if (work.length > 0 && !isNamed) remedies.push(suggestGroups(work, watched));
-  if (options.length > 0)
-    remedies.push(`To leave out only this work, add ${options.join(', or ')}.`);
+  if (options.length > 0) {
+    remedies.push(`To ignore only this work, and any crash in it, add ${options.join(', or ')}.`);
+  }
   return [...new Set(remedies)];
 }
 

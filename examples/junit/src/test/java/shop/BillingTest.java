@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.ottla.*;
 import org.junit.jupiter.api.*;
 
-@OttlaTest(topics = {"orders:2", "invoices"})
+@OttlaTest(topics = {"orders:2", "invoices"}, groups = "billing")
 class BillingTest {
     record Bill(long id, int cents) {}
 
