@@ -231,7 +231,7 @@ def test_an_assertion_with_a_function_waits_for_idle(kafka):
         (lambda kafka: kafka.requests(api="Fetch", group="g"), "the option client_id"),
         (lambda kafka: kafka.move_coordinator(), "group and transactional_id"),
         (
-            lambda kafka: kafka.expect_messages("t", 0, where=bool, during=0, groups=[]),
+            lambda kafka: kafka.expect_messages("t", 0, where=bool, during=0, groups=[""]),
             "expect_messages('t', 0): groups must",
         ),
     ],
