@@ -66,8 +66,8 @@ class Process:
             except OSError as error:
                 raise NotRunningError(f"Cannot run {argv[0]}: {error}") from None
             # Windows opens a temporary file a second time only with this flag.
-            flags = os.O_RDONLY | getattr(os, "O_TEMPORARY", 0)
-            self._reader = open(os.open(log.name, flags), encoding="utf-8", errors="replace")
+            mode = os.O_RDONLY | getattr(os, "O_TEMPORARY", 0)
+            self._reader = open(os.open(log.name, mode), encoding="utf-8", errors="replace")
         atexit.register(self.stop)
         assert self._child.stdout is not None
         try:
