@@ -241,7 +241,8 @@ def test_a_reset_that_gives_up_warns_once(pytester, runner):
     pytester.makeini("[pytest]\nottla_reset_quiet_period = 0.02")
     pytester.makepyfile(NEVER_COMMITS)
     result = pytester.run(sys.executable, "-m", *runner.split())
-    lines = result.outlines + result.errlines
+    # On standard output, the report of a failed test also quotes the broker's log.
+    lines = result.errlines
     pytest.LineMatcher(lines).fnmatch_lines([f"*{GAVE_UP}*reset_quiet_period*"])
     assert "".join(lines).count(GAVE_UP) == 1
 
