@@ -40,6 +40,7 @@ import { suite as mixed } from './mixed/suite';
 import { suites as moving } from './moving/suite';
 import { suite as oldClients } from './old-clients/suite';
 import { suites as packages } from './packages/suite';
+import { suite as productionSettings } from './production-settings/suite';
 import { suite as prometheus } from './prometheus/suite';
 import { suite as registryAvro } from './registry/avro';
 import { suite as registryProtoc } from './registry/protobuf';
@@ -93,6 +94,7 @@ const SUITES: readonly AnySuite[] = [
   ...nodeVersions,
   oldClients,
   ...packages,
+  productionSettings,
   prometheus,
   ...randomResets,
   registryAvro,

@@ -79,6 +79,7 @@ const ROWS = [
   ['idle', 'ci', 'timed', 93, 40],
   ['clients', 'ci', 'timed', 45, 25],
   ['prometheus', 'ci', 'timed', 33, 27],
+  ['production-settings', 'all', 'timed', 60, 30],
   ['differences', 'all', 'timed', 30, 25],
 
   ['differences-kafka', 'reference', 'timed'],

@@ -96,6 +96,7 @@ module.exports = {
   'compat-tests/moving/': 'moving moving-clusters',
   'compat-tests/old-clients/': 'old-clients',
   'compat-tests/packages/': 'packages',
+  'compat-tests/production-settings/': 'production-settings',
   'compat-tests/prometheus/': 'prometheus',
   'compat-tests/registry/':
     'registry-avro registry-protoc registry-serializers registry-serializers-go',
@@ -118,6 +119,7 @@ module.exports = {
   'examples/lost-messages/': 'examples sink-recipes',
   'examples/spring-boot/': 'packages',
   'examples/quarkus/': 'packages',
+  'examples/production-settings/': 'production-settings',
   'examples/pytest/': 'packages',
   'packages/': 'packages api',
 

@@ -46,6 +46,7 @@ export function generatedDocs(): ReadonlyMap<string, string> {
     ['guides/go.md', withExamples('docs/guides/go.md')],
     ['guides/lost-messages.md', withExamples('docs/guides/lost-messages.md')],
     ['guides/node.md', withExamples('docs/guides/node.md')],
+    ['guides/production-settings.md', withExamples('docs/guides/production-settings.md')],
     ['guides/pytest.md', withExamples('docs/guides/pytest.md')],
     ['guides/quarkus.md', withExamples('docs/guides/quarkus.md')],
     ['reference/apis.md', apisText()],
