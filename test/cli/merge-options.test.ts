@@ -20,7 +20,7 @@ test.each<[BrokerOptions, string, object]>([
   [{ settings: { 'ottla.strict': false } }, '--strict', { 'ottla.strict': 'true' }],
   [{ strict: true }, '--set ottla.strict=false', { 'ottla.strict': 'false' }],
   [{ settings: { 'broker.id': 5 } }, '--node-id 7', { 'node.id': '7' }],
-  [{ groups: ['billing'] }, '--groups mailer', { 'ottla.idle.groups': 'billing,mailer' }],
+  [{ groups: ['billing'] }, '--groups mailer', { 'ottla.idle.groups': 'mailer' }],
   [{ groups: ['billing'] }, '--groups=', { 'ottla.idle.groups': '' }],
   [{}, '--registry-port 8081', { 'ottla.registry.port': '0' }],
   [{}, '--set ottla.http.port=8080', { 'ottla.http.port': '0' }],
@@ -46,6 +46,15 @@ test('a user keeps a password unless the command line has another', () => {
     ['bob', 'new'],
     ['carol', undefined],
   ]);
+});
+
+test('the command line replaces the ACLs, but adds to the exported variables', () => {
+  const ofSuite = { acls: ['billing all topic *'], export: ['FIRST'] };
+  const ofExec = { acls: ['billing read topic orders'], export: ['SECOND'] };
+  expect(inheritOptions(ofSuite, ofExec)).toMatchObject({
+    acls: ofExec.acls,
+    export: ['FIRST', 'SECOND'],
+  });
 });
 
 test('ports and output files stay with the broker of exec', () => {

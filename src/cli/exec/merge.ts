@@ -1,7 +1,7 @@
 /** The rule of precedence for all test runners and languages (docs/reference/options.md). */
 import { HTTP_PORT, REGISTRY_PORT } from '../../settings/http-port';
 import { merge } from '../../settings/merge';
-import { OPTIONS, type OptionType } from '../../testing/options/table';
+import { OPTIONS } from '../../testing/options/table';
 import type { BrokerOptions } from '../../testing/options/types';
 import { collectSettings, parseUsers, stringifySettings } from '../../testing/options/values';
 
@@ -27,24 +27,25 @@ export function inheritOptions(ofSuite: BrokerOptions, ofExec: BrokerOptions): B
 /** Both must be valid. Where they disagree, `overrides` wins. */
 export function mergeOptions(base: BrokerOptions, overrides: BrokerOptions): BrokerOptions {
   const merged: Record<string, unknown> = { ...base, ...overrides };
-  for (const { name, type, setting } of OPTIONS) {
+  for (const { name, setting } of OPTIONS) {
     const baseValue: unknown = Reflect.get(base, name);
     const override: unknown = Reflect.get(overrides, name);
     if (baseValue === undefined) continue;
-    if (override !== undefined) merged[name] = mergeValues(type, baseValue, override);
-    // Otherwise `strict: true` would win against `--set ottla.strict=false`.
-    else if (setting !== undefined && overrides.settings?.[setting] !== undefined)
+    if (override !== undefined) {
+      merged[name] = mergeValues(name, baseValue, override);
+    } else if (setting !== undefined && overrides.settings?.[setting] !== undefined) {
+      // Otherwise `strict: true` would win against `--set ottla.strict=false`.
       delete merged[name];
+    }
   }
   return merged;
 }
 
-function mergeValues(type: OptionType, base: unknown, override: unknown): unknown {
-  if (Array.isArray(override) && override.length === 0) return override;
+/** Where a list has a name twice, the code that reads the option lets the later item win. */
+function mergeValues(name: string, base: unknown, override: unknown): unknown {
   const values = [base, override];
-  switch (type) {
-    case 'list':
-    case 'lines':
+  switch (name) {
+    case 'export':
     case 'topics':
       return values.flat();
     case 'users':

@@ -137,7 +137,8 @@ export const OPTIONS: readonly OptionDefinition[] = [
     name: 'dataDir',
     type: 'path',
     default: 'in memory',
-    description: 'The directory for the data, which then outlasts the broker.',
+    description:
+      'The directory for the data, which then outlasts the broker. A cluster needs an empty one.',
     entryPoints: EVERYWHERE,
     flagAlias: 'data',
   },

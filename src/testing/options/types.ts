@@ -40,7 +40,10 @@ export interface BrokerOptions {
   readonly host?: string;
   /** The host that a single node tells its clients to connect to. Default: the `host`. */
   readonly advertisedHost?: string;
-  /** The directory for the data, which then outlasts the broker. Default: in memory. */
+  /**
+   * The directory for the data, which then outlasts the broker. A cluster needs an empty one.
+   * Default: in memory.
+   */
   readonly dataDir?: string;
   /** A server.properties or docker-compose.yml. The other options override it. Default: none. */
   readonly file?: string;
