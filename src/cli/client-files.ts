@@ -64,15 +64,16 @@ export function clientAccess(
   rejectConflicts(options, properties);
   const dir = dirOfFiles(options, properties);
   const { random } = platform;
-  const given = new Map(usersFile === undefined ? [] : readProperties(usersFile));
+  const inUsersFile = new Map(usersFile === undefined ? [] : readProperties(usersFile));
+  const given = new Map<string, string>();
   for (const user of users) {
     const file = propertiesFile(dir, user);
-    const known = existsSync(file) ? passwordIn(readProperties(file)) : undefined;
-    given.set(
-      user,
-      options.passwords?.get(user) ?? given.get(user) ?? known ?? randomPassword(random),
-    );
+    const stored = existsSync(file) ? passwordIn(readProperties(file)) : undefined;
+    const chosen = options.passwords?.get(user) ?? inUsersFile.get(user);
+    given.set(user, chosen ?? stored ?? randomPassword(random));
   }
+  // They come last, because an application gets the login of the first user.
+  for (const [user, password] of inUsersFile) if (!given.has(user)) given.set(user, password);
   const passwords = resolvePasswords(given, properties, platform);
   if (passwords.size === 0 && usersFile !== undefined) {
     throw new ExitError(USAGE, `ottla: ${usersFile} contains no users: write name=password.`);

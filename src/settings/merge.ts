@@ -18,3 +18,9 @@ export function merge(...sources: readonly Properties[]): Properties {
   }
   return merged;
 }
+
+/** Whether `merge` would let this source replace the setting. */
+export function overridesSetting(source: Properties, name: string): boolean {
+  const equivalents = ALTERNATIVES.find((names) => names.includes(name)) ?? [name];
+  return equivalents.some((equivalent) => source.has(equivalent));
+}

@@ -17,6 +17,7 @@ import type { BrokerOptions } from './options/types';
 import { type FlatBroker, hidePlumbing, type WithPlumbing } from './plumbing';
 import type { StateHelpers } from './state/types';
 import type { DuplicateOptions } from './traffic/duplicates';
+import type { ClientSecurity } from './types';
 import { STRICT_WAIT_TIMEOUT_MS, WAIT_TIMEOUT_MS } from './wait-timeout';
 
 /** Brokers for tests keep a journal for the helper `requests()`. */
@@ -50,6 +51,7 @@ export interface WithHelpers
   /**
    * Environment variables for the application: `KAFKA_BOOTSTRAP_SERVERS` and `KAFKA_BROKERS`. The
    * option `control` adds `OTTLA_URL` and `OTTLA_TOKEN`, and `registry` adds `SCHEMA_REGISTRY_URL`.
+   * `users` and `tls` add `KAFKA_SECURITY_PROTOCOL`, and `KAFKA_SASL_*` for the first user.
    */
   readonly env: Readonly<Record<string, string>>;
   /**
@@ -60,7 +62,9 @@ export interface WithHelpers
 }
 
 /** Mutates and returns `broker`. If it rejects, the cluster is stopped. */
-export async function withHelpers<Broker extends { readonly bootstrapServers: string }>(
+export async function withHelpers<
+  Broker extends { readonly bootstrapServers: string; readonly security: ClientSecurity },
+>(
   cluster: TestCluster,
   { control, seed = 0, dataDir, ...options }: HelperOptions,
   broker: Broker,
@@ -157,6 +161,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     env: {
       KAFKA_BOOTSTRAP_SERVERS: broker.bootstrapServers,
       KAFKA_BROKERS: broker.bootstrapServers,
+      ...listSecurityVariables(broker.security),
       ...(registryUrl !== undefined && { SCHEMA_REGISTRY_URL: registryUrl }),
       ...(port !== undefined && { OTTLA_URL: port.url, OTTLA_TOKEN: port.token }),
     },
@@ -164,6 +169,16 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     [Symbol.asyncDispose]: stop,
   };
   return Object.assign(broker, hidePlumbing<WithHelpers>(added));
+}
+
+function listSecurityVariables({ kafkajs: { sasl, ssl } }: ClientSecurity): Record<string, string> {
+  if (sasl === undefined) return ssl === undefined ? {} : { KAFKA_SECURITY_PROTOCOL: 'SSL' };
+  return {
+    KAFKA_SECURITY_PROTOCOL: ssl === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL',
+    KAFKA_SASL_MECHANISM: 'PLAIN',
+    KAFKA_SASL_USERNAME: sasl.username,
+    KAFKA_SASL_PASSWORD: sasl.password,
+  };
 }
 
 async function disconnectClients(cluster: TestCluster, isInMemory: boolean): Promise<void> {

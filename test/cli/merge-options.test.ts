@@ -5,9 +5,9 @@ import { planTopics } from '../../src/testing/embed/topics';
 import type { BrokerOptions } from '../../src/testing/options/types';
 import { collectSettings, parseUsers } from '../../src/testing/options/values';
 
-function inherit(ofSuite: BrokerOptions, commandLine: string): BrokerOptions {
+function inherit(suiteOptions: BrokerOptions, commandLine: string): BrokerOptions {
   const { values } = parseArgs({ args: commandLine.split(' '), options: BROKER_FLAGS });
-  return inheritOptions(ofSuite, parseFlags(values));
+  return inheritOptions(suiteOptions, parseFlags(values));
 }
 
 test.each<[BrokerOptions, string, object]>([
@@ -21,38 +21,43 @@ test.each<[BrokerOptions, string, object]>([
   [{ strict: true }, '--set ottla.strict=false', { 'ottla.strict': 'false' }],
   [{ settings: { 'broker.id': 5 } }, '--node-id 7', { 'node.id': '7' }],
   [{ groups: ['billing'] }, '--groups mailer', { 'ottla.idle.groups': 'mailer' }],
+  [{ nodeId: 5 }, '--set broker.id=7', { 'broker.id': '7' }],
   [{ groups: ['billing'] }, '--groups=', { 'ottla.idle.groups': '' }],
   [{}, '--registry-port 8081', { 'ottla.registry.port': '0' }],
   [{}, '--set ottla.http.port=8080', { 'ottla.http.port': '0' }],
   [{ httpPort: 8000 }, '--http-port 8080', { 'ottla.http.port': '8000' }],
-])('a suite with %j under exec %s gets the settings %j', (ofSuite, commandLine, settings) => {
-  expect(Object.fromEntries(collectSettings(inherit(ofSuite, commandLine)))).toEqual(settings);
+])('a suite with %j under exec %s gets the settings %j', (suiteOptions, commandLine, settings) => {
+  expect(Object.fromEntries(collectSettings(inherit(suiteOptions, commandLine)))).toEqual(settings);
 });
 
 test('a topic keeps what the command line does not say about it', () => {
   const settings = { 'cleanup.policy': 'compact' };
-  const ofSuite = { topics: [{ topic: 'prices', partitions: 2, settings }, 'orders:4'] };
-  expect(planTopics(inherit(ofSuite, '--topics prices:3,orders,dead').topics)).toMatchObject([
+  const suiteOptions = { topics: [{ topic: 'prices', partitions: 2, settings }, 'orders:4'] };
+  expect(planTopics(inherit(suiteOptions, '--topics prices:3,orders,dead').topics)).toMatchObject([
     { topic: 'prices', partitions: 3, settings },
     { topic: 'orders', partitions: 4 },
     { topic: 'dead' },
   ]);
 });
 
-test('a user keeps a password unless the command line has another', () => {
-  const { users } = inherit({ users: { alice: 'a=1,2', bob: 'b' } }, '--users alice,bob=new,carol');
+test('the users of the command line come first, and keep a password unless it has another', () => {
+  const { users } = inherit({ users: { alice: 'a=1,2', bob: 'b' } }, '--users carol,alice,bob=new');
   expect([...parseUsers(users)]).toEqual([
+    ['carol', undefined],
     ['alice', 'a=1,2'],
     ['bob', 'new'],
-    ['carol', undefined],
   ]);
 });
 
+test('the rest of a password with a comma does not become a user', () => {
+  expect(() => inherit({}, '--users alice=a,b')).toThrow('--users-file');
+});
+
 test('the command line replaces the ACLs, but adds to the exported variables', () => {
-  const ofSuite = { acls: ['billing all topic *'], export: ['FIRST'] };
-  const ofExec = { acls: ['billing read topic orders'], export: ['SECOND'] };
-  expect(inheritOptions(ofSuite, ofExec)).toMatchObject({
-    acls: ofExec.acls,
+  const suiteOptions = { acls: ['billing all topic *'], export: ['FIRST'] };
+  const execOptions = { acls: ['billing read topic orders'], export: ['SECOND'] };
+  expect(inheritOptions(suiteOptions, execOptions)).toMatchObject({
+    acls: execOptions.acls,
     export: ['FIRST', 'SECOND'],
   });
 });

@@ -2,7 +2,10 @@
 import { randomUUID } from 'node:crypto';
 import { Server } from '../../compat-tests/support/process';
 import { connectBroker } from '../../src';
-import { COMMAND, ENV } from './command';
+import { COMMAND, ENV, Sandbox } from './command';
+
+const place = new Sandbox();
+afterAll(() => place.end());
 
 const servers: Server[] = [];
 afterEach(() => Promise.all(servers.splice(0).map((server) => server.stop())));
@@ -45,13 +48,23 @@ test('after a shared broker was killed, the next worker starts a new one', async
 test('the broker of exec serves one worker at a time, and is reset for all but the first', async () => {
   const script = 'console.log(JSON.stringify(process.env)); setInterval(() => {}, 1000);';
   const env = JSON.parse((await start(['exec', process.execPath, '-e', script])).line);
-  const ofExec = await connectBroker(env.OTTLA_URL, { token: env.OTTLA_TOKEN });
-  await ofExec.produce('orders', [{ value: 'prepared' }]);
+  const execBroker = await connectBroker(env.OTTLA_URL, { token: env.OTTLA_TOKEN });
+  await execBroker.produce('orders', [{ value: 'prepared' }]);
   const first = await startWorker([], env);
-  expect((await startWorker([], env)).broker.clusterId).not.toBe(ofExec.clusterId);
+  expect((await startWorker([], env)).broker.clusterId).not.toBe(execBroker.clusterId);
   expect(await first.broker.messages('orders')).toHaveLength(1);
   await first.server.stop();
   const next = await startWorker([], env);
-  expect(next.broker.clusterId).toBe(ofExec.clusterId);
+  expect(next.broker.clusterId).toBe(execBroker.clusterId);
   await expect(next.broker.messages('orders')).rejects.toThrow('does not exist');
 });
+
+test.each(['--data-dir', '--client-files'])(
+  'a second worker with the same %s is refused',
+  async (flag) => {
+    const flags = ['--tls', `${flag}=${place.path(flag)}`];
+    await startWorker(flags);
+    const { line } = await start(['start', '--test', '--runner=jest', ...flags]);
+    expect(line).toMatch(/is in use.*'shared'.*--runInBand/);
+  },
+);

@@ -38,14 +38,17 @@ function parseLine(line: string, users: readonly string[]): Grant[] {
   const words = line.trim().replace(/,\s+/g, ',').split(/\s+/);
   const [user = '', operationList = '', typeWord = '', name] = words;
   if (words.length < 3 || words.length > 4) {
-    throw invalidLine(
+    throw createLineError(
       line,
       'write USER OPERATIONS RESOURCE-TYPE [NAME] with one resource, as in ' +
         "'billing read,write topic orders'",
     );
   }
   if (user !== WILDCARD && !users.includes(user)) {
-    throw invalidLine(line, `'${user}' is not a user. Add it to users, or use ${listOf(users)}`);
+    throw createLineError(
+      line,
+      `'${user}' is not a user. Add it to users, or use ${formatNames(users)}`,
+    );
   }
   const type = parseKeyword(line, typeWord, RESOURCE_TYPES, 'a resource type');
   const pattern = parsePattern(line, type, name);
@@ -69,34 +72,37 @@ function parseKeyword<Keyword extends string>(
   const letters = word.replace(/[-_]/g, '').toLowerCase();
   const keyword = keywords.find((candidate) => candidate.toLowerCase() === letters);
   if (keyword !== undefined) return keyword;
-  const choices = listOf(keywords.map(toKebabCase));
-  throw invalidLine(line, `'${word}' is not ${description}. Use ${choices}`);
+  const choices = formatNames(keywords.map(toKebabCase));
+  throw createLineError(line, `'${word}' is not ${description}. Use ${choices}`);
 }
 
 function parsePattern(line: string, type: ResourceType, name: string | undefined) {
   const { literal, prefixed } = PATTERN_TYPES;
   if (type === 'cluster') {
     if (name !== undefined && name !== CLUSTER_NAME) {
-      throw invalidLine(line, `the cluster needs no name. Remove '${name}'`);
+      throw createLineError(line, `the cluster needs no name. Remove '${name}'`);
     }
     return { resourceName: CLUSTER_NAME, resourcePatternType: literal };
   }
   if (name === undefined) {
-    throw invalidLine(line, `add the name of the ${toKebabCase(type)}, or * for all`);
+    throw createLineError(line, `add the name of the ${toKebabCase(type)}, or * for all`);
   }
   if (name === WILDCARD) return { resourceName: name, resourcePatternType: literal };
   const isPrefix = name.endsWith('*');
   const resourceName = isPrefix ? name.slice(0, -1) : name;
   // Kafka accepts these names, but the ACL would not match what its author meant.
-  if (resourceName.includes(',')) throw invalidLine(line, 'write one line for each resource');
-  if (resourceName.includes('*')) throw invalidLine(line, 'use * only at the end of the name');
+  if (resourceName.includes(',')) throw createLineError(line, 'write one line for each resource');
+  if (resourceName.includes('*')) throw createLineError(line, 'use * only at the end of the name');
   if (type === 'topic' && topicNameError(resourceName) !== undefined) {
-    throw invalidLine(line, 'the name of a topic has up to 249 letters, digits and . _ - signs');
+    throw createLineError(
+      line,
+      'the name of a topic has up to 249 letters, digits and . _ - signs',
+    );
   }
   return { resourceName, resourcePatternType: isPrefix ? prefixed : literal };
 }
 
-const listOf = (names: readonly string[]): string => `one of: ${names.join(', ')}`;
+const formatNames = (names: readonly string[]): string => `one of: ${names.join(', ')}`;
 
-const invalidLine = (line: string, fix: string): OperatorError =>
+const createLineError = (line: string, fix: string): OperatorError =>
   new OperatorError(`The line '${line}' of acls is invalid: ${fix}.`);

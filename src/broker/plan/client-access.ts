@@ -192,7 +192,7 @@ export function passwordIn(properties: Properties): string | undefined {
   return text && parseJaasConfig('sasl.jaas.config', text).options.get('password');
 }
 
-export const protocolFor = ({ passwords, certificate }: ClientAccess): string =>
+const protocolFor = ({ passwords, certificate }: ClientAccess): string =>
   `${passwords.size > 0 ? 'SASL_' : ''}${certificate === undefined ? 'PLAINTEXT' : 'SSL'}`;
 
 /** A value for `sasl.jaas.config` with which nodes log in, and accept each other and `others`. */

@@ -1,5 +1,6 @@
 /** `ottla exec`: runs a command, usually tests, with a broker that exists only for it. */
 import { spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { parseArgs } from 'node:util';
@@ -9,6 +10,7 @@ import { workerFile } from '../../broker/worker-file';
 import { openLogFile } from '../../platform/log-file';
 import { MEMORY_FULL_EVENT } from '../../platform/memory-account';
 import { nodePlatform } from '../../platform/node';
+import type { JournalEntry } from '../../testing/helpers/types';
 import { checkOptions } from '../../testing/options/check';
 import type { ExecContext } from '../../testing/options/exec-context';
 import type { BrokerOptions } from '../../testing/options/types';
@@ -70,16 +72,24 @@ export async function execCommand(args: readonly string[]): Promise<void> {
     waitTimeout: broker.waitTimeout,
     duplicatesFile,
     usedFile: reserveTemporaryFile(),
+    bypassedFile: reserveTemporaryFile(),
   };
   const env = { ...broker.env, OTTLA_EXEC_OPTIONS: JSON.stringify(context) };
   const exitCode = await run(command, env, hintIfMissing(command));
   process.exitCode = exitCode || crashCode;
+  const isBypassed = existsSync(context.bypassedFile) && !existsSync(context.usedFile);
+  if (isBypassed) warnOfClients(await broker.requests(), broker.bootstrapServers);
   const unusedFaults = await broker[PLUMBING].checkFaults().then(() => undefined, errorMessage);
   if (exitCode === 0) {
     if (unusedFaults !== undefined) {
       printError(`ottla: ${unusedFaults}`);
       process.exitCode ||= FAILED;
     }
+  } else if (isBypassed) {
+    printError(
+      `\nottla: ${command[0]} failed with exit code ${exitCode}. The tests started their own ` +
+        'brokers. For the log of those, give the tests the option logFile.',
+    );
   } else {
     const { failureReport }: typeof import('../failure-report') = require('../failure-report');
     printError(`\nottla: ${command[0]} failed with exit code ${exitCode}.`);
@@ -94,6 +104,17 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   }
   // A broker in memory needs no shutdown, and does not keep the process alive.
   if (options.dataDir !== undefined) await broker.stop();
+}
+
+/** If a service and its tests use different brokers, a test that expects no message passes. */
+function warnOfClients(requests: readonly JournalEntry[], address: string): void {
+  const request = requests.at(-1);
+  if (request === undefined) return;
+  printError(
+    `ottla: the client ${JSON.stringify(request.clientId)} used the broker of exec at ${address}, ` +
+      'but the tests started their own, because they have options or several workers. If your ' +
+      "service has a fixed address, move 'port' or 'file' from exec to the options of the tests.",
+  );
 }
 
 /** This cannot wait for a failure: with `acks=0`, a command loses records and still succeeds. */

@@ -11,7 +11,7 @@ import type { BrokerOptions } from '../../testing/options/types';
 import { type ChildBroker, startChildBroker } from '../exec/child-broker';
 import { BROKER_FLAGS, parseFlags } from '../exec/flags';
 import { mergeOptions } from '../exec/merge';
-import { provideBroker } from '../exec/runner-broker';
+import { chooseBroker } from '../exec/runner-broker';
 import { ExitError, FAILED, printLine, reportFailure, USAGE } from '../shared/output';
 import { onParentExit, onStopSignal } from '../shared/signals';
 
@@ -28,6 +28,8 @@ export const TEST_OPTIONS = {
 
 type Flags = ReturnType<typeof parseCommandLine>;
 
+/** They also pass `shared` and `resetBeforeEach`, which they implement, to have them validated. */
+const PRESETS: readonly unknown[] = ['jest', 'vitest', 'node:test'];
 /** `--test` does what these flags do, so they are accepted. */
 const IMPLIED = /^--(memory|control|json|stop-at-eof)$/;
 
@@ -57,13 +59,13 @@ export async function startTestCommand(args: readonly string[]): Promise<void> {
 
 function start(flags: Flags): Promise<ChildBroker> {
   const { runner, shared: sharedRunId, 'several-workers': hasSeveralWorkers = false } = flags;
-  const ofFlags = parseFlags(flags);
-  checkOptions('command', ofFlags);
-  const entryPoint = runner === undefined ? 'command' : 'runner';
-  const options = mergeOptions(readOptions('OTTLA_OPTIONS', entryPoint), ofFlags);
+  const flagOptions = parseFlags(flags);
+  checkOptions('command', flagOptions);
+  const entryPoint = PRESETS.includes(runner) ? 'runner' : 'command';
+  const options = mergeOptions(readOptions('OTTLA_OPTIONS', entryPoint), flagOptions);
   const defaults = readOptions('OTTLA_DEFAULT_OPTIONS', 'command');
   if (runner !== undefined) {
-    return provideBroker({ runner, options, defaults, hasSeveralWorkers, sharedRunId });
+    return chooseBroker({ runner, options, defaults, hasSeveralWorkers, sharedRunId });
   }
   if (sharedRunId !== undefined || hasSeveralWorkers) {
     throw new ExitError(USAGE, 'ottla: --shared and --several-workers need --runner.');

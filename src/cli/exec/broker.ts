@@ -21,7 +21,7 @@ import { ExitError, USAGE } from '../shared/output';
 import { run } from '../start/run';
 import type { Running } from '../start/run-embedded';
 import { nodePlan, readSources, type Sources } from '../start/setup';
-import { countDuplicates } from './duplicate';
+import { createDuplicateCounter } from './duplicate';
 import { checkExports, commandVariables } from './variables';
 
 interface Started extends Pick<Running, 'failed' | 'access'> {
@@ -53,12 +53,12 @@ export async function startForTests(
   checkCombination('command', options);
   checkExports(options);
   const flags = toStartFlags(options);
-  const onDuplicated = options.duplicate && countDuplicates(duplicatesFile);
+  const onDuplicated = options.duplicate && createDuplicateCounter(duplicatesFile);
   const { broker, failed, access } = await keepProcessAlive(() =>
     start({ ...options, onDuplicated }, flags, platform),
   );
   const files = access && writeClientFiles(flags, access, broker.bootstrapServers);
-  Object.assign(broker.env, commandVariables(options, broker, access, files));
+  Object.assign(broker.env, commandVariables(options, broker, files));
   return { broker, failed, access, files };
 }
 

@@ -7,7 +7,7 @@ import { openLogFile } from '../../platform/log-file';
 import { printError } from '../shared/output';
 
 /** Returns the callback with which a broker reports the records that it has duplicated. */
-export function countDuplicates(file: string): (topic: string, count: number) => void {
+export function createDuplicateCounter(file: string): (topic: string, count: number) => void {
   const append = openLogFile(file);
   return (topic, count) => append(`${topic} ${count}\n`);
 }

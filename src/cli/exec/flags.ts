@@ -78,8 +78,9 @@ function parseValue({ type, range, choices }: OptionDefinition, flag: string, te
     case 'ports':
       return text.split(',').map((port) => parseInteger(flag, port, PORT_RANGE.max));
     case 'list':
-    case 'users':
       return texts.flatMap(splitList);
+    case 'users':
+      return texts.flatMap(splitUsers);
     case 'lines':
       return texts.filter((line) => line !== '');
     case 'topics':
@@ -89,6 +90,16 @@ function parseValue({ type, range, choices }: OptionDefinition, flag: string, te
     default:
       return text;
   }
+}
+
+/** Throws ExitError for `alice=a,b`, which could be one user or two. */
+function splitUsers(text: string): string[] {
+  if (!/=.*,[^=,]*(,|$)/.test(text)) return splitList(text);
+  throw new ExitError(
+    USAGE,
+    'ottla: in --users, put the names without a password first. A password with a comma needs ' +
+      '--users-file.',
+  );
 }
 
 /** A process that inherits the options can have another working directory. */

@@ -1,39 +1,43 @@
 /** The rule of precedence for all test runners and languages (docs/reference/options.md). */
 import { HTTP_PORT, REGISTRY_PORT } from '../../settings/http-port';
-import { merge } from '../../settings/merge';
+import { merge, overridesSetting } from '../../settings/merge';
 import { OPTIONS } from '../../testing/options/table';
 import type { BrokerOptions } from '../../testing/options/types';
 import { collectSettings, parseUsers, stringifySettings } from '../../testing/options/values';
 
 /** Returns the options for a test runner's own broker under `ottla exec`. */
-export function inheritOptions(ofSuite: BrokerOptions, ofExec: BrokerOptions): BrokerOptions {
+export function inheritOptions(
+  suiteOptions: BrokerOptions,
+  execOptions: BrokerOptions,
+): BrokerOptions {
   // The broker of `exec` is using these ports and files.
-  const { port, registryPort, httpPort, dataDir, clientFiles, logFile, ...inherited } = ofExec;
-  const settings = { ...ofExec.settings };
+  const { port, registryPort, httpPort, dataDir, clientFiles, logFile, ...inherited } = execOptions;
+  const settings = { ...execOptions.settings };
   const freePorts: Record<string, number> = {};
   for (const name of [HTTP_PORT, REGISTRY_PORT]) {
-    const isOpen = Number(collectSettings(ofExec).get(name)) >= 0;
+    const isOpen = Number(collectSettings(execOptions).get(name)) >= 0;
     if (!isOpen) continue;
     delete settings[name];
     freePorts[name] = 0;
   }
-  const hasListeners = ofExec.file !== undefined || ofExec.env || 'listeners' in settings;
+  const hasListeners = execOptions.file !== undefined || execOptions.env || 'listeners' in settings;
   const defaults = { settings: freePorts, ...(hasListeners && { port: 0 }) };
   // A level that was meant for a file would flood the output of the tests.
   if (logFile !== undefined) delete inherited.logLevel;
-  return mergeOptions(mergeOptions(defaults, ofSuite), { ...inherited, settings });
+  return mergeOptions(mergeOptions(defaults, suiteOptions), { ...inherited, settings });
 }
 
 /** Both must be valid. Where they disagree, `overrides` wins. */
 export function mergeOptions(base: BrokerOptions, overrides: BrokerOptions): BrokerOptions {
   const merged: Record<string, unknown> = { ...base, ...overrides };
+  const overridingSettings = stringifySettings('settings', overrides.settings);
   for (const { name, setting } of OPTIONS) {
     const baseValue: unknown = Reflect.get(base, name);
     const override: unknown = Reflect.get(overrides, name);
     if (baseValue === undefined) continue;
     if (override !== undefined) {
       merged[name] = mergeValues(name, baseValue, override);
-    } else if (setting !== undefined && overrides.settings?.[setting] !== undefined) {
+    } else if (setting !== undefined && overridesSetting(overridingSettings, setting)) {
       // Otherwise `strict: true` would win against `--set ottla.strict=false`.
       delete merged[name];
     }
@@ -49,7 +53,8 @@ function mergeValues(name: string, base: unknown, override: unknown): unknown {
     case 'topics':
       return values.flat();
     case 'users':
-      return (values as BrokerOptions['users'][]).flatMap(listUsers);
+      // The application logs in as the first user, so that one comes from `override` too.
+      return ([override, ...values] as BrokerOptions['users'][]).flatMap(listUsers);
     case 'settings':
       return Object.fromEntries(
         merge(...(values as object[]).map((settings) => stringifySettings('settings', settings))),

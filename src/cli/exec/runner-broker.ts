@@ -4,6 +4,7 @@
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import { Server, type Socket } from 'node:net';
+import { resolve as resolvePath } from 'node:path';
 import { createInterface } from 'node:readline';
 import { InUseError, OperatorError } from '../../base/operator-error';
 import { connectBroker } from '../../testing/connect-broker';
@@ -42,34 +43,36 @@ const ONE_BROKER_FIXES = new Map([
 ]);
 
 /** Rejects with an error that says which option is wrong. */
-export async function provideBroker(worker: Worker): Promise<ChildBroker> {
+export async function chooseBroker(worker: Worker): Promise<ChildBroker> {
   // These two configure the runner, and not the broker.
-  const { shared = false, resetBeforeEach = false, ...ofSuite } = worker.options;
+  const { shared = false, resetBeforeEach = false, ...suiteOptions } = worker.options;
   checkCombination('runner', { shared, resetBeforeEach });
   const exec = readExecContext();
-  if (exec !== undefined && Object.keys(ofSuite).length === 0) {
+  if (exec !== undefined && Object.keys(suiteOptions).length === 0) {
     const broker = await useExecBroker(exec, worker);
     if (broker !== undefined) return broker;
   }
-  if (exec !== undefined && ofSuite.port === undefined) warnOfFixedPort(exec);
-  const withDefaults = mergeOptions(worker.defaults, ofSuite);
+  const withDefaults = mergeOptions(worker.defaults, suiteOptions);
   const options = exec ? inheritOptions(withDefaults, exec.options) : withDefaults;
-  const duplicatesFile = exec?.options.duplicate && exec.duplicatesFile;
   const start = () =>
-    startChildBroker(options, duplicatesFile).catch((error: unknown) => {
+    startOwnBroker(options, exec).catch((error: unknown) => {
       throw explainCollision(error, worker, exec);
     });
   if (worker.sharedRunId === undefined) return start();
   return shareBroker(`${worker.sharedRunId} ${JSON.stringify(options)}`, start);
 }
 
-/** A service with a fixed address would use another broker than its tests, which could pass. */
-function warnOfFixedPort({ options: { port = 0 } }: ExecContext): void {
-  if ([port].flat().every((number) => number === 0)) return;
-  printError(
-    `ottla: the tests do not use port ${port} of 'ottla exec', because they have options or ` +
-      "several workers. If your service has a fixed address, move 'port' to their options.",
-  );
+async function startOwnBroker(options: BrokerOptions, exec: ExecContext | undefined) {
+  const { clientFiles } = options;
+  // Workers would overwrite each other's certificates and addresses.
+  if (clientFiles !== undefined && !(await lockUntilExit(resolvePath(clientFiles)))) {
+    throw new InUseError(`The directory ${clientFiles} is in use.`, 'Choose another one.');
+  }
+  const broker = await startChildBroker(options, exec?.options.duplicate && exec.duplicatesFile);
+  if (exec !== undefined) writeFileSync(exec.bypassedFile, '');
+  const { consoleUrl } = broker.readyLine;
+  if (exec?.options.console) printError(`ottla: the console of the tests is at ${consoleUrl}`);
+  return broker;
 }
 
 /** Returns undefined if this worker needs a broker of its own. */

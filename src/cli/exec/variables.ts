@@ -1,6 +1,5 @@
 /** The environment variables that `ottla exec` gives its command (docs/reference/commands.md). */
 
-import { type ClientAccess, protocolFor } from '../../broker/plan/client-access';
 import { REGISTRY_PORT, REGISTRY_URL } from '../../settings/http-port';
 import type { BrokerOptions } from '../../testing/options/types';
 import { collectSettings, parseUsers } from '../../testing/options/values';
@@ -23,11 +22,8 @@ const PLACEHOLDERS = {
 };
 const PLACEHOLDER = /\{(\w+)\}/g;
 
-/** Variables for `--user`, `--users-file` and `--tls`. Those without a value are not set. */
-const SECURITY_VARIABLES = {
-  KAFKA_SECURITY_PROTOCOL: 'protocol',
-  KAFKA_SASL_USERNAME: 'user',
-  KAFKA_SASL_PASSWORD: 'password',
+/** The files of `users` and `tls`. Variables without a value are not set. */
+const FILE_VARIABLES = {
   KAFKA_SSL_CA_LOCATION: 'ca',
   KAFKA_COMMAND_CONFIG: 'properties',
 } as const;
@@ -60,36 +56,30 @@ export function checkExports(options: BrokerOptions): void {
   }
 }
 
-/** Undefined if clients need no login. */
-const firstUser = (options: BrokerOptions, { passwords }: ClientAccess): string | undefined =>
-  [...parseUsers(options.users).keys(), ...passwords.keys()][0];
-
 /** `{host}` and `{port}` are those of the first broker, and `{user}` is the first user. */
 export function commandVariables(
   options: BrokerOptions,
   { env, bootstrapServers, registryUrl }: NonNullable<Running['helpers']>,
-  access: ClientAccess | undefined,
   files: ClientFiles | undefined,
 ): Record<string, string> {
   const [, host, port] = /^(.*?):(\d+)(?:,|$)/.exec(bootstrapServers) ?? [];
-  const user = access && firstUser(options, access);
+  const user = env.KAFKA_SASL_USERNAME;
   const values: Record<string, string | undefined> = {
     brokers: bootstrapServers,
     host,
     port,
-    protocol: access && protocolFor(access),
+    protocol: env.KAFKA_SECURITY_PROTOCOL,
     user,
-    password: user && access?.passwords.get(user),
+    password: env.KAFKA_SASL_PASSWORD,
     properties: user && files?.clientProperties[user],
     ca: files?.caCertificate,
     registry: registryUrl,
   };
   const variables = { ...env };
-  for (const [name, placeholder] of Object.entries(SECURITY_VARIABLES)) {
+  for (const [name, placeholder] of Object.entries(FILE_VARIABLES)) {
     const value = values[placeholder];
     if (value !== undefined) variables[name] = value;
   }
-  if (user !== undefined) variables.KAFKA_SASL_MECHANISM = 'PLAIN';
   for (const [name, template] of (options.export ?? []).map(parseExport)) {
     variables[name] = template.replace(PLACEHOLDER, (all, key: string) => values[key] ?? all);
   }

@@ -48,10 +48,10 @@ export async function runEmbedded(
     access,
   }: { testOptions: HelperOptions | undefined; access?: StoredAccess | undefined },
 ): Promise<Running> {
-  const isExec = testOptions !== undefined;
+  const isForTests = testOptions !== undefined;
   const isSingle = setups.flat().length === 1;
-  const hasHelpers = isExec || control === true;
-  const hasJournal = isSingle ? isExec : hasHelpers;
+  const hasHelpers = isForTests || control === true;
+  const hasJournal = isSingle ? isForTests : hasHelpers;
   const embedded = ({ plan }: NodeSetup) => ({
     plan: withDefaults(plan, hasJournal ? [JOURNAL_SIZE] : []),
     localHost: isSingle ? localHost : () => 'localhost',
@@ -73,7 +73,7 @@ export async function runEmbedded(
     const security = clientSecurity(access);
     const createTopics = first.createTopics.bind(first);
     const broker = isSingle
-      ? { ...runningBroker(first, security), ...(isExec && main) }
+      ? { ...runningBroker(first, security), ...(isForTests && main) }
       : { ...main, clusterId: first.clusterId, security, createTopics };
     return {
       clusters,

@@ -45,7 +45,7 @@ export interface RemoteBroker extends TestHelpers, StateHelpers, DeliveryHelpers
   /** The same as one string: the `bootstrap.servers` option of other clients. */
   readonly bootstrapServers: string;
   readonly clusterId: string;
-  /** `KAFKA_BOOTSTRAP_SERVERS`, `KAFKA_BROKERS`, `OTTLA_URL` and `OTTLA_TOKEN`. */
+  /** Environment variables for the application, such as `KAFKA_BOOTSTRAP_SERVERS`. */
   readonly env: Readonly<Record<string, string>>;
   /** The link to the web console, if the broker has one. */
   readonly consoleUrl?: string | undefined;

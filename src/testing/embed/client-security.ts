@@ -38,7 +38,7 @@ export function clientAccess(
 export function clientSecurity(access: ClientAccess | undefined): ClientSecurity {
   const users = Object.fromEntries(access?.passwords ?? []);
   const ca = access?.certificate?.authority;
-  const [first] = Object.entries(users);
+  const [first] = access?.passwords ?? [];
   return {
     users,
     ca,

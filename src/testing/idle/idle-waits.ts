@@ -53,11 +53,11 @@ export class IdleWaits {
 
   /** The groups that a wait without options requires. */
   get namedGroups(): readonly string[] {
-    return this.#scopeOf({}).groups ?? [];
+    return this.#resolveScope({}).groups ?? [];
   }
 
   async waitForIdle(wait: Wait & WaitForIdleOptions): Promise<void> {
-    const scope = this.#scopeOf(wait);
+    const scope = this.#resolveScope(wait);
     if (isTurnedOff(scope)) {
       if (wait.groups === undefined) this.#warnOnce('off', TURNED_OFF_WARNING);
       return;
@@ -76,7 +76,7 @@ export class IdleWaits {
   }
 
   async beforeAssertion(wait: Wait & IdleOptions): Promise<void> {
-    const scope = this.#scopeOf(wait);
+    const scope = this.#resolveScope(wait);
     if (isTurnedOff(scope)) return;
     const progress = this.#track(scope);
     await waitFor(this.#withDiagnosis(wait, progress), async () => {
@@ -89,7 +89,7 @@ export class IdleWaits {
 
   /** Does not reject if the service stays busy, but prints a warning. */
   async beforeReset(quietPeriodMs = this.defaults.quietPeriodMs): Promise<void> {
-    const scope = { ...this.#scopeOf({}), isReset: true };
+    const scope = { ...this.#resolveScope({}), isReset: true };
     if (quietPeriodMs === 0 || isTurnedOff(scope)) return;
     const { clock } = this.cluster.platform;
     const progress = this.#track(scope);
@@ -126,7 +126,7 @@ export class IdleWaits {
   }
 
   /** The `groups` of a call replace both `groups` and `ignoreGroups` of the broker. */
-  #scopeOf({ groups, ignoreGroups = [], ignoreTopics = [] }: IdleOptions): Scope {
+  #resolveScope({ groups, ignoreGroups = [], ignoreTopics = [] }: IdleOptions): Scope {
     const ignoredByBroker = groups === undefined ? this.defaults.ignoreGroups : [];
     const ignoresGroup = matcherOf([...ignoredByBroker, ...ignoreGroups]);
     return {

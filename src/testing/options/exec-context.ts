@@ -14,6 +14,8 @@ export interface ExecContext {
   readonly duplicatesFile: string;
   /** This file exists once a test runner has used the broker of `exec`. */
   readonly usedFile: string;
+  /** This file exists once a test runner has started its own broker instead. */
+  readonly bypassedFile: string;
 }
 
 /** Returns undefined if this process does not run under `ottla exec`. */

@@ -314,7 +314,8 @@ export const OPTIONS: readonly OptionDefinition[] = [
     name: 'resetBeforeEach',
     type: 'reset',
     default: 'true in Python and JUnit, and false elsewhere',
-    description: 'Resets the broker before each test.',
+    description:
+      'Resets the broker before each test. Node.js and Python also take the options of `reset()`.',
     entryPoints: ['runner'],
   },
   {

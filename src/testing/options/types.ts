@@ -111,7 +111,10 @@ export interface BrokerOptions {
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent';
   /** The file to which the log is appended, as JSON lines. Default: standard error. */
   readonly logFile?: string;
-  /** Resets the broker before each test. Default: true in Python and JUnit, and false elsewhere. */
+  /**
+   * Resets the broker before each test. Node.js and Python also take the options of `reset()`.
+   * Default: true in Python and JUnit, and false elsewhere.
+   */
   readonly resetBeforeEach?: boolean | ResetOptions;
   /**
    * All workers use one broker, which is never reset. Java does not have this option. Default:

@@ -53,9 +53,13 @@ export async function startCommand(options: RunnerOptions, run: TestRun): Promis
   return { child, readyJson };
 }
 
-/** JSON would drop a function, and turn a Map into `{}`. As null, the command refuses them. */
+/**
+ * JSON would drop a function or an undefined password, and turn a Map into `{}`. As null, the
+ * command refuses them.
+ */
 export function stringifyOptions(options: RunnerOptions): string {
-  return JSON.stringify(options, (_, value: unknown) => {
+  return JSON.stringify(options, function (this: unknown, _, value: unknown) {
+    if (value === undefined && (this === options.users || this === options.settings)) return null;
     if (typeof value === 'bigint') return String(value);
     const type = Object.prototype.toString.call(value);
     return / (Object|Array|String|Number|Boolean|Undefined)]/.test(type) ? value : null;

@@ -74,9 +74,24 @@ test('a consumer that a test has left running is named, and does not keep Jest a
   expect(stderr).toMatch(/still connected.*forgotten/);
 });
 
-test('a suite that does not get the fixed port of exec says so', async () => {
+test('exec names a client with a fixed address that has missed the broker of the tests', async () => {
   const port = await freePort();
+  place.write(
+    'a.test.js',
+    `const { Kafka } = require('kafkajs');
+    const admin = new Kafka({ brokers: ['localhost:${port}'], clientId: 'billing' }).admin();
+    test('connects', () => admin.connect().then(admin.disconnect));`,
+  );
   const exec = [NODE, COMMAND, 'exec', `--port=${port}`, '--'];
   const { stderr } = await runJest(configure({ seed: 1 }), ['--runInBand'], exec);
-  expect(stderr).toContain(`the tests do not use port ${port} of 'ottla exec'`);
+  expect(stderr).toContain(`the client "billing" used the broker of exec at localhost:${port}`);
+});
+
+test('a password from a variable that is not set does not switch the login off', async () => {
+  const ottla = '{ users: { billing: undefined } }';
+  place.write(
+    'jest.config.js',
+    `module.exports = { preset: 'ottla/jest', transform: {}, globals: { ottla: ${ottla} } };`,
+  );
+  expect((await runIn(place, [...JEST, 'a.test.js'])).stderr).toContain('options.users must be');
 });
