@@ -2,8 +2,9 @@
 import { randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { invariant } from '../../base/invariant';
+import { InUseError } from '../../base/operator-error';
 import { clientListeners, planOf, protocolOf } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import type { Platform } from '../../platform/platform';
@@ -22,6 +23,7 @@ import { run } from '../start/run';
 import type { Running } from '../start/run-embedded';
 import { nodePlan, readSources, type Sources } from '../start/setup';
 import { createDuplicateCounter } from './duplicate';
+import { lockUntilExit } from './local-socket';
 import { checkExports, commandVariables } from './variables';
 
 interface Started extends Pick<Running, 'failed' | 'access'> {
@@ -52,6 +54,7 @@ export async function startForTests(
 ) {
   checkCombination('command', options);
   checkExports(options);
+  if (options.clientFiles !== undefined) await lockClientFiles(resolve(options.clientFiles));
   const flags = toStartFlags(options);
   const onDuplicated = options.duplicate && createDuplicateCounter(duplicatesFile);
   const { broker, failed, access } = await keepProcessAlive(() =>
@@ -60,6 +63,15 @@ export async function startForTests(
   const files = access && writeClientFiles(flags, access, broker.bootstrapServers);
   Object.assign(broker.env, commandVariables(options, broker, files));
   return { broker, failed, access, files };
+}
+
+/** A second broker would overwrite the files with its own address, passwords and certificate. */
+async function lockClientFiles(dir: string): Promise<void> {
+  if (await lockUntilExit(`client files ${dir}`)) return;
+  throw new InUseError(
+    `The directory ${dir} is in use.`,
+    "Give each broker its own directory for 'clientFiles'.",
+  );
 }
 
 /** A test broker reads files and variables with the code of `ottla start`, which takes flags. */
@@ -127,8 +139,9 @@ async function startSeveral(
         '--nodes, or use --user and --tls instead of that listener.',
     );
   }
-  if ((options.host ?? options.advertisedHost) !== undefined) {
-    throw new ExitError(USAGE, 'ottla: with --nodes the host is localhost: remove the host.');
+  for (const name of ['host', 'advertisedHost'] as const) {
+    if (options[name] === undefined) continue;
+    throw new ExitError(USAGE, `ottla: with --nodes the host is localhost: remove '${name}'.`);
   }
   const shared = [...existing.settings].filter(
     ([name]) => !PER_NODE_SETTINGS.some((of) => of.test(name)),

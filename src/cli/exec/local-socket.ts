@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
-import { connect, createServer, type Server, type Socket } from 'node:net';
+import { connect, createServer, Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -48,6 +48,14 @@ export async function listenOrConnect(name: string): Promise<Server | Socket> {
     if (refusals >= MAX_REFUSALS) rmSync(path, { force: true });
     else await setTimeout(RETRY_MS);
   }
+}
+
+/** Returns false if another process has the lock. */
+export async function lockUntilExit(name: string): Promise<boolean> {
+  const endpoint = await listenOrConnect(name);
+  if (endpoint instanceof Server) endpoint.unref().on('connection', (socket) => socket.destroy());
+  else endpoint.destroy();
+  return endpoint instanceof Server;
 }
 
 function choosePath(name: string): string {

@@ -4,7 +4,6 @@
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import { Server, type Socket } from 'node:net';
-import { resolve as resolvePath } from 'node:path';
 import { createInterface } from 'node:readline';
 import { InUseError, OperatorError } from '../../base/operator-error';
 import { connectBroker } from '../../testing/connect-broker';
@@ -15,7 +14,7 @@ import { type ExecContext, readExecContext } from '../../testing/options/exec-co
 import type { BrokerOptions } from '../../testing/options/types';
 import { printError } from '../shared/output';
 import { type ChildBroker, startChildBroker } from './child-broker';
-import { listenOrConnect } from './local-socket';
+import { listenOrConnect, lockUntilExit } from './local-socket';
 import { inheritOptions, mergeOptions } from './merge';
 
 export interface Worker {
@@ -63,11 +62,6 @@ export async function chooseBroker(worker: Worker): Promise<ChildBroker> {
 }
 
 async function startOwnBroker(options: BrokerOptions, exec: ExecContext | undefined) {
-  const { clientFiles } = options;
-  // Workers would overwrite each other's certificates and addresses.
-  if (clientFiles !== undefined && !(await lockUntilExit(resolvePath(clientFiles)))) {
-    throw new InUseError(`The directory ${clientFiles} is in use.`, 'Choose another one.');
-  }
   const broker = await startChildBroker(options, exec?.options.duplicate && exec.duplicatesFile);
   if (exec !== undefined) writeFileSync(exec.bypassedFile, '');
   const { consoleUrl } = broker.readyLine;
@@ -93,14 +87,6 @@ async function useExecBroker(exec: ExecContext, worker: Worker): Promise<ChildBr
     controlToken,
     pid: exec.pid,
   });
-}
-
-/** Returns false if another process has the lock. */
-async function lockUntilExit(name: string): Promise<boolean> {
-  const endpoint = await listenOrConnect(name);
-  if (endpoint instanceof Server) endpoint.on('connection', (socket) => socket.destroy());
-  else endpoint.destroy();
-  return endpoint instanceof Server;
 }
 
 /** The process that runs the broker also ends it, and reports its problems. */

@@ -70,9 +70,10 @@ export async function startNodes(
   const ports = await portsOf(base, nodes, [options.port ?? 0].flat());
   const shared = new Map([...settings].filter(([name]) => !/^(node|broker)\.id$/.test(name)));
   const dir = dataDir === undefined ? '/ottla' : resolve(dataDir);
+  const firstId = firstIdOf(settings, nodes);
   const local = newLocalCluster(base.random, {
     controllers,
-    firstId: firstIdOf(settings, nodes),
+    firstId,
     ports,
     dataDir: (nodeId) => (dataDir === undefined ? dir : `${dir}/node-${nodeId}`),
   });
@@ -90,8 +91,20 @@ export async function startNodes(
     }),
     { ...clusterOptionsFor(options), access },
   );
+  if (dataDir !== undefined) claimDir(base, `${dir}/node-${firstId}`);
   await cluster.start(planTopics(options.topics));
   return withHelpers(cluster, options, running(cluster, clientSecurity(access)));
+}
+
+/** Creates the directory at once, so that clusters which start together notice each other. */
+function claimDir({ disk }: Platform, nodeDir: string): void {
+  if (disk.exists(nodeDir)) {
+    throw new OperatorError(
+      `The directory ${nodeDir} is in use, or has the data of an earlier cluster. Each start ` +
+        "creates a new cluster, so it needs an empty 'dataDir' of its own.",
+    );
+  }
+  disk.makeDir(nodeDir);
 }
 
 function firstIdOf(settings: Properties, brokers: number): number {

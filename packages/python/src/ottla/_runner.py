@@ -26,7 +26,7 @@ def check_options(options: Mapping[str, Any], workers: int) -> None:
         )
     if workers == 1 or options.get("shared"):
         return
-    for name in ("port", "registry_port", "http_port", "data_dir"):
+    for name in ("port", "registry_port", "http_port", "data_dir", "client_files"):
         value = options.get(name)
         is_fixed = any(value) if isinstance(value, (list, tuple)) else bool(value)
         if is_fixed:

@@ -46,7 +46,8 @@ final class OttlaExtension
         boolean isExclusive() {
             boolean hasListeners = options.get("settings") instanceof Map<?, ?> settings && settings.containsKey("listeners");
             return hasListeners
-                    || Stream.of("port", "registryPort", "httpPort", "dataDir", "file", "env").anyMatch(options::containsKey);
+                    || Stream.of("port", "registryPort", "httpPort", "dataDir", "clientFiles", "file", "env")
+                            .anyMatch(options::containsKey);
         }
     }
 
