@@ -39,6 +39,7 @@ import { suite as librdkafka } from './librdkafka/suite';
 import { suite as mixed } from './mixed/suite';
 import { suites as moving } from './moving/suite';
 import { suite as oldClients } from './old-clients/suite';
+import { suites as options } from './options/suite';
 import { suites as packages } from './packages/suite';
 import { suite as productionSettings } from './production-settings/suite';
 import { suite as prometheus } from './prometheus/suite';
@@ -93,6 +94,7 @@ const SUITES: readonly AnySuite[] = [
   ...moving,
   ...nodeVersions,
   oldClients,
+  ...options,
   ...packages,
   productionSettings,
   prometheus,

@@ -77,6 +77,8 @@ const ROWS = [
   ['sink-recipes', 'all', 'timed', 60, 15],
   ['diagnoses', 'ci', 'timed', 72, 55],
   ['idle', 'ci', 'timed', 93, 40],
+  // It builds the wheel and the jar, so it must not run at the same time as `packages`.
+  ['options', 'ci', 'timed', 80, 80],
   ['clients', 'ci', 'timed', 45, 25],
   ['prometheus', 'ci', 'timed', 33, 27],
   ['production-settings', 'all', 'timed', 60, 30],

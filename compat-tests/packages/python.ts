@@ -21,7 +21,7 @@ const libraries = cacheDir(`python-${PACKAGES.map((one) => one.split('==')[1]).j
 const PIP = ['-m', 'pip', '--quiet', '--disable-pip-version-check'];
 const SLOW = { timeoutMs: 600_000 };
 
-const missing = async (): Promise<string | undefined> =>
+export const missingPython = async (): Promise<string | undefined> =>
   (await missingPip()) ??
   installOnce('the libraries for the tests of the wheel', libraries, async () => {
     await runOrThrow('python3', [...PIP, 'install', '--target', libraries, ...PACKAGES], SLOW);
@@ -43,7 +43,7 @@ async function install(): Promise<string> {
 }
 
 let installed: Promise<string> | undefined;
-const python = (): Promise<string> => (installed ??= install());
+export const python = (): Promise<string> => (installed ??= install());
 
 const ownTests = (name: string, ...subjects: string[]): Case => ({
   name,
@@ -74,7 +74,7 @@ const uninstall: Case = {
 
 export const parts = [
   part(
-    missing,
+    missingPython,
     {
       name: `the example for pytest passes on ${WORKERS} workers, and fails if its service is broken`,
       run: () =>

@@ -1,0 +1,7 @@
+import pytest
+from report import OPTIONS
+
+
+@pytest.fixture(scope="session")
+def ottla_options():
+    return OPTIONS
