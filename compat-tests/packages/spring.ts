@@ -120,6 +120,23 @@ const underExec: Case = {
     }),
 };
 
+const underExecWithFile: Case = {
+  name: '@EmbeddedOttla refuses to lose its brokerProperties to the file of ottla exec',
+  matrix: 'Spring Boot',
+  isLong: true,
+  run: () =>
+    inProject(EXAMPLE, async ({ dir, runOrThrow }) => {
+      const check = 'FileOfExecCheck.java';
+      fs.cpSync(join(__dirname, 'spring', check), join(dir, CHECKS, check));
+      await useBuiltJar(dir);
+      fs.writeFileSync(join(dir, 'server.properties'), 'num.partitions=3');
+      const flags = ['server.properties', '--port=0'];
+      const maven = ['mvn', ...BATCH, '-Dtest=FileOfExecCheck', 'test'];
+      const args = [join(ROOT, 'dist/ottla.js'), 'exec', ...flags, '--', ...maven];
+      match((await runOrThrow(process.execPath, args, { env })).stdout, passed('2'));
+    }),
+};
+
 const withGradle: Case = {
   name: '@EmbeddedOttla works with Gradle',
   matrix: 'Spring Boot',
@@ -146,6 +163,7 @@ export const parts = [
       withMaven('without spring-kafka-test', 17, withoutKafkaTest),
     ].map(long),
     underExec,
+    underExecWithFile,
   ),
   part(missingGradle, withGradle),
 ];

@@ -367,6 +367,9 @@ public final class Ottla implements AutoCloseable {
         control.call("reset", Json.object("deleteTopics", topics, "deleteSubjects", subjects, "quietPeriod", quietPeriod));
     }
 
+    /** Unlike {@link Delete#SUBJECTS}, this does not fail with an external registry, which it leaves unchanged. */
+    void resetForReuse() { control.call("reset", Json.object("deleteTopics", true, "deleteSubjects", "own")); }
+
     /** Saves the messages, offsets and topics for {@link #restore}. */
     public Snapshot snapshot() { return one(Snapshot.class, "snapshot", Json.object()); }
 

@@ -4,7 +4,6 @@ import static org.junit.platform.commons.support.AnnotationSupport.findAnnotatio
 import static org.junit.platform.commons.support.HierarchyTraversalMode.TOP_DOWN;
 import static org.junit.platform.commons.support.ReflectionSupport.findFields;
 
-import dev.ottla.Ottla.Delete;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.List;
@@ -118,7 +117,7 @@ final class OttlaExtension
         Ottla found = idle.poll();
         boolean isReused = found != null && found.process().process.isAlive();
         Ottla broker = isReused ? found : RunnerSupport.start("junit", key.options, Map.of());
-        if (isReused) broker.reset(Delete.TOPICS, Delete.SUBJECTS);
+        if (isReused) broker.resetForReuse();
         else atEnd(context.getRoot(), broker::close);
         atEnd(context, key.isExclusive() ? broker::close : () -> idle.add(broker));
         return new Lease(broker, new Semaphore(1));

@@ -91,6 +91,21 @@ class ExtensionTest {
         assertNull(Shared.field);
     }
 
+    @OttlaTest(registryUrl = "http://localhost:1")
+    static class ExternalRegistry {
+        @RepeatedTest(2)
+        void test(Ottla kafka) {
+            SEEN.add(kafka.bootstrapServers());
+            kafka.createTopics("new");
+        }
+    }
+
+    @Test
+    void aBrokerWithAnExternalRegistryCanBeReused() {
+        assertEquals(List.of(), run(false, 2, ExternalRegistry.class));
+        assertEquals(1, SEEN.size());
+    }
+
     @OttlaTest(topics = "orders")
     static class Meeting {
         static final CyclicBarrier BOTH = new CyclicBarrier(2);

@@ -2,6 +2,7 @@ package dev.ottla.spring;
 
 import static java.lang.System.Logger.Level.WARNING;
 
+import com.google.gson.JsonParser;
 import dev.ottla.Ottla;
 import dev.ottla.RunnerSupport;
 import java.io.IOException;
@@ -72,9 +73,19 @@ final class BrokerSetup {
         rejectIfDifferent("nodeId", "broker.id in brokerProperties", properties.get("broker.id"));
         rejectIfDifferent("partitions", "num.partitions in settings", settings.get("num.partitions"));
         if (options.containsKey("file") && !properties.isEmpty()) throw conflict("file", "brokerProperties");
+        if (!properties.isEmpty() && hasFileOfExec()) {
+            throw new IllegalArgumentException("The file of 'ottla exec' would replace all brokerProperties of @EmbeddedOttla. "
+                    + "Move them to the attribute settings, or give 'ottla exec' --set instead of a file.");
+        }
         settings.forEach((name, value) -> {
             if (!properties.getOrDefault(name, value).equals(value)) throw conflict(name + " in settings", "in brokerProperties");
         });
+    }
+
+    private static boolean hasFileOfExec() {
+        String context = System.getenv("OTTLA_EXEC_OPTIONS");
+        if (context == null || context.isEmpty()) return false;
+        return JsonParser.parseString(context).getAsJsonObject().getAsJsonObject("options").has("file");
     }
 
     private void rejectIfDifferent(String attribute, String otherName, Object otherValue) {
