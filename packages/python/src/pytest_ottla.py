@@ -55,7 +55,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     for name, option in _OPTIONS.items():
         unit = " (in seconds)" if option["type"] == "duration" else ""
         ini_type: Any = "string"
-        if option["type"] in ("boolean", "reset"):
+        if option["type"] == "boolean":
             ini_type = "bool"
         elif option["type"] in ("list", "lines", "topics", "users", "settings"):
             ini_type = "linelist"
@@ -86,7 +86,9 @@ def _parse_ini_value(option_type: str, value: Any, directory: Path) -> object:
     if option_type == "ports":
         ports = [int(port) for port in _split_list(value)]
         return ports[0] if len(ports) == 1 else ports
-    if option_type in ("list", "topics", "users"):
+    if option_type == "users":
+        return [user for line in value for user in _split_users(line)]
+    if option_type in ("list", "topics"):
         return _split_list(value)
     if option_type == "settings":
         return _parse_settings(value)
@@ -96,6 +98,18 @@ def _parse_ini_value(option_type: str, value: Any, directory: Path) -> object:
 def _split_list(value: str | list[object]) -> list[str]:
     text = value if isinstance(value, str) else " ".join(map(str, value))
     return text.replace(",", " ").split()
+
+
+def _split_users(line: str) -> list[str]:
+    """The rest of a password must become neither a user nor a part of the error message."""
+    users = _split_list(line)
+    for previous, user in zip(users, users[1:]):
+        if "=" in previous and "=" not in user:
+            raise ValueError(
+                "put the names without a password first, or in their own lines. A password with "
+                "a comma or a space needs ottla_users_file or the fixture ottla_options."
+            )
+    return users
 
 
 def _parse_settings(lines: list[str]) -> dict[str, str]:
@@ -123,10 +137,13 @@ def _start(config: pytest.Config, fixture_options: dict[str, Any]) -> RunnerBrok
     """Keeps a broker that was started early if it has these options, and replaces it otherwise."""
     from ottla._runner import RunnerBroker
 
-    ini_options = _read_ini(config)
-    options = {**ini_options, **fixture_options}
-    if "settings" in ini_options:
-        options["settings"] = {**ini_options["settings"], **(options["settings"] or {})}
+    options = _read_ini(config)
+    for name, value in fixture_options.items():
+        if name in options:
+            raise pytest.UsageError(
+                f"Both ottla_{name} and the fixture ottla_options set {name}. Remove one of them."
+            )
+        options[name] = value
     if _RUNNING in config.stash and config.stash[_RUNNING].options == options:
         return config.stash[_RUNNING]
     _stop(config)
@@ -161,7 +178,10 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
         try:
             _start(early_config, {})
         except OttlaError as error:
-            raise pytest.UsageError(error) from None
+            # Without ottla_early, `ottla_options` may complete the options. If it does not,
+            # `kafka_session` gets the same error and reports it.
+            if early_config.getini("ottla_early"):
+                raise pytest.UsageError(error) from None
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -214,7 +234,7 @@ def pytest_collectstart(collector: pytest.Collector) -> None:
 def ottla_options() -> dict[str, Any]:
     """The arguments of `ottla.Broker.start()`, and also `shared` and `reset_before_each`.
 
-    Override this fixture in your top conftest.py. Its options override those of the ini file.
+    Override this fixture in your top conftest.py. It must not repeat an option of the ini file.
     """
     return {}
 

@@ -11,6 +11,7 @@ import pytest
 from ottla import ArgumentError, Broker, BrokerOptions, NotRunningError
 from ottla._options import RUNNER_OPTIONS, encode_options
 from ottla._process import Process
+from ottla._runner import check_options
 from ottla._types import camel_case
 from pytest_ottla import _read_ini
 
@@ -46,6 +47,16 @@ def run_under_exec(pytester, *command):
     flags = ["--nodes=2", "--export=MINE"]
     python = [sys.executable, "-m"]
     return pytester.run(*python, "ottla", "exec", *flags, "--", *python, *command)
+
+
+def write_options_fixture(pytester, options):
+    pytester.makeconftest(f"""
+        import pytest
+
+        @pytest.fixture(scope="session")
+        def ottla_options():
+            return {options!r}
+    """)
 
 
 def test_python_has_exactly_the_options_of_the_table():
@@ -101,6 +112,78 @@ def test_a_wrong_ini_file_fails_before_the_workers_start(pytester, lines, messag
     result.stderr.fnmatch_lines([f"*{message}*"])
 
 
+@pytest.mark.parametrize("line", ["alice=a,secret", "alice=a secret", "bob, alice = secret"])
+def test_the_rest_of_a_password_does_not_become_a_user(pytester, line):
+    pytester.makeini(f"[pytest]\nottla_users = {line}")
+    with pytest.raises(pytest.UsageError, match="ottla_users is invalid") as caught:
+        _read_ini(pytester.parseconfig())
+    assert "secret" not in str(caught.value)
+
+
+def test_a_user_without_a_password_can_start_a_line(pytester):
+    pytester.makeini("[pytest]\nottla_users = a, b=1 c=2\n  d")
+    assert _read_ini(pytester.parseconfig()) == {"users": ["a", "b=1", "c=2", "d"]}
+
+
+@pytest.mark.parametrize("name", ["topics", "users", "groups"])
+def test_the_fixture_cannot_repeat_an_option_of_the_ini_file(pytester, name):
+    pytester.makeini(f"[pytest]\nottla_{name} = a")
+    write_options_fixture(pytester, {name: ["b"]})
+    pytester.makepyfile("def test(kafka): pass")
+    result = pytester.runpytest()
+    result.assert_outcomes(errors=1)
+    result.stdout.fnmatch_lines([f"*Both ottla_{name} and the fixture*"])
+
+
+@pytest.mark.parametrize(
+    "line, options, workers, outcomes",
+    [
+        ("ottla_acls = alice read topic t", {"users": ["alice"]}, [], {"passed": 1}),
+        ("ottla_acls = alice read topic t", {}, [], {"errors": 1}),
+        ("ottla_port = {port}", {"shared": True}, TWO_WORKERS, {"passed": 2}),
+    ],
+)
+def test_under_exec_the_fixture_can_complete_the_ini_file(
+    pytester, line, options, workers, outcomes
+):
+    pytester.makeini("[pytest]\n" + line.format(port=f"{find_free_port()},0"))
+    write_options_fixture(pytester, options)
+    pytester.makepyfile("def test(kafka): pass")
+    run_under_exec(pytester, "pytest", *workers).assert_outcomes(**outcomes)
+
+
+@pytest.mark.parametrize("reset", [{}, {"delete_topics": False}])
+def test_arguments_of_reset_can_keep_the_topics_without_their_messages(pytester, reset):
+    write_options_fixture(pytester, {"reset_before_each": reset})
+    pytester.makepyfile(f"""
+        from ottla.unittest import KafkaTestCase
+
+        def test_first(kafka):
+            kafka.create_topics("t:3")
+            kafka.produce("t", value="a")
+
+        def test_second(kafka):
+            assert kafka.messages("t") == []
+            kafka.produce("t", value="a", partition=2)
+
+        class Tests(KafkaTestCase):
+            kafka_options = dict(reset_before_each={reset})
+
+            def test_first(self):
+                test_first(self.kafka)
+
+            def test_second(self):
+                test_second(self.kafka)
+    """)
+    pytester.runpytest_subprocess().assert_outcomes(passed=4)
+
+
+@pytest.mark.parametrize("reset, shared", [("messages", False), ({"topics": 1}, False), ({}, True)])
+def test_wrong_arguments_of_reset_are_refused(reset, shared):
+    with pytest.raises(ArgumentError, match="reset_before_each"):
+        check_options({"reset_before_each": reset, "shared": shared}, workers=1)
+
+
 @pytest.mark.parametrize("name, value", [("reset_before_each", False), ("shared", True)])
 def test_messages_stay_without_resets(pytester, name, value):
     pytester.makepyfile(f"""
@@ -152,13 +235,7 @@ def test_a_shared_broker_outlives_the_worker_that_started_it(tmp_path, monkeypat
 @pytest.mark.parametrize("workers, count", [([], 1), (TWO_WORKERS, 2)])
 def test_under_exec_imports_see_the_broker_of_the_options_fixture(pytester, workers, count):
     pytester.makeini("[pytest]\nottla_settings = num.partitions=4")
-    pytester.makeconftest("""
-        import pytest
-
-        @pytest.fixture(scope="session")
-        def ottla_options():
-            return {"topics": ["orders"], "nodes": 1, "settings": {"message.max.bytes": 5000}}
-    """)
+    write_options_fixture(pytester, {"topics": ["orders"], "nodes": 1})
     pytester.makepyfile("""
         import os, ottla
         AT_IMPORT = os.environ["MINE"]

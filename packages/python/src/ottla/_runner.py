@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 import os
 from contextlib import suppress
 from typing import Any, Mapping
@@ -16,15 +17,17 @@ __tracebackhide__ = True
 
 def check_options(options: Mapping[str, Any], workers: int) -> None:
     """Raises ArgumentError for what only the runner can know to be wrong."""
-    for name in RUNNER_OPTIONS:
-        if not isinstance(options.get(name), (bool, type(None))):
-            raise ArgumentError(f"The option {name} must be True or False, not {options[name]!r}.")
-    if options.get("shared") and options.get("reset_before_each"):
+    shared = options.get("shared")
+    if not isinstance(shared, (bool, type(None))):
+        raise ArgumentError(f"The option shared must be True or False, not {shared!r}.")
+    reset = options.get("reset_before_each")
+    _check_reset_option(reset)
+    if shared and reset not in (None, False):
         raise ArgumentError(
             "Remove ottla's option shared or reset_before_each: "
             "a reset would delete the data of tests that run in other workers."
         )
-    if workers == 1 or options.get("shared"):
+    if workers == 1 or shared:
         return
     for name in ("port", "registry_port", "http_port", "data_dir", "client_files"):
         value = options.get(name)
@@ -37,6 +40,18 @@ def check_options(options: Mapping[str, Any], workers: int) -> None:
             )
 
 
+def _check_reset_option(value: Any) -> None:
+    if value is None or isinstance(value, bool):
+        return
+    try:
+        inspect.signature(Broker.reset).bind(None, **value)
+    except TypeError:
+        raise ArgumentError(
+            "The option reset_before_each must be True, False or a dict with arguments of "
+            f"reset(), not {value!r}."
+        ) from None
+
+
 class RunnerBroker:
     """The broker of a test runner. The command decides whether it is that of `ottla exec`."""
 
@@ -45,7 +60,13 @@ class RunnerBroker:
         check_options(options, workers)
         self.options = options
         self.is_shared = bool(options.get("shared"))
-        self._resets = not self.is_shared and options.get("reset_before_each") is not False
+        reset = options.get("reset_before_each")
+        self._resets = not self.is_shared and reset is not False
+        self._reset_before: Mapping[str, Any] = {}
+        self._reset_after: Mapping[str, Any] = {"delete_topics": "new"}
+        if isinstance(reset, Mapping):
+            self._reset_before = reset
+            self._reset_after = reset
         flags = [f"--runner={runner}"]
         if workers > 1 and self.is_shared:
             flags.append(f"--shared={os.environ['PYTEST_XDIST_TESTRUNUID']}")
@@ -57,7 +78,7 @@ class RunnerBroker:
 
     def start_test(self) -> None:
         if self._resets:
-            self.broker.reset()
+            self.broker.reset(**self._reset_before)
         if not self.is_shared:
             self.broker._start_test()
 
@@ -76,7 +97,7 @@ class RunnerBroker:
             self.broker.remove_faults()
         # Fixtures with a wider scope run before the next test, and must find a clean broker too.
         if self._resets:
-            self.broker.reset(delete_topics="new")
+            self.broker.reset(**self._reset_after)
 
     def stop(self) -> None:
         if self.is_shared:

@@ -36,7 +36,7 @@ def _fault_arguments(text: str) -> str:
     return f"({', '.join(arguments)})"
 
 
-def _groups_line(line: str) -> str:
+def _translate_groups_line(line: str) -> str:
     argument = line.replace(": ", "=", 1)
     names = ",".join(literal[1:-1] for literal in re.findall(_QUOTED, line))
     return f"{argument}  # or in pytest.ini: ottla_groups = {names}" if names else argument
@@ -44,7 +44,7 @@ def _groups_line(line: str) -> str:
 
 _RULES: list[tuple[str, Callable[[str], str]]] = [
     (_QUOTED, lambda text: text),
-    (r"(?<=\n  )groups: \[.*\]", _groups_line),
+    (r"(?<=\n  )groups: \[.*\]", _translate_groups_line),
     (rf"\b(?:{_HELPERS})\(|^(?:{_HELPERS}): ", _snake_case),
     (r"(?:(?<=the option )|(?<=: )options\.)from\b", lambda _: "from_offsets"),
     (r"\b[Tt]he options? \w+(?:(?:, | or | and )\w+)*", _snake_case),
