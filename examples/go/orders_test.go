@@ -12,7 +12,7 @@ var broker *Broker
 
 func TestMain(m *testing.M) {
 	var err error
-	if broker, err = StartBroker(Args{"topics": []string{"orders"}}); err != nil {
+	if broker, err = SetUpSuiteBroker(Args{"topics": []string{"orders"}}); err != nil {
 		log.Fatal(err)
 	}
 	m.Run()

@@ -46,9 +46,9 @@ func (args Args) MarshalJSON() ([]byte, error) {
 	return json.Marshal(fields)
 }
 
-// StartBroker runs `ottla start --test`. The broker also exits if this process is killed.
+// SetUpSuiteBroker runs `ottla start --test`. The broker also exits if this process is killed.
 // Under `ottla exec`, it takes the options or the broker of that command.
-func StartBroker(options Args) (*Broker, error) {
+func SetUpSuiteBroker(options Args) (*Broker, error) {
 	encoded, err := json.Marshal(options)
 	if err != nil {
 		return nil, err
