@@ -11,7 +11,16 @@ const { delimiter, dirname, join, resolve } = require('node:path');
 
 const root = resolve(__dirname, '..');
 const manifest = require('../package.json');
+const OPTIONS = require('../packages/options.json');
 
+/** The inputs have the names of the flags of `ottla exec`. */
+const INPUT_TYPES = new Map(
+  OPTIONS.filter(({ entryPoints }) => entryPoints.includes('command')).map(({ name, type }) => [
+    name.replace(/[A-Z]/g, '-$&').toLowerCase(),
+    type,
+  ]),
+);
+const REPEATABLE_TYPES = ['list', 'lines', 'topics', 'users', 'settings'];
 /** What build.js reads and loads. The other development packages would triple the time. */
 const SOURCES = ['src', 'web', 'scripts', 'tsconfig.json', 'package-lock.json'];
 const BUILD_PACKAGES = ['esbuild', 'jose', 'unbash', 'preact', '@preact/signals'];
@@ -29,12 +38,12 @@ const escaped = (text) => text.replace(/[%\r\n]/g, encodeURIComponent);
 async function main() {
   // The job's options are for the job's own code, and may load modules that only it has.
   const { OTTLA_ACTION_INPUTS, NODE_OPTIONS: _, ...env } = process.env;
-  const flags = flagsOf(JSON.parse(OTTLA_ACTION_INPUTS));
-  const node = suitableNode();
-  const command = build(node, env);
+  const inputs = readInputs(OTTLA_ACTION_INPUTS);
   const dir = fs.mkdtempSync(join(env.RUNNER_TEMP, 'ottla-broker-'));
-  const logFile = join(dir, 'ottla.log');
-  const args = [command, 'exec', ...flags, `--log-file=${logFile}`, `--client-files=${dir}`];
+  const logFile = resolve(inputs['log-file'] ?? join(dir, 'ottla.log'));
+  const flags = toFlags({ 'client-files': dir, ...inputs, 'log-file': logFile });
+  const node = suitableNode();
+  const args = [build(node, env), 'exec', ...flags];
   const { pid, variables } = await start(node, [...args, '--', node, '-e', REPORTER], env, logFile);
 
   const added = Object.entries(variables).filter(([name, value]) => process.env[name] !== value);
@@ -51,26 +60,42 @@ async function main() {
   print(`ottla ready on ${escaped(servers)}`);
 }
 
-/** Each value is joined to its flag, so that it cannot become another flag or a command. */
-function flagsOf(inputs) {
-  const text = (name) => `${inputs[name] ?? ''}`.trim();
-  const flags = (flag, values) =>
-    values.flatMap((value) => (value.trim() === '' ? [] : `--${flag}=${value.trim()}`));
-  const lines = (name) => text(name).split('\n');
-  if (!['', 'true', 'false'].includes(text('tls'))) {
-    throw new Error(`ottla: the input tls must be true or false, not '${text('tls')}'.`);
+/** Returns the inputs that the workflow has set. GitHub passes the others as empty strings. */
+function readInputs(json) {
+  const inputs = {};
+  for (const [key, value] of Object.entries(JSON.parse(json))) {
+    // GitHub ignores the case of a name, and only warns of an unknown one.
+    const name = key.toLowerCase();
+    if (!INPUT_TYPES.has(name)) {
+      const known = [...INPUT_TYPES.keys()].join(', ');
+      throw new Error(`ottla: the action has no input '${key}'. It has ${known}.`);
+    }
+    const text = `${value ?? ''}`.trim();
+    if (text !== '') inputs[name] = text;
   }
-  const settings = lines('settings').filter((line) => !line.trim().startsWith('#'));
-  const namesPort = text('file') !== '' || settings.some((line) => /^\s*listeners=/.test(line));
-  return [
-    ...flags('port', [text('port') || (namesPort ? '' : '9092')]),
-    ...['file', 'nodes', 'host', 'advertised-host'].flatMap((name) => flags(name, [text(name)])),
-    ...flags('topics', lines('topics')),
-    ...flags('set', settings),
-    ...flags('user', text('users').split(/[,\n]/)),
-    ...flags('export', lines('export')),
-    ...(text('tls') === 'true' ? ['--tls'] : []),
-  ];
+  return inputs;
+}
+
+function toFlags(inputs) {
+  const mayHaveListeners =
+    'file' in inputs || inputs.env === 'true' || /^\s*listeners=/m.test(inputs.settings ?? '');
+  const withPort = mayHaveListeners ? inputs : { port: '9092', ...inputs };
+  return Object.entries(withPort).flatMap(([name, text]) => convertInput(name, text));
+}
+
+/** Each value is joined to its flag, so that it cannot become another flag or a command. */
+function convertInput(name, text) {
+  const type = INPUT_TYPES.get(name);
+  if (type === 'boolean') {
+    if (text === 'true') return [`--${name}`];
+    if (text === 'false') return [];
+    throw new Error(`ottla: the input ${name} must be true or false, not '${text}'.`);
+  }
+  if (!REPEATABLE_TYPES.includes(type)) return [`--${name}=${text}`];
+  const lines = text.split('\n').map((line) => line.trim());
+  const items = lines.filter((line) => line !== '' && !line.startsWith('#'));
+  // An empty input is a missing one, so the empty list needs a spelling.
+  return items.map((item) => `--${name}=${item === '[]' ? '' : item}`);
 }
 
 /** As `engines` in package.json. */
@@ -152,7 +177,11 @@ function append(file, entries) {
   fs.appendFileSync(file, lines.join(''));
 }
 
-main().catch((error) => {
-  print(`::error::${escaped(error.message)}`);
-  process.exitCode = 1;
-});
+if (require.main === module) {
+  main().catch((error) => {
+    print(`::error::${escaped(error.message)}`);
+    process.exitCode = 1;
+  });
+}
+
+module.exports = { readInputs, toFlags };
