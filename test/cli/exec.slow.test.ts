@@ -176,3 +176,9 @@ test('--log-file gets the log also if the command succeeds, and must be writable
     end();
   }
 });
+
+test('an exec inside another one has the options of both, and the outer one wins', async () => {
+  const inner = exec('console.log(process.env.SERVERS)', '--nodes=1', '--export=SERVERS');
+  const { stdout } = await place.run('exec', '--nodes=2', '--', process.execPath, ...inner);
+  expect(stdout).toMatch(/^localhost:\d+,localhost:\d+\n$/);
+});

@@ -1,6 +1,6 @@
 /** `ottla exec`: runs a command, usually tests, with a broker that exists only for it. */
 import { spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { parseArgs } from 'node:util';
@@ -12,12 +12,13 @@ import { MEMORY_FULL_EVENT } from '../../platform/memory-account';
 import { nodePlatform } from '../../platform/node';
 import type { JournalEntry } from '../../testing/helpers/types';
 import { checkOptions } from '../../testing/options/check';
-import type { ExecContext } from '../../testing/options/exec-context';
+import { type ExecContext, readExecContext } from '../../testing/options/exec-context';
 import type { BrokerOptions } from '../../testing/options/types';
 import { PLUMBING } from '../../testing/plumbing';
 import { reserveTemporaryFile, startForTests } from '../exec/broker';
 import { printDuplicates } from '../exec/duplicate';
 import { BROKER_FLAGS, parseFlags, resolvePaths } from '../exec/flags';
+import { inheritOptions } from '../exec/merge';
 import { ExitError, FAILED, printError, reportCrash, USAGE } from '../shared/output';
 import { onStop, onStopSignal } from '../shared/signals';
 import { killProcessTree, spawnOnWindows } from '../windows-command';
@@ -35,8 +36,12 @@ const NOT_FOUND = 127;
 /** `args` are the arguments after `exec`. Sets the process's exit code to the command's. */
 export async function execCommand(args: readonly string[]): Promise<void> {
   const { flags, command } = parseExec(args);
-  const options = parseFlags(flags);
-  checkOptions('command', options);
+  const ownOptions = parseFlags(flags);
+  checkOptions('command', ownOptions);
+  // In `ottla exec --strict -- npm test`, the script of the suite can be an `ottla exec` too.
+  const outer = readExecContext();
+  const options = outer ? inheritOptions(ownOptions, outer.options) : ownOptions;
+  if (outer !== undefined) writeFileSync(outer.bypassedFile, '');
   const { logFile, duplicate } = options;
   if (duplicate?.length === 0) {
     throw new ExitError(USAGE, 'ottla: --duplicate needs topics, like orders,payments.');
@@ -57,7 +62,7 @@ export async function execCommand(args: readonly string[]): Promise<void> {
     workerFile,
     keepsProcessAlive: false,
   });
-  const duplicatesFile = reserveTemporaryFile();
+  const duplicatesFile = outer?.options.duplicate ? outer.duplicatesFile : reserveTemporaryFile();
   const { broker, failed, access, files } = await startForTests(options, platform, duplicatesFile);
   if (broker.consoleUrl !== undefined) printError(`ottla: the console is at ${broker.consoleUrl}`);
   let crashCode = 0;

@@ -20,7 +20,10 @@ export function inheritOptions(
     delete settings[name];
     freePorts[name] = 0;
   }
-  const hasListeners = execOptions.file !== undefined || execOptions.env || 'listeners' in settings;
+  const hasListeners =
+    execOptions.file !== undefined ||
+    'listeners' in settings ||
+    (execOptions.env && suiteOptions.file === undefined);
   const defaults = { settings: freePorts, ...(hasListeners && { port: 0 }) };
   // A level that was meant for a file would flood the output of the tests.
   if (logFile !== undefined) delete inherited.logLevel;

@@ -5,6 +5,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { Server, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
+import { inspect } from 'node:util';
 import { InUseError, OperatorError } from '../../base/operator-error';
 import { connectBroker } from '../../testing/connect-broker';
 import type { ReadyLine } from '../../testing/control/api';
@@ -30,6 +31,8 @@ export interface Worker {
   readonly sharedRunId: string | undefined;
 }
 
+/** Equal options give the same string, whatever the order of their keys is. */
+const CANONICAL = { sorted: true, depth: null, maxArrayLength: null, maxStringLength: null };
 const JAVA_FIX = 'run one test at a time in one JVM (-DforkCount=1, or maxParallelForks = 1)';
 /** How each runner gets by with one broker. */
 const ONE_BROKER_FIXES = new Map([
@@ -58,7 +61,7 @@ export async function chooseBroker(worker: Worker): Promise<ChildBroker> {
       throw explainCollision(error, worker, exec);
     });
   if (worker.sharedRunId === undefined) return start();
-  return shareBroker(`${worker.sharedRunId} ${JSON.stringify(options)}`, start);
+  return shareBroker(`${worker.sharedRunId} ${inspect(options, CANONICAL)}`, start);
 }
 
 async function startOwnBroker(options: BrokerOptions, exec: ExecContext | undefined) {

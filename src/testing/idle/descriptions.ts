@@ -51,10 +51,9 @@ export function remediesFor(
  * which the packages for Python and Java translate.
  */
 function suggestGroups(work: readonly PendingWork[], watched: readonly WatchedGroup[]): string {
-  const isBusy = ({ groupId, topics }: WatchedGroup) =>
-    work.some((item) =>
-      'group' in item ? item.group.groupId === groupId : topics.includes(item.topic),
-    );
+  // A write or a transaction belongs to no group, so only an empty list ends the wait for it.
+  const isBusy = ({ groupId }: WatchedGroup) =>
+    work.some((item) => !('group' in item) || item.group.groupId === groupId);
   const idleGroups = watched.filter((group) => group.isConnected && !isBusy(group));
   const action =
     idleGroups.length > 0

@@ -80,7 +80,7 @@ export function findPendingWork(
     // has not been checked yet to one that has.
     const ranges = groups.flatMap((group) => unfinishedRanges(cluster, nodes, group, scope));
     const joins = groups.filter(isJoining);
-    const writes = pendingWrites(cluster, coordinators, groups, scope);
+    const writes = pendingWrites(cluster, coordinators, scope);
 
     const records = await withRecords(client, nodes, ranges);
     const work: PendingWork[] = [
@@ -260,17 +260,13 @@ async function withRecords(client: ClusterClient, nodes: Nodes, ranges: PendingR
   });
 }
 
-/** The writes and transactions in flight. For named groups, only those to their topics count. */
+/** The writes and transactions in flight. Any of them can be the output of a named group. */
 function pendingWrites(
   { traffic, clients }: TestCluster,
   coordinators: RunningNodes,
-  groups: readonly WatchedGroup[],
   scope: Scope,
 ): PendingWork[] {
-  const counts = (topic: string) =>
-    !isSystemTopic(topic) &&
-    !scope.ignoresTopic(topic) &&
-    (scope.groups === undefined || groups.some(({ topics }) => topics.includes(topic)));
+  const counts = (topic: string) => !isSystemTopic(topic) && !scope.ignoresTopic(topic);
   const work: PendingWork[] = [];
   for (const write of traffic.pendingWrites) {
     const topic = write.topics.find(counts);

@@ -1,10 +1,13 @@
-/** Runs `ottla start --test`, as the packages for Python and Java do. */
+/**
+ * Runs `ottla start --test`, as the packages for Python and Java do, and keeps the broker of a
+ * worker from one test file to the next.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { connectBroker, type RemoteBroker, type RunnerOptions } from '../../index';
+import type { RunnerOptions } from '../../index';
 import { childEnvironment } from '../../platform/child-isolation';
 import type { ReadyLine } from '../control/api';
 
@@ -20,8 +23,29 @@ export interface TestRun {
 
 export interface BrokerCommand {
   readonly child: ChildProcess;
-  /** A `ReadyLine`. An object would keep the sandbox of the first test file in memory. */
-  readonly readyJson: string;
+  readonly readyLine: ReadyLine;
+}
+
+/** The commands of this thread, by their options as JSON. */
+const commands = new Map<string, BrokerCommand>();
+
+/** Starts a command, unless an earlier test file has left one with these options. */
+export async function ensureCommand(options: RunnerOptions, run: TestRun) {
+  const key = stringifyOptions(options);
+  const existing = commands.get(key);
+  if (existing !== undefined && isRunning(existing)) return { ...existing, isReused: true };
+  // The broker of the previous project may have the same fixed port.
+  for (const [otherOptions, other] of commands) {
+    if (!JSON.parse(otherOptions).shared) await stopCommand(other);
+  }
+  const command = await startCommand(options, run);
+  commands.set(key, command);
+  return { ...command, isReused: false };
+}
+
+/** A clean stop names the clients that are still connected, which would keep the runner alive. */
+export async function stopCommands(): Promise<void> {
+  await Promise.all(Array.from(commands.values(), stopCommand));
 }
 
 /**
@@ -43,21 +67,21 @@ export async function startCommand(options: RunnerOptions, run: TestRun): Promis
   const child = spawn(process.execPath, args, { env, stdio: ['pipe', 'pipe', 'inherit'] });
   await once(child, 'spawn');
   const lines = createInterface({ input: child.stdout });
-  const { value: readyJson } = await lines[Symbol.asyncIterator]().next();
+  const { value: line } = await lines[Symbol.asyncIterator]().next();
   child.stdout.destroy();
   (child.stdin as Socket).unref?.();
   child.unref();
-  if (readyJson === undefined) throw new Error('ottla: the broker exited as it started.');
-  const { ready, error } = JSON.parse(readyJson);
-  if (!ready) throw new Error(error);
-  return { child, readyJson };
+  if (line === undefined) throw new Error('ottla: the broker exited as it started.');
+  const readyLine = JSON.parse(line);
+  if (!readyLine.ready) throw new Error(readyLine.error);
+  return { child, readyLine };
 }
 
 /**
  * JSON would drop a function or an undefined password, and turn a Map into `{}`. As null, the
  * command refuses them.
  */
-export function stringifyOptions(options: RunnerOptions): string {
+function stringifyOptions(options: RunnerOptions): string {
   return JSON.stringify(options, function (this: unknown, _, value: unknown) {
     if (value === undefined && (this === options.users || this === options.settings)) return null;
     if (typeof value === 'bigint') return String(value);
@@ -66,16 +90,11 @@ export function stringifyOptions(options: RunnerOptions): string {
   });
 }
 
-export function connectTo(readyJson: string): Promise<RemoteBroker> {
-  const { controlUrl, controlToken, waitTimeout }: ReadyLine = JSON.parse(readyJson);
-  return connectBroker(controlUrl, { token: controlToken, waitTimeout });
-}
-
-export const isRunning = ({ child }: BrokerCommand): boolean =>
+const isRunning = ({ child }: BrokerCommand): boolean =>
   child.exitCode === null && child.signalCode === null;
 
 /** Resolves when the command has exited. A shared broker exits only after its last worker. */
-export async function stopCommand(command: BrokerCommand): Promise<void> {
+async function stopCommand(command: BrokerCommand): Promise<void> {
   if (!isRunning(command)) return;
   const { child } = command;
   child.ref();

@@ -1,8 +1,8 @@
 /** `ottla/node-test`: a broker for a test file of Node's own test runner. */
 import { after, afterEach, beforeEach } from 'node:test';
 import type { RemoteBroker, RunnerOptions } from '../../index';
-import { connectTo, startCommand } from './broker-command';
-import { prepareTest, RESET_TIMEOUT_MS, setCurrentBroker } from './test-broker';
+import { startCommand } from './broker-command';
+import { connectTo, prepareTest, RESET_TIMEOUT_MS, setCurrentBroker } from './test-broker';
 import { testChecks } from './test-checks';
 
 let checks: ReturnType<typeof testChecks> | undefined;
@@ -22,7 +22,7 @@ export async function useBroker(options: RunnerOptions = {}): Promise<RemoteBrok
   // `node --test` runs each file in a child process.
   const id = String(process.env.NODE_TEST_CONTEXT ? process.ppid : process.pid);
   const starting = startCommand(options, { runner: 'node:test', id, hasSeveralWorkers: false })
-    .then(({ readyJson }) => connectTo(readyJson))
+    .then(({ readyLine }) => connectTo(readyLine))
     .then(setCurrentBroker);
   // The hook also runs for subtests, which need the data of the test that contains them.
   let outerTest: AbortSignal | undefined;

@@ -1,5 +1,6 @@
 /** What the integrations of all test runners have in common. */
-import type { RemoteBroker, RunnerOptions } from '../../index';
+import { connectBroker, type RemoteBroker, type RunnerOptions } from '../../index';
+import type { ReadyLine } from '../control/api';
 import { PLUMBING } from '../plumbing';
 import { requireAwait, requireRedelivery } from './test-checks';
 
@@ -30,6 +31,9 @@ const WAITS = [
   'redeliver',
   'rebalance',
 ] as const;
+
+export const connectTo = ({ controlUrl, controlToken, waitTimeout }: ReadyLine) =>
+  connectBroker(controlUrl, { token: controlToken, waitTimeout });
 
 /** A global, because test runners load a module several times. */
 const CURRENT = Symbol.for('ottla.broker');

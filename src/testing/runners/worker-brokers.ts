@@ -1,43 +1,22 @@
-/** Keeps the broker of a worker of Jest or Vitest from one test file to the next. */
+/** Gives the test files of Jest and Vitest the broker of their worker. */
 import { runInThisContext } from 'node:vm';
 import type { RemoteBroker, RunnerOptions } from '../../index';
-import {
-  type BrokerCommand,
-  connectTo,
-  isRunning,
-  startCommand,
-  stopCommand,
-  stringifyOptions,
-  type TestRun,
-} from './broker-command';
+import type { TestRun } from './broker-command';
+import { connectTo } from './test-broker';
 
-/**
- * The commands of this thread, by their options as JSON. A runner can give each test file new
- * globals and modules, so the map belongs to the real global object.
- */
-const commands: Map<string, BrokerCommand> = runInThisContext(
-  "globalThis[Symbol.for('ottla.commands')] ??= new Map()",
-);
+// A runner can give each test file a sandbox with new globals and modules. The commands outlive
+// it, and must not keep it in memory, so Node.js itself loads their module.
+const realProcess: NodeJS.Process = runInThisContext('process');
+const realRequire = realProcess.getBuiltinModule('node:module').createRequire(__filename);
+const commands: typeof import('./broker-command') = realRequire('./broker-command');
 
 /** Returns a broker for the next test file. Unless it is shared, it is clean. */
 export async function provideBroker(options: RunnerOptions, run: TestRun): Promise<RemoteBroker> {
-  const key = stringifyOptions(options);
-  const existing = commands.get(key);
-  if (existing !== undefined && isRunning(existing)) {
-    const broker = await connectTo(existing.readyJson);
-    if (!options.shared) await broker.reset({ deleteTopics: true, deleteSubjects: 'own' });
-    return broker;
-  }
-  // The broker of the previous project may have the same fixed port.
-  for (const [otherOptions, other] of commands) {
-    if (!JSON.parse(otherOptions).shared) await stopCommand(other);
-  }
-  const command = await startCommand(options, run);
-  commands.set(key, command);
-  return connectTo(command.readyJson);
+  const { readyLine, isReused } = await commands.ensureCommand(options, run);
+  const broker = await connectTo(readyLine);
+  if (isReused && !options.shared)
+    await broker.reset({ deleteTopics: true, deleteSubjects: 'own' });
+  return broker;
 }
 
-/** A clean stop names the clients that are still connected, which would keep the runner alive. */
-export async function stopBrokers(): Promise<void> {
-  await Promise.all(Array.from(commands.values(), stopCommand));
-}
+export const stopBrokers = commands.stopCommands;

@@ -333,14 +333,14 @@ test.each([
   },
 );
 
-test('a long wait for a commit prints the setting that shortens it, once', async () => {
+test('a long wait for a commit points to the settings that shorten it, once', async () => {
   const billing = await memberOf('billing', 'orders');
   await write('orders');
   const waits = [broker.waitForIdle(), broker.waitForIdle()];
   await eventually(() => warnings()[0]);
   await billing.commit('orders', 1);
   await Promise.all(waits);
-  expect(warnings()).toEqual([expect.stringMatching(/billing.*auto\.commit\.interval\.ms=100/)]);
+  expect(warnings()).toEqual([expect.stringMatching(/billing.*guides\/clients\.md/)]);
 });
 
 const resetWarnings = () => warnings().filter((line) => line.includes('a reset gave up waiting'));
@@ -481,6 +481,13 @@ describe('the option groups', () => {
     await write('orders');
     await broker.reset();
     expect(resetWarnings()).toEqual([expect.stringContaining(UNCOMMITTED)]);
+  });
+
+  test('a transaction counts even if no named group reads its topic', async () => {
+    await memberOf('billing', 'orders');
+    await openTransaction('invoices');
+    expect(await assertNoEmail({ groups: ['billing'] })).toContain('in invoices is still open');
+    expect(await assertNoEmail()).toContain('groups: []');
   });
 
   test('a failed wait shows a line with all idle groups, and what it would hide', async () => {

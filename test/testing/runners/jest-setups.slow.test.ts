@@ -59,6 +59,10 @@ test("with the user's global setup and teardown, files reuse a clean broker and 
   expect(reports).toMatchObject([expected, expected]);
 });
 
+test('the broker that outlives a test file does not keep its sandbox in memory', async () => {
+  expect(await runJest(configure({}), ['--runInBand', '--detectLeaks'])).toMatchObject(PASSED);
+});
+
 test('a consumer that a test has left running is named, and does not keep Jest alive', async () => {
   place.write(
     'a.test.js',

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ROOT } from '../../support/root';
+import { configureVitest, newProject, runIn, VITEST } from './project';
 
 const FORGETFUL = `
   const broker = { waitForMessages: () => new Promise(() => {}) };
@@ -26,3 +27,24 @@ test('a missing await in the last concurrent test makes the run of Vitest fail',
     rmSync(cwd, { recursive: true });
   }
 }, 120_000);
+
+test('a project gets the options of the root with extends, and an error without it', async () => {
+  const place = newProject();
+  try {
+    const projects = [
+      { extends: true, test: { name: 'extending' } },
+      { test: { name: 'separate' } },
+    ];
+    configureVitest(place, { waitTimeout: 60_001 }, { projects });
+    place.write(
+      'a.test.mjs',
+      `import { test } from 'ottla/vitest';
+      test('has the option', ({ broker, expect }) => expect(broker.waitTimeout).toBe(60_001));`,
+    );
+    const { stdout, stderr } = await runIn(place, VITEST);
+    expect(stdout).toMatch(/Tests +1 failed \| 1 passed/);
+    expect(stderr).toMatch(/separate.*lacks ottla's plugin/s);
+  } finally {
+    await place.end();
+  }
+});

@@ -9,5 +9,7 @@ process.env.OTTLA_JEST_RUN = JSON.stringify({ id: randomUUID(), pid: process.pid
 module.exports = {
   setupFiles: [join(__dirname, 'setup-file.js')],
   setupFilesAfterEnv: [join(__dirname, 'hooks.js'), join(__dirname, 'matchers.js')],
+  // This is for projects with `automock`.
+  unmockedModulePathPatterns: ['/node_modules/ottla/'],
   globalTeardown: join(__dirname, 'global-teardown.js'),
 };

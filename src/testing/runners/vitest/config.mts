@@ -24,6 +24,8 @@ interface UserConfig {
  */
 export function ottla(options: RunnerOptions = {}): { name: string; config(user: object): object } {
   const test = {
+    // Otherwise the projects of Vitest 5 miss these settings, even with `extends: true`.
+    sharedViteServer: false,
     provide: { ottlaOptions: options },
     globalSetup: [pathOf('global-setup.mjs')],
     setupFiles: [pathOf('setup-file.mjs')],

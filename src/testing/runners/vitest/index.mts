@@ -1,5 +1,5 @@
 /** `ottla/vitest` as test files import it. */
-import { test as base, type TestAPI } from 'vitest';
+import { test as base, inject, type TestAPI } from 'vitest';
 import type { RemoteBroker, RunnerOptions } from '../../../index.js';
 import type { TestRun } from '../broker-command.js';
 import { currentBroker, setCurrentBroker } from '../test-broker.js';
@@ -26,8 +26,17 @@ declare module 'vitest' {
 export const test: TestAPI<{ broker: RemoteBroker }> = base.extend<{ broker: RemoteBroker }>({
   // biome-ignore lint/correctness/noEmptyPattern: Vitest finds a fixture's dependencies here.
   broker: async ({}, use) => {
-    const run: TestRun = { runner: 'vitest', id: String(process.pid), hasSeveralWorkers: false };
-    const broker = currentBroker() ?? setCurrentBroker(await provideBroker({}, run));
-    await use(broker);
+    await use(currentBroker() ?? (await startWithoutPlugin()));
   },
 });
+
+async function startWithoutPlugin(): Promise<RemoteBroker> {
+  // A project sees what the root configuration provides, but does not run its setup files.
+  if (inject('ottlaOptions') !== undefined) {
+    throw new Error(
+      "This project lacks ottla's plugin. Add it to the project, or set extends: true.",
+    );
+  }
+  const run: TestRun = { runner: 'vitest', id: String(process.pid), hasSeveralWorkers: false };
+  return setCurrentBroker(await provideBroker({}, run));
+}
