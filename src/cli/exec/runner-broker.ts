@@ -33,13 +33,14 @@ export interface Worker {
 
 /** Equal options give the same string, whatever the order of their keys is. */
 const CANONICAL = { sorted: true, depth: null, maxArrayLength: null, maxStringLength: null };
+const SHARED_FIX = "set the option 'shared' if your tests need no reset";
 const JAVA_FIX = 'run one test at a time in one JVM (-DforkCount=1, or maxParallelForks = 1)';
 /** How each runner gets by with one broker. */
 const ONE_BROKER_FIXES = new Map([
-  ['jest', "set the option 'shared', or run Jest with --runInBand"],
-  ['vitest', "set the option 'shared', or run Vitest with --no-file-parallelism"],
-  ['node:test', "set the option 'shared', or run Node.js with --test-concurrency=1"],
-  ['pytest', "set the option 'shared', or run pytest with -n 0"],
+  ['jest', `${SHARED_FIX}, or else run Jest with --runInBand`],
+  ['vitest', `${SHARED_FIX}, or else run Vitest with --no-file-parallelism`],
+  ['node:test', `${SHARED_FIX}, or else run Node.js with --test-concurrency=1`],
+  ['pytest', `${SHARED_FIX}, or else run pytest with -n 0`],
   ['junit', JAVA_FIX],
   ['spring', JAVA_FIX],
 ]);

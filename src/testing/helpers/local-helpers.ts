@@ -463,7 +463,7 @@ export class LocalHelpers implements MessageSource {
       if (group !== undefined) throw new NotReadyError(groupSummary(group));
       const others = isLast ? await this.#groups.describe() : [];
       const ids = formatList(others.map((other) => other.groupId)) || 'none';
-      throw new NotReadyError(`group ${groupId} does not exist (groups: ${ids})`);
+      throw new NotReadyError(`group ${groupId} does not exist (existing groups: ${ids})`);
     });
   }
 

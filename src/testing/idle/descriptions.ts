@@ -33,13 +33,22 @@ export function remediesFor(
     return one.kind === 'uncommitted' ? (commitAdvice(one.group) ?? []) : [];
   });
   const groups = work.flatMap((one) => ('group' in one && !isNamed ? one.group.groupId : []));
-  const topics = work.flatMap((one) => ('topic' in one ? one.topic : []));
+  // Ignoring a topic of another group would hide that group's work too.
+  const otherTopics = watched
+    .filter(
+      (group) => !work.some((item) => 'group' in item && item.group.groupId === group.groupId),
+    )
+    .flatMap((group) => group.topics);
+  const topics = work
+    .flatMap((item) => ('topic' in item ? item.topic : []))
+    .filter((topic) => !otherTopics.includes(topic));
   const options = [
     ...(groups.length > 0 ? [`${quoted(groups)} to the option ignoreGroups`] : []),
     ...(topics.length > 0 ? [`${quoted(topics)} to the option ignoreTopics`] : []),
   ];
   if (work.length > 0) remedies.push('If this is your service, look for an error in its log.');
-  if (work.length > 0 && !isNamed) remedies.push(suggestGroups(work, watched));
+  if (work.length > 0 && (!isNamed || options.length === 0))
+    remedies.push(suggestGroups(work, watched));
   if (options.length > 0) {
     remedies.push(`To ignore only this work, and any crash in it, add ${options.join(', or ')}.`);
   }

@@ -143,8 +143,8 @@ async function watchedGroups(
     ]);
     const others = formatList([...new Set([...stored, ...manual.keys()])].sort()) || 'none';
     throw new NotReadyError(
-      `group ${missing} does not exist (groups: ${others}). Check its name, and that it has ` +
-        'started. If this test does not need it, pass the option groups without it',
+      `group ${missing} does not exist (existing groups: ${others}). Check its name, and that ` +
+        'it has started. If this test does not need it, pass the option groups without it',
     );
   }
   const groups: WatchedGroup[] = [];

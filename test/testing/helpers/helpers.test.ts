@@ -102,7 +102,7 @@ describe.each(['in this process', 'over the control port'])('%s, with TLS and AC
       message: expect.stringContaining('has 1 member, state Stable'),
     });
     await expect(helpers.waitForIdle('biling', ONCE)).rejects.toThrow(
-      'group biling does not exist (groups: billing)',
+      'group biling does not exist (existing groups: billing)',
     );
   });
 

@@ -284,7 +284,9 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
     await expect(helpers.waitForIdle(['mailer', 'billing'], ONCE)).rejects.toThrow(
       `waitForIdle(['mailer', 'billing']) timed out after 0 ms: ${UNCOMMITTED}`,
     );
-    await expect(helpers.waitForIdle('biling', ONCE)).rejects.toThrow('(groups: billing, mailer)');
+    await expect(helpers.waitForIdle('biling', ONCE)).rejects.toThrow(
+      '(existing groups: billing, mailer)',
+    );
   });
 
   test('only waitForIdle() fails for input that no group reads', async () => {
@@ -488,6 +490,14 @@ describe('the option groups', () => {
     await openTransaction('invoices');
     expect(await assertNoEmail({ groups: ['billing'] })).toContain('in invoices is still open');
     expect(await assertNoEmail()).toContain('groups: []');
+  });
+
+  test('a failed wait does not suggest ignoring a topic that another group reads', async () => {
+    await memberOf('mailer', 'invoices');
+    await openTransaction('invoices');
+    const failure = await assertNoEmail({ groups: ['mailer'] });
+    expect(failure).toContain('groups: []');
+    expect(failure).not.toContain('ignoreTopics');
   });
 
   test('a failed wait shows a line with all idle groups, and what it would hide', async () => {
