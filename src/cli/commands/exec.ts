@@ -116,9 +116,10 @@ function warnOfClients(requests: readonly JournalEntry[], address: string): void
   const request = requests.at(-1);
   if (request === undefined) return;
   printError(
-    `ottla: the client ${JSON.stringify(request.clientId)} used the broker of exec at ${address}, ` +
-      'but the tests started their own, because they have options or several workers. If your ' +
-      "service has a fixed address, move 'port' or 'file' from exec to the options of the tests.",
+    `ottla: the client ${JSON.stringify(request.clientId)} used the broker of exec at ` +
+      `${address}, but the tests started their own, because they have options or several ` +
+      "workers. If your service has a fixed address, move 'port' or 'file' from exec to the " +
+      'options of the tests.',
   );
 }
 

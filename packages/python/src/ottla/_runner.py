@@ -35,8 +35,8 @@ def check_options(options: Mapping[str, Any], workers: int) -> None:
         if is_fixed:
             raise ArgumentError(
                 f"Each of the {workers} workers has its own broker, so they cannot all use "
-                f"{name} {value}. Set ottla's option shared (ottla_shared = true) to give them "
-                "one broker, or run pytest with -n 0."
+                f"{name} {value}. Set ottla's option shared (ottla_shared = true) if your tests "
+                "need no reset, or else run pytest with -n 0."
             )
 
 
