@@ -15,7 +15,7 @@ import { PYTHON_ENTRY_POINTS } from './python';
 const CASES = BATCHES.flat();
 const UNKNOWN = { option: 'noSuchOption', value: 1 };
 /** The tests that also run without `--all`. */
-const SHORT_TESTS = /^ottla start --test, 1 worker: applies|^Jest, 1 worker: merges/;
+const SHORT_TESTS = /^ottla start --test, 1 worker: applies (topics|users)|^Jest, 1 worker: merges/;
 /** They are one matrix, because a sample has no time to build both the wheel and the jar. */
 const OTHER_LANGUAGES = 'Python and Java';
 
@@ -27,7 +27,8 @@ const completeness: Case = {
 
 function listEffectTests(entryPoint: EntryPoint): Case[] {
   return BATCHES.flatMap((batch) => {
-    const cases = selectCases(entryPoint, batch);
+    const implied = batch.filter(({ option }) => entryPoint.implies?.includes(option));
+    const cases = [...selectCases(entryPoint, batch), ...implied];
     if (cases.length === 0) return [];
     const workerCounts = batch === EXCLUSIVE ? [1] : [1, WORKERS];
     return workerCounts.map((workers) => checks.testEffects({ entryPoint, workers }, cases));
@@ -35,7 +36,9 @@ function listEffectTests(entryPoint: EntryPoint): Case[] {
 }
 
 function listRefusalTests(entryPoint: EntryPoint): Case[] {
-  const refused = [...CASES, UNKNOWN].filter(({ option }) => !hasOption(entryPoint, option));
+  const refused = [...CASES, UNKNOWN].filter(
+    ({ option }) => !hasOption(entryPoint, option) && !entryPoint.implies?.includes(option),
+  );
   // Without a runner, four workers would only repeat the same process.
   const workerCounts = entryPoint.kind === 'runner' ? [1, WORKERS] : [1];
   return workerCounts.flatMap((workers) =>
