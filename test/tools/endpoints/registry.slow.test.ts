@@ -48,7 +48,7 @@ describe('startBroker', () => {
     expect([broker.registryUrl, broker.env.SCHEMA_REGISTRY_URL]).toEqual([undefined, undefined]);
     await broker.reset({ deleteSubjects: true });
     const start = (registry: unknown) => startBroker({ registry: registry as true });
-    await expect(start({ prot: 1 })).rejects.toThrow('{ port: 8081 }');
+    await expect(start({ prot: 1 })).rejects.toThrow('registry must be true or false');
     await expect(start({ port: 70_000 })).rejects.toThrow('no more than 65535');
     await expect(start({ url: 'localhost:8081' })).rejects.toThrow('like http://localhost:8081');
     await expect(start({ port: broker.port })).rejects.toThrow(/in use.*--registry-port/);
