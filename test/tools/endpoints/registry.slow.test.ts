@@ -47,11 +47,14 @@ describe('startBroker', () => {
     const broker = await started(startBroker());
     expect([broker.registryUrl, broker.env.SCHEMA_REGISTRY_URL]).toEqual([undefined, undefined]);
     await broker.reset({ deleteSubjects: true });
-    const start = (registry: unknown) => startBroker({ registry: registry as true });
-    await expect(start({ prot: 1 })).rejects.toThrow('registry must be true or false');
-    await expect(start({ port: 70_000 })).rejects.toThrow('no more than 65535');
-    await expect(start({ url: 'localhost:8081' })).rejects.toThrow('like http://localhost:8081');
-    await expect(start({ port: broker.port })).rejects.toThrow(/in use.*--registry-port/);
+    await expect(startBroker({ registry: { port: 1 } as never })).rejects.toThrow('true or false');
+    await expect(startBroker({ registryPort: 70_000 })).rejects.toThrow('from 0 to 65535');
+    await expect(startBroker({ registryUrl: 'localhost:8081' })).rejects.toThrow(
+      'like http://localhost:8081',
+    );
+    await expect(startBroker({ registryPort: broker.port })).rejects.toThrow(
+      /in use.*--registry-port/,
+    );
   });
 
   test('keeps the URL and the schemas when it is killed, and closes the port at the end', async () => {
