@@ -14,7 +14,9 @@ for (const name of ['the first test', 'the next test']) {
   });
 }
 
-test('a shared broker is the one in the environment, and takes no options', async () => {
-  assert.strictEqual((await useBroker({ shared: true })).clusterId, broker.clusterId);
-  await assert.rejects(useBroker({ shared: true, topics: [] }), /Remove the option 'topics'/);
+test('calls with equal options share a broker, in whatever order the options are', async () => {
+  const first = await useBroker({ shared: true, topics: ['invoices'] });
+  const second = await useBroker({ topics: ['invoices'], shared: true });
+  assert.strictEqual(second.clusterId, first.clusterId);
+  assert.deepStrictEqual(await second.messages('invoices'), []);
 });
