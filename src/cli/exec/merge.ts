@@ -13,9 +13,10 @@ export function inheritOptions(
   // The broker of `exec` is using these ports and files.
   const { port, registryPort, httpPort, dataDir, clientFiles, logFile, ...inherited } = execOptions;
   const settings = { ...execOptions.settings };
+  const execSettings = collectSettings(execOptions);
   const freePorts: Record<string, number> = {};
   for (const name of [HTTP_PORT, REGISTRY_PORT]) {
-    const isOpen = Number(collectSettings(execOptions).get(name)) >= 0;
+    const isOpen = Number(execSettings.get(name)) >= 0;
     if (!isOpen) continue;
     delete settings[name];
     freePorts[name] = 0;

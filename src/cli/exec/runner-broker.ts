@@ -32,7 +32,7 @@ export interface Worker {
 }
 
 /** Equal options give the same string, whatever the order of their keys is. */
-const CANONICAL = { sorted: true, depth: null, maxArrayLength: null, maxStringLength: null };
+const INSPECT_OPTIONS = { sorted: true, depth: null, maxArrayLength: null, maxStringLength: null };
 const SHARED_FIX = "set the option 'shared' if your tests need no reset";
 const JAVA_FIX = 'run one test at a time in one JVM (-DforkCount=1, or maxParallelForks = 1)';
 /** How each runner gets by with one broker. */
@@ -62,7 +62,7 @@ export async function chooseBroker(worker: Worker): Promise<ChildBroker> {
       throw explainCollision(error, worker, exec);
     });
   if (worker.sharedRunId === undefined) return start();
-  return shareBroker(`${worker.sharedRunId} ${inspect(options, CANONICAL)}`, start);
+  return shareBroker(`${worker.sharedRunId} ${inspect(options, INSPECT_OPTIONS)}`, start);
 }
 
 async function startOwnBroker(options: BrokerOptions, exec: ExecContext | undefined) {
@@ -117,9 +117,9 @@ function readLine(socket: Socket): Promise<string | undefined> {
 
 /** The broker outlives its own worker for as long as other workers use it. */
 async function serveBroker(server: Server, starting: Promise<ChildBroker>): Promise<ChildBroker> {
-  const closings = new Set<Promise<unknown>>();
+  const disconnects = new Set<Promise<unknown>>();
   server.on('connection', (socket) => {
-    closings.add(new Promise((resolve) => socket.on('close', resolve)));
+    disconnects.add(new Promise((resolve) => socket.on('close', resolve)));
     socket.on('error', () => socket.destroy()).resume();
     starting.then(
       ({ readyLine }) => socket.write(`${JSON.stringify(readyLine)}\n`),
@@ -131,7 +131,7 @@ async function serveBroker(server: Server, starting: Promise<ChildBroker>): Prom
     readyLine: broker.readyLine,
     async end(stopsCleanly) {
       // The loop also visits the connections that arrive while it waits.
-      for (const closing of closings) await closing;
+      for (const disconnect of disconnects) await disconnect;
       // A worker that comes now gets no line, and starts a new broker after this one is gone.
       server.removeAllListeners('connection');
       return broker.end(stopsCleanly);

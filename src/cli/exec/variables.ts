@@ -17,8 +17,10 @@ const PLACEHOLDERS = {
   password: hasUsers,
   properties: ({ users }: BrokerOptions) => parseUsers(users).size > 0,
   ca: ({ tls }: BrokerOptions) => tls === true,
-  registry: (options: BrokerOptions) =>
-    [REGISTRY_PORT, REGISTRY_URL].some((name) => collectSettings(options).has(name)),
+  registry: (options: BrokerOptions) => {
+    const settings = collectSettings(options);
+    return settings.has(REGISTRY_PORT) || settings.has(REGISTRY_URL);
+  },
 };
 const PLACEHOLDER = /\{(\w+)\}/g;
 

@@ -17,6 +17,9 @@ export const rule =
 export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   Object.prototype.toString.call(value) === '[object Object]';
 
+export const isArrayOf = (itemRule: Rule, value: unknown): value is unknown[] =>
+  Array.isArray(value) && Array.from(value).every((item) => itemRule(item) === undefined);
+
 export const integer = (least: number, unit = ''): Rule =>
   rule(
     `an integer of at least ${least}${unit}`,
@@ -46,12 +49,12 @@ export const NAME = rule(
 );
 export const NAMES = rule(
   'a non-empty array of strings',
-  (value) => Array.isArray(value) && value.length > 0 && value.every((name) => !NAME(name)),
+  (value) => isArrayOf(NAME, value) && value.length > 0,
 );
 export const BOOLEAN = rule('true or false', (value) => typeof value === 'boolean');
 export const MILLISECONDS = integer(0, ' (milliseconds)');
 export const WAIT_OPTIONS = { timeout: MILLISECONDS };
-const isNameList = (value: unknown) => Array.isArray(value) && value.every((name) => !NAME(name));
+const isNameList = (value: unknown) => isArrayOf(NAME, value);
 const PATTERNS = rule("an array like ['audit', 'probe-*']", isNameList);
 export const IDLE_OPTIONS = {
   groups: rule("an array like ['billing']", isNameList),

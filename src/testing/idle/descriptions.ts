@@ -32,12 +32,11 @@ export function remediesFor(
     if (one.kind === 'skipped') return 'Call waitForGroup() before you produce.';
     return one.kind === 'uncommitted' ? (commitAdvice(one.group) ?? []) : [];
   });
-  const groups = work.flatMap((one) => ('group' in one && !isNamed ? one.group.groupId : []));
+  const busyGroups = work.flatMap((item) => ('group' in item ? item.group.groupId : []));
+  const groups = isNamed ? [] : busyGroups;
   // Ignoring a topic of another group would hide that group's work too.
   const otherTopics = watched
-    .filter(
-      (group) => !work.some((item) => 'group' in item && item.group.groupId === group.groupId),
-    )
+    .filter(({ groupId }) => !busyGroups.includes(groupId))
     .flatMap((group) => group.topics);
   const topics = work
     .flatMap((item) => ('topic' in item ? item.topic : []))

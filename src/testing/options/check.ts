@@ -4,6 +4,7 @@ import {
   BOOLEAN,
   check,
   checkFields,
+  isArrayOf,
   isObject,
   MILLISECONDS,
   NAME,
@@ -38,9 +39,6 @@ const inRange = ({ min, max }: typeof PORT_RANGE): Rule =>
     (value) => Number.isInteger(value) && Number(value) >= min && Number(value) <= max,
   );
 
-const isArrayOf = (itemRule: Rule, value: unknown): boolean =>
-  Array.isArray(value) && Array.from(value).every((item) => itemRule(item) === undefined);
-
 const STRINGS = rule('an array of non-empty strings', (value) => isArrayOf(NAME, value));
 
 const RULES: Readonly<Record<OptionType, Rule>> = {
@@ -72,12 +70,12 @@ function chooseRule({ type, range, choices }: OptionDefinition): Rule {
 }
 
 /** The name with which an error starts. */
-const nameCaller = (entryPoint: EntryPoint): string =>
+const chooseErrorPrefix = (entryPoint: EntryPoint): string =>
   entryPoint === 'command' || entryPoint === 'runner' ? 'ottla' : entryPoint;
 
 /** Throws an ArgumentError that names an option which is unknown, misplaced or invalid. */
 export function checkOptions(entryPoint: EntryPoint, options: unknown): void {
-  const caller = nameCaller(entryPoint);
+  const caller = chooseErrorPrefix(entryPoint);
   check(caller, 'options', options, OBJECT);
   for (const { name, entryPoints } of OPTIONS) {
     if (entryPoints.includes(entryPoint) || !Object.hasOwn(options as object, name)) continue;
@@ -92,7 +90,8 @@ export function checkOptions(entryPoint: EntryPoint, options: unknown): void {
 export function checkCombination(entryPoint: EntryPoint, options: BrokerOptions): void {
   const defaultNodes = entryPoint === 'startCluster' ? DEFAULT_CLUSTER_NODES : undefined;
   const conflict = findConflict(options, options.nodes ?? defaultNodes);
-  if (conflict !== undefined) throw new ArgumentError(`${nameCaller(entryPoint)}: ${conflict}`);
+  if (conflict !== undefined)
+    throw new ArgumentError(`${chooseErrorPrefix(entryPoint)}: ${conflict}`);
 }
 
 function findConflict(options: BrokerOptions, nodes: number | undefined): string | undefined {
