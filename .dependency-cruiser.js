@@ -71,7 +71,7 @@ allowed.cli = [
 const alsoAllowed = {
   'broker/plan': [
     'security/(sasl/jaas|authorizer/(operations|create-authorizer))',
-    'platform/(platform|generate-certificate)',
+    'platform/(platform|crypto/generate-certificate)',
     'protocol/acl-codes',
     'controller/topic-names',
   ],
@@ -79,7 +79,7 @@ const alsoAllowed = {
   'tools/admin': ['state-machine/record-codec', '(group|transaction|share/coordinator)/records'],
   'testing/runners': [
     'index',
-    'platform/child-isolation',
+    'platform/process/child-isolation',
     'testing/(plumbing|wait-timeout|control/api|options/exec-context)',
     'testing/embed/child-messages',
   ],

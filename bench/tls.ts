@@ -14,7 +14,7 @@ import { freePort } from '../compat-tests/support/free-port';
 import { formatOttla, startOttlaNode, temporaryDir } from '../compat-tests/support/ottla';
 import type { Server } from '../compat-tests/support/process';
 import { wallMs } from '../src/base/times';
-import { generateCertificate } from '../src/platform/generate-certificate';
+import { generateCertificate } from '../src/platform/crypto/generate-certificate';
 import { COMMON_SETTINGS, KAFKA, KAFKA_JVM_OPTIONS, type TargetKind, target } from './targets';
 
 export const withTls = (kind: TargetKind): TargetKind => ({

@@ -46,7 +46,7 @@ const filesOf = async (options) => (await build(options)).outputFiles;
 
 function write({ path, text }) {
   const name = basename(path);
-  // src/platform/cached-code.ts compares the hash with that of its cache.
+  // src/platform/process/cached-code.ts compares the hash with that of its cache.
   const isCached = /^(command|library)\.(.+\.)?js$/.test(name);
   const end = isCached ? `// ${hashOf(text)}` : '';
   if (isCached && /\P{ASCII}/u.test(text)) {
@@ -93,8 +93,8 @@ async function main() {
       ...common,
       entryPoints: [
         'src/testing/runners/**/*.ts',
-        'src/platform/child-isolation.ts',
-        'src/platform/host-process.ts',
+        'src/platform/process/child-isolation.ts',
+        'src/platform/process/host-process.ts',
         'src/testing/options/exec-context.ts',
         'src/testing/plumbing.ts',
         'src/testing/wait-timeout.ts',

@@ -3,7 +3,7 @@
  * process, and saves that code if there is none. It must not change the process of a test, so it
  * uses no timer and no listener for that. See docs/decisions/startup-time.md.
  */
-import { loadWithCache } from './platform/cached-code';
+import { loadWithCache } from './platform/process/cached-code';
 
 type Library = typeof import('./index');
 

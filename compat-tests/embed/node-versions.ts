@@ -15,7 +15,7 @@ const VERSIONS = [20, 22, 24, 25, 26];
 /** These tests fail if ottla falls back to a slower way. */
 const FAST_PATHS = [
   'test/platform/node-internals.slow.test.ts',
-  'test/platform/tls-floods.slow.test.ts',
+  'test/platform/crypto/tls-floods.slow.test.ts',
 ];
 
 /** There is a suite for each version, because each may be unavailable. */

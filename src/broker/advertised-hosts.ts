@@ -1,4 +1,5 @@
 /** Warns if clients would reach the broker, and then get an address that does not resolve. */
+import type * as HostNames from '../platform/network/host-names';
 import type { Logger } from '../platform/platform';
 import type { ListenerConfig } from '../settings/listeners';
 
@@ -10,7 +11,7 @@ export async function warnOfUnknownHosts(
   for (const { name, advertised, isAdvertised, isForControllers } of listeners) {
     const { host } = advertised;
     if (!isAdvertised || isForControllers || host === 'localhost') continue;
-    const names: typeof import('../platform/host-names') = require('../platform/host-names');
+    const names: typeof HostNames = require('../platform/network/host-names');
     if ((await names.addressesOf(host)).length > 0) continue;
     log.warn('advertised host does not resolve: clients on this machine cannot use this listener', {
       listener: name,

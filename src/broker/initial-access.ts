@@ -8,7 +8,7 @@ import { ANY_HOST } from '../metadata/acls/hosts';
 import { supports } from '../metadata/features';
 import { type ScramCredential, scramKey } from '../metadata/image/access';
 import type { MetadataImage } from '../metadata/image/image';
-import { hashPassword } from '../platform/password-hash';
+import { hashPassword } from '../platform/crypto/password-hash';
 import type { Platform } from '../platform/platform';
 import { ANY, PERMISSIONS } from '../protocol/acl-codes';
 import { AlterUserScramCredentials } from '../protocol/apis/alter-user-scram-credentials';

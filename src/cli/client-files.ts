@@ -20,8 +20,8 @@ import {
   resolvePasswords,
 } from '../broker/plan/client-access';
 import { type NodePlan, toSettings } from '../broker/plan/node-plan';
-import type { GeneratedCertificate } from '../platform/generate-certificate';
-import { nodeDisk } from '../platform/node-disk';
+import type { GeneratedCertificate } from '../platform/crypto/generate-certificate';
+import { nodeDisk } from '../platform/disk/node-disk';
 import type { Platform } from '../platform/platform';
 import { isWildcardAddress } from '../settings/listeners';
 import { type Properties, Settings } from '../settings/settings';
@@ -29,7 +29,7 @@ import type { StartOptions } from './commands/start-options';
 import { ExitError, USAGE } from './shared/output';
 import { readProperties, writePrivate, writeProperties } from './shared/properties-file';
 
-type Certificates = typeof import('../platform/generate-certificate');
+type Certificates = typeof import('../platform/crypto/generate-certificate');
 
 export interface ClientFiles {
   /** The path of each user's properties file, by user name. */
@@ -85,7 +85,7 @@ export function clientAccess(
     isWildcardAddress(host) ? localHost() : host,
   );
   const hosts = [...new Set([...advertised, 'localhost', '127.0.0.1', '::1'])];
-  const certificates: Certificates = require('../platform/generate-certificate');
+  const certificates: Certificates = require('../platform/crypto/generate-certificate');
   const certificate =
     certificateIn(dir, hosts) ?? certificates.generateCertificate(hosts, wallMs(Date.now()));
   return { passwords, grants, nodePassword, certificate, dir };

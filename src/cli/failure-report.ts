@@ -1,6 +1,6 @@
 /** What `ottla exec` prints about the broker if its command fails. */
 import { errorMessage } from '../base/system-error';
-import { keepProcessAlive } from '../platform/keep-alive';
+import { keepProcessAlive } from '../platform/clock/keep-alive';
 import type { Properties } from '../settings/settings';
 import type { TestHelpers } from '../testing/helpers/types';
 import { table } from './admin/command';

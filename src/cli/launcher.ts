@@ -3,7 +3,7 @@
  * The executable `ottla`. It runs the bundle of `main.ts` with compiled code from an earlier start,
  * which halves the time that ottla needs to start. See docs/decisions/startup-time.md.
  */
-import { loadWithCache } from '../platform/cached-code';
+import { loadWithCache } from '../platform/process/cached-code';
 
 type Command = typeof import('./main');
 

@@ -1,14 +1,14 @@
 /** Combines the real clock, disk, network, worker thread and logger. */
 import { readFileSync, realpathSync, statSync } from 'node:fs';
-import { FileDescriptors } from './file-descriptors';
-import { inlineOffload } from './inline-offload';
-import { nodeLogger, type Write } from './logger';
-import { nodeClock } from './node-clock';
-import { nodeDisk } from './node-disk';
-import { nodeNetwork } from './node-network';
-import { nodeOffload } from './node-offload';
-import { nodeRandom } from './node-random';
+import { nodeClock } from './clock/node-clock';
+import { nodeRandom } from './crypto/node-random';
+import { nodeDisk } from './disk/node-disk';
+import { nodeLogger, type Write } from './logging/logger';
+import { nodeNetwork } from './network/node-network';
 import type { Files, LogLevel, Platform } from './platform';
+import { FileDescriptors } from './process/file-descriptors';
+import { inlineOffload } from './workers/inline-offload';
+import { nodeOffload } from './workers/node-offload';
 
 export interface NodePlatformOptions {
   /** The lowest level that is logged; `silent` by default. */

@@ -5,9 +5,9 @@
  */
 import type { Offset, Uuid } from '../base/ids';
 import { type MonotonicMs, type WallMs, wallMs } from '../base/times';
-import type { LogLevels } from './log-levels';
-import type { MemoryAccount } from './memory-account';
-import type { SyncDurations } from './sync-durations';
+import type { MemoryAccount } from './disk/memory-account';
+import type { SyncDurations } from './disk/sync-durations';
+import type { LogLevels } from './logging/log-levels';
 
 export interface Platform {
   readonly clock: Clock;

@@ -2,7 +2,7 @@
 
 import type { Offset } from '../base/ids';
 import { nextTurn } from '../base/next-turn';
-import { crashOnBug } from '../platform/crash';
+import { crashOnBug } from '../platform/process/crash';
 import type { OffsetAndEpoch } from './core/log-view';
 import type { Raft } from './core/raft';
 import type { Delivered, ListenerContext } from './listener-context';

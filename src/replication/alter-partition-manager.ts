@@ -6,7 +6,7 @@
 import { groupBy } from '../base/group-by';
 import type { BrokerEpoch, LeaderEpoch, NodeId, Uuid } from '../base/ids';
 import { errorMessage } from '../base/system-error';
-import { crashOnBug } from '../platform/crash';
+import { crashOnBug } from '../platform/process/crash';
 import type { RequestDraft, ResponseOf } from '../protocol/api';
 import { AlterPartition } from '../protocol/apis/alter-partition';
 import { Errors, errorName } from '../protocol/errors';

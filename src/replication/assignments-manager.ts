@@ -7,7 +7,7 @@ import { groupBy } from '../base/group-by';
 import type { Uuid } from '../base/ids';
 import { errorMessage } from '../base/system-error';
 import { supports } from '../metadata/features';
-import { crashOnBug } from '../platform/crash';
+import { crashOnBug } from '../platform/process/crash';
 import type { RequestDraft, ResponseOf } from '../protocol/api';
 import { AssignReplicasToDirs } from '../protocol/apis/assign-replicas-to-dirs';
 import { Errors, errorName } from '../protocol/errors';

@@ -6,8 +6,8 @@
 import type { NodeId, Uuid } from '../base/ids';
 import { nextTurn } from '../base/next-turn';
 import { directoryOf } from '../metadata/image/topics';
-import { crash } from '../platform/crash';
 import type { Clock, Logger } from '../platform/platform';
+import { crash } from '../platform/process/crash';
 import { CorruptLogError, isTooManyOpenFiles, StorageError } from '../storage/errors';
 import { TOO_MANY_OPEN_FILES_RETRY_MS } from '../storage/files/sync';
 import { loadForRead } from '../storage/log/load';

@@ -6,7 +6,7 @@
 import { isLoopback } from '../base/addresses';
 import { BoundedMap } from '../base/bounded-map';
 import type { MonotonicMs } from '../base/times';
-import { ContainerNetwork } from '../platform/container-network';
+import { ContainerNetwork } from '../platform/network/container-network';
 import type { Platform, Timer } from '../platform/platform';
 import type { RequestOf } from '../protocol/api';
 import { ApiVersions } from '../protocol/apis/api-versions';

@@ -5,8 +5,8 @@
  */
 import { InvariantError, invariant } from '../base/invariant';
 import type { MonotonicMs } from '../base/times';
-import { crash } from '../platform/crash';
 import type { Link } from '../platform/platform';
+import { crash } from '../platform/process/crash';
 import type { AnyApi, ApiListener } from '../protocol/api';
 import { ApiVersions } from '../protocol/apis/api-versions';
 import { Envelope } from '../protocol/apis/envelope';

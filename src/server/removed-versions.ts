@@ -1,7 +1,8 @@
 /** Warns of clients that work with ottla, but use API versions that Kafka 4 has removed. */
-import { printWarning } from '../platform/host-process';
-import { safeString } from '../platform/log-fields';
+
+import { safeString } from '../platform/logging/log-fields';
 import type { Logger } from '../platform/platform';
+import { printWarning } from '../platform/process/host-process';
 import type { InFlightRequest } from './connection/in-flight-request';
 
 /** Clients choose their own ids. This limits both the memory and the number of lines. */

@@ -1,7 +1,7 @@
 /** Tasks that run regularly for all logs: checkpoints, retention, and expiration of producers. */
 import { nextTurn } from '../base/next-turn';
-import { crash, crashOnBug } from '../platform/crash';
 import type { Clock, Timer } from '../platform/platform';
+import { crash, crashOnBug } from '../platform/process/crash';
 import type { StorageContext } from './context';
 import { isTooManyOpenFiles, StorageError } from './errors';
 import type { Log } from './log/log';

@@ -2,7 +2,7 @@
 import type { TestableNode } from '../broker/testable-node';
 import type { MetadataImage } from '../metadata/image/image';
 import type { Topic } from '../metadata/image/topics';
-import type { MemoryAccount } from '../platform/memory-account';
+import type { MemoryAccount } from '../platform/disk/memory-account';
 import type { Platform } from '../platform/platform';
 import type { Send } from '../tools/schemas/client';
 import type { LeftoverTopics } from './clients/leftover-topics';

@@ -1,5 +1,5 @@
 /** `connectBroker`: the test helpers for a broker or cluster in another process. */
-import { environmentVariable } from '../platform/host-process';
+import { environmentVariable } from '../platform/process/host-process';
 import type { ConnectOptions, RemoteBroker } from './control/client';
 
 /**

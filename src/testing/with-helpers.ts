@@ -3,8 +3,8 @@
  * return. Each part is loaded when it is first used.
  */
 import { invariant } from '../base/invariant';
-import { printWarning } from '../platform/host-process';
-import { keepProcessAlive } from '../platform/keep-alive';
+import { keepProcessAlive } from '../platform/clock/keep-alive';
+import { printWarning } from '../platform/process/host-process';
 import type { TestCluster } from './cluster';
 import type { ControlAddress, ControlPort } from './control/server';
 import type { DeliveryHelpers } from './delivery/types';

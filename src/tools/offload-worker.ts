@@ -2,8 +2,8 @@
 import { computeTargetsTask } from '../group/consumer/assignors/compute';
 import type * as Shares from '../group/share/assignor';
 import type * as Tasks from '../group/streams/sticky';
-import { serveOffload } from '../platform/offload-worker';
 import type { OffloadTask } from '../platform/platform';
+import { serveOffload } from '../platform/workers/offload-worker';
 import { matchTask } from '../protocol/patterns';
 import { collectIfDue } from '../protocol/records/compression/garbage';
 import { prepareBoundedZstd } from '../protocol/records/compression/zstd';

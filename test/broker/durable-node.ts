@@ -1,7 +1,7 @@
 /** A single node that flushes every record, on a simulated disk that can fail or lose power. */
 
 import type { KafkaNode } from '../../src/broker/node';
-import { createLogger } from '../../src/platform/logger';
+import { createLogger } from '../../src/platform/logging/logger';
 import type { Clock } from '../../src/platform/platform';
 import { Produce } from '../../src/protocol/apis/produce';
 import { Errors } from '../../src/protocol/errors';

@@ -1,6 +1,6 @@
 import { InvariantError } from '../../src/base/invariant';
-import { diskError } from '../../src/platform/disk-error';
-import { memoryDisk } from '../../src/platform/memory-disk';
+import { diskError } from '../../src/platform/disk/disk-error';
+import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import type { Disk } from '../../src/platform/platform';
 import type { RequestDraft } from '../../src/protocol/api';
 import { FindCoordinator } from '../../src/protocol/apis/find-coordinator';

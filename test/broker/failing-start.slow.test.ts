@@ -1,4 +1,4 @@
-import { silentLogger } from '../../src/platform/logger';
+import { silentLogger } from '../../src/platform/logging/logger';
 import { startBrokerNode } from '../simulation/broker-node';
 import { Machine } from '../simulation/engine/machine';
 import type { DiskOperation, SimulatedDisk } from '../simulation/engine/simulated-disk';

@@ -1,5 +1,5 @@
 /** How many fsyncs the start of a node needs. */
-import { memoryDisk } from '../../src/platform/memory-disk';
+import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import { startSingleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 

@@ -1,6 +1,6 @@
 /** The first start of a node can be interrupted anywhere. */
 import { startNode } from '../../src/broker/start-node';
-import { silentLogger } from '../../src/platform/logger';
+import { silentLogger } from '../../src/platform/logging/logger';
 import { Machine } from '../simulation/engine/machine';
 import type { CrashKind } from '../simulation/engine/simulated-disk';
 import { startSingleNode } from '../support/single-node';

@@ -1,7 +1,7 @@
 /** A node that has lost its metadata log, but still has its partitions. */
 
 import { OperatorError } from '../../src/base/operator-error';
-import { memoryDisk } from '../../src/platform/memory-disk';
+import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import type { Disk } from '../../src/platform/platform';
 import { createTopics } from '../../src/testing/embed/topics';
 import { startSingleNode } from '../support/single-node';

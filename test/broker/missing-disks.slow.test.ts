@@ -5,7 +5,7 @@
 
 import { OperatorError } from '../../src/base/operator-error';
 import { startNode } from '../../src/broker/start-node';
-import { memoryDisk } from '../../src/platform/memory-disk';
+import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import type { Disk } from '../../src/platform/platform';
 import { CreateTopics } from '../../src/protocol/apis/create-topics';
 import { DescribeLogDirs } from '../../src/protocol/apis/describe-log-dirs';

@@ -1,5 +1,5 @@
 /** The files of a running node are deleted, for example because a test cleans up too early. */
-import { memoryDisk } from '../../src/platform/memory-disk';
+import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import type { Disk } from '../../src/platform/platform';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../src/protocol/api';
 import { CreateTopics } from '../../src/protocol/apis/create-topics';

@@ -1,7 +1,7 @@
 import { InvariantError } from '../../src/base/invariant';
 import { OperatorError } from '../../src/base/operator-error';
 import { ExitError, reportCrash, reportFailure } from '../../src/cli/shared/output';
-import { diskError } from '../../src/platform/disk-error';
+import { diskError } from '../../src/platform/disk/disk-error';
 import { CorruptLogError, DirLockedError, StorageError } from '../../src/storage/errors';
 import { MetaPropertiesError } from '../../src/storage/log-dir/meta-properties';
 

@@ -4,7 +4,7 @@ import { PartitionIndexes } from '../../src/controller/partition-indexes';
 import { MetadataVisibility } from '../../src/controller/visibility';
 import { MetadataImage } from '../../src/metadata/image/image';
 import type { MetadataRecord } from '../../src/metadata/records/metadata-record';
-import { silentLogger } from '../../src/platform/logger';
+import { silentLogger } from '../../src/platform/logging/logger';
 import type { RequestOf } from '../../src/protocol/api';
 import { CreateTopics } from '../../src/protocol/apis/create-topics';
 import { ListPartitionReassignments } from '../../src/protocol/apis/list-partition-reassignments';

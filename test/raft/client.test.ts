@@ -1,5 +1,5 @@
 import { OperatorError } from '../../src/base/operator-error';
-import { memoryDisk } from '../../src/platform/memory-disk';
+import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import type { Disk } from '../../src/platform/platform';
 import { RaftClient } from '../../src/raft/client';
 import { voterSet } from '../../src/raft/core/voter-set';

@@ -1,4 +1,4 @@
-import { diskError } from '../../src/platform/disk-error';
+import { diskError } from '../../src/platform/disk/disk-error';
 import type { Disk, DiskFile, OpenMode } from '../../src/platform/platform';
 import { StorageError, TooManyOpenFilesError } from '../../src/storage/errors';
 import type { FaultyDisk } from '../storage/faulty-disk';

@@ -2,7 +2,7 @@
  * A quorum with one voter whose process is killed, or whose machine loses power, at any disk
  * operation. Afterwards the log has all committed records, in order, and nothing else.
  */
-import { silentLogger } from '../../src/platform/logger';
+import { silentLogger } from '../../src/platform/logging/logger';
 import type { Platform } from '../../src/platform/platform';
 import { RaftClient } from '../../src/raft/client';
 import { LogDir } from '../../src/storage/log-dir/log-dir';

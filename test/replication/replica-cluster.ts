@@ -12,7 +12,7 @@ import { MetadataImage } from '../../src/metadata/image/image';
 import { ImageBuilder } from '../../src/metadata/image/image-builder';
 import { MetadataCache } from '../../src/metadata/metadata-cache';
 import { type MetadataRecord, metadataRecord } from '../../src/metadata/records/metadata-record';
-import { memoryDisk } from '../../src/platform/memory-disk';
+import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import type { Disk } from '../../src/platform/platform';
 import type { AnyApi, RequestDraft, RequestOf, ResponseOf } from '../../src/protocol/api';
 import { AlterPartition } from '../../src/protocol/apis/alter-partition';

@@ -6,7 +6,7 @@
 import type { BrokerEpoch, LeaderEpoch, NodeId, Offset } from '../../src/base/ids';
 import { monotonicMs } from '../../src/base/times';
 import type { PartitionRegistration as Registration } from '../../src/metadata/image/topics';
-import { memoryDisk } from '../../src/platform/memory-disk';
+import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import type { Disk } from '../../src/platform/platform';
 import { Errors } from '../../src/protocol/errors';
 import { buildBatch } from '../../src/protocol/records/builder';

@@ -1,7 +1,7 @@
 /** Attempts to get around authentication and ACLs, or to harm other clients without logging in. */
 
 import { devNull } from 'node:os';
-import { createLogger, silentLogger } from '../../src/platform/logger';
+import { createLogger, silentLogger } from '../../src/platform/logging/logger';
 import { nodePlatform } from '../../src/platform/node';
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../src/protocol/acl-codes';
 import { AlterUserScramCredentials } from '../../src/protocol/apis/alter-user-scram-credentials';

@@ -5,7 +5,7 @@
 
 import { resolve } from 'node:path';
 import type { KafkaNode } from '../../src/broker/node';
-import { memoryDisk } from '../../src/platform/memory-disk';
+import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import { AlterConfigs } from '../../src/protocol/apis/alter-configs';
 import { DescribeConfigs } from '../../src/protocol/apis/describe-configs';
 import { IncrementalAlterConfigs } from '../../src/protocol/apis/incremental-alter-configs';

@@ -3,7 +3,7 @@
 import { inspect } from 'node:util';
 import { ZERO_UUID } from '../../src/base/ids';
 import type { KafkaNode } from '../../src/broker/node';
-import { memoryDisk } from '../../src/platform/memory-disk';
+import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../src/protocol/acl-codes';
 import type { AnyApi, ApiListener, RequestDraft } from '../../src/protocol/api';
 import { AlterShareGroupOffsets } from '../../src/protocol/apis/alter-share-group-offsets';

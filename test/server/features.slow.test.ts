@@ -1,5 +1,5 @@
 /** The features that share groups and streams groups need, in directories that lack them. */
-import { memoryDisk } from '../../src/platform/memory-disk';
+import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import {
   ApiVersions,
   ShareGroupDescribe,

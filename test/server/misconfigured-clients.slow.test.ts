@@ -1,5 +1,5 @@
-import { LogLevels } from '../../src/platform/log-levels';
-import { createLogger, type LogFields } from '../../src/platform/logger';
+import { LogLevels } from '../../src/platform/logging/log-levels';
+import { createLogger, type LogFields } from '../../src/platform/logging/logger';
 import type { AnyApi, RequestDraft } from '../../src/protocol/api';
 import {
   ConsumerGroupHeartbeat,

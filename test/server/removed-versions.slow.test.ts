@@ -1,8 +1,8 @@
 /** A client that would fail with Kafka 4 gets a warning (KIP-896). */
 import { Kafka, logLevel } from 'kafkajs';
 import { startBroker, startCluster } from '../../src';
-import { LogLevels } from '../../src/platform/log-levels';
-import { createLogger, type LogFields } from '../../src/platform/logger';
+import { LogLevels } from '../../src/platform/logging/log-levels';
+import { createLogger, type LogFields } from '../../src/platform/logging/logger';
 import { DescribeConfigs, OffsetFetch } from '../../src/protocol/apis';
 import { encodeBytes } from '../../src/protocol/codec/codec';
 import { writeRequestFrame } from '../../src/protocol/header';

@@ -1,5 +1,5 @@
 import { checkSettings } from '../../src/broker/settings-check';
-import { createLogger } from '../../src/platform/logger';
+import { createLogger } from '../../src/platform/logging/logger';
 import { BROKER_SETTINGS } from '../../src/settings/broker-settings';
 import { ignoredSecurityProblem } from '../../src/settings/ignored-security';
 import { Settings } from '../../src/settings/settings';

@@ -1,4 +1,4 @@
-import { silentLogger } from '../../src/platform/logger';
+import { silentLogger } from '../../src/platform/logging/logger';
 import type { Disk } from '../../src/platform/platform';
 import { TestWorld } from '../support/world';
 import { Machine } from './engine/machine';

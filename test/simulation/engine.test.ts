@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { silentLogger } from '../../src/platform/logger';
+import { silentLogger } from '../../src/platform/logging/logger';
 import { TestWorld } from '../support/world';
 import { EventQueue } from './engine/event-queue';
 import { DEFAULT_TRAITS, Machine } from './engine/machine';

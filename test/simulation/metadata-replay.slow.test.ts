@@ -9,7 +9,7 @@ import {
   metadataRecord,
   metadataRecordSerde,
 } from '../../src/metadata/records/metadata-record';
-import { memoryDisk } from '../../src/platform/memory-disk';
+import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import { dataBatch } from '../../src/raft/log/batches';
 import { encodeSnapshot, snapshotName } from '../../src/raft/log/snapshots';
 import { segmentPath } from '../../src/storage/files/names';

@@ -1,6 +1,6 @@
-import { silentLogger } from '../../src/platform/logger';
+import { silentLogger } from '../../src/platform/logging/logger';
 import type { ListeningSocket } from '../../src/platform/platform';
-import { Recorder } from '../platform/network-contract';
+import { Recorder } from '../platform/network/network-contract';
 import { TestWorld } from '../support/world';
 import { Machine } from './engine/machine';
 import { RandomStream } from './engine/random-stream';

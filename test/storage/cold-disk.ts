@@ -1,6 +1,6 @@
 /** A disk in memory with a page cache that the test empties. It notes the reads that would block. */
-import { diskError } from '../../src/platform/disk-error';
-import { memoryDisk } from '../../src/platform/memory-disk';
+import { diskError } from '../../src/platform/disk/disk-error';
+import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import type { Disk, DiskFile } from '../../src/platform/platform';
 
 const PAGE_BYTES = 4096;

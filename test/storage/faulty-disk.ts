@@ -1,6 +1,6 @@
 /** A disk in memory that records its operations and fails on request. */
-import { diskError } from '../../src/platform/disk-error';
-import { memoryDisk } from '../../src/platform/memory-disk';
+import { diskError } from '../../src/platform/disk/disk-error';
+import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import type {
   Disk,
   DiskEntry,

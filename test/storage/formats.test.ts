@@ -1,5 +1,5 @@
 /** File names and small files must be the same as in Kafka. */
-import { memoryDisk } from '../../src/platform/memory-disk';
+import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import {
   deletedDirName,
   parsePartitionDir,

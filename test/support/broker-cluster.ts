@@ -7,7 +7,7 @@ import type { KafkaNode } from '../../src/broker/node';
 import { startNode } from '../../src/broker/start-node';
 import { Channel, channelBuffers } from '../../src/client/channel';
 import type { ScramCredential } from '../../src/metadata/image/access';
-import { createLogger } from '../../src/platform/logger';
+import { createLogger } from '../../src/platform/logging/logger';
 import type { Disk, Platform } from '../../src/platform/platform';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../src/protocol/api';
 import type { SaslClient } from '../../src/security/sasl/sasl-client';

@@ -3,7 +3,7 @@
  */
 import type { Offset } from '../../src/base/ids';
 import { type MonotonicMs, monotonicMs, type WallMs, wallMs } from '../../src/base/times';
-import { createLogger } from '../../src/platform/logger';
+import { createLogger } from '../../src/platform/logging/logger';
 import {
   AppendRejected,
   type Effect,

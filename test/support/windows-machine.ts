@@ -6,9 +6,13 @@
  * - A file that is open for reading cannot be synced.
  */
 import { win32 } from 'node:path';
-import { memoryDisk } from '../../src/platform/memory-disk';
+import { memoryDisk } from '../../src/platform/disk/memory-disk';
+import {
+  type ClosableFile,
+  type SystemDisk,
+  windowsDisk,
+} from '../../src/platform/disk/windows-disk';
 import type { Disk, OpenMode } from '../../src/platform/platform';
-import { type ClosableFile, type SystemDisk, windowsDisk } from '../../src/platform/windows-disk';
 
 interface Handle {
   /** The path in the disk in memory. */

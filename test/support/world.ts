@@ -3,8 +3,9 @@
  * reproducible random numbers, and the log lines. It consists of parts of the simulator, without
  * their random faults.
  */
-import { createLogger } from '../../src/platform/logger';
-import { memoryDisk } from '../../src/platform/memory-disk';
+
+import { memoryDisk } from '../../src/platform/disk/memory-disk';
+import { createLogger } from '../../src/platform/logging/logger';
 import type { Disk, LogFields, LogLevel, Platform } from '../../src/platform/platform';
 import { DEFAULT_TRAITS, Machine } from '../simulation/engine/machine';
 import { SimulatedNetworks } from '../simulation/engine/simulated-network';

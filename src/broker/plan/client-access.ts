@@ -4,7 +4,7 @@
  */
 
 import { OperatorError } from '../../base/operator-error';
-import type { GeneratedCertificate } from '../../platform/generate-certificate';
+import type { GeneratedCertificate } from '../../platform/crypto/generate-certificate';
 import type { Random } from '../../platform/platform';
 import { readSuperUsers, STANDARD_AUTHORIZER } from '../../security/authorizer/create-authorizer';
 import { jaasSetting, parseJaasConfig } from '../../security/sasl/jaas';

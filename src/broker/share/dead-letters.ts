@@ -7,7 +7,7 @@ import { ChannelError } from '../../client/channel';
 import { topicNameError } from '../../controller/topic-names';
 import { SHARE_VERSION } from '../../metadata/features';
 import type { Topic } from '../../metadata/image/topics';
-import { WorkerLostError } from '../../platform/worker-lost-error';
+import { WorkerLostError } from '../../platform/workers/worker-lost-error';
 import { Produce } from '../../protocol/apis/produce';
 import { Errors, errorName, isRetriable } from '../../protocol/errors';
 import { asBuffer } from '../../protocol/records/bytes';

@@ -1,6 +1,6 @@
 /** Runs an admin command: connects to the cluster, and explains failures. */
 
-import { keepProcessAlive } from '../../platform/keep-alive';
+import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import type * as Registry from '../../tools/schemas/client';
 import { type CommonArgs, clientOf, explain } from '../shared/connect';
 import { ExitError, FAILED } from '../shared/output';

@@ -5,7 +5,7 @@ import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
 import { logDirs } from '../../broker/format/log-dirs';
 import { toSettings } from '../../broker/plan/node-plan';
 import { workerFile } from '../../broker/worker-file';
-import { startAndKeepAlive } from '../../platform/keep-alive';
+import { startAndKeepAlive } from '../../platform/clock/keep-alive';
 import { nodePlatform } from '../../platform/node';
 import type { Platform } from '../../platform/platform';
 import { disablesHttpPort } from '../../settings/http-port';

@@ -7,7 +7,7 @@ import { isIP } from 'node:net';
 import { isLoopback } from '../../base/addresses';
 import { withDefaultListener } from '../../broker/plan/complete-plans';
 import { interBrokerName, type NodePlan, named } from '../../broker/plan/node-plan';
-import { addressesOf, isThisMachine } from '../../platform/host-names';
+import { addressesOf, isThisMachine } from '../../platform/network/host-names';
 import { type Endpoint, isWildcardAddress } from '../../settings/listeners';
 import type { ComposeNode } from './brokers';
 import type { Service } from './file';

@@ -13,7 +13,7 @@ import {
   toSettings,
   withoutSettings,
 } from '../../broker/plan/node-plan';
-import { addressesOf, isThisMachine } from '../../platform/host-names';
+import { addressesOf, isThisMachine } from '../../platform/network/host-names';
 import type { Logger } from '../../platform/platform';
 import { type Address, type Endpoint, isWildcardAddress } from '../../settings/listeners';
 import { warnOfClosedPorts } from './closed-ports';

@@ -2,7 +2,7 @@
 
 import { isLoopback } from '../../base/addresses';
 import { type NodePlan, named } from '../../broker/plan/node-plan';
-import { isThisMachine } from '../../platform/host-names';
+import { isThisMachine } from '../../platform/network/host-names';
 import type { Logger } from '../../platform/platform';
 import { hostAndPort } from '../../settings/listeners';
 import { isForBitnami } from './variables';

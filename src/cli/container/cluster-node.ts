@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { parseInitialControllers } from '../../broker/format/format';
 import { formatController, logDirs } from '../../broker/format/log-dirs';
 import { bootstrapServers } from '../../broker/node-settings';
-import { isThisMachine, sharedLookup } from '../../platform/host-names';
+import { isThisMachine, sharedLookup } from '../../platform/network/host-names';
 import type { Platform } from '../../platform/platform';
 import { readListeners } from '../../settings/listeners';
 import { type Properties, Settings } from '../../settings/settings';

@@ -16,8 +16,8 @@ import {
 } from '../../broker/plan/node-plan';
 import type { StartNodeOptions } from '../../broker/start-node';
 import { workerFile } from '../../broker/worker-file';
-import { startAndKeepAlive } from '../../platform/keep-alive';
-import { localHost } from '../../platform/local-host';
+import { startAndKeepAlive } from '../../platform/clock/keep-alive';
+import { localHost } from '../../platform/network/local-host';
 import { nodePlatform } from '../../platform/node';
 import type { Logger } from '../../platform/platform';
 import type { Address } from '../../settings/listeners';

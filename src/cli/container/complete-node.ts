@@ -18,7 +18,7 @@ import {
   withoutSettings,
   withSettings,
 } from '../../broker/plan/node-plan';
-import { nodeDisk } from '../../platform/node-disk';
+import { nodeDisk } from '../../platform/disk/node-disk';
 import type { Logger } from '../../platform/platform';
 import { readMetaProperties } from '../../storage/log-dir/meta-properties';
 import { isOwnAddress } from './adapt-to-host';

@@ -10,7 +10,7 @@ import {
   type NodePlan,
   withDefaults,
 } from '../../broker/plan/node-plan';
-import { localHost } from '../../platform/local-host';
+import { localHost } from '../../platform/network/local-host';
 import type { Platform } from '../../platform/platform';
 import { enablesHttpPort, HTTP_PORT, REGISTRY_HOST } from '../../settings/http-port';
 import { hostAndPort } from '../../settings/listeners';

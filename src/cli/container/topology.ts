@@ -3,7 +3,7 @@
 import { errorMessage } from '../../base/system-error';
 import type { KafkaNode } from '../../broker/node';
 import { hasOtherNodes, toSettings } from '../../broker/plan/node-plan';
-import { localHost } from '../../platform/local-host';
+import { localHost } from '../../platform/network/local-host';
 import type { Properties } from '../../settings/settings';
 import { printLine } from '../shared/output';
 import { prepareClusterNode } from './cluster-node';

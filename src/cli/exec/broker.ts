@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { invariant } from '../../base/invariant';
 import { InUseError } from '../../base/operator-error';
 import { clientListeners, planOf, protocolOf } from '../../broker/plan/node-plan';
-import { keepProcessAlive } from '../../platform/keep-alive';
+import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import type { Platform } from '../../platform/platform';
 import { withFastDefaults } from '../../settings/differences';
 import { merge } from '../../settings/merge';

@@ -1,7 +1,7 @@
 /** The broker that `ottla start --test` runs for its parent process. */
 import { errorMessage } from '../../base/system-error';
 import { workerFile } from '../../broker/worker-file';
-import { openLogFile } from '../../platform/log-file';
+import { openLogFile } from '../../platform/logging/log-file';
 import { nodePlatform } from '../../platform/node';
 import type { ReadyLine } from '../../testing/control/api';
 import { infoOf } from '../../testing/control/methods';

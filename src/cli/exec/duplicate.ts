@@ -3,7 +3,7 @@
  * file, and do so at once, because they may be killed.
  */
 import { readFileSync } from 'node:fs';
-import { openLogFile } from '../../platform/log-file';
+import { openLogFile } from '../../platform/logging/log-file';
 import { printError } from '../shared/output';
 
 /** Returns the callback with which a broker reports the records that it has duplicated. */

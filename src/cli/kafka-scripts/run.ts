@@ -1,6 +1,6 @@
 /** Runs a tool: reads its options, prints its help, and turns its errors into exit codes. */
 import { OperatorError } from '../../base/operator-error';
-import { keepProcessAlive } from '../../platform/keep-alive';
+import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import type { ClusterClient } from '../../tools/admin/cluster-client';
 import { bootstrapServersBehind, ignoringLoopback } from '../container/zookeeper/find-brokers';
 import { explain } from '../shared/connect';

@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import type { Offset } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { systemErrorCode } from '../../base/system-error';
-import { nodeDisk } from '../../platform/node-disk';
+import { nodeDisk } from '../../platform/disk/node-disk';
 import { MalformedFrameError } from '../../protocol/errors';
 import { BATCH_OVERHEAD } from '../../protocol/records/batch';
 import { batchSizeAt, CORRUPT, TORN } from '../../protocol/records/batches';

@@ -2,7 +2,7 @@
 import { invariant } from '../../base/invariant';
 import type { KafkaNode } from '../../broker/node';
 import { interBrokerName, mainListener, named, withDefaults } from '../../broker/plan/node-plan';
-import { localHost } from '../../platform/local-host';
+import { localHost } from '../../platform/network/local-host';
 import type { Platform } from '../../platform/platform';
 import { enablesHttpPort } from '../../settings/http-port';
 import { hostAndPort } from '../../settings/listeners';

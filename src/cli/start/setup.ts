@@ -13,8 +13,8 @@ import {
   withDefaults,
   withSettings,
 } from '../../broker/plan/node-plan';
+import { nodeDisk } from '../../platform/disk/node-disk';
 import { nodeFiles } from '../../platform/node';
-import { nodeDisk } from '../../platform/node-disk';
 import type { Logger } from '../../platform/platform';
 import { ConfigProviders } from '../../settings/config-providers';
 import { type Use, withFastDefaults } from '../../settings/differences';

@@ -1,7 +1,7 @@
 /** The topic settings that a partition uses, with those of its log and of the batch validation. */
 
 import { MAX_INT64 } from '../../base/int64';
-import { maxRecordMemoryBytes } from '../../platform/memory-limit';
+import { maxRecordMemoryBytes } from '../../platform/process/memory-limit';
 import { DEFAULT_DECOMPRESSED_LIMIT_BYTES } from '../../protocol/records/compression/compression';
 import type { ValidationSettings } from '../../protocol/records/validate';
 import type { TopicSettings } from '../../settings/topic-settings';

@@ -2,7 +2,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { type ScramCredential, scramKey } from '../../metadata/image/access';
 import type { MetadataImage } from '../../metadata/image/image';
-import { hashPassword } from '../../platform/password-hash';
+import { hashPassword } from '../../platform/crypto/password-hash';
 import type { Settings } from '../../settings/settings';
 import { type LoginAttempt, PasswordQueue } from './password-queue';
 import { isPlainPassword } from './plain';

@@ -6,6 +6,7 @@
 import { createHash, type X509Certificate } from 'node:crypto';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
+import type * as WeakTls from '../../platform/crypto/weak-tls';
 import type { Logger, Platform, TlsSettings, TlsVersion } from '../../platform/platform';
 import { BROKER_SETTINGS, type BrokerSettingName } from '../../settings/broker-settings';
 import type { ScopedSettings } from '../../settings/listener-settings';
@@ -172,7 +173,7 @@ export class ListenerTls {
 }
 
 function usable(listener: string, settings: TlsSettings, log: Logger): TlsSettings {
-  const weak: typeof import('../../platform/weak-tls') = require('../../platform/weak-tls');
+  const weak: typeof WeakTls = require('../../platform/crypto/weak-tls');
   try {
     const result = weak.usableSettings(settings);
     if (result !== settings) {

@@ -5,7 +5,6 @@
 
 import type { MonotonicMs } from '../../base/times';
 import { isPromise } from '../../base/when-ready';
-import { crash } from '../../platform/crash';
 import type {
   Clock,
   Link,
@@ -15,6 +14,7 @@ import type {
   Network,
   Timer,
 } from '../../platform/platform';
+import { crash } from '../../platform/process/crash';
 import type { BufferPool } from '../../protocol/buffer-pool';
 import { MalformedFrameError } from '../../protocol/errors';
 import { FrameAssembler, type SharedBuffer } from '../../protocol/frame-assembler';

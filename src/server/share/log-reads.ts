@@ -3,7 +3,7 @@ import { groupBy } from '../../base/group-by';
 import type { Offset } from '../../base/ids';
 import { isoDurationMs } from '../../base/iso-duration';
 import type { Clock, Offload } from '../../platform/platform';
-import { WorkerLostError } from '../../platform/worker-lost-error';
+import { WorkerLostError } from '../../platform/workers/worker-lost-error';
 import { Errors } from '../../protocol/errors';
 import { isTransactional, magic, producerId } from '../../protocol/records/batch';
 import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';

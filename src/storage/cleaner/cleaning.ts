@@ -6,9 +6,9 @@
 import type { Offset } from '../../base/ids';
 import { errorMessage } from '../../base/system-error';
 import type { WallMs } from '../../base/times';
-import { crashOnBug } from '../../platform/crash';
 import type { Offload, OffloadTask } from '../../platform/platform';
-import { WorkerLostError } from '../../platform/worker-lost-error';
+import { crashOnBug } from '../../platform/process/crash';
+import { WorkerLostError } from '../../platform/workers/worker-lost-error';
 import { walkBatches } from '../../protocol/records/batches';
 import { asBuffer } from '../../protocol/records/bytes';
 import type { StorageContext } from '../context';

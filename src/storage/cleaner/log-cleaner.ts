@@ -5,10 +5,10 @@
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { OperatorError } from '../../base/operator-error';
-import { coalesceCalls } from '../../platform/coalesce-calls';
-import { crash, crashOnBug } from '../../platform/crash';
+import { coalesceCalls } from '../../platform/disk/coalesce-calls';
 import type { Offload, Timer } from '../../platform/platform';
-import { WorkerLostError } from '../../platform/worker-lost-error';
+import { crash, crashOnBug } from '../../platform/process/crash';
+import { WorkerLostError } from '../../platform/workers/worker-lost-error';
 import type { Settings } from '../../settings/settings';
 import type { StorageContext } from '../context';
 import { CleaningAbortedError, StorageError } from '../errors';

@@ -4,8 +4,8 @@
  * It also knows which records another thread is still writing.
  */
 import type { Offset } from '../../base/ids';
-import { crash, crashOnBug } from '../../platform/crash';
 import type { Timer } from '../../platform/platform';
+import { crash, crashOnBug } from '../../platform/process/crash';
 import type { StorageContext } from '../context';
 import { StorageError } from '../errors';
 import { awaitSyncs, retryWhileTooManyOpenFiles, syncFile, writeFile } from '../files/sync';

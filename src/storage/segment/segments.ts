@@ -1,7 +1,7 @@
 /** The segments of one log, from oldest to newest. The last one is the active segment. */
 import type { Offset } from '../../base/ids';
 import { invariant } from '../../base/invariant';
-import { crashOnBug } from '../../platform/crash';
+import { crashOnBug } from '../../platform/process/crash';
 import type { StorageContext } from '../context';
 import { SEGMENT_SUFFIXES, segmentPath } from '../files/names';
 import { retryWhileTooManyOpenFiles } from '../files/sync';

@@ -3,7 +3,7 @@ import { BoundedMap } from '../../base/bounded-map';
 import type { Uuid } from '../../base/ids';
 import { whenReady } from '../../base/when-ready';
 import type { TestableNode } from '../../broker/testable-node';
-import { printWarning } from '../../platform/host-process';
+import { printWarning } from '../../platform/process/host-process';
 import type { ResponseDraft } from '../../protocol/api';
 import type { CreateTopics } from '../../protocol/apis/create-topics';
 import { Errors } from '../../protocol/errors';

@@ -1,10 +1,10 @@
 /** The client of the control port, behind `connectBroker`. */
 import { inTurns } from '../../base/steps';
 import { errorMessage } from '../../base/system-error';
-import { environmentVariable } from '../../platform/host-process';
-import { keepProcessAlive } from '../../platform/keep-alive';
-import { postLocally } from '../../platform/local-post';
-import { nodeClock } from '../../platform/node-clock';
+import { keepProcessAlive } from '../../platform/clock/keep-alive';
+import { nodeClock } from '../../platform/clock/node-clock';
+import { postLocally } from '../../platform/network/local-post';
+import { environmentVariable } from '../../platform/process/host-process';
 import { checkGuarantee } from '../delivery/check-steps';
 import type { DeliveryHelpers } from '../delivery/types';
 import {

@@ -2,8 +2,8 @@
 import { deferred } from '../../base/deferred';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
-import { printWarning } from '../../platform/host-process';
-import { nodeClock } from '../../platform/node-clock';
+import { nodeClock } from '../../platform/clock/node-clock';
+import { printWarning } from '../../platform/process/host-process';
 import { check, OBJECT, rule } from '../helpers/arguments';
 import { afterTest } from '../helpers/fault-handle';
 import { DELIVERY_TIMEOUT_MS } from '../wait-timeout';

@@ -4,8 +4,8 @@
  */
 import { ArgumentError } from '../../base/argument-error';
 import { OperatorError } from '../../base/operator-error';
-import { printWarning } from '../../platform/host-process';
 import type { Clock } from '../../platform/platform';
+import { printWarning } from '../../platform/process/host-process';
 import type { TestCluster } from '../cluster';
 import type { GroupReader } from '../helpers/groups';
 import { noneIfUnavailable } from '../helpers/messages';

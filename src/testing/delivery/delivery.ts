@@ -1,7 +1,7 @@
 /** The helpers that find lost and repeated messages. `types.ts` says what each one does. */
 import { ArgumentError } from '../../base/argument-error';
 import { OperatorError } from '../../base/operator-error';
-import { printWarning } from '../../platform/host-process';
+import { printWarning } from '../../platform/process/host-process';
 import type { TestCluster } from '../cluster';
 import {
   BOOLEAN,

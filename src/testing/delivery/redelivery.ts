@@ -1,6 +1,6 @@
 /** Tracks which groups get redeliveries, counts the records, and waits for them. */
 import { OperatorError } from '../../base/operator-error';
-import { printWarning } from '../../platform/host-process';
+import { printWarning } from '../../platform/process/host-process';
 import { partitionName } from '../../tools/admin/cluster-client';
 import type { TestCluster } from '../cluster';
 import type { GroupReader } from '../helpers/groups';

@@ -5,8 +5,8 @@
  */
 import { join } from 'node:path';
 import { deferred } from '../../base/deferred';
-import { startChild } from '../../platform/child-process';
-import { keepProcessAlive } from '../../platform/keep-alive';
+import { keepProcessAlive } from '../../platform/clock/keep-alive';
+import { startChild } from '../../platform/process/child-process';
 import { connect } from '../control/client';
 import { toJson } from '../helpers/arguments';
 import type { FromChild, SentError, StartedFields, ToChild } from './child-messages';

@@ -1,5 +1,5 @@
 /** The IPC messages between `broker-in-child.ts` and its child, `runners/broker-process.ts`. */
-import type { Envelope } from '../../platform/child-isolation';
+import type { Envelope } from '../../platform/process/child-isolation';
 
 export type ToChild =
   | { readonly type: 'start'; readonly options: object; readonly sendsLog: boolean }

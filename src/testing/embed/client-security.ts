@@ -11,7 +11,7 @@ import type { BrokerOptions } from '../options/types';
 import { parseUsers } from '../options/values';
 import type { ClientSecurity } from '../types';
 
-type Certificates = typeof import('../../platform/generate-certificate');
+type Certificates = typeof import('../../platform/crypto/generate-certificate');
 
 /** Undefined if clients need neither a password nor TLS. */
 export function clientAccess(
@@ -30,7 +30,7 @@ export function clientAccess(
   if (passwords.size === 0 && !tls) return undefined;
   const access = { passwords, grants, nodePassword: randomPassword(random) };
   if (!tls) return access;
-  const certificates: Certificates = require('../../platform/generate-certificate');
+  const certificates: Certificates = require('../../platform/crypto/generate-certificate');
   const hosts = [...new Set([...ownHosts, 'localhost', '127.0.0.1', '::1'])];
   return { ...access, certificate: certificates.generateCertificate(hosts, clock.wallMs()) };
 }

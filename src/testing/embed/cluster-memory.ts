@@ -1,8 +1,8 @@
 /** The disks of a cluster without a data directory, and the account of their memory. */
 import type { NodeId } from '../../base/ids';
 import type { KafkaNode } from '../../broker/node';
-import { MemoryAccount } from '../../platform/memory-account';
-import { MemoryDisk } from '../../platform/memory-disk';
+import { MemoryAccount } from '../../platform/disk/memory-account';
+import { MemoryDisk } from '../../platform/disk/memory-disk';
 import type { Disk } from '../../platform/platform';
 
 type Image = KafkaNode['quorum']['metadata']['image'];

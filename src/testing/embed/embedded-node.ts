@@ -7,7 +7,7 @@ import { OperatorError } from '../../base/operator-error';
 import type { BoundListener } from '../../broker/bind-listener';
 import type { KafkaNode } from '../../broker/node';
 import { idOf, isController, type NodePlan, named, toSettings } from '../../broker/plan/node-plan';
-import { keepProcessAlive } from '../../platform/keep-alive';
+import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import type { Disk, Platform } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';
 import { NodeHost } from '../../tools/endpoints/node-host';

@@ -1,6 +1,6 @@
 /** What `startBroker` and `startCluster` have in common. */
 import { workerFile } from '../../broker/worker-file';
-import { openLogFile } from '../../platform/log-file';
+import { openLogFile } from '../../platform/logging/log-file';
 import { nodePlatform } from '../../platform/node';
 import type { BrokerOptions } from '../options/types';
 import type { ClientSecurity, TopicOptions } from '../types';

@@ -6,7 +6,7 @@ import { nodeIdOf } from '../../broker/format/existing-dir';
 import { withClientAccess } from '../../broker/plan/client-access';
 import { completeSingleNode, withDefaultListener } from '../../broker/plan/complete-plans';
 import { type NodePlan, planOf } from '../../broker/plan/node-plan';
-import { keepProcessAlive } from '../../platform/keep-alive';
+import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import { resolvePlaceholders } from '../../settings/config-providers';
 import { withFastDefaults } from '../../settings/differences';
 import { advertisedAddresses, hostAndPort } from '../../settings/listeners';

@@ -9,7 +9,7 @@ import { membersOf, newLocalCluster } from '../../broker/local-cluster';
 import { type ClientAccess, withClientAccess } from '../../broker/plan/client-access';
 import { defaultControllerCount } from '../../broker/plan/complete-plans';
 import { planOf, toSettings } from '../../broker/plan/node-plan';
-import { keepProcessAlive } from '../../platform/keep-alive';
+import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import type { Platform } from '../../platform/platform';
 import { resolvePlaceholders } from '../../settings/config-providers';
 import { withFastDefaults } from '../../settings/differences';

@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import { ArgumentError } from '../../base/argument-error';
 import { closest, editDistance } from '../../base/closest';
 import { OperatorError } from '../../base/operator-error';
-import { environmentVariable } from '../../platform/host-process';
+import { environmentVariable } from '../../platform/process/host-process';
 
 /** Returns what the value must be, or undefined if it is valid. */
 export type Rule = (value: unknown) => string | undefined;

@@ -4,7 +4,7 @@ import { nextTurn } from '../../base/next-turn';
 import { OperatorError } from '../../base/operator-error';
 import { eachInTurns } from '../../base/steps';
 import { errorMessage } from '../../base/system-error';
-import { maxRecordMemoryBytes } from '../../platform/memory-limit';
+import { maxRecordMemoryBytes } from '../../platform/process/memory-limit';
 import type { BatchRecord } from '../../protocol/records/record';
 import { isTemporary } from '../../tools/admin/cluster-client';
 import { consume } from '../../tools/admin/consumer';

@@ -1,7 +1,7 @@
 /** Waits until the services are idle: for `waitForIdle()`, for assertions, and for resets. */
 import { BoundedMap } from '../../base/bounded-map';
 import { isTypo } from '../../base/closest';
-import { printWarning } from '../../platform/host-process';
+import { printWarning } from '../../platform/process/host-process';
 import type { TestCluster } from '../cluster';
 import type { IdleOptions, WaitForIdleOptions } from '../helpers/types';
 import { formatList, NotReadyError, type Wait, waitFor } from '../helpers/wait';

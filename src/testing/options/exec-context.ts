@@ -1,5 +1,5 @@
 /** What `ottla exec` tells the test runners that its command starts. */
-import { environmentVariable } from '../../platform/host-process';
+import { environmentVariable } from '../../platform/process/host-process';
 import type { BrokerOptions } from './types';
 
 export interface ExecContext {

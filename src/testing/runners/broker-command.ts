@@ -8,7 +8,7 @@ import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { RunnerOptions } from '../../index';
-import { childEnvironment } from '../../platform/child-isolation';
+import { childEnvironment } from '../../platform/process/child-isolation';
 import type { ReadyLine } from '../control/api';
 
 const COMMAND = join(__dirname, '../../ottla.js');

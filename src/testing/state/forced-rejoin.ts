@@ -3,8 +3,8 @@
  * state stores. Only `restore`, and a reset with Kafka Streams, need this.
  */
 import { deferred } from '../../base/deferred';
-import { printWarning } from '../../platform/host-process';
 import type { Clock } from '../../platform/platform';
+import { printWarning } from '../../platform/process/host-process';
 import { Errors } from '../../protocol/errors';
 import { type MemberIds, memberKey } from '../../tools/observer/consumer-connection';
 import type { GroupReads } from '../../tools/observer/group-reads';

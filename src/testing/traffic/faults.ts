@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { deferred } from '../../base/deferred';
 import { OperatorError } from '../../base/operator-error';
 import type { MetadataImage } from '../../metadata/image/image';
-import { printWarning } from '../../platform/host-process';
+import { printWarning } from '../../platform/process/host-process';
 import { Errors } from '../../protocol/errors';
 import { CloseConnection } from '../../server/close-connection';
 import { errorResponse } from '../../server/dispatch';

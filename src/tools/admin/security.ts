@@ -1,6 +1,8 @@
 /** TLS and SASL of a client, from the properties of Kafka's Java client or of librdkafka. */
+
 import { OperatorError } from '../../base/operator-error';
 import type { ChannelOptions } from '../../client/channel';
+import type * as WeakTls from '../../platform/crypto/weak-tls';
 import type { Platform, TlsSettings } from '../../platform/platform';
 import { parseJaasConfig } from '../../security/sasl/jaas';
 import { readToken, requestToken, tokenClient } from '../../security/sasl/oauthbearer/token-login';
@@ -60,9 +62,7 @@ function tlsOf(properties: Properties, files: Platform['files']): TlsSettings {
     checksHostName: algorithm !== '' && algorithm !== 'none',
   };
   if (entry === undefined) return settings;
-  const {
-    usableSettings,
-  }: typeof import('../../platform/weak-tls') = require('../../platform/weak-tls');
+  const { usableSettings }: typeof WeakTls = require('../../platform/crypto/weak-tls');
   return usableSettings(settings);
 }
 

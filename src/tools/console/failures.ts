@@ -3,7 +3,7 @@ import { ArgumentError } from '../../base/argument-error';
 import { OperatorError } from '../../base/operator-error';
 import { asError } from '../../base/system-error';
 import { ChannelError } from '../../client/channel';
-import { WorkerLostError } from '../../platform/worker-lost-error';
+import { WorkerLostError } from '../../platform/workers/worker-lost-error';
 import { ApiError, type ErrorName, errorName, isRetriable } from '../../protocol/errors';
 import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
 import { NotFoundError } from '../admin/cluster-client';

@@ -8,9 +8,9 @@ import { plainAddress } from '../../base/addresses';
 import { closest } from '../../base/closest';
 import { sharedTurns, type TakeTurn } from '../../base/shared-turns';
 import { errorMessage } from '../../base/system-error';
-import { FileDescriptors } from '../../platform/file-descriptors';
-import { nodeClock } from '../../platform/node-clock';
+import { nodeClock } from '../../platform/clock/node-clock';
 import type { ListeningSocket, Logger } from '../../platform/platform';
+import { FileDescriptors } from '../../platform/process/file-descriptors';
 import { Bodies, isChunked } from './bodies';
 import { serveConnections } from './connections';
 import {

@@ -3,7 +3,7 @@ import { nextTurn } from '../../base/next-turn';
 import { inTurns, type Steps } from '../../base/steps';
 import type { KafkaNode } from '../../broker/node';
 import type { Clock, Platform } from '../../platform/platform';
-import { ProcessMonitor } from '../../platform/process-usage';
+import { ProcessMonitor } from '../../platform/process/process-usage';
 import { ClusterClient } from '../admin/cluster-client';
 import type { HttpResponse } from '../http/types';
 import { nodeTransport } from '../node-transport';

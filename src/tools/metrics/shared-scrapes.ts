@@ -1,6 +1,6 @@
 /** Lets simultaneous scrapes share one body, and limits the memory that slow readers hold. */
 import { nextTurn } from '../../base/next-turn';
-import { coalesceCalls } from '../../platform/coalesce-calls';
+import { coalesceCalls } from '../../platform/disk/coalesce-calls';
 import type { Clock } from '../../platform/platform';
 import { HttpError } from '../http/types';
 

@@ -4,7 +4,7 @@ import { SCHEMAS_TOPIC } from '../../base/ids';
 import { Mutex } from '../../base/mutex';
 import { inTurns } from '../../base/steps';
 import type { Platform, Requester } from '../../platform/platform';
-import { WorkerLostError } from '../../platform/worker-lost-error';
+import { WorkerLostError } from '../../platform/workers/worker-lost-error';
 import type { ClusterClient } from '../admin/cluster-client';
 import { HttpError } from '../http/types';
 import { SchemaError } from '../schemas/formats/format';

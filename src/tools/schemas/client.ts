@@ -4,8 +4,8 @@ import { reasonsIn } from '../../base/incompatibility-reasons';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
 import { ChannelError, withResponseTimeout } from '../../client/channel';
+import { StatusError } from '../../platform/network/status-error';
 import type { Clock, Network } from '../../platform/platform';
-import { StatusError } from '../../platform/status-error';
 import { SCHEMA_TYPES, SchemaError, type SchemaSource } from './formats/format';
 import { type Reference, type SchemaBody, sourceOf } from './references';
 

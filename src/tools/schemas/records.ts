@@ -2,8 +2,8 @@
 import { addTo } from '../../base/group-by';
 import { OperatorError } from '../../base/operator-error';
 import type { ValueType } from '../../base/value-types';
-import { maxRecordMemoryBytes } from '../../platform/memory-limit';
 import type { Offload } from '../../platform/platform';
+import { maxRecordMemoryBytes } from '../../platform/process/memory-limit';
 import { type RegistryClient, RegistryError } from './client';
 import { SchemaError, type SchemaSource, sourceLength } from './formats/format';
 import type { Decoded } from './formats/jobs';

@@ -1,6 +1,6 @@
 /** Parses, compares and applies schemas in a worker process. */
 import type { Offload, OffloadTask, Requester } from '../../platform/platform';
-import { WorkerCrashError, WorkerTimeoutError } from '../../platform/worker-lost-error';
+import { WorkerCrashError, WorkerTimeoutError } from '../../platform/workers/worker-lost-error';
 import {
   DataError,
   type Form,

@@ -3,7 +3,7 @@
  */
 import { checkFeatures, nodeIdOf } from '../../../src/broker/format/existing-dir';
 import { type MetadataRecord, metadataRecord } from '../../../src/metadata/records/metadata-record';
-import { memoryDisk } from '../../../src/platform/memory-disk';
+import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import { AddRaftVoter } from '../../../src/protocol/apis/add-raft-voter';
 import { ApiVersions } from '../../../src/protocol/apis/api-versions';
 import { BrokerRegistration } from '../../../src/protocol/apis/broker-registration';

@@ -8,7 +8,7 @@ import {
   storageInfo,
 } from '../../../src/broker/format/format';
 import { metadataRecordSerde } from '../../../src/metadata/records/metadata-record';
-import { silentLogger } from '../../../src/platform/logger';
+import { silentLogger } from '../../../src/platform/logging/logger';
 import { isUuid } from '../../../src/protocol/uuid';
 import { SnapshotReader } from '../../../src/raft/log/snapshots';
 import { readMetaProperties } from '../../../src/storage/log-dir/meta-properties';

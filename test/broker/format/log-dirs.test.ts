@@ -5,8 +5,8 @@ import {
   type LogDirs,
   logDirs,
 } from '../../../src/broker/format/log-dirs';
-import { silentLogger } from '../../../src/platform/logger';
-import { memoryDisk } from '../../../src/platform/memory-disk';
+import { memoryDisk } from '../../../src/platform/disk/memory-disk';
+import { silentLogger } from '../../../src/platform/logging/logger';
 import type { Disk, Platform } from '../../../src/platform/platform';
 import { type Properties, Settings } from '../../../src/settings/settings';
 import { readMetaProperties } from '../../../src/storage/log-dir/meta-properties';

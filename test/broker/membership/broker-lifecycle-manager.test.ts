@@ -3,7 +3,7 @@ import type { ControllerClient } from '../../../src/broker/connections/controlle
 import { BrokerLifecycleManager } from '../../../src/broker/membership/broker-lifecycle-manager';
 import { MetadataLoader } from '../../../src/metadata/loader';
 import { MetadataCache } from '../../../src/metadata/metadata-cache';
-import { silentLogger } from '../../../src/platform/logger';
+import { silentLogger } from '../../../src/platform/logging/logger';
 import type { Clock } from '../../../src/platform/platform';
 import type { AnyApi, RequestDraft } from '../../../src/protocol/api';
 import { type ErrorCode, Errors } from '../../../src/protocol/errors';

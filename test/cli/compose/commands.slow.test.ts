@@ -3,7 +3,7 @@ import { Kafka, type KafkaConfig, logLevel } from 'kafkajs';
 import { freePorts } from '../../../compat-tests/support/free-port';
 import { connectBroker } from '../../../src';
 import { wallMs } from '../../../src/base/times';
-import { generateCertificate } from '../../../src/platform/generate-certificate';
+import { generateCertificate } from '../../../src/platform/crypto/generate-certificate';
 import { ComposeFiles } from './files';
 
 const place = new ComposeFiles();

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { readServices } from '../../../src/cli/compose/file';
-import { createLogger } from '../../../src/platform/logger';
+import { createLogger } from '../../../src/platform/logging/logger';
 import { propertiesOf } from '../properties';
 import { ComposeFiles, withKafka } from './files';
 

@@ -3,7 +3,7 @@ import { run, Server } from '../../../compat-tests/support/process';
 import { connectBroker } from '../../../src';
 import { runInitScripts, withCommandOutputs } from '../../../src/cli/container/scripts';
 import { readProperties } from '../../../src/cli/shared/properties-file';
-import { silentLogger } from '../../../src/platform/logger';
+import { silentLogger } from '../../../src/platform/logging/logger';
 import { eventually } from '../../support/eventually';
 import { skipOnWindows } from '../../support/skip';
 import { COMMAND, ENV, Sandbox } from '../command';

@@ -5,7 +5,7 @@ import { planOf, toSettings } from '../../../src/broker/plan/node-plan';
 import { completeNode } from '../../../src/cli/container/complete-node';
 import { dataDir, inUserVolume } from '../../../src/cli/container/data-dir';
 import { explainVolume, readMounts } from '../../../src/cli/container/volumes';
-import { silentLogger } from '../../../src/platform/logger';
+import { silentLogger } from '../../../src/platform/logging/logger';
 import { readListeners } from '../../../src/settings/listeners';
 import { Settings } from '../../../src/settings/settings';
 import { Sandbox } from '../command';

@@ -7,7 +7,7 @@ import { warnOfBitnamiPort, warnOfClosedPorts } from '../../../src/cli/container
 import { logLevelIn, warnOfUnsupportedFeatures } from '../../../src/cli/container/log-lines';
 import { topicsToCreate } from '../../../src/cli/container/topics';
 import { translate } from '../../../src/cli/container/translate';
-import { createLogger } from '../../../src/platform/logger';
+import { createLogger } from '../../../src/platform/logging/logger';
 import { parseJaasConfig } from '../../../src/security/sasl/jaas';
 import { Sandbox } from '../command';
 

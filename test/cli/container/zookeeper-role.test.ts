@@ -9,7 +9,7 @@ import {
   mayHaveLogins,
   readRole,
 } from '../../../src/cli/container/zookeeper/role';
-import { silentLogger } from '../../../src/platform/logger';
+import { silentLogger } from '../../../src/platform/logging/logger';
 import { skipOnWindows } from '../../support/skip';
 
 test.each([

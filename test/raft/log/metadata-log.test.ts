@@ -1,7 +1,7 @@
 /** After a restart, a node knows the same leader epochs of its metadata log as before. */
 import fc from 'fast-check';
 import { wallMs } from '../../../src/base/times';
-import { memoryDisk } from '../../../src/platform/memory-disk';
+import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import { nodePlatform } from '../../../src/platform/node';
 import { LogView, type OffsetAndEpoch } from '../../../src/raft/core/log-view';
 import { dataBatch } from '../../../src/raft/log/batches';

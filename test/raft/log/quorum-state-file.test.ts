@@ -1,4 +1,4 @@
-import { silentLogger } from '../../../src/platform/logger';
+import { silentLogger } from '../../../src/platform/logging/logger';
 import { MetadataLog } from '../../../src/raft/log/metadata-log';
 import { StorageError } from '../../../src/storage/errors';
 import { LogDir } from '../../../src/storage/log-dir/log-dir';

@@ -1,5 +1,5 @@
 import { monotonicMs } from '../../../src/base/times';
-import { createLogger } from '../../../src/platform/logger';
+import { createLogger } from '../../../src/platform/logging/logger';
 import { LagReporter } from '../../../src/replication/fetching/lag-reporter';
 
 function setUp() {

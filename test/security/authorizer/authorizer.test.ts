@@ -1,6 +1,6 @@
 import type { Acl } from '../../../src/metadata/image/access';
 import { MetadataImage } from '../../../src/metadata/image/image';
-import { silentLogger } from '../../../src/platform/logger';
+import { silentLogger } from '../../../src/platform/logging/logger';
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../../src/protocol/acl-codes';
 import { StandardAuthorizer } from '../../../src/security/authorizer/authorizer';
 import type { AclOperation, Resource } from '../../../src/security/authorizer/operations';

@@ -1,5 +1,5 @@
 import { OperatorError } from '../../../src/base/operator-error';
-import { silentLogger } from '../../../src/platform/logger';
+import { silentLogger } from '../../../src/platform/logging/logger';
 import { createAuthorizer } from '../../../src/security/authorizer/create-authorizer';
 import { testSettings } from '../../support/settings';
 

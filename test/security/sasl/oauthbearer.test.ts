@@ -1,8 +1,8 @@
 import { pathToFileURL } from 'node:url';
 import { monotonicMs, wallMs } from '../../../src/base/times';
-import { silentLogger } from '../../../src/platform/logger';
-import { nodeClock } from '../../../src/platform/node-clock';
-import { nodeRandom } from '../../../src/platform/node-random';
+import { nodeClock } from '../../../src/platform/clock/node-clock';
+import { nodeRandom } from '../../../src/platform/crypto/node-random';
+import { silentLogger } from '../../../src/platform/logging/logger';
 import { oauthBearer } from '../../../src/security/sasl/oauthbearer/oauthbearer';
 import {
   type SaslContext,

@@ -2,7 +2,7 @@ import { InvariantError } from '../../../src/base/invariant';
 import { wallMs } from '../../../src/base/times';
 import { tokenHmac } from '../../../src/metadata/delegation-tokens';
 import type { DelegationToken } from '../../../src/metadata/image/access';
-import { nodeRandom } from '../../../src/platform/node-random';
+import { nodeRandom } from '../../../src/platform/crypto/node-random';
 import type { SaslContext, SaslServer } from '../../../src/security/sasl/sasl-server';
 import { scram } from '../../../src/security/sasl/scram';
 import {

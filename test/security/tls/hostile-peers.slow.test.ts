@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import type { ConnectionOptions } from 'node:tls';
 import { wallMs } from '../../../src/base/times';
-import { generateCertificate } from '../../../src/platform/generate-certificate';
+import { generateCertificate } from '../../../src/platform/crypto/generate-certificate';
 import { Sandbox } from '../../cli/command';
 import {
   closeOf,

@@ -1,6 +1,6 @@
 import { ClientFactory } from '../../../src/broker/connections/client-factory';
 import { MetadataImage } from '../../../src/metadata/image/image';
-import { createLogger } from '../../../src/platform/logger';
+import { createLogger } from '../../../src/platform/logging/logger';
 import { nodePlatform } from '../../../src/platform/node';
 import type { LogFields, TlsSettings } from '../../../src/platform/platform';
 import { ApiVersions } from '../../../src/protocol/apis';

@@ -1,13 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { connect } from 'node:net';
 import fc from 'fast-check';
-import { silentLogger } from '../../../src/platform/logger';
-import { nodeNetwork } from '../../../src/platform/node-network';
+import { silentLogger } from '../../../src/platform/logging/logger';
+import { nodeNetwork } from '../../../src/platform/network/node-network';
 import type { Link } from '../../../src/platform/platform';
 import { BufferPool } from '../../../src/protocol/buffer-pool';
 import { SendQueue } from '../../../src/server/connection/send-queue';
 import type { FileSlice } from '../../../src/storage/log/log';
-import { Recorder } from '../../platform/network-contract';
+import { Recorder } from '../../platform/network/network-contract';
 
 const HOST = '127.0.0.1';
 /** More than the system buffers, so that some direct writes are incomplete or rejected. */

@@ -1,6 +1,6 @@
 import { ZERO_UUID } from '../../../src/base/ids';
 import { metadataRecord } from '../../../src/metadata/records/metadata-record';
-import { memoryDisk } from '../../../src/platform/memory-disk';
+import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import type { AnyApi } from '../../../src/protocol/api';
 import { DeleteGroups } from '../../../src/protocol/apis/delete-groups';
 import { DescribeGroups } from '../../../src/protocol/apis/describe-groups';

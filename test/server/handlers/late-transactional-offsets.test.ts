@@ -1,6 +1,6 @@
 /** Offsets of a transaction that ends while the group coordinator is still loading. */
 import { metadataRecord } from '../../../src/metadata/records/metadata-record';
-import { memoryDisk } from '../../../src/platform/memory-disk';
+import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import type { Disk } from '../../../src/platform/platform';
 import { DescribeProducers } from '../../../src/protocol/apis/describe-producers';
 import { TxnOffsetCommit } from '../../../src/protocol/apis/txn-offset-commit';

@@ -1,7 +1,7 @@
 /** Moving replicas between the log directories of a broker, while clients use them. */
 
-import { diskError } from '../../../src/platform/disk-error';
-import { memoryDisk } from '../../../src/platform/memory-disk';
+import { diskError } from '../../../src/platform/disk/disk-error';
+import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import type { Disk } from '../../../src/platform/platform';
 import { AlterReplicaLogDirs } from '../../../src/protocol/apis/alter-replica-log-dirs';
 import { DeleteRecords } from '../../../src/protocol/apis/delete-records';

@@ -1,6 +1,6 @@
 /** ShareFetch and ShareAcknowledge on a whole node. */
 import { wallMs } from '../../../src/base/times';
-import { WorkerLostError } from '../../../src/platform/worker-lost-error';
+import { WorkerLostError } from '../../../src/platform/workers/worker-lost-error';
 import {
   AlterClientQuotas,
   CreatePartitions,

@@ -1,5 +1,5 @@
 import { metadataRecord } from '../../../src/metadata/records/metadata-record';
-import { memoryDisk } from '../../../src/platform/memory-disk';
+import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import { AddPartitionsToTxn } from '../../../src/protocol/apis/add-partitions-to-txn';
 import { DescribeTransactions } from '../../../src/protocol/apis/describe-transactions';
 import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';

@@ -2,7 +2,7 @@
  * Sends long random sequences of requests to a node. The requests use few names, and the ids and
  * epochs of earlier responses, so they get past the validation and meet each other's state.
  */
-import { memoryDisk } from '../../../src/platform/memory-disk';
+import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import type { AnyApi } from '../../../src/protocol/api';
 import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
 import { Metadata } from '../../../src/protocol/apis/metadata';

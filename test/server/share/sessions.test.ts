@@ -1,6 +1,6 @@
 /** How users and connections divide the limited number of share sessions. */
 import { ZERO_UUID } from '../../../src/base/ids';
-import { silentLogger } from '../../../src/platform/logger';
+import { silentLogger } from '../../../src/platform/logging/logger';
 import type { RequestContext } from '../../../src/server/context';
 import { type ShareSession, ShareSessions } from '../../../src/server/share/sessions';
 

@@ -8,7 +8,7 @@ import { RpcProducerIdManager } from '../../../src/broker/coordination/producer-
 import { TimeSlicedScheduler } from '../../../src/broker/coordination/task-scheduler';
 import { TransactionCoordinatorService } from '../../../src/broker/coordination/transactions';
 import { metadataRecord } from '../../../src/metadata/records/metadata-record';
-import { memoryDisk } from '../../../src/platform/memory-disk';
+import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import type { Disk } from '../../../src/platform/platform';
 import type { AnyApi, RequestDraft, RequestOf } from '../../../src/protocol/api';
 import type { CreateTopics } from '../../../src/protocol/apis/create-topics';

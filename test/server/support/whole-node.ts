@@ -1,6 +1,6 @@
 /** A complete node and a client that sends single requests to it. */
 import type { KafkaNode } from '../../../src/broker/node';
-import { memoryDisk } from '../../../src/platform/memory-disk';
+import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import type { Disk } from '../../../src/platform/platform';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../../src/protocol/api';
 import { CreateTopics } from '../../../src/protocol/apis/create-topics';

@@ -3,8 +3,8 @@
  * the state that would survive a power loss.
  */
 import { posix } from 'node:path';
-import { ChunkedBuffer } from '../../../src/platform/chunked-buffer';
-import { diskError } from '../../../src/platform/disk-error';
+import { ChunkedBuffer } from '../../../src/platform/disk/chunked-buffer';
+import { diskError } from '../../../src/platform/disk/disk-error';
 import type { RandomStream } from './random-stream';
 
 const PAGE_BYTES = 4096;

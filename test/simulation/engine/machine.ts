@@ -1,7 +1,8 @@
 /** A simulated machine. Its disk survives the end of a process. */
-import { inlineOffload } from '../../../src/platform/inline-offload';
-import { createLogger } from '../../../src/platform/logger';
+
+import { createLogger } from '../../../src/platform/logging/logger';
 import type { Logger, Offload, Platform } from '../../../src/platform/platform';
+import { inlineOffload } from '../../../src/platform/workers/inline-offload';
 import type { RandomStream } from './random-stream';
 import { simulatedClock } from './simulated-clock';
 import { type CrashKind, MachineDisk, SimulatedDisk } from './simulated-disk';

@@ -4,7 +4,7 @@
  * operations of the dying process have no effect.
  */
 import { posix } from 'node:path';
-import { type DiskErrorCode, diskError } from '../../../src/platform/disk-error';
+import { type DiskErrorCode, diskError } from '../../../src/platform/disk/disk-error';
 import type {
   Disk,
   DiskEntry,

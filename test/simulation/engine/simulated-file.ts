@@ -1,7 +1,7 @@
 /** An open file of a simulated process. */
 import { invariant } from '../../../src/base/invariant';
-import { coalesceCalls } from '../../../src/platform/coalesce-calls';
-import { diskError } from '../../../src/platform/disk-error';
+import { coalesceCalls } from '../../../src/platform/disk/coalesce-calls';
+import { diskError } from '../../../src/platform/disk/disk-error';
 import type { DiskFile, OpenMode } from '../../../src/platform/platform';
 import type { ImageFile } from './disk-image';
 import type { SimulatedDisk } from './simulated-disk';

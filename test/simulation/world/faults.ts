@@ -2,7 +2,7 @@
  * The faults of a simulation, as data: they are chosen by the seed, and can be printed and removed
  * one by one.
  */
-import type { DiskErrorCode } from '../../../src/platform/disk-error';
+import type { DiskErrorCode } from '../../../src/platform/disk/disk-error';
 import type { RandomStream } from '../engine/random-stream';
 import type { CrashKind, DiskOperation } from '../engine/simulated-disk';
 

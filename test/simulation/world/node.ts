@@ -1,5 +1,5 @@
 /** A node of a simulation: a machine whose process is started, killed and restarted. */
-import { createLogger } from '../../../src/platform/logger';
+import { createLogger } from '../../../src/platform/logging/logger';
 import type { LogFields, LogLevel, Platform } from '../../../src/platform/platform';
 import { StorageError } from '../../../src/storage/errors';
 import type { Machine } from '../engine/machine';

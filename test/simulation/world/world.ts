@@ -4,7 +4,7 @@
  * end, the contents of the partitions are compared with the responses that clients received.
  */
 import { InvariantError } from '../../../src/base/invariant';
-import { silentLogger } from '../../../src/platform/logger';
+import { silentLogger } from '../../../src/platform/logging/logger';
 import type { LogFields, LogLevel } from '../../../src/platform/platform';
 import { QUORUM_STATE_CHANGED } from '../../../src/raft/core/shared-state';
 import { createTopics, readAll } from '../clients/admin';

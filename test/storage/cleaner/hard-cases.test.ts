@@ -1,5 +1,5 @@
 /** Compaction with unusual records, a full map, old files, and a worker thread that ends. */
-import { WorkerLostError } from '../../../src/platform/worker-lost-error';
+import { WorkerLostError } from '../../../src/platform/workers/worker-lost-error';
 import { setCrc } from '../../../src/protocol/records/batch';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { compressed, message, TIME } from '../../support/message-sets';

@@ -1,5 +1,5 @@
 /** What compaction keeps and removes, when it runs, and what can happen to a log meanwhile. */
-import { diskError } from '../../../src/platform/disk-error';
+import { diskError } from '../../../src/platform/disk/disk-error';
 import { COMPRESSION_TYPES } from '../../../src/protocol/records/batch';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { prepareZstd } from '../../../src/protocol/records/compression/zstd';

@@ -1,4 +1,4 @@
-import { memoryDisk } from '../../../src/platform/memory-disk';
+import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import { parseSegmentFile } from '../../../src/storage/files/names';
 import { ProducerSnapshots } from '../../../src/storage/producers/snapshots';
 import type {

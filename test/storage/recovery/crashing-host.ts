@@ -1,5 +1,5 @@
 /** A machine whose process can crash, or which can lose power, at any disk operation. */
-import { silentLogger } from '../../../src/platform/logger';
+import { silentLogger } from '../../../src/platform/logging/logger';
 import type { Platform } from '../../../src/platform/platform';
 import type { Settings } from '../../../src/settings/settings';
 import { LogManager } from '../../../src/storage/log-manager';

@@ -1,5 +1,5 @@
 /** The `.log` file of a segment: failed appends, slices, and the limit on open files. */
-import { memoryDisk } from '../../../src/platform/memory-disk';
+import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import { OpenFiles } from '../../../src/storage/files/open-files';
 import { DataFile, type FileSlice } from '../../../src/storage/segment/data-file';
 import { ReadBuffer } from '../../../src/storage/segment/read-buffer';

@@ -1,6 +1,6 @@
 /** Offset index and time index, compared with simple lists. */
 import fc from 'fast-check';
-import { memoryDisk } from '../../../src/platform/memory-disk';
+import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import { IndexCache } from '../../../src/storage/segment/index-cache';
 import { FileIndexEntries, MemoryIndexEntries } from '../../../src/storage/segment/index-entries';
 import {

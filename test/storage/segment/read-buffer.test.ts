@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { memoryDisk } from '../../../src/platform/memory-disk';
+import { memoryDisk } from '../../../src/platform/disk/memory-disk';
 import { OpenFiles } from '../../../src/storage/files/open-files';
 import { DataFile } from '../../../src/storage/segment/data-file';
 import { ReadBuffer } from '../../../src/storage/segment/read-buffer';

@@ -5,8 +5,8 @@ import { startBroker } from '../../../src';
 import { ZERO_UUID } from '../../../src/base/ids';
 // Most commands load all the others, so these must not load that code either.
 import '../../../src/cli/commands';
-import { nodeClock } from '../../../src/platform/node-clock';
-import { nodeOffload } from '../../../src/platform/node-offload';
+import { nodeClock } from '../../../src/platform/clock/node-clock';
+import { nodeOffload } from '../../../src/platform/workers/node-offload';
 import {
   ConsumerGroupHeartbeat,
   DeleteGroups,

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../../../compat-tests/support/process';
 import { type RunningBroker, type StartBrokerOptions, startBroker } from '../../../src';
-import { MemoryAccount } from '../../../src/platform/memory-account';
+import { MemoryAccount } from '../../../src/platform/disk/memory-account';
 import { Produce } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
 import { type BatchOptions, buildBatch } from '../../../src/protocol/records/builder';

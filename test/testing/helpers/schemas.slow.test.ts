@@ -8,7 +8,7 @@ import {
   startCluster,
   type TestHelpers,
 } from '../../../src';
-import { postLocally } from '../../../src/platform/local-post';
+import { postLocally } from '../../../src/platform/network/local-post';
 import '../../../src/testing/runners/jest/matchers';
 import { LONG_TIMEOUT, ONCE } from './support';
 

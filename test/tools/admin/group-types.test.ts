@@ -1,6 +1,6 @@
 /** How the responses about each type of group become one description. */
-import { nodeClock } from '../../../src/platform/node-clock';
-import { nodeRandom } from '../../../src/platform/node-random';
+import { nodeClock } from '../../../src/platform/clock/node-clock';
+import { nodeRandom } from '../../../src/platform/crypto/node-random';
 import { Errors } from '../../../src/protocol/errors';
 import { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { offsetsOfGroups } from '../../../src/tools/admin/group-offsets';

@@ -1,7 +1,7 @@
 /** When the producer sends a batch again: never if that could write it twice. */
 import { ChannelError } from '../../../src/client/channel';
-import { nodeClock } from '../../../src/platform/node-clock';
-import { nodeRandom } from '../../../src/platform/node-random';
+import { nodeClock } from '../../../src/platform/clock/node-clock';
+import { nodeRandom } from '../../../src/platform/crypto/node-random';
 import { Errors } from '../../../src/protocol/errors';
 import { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { partitionsOf } from '../../../src/tools/admin/partitions';

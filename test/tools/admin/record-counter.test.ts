@@ -1,5 +1,5 @@
 /** What counting a part of a compacted batch costs. */
-import { nodeClock } from '../../../src/platform/node-clock';
+import { nodeClock } from '../../../src/platform/clock/node-clock';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import type { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { POLLING_BUDGET, RecordCounter } from '../../../src/tools/admin/record-counter';

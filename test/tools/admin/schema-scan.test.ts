@@ -3,7 +3,10 @@
 import { OperatorError } from '../../../src/base/operator-error';
 import { parseCondition } from '../../../src/base/record-filter';
 import type { Clock, OffloadTask, Requester } from '../../../src/platform/platform';
-import { WorkerCrashError, WorkerTimeoutError } from '../../../src/platform/worker-lost-error';
+import {
+  WorkerCrashError,
+  WorkerTimeoutError,
+} from '../../../src/platform/workers/worker-lost-error';
 import { buildBatch, type RecordIn } from '../../../src/protocol/records/builder';
 import { parseFormatChoice } from '../../../src/tools/admin/browse/formats/formats';
 import { type Reader, runScanTask } from '../../../src/tools/admin/browse/read';

@@ -1,6 +1,6 @@
 import { startBroker, startCluster } from '../../../src';
-import { inlineOffload } from '../../../src/platform/inline-offload';
 import { nodePlatform } from '../../../src/platform/node';
+import { inlineOffload } from '../../../src/platform/workers/inline-offload';
 import type { ConsoleContext } from '../../../src/tools/console/context';
 import { exportMessages, record } from '../../../src/tools/console/messages';
 import type { HttpRequest } from '../../../src/tools/http/types';

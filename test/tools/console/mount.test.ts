@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { deferred } from '../../../src/base/deferred';
-import { silentLogger } from '../../../src/platform/logger';
-import { nodeClock } from '../../../src/platform/node-clock';
+import { nodeClock } from '../../../src/platform/clock/node-clock';
+import { silentLogger } from '../../../src/platform/logging/logger';
 import type { ListeningSocket } from '../../../src/platform/platform';
-import { WorkerLostError } from '../../../src/platform/worker-lost-error';
+import { WorkerLostError } from '../../../src/platform/workers/worker-lost-error';
 import { ApiError, Errors } from '../../../src/protocol/errors';
 import { flag, integer, list, optional, string } from '../../../src/tools/console/arguments';
 import type { ConsoleContext } from '../../../src/tools/console/context';

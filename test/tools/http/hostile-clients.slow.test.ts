@@ -4,7 +4,7 @@ import { IncomingMessage } from 'node:http';
 import { connect, Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { deferred } from '../../../src/base/deferred';
-import { silentLogger } from '../../../src/platform/logger';
+import { silentLogger } from '../../../src/platform/logging/logger';
 import type { ListeningSocket } from '../../../src/platform/platform';
 import { startHttpServer } from '../../../src/tools/http/server';
 import { jsonResponse, type Route } from '../../../src/tools/http/types';

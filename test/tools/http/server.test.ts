@@ -1,7 +1,7 @@
 import http from 'node:http';
 import { connect } from 'node:net';
-import { nodeLogger } from '../../../src/platform/logger';
-import { nodeClock } from '../../../src/platform/node-clock';
+import { nodeClock } from '../../../src/platform/clock/node-clock';
+import { nodeLogger } from '../../../src/platform/logging/logger';
 import type { ListeningSocket } from '../../../src/platform/platform';
 import { rejectWebPages, requireToken } from '../../../src/tools/http/guards';
 import { startHttpServer } from '../../../src/tools/http/server';

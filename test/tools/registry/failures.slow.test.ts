@@ -1,5 +1,5 @@
 /** Registries on a simulated cluster whose nodes fail, and whose log is compacted. */
-import { createLogger } from '../../../src/platform/logger';
+import { createLogger } from '../../../src/platform/logging/logger';
 import { alterConfigs } from '../../../src/tools/admin/configs';
 import { consume } from '../../../src/tools/admin/consumer';
 import { partitionsOf } from '../../../src/tools/admin/partitions';

@@ -1,5 +1,5 @@
 /** How a result becomes the body of a response. */
-import { nodeClock } from '../../../src/platform/node-clock';
+import { nodeClock } from '../../../src/platform/clock/node-clock';
 import { responseOf } from '../../../src/tools/registry/responses';
 
 const LONG = `"${'😀'.repeat(50_000)}`;

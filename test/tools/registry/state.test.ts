@@ -1,5 +1,5 @@
 /** What the state of a registry costs in work and in memory. */
-import { nodeClock } from '../../../src/platform/node-clock';
+import { nodeClock } from '../../../src/platform/clock/node-clock';
 import { Schemas } from '../../../src/tools/registry/schemas';
 import { State, type Version } from '../../../src/tools/registry/state';
 import type { SchemaWorker } from '../../../src/tools/schemas/schema-worker';

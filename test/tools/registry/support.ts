@@ -1,9 +1,9 @@
 /** Registries that are clients of a broker, and schemas for their tests. */
 import { text } from 'node:stream/consumers';
-import { inlineOffload } from '../../../src/platform/inline-offload';
-import { createLogger } from '../../../src/platform/logger';
+import { createLogger } from '../../../src/platform/logging/logger';
 import { nodePlatform } from '../../../src/platform/node';
 import type { Platform } from '../../../src/platform/platform';
+import { inlineOffload } from '../../../src/platform/workers/inline-offload';
 import { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { networkTransport } from '../../../src/tools/admin/transport';
 import { openRegistry, type RegistryOptions } from '../../../src/tools/registry/port';

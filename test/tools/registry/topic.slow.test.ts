@@ -1,6 +1,6 @@
 /** Who creates `_schemas`, and with which settings. */
 import { type RunningBroker, startBroker } from '../../../src';
-import { createLogger } from '../../../src/platform/logger';
+import { createLogger } from '../../../src/platform/logging/logger';
 import { nodePlatform } from '../../../src/platform/node';
 import type { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { describeConfigs } from '../../../src/tools/admin/configs';

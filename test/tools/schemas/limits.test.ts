@@ -1,7 +1,11 @@
 /** Small schemas and records that would fill the stack, the memory or the event loop. */
-import { inlineOffload } from '../../../src/platform/inline-offload';
-import { nodeClock } from '../../../src/platform/node-clock';
-import { WorkerCrashError, WorkerTimeoutError } from '../../../src/platform/worker-lost-error';
+
+import { nodeClock } from '../../../src/platform/clock/node-clock';
+import { inlineOffload } from '../../../src/platform/workers/inline-offload';
+import {
+  WorkerCrashError,
+  WorkerTimeoutError,
+} from '../../../src/platform/workers/worker-lost-error';
 import { RegistryClient } from '../../../src/tools/schemas/client';
 import type { SchemaType } from '../../../src/tools/schemas/formats/format';
 import { withTimeLimit } from '../../../src/tools/schemas/formats/jobs';

@@ -1,7 +1,7 @@
 import { OperatorError } from '../../../src/base/operator-error';
-import { inlineOffload } from '../../../src/platform/inline-offload';
-import { nodeClock } from '../../../src/platform/node-clock';
-import { StatusError } from '../../../src/platform/status-error';
+import { nodeClock } from '../../../src/platform/clock/node-clock';
+import { StatusError } from '../../../src/platform/network/status-error';
+import { inlineOffload } from '../../../src/platform/workers/inline-offload';
 import { httpSend, RegistryClient, type Send } from '../../../src/tools/schemas/client';
 import { framed } from '../../../src/tools/schemas/frame';
 import { RecordCodec } from '../../../src/tools/schemas/records';

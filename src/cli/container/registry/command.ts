@@ -3,7 +3,7 @@ import { OperatorError } from '../../../base/operator-error';
 import { splitList } from '../../../base/split-list';
 import { errorMessage } from '../../../base/system-error';
 import { workerFile } from '../../../broker/worker-file';
-import { startAndKeepAlive } from '../../../platform/keep-alive';
+import { startAndKeepAlive } from '../../../platform/clock/keep-alive';
 import { nodePlatform } from '../../../platform/node';
 import { hostAndPort } from '../../../settings/listeners';
 import type { Properties } from '../../../settings/settings';

@@ -11,7 +11,7 @@ import { type LogDirs, logDirs } from '../../../broker/format/log-dirs';
 import { takeOverMetadata } from '../../../broker/format/metadata-copy';
 import type { KafkaNode, StopProgress } from '../../../broker/node';
 import { idOf, type NodePlan, toSettings } from '../../../broker/plan/node-plan';
-import { addressesOf } from '../../../platform/host-names';
+import { addressesOf } from '../../../platform/network/host-names';
 import { nodePlatform } from '../../../platform/node';
 import type { Platform } from '../../../platform/platform';
 import { type Address, interBrokerListenerName } from '../../../settings/listeners';

@@ -14,7 +14,7 @@ import { randomUuid } from '../../../broker/format/random-uuid';
 import type { KafkaNode } from '../../../broker/node';
 import { FIRST_GENERATED_ID } from '../../../broker/plan/complete-plans';
 import { startNode } from '../../../broker/start-node';
-import { generateCertificate } from '../../../platform/generate-certificate';
+import { generateCertificate } from '../../../platform/crypto/generate-certificate';
 import type { Platform } from '../../../platform/platform';
 import { isWildcardAddress } from '../../../settings/listeners';
 import { createObserver } from '../../../tools/observer/observer';

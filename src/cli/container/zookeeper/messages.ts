@@ -5,8 +5,8 @@
 import { connect, type Socket } from 'node:net';
 import { OperatorError } from '../../../base/operator-error';
 import { splitList } from '../../../base/split-list';
-import type { GeneratedCertificate } from '../../../platform/generate-certificate';
-import { sharedLookup } from '../../../platform/host-names';
+import type { GeneratedCertificate } from '../../../platform/crypto/generate-certificate';
+import { sharedLookup } from '../../../platform/network/host-names';
 import type { Address, SecurityProtocol } from '../../../settings/listeners';
 import type { NewPassword } from '../../../tools/admin/users';
 import { keyFor, SET_SECRET, TLS_WITH_SECRET } from './secret';

@@ -7,8 +7,8 @@ import type { JWTVerifyOptions } from 'jose' with { 'resolution-mode': 'import' 
 import { OperatorError } from '../../../base/operator-error';
 import { errorMessage, systemErrorCode } from '../../../base/system-error';
 import { wallMs } from '../../../base/times';
+import { toDate } from '../../../platform/clock/to-date';
 import { clientWallMs } from '../../../platform/platform';
-import { toDate } from '../../../platform/to-date';
 import { type SaslContext, SaslError } from '../sasl-server';
 import { JsonWebKeys } from './json-web-keys';
 import { loadJose } from './load-jose';

@@ -2,7 +2,7 @@
  * Broker loggers (KIP-412): the log levels of this node, which tools can change until it restarts.
  * Kafka's logger names map to ottla's modules.
  */
-import type { LogLevels, LogThreshold } from '../../../platform/log-levels';
+import type { LogLevels, LogThreshold } from '../../../platform/logging/log-levels';
 import { Errors } from '../../../protocol/errors';
 import type { Services } from '../../services';
 import type { Session } from '../../session';

@@ -5,7 +5,7 @@
 import { topicNameError } from '../../../controller/topic-names';
 import { type Overrides, resourceTypeOf } from '../../../metadata/image/config-resources';
 import type { MetadataImage } from '../../../metadata/image/image';
-import type { LogLevels } from '../../../platform/log-levels';
+import type { LogLevels } from '../../../platform/logging/log-levels';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { DescribeConfigs } from '../../../protocol/apis/describe-configs';
 import { ApiError, Errors } from '../../../protocol/errors';

@@ -1,6 +1,6 @@
 /** Decides which records a broker in memory accepts (docs/decisions/memory-limit.md). */
 import { SCHEMAS_TOPIC } from '../../../base/ids';
-import type { MemoryAccount } from '../../../platform/memory-account';
+import type { MemoryAccount } from '../../../platform/disk/memory-account';
 import { hasProducerId } from '../../../protocol/records/batch';
 import type { Partition } from '../../../replication/partition/partition';
 import { ProducerAppendInfo } from '../../../storage/producers/append-info';

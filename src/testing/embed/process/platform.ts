@@ -1,6 +1,6 @@
 /** The platform of a virtual process. */
 import type { NodeId } from '../../../base/ids';
-import { createLogger } from '../../../platform/logger';
+import { createLogger } from '../../../platform/logging/logger';
 import type { Offload, Platform } from '../../../platform/platform';
 import type { NetworkPartitions } from '../network-partitions';
 import { ProcessClock } from './clock';

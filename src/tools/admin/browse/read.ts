@@ -4,7 +4,7 @@ import { Mutex } from '../../../base/mutex';
 import { nextTurn } from '../../../base/next-turn';
 import type { Field } from '../../../base/record-filter';
 import type { Offload, OffloadTask } from '../../../platform/platform';
-import { WorkerCrashError, WorkerTimeoutError } from '../../../platform/worker-lost-error';
+import { WorkerCrashError, WorkerTimeoutError } from '../../../platform/workers/worker-lost-error';
 import { DescribeProducers } from '../../../protocol/apis/describe-producers';
 import { Fetch } from '../../../protocol/apis/fetch';
 import * as batch from '../../../protocol/records/batch';

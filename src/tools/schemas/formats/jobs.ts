@@ -7,8 +7,8 @@ import { createContext, Script } from 'node:vm';
 import { NotJsonError } from '../../../base/json-tokens';
 import { errorMessage, systemErrorCode } from '../../../base/system-error';
 import type { ValueType } from '../../../base/value-types';
-import { isWorkerProcess } from '../../../platform/offload-worker';
-import { TASK_TIME_LIMIT_MS } from '../../../platform/worker-lost-error';
+import { isWorkerProcess } from '../../../platform/workers/offload-worker';
+import { TASK_TIME_LIMIT_MS } from '../../../platform/workers/worker-lost-error';
 import {
   DataError,
   type Form,

@@ -1,7 +1,7 @@
 /** JSON encodings of bytes, floats and times for Avro and Protobuf, and field paths for errors. */
 import { compareNumbers } from '../../../base/json-tokens';
 import { wallMs } from '../../../base/times';
-import { toDate } from '../../../platform/to-date';
+import { toDate } from '../../../platform/clock/to-date';
 import { DataError } from './format';
 import { isObject, type Json, JsonNumber, printJson } from './json';
 

@@ -4,7 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { wallMs } from '../../../../base/times';
-import { toDate } from '../../../../platform/to-date';
+import { toDate } from '../../../../platform/clock/to-date';
 import { bytesAsJson, FormatError, formatDouble, formatFloat } from './format';
 
 const MAX_DEPTH = 100;

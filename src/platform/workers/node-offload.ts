@@ -1,0 +1,166 @@
+/**
+ * Runs tasks on a worker thread, which starts with the first task (24 ms, 8 MB) and exits when it
+ * has been idle for a while. More threads would compete with the event loop for the CPU. So a
+ * second one helps only while the first is busy with a long task, which must not delay all others.
+ */
+import type { Worker } from 'node:worker_threads';
+import { errorMessage } from '../../base/system-error';
+import type { Clock, Offload, OffloadTask, Requester, Timer } from '../platform';
+import { childEnvironment, unwrapMessages } from '../process/child-isolation';
+import type { OffloadReply, OffloadRequest } from './offload-worker';
+import { WorkerLostError } from './worker-lost-error';
+import type * as Pool from './worker-pool';
+
+export interface NodeOffloadOptions {
+  /** The file that a thread or process runs; it must call `serveOffload`. */
+  readonly entry: string;
+  /** Options of Node for the thread, for example a TypeScript loader. */
+  readonly execArgv?: readonly string[];
+  /** How long an idle thread is kept; 10 s by default. */
+  readonly idleMs?: number;
+}
+
+const DEFAULT_IDLE_MS = 10_000;
+const MAX_THREADS = 2;
+/** A task is long if it takes more than this. */
+const LONG_TASK_MS = 20;
+/** Decompressed batches are freed only when V8 collects this space, so it is small. */
+const YOUNG_GENERATION_MB = 6;
+
+export function nodeOffload(clock: Clock, options: NodeOffloadOptions): Offload {
+  const [usual, slow] = [new NodeOffload(clock, options), new NodeOffload(clock, options)];
+  let processes: Pool.WorkerPool | undefined;
+  return {
+    run<Input, Output>(task: OffloadTask<Input, Output>, input: Input, requester?: Requester) {
+      if (requester === undefined) return (task.isSlow ? slow : usual).run(task, input);
+      const { WorkerPool }: typeof Pool = require('./worker-pool');
+      processes ??= new WorkerPool({ clock, execArgv: [], idleMs: DEFAULT_IDLE_MS, ...options });
+      const isLarge = task.isLarge?.(input);
+      return processes.run({ task: task.name, input }, requester, isLarge) as Promise<Output>;
+    },
+    close: async () => void (await Promise.all([usual.close(), slow.close(), processes?.close()])),
+  };
+}
+
+interface Job {
+  readonly request: OffloadRequest;
+  resolve(output: unknown): void;
+  reject(error: unknown): void;
+}
+
+interface Thread {
+  readonly worker: Worker;
+  /** Undefined while the thread is idle. */
+  job?: Job | undefined;
+  hasLongTask?: boolean;
+  /** Marks the task as long, or terminates the idle thread. */
+  timer?: Timer;
+}
+
+class NodeOffload implements Offload {
+  readonly #clock: Pick<Clock, 'setTimer'>;
+  readonly #options: NodeOffloadOptions;
+  /** Jobs that are not assigned to a thread yet, oldest first. */
+  readonly #queue: Job[] = [];
+  #threads: Thread[] = [];
+
+  constructor(clock: Pick<Clock, 'setTimer'>, options: NodeOffloadOptions) {
+    this.#clock = clock;
+    this.#options = options;
+  }
+
+  run<Input, Output>(task: OffloadTask<Input, Output>, input: Input): Promise<Output> {
+    return new Promise((resolve, reject) => {
+      const request = { task: task.name, input };
+      this.#queue.push({ request, resolve: resolve as Job['resolve'], reject });
+      this.#assignJobs();
+    });
+  }
+
+  async close(): Promise<void> {
+    const error = new WorkerLostError('offloading was closed');
+    for (const job of this.#queue.splice(0)) job.reject(error);
+    await Promise.all(this.#threads.map((thread) => this.#end(thread, error)));
+  }
+
+  #assignJobs(): void {
+    while (this.#queue.length > 0) {
+      if (this.#threads.some(({ job, hasLongTask }) => job !== undefined && !hasLongTask)) return;
+      const idle = this.#threads.find(({ job }) => job === undefined);
+      if (idle === undefined && this.#threads.length === MAX_THREADS) return;
+      const job = this.#queue.shift() as Job;
+      try {
+        this.#assign(job, idle ?? this.#start());
+      } catch (error) {
+        job.reject(error);
+      }
+    }
+  }
+
+  #assign(job: Job, thread: Thread): void {
+    thread.worker.postMessage(job.request);
+    thread.worker.ref();
+    thread.job = job;
+    thread.hasLongTask = false;
+    thread.timer?.cancel();
+    thread.timer = this.#clock.setTimer(LONG_TASK_MS, () => {
+      thread.hasLongTask = true;
+      this.#assignJobs();
+    });
+  }
+
+  #createWorker(): Worker {
+    const { entry, execArgv = [] } = this.#options;
+    const threads: typeof import('node:worker_threads') = require('node:worker_threads');
+    try {
+      return new threads.Worker(entry, {
+        env: childEnvironment(),
+        execArgv: [...execArgv],
+        resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
+      });
+    } catch (cause) {
+      // A pid limit counts threads too. Callers would blame any other error on the task's input.
+      const message = `the worker thread could not start: ${errorMessage(cause)}`;
+      throw new WorkerLostError(message, { cause });
+    }
+  }
+
+  #start(): Thread {
+    const worker = this.#createWorker();
+    worker.unref();
+    const thread: Thread = { worker };
+    const lose = (cause: unknown): void => {
+      if (!this.#threads.includes(thread)) return;
+      void this.#end(thread, new WorkerLostError(errorMessage(cause), { cause }));
+      this.#assignJobs();
+    };
+    worker.on(
+      'message',
+      unwrapMessages((reply: OffloadReply) => this.#onReply(thread, reply)),
+    );
+    worker.on('error', lose);
+    worker.on('exit', (code) => lose(new Error(`the worker exited with code ${code}`)));
+    this.#threads.push(thread);
+    return thread;
+  }
+
+  #onReply(thread: Thread, reply: OffloadReply): void {
+    if (!this.#threads.includes(thread)) return;
+    if ('error' in reply) thread.job?.reject(reply.error);
+    else thread.job?.resolve(reply.output);
+    thread.job = undefined;
+    thread.worker.unref();
+    thread.timer?.cancel();
+    const idleMs = this.#options.idleMs ?? DEFAULT_IDLE_MS;
+    thread.timer = this.#clock.setTimer(idleMs, () => void this.#end(thread));
+    this.#assignJobs();
+  }
+
+  /** Rejects the task of the thread, if it has one. */
+  #end(thread: Thread, error?: Error): Promise<unknown> {
+    this.#threads = this.#threads.filter((other) => other !== thread);
+    thread.timer?.cancel();
+    thread.job?.reject(error);
+    return thread.worker.terminate();
+  }
+}

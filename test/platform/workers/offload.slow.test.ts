@@ -1,0 +1,129 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { nodeClock } from '../../../src/platform/clock/node-clock';
+import type { Offload, OffloadTask } from '../../../src/platform/platform';
+import { inlineOffload } from '../../../src/platform/workers/inline-offload';
+import { nodeOffload } from '../../../src/platform/workers/node-offload';
+import { WorkerLostError } from '../../../src/platform/workers/worker-lost-error';
+import { eventually } from '../../support/eventually';
+
+/** The tasks of the worker. They are written to a file, because a worker starts from one. */
+const ENTRY = `
+  const { serveOffload } = require(${JSON.stringify(require.resolve('../../../src/platform/workers/offload-worker'))});
+  const { parentPort, threadId } = require('node:worker_threads');
+  serveOffload([
+    { name: 'sum', work: (numbers) => numbers.reduce((sum, number) => sum + number, 0) },
+    { name: 'fail', work: () => { throw new RangeError('too much'); } },
+    { name: 'die', work: () => process.exit(3) },
+    { name: 'wait', work: (flag) => Atomics.wait(flag, 0, 0) },
+    { name: 'sendForeign', work: () => {
+      for (const message of [{ 'watch:import': [] }, { error: 1 }, null]) parentPort.postMessage(message);
+      return 'result';
+    } },
+    { name: 'thread', work: () => threadId },
+  ]);
+`;
+const SUM: OffloadTask<readonly number[], number> = {
+  name: 'sum',
+  work: (numbers) => numbers.reduce((sum, number) => sum + number, 0),
+};
+const FAIL: OffloadTask<null, never> = {
+  name: 'fail',
+  work: () => {
+    throw new RangeError('too much');
+  },
+};
+const task = (name: string): OffloadTask<null, unknown> => ({ name, work: () => undefined });
+
+let dir: string;
+let worker: Offload;
+
+beforeAll(() => {
+  dir = mkdtempSync(join(tmpdir(), 'ottla-offload-'));
+  const entry = join(dir, 'entry.js');
+  writeFileSync(entry, ENTRY);
+  const execArgv = ['-r', require.resolve('ts-node/register/transpile-only')];
+  worker = nodeOffload(nodeClock(), { entry, execArgv, idleMs: 100 });
+});
+afterAll(async () => {
+  await worker.close();
+  rmSync(dir, { recursive: true, force: true });
+});
+
+describe.each([
+  ['on another thread', (): Offload => worker],
+  ['inline', (): Offload => inlineOffload(nodeClock())],
+])('a task %s', (_where, make) => {
+  test('returns its result, also if many tasks run at the same time', async () => {
+    const offload = make();
+    const sums = await Promise.all([
+      offload.run(SUM, [1, 2]),
+      offload.run(SUM, []),
+      offload.run(SUM, [5]),
+    ]);
+    expect(sums).toEqual([3, 0, 5]);
+  });
+
+  test('rejects with the error of the task', async () => {
+    await expect(make().run(FAIL, null)).rejects.toThrow('too much');
+  });
+});
+
+test('one thread runs all tasks, and is replaced after it was idle or died', async () => {
+  // An earlier task may have taken so long that a second thread has started.
+  await worker.close();
+  const first = await worker.run(task('thread'), null);
+  expect(await worker.run(task('thread'), null)).toBe(first);
+  await expect(worker.run(task('die'), null)).rejects.toMatchObject({
+    name: 'WorkerLostError',
+    message: 'the worker exited with code 3',
+  });
+  const second = await worker.run(task('thread'), null);
+  expect(second).not.toBe(first);
+  await eventually(async () => {
+    await nodeClock().sleep(150);
+    return (await worker.run(task('thread'), null)) !== second;
+  });
+});
+
+test('a long task does not delay the tasks after it', async () => {
+  const flag = new Int32Array(new SharedArrayBuffer(4));
+  const long = worker.run({ name: 'wait', work: (_: Int32Array) => undefined }, flag);
+  expect(await worker.run(SUM, [1, 2])).toBe(3);
+  Atomics.store(flag, 0, 1);
+  Atomics.notify(flag, 0);
+  await long;
+});
+
+test('no number of slow tasks takes the threads of the others', async () => {
+  const flag = new Int32Array(new SharedArrayBuffer(4));
+  const wait = { name: 'wait', isSlow: true, work: (_: Int32Array) => undefined };
+  const slow = [1, 2, 3].map(() => worker.run(wait, flag));
+  expect(await worker.run(SUM, [1, 2])).toBe(3);
+  Atomics.store(flag, 0, 1);
+  Atomics.notify(flag, 0);
+  await Promise.all(slow);
+});
+
+test('an unknown task is rejected', async () => {
+  await expect(worker.run(task('unheard of'), null)).rejects.toThrow(
+    'the worker serves the task unheard of',
+  );
+});
+
+test('closing rejects running tasks', async () => {
+  const running = worker.run(SUM, [1]);
+  const outcome = expect(running).rejects.toThrow('offloading was closed');
+  await worker.close();
+  await outcome;
+});
+
+test('messages that other code in the thread sends are not taken for results', async () => {
+  expect(await worker.run(task('sendForeign'), null)).toBe('result');
+});
+
+test('a thread that cannot be created is not blamed on the task', async () => {
+  const offload = nodeOffload(nodeClock(), { entry: 'not a path' });
+  await expect(offload.run(SUM, [])).rejects.toThrow(WorkerLostError);
+});
