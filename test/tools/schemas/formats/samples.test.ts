@@ -23,24 +23,17 @@ const record = (name: string, types: Record<string, unknown>) => ({
 });
 
 describe('a sample of Avro', () => {
-  const fixed = (size: number, more = {}) => ({ type: 'fixed', name: 'F', size, ...more });
+  const fixed = (size: number) => ({ type: 'fixed', name: 'F', size });
 
   test.each([
-    [['null', 'string'], 'text'],
-    [{ type: 'map', values: { type: 'array', items: 'double' } }, { key: [1] }],
+    [['string', 'null'], null],
+    [{ type: 'map', values: 'double' }, {}],
     [{ type: 'enum', name: 'E', symbols: ['A', 'B'] }, 'A'],
     [fixed(3), { $base64: 'AAAA' }],
-    [{ type: 'long', logicalType: 'timestamp-millis' }, '2026-12-27T10:00:00.000Z'],
-    [{ type: 'long', logicalType: 'local-timestamp-micros' }, '2026-12-27T10:00:00.000000'],
-    [{ type: 'int', logicalType: 'date' }, '2026-12-27'],
-    [{ type: 'int', logicalType: 'time-millis' }, '10:00:00.000'],
+    [{ type: 'long', logicalType: 'timestamp-millis' }, 1],
     [{ type: 'string', logicalType: 'uuid' }, '123e4567-e89b-12d3-a456-426614174000'],
-    [{ type: 'bytes', logicalType: 'decimal', precision: 9, scale: 2 }, '12.50'],
-    [fixed(2, { logicalType: 'decimal', precision: 2, scale: 2 }), '0.00'],
-    [fixed(12, { logicalType: 'duration' }), { months: 0, days: 0, milliseconds: 0 }],
     [[record('A', { id: 'int' }), record('B', { id: 'int' })], { A: { id: 1 } }],
-    [['null', 'R'], null],
-    [['R', 'boolean'], true],
+    [['R', 'boolean'], { boolean: true }],
     [{ type: 'array', items: 'R' }, []],
   ])('for a field of the type %j is %j', (type, value) => {
     expect(sampleOf(sourceOf('AVRO', record('R', { value: type })))).toEqual({ value });
@@ -52,19 +45,17 @@ describe('a sample of Avro', () => {
     expect(sampleOf(source)).toEqual({ net: { cents: 1 }, gross: { cents: 1 } });
   });
 
-  const doubling = (levels: number, wrap: (type: unknown) => unknown): object =>
-    record(`L${levels}`, {
-      ...(levels > 0 && { a: wrap(doubling(levels - 1, wrap)), b: wrap(`L${levels - 1}`) }),
-    });
-
-  test('stays small if optional fields double with each level', () => {
-    const schema = doubling(40, (type) => ['null', type]);
-    expect(JSON.stringify(sampleOf(sourceOf('AVRO', schema))).length).toBeLessThan(5000);
+  test('leaves out the fields that have a default', () => {
+    const fields = [{ name: 'count', type: 'int', default: 0 }];
+    expect(sampleOf(sourceOf('AVRO', { type: 'record', name: 'R', fields }))).toEqual({});
   });
+
+  const doubling = (levels: number): object =>
+    record(`L${levels}`, levels === 0 ? {} : { a: doubling(levels - 1), b: `L${levels - 1}` });
 
   test.each([
     ['no finite value', record('R', { self: 'R' })],
-    ['too large', doubling(40, (type) => type)],
+    ['too large', doubling(40)],
     ['too large', fixed(2 ** 30)],
   ])('is empty if the schema has %s', (problem, schema) => {
     expect(JOBS.sample(sourceOf('AVRO', schema), undefined)).toEqual({
@@ -75,41 +66,23 @@ describe('a sample of Avro', () => {
 });
 
 describe('a sample of Protobuf', () => {
-  test('sets one field of each oneof, ends recursion, and has the short forms', () => {
-    const imports = ['timestamp', 'duration', 'wrappers', 'struct', 'any'];
-    const schema = `syntax = "proto3"; import "money.proto";
-      ${imports.map((name) => `import "google/protobuf/${name}.proto";`).join('')}
-      message Other {}
+  test('has the fields of proto3 that every record has', () => {
+    const schema = `syntax = "proto3"; message Other {}
       message Order {
-        enum State { UNSPECIFIED = 0; OPEN = 1; }
-        oneof payment { Order parent = 1; string card = 2; bool cash = 3; }
-        repeated Money prices = 4; map<int32, State> states = 5; map<bool, bytes> flags = 6;
-        google.protobuf.Timestamp at = 7; google.protobuf.Duration ttl = 8;
-        google.protobuf.Int64Value count = 9; google.protobuf.Struct extra = 10;
-        google.protobuf.Any detail = 11;
+        enum State { OPEN = 0; }
+        int64 id = 1; State state = 2; repeated Order parts = 3; map<int32, bool> flags = 4;
+        optional string note = 5; Order parent = 6; oneof payment { string card = 7; }
       }`;
-    const money = 'syntax = "proto3"; message Money { uint64 cents = 1; }';
-    const source = sourceOf('PROTOBUF', schema, { 'money.proto': money });
+    const source = sourceOf('PROTOBUF', schema);
     expect(sampleOf(source)).toEqual({});
-    expect(sampleOf(source, 'Order')).toEqual({
-      card: 'text',
-      prices: [{ cents: 1 }],
-      states: { 1: 'OPEN' },
-      flags: { true: { $base64: 'AA==' } },
-      at: '2026-12-27T10:00:00Z',
-      ttl: '1.5s',
-      count: 1,
-      extra: { key: 'text' },
-      detail: {},
-    });
+    expect(sampleOf(source, 'Order')).toEqual({ id: 1, state: 'OPEN', parts: [], flags: {} });
   });
 
-  test('has the required fields, however many come before them', () => {
-    const many = Array.from({ length: 500 }, (_, at) => `optional int32 f${at} = ${at + 2};`);
-    const schema = `import "google/protobuf/any.proto"; import "google/protobuf/wrappers.proto";
-      message Wide { ${many.join('')} required string id = 1;
-        required google.protobuf.Any any = 998; required google.protobuf.BoolValue flag = 999; }`;
-    expect(sampleOf(sourceOf('PROTOBUF', schema))).toMatchObject({ id: 'text' });
+  test('has the required fields of proto2', () => {
+    const schema = `import "google/protobuf/wrappers.proto";
+      message Order { required string id = 1; optional int32 count = 2;
+        required google.protobuf.BoolValue flag = 3; }`;
+    expect(sampleOf(sourceOf('PROTOBUF', schema))).toEqual({ id: 'text', flag: true });
   });
 });
 

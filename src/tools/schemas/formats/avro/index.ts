@@ -16,7 +16,7 @@ import { encode } from './encode';
 import { identityOf } from './identity';
 import { Parser } from './parse';
 import { print } from './print';
-import { sample } from './sample';
+import { createSample } from './sample';
 import { isNamed, type Type } from './types';
 
 /**
@@ -79,6 +79,6 @@ class AvroSchema implements Schema {
   }
 
   sample(): Json | undefined {
-    return sample(this.#type, new SampleLimits());
+    return createSample(this.#type, new SampleLimits());
   }
 }

@@ -1,69 +1,49 @@
-/** A sample value, in the form that decoding gives. */
-import { exampleOf, isLogical } from '../../../../base/value-types';
-import { type Json, type JsonObject, parseJson } from '../json';
+/** Creates the Avro value with which the console's form for producing a record starts. */
+import { exampleOf } from '../../../../base/value-types';
+import type { Json, JsonObject } from '../json';
 import { SAMPLE_NUMBER, SAMPLE_STRING, type SampleLimits } from '../sample';
 import { bytesAsJson } from '../values';
-import { isUuidString, type Logical, logicalOfBytes, logicalOfInteger } from './logical';
+import { isUuidString } from './logical';
 import type { RecordType, Type, Union } from './types';
 
-export function sample(type: Type, limits: SampleLimits): Json | undefined {
-  switch (type.kind) {
-    case 'record':
-      return limits.inside(type, () => record(type, limits));
-    case 'union':
-      return union(type, limits);
-    case 'array':
-    case 'map': {
-      const item = limits.includesOptional ? sample(type.of, limits) : undefined;
-      const items = item === undefined ? [] : [item];
-      return type.kind === 'array' ? items : new Map(items.map((one) => ['key', one]));
-    }
-    case 'enum':
-      return type.symbols[0];
-    case 'null':
-      return null;
-    case 'boolean':
-      return true;
-    case 'string':
-      return isUuidString(type) ? exampleOf('UUID') : SAMPLE_STRING;
-    case 'bytes':
-    case 'fixed': {
-      const zeros = Buffer.alloc(limits.count(type.kind === 'fixed' ? type.size : 1));
-      return logical(logicalOfBytes(type), zeros) ?? bytesAsJson(zeros);
-    }
-    default:
-      return logical(logicalOfInteger(type), 0n) ?? SAMPLE_NUMBER;
-  }
+/**
+ * Returns a plain value that the encoder accepts, or undefined if the type has no finite value.
+ * A record has only the fields without a default. Throws a DataError if the value gets too large.
+ */
+export function createSample(type: Type, limits: SampleLimits): Json | undefined {
+  limits.count(1);
+  if (type.kind === 'record') return limits.inside(type, () => createRecord(type, limits));
+  if (type.kind === 'union') return createUnion(type, limits);
+  if (type.kind === 'array') return [];
+  if (type.kind === 'map') return new Map();
+  if (type.kind === 'enum') return type.symbols[0];
+  if (type.kind === 'null') return null;
+  if (type.kind === 'boolean') return true;
+  if (type.kind === 'string') return isUuidString(type) ? exampleOf('UUID') : SAMPLE_STRING;
+  if (type.kind !== 'bytes' && type.kind !== 'fixed') return SAMPLE_NUMBER;
+
+  const size = type.kind === 'fixed' ? type.size : 1;
+  limits.count(size);
+  return bytesAsJson(Buffer.alloc(size));
 }
 
-function record({ fields }: RecordType, limits: SampleLimits): Json | undefined {
+function createRecord(record: RecordType, limits: SampleLimits): Json | undefined {
   const members: JsonObject = new Map();
-  for (const { name, type } of fields.values()) {
-    limits.count(1);
-    const value = sample(type, limits);
+  for (const field of record.fields.values()) {
+    if (field.default !== undefined) continue;
+    const value = createSample(field.type, limits);
     if (value === undefined) return undefined;
-    members.set(name, value);
+    members.set(field.name, value);
   }
   return members;
 }
 
-/** Null is the least useful sample, so it is the last choice. */
-function union({ branches }: Union, limits: SampleLimits): Json | undefined {
-  const others = branches.filter(({ kind }) => kind !== 'null');
-  const isOptional = others.length < branches.length;
-  const needsTypeName = others.filter(({ kind }) => kind === 'record').length > 1;
-  for (const branch of isOptional && !limits.includesOptional ? [] : others) {
-    const value = sample(branch, limits);
-    if (value === undefined) continue;
-    return needsTypeName && branch.kind === 'record' ? new Map([[branch.name, value]]) : value;
+function createUnion({ branches }: Union, limits: SampleLimits): Json | undefined {
+  if (branches.some((branch) => branch.kind === 'null')) return null;
+  for (const branch of branches) {
+    const value = createSample(branch, limits);
+    // Without the name of its branch, the value could fit several branches.
+    if (value !== undefined) return new Map([[branch.name, value]]);
   }
-  return isOptional ? null : undefined;
-}
-
-/** `zero` serves if there is no example, or if a decimal has too few digits for it. */
-function logical<Raw>(type: Logical<Raw> | undefined, zero: Raw): Json | undefined {
-  if (type === undefined) return undefined;
-  const { kind } = type.form;
-  const shown = type.show((isLogical(kind) ? type.read(exampleOf(kind)) : undefined) ?? zero);
-  return shown === undefined ? undefined : parseJson(JSON.stringify(shown));
+  return undefined;
 }

@@ -21,7 +21,7 @@ import { Names } from './names';
 import { normalize } from './normalize';
 import { parseText } from './parse';
 import { printText } from './print';
-import { sample } from './sample';
+import { createSample } from './sample';
 import { descriptorOf, OWN_PATH, registryOf } from './to-descriptor';
 import type { File } from './tree';
 
@@ -120,7 +120,7 @@ class ProtobufSchema implements Schema {
 
   sample(message?: string): Json | undefined {
     const [, file] = this.#descriptors();
-    return sample(messageNamed(file, message), new SampleLimits());
+    return createSample(messageNamed(file, message), new SampleLimits());
   }
 
   #descriptors(): [FileRegistry, DescFile] {
