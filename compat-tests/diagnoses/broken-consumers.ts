@@ -227,7 +227,8 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
       await setOffset(fixture, 2);
       await fixture.consume({ start: 'end' });
     },
-    expected: ['moved-ahead', /end|latest/],
+    expected: ['backlog', /offset 2 .* at offset 5/],
+    isOnlySymptom: true,
   },
   {
     name: 'the consumer ignores the committed offset, which is its default',
@@ -238,7 +239,8 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
       await setOffset(fixture, 2);
       await fixture.consume({ start: 'default' });
     },
-    expected: ['moved-ahead', /end|latest/],
+    expected: ['backlog', /offset 2 .* at offset 5/],
+    isOnlySymptom: true,
   },
   {
     name: 'the committed offset is beyond the end',

@@ -154,7 +154,8 @@ export const BROKEN_DELIVERY: readonly Scenario[] = [
     library: PYTHON,
     isLong: true,
     run: (fixture) => fixture.join().then(() => fixture.send({ topic: 'Orders' })),
-    expected: ['similar-topic', /Orders/],
+    expected: ['empty-topic', /Newer records went to Orders/],
+    isOnlySymptom: true,
   },
   {
     name: 'the producer writes to a mistyped topic that does not exist',

@@ -213,16 +213,6 @@ export const HEALTHY: readonly Scenario[] = [
     },
   },
   {
-    name: 'healthy: a topic with a similar name belongs to another group',
-    library: JS,
-    async run(fixture) {
-      await fixture.join();
-      await fixture.write(3, 'order');
-      await fixture.consume({ group: 'archive', topics: ['order'] }, 'received');
-    },
-    transientCauses: ['similar-topic'],
-  },
-  {
     name: 'healthy: the broker has restarted',
     library: PYTHON,
     isLong: true,

@@ -20,10 +20,6 @@ const BROKEN: Record<string, [(fixture: Fixture, groupId: string) => Promise<unk
     },
     /User:bob is not allowed to Read the group audit/,
   ],
-  billing: [
-    (fixture, groupId) => fixture.consume('ordrs', { groupId }),
-    /ordrs, which is empty, while orders has records/,
-  ],
   ledger: [
     async (fixture, groupId) => {
       await (await fixture.openTransaction('payments')).abort();
@@ -51,14 +47,14 @@ const BROKEN: Record<string, [(fixture: Fixture, groupId: string) => Promise<unk
 };
 
 describeInBrowser('why a consumer gets nothing', () => {
-  test('the first page leads to the cause of each of five broken setups', async () => {
+  test('the first page leads to the cause of each of four broken setups', async () => {
     await using fixture = await oneBroker();
     await fixture.produce('orders');
     for (const [group, [setUp]] of Object.entries(BROKEN)) await setUp(fixture, group);
     await fixture.consume('orders', { groupId: 'healthy', clientId: 'other' });
     const page = await openPage(fixture.broker.consoleUrl, '');
     const notice = page.getByRole('region', NOTICE);
-    await notice.getByText('5 consumers may have a problem').waitFor();
+    await notice.getByText('4 consumers may have a problem').waitFor();
     await screenshots(page, 'problems');
     await notice.getByRole('button', { name: 'Show all' }).press('Enter');
     await expectAccessible(page);

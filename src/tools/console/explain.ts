@@ -26,7 +26,6 @@ const searches = new WeakMap<ConsoleContext, Search>();
 /** Labels for the causes that the list of groups cannot derive from offsets. */
 const LABELS: Partial<Record<Explanation['cause'], string>> = {
   'missing-acl': 'missing ACL',
-  'similar-topic': 'mistyped topic?',
   'starts-at-latest': 'skipped records',
   'full-window': 'blocked by a record',
   'only-aborted': 'only aborted',
@@ -36,7 +35,6 @@ const LABELS: Partial<Record<Explanation['cause'], string>> = {
   'different-subscriptions': 'shared group id',
   'duplicate-instance-id': 'shared instance id',
   'poll-interval': 'polls too late',
-  'moved-ahead': 'skipped records',
   stuck: 'stuck at a record',
 };
 

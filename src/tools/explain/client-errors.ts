@@ -25,7 +25,7 @@ const MAX_SIMILAR = 5;
 const listings = new WeakMap<ClusterClient, { untilMs: number; names: string[] }>();
 
 /** The topics whose names differ from this one by a typo. */
-export async function similarTopics(client: ClusterClient, topic: string): Promise<string[]> {
+async function similarTopics(client: ClusterClient, topic: string): Promise<string[]> {
   const { clock } = client.platform;
   let listing = listings.get(client);
   if (listing === undefined || clock.monotonicMs() >= listing.untilMs) {
@@ -42,7 +42,7 @@ export async function similarTopics(client: ClusterClient, topic: string): Promi
 }
 
 /** Checks only the first few topics. */
-export async function firstWithRecords(client: ClusterClient, topics: readonly string[]) {
+async function firstWithRecords(client: ClusterClient, topics: readonly string[]) {
   if (topics.length === 0) return undefined;
   const states = await partitionsOfAll(client, topics.slice(0, MAX_SIMILAR));
   const ranges = await offsetRanges(

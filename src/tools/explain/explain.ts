@@ -88,7 +88,6 @@ const POSITION_CHECKS = chain(
   positions.throttled,
   positions.openTransaction,
   positions.startsAtLatest,
-  positions.skippedBySeek,
   positions.waitsForMinBytes,
   progress.repeats,
   members.unassigned,

@@ -1,5 +1,4 @@
 /** Collects what is known about a group, its clients, and the partitions that it reads. */
-import { groupBy } from '../../base/group-by';
 import type { NodeId, Offset } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { Errors } from '../../protocol/errors';
@@ -96,12 +95,8 @@ export async function collectClientFacts(
   const joined = <Item extends { lastAgoMs: number }>(of: (all: Evidence) => readonly Item[]) =>
     reports.flatMap(({ report }) => of(report)).sort((a, b) => a.lastAgoMs - b.lastAgoMs);
   const writes = new Map<string, Writes>();
-  for (const [topic, all] of groupBy(
-    joined(({ writes }) => writes),
-    ({ topic }) => topic,
-  )) {
-    const latest = all[0] as Writes;
-    writes.set(topic, { ...latest, isFetched: all.some(({ isFetched }) => isFetched) });
+  for (const write of joined(({ writes }) => writes)) {
+    if (!writes.has(write.topic)) writes.set(write.topic, write);
   }
   // An earlier coordinator still has its history. One without any commit comes last.
   const [commits = null] = reports
@@ -116,7 +111,6 @@ export async function collectClientFacts(
     rejections: joined(({ rejections }) => rejections),
     advertisedAddresses: joined(({ advertisedAddresses }) => advertisedAddresses),
     activeOrigins: new Map(reports.map(({ nodeId, report }) => [nodeId, report.activeOrigins])),
-    autoCreated: reports.flatMap(({ report }) => report.autoCreated),
     usedGroups: reports.flatMap(({ report }) => report.usedGroups),
     writes,
     commits,
@@ -283,7 +277,7 @@ async function topicsAndClientsOf(
 
 /** The first offset that the group has not finished, as far as the broker can tell. */
 export const processedUpTo = ({ start, committed, read }: PartitionFacts): Offset =>
-  Math.max(start, committed ?? read?.first ?? start, read?.jump?.to ?? start);
+  Math.max(start, committed ?? read?.first ?? start, read?.jumpedTo ?? start);
 
 /** Whether records are left after the member's latest Fetch, or else after the committed offset. */
 export const isBehind = ({ read, committed, start, stable, end }: PartitionFacts): boolean =>

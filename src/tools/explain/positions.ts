@@ -13,9 +13,6 @@ import { describeGroup, describeMember } from './members';
 import * as fmt from './sentence';
 import { type Finding, msg, newFinding, type Phrase } from './sentence';
 
-/** A first Fetch that comes later than this after a rebalance can be that of a new connection. */
-const START_MS = 10_000;
-
 const positionOf = ({ read, committed }: PartitionFacts) => read?.offset ?? committed;
 const hasReceived = ({ read }: PartitionFacts) => read?.hasReceived === true;
 
@@ -135,40 +132,6 @@ export async function startsAtLatest(facts: Facts): Promise<Finding | undefined>
     : msg`set ${setting} and restart it, or produce after it has joined`;
   const link = isReceiving ? ', but it gets the newer ones: if it needs all records, ' : ': ';
   return newFinding('starts-at-latest', !isReceiving, msg`${began}${link}${remedy}.`);
-}
-
-/** The offsets that a member skipped by seeking. */
-function skippedRange({ connections, description }: Facts, at: PartitionFacts) {
-  const { read, own, start } = at;
-  const previousOffset = offsetAtTakeover(at);
-  if (read === undefined || own === undefined || read.outOfRangeOffset !== null) return undefined;
-  if (previousOffset === null) return undefined;
-  const from = Math.max(start, previousOffset);
-  if (read.jump !== null) return { from: Math.max(from, read.jump.from), to: read.jump.to };
-  if (description.lastRebalance === null) return undefined;
-  const sinceRebalanceMs = connections.nowMs - description.lastRebalance.timestampMs;
-  const hasReconnected =
-    sinceRebalanceMs - read.firstAgoMs > START_MS ||
-    connections.ofSameClient(own).some((trace) => {
-      const { fetch } = connections.partitionOf(trace, at) ?? {};
-      return fetch && fetch.first < read.first && (trace.closedAgoMs ?? 0) < own.ageMs;
-    });
-  return hasReconnected || read.hasRestarted ? undefined : { from, to: read.first };
-}
-
-export async function skippedBySeek(facts: Facts): Promise<Finding | undefined> {
-  for (const at of facts.all.slice(0, MAX_READ_PARTITIONS)) {
-    const range = skippedRange(facts, at);
-    if (!at.member || !range || !(await hasMessages(facts, at, range.from, range.to))) continue;
-    const { from, to } = range;
-    const isAtEnd = to >= at.stable;
-    const parts = msg`${describeMember(facts, at.member)} moved its position
-      ${isAtEnd ? 'to the end' : 'forward'} and skipped offsets ${from} to ${to - 1} of
-      ${fmt.partition(at)}: look for ${fmt.code('seek')} or ${fmt.code('seekToEnd')} in its code, or
-      for a start offset.`;
-    return newFinding('moved-ahead', isAtEnd, parts);
-  }
-  return undefined;
 }
 
 export function waitsForMinBytes(facts: Facts): Finding | undefined {

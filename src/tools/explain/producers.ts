@@ -82,32 +82,6 @@ function rejectedRecords(facts: Facts): Finding | undefined {
   )[0];
 }
 
-/**
- * A client that may create topics turns a typo into a topic. If both topics were created on
- * purpose and both have consumers, the similar names are a coincidence.
- */
-async function similarTopic(facts: Facts): Promise<Finding | undefined> {
-  const { client, topics, all } = facts;
-  const used = new Set(all.filter(({ start, end }) => start < end).map(({ topic }) => topic));
-  const empty = topics.filter(
-    (topic) => !used.has(topic) && !facts.writes.has(topic) && !facts.missingTopics.includes(topic),
-  );
-  for (const topic of facts.isPartial || all.length === 0 ? [] : empty.slice(0, 3)) {
-    const similar = await errors.similarTopics(client, topic);
-    const wasMissing = facts.autoCreated.includes(topic);
-    const unread = similar.filter(
-      (name) => !topics.includes(name) && (wasMissing || !facts.writes.get(name)?.isFetched),
-    );
-    const meant = await errors.firstWithRecords(client, unread);
-    if (meant === undefined) continue;
-    const parts = msg`${describeGroup(facts)} reads the topic ${fmt.topic(topic)}, which is empty,
-      while ${fmt.topic(meant)} has records: if that is a typo, use the same name in the consumer
-      and the producer.`;
-    return newFinding('similar-topic', true, parts);
-  }
-  return undefined;
-}
-
 function deletedRecords(facts: Facts): Finding | undefined {
   const { all, writes } = facts;
   if (!all.every(({ start, end, read }) => start === end && !read?.hasReceived)) return undefined;
@@ -151,4 +125,4 @@ async function failingClient(facts: Facts): Promise<Finding | undefined> {
   return { ...linked, parts: msg`${subject}. ${linked.parts}` };
 }
 
-export const CHECKS = [rejectedRecords, similarTopic, deletedRecords, failingClient];
+export const CHECKS = [rejectedRecords, deletedRecords, failingClient];

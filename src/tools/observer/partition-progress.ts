@@ -12,15 +12,14 @@ const NONE = -1;
  * - `fetching`: the normal state. Each Fetch moves `offset` forward or repeats it.
  * - `out-of-range`: the latest response was OFFSET_OUT_OF_RANGE, so the next Fetch is a restart.
  *
- * A Fetch at a lower offset is a restart too. `first`, `hasReceived` and `jump` describe the time
- * since the latest restart, so `first <= offset` always holds.
+ * A Fetch at a lower offset is a restart too. `first`, `hasReceived` and `jumpedTo` describe the
+ * time since the latest restart, so `first <= offset` always holds.
  */
 export class FetchPosition {
   state: 'fetching' | 'out-of-range' = 'fetching';
   first: Offset;
-  hasRestarted = false;
   hasReceived = false;
-  jump: FetchTrace['jump'] = null;
+  jumpedTo: Offset | null = null;
   /** When a Fetch last named the partition, or removed it from the fetch session. */
   lastFetchMs: number;
   /** The high watermark in the latest response with records. No later record was received. */
@@ -42,10 +41,11 @@ export class FetchPosition {
   }
 
   moveTo(offset: Offset, nowMs: number, generation: number): void {
+    // A client can send -1 before it has a position.
     if (this.state === 'out-of-range' || offset < this.offset || this.first === NONE) {
       this.#restartAt(offset);
     } else if (offset > this.offset && offset > this.receivedUpTo) {
-      this.jump = { from: Math.max(this.offset, this.receivedUpTo), to: offset };
+      this.jumpedTo = offset;
     }
     this.offset = offset;
     this.lastFetchMs = nowMs;
@@ -76,11 +76,9 @@ export class FetchPosition {
 
   #restartAt(offset: Offset): void {
     this.state = 'fetching';
-    // A client can send -1 before it has a position.
-    this.hasRestarted = this.first !== NONE;
     this.first = offset;
     this.hasReceived = false;
-    this.jump = null;
+    this.jumpedTo = null;
   }
 }
 

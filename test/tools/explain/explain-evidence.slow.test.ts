@@ -5,7 +5,6 @@ import { Fetch } from '../../../src/protocol/apis/fetch';
 import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
 import { Errors } from '../../../src/protocol/errors';
 import { alterConfigs } from '../../../src/tools/admin/configs';
-import { deleteTopic } from '../../../src/tools/admin/topics';
 import type { Facts } from '../../../src/tools/explain/facts';
 import { notReplicated } from '../../../src/tools/explain/producers';
 import { eventually } from '../../support/eventually';
@@ -132,22 +131,6 @@ test('two services with one group id are named with their topics', async () => {
   );
 });
 
-test('a similar name counts only if a client has created it, or nobody reads the other', async () => {
-  await using fixture = await startFixture({ topics: ['orders', 'order'] });
-  await fixture.produce(1);
-  await fixture.client('shop').enter('billing', 'order');
-  await expectCause(fixture, 'similar-topic', true);
-  await fixture.client('other').fetchAt(0);
-  await expectCause(fixture, 'empty-topic', false, /Newer records went to orders/);
-  const typist = fixture.client('typist');
-  await typist.client.metadata(['ordrs'], true);
-  await typist.enter('typo', 'ordrs');
-  expect(await fixture.broker.explain('typo')).toMatchObject([{ cause: 'similar-topic' }]);
-  await deleteTopic(typist.client, 'ordrs');
-  await fixture.broker.createTopics(['ordrs']);
-  expect(await fixture.broker.explain('typo')).toMatchObject([{ cause: 'empty-topic' }]);
-});
-
 test('the errors of a follower are not mistaken for those of a client', async () => {
   await using fixture = await startFixture();
   await reader(fixture);
@@ -229,7 +212,7 @@ test('a member that stays at a record is named with it, until it commits past it
   await expectCause(fixture, 'all-consumed', false);
 });
 
-test('a member that seeks to the end is distinguished from one that an admin moved there', async () => {
+test('a group that an admin has moved to the end has resumed from its offsets', async () => {
   await using fixture = await startFixture();
   await fixture.produce(3);
   const [tool, member] = [fixture.client('tool'), fixture.client('shop')];
@@ -240,27 +223,14 @@ test('a member that seeks to the end is distinguished from one that an admin mov
   await member.listLatestOffset();
   await member.fetchAt(3);
   await expectCause(fixture, 'all-consumed', false, /resumed from its committed offsets/);
-  await fixture.produce(2);
-  await member.fetchAt(5);
-  await member.commitAt(5);
-  await expectCause(
-    fixture,
-    'moved-ahead',
-    true,
-    /moved its position to the end and skipped offsets 3 to 4 of/,
-  );
 });
 
-test('a member that starts after its committed offset has skipped records', async () => {
+test('records that a member has skipped with a seek are no backlog', async () => {
   await using fixture = await startFixture();
-  await fixture.produce(3);
-  await fixture.client('tool').commit('billing', 'orders', 1);
-  const member = fixture.client('shop');
-  await member.joinAlone();
-  await member.listLatestOffset();
-  await member.fetchAt(3);
-  await member.commitAt(3);
-  await expectCause(fixture, 'moved-ahead', true, /offsets 1 to 2 of partition 0/);
+  const member = await reader(fixture);
+  await fixture.produce(2);
+  await member.fetchAt(2);
+  await expectCause(fixture, 'all-consumed', false);
 });
 
 test('a consumer that uses assign() has no problem, with or without commits', async () => {

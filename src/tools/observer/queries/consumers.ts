@@ -133,20 +133,19 @@ function fetchTraceOf(
   position: FetchPosition,
   nowMs: number,
 ): FetchTrace {
-  const { first, offset, hasReceived, hasRestarted, receivedUpTo, repeated, jump } = position;
+  const { first, offset, hasReceived, receivedUpTo, repeated, jumpedTo } = position;
   const isInSession = position.generation === fetches.generation;
   const fetchedMs = Math.max(position.lastFetchMs, isInSession ? fetches.respondedMs : 0);
   return {
     first,
     firstAgoMs: nowMs - position.firstFetchMs,
-    hasRestarted,
     offset,
     isInLatestFetch: isInSession,
     idleMs: isInSession && fetches.state === 'waiting' ? 0 : nowMs - fetchedMs,
     hasReceived,
     receivedUpTo,
     repeated,
-    jump,
+    jumpedTo,
     outOfRangeOffset: position.outOfRangeOffset,
   };
 }

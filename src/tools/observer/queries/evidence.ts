@@ -48,7 +48,6 @@ export const evidence: QueryHandler<'evidence'> = (query, context) => {
     .slice(0, MAX_ENTRIES)
     .filter(({ topic }) => canSee('topic', topic))
     .slice(0, MAX_OTHER_TOPICS);
-  const fetchers = observed.consumers.all.filter((one) => one.isOpen && one.fetches.generation > 0);
   const bootstrapping = new Set(
     [...observed.sessions.keys()]
       .filter(({ isBootstrapping }) => isBootstrapping)
@@ -74,10 +73,8 @@ export const evidence: QueryHandler<'evidence'> = (query, context) => {
         topic,
         lastAgoMs: nowMs - writes.lastMs,
         lastClientId: shorten(writes.lastClientId),
-        isFetched: !topics.has(topic) && fetchers.some((one) => one.topics.has(topic)),
       }),
     ),
-    autoCreated: [...topics].filter((topic) => observed.autoCreated.has(topic)),
     usedGroups: query.group === null ? usedGroups(context).filter((id) => canSee('group', id)) : [],
     commits: group === null ? null : commitsOf(group, topics, context),
   };

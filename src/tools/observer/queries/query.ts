@@ -31,7 +31,6 @@ export interface Observed {
   readonly denials: IncidentLog<DeniedOperation>;
   readonly rejections: IncidentLog<RejectedClient>;
   readonly writes: ReadonlyMap<string, LastWrite>;
-  readonly autoCreated: ReadonlyMap<string, string>;
   enableRequestLog(): RequestLog;
 }
 

@@ -88,7 +88,6 @@ export interface FetchTrace {
   /** Where and when it started to fetch. `first` restarts after a rewind or OFFSET_OUT_OF_RANGE. */
   readonly first: Offset;
   readonly firstAgoMs: number;
-  readonly hasRestarted: boolean;
   /** The offset of its latest Fetch. */
   readonly offset: Offset;
   /** False if the connection has gone on to fetch only other partitions. */
@@ -101,8 +100,8 @@ export interface FetchTrace {
   readonly receivedUpTo: Offset;
   /** The last offset from which it received records more than once. */
   readonly repeated: Readonly<Record<'offset' | 'count', number>> | null;
-  /** Its latest Fetch beyond the records that it had received. `to` is the offset of that Fetch. */
-  readonly jump: Readonly<Record<'from' | 'to', Offset>> | null;
+  /** The offset of its latest Fetch beyond the records that it had received, as after a seek. */
+  readonly jumpedTo: Offset | null;
   /** The last offset for which it got OFFSET_OUT_OF_RANGE. */
   readonly outOfRangeOffset: Offset | null;
 }

@@ -24,8 +24,6 @@ export interface Evidence {
   readonly activeOrigins: readonly string[];
   /** For the topics of the query, and for a few others with the most recent writes. */
   readonly writes: readonly Writes[];
-  /** The topics of the query that were auto-created. */
-  readonly autoCreated: readonly string[];
   /** For a query without a group: those that former members or open connections have named. */
   readonly usedGroups: readonly string[];
   /** Only the coordinator of the group has them. */
@@ -91,8 +89,6 @@ export interface Writes {
   readonly topic: string;
   readonly lastAgoMs: number;
   readonly lastClientId: string;
-  /** Whether a connected consumer fetches it. Only set for the topics outside the query. */
-  readonly isFetched: boolean;
 }
 
 export interface Commits {
