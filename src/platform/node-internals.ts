@@ -23,7 +23,6 @@ interface PrivateSocket extends Socket {
 }
 
 interface PrivateServer extends Server {
-  _listen2?(address: string, port: number, ipVersion: number, backlog: number): void;
   readonly _sharedCreds?: Tls.SecureContext;
 }
 
@@ -31,31 +30,6 @@ interface PrivateServer extends Server {
 export interface OnRead {
   buffer(): Uint8Array;
   callback(length: number): boolean;
-}
-
-/** The IP versions of the addresses on which brokers usually listen. */
-const IP_VERSIONS: Readonly<Record<string, unknown>> = {
-  '127.0.0.1': 4,
-  '0.0.0.0': 4,
-  '::1': 6,
-  '::': 6,
-};
-
-/**
- * Before it opens a socket, `listen` loads `node:cluster` and compiles a pattern for IPv6
- * addresses. That takes a tenth of a broker's startup time, and the usual addresses need neither.
- * If this returns false, the caller must call `listen`.
- */
-export function tryFastListen(
-  server: PrivateServer,
-  host: string,
-  port: number,
-  backlog: number,
-): boolean {
-  const ipVersion = IP_VERSIONS[host];
-  if (!isNode() || typeof ipVersion !== 'number' || server._listen2 === undefined) return false;
-  server._listen2(host, port, ipVersion, backlog);
-  return true;
 }
 
 /**

@@ -87,12 +87,6 @@ function temporaryDir(): string {
   return dir;
 }
 
-test('a listener opens its port without `listen`', async () => {
-  const slowWay = jest.spyOn(net.Server.prototype, 'listen');
-  expect((await connected()).seen.text).toBe('a');
-  expect(slowWay).not.toHaveBeenCalled();
-});
-
 onUnix.each([
   ['without TLS', undefined],
   ['with TLS', SERVER],
@@ -155,11 +149,6 @@ test("cached code runs in the context of Jest's test file", () => {
 });
 
 describe('without the internals of Node.js', () => {
-  test('a server is left to `listen`', () => {
-    const server = Object.assign(net.createServer(), { _listen2: undefined }) as net.Server;
-    expect(privateNode.tryFastListen(server, HOST, 0, 1)).toBe(false);
-  });
-
   test('a socket stays as it is', () => {
     const socket = Object.freeze({}) as net.Socket;
     const onRead = { buffer: () => Buffer.alloc(1), callback: () => true };

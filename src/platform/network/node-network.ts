@@ -1,7 +1,7 @@
 /** Listens and connects with real sockets, with or without TLS. */
 import * as net from 'node:net';
 import timers from 'node:timers';
-import { descriptorOf, reopenWithOnRead, tryFastListen } from '../node-internals';
+import { descriptorOf, reopenWithOnRead } from '../node-internals';
 import type {
   ConnectOptions,
   DownloadOptions,
@@ -81,7 +81,6 @@ class NodeNetwork implements Network {
         resolve({ host: address.address, port: address.port, close: () => closeServer(server) });
       });
       const { host, port } = options;
-      if (tryFastListen(server, host, port, BACKLOG)) return;
       // Exclusive: workers of `node:cluster` must not share the port of their brokers.
       server.listen({ host, port, backlog: BACKLOG, exclusive: true });
     });
