@@ -11,7 +11,7 @@ const swc = [
 
 const common = {
   testEnvironment: '<rootDir>/test/support/environment.js',
-  roots: ['<rootDir>/test', '<rootDir>/compat-tests/kafkajs'],
+  roots: ['<rootDir>/test', '<rootDir>/compat-tests/clients/kafkajs'],
   // These packages are ES modules, which Jest cannot load unchanged.
   transform: { '^.+\\.ts$': swc, '/node_modules/(jose|unbash)/.+\\.js$': swc },
   transformIgnorePatterns: ['/node_modules/(?!(jose|unbash)/)'],

@@ -1,9 +1,9 @@
 /** Measures the disk space that a broker needs, without Node.js or Java. */
 import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { packedPackage } from '../compat-tests/embed/project';
 import { temporaryDir } from '../compat-tests/support/ottla';
 import { runOrThrow } from '../compat-tests/support/process';
+import { packedPackage } from '../compat-tests/testing/embed/project';
 
 /** The size in MiB of the package with its dependencies, installed in an empty project. */
 export async function installedPackageMebibytes(): Promise<number> {

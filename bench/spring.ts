@@ -7,8 +7,13 @@ import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { EXAMPLE, useBuiltJar } from '../compat-tests/packages/spring';
-import { inProject, type Project, ROOT, replaceIn } from '../compat-tests/packages/support';
+import { EXAMPLE, useBuiltJar } from '../compat-tests/distribution/packages/spring';
+import {
+  inProject,
+  type Project,
+  ROOT,
+  replaceIn,
+} from '../compat-tests/distribution/packages/support';
 import { median } from './median';
 import { printLine } from './report';
 import { peakMebibytes } from './resource-usage';

@@ -51,7 +51,7 @@ function rowsOf(files) {
   for (const file of files) {
     const path = paths.find((each) => (each.endsWith('/') ? file.startsWith(each) : file === each));
     const ownDir =
-      /^(test\/(?:tools\/)?[^/]+|compat-tests\/kafkajs)(?=\/)/.exec(file)?.slice(1) ?? [];
+      /^(test\/(?:tools\/)?[^/]+|compat-tests\/clients\/kafkajs)(?=\/)/.exec(file)?.slice(1) ?? [];
     if (file.endsWith('.md')) add('*.md', ['tests'], file);
     else if (path === undefined) unknown.push(file);
     else add(path, [...TABLE[path].split(' '), ...ownDir], file);

@@ -35,7 +35,7 @@ jobs:
         run: npm pack --pack-destination "$RUNNER_TEMP"
       - name: Install the package in a project outside the repository
         run: |
-          cp -R compat-tests/embed/projects/systems "$RUNNER_TEMP/project"
+          cp -R compat-tests/testing/embed/projects/systems "$RUNNER_TEMP/project"
           cd "$RUNNER_TEMP/project"
           npm install ../ottla-*.tgz
       - name: Memory, disk, compaction, topic deletion, a cluster and exec

@@ -27,7 +27,7 @@ const home = cacheDir(`kafka-${VERSION}`);
 export const kafkaJars = join(home, 'libs');
 const extra = join(home, 'extra');
 const LOGGING_OPTION = `-Dlog4j2.configurationFile=${join(home, 'log4j2.xml')}`;
-const STEPS_SOURCE = resolve(__dirname, '../java/TransactionSteps.java');
+const STEPS_SOURCE = resolve(__dirname, '../clients/java/TransactionSteps.java');
 /** Its compiled classes. The name changes with the source, so that the cache is never outdated. */
 const classes = join(home, `classes-${hash('sha1', readFileSync(STEPS_SOURCE)).slice(0, 8)}`);
 
@@ -142,7 +142,9 @@ export async function kafkaTool(
 export const finishedKafkaTool: JavaTools['run'] = (...args) => tools.run(...args);
 
 const newTools = (): JavaTools =>
-  new JavaTools(javaArguments(['-Xmx256m'], resolve(__dirname, '../java/ToolRunner.java'), []));
+  new JavaTools(
+    javaArguments(['-Xmx256m'], resolve(__dirname, '../clients/java/ToolRunner.java'), []),
+  );
 
 const tools = newTools();
 const longLived = newTools();
@@ -157,7 +159,8 @@ export function stopKafkaTools(): void {
 }
 
 /**
- * Runs a class of Kafka or of `compat-tests/java` in a separate process. Its clients stay open
+ * Runs a class of Kafka or of `compat-tests/clients/java` in a separate process. Its clients stay
+ * open
  * until the suite ends, and warnings are allowed. Returns the output.
  */
 export async function runInLongLivedJvm(

@@ -1,7 +1,7 @@
 /**
  * Where ottla is more lenient than Apache Kafka 4.4. `npm run docs` writes these rows to
  * docs/reference/differences.md. A new behaviour of this kind needs a row here, a test of both
- * modes, and a probe in compat-tests/differences that checks Kafka.
+ * modes, and a probe in compat-tests/apache-kafka/differences that checks Kafka.
  */
 import type { BrokerSettingName } from './broker-settings';
 

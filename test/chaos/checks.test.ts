@@ -1,11 +1,11 @@
 /** The checks of `npm run chaos` find every difference between a log and what clients saw. */
-import { Ledger } from '../../compat-tests/chaos/records/ledger';
+import { Ledger } from '../../compat-tests/broker/chaos/records/ledger';
 import {
   checkCommits,
   checkRecords,
   checkReplicasMatch,
   type StoredBatch,
-} from '../../compat-tests/chaos/records/logs';
+} from '../../compat-tests/broker/chaos/records/logs';
 import { ZERO_UUID } from '../../src/base/ids';
 import { GROUP_RECORDS } from '../../src/group/records';
 import { buildBatch, type RecordIn } from '../../src/protocol/records/builder';

@@ -1,4 +1,6 @@
-/** The admin commands without yargs. `compat-tests/commands` runs them from the command line. */
+/**
+ * The admin commands without yargs. `compat-tests/tools/commands` runs them from the command line.
+ */
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';

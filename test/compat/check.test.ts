@@ -34,7 +34,7 @@ test.each([
     ['test:browser', 'fuzz'],
   ],
   [
-    ['Dockerfile', 'action.yml', 'compat-tests/image/a.ts'],
+    ['Dockerfile', 'action.yml', 'compat-tests/distribution/image/a.ts'],
     ['compat --short install', 'compat image'],
   ],
 ])('%j runs lint, layers, npm test and %j', (files, more) => {
@@ -50,11 +50,12 @@ test.each(['src/new/a.ts', 'src/groups/a.ts', 'compat-tests/new/suite.ts', 'Dock
 );
 
 test('the table has a row for every module, and for every directory of compat-tests', () => {
-  const paths = ['src', 'compat-tests'].flatMap((dir) =>
+  const list = (dir: string) =>
     readdirSync(join(ROOT, dir), { withFileTypes: true })
       .filter(({ name }) => name !== '.DS_Store')
-      .map((entry) => `${dir}/${entry.name}${entry.isDirectory() ? '/' : ''}`),
-  );
+      .map((entry) => `${dir}${entry.name}${entry.isDirectory() ? '/' : ''}`);
+  const suites = list('compat-tests/').flatMap((path) => (path.endsWith('/') ? list(path) : path));
+  const paths = [...list('src/'), ...suites];
   expect(() => rowsOf(paths)).not.toThrow();
 });
 

@@ -1,7 +1,7 @@
 /** How `npm run compose-files` reads the services of a compose file. */
 import { mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { roleOf } from '../../compat-tests/compose-files/services';
+import { roleOf } from '../../compat-tests/distribution/compose-files/services';
 import { temporaryDir } from '../../compat-tests/support/ottla';
 
 test('mounted settings are found beside files that only the container may read', () => {

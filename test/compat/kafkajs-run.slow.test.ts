@@ -7,8 +7,8 @@ import {
   judgeUnfinished,
   parseExpected,
   reportOf,
-} from '../../compat-tests/kafkajs/results';
-import { type JestRun, runJest } from '../../compat-tests/kafkajs/run-jest';
+} from '../../compat-tests/clients/kafkajs/results';
+import { type JestRun, runJest } from '../../compat-tests/clients/kafkajs/run-jest';
 import { Server } from '../../compat-tests/support/process';
 import { ROOT } from '../support/root';
 
@@ -58,7 +58,7 @@ test('shows each finished file at once, and keeps its results after a timeout', 
 });
 
 test('keeps the results after an interrupt', async () => {
-  const code = `require('./compat-tests/kafkajs/run-jest')
+  const code = `require('./compat-tests/clients/kafkajs/run-jest')
     .runJest({ ...${JSON.stringify(options)}, say: console.log })
     .then((run) => console.log(JSON.stringify(run)))`;
   const runner = new Server(process.execPath, ['-r', 'ts-node/register', '-e', code], {}, ROOT);

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
-import * as kafkajs from '../../compat-tests/kafkajs/results';
-import * as librdkafka from '../../compat-tests/librdkafka/build';
+import * as kafkajs from '../../compat-tests/clients/kafkajs/results';
+import * as librdkafka from '../../compat-tests/clients/librdkafka/build';
 import { neededSettings } from '../../compat-tests/support/docs';
 import { freePorts, reserve } from '../../compat-tests/support/free-port';
 import { watchForCrash } from '../../compat-tests/support/ottla';
@@ -183,12 +183,12 @@ describe("kafkajs's tests", () => {
   });
 
   test('the only known failure needs no broker, and the settings are named', () => {
-    const list = readFileSync(join(ROOT, 'compat-tests/kafkajs/expected.tsv'), 'utf8');
+    const list = readFileSync(join(ROOT, 'compat-tests/clients/kafkajs/expected.tsv'), 'utf8');
     const known = kafkajs.parseExpected(list, 'normal').filter(({ reason }) => reason !== '');
     expect(known).toMatchObject([
       { expected: 'known failure', name: expect.stringMatching(/with gzip$/) },
     ]);
-    const settings = neededSettings(join(ROOT, 'compat-tests/kafkajs/cluster.properties'));
+    const settings = neededSettings(join(ROOT, 'compat-tests/clients/kafkajs/cluster.properties'));
     expect(settings).toContain('ottla.compatibility.level=2.4');
     const docs = readFileSync(join(ROOT, 'docs/reference/differences.md'), 'utf8');
     expect(docs).toContain(settings.map((setting) => `\`${setting}\``).join(', '));
@@ -291,7 +291,7 @@ describe('CI', () => {
 });
 
 test("the README shows the counts that the runner expects of kafkajs's suite", () => {
-  const list = readFileSync(join(ROOT, 'compat-tests/kafkajs/expected.tsv'), 'utf8');
+  const list = readFileSync(join(ROOT, 'compat-tests/clients/kafkajs/expected.tsv'), 'utf8');
   const tests = kafkajs.parseExpected(list, 'normal');
   const count = (status: string) => tests.filter(({ expected }) => expected === status).length;
   expect(findReadmeBlock('npm run compat -- kafkajs')).toContain(

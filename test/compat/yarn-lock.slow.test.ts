@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { installFromYarnLock } from '../../compat-tests/kafkajs/yarn-lock';
+import { installFromYarnLock } from '../../compat-tests/clients/kafkajs/yarn-lock';
 import { temporaryDir } from '../../compat-tests/support/ottla';
 
 const TOKEN = 'token-of-the-mirror';

@@ -1,5 +1,5 @@
 /** The table of differences cannot drift from the suite that compares it with Apache Kafka. */
-import { CLAIMS } from '../../compat-tests/differences/claims';
+import { CLAIMS } from '../../compat-tests/apache-kafka/differences/claims';
 import { FAST_DEFAULTS, LENIENCIES, PERMANENT_DIFFERENCES } from '../../src/settings/differences';
 
 test('each row has a probe, or a reason why it has none, and each probe has a row', () => {

@@ -1,4 +1,4 @@
-/** What the comparison with Kafka's tools (compat-tests/kafka-tools) cannot show. */
+/** What the comparison with Kafka's tools (compat-tests/tools/kafka-tools) cannot show. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { type AddressInfo, createServer as createTcpServer } from 'node:net';

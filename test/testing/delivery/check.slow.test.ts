@@ -1,5 +1,6 @@
 /**
- * The checks mostly wait, so they run at the same time. compat-tests/guarantees has other clients.
+ * The checks mostly wait, so they run at the same time. compat-tests/testing/guarantees has other
+ * clients.
  */
 import { type GuaranteeCheck, startBroker, startCluster } from '../../../src';
 import { LONG_TIMEOUT } from '../state/support';

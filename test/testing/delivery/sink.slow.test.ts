@@ -1,4 +1,7 @@
-/** The checks mostly wait, so they run at the same time. compat-tests/sinks has a real database. */
+/**
+ * The checks mostly wait, so they run at the same time. compat-tests/testing/sinks has a real
+ * database.
+ */
 import { connectBroker, type GuaranteeCheck, type Sink, startBroker } from '../../../src';
 import { deferred } from '../../../src/base/deferred';
 import { testChecks } from '../../../src/testing/runners/test-checks';

@@ -1,4 +1,7 @@
-/** Seeded sequences against kafkajs. compat-tests/reset/random.ts has them for other clients. */
+/**
+ * Seeded sequences against kafkajs. compat-tests/testing/reset/random.ts has them for other
+ * clients.
+ */
 import { runRandomResets, type Service } from '../../support/random-resets';
 import { consumerOf, LONG_TIMEOUT, oneBroker, type Target, threeBrokers } from './support';
 

@@ -1,4 +1,4 @@
-/** Replays what real clients do in `compat-tests/diagnoses/` as single requests. */
+/** Replays what real clients do in `compat-tests/tools/diagnoses/` as single requests. */
 import type { Explanation } from '../../../src';
 import { CreatePartitions } from '../../../src/protocol/apis/create-partitions';
 import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';

@@ -1,4 +1,6 @@
-/** What the cases of the reference do not show. compat-tests/registry/protobuf.ts asks protoc. */
+/**
+ * What the cases of the reference do not show. compat-tests/tools/registry/protobuf.ts asks protoc.
+ */
 import { create, fromBinary, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import { FileDescriptorProtoSchema as Descriptor } from '@bufbuild/protobuf/wkt';
 import {

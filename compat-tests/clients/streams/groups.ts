@@ -1,0 +1,121 @@
+/**
+ * Kafka Streams with `group.protocol=streams` (KIP-1071). Two instances with standby tasks count
+ * words exactly once, while one of them is killed. The same scenario also runs on Apache Kafka.
+ */
+import { deepStrictEqual, ok } from 'node:assert';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Kafka, logLevel, Partitioners } from 'kafkajs';
+import { tasksOf } from '../../../src/group/streams/tasks';
+import { StreamsGroupDescribe } from '../../../src/protocol/apis/streams-group-describe';
+import { compileWithKafka, withNewKafka } from '../../support/apache-kafka';
+import { startOttla, temporaryDir } from '../../support/ottla';
+import { Server } from '../../support/process';
+import type { OwnBrokersSuite } from '../../support/suite';
+import { TopicClient } from '../../support/topic-client';
+import { missingStreams } from './counter';
+
+const TIMEOUT_MS = 180_000;
+const POLL_MS = 100;
+const PARTITIONS = 4;
+const WORDS = [...'abcdefghijklmnop'];
+const SETTINGS = [
+  'group.streams.num.standby.replicas=1',
+  'group.streams.heartbeat.interval.ms=200',
+  'group.streams.min.heartbeat.interval.ms=200',
+  'group.streams.session.timeout.ms=6000',
+  'group.streams.min.session.timeout.ms=6000',
+  'transaction.abort.timed.out.transaction.cleanup.interval.ms=500',
+  'offsets.topic.num.partitions=1',
+  'transaction.state.log.num.partitions=1',
+];
+
+async function survivesAKill(server: string, root: string): Promise<void> {
+  const java = await compileWithKafka(join(__dirname, 'Instance.java'), root);
+  await using client = new TopicClient(server, 'words', PARTITIONS);
+  await using output = new TopicClient(server, 'counts', PARTITIONS);
+  await Promise.all([client.create(), output.create()]);
+  const kafka = new Kafka({ brokers: [server], logLevel: logLevel.NOTHING });
+  const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
+  const consumer = kafka.consumer({ groupId: 'check', maxWaitTimeInMs: POLL_MS });
+  const start = (name: string) =>
+    new Server('java', java('Instance', [server, join(root, name), name]));
+  const [victim, survivor] = [start('victim'), start('survivor')];
+  let rounds = 0;
+
+  /** With `isWriting`, each word is written once more while it waits. */
+  async function until(what: string, isTrue: () => unknown, isWriting = true): Promise<void> {
+    for (const end = Date.now() + TIMEOUT_MS; !(await isTrue()); await sleep(POLL_MS)) {
+      const tail = survivor.output.replaceAll('counted\n', '').slice(-5000);
+      ok(Date.now() < end && survivor.exitCode === null, `expected that ${what}\n${tail}`);
+      if (!isWriting) continue;
+      await producer.send({ topic: 'words', messages: WORDS.map((value) => ({ value })) });
+      rounds++;
+    }
+  }
+  const describe = async () => {
+    const request = { groupIds: ['app'], includeAuthorizedOperations: false };
+    return (await client.ask(StreamsGroupDescribe, 1, request)).groups[0];
+  };
+  const isStableWith = async (threads: number): Promise<boolean> => {
+    const group = await describe();
+    return group?.groupState === 'Stable' && group.members.length === threads;
+  };
+  const tasksIn = async (instance: string, role: 'activeTasks' | 'standbyTasks') =>
+    ((await describe())?.members ?? [])
+      .filter(({ userEndpoint }) => userEndpoint?.host === instance)
+      .flatMap(({ assignment }) => tasksOf(assignment[role]))
+      .sort();
+  const knownHosts = () => survivor.stdout.match(/^hosts .*$/gm)?.at(-1);
+
+  try {
+    await producer.connect();
+    await until('four threads have their tasks', () => isStableWith(4));
+    const stateful = (await tasksIn('victim', 'activeTasks')).filter((id) => id.startsWith('1_'));
+    deepStrictEqual(await tasksIn('survivor', 'standbyTasks'), stateful);
+    await until('the instances know each other', () => knownHosts() === 'hosts [survivor, victim]');
+    const seen = victim.stdout.length;
+    await until('the victim is counting', () => victim.stdout.includes('counted', seen + 200));
+    await victim.stop('SIGKILL');
+
+    await until('the survivor has all tasks', () => isStableWith(2));
+    deepStrictEqual((await tasksIn('survivor', 'activeTasks')).length, 2 * PARTITIONS);
+    await until('the victim is forgotten', () => knownHosts() === 'hosts [survivor]');
+
+    // A word that is lost or counted twice would break the sequence of its counts.
+    const counts = new Map(WORDS.map((word) => [word, [] as number[]]));
+    await consumer.subscribe({ topic: 'counts', fromBeginning: true });
+    await consumer.run({
+      eachMessage: async ({ message: { key, value } }) =>
+        void counts.get(String(key))?.push(Number(value)),
+    });
+    const isComplete = () => [...counts.values()].every(({ length }) => length >= rounds);
+    await until(`each word is counted ${rounds} times`, isComplete, false);
+    await survivor.stop();
+    deepStrictEqual((await describe())?.groupState, 'Empty');
+    const expected = Array.from({ length: rounds }, (_, index) => index + 1);
+    deepStrictEqual(counts, new Map(WORDS.map((word) => [word, expected])));
+  } finally {
+    await Promise.all([victim.stop('SIGKILL'), survivor.stop('SIGKILL')]);
+    await Promise.all([producer.disconnect(), consumer.disconnect()]);
+  }
+}
+
+function suiteOf(name: string, run: (root: string) => Promise<void>): OwnBrokersSuite {
+  const inDir = (): Promise<void> => {
+    const root = temporaryDir();
+    return run(root.path).finally(root.end);
+  };
+  const title = 'Kafka Streams counts exactly once when one of two instances is killed';
+  return { name, broker: 'own', missing: missingStreams, cases: [{ name: title, run: inDir }] };
+}
+
+export const onOttla = suiteOf('streams-groups', async (root) => {
+  const flags = SETTINGS.flatMap((setting) => ['--set', setting]);
+  const ottla = await startOttla(join(root, 'data'), flags);
+  await survivesAKill(ottla.bootstrapServers, root).finally(() => ottla.stop());
+});
+
+export const onKafka = suiteOf('streams-groups-kafka', (root) =>
+  withNewKafka(`\n${SETTINGS.join('\n')}\n`, (server) => survivesAKill(server, root)),
+);

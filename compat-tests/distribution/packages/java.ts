@@ -1,0 +1,162 @@
+/** Runs the tests of packages/java, and examples/junit with the jar of release/. */
+import { doesNotMatch, equal, match, ok } from 'node:assert';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { QUICK_JVM } from '../../support/apache-kafka';
+import { runOrThrow } from '../../support/process';
+import { long } from '../../support/suite';
+import {
+  built,
+  type Case,
+  GRADLE,
+  inProject,
+  missingGradle,
+  needs,
+  type Project,
+  part,
+  ROOT,
+  replaceIn,
+  VERSION,
+} from './support';
+
+const EXAMPLE = 'examples/junit';
+/** In Maven's local repository, the real version would hide the one of Maven Central. */
+const TEST_VERSION = `${VERSION}-compat`;
+const WITH_JAR = `-Dottla.version=${TEST_VERSION}`;
+export const BATCH = ['-B', '-ntp'];
+/** The long timeout is for busy machines. */
+const QUICK = { JAVA_TOOL_OPTIONS: QUICK_JVM.join(' '), OTTLA_WAIT_TIMEOUT: '60000' };
+export const WITH_NODE = { ...QUICK, OTTLA_NODE: process.execPath };
+export const passed = (count: string): RegExp =>
+  new RegExp(`Tests run: ${count}, Failures: 0, Errors: 0, Skipped: 0$`, 'm');
+
+/** As docs/guides/junit.md says. */
+async function installJar(project: Project): Promise<void> {
+  const jar = await built('jar');
+  const text = fs.readFileSync(jar.replace(/jar$/, 'pom'), 'utf8');
+  const pom = join(project.dir, 'ottla.pom');
+  fs.writeFileSync(pom, text.replace(`<version>${VERSION}<`, `<version>${TEST_VERSION}<`));
+  const files = [`-Dfile=${jar}`, `-DpomFile=${pom}`];
+  await project.runOrThrow('mvn', [...BATCH, 'install:install-file', ...files], { env: QUICK });
+}
+
+const ownTests = (name: string, ...options: string[]): Case => ({
+  name,
+  run: () =>
+    inProject(undefined, async (project) => {
+      await built('jar');
+      const cwd = join(ROOT, 'packages/java');
+      const args = [...BATCH, ...options, 'test'];
+      const { stdout } = await project.runOrThrow('mvn', args, { cwd, env: WITH_NODE });
+      match(stdout, passed('([2-9]|[1-9]\\d+)'));
+    }),
+});
+
+/** A test that passes, but gets a line of advice from the broker. */
+const ADVICE_TEST = `import dev.ottla.*;
+@OttlaTest(topics = {"orders:2", "invoices"})
+class AdviceTest {
+  @org.junit.jupiter.api.Test void passes(Ottla kafka) {
+    kafka.produce("orders", NewMessage.of(java.util.Map.of("orderId", 1)));
+    kafka.messages("orders", new Where().value(java.util.Map.of("order_id", 1)));
+  }
+}`;
+const ADVICE = /^ottla: No message of orders matches/m;
+const addAdviceTest = ({ dir }: Project): void =>
+  fs.writeFileSync(join(dir, 'src/test/java/AdviceTest.java'), ADVICE_TEST);
+
+const withDownload: Case = {
+  name: 'the example for JUnit 6 downloads Node.js, and passes with Maven',
+  run: () =>
+    inProject(EXAMPLE, async (project) => {
+      await installJar(project);
+      const registry = await runOrThrow('npm', ['config', 'get', 'registry'], { cwd: ROOT });
+      const OTTLA_CACHE = join(project.dir, 'cache');
+      const env = { ...QUICK, OTTLA_CACHE, OTTLA_MIRROR: registry.stdout.trim() };
+      addAdviceTest(project);
+      const args = [...BATCH, WITH_JAR, 'test'];
+      const { stdout, stderr } = await project.runOrThrow('mvn', args, { env });
+      match(stdout, passed('4'));
+      match(stdout + stderr, ADVICE);
+      match(fs.readdirSync(OTTLA_CACHE).sort().join(' '), /^node-[\w.-]+ ottla-[0-9a-f]{16}$/);
+    }),
+};
+
+/** The dependency that brings Node.js, as a guide shows it. */
+function nodeDependency(guide: string): string {
+  const text = fs.readFileSync(join(ROOT, 'docs/guides', guide), 'utf8');
+  const [xml] = /<dependency>\s*<groupId>com\.microsoft.*?<\/dependency>/s.exec(text) ?? [];
+  ok(xml, `${guide} does not show the dependency`);
+  return xml;
+}
+
+const withOnlyMaven: Case = {
+  name: 'the example passes with JUnit 5.8, and offline with Node.js from a Maven repository',
+  isLong: true,
+  run: () =>
+    inProject(EXAMPLE, async (project) => {
+      await installJar(project);
+      const dependency = nodeDependency('junit.md');
+      equal(nodeDependency('spring-boot.md'), dependency);
+      replaceIn(join(project.dir, 'pom.xml'), '</dependencies>', `${dependency}</dependencies>`);
+      // This run also fills Maven's local repository.
+      const args = [...BATCH, WITH_JAR, '-Djunit.version=5.8.2', 'test'];
+      match((await project.runOrThrow('mvn', args, { env: WITH_NODE })).stdout, passed('3'));
+
+      const env = { ...QUICK, OTTLA_MIRROR: 'http://unreachable.invalid' };
+      const { stdout, stderr } = await project.runOrThrow('mvn', ['--offline', ...args], { env });
+      match(stdout, passed('3'));
+      doesNotMatch(stdout + stderr, /Downloading/);
+    }),
+};
+
+const withDuplicates: Case = {
+  name: 'under ottla exec, Maven duplicates records and shows how many',
+  isLong: true,
+  run: () =>
+    inProject(EXAMPLE, async (project) => {
+      await installJar(project);
+      const options = { env: WITH_NODE };
+      const test = (name: string) => [...BATCH, WITH_JAR, `-Dtest=BillingTest#${name}*`, 'test'];
+      const exec = [join(ROOT, 'dist/ottla.js'), 'exec', '--duplicate', 'orders', '--', 'mvn'];
+      const failed = await project.run(
+        process.execPath,
+        [...exec, ...test('aLostResponse')],
+        options,
+      );
+      match(failed.stdout, /aLostResponseCausesNoSecondInvoice.*FAILURE/);
+      match(failed.stdout + failed.stderr, /ottla: duplicated 1 record/);
+      equal(failed.exitCode, 1);
+
+      const underExec = [...exec, ...test('aBrokenOrder')];
+      const { stderr } = await project.runOrThrow(process.execPath, underExec, options);
+      match(stderr, /ottla: duplicated 1 record/);
+    }),
+};
+
+const withGradle: Case = {
+  name: 'the example for JUnit also passes with Gradle',
+  isLong: true,
+  run: () =>
+    inProject(EXAMPLE, async (project) => {
+      await installJar(project);
+      const args = ['--no-daemon', `-Pottla.version=${TEST_VERSION}`, 'test'];
+      addAdviceTest(project);
+      const { stdout, stderr } = await project.runOrThrow(GRADLE, args, { env: WITH_NODE });
+      match(stdout + stderr, ADVICE);
+      const report = join(project.dir, 'build/test-results/test/TEST-shop.BillingTest.xml');
+      match(fs.readFileSync(report, 'utf8'), /tests="3" skipped="0" failures="0" errors="0"/);
+    }),
+};
+
+export const parts = [
+  part(
+    needs('mvn'),
+    ownTests('the Java package passes its own tests and the shared scenarios'),
+    long(ownTests('Java checks a guarantee', '-Dtest=DeliveryCheck,SinkCheck')),
+    withDownload,
+    withOnlyMaven,
+    withDuplicates,
+  ),
+  part(missingGradle, withGradle),
+];
