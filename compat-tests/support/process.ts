@@ -26,6 +26,7 @@ export function run(
   const { input, timeoutMs = 120_000, env, cwd } = options;
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { env: { ...process.env, ...env }, cwd });
+    killOnExit(child);
     const stdout: Buffer[] = [];
     const stderr: Buffer[] = [];
     const timer = setTimeout(() => {

@@ -4,6 +4,7 @@ import { stopKafkaTools } from './apache-kafka';
 import { startOttla, takeCrashes, temporaryDir } from './ottla';
 import { sample } from './sample';
 import type { AnySuite, Counts, SharedBrokerSuite, SuiteOptions } from './suite';
+import { withTimeout } from './timeout';
 
 export interface Command {
   readonly suites: readonly AnySuite[];
@@ -151,7 +152,8 @@ class Run {
 
   async #test(suite: string, name: string, body: () => Promise<void>): Promise<void> {
     const startedAt = Date.now();
-    if (!(await this.guard(suite, body, name))) return;
+    const { rounds } = this.command.options;
+    if (!(await this.guard(suite, () => withTimeout(body(), rounds), name))) return;
     this.counts.passed++;
     this.say(`${suite}: ${name} (${Date.now() - startedAt} ms)`);
   }

@@ -35,7 +35,10 @@ export interface OwnBrokersSuite extends Suite<[options: SuiteOptions]> {
   readonly broker: 'own';
 }
 
-/** Tests that a client's own project has. The suite prints their results. */
+/**
+ * A suite that runs its tests itself, and prints their results. It must limit the time of each,
+ * with `withTimeout` or with the runner of a client's own tests.
+ */
 export interface ClientTestsSuite {
   readonly name: string;
   /** Its tests, if it knows them before they run. */

@@ -13,6 +13,7 @@ import { Server } from '../../compat-tests/support/process';
 import { findReadmeBlock } from '../../compat-tests/support/readme';
 import { runSuites } from '../../compat-tests/support/runner';
 import type { AnySuite, Counts, OwnBrokersSuite } from '../../compat-tests/support/suite';
+import { TEST_TIMEOUT_MS } from '../../compat-tests/support/timeout';
 import { ROOT } from '../support/root';
 import { skipOnWindows } from '../support/skip';
 
@@ -72,6 +73,22 @@ describe('npm run compat', () => {
     expect(await run([good, empty], false, 'typo')).toMatchObject(counts(0, 1, 0));
     expect(await run([good, empty, suite('b')], true, 'good')).toMatchObject(counts(1, 2, 0));
     expect(await run([good, empty, suite('b')], false, 'good')).toMatchObject(counts(1, 0, 0));
+  });
+
+  test('fails a test that hangs, and runs the next one', async () => {
+    const cases = [
+      { name: 'it hangs', run: () => new Promise<void>(() => undefined) },
+      { name: 'it passes', run: nothing },
+    ];
+    jest.useFakeTimers();
+    try {
+      const result = run([suite('node', { cases })], false);
+      await jest.advanceTimersByTimeAsync(TEST_TIMEOUT_MS);
+      const output = expect.stringContaining('FAILED it hangs\nThe test timed out');
+      expect(await result).toEqual({ ...counts(1, 1, 0), output });
+    } finally {
+      jest.useRealTimers();
+    }
   });
 
   test('prints one duration for each name of a suite', async () => {

@@ -7,6 +7,7 @@ import { inspect, isDeepStrictEqual } from 'node:util';
 import { PERMANENT_DIFFERENCES } from '../../../src/settings/differences';
 import { missingKafka } from '../../support/apache-kafka';
 import type { ClientTestsSuite } from '../../support/suite';
+import { withTimeout } from '../../support/timeout';
 import { CLAIMS } from './claims';
 import { closeConnections } from './client';
 import type { Claim, Probe } from './probe';
@@ -59,7 +60,7 @@ async function problemsOf(probe: Probe, target: Target, name: string): Promise<s
     kind === 'kafka' || (kind === 'strict' && !(probe.row in PERMANENT_DIFFERENCES));
   const expected = isAsKafka ? probe.kafka : probe.ottla;
   try {
-    const seen = await probe.observe(target, name);
+    const seen = await withTimeout(probe.observe(target, name));
     if (isDeepStrictEqual(seen, expected)) return [];
     return [`${kind}: expected ${inspect(expected)}, but saw ${inspect(seen)}`];
   } catch (error) {

@@ -2,6 +2,7 @@
 
 import { sample } from '../../support/sample';
 import type { ClientTestsSuite, SuiteOptions } from '../../support/suite';
+import { withTimeout } from '../../support/timeout';
 import { type Library, missingLibrary } from '../services/host';
 import { checkMistake, checkSnippet } from './checks';
 import type { Result } from './ordinary-tests';
@@ -86,7 +87,7 @@ export const suite: ClientTestsSuite = {
     async function work(): Promise<void> {
       for (const test of queue) {
         try {
-          print(`${test.name}: ${await test.run(options)}`);
+          print(`${test.name}: ${await withTimeout(test.run(options), options.runs)}`);
           counts.passed++;
         } catch (error) {
           print(`FAILED ${test.name}\n${error}`);

@@ -11,6 +11,7 @@ import { JestAssertionError } from 'expect';
 import { startBroker, startCluster } from '../../../src';
 import { sample } from '../../support/sample';
 import type { ClientTestsSuite } from '../../support/suite';
+import { withTimeout } from '../../support/timeout';
 import { Host, type Library, missingLibrary } from '../services/host';
 import { Invoicer, LONG_TIMEOUT, type Target, topicsOf } from './invoicer';
 import { FLAWS, type Flaw, USER_TESTS, type UserTest } from './user-tests';
@@ -148,7 +149,7 @@ async function run(
   const host = await Host.start(library);
   const verdicts = new Verdicts(library);
   try {
-    await runScenario(broker, host, verdicts);
+    await withTimeout(runScenario(broker, host, verdicts));
   } catch (error) {
     verdicts.failures.push(`the scenario did not finish: ${error}`);
   }

@@ -8,6 +8,7 @@ import { startBroker, startCluster } from '../../../src';
 import { temporaryDir } from '../../support/ottla';
 import { sample } from '../../support/sample';
 import { type ClientTestsSuite, unique } from '../../support/suite';
+import { withTimeout } from '../../support/timeout';
 import { HostPool, type Library, missingLibrary, type ServiceName } from '../services/host';
 import { type Setup, TESTS, type Test } from './cases';
 import { GROUP, LONG_TIMEOUT, type Outcome, type Result, type Target, TOPICS } from './scenarios';
@@ -95,7 +96,7 @@ async function runOnce(test: Test, setup: Setup, hosts: HostPool, dir: string): 
     await service.waitFor(/^started/);
     await broker.waitForGroup(GROUP, LONG_TIMEOUT);
     startedAt = Date.now();
-    result = await test.run(broker);
+    result = await withTimeout(test.run(broker));
   } catch (error) {
     result = { outcome: 'failed', message: String(error) };
   }

@@ -3,6 +3,7 @@ import { match } from 'node:assert/strict';
 import { join } from 'node:path';
 import { runOrThrow } from '../../support/process';
 import type { ClientTestsSuite, SuiteOptions } from '../../support/suite';
+import { withTimeout } from '../../support/timeout';
 import { QUIET_ENV, ROOT } from '../embed/project';
 import { HostPool, type Library, missingLibrary } from '../services/host';
 import { checkFramework, FRAMEWORKS } from './frameworks';
@@ -58,7 +59,7 @@ const selected = ({ only = '', includesLong }: SuiteOptions) =>
 async function passes(test: Test, hosts: HostPool, options: SuiteOptions): Promise<boolean> {
   const startedAt = Date.now();
   try {
-    await test.run(hosts, options);
+    await withTimeout(test.run(hosts, options), options.rounds);
   } catch (error) {
     print(`FAILED ${test.name}\n${error}`);
     return false;

@@ -5,6 +5,7 @@
 
 import { missingPostgres, type Postgres, startPostgres } from '../../support/postgres';
 import type { ClientTestsSuite, SuiteOptions } from '../../support/suite';
+import { withTimeout } from '../../support/timeout';
 import { HostPool, missingLibrary } from '../services/host';
 import { type Check, runCheck } from './check';
 import { crashAndRestart, expectRows } from './crashes';
@@ -34,7 +35,7 @@ const selectedBy =
 /** Prints the result, and returns whether the test has passed. */
 async function runTest(name: string, body: () => unknown): Promise<boolean> {
   try {
-    await body();
+    await withTimeout(body());
   } catch (error) {
     print(`FAILED ${name}\n${error}\n`);
     return false;
@@ -62,7 +63,7 @@ async function runChecks(options: SuiteOptions, postgres: Postgres): Promise<boo
   const work = async () => {
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
       try {
-        next.durationsMs.push(await runCheck(next.check, postgres, hosts));
+        next.durationsMs.push(await withTimeout(runCheck(next.check, postgres, hosts)));
       } catch (error) {
         print(`FAILED ${next.check.name}\n${error}\n`);
       }
