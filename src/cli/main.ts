@@ -1,5 +1,6 @@
 /** The command `ottla`. `launcher.ts` loads and calls it. */
 
+import { claimProcess } from '../base/own-process';
 import type { ImportYargs } from './commands';
 import { startCommand } from './commands/start';
 import { parseStart } from './commands/start-options';
@@ -10,6 +11,7 @@ import { reportFailure } from './shared/output';
 export { KAFKA_TOOLS };
 
 export async function main(args: readonly string[], importYargs: ImportYargs): Promise<void> {
+  claimProcess();
   try {
     await run(args, importYargs);
   } catch (error) {

@@ -4,6 +4,7 @@
  * second one helps only while the first is busy with a long task, which must not delay all others.
  */
 import type { Worker } from 'node:worker_threads';
+import { isOwnProcess } from '../../base/own-process';
 import { errorMessage } from '../../base/system-error';
 import type { Clock, Offload, OffloadTask, Requester, Timer } from '../platform';
 import { childEnvironment, unwrapMessages } from '../process/child-isolation';
@@ -116,6 +117,7 @@ class NodeOffload implements Offload {
       return new threads.Worker(entry, {
         env: childEnvironment(),
         execArgv: [...execArgv],
+        workerData: { isOwnProcess: isOwnProcess() },
         resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
       });
     } catch (cause) {

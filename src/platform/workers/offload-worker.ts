@@ -1,6 +1,7 @@
 /** The part of offloading that runs in a worker thread or a worker process. */
-import { parentPort, Worker } from 'node:worker_threads';
+import { parentPort, Worker, workerData } from 'node:worker_threads';
 import { invariant } from '../../base/invariant';
+import { claimProcess } from '../../base/own-process';
 import type { OffloadTask } from '../platform';
 import type { Envelope } from '../process/child-isolation';
 
@@ -54,9 +55,11 @@ export function serveOffload(tasks: Tasks, { rareTasks, cleanUp }: Options = {})
     }
   }
   if (parentPort !== null) {
+    if (workerData?.isOwnProcess) claimProcess();
     parentPort.on('message', (request) => parentPort?.postMessage(wrap(runTask(request))));
     return;
   }
+  claimProcess();
   isServingParentProcess = true;
   process.on('message', (request) => process.send?.(wrap(runTask(request as OffloadRequest))));
   const watchdog = new Worker(EXIT_WITH_PARENT, { eval: true, execArgv: [] });

@@ -1,9 +1,11 @@
 /**
  * Frees the buffers that decompression leaves behind. V8 lets 32 MiB or more of them pile up on
  * each thread, so a small request with many compressed batches would take that much memory.
+ * An embedded broker accepts that, because the heap and V8's flags belong to its host program.
  */
 import type * as V8 from 'node:v8';
 import type * as Vm from 'node:vm';
+import { isOwnProcess } from '../../../base/own-process';
 
 /** `minor` collects young objects. `major` collects all, and is too slow for the main thread. */
 type Collection = 'minor' | 'major';
@@ -26,9 +28,9 @@ export function trackGarbage(bytes: number): void {
   garbageBytes += bytes;
 }
 
-/** Collects the garbage of this thread, if enough has accumulated. */
+/** Collects the garbage of this thread, if enough has accumulated and the process is ottla's. */
 export function collectIfDue(type: Collection): void {
-  if (garbageBytes < MAX_GARBAGE_BYTES) return;
+  if (garbageBytes < MAX_GARBAGE_BYTES || !isOwnProcess()) return;
   garbageBytes = 0;
   collector ??= loadCollector();
   // Node.js 20 treats `{ type: 'major' }` as a request to collect only the young objects.
@@ -43,12 +45,12 @@ export function collectIfDue(type: Collection): void {
 function loadCollector(): Collector | undefined {
   const { setFlagsFromString }: typeof V8 = require('node:v8');
   const { runInNewContext }: typeof Vm = require('node:vm');
-  const exposed = (): Collector | undefined => runInNewContext('globalThis.gc');
-  // The host program of an embedded broker may have set the flag itself, and must keep it.
-  const ofProgram = exposed();
-  if (ofProgram !== undefined) return ofProgram;
+  const findCollector = (): Collector | undefined => runInNewContext('globalThis.gc');
+  // If the user has started Node.js with the flag, it must stay set.
+  const existing = findCollector();
+  if (existing !== undefined) return existing;
   setFlagsFromString('--expose-gc');
-  const loaded = exposed();
+  const loaded = findCollector();
   setFlagsFromString('--no-expose-gc');
   return loaded;
 }

@@ -1,8 +1,13 @@
 /** The early collection of decompressed buffers. */
+
 import { setImmediate } from 'node:timers/promises';
+import v8 from 'node:v8';
+import vm from 'node:vm';
+import { claimProcess } from '../../../../src/base/own-process';
 import { collectIfDue, trackGarbage } from '../../../../src/protocol/records/compression/garbage';
 
 test('a major collection frees a buffer that has outlived the minor ones', async () => {
+  claimProcess();
   const collect = (type: 'minor' | 'major') => {
     trackGarbage(2 ** 30);
     collectIfDue(type);
@@ -15,4 +20,16 @@ test('a major collection frees a buffer that has outlived the minor ones', async
   await setImmediate();
   collect('major');
   expect(reference.deref()).toBeUndefined();
+});
+
+test('an embedded broker neither sets a flag of V8 nor looks for its collector', () => {
+  const setFlags = jest.spyOn(v8, 'setFlagsFromString');
+  const createContext = jest.spyOn(vm, 'runInNewContext');
+  jest.isolateModules(() => {
+    const embedded = require('../../../../src/protocol/records/compression/garbage');
+    embedded.trackGarbage(2 ** 30);
+    embedded.collectIfDue('major');
+  });
+  expect(setFlags).not.toHaveBeenCalled();
+  expect(createContext).not.toHaveBeenCalled();
 });
