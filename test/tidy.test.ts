@@ -104,9 +104,8 @@ describe('sources', () => {
 
   test('use private parts of Node.js only in one file', () => {
     const others = sourcesExcept('platform/node-internals.ts');
-    // These belong to the packages cross-spawn and Jest.
+    // This one belongs to Jest.
     expect(others.flatMap(privateUses)).toEqual([
-      'src/cli/windows-command.ts _parse',
       'src/testing/runners/jest/state.ts getOwnPropertySymbols',
     ]);
   });

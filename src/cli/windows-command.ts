@@ -1,36 +1,51 @@
 /** Starts and kills the command of `ottla exec` on Windows, where `npm` is a batch file. */
 import { type ChildProcess, type SpawnOptions, spawn, spawnSync } from 'node:child_process';
+import { delimiter } from 'node:path';
 import { ExitError, USAGE } from './shared/output';
 
-interface CrossSpawn {
-  spawn(program: string, args: readonly string[], options: SpawnOptions): ChildProcess;
-  _parse(program: string, args: readonly string[], options: SpawnOptions): Plan;
+/** The part of the package `which` that ottla uses. cross-spawn finds programs with it too. */
+interface Which {
+  sync(program: string, options: WhichOptions): string | null;
 }
 
-/** How cross-spawn would run a program. The arguments are verbatim if it needs cmd.exe. */
-interface Plan {
-  readonly file: string | undefined;
-  readonly options: SpawnOptions;
+interface WhichOptions {
+  readonly path: string | undefined;
+  /** The extensions to try, like the variable PATHEXT, which is the default. */
+  readonly pathExt?: string;
+  readonly nothrow: true;
 }
+
+/** Windows starts these files directly. Any other file may need cmd.exe. */
+const EXECUTABLE_FILE = /\.(exe|com)$/i;
 
 /** Like `spawn`, but also finds and runs batch files. Throws ExitError for an unsafe argument. */
 export function spawnOnWindows(
   program: string,
   args: readonly string[],
-  options: SpawnOptions,
+  options: Pick<SpawnOptions, 'stdio' | 'env'>,
 ): ChildProcess {
-  const crossSpawn: CrossSpawn = require('cross-spawn');
-  const plan = crossSpawn._parse(program, args, options);
+  const file = findProgram(program, options.env ?? process.env);
   // This fails with ENOENT, as on other systems. cross-spawn would fall back to cmd.exe.
-  if (plan.file === undefined) return spawn(program, args, options);
-  if (plan.options.windowsVerbatimArguments === true && !isSafeForBatchFile(args)) {
+  if (file === null) return spawn(program, args, options);
+  if (!EXECUTABLE_FILE.test(file) && !isSafeForBatchFile(args)) {
     throw new ExitError(
       USAGE,
       `ottla: cmd.exe runs ${program}, and would misread a line break, or one of & | < > ^ after ` +
         'a double quote. Put such arguments into a script, or run the program with `node`.',
     );
   }
-  return crossSpawn.spawn(program, args, options);
+  const crossSpawn: typeof spawn = require('cross-spawn');
+  return crossSpawn(program, args, options);
+}
+
+/** Returns the file that cross-spawn will run for `program`, or null if there is none. */
+function findProgram(program: string, env: NodeJS.ProcessEnv): string | null {
+  const which: Which = require('which');
+  // Windows ignores the case of a variable's name, but a copy of the environment does not.
+  const pathVariables = Object.keys(env).filter((name) => name.toUpperCase() === 'PATH');
+  const options: WhichOptions = { path: env[pathVariables.at(-1) ?? 'PATH'], nothrow: true };
+  // A script with a shebang needs none of the extensions in PATHEXT.
+  return which.sync(program, options) ?? which.sync(program, { ...options, pathExt: delimiter });
 }
 
 /**

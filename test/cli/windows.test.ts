@@ -1,7 +1,7 @@
 /** The parts of the command that exist for Windows. `npm run compat -- windows` runs them there. */
 import { writeFileSync } from 'node:fs';
 import { readProperties, writeProperties } from '../../src/cli/shared/properties-file';
-import { isSafeForBatchFile } from '../../src/cli/windows-command';
+import { isSafeForBatchFile, spawnOnWindows } from '../../src/cli/windows-command';
 import { Sandbox } from './command';
 
 describe('a properties file', () => {
@@ -62,4 +62,15 @@ test.each([
   [['one\ntwo'], false],
 ])('whether the arguments %j are safe for a batch file: %s', (args, isSafe) => {
   expect(isSafeForBatchFile(args)).toBe(isSafe);
+});
+
+test.each(['build.cmd', 'build.BAT', 'build.exe.cmd'])('%s gets no unsafe argument', (program) => {
+  const sandbox = new Sandbox();
+  try {
+    writeFileSync(sandbox.path(program), '', { mode: 0o755 });
+    const env = { Path: sandbox.path('.') };
+    expect(() => spawnOnWindows(program, ['a"&calc'], { env })).toThrow('would misread');
+  } finally {
+    sandbox.end();
+  }
 });
