@@ -5,6 +5,7 @@
 const { buildSync } = require('esbuild');
 const fs = require('node:fs');
 const { dirname, join, posix, resolve } = require('node:path');
+const lockFile = require('../package-lock.json');
 const manifest = require('../package.json');
 const { thirdPartyLicenses } = require('./package-licenses');
 
@@ -67,11 +68,24 @@ function manifestsAbove(path) {
   return [`${dir}/package.json`, ...manifestsAbove(dir)].filter(exists);
 }
 
+/** Throws if an installed package differs from the lock file, which has the tested versions. */
+function requireLockedVersions() {
+  for (const [dir, { version }] of Object.entries(lockFile.packages)) {
+    // The lock file also lists ottla itself, and the builds for other systems.
+    if (dir === '' || !exists(`${dir}/package.json`)) continue;
+    const installed = require(join(root, dir, 'package.json')).version;
+    if (installed !== version) {
+      throw new Error(`${dir} is ${installed}, but the lock file has ${version}. Run \`npm ci\`.`);
+    }
+  }
+}
+
 /**
  * Replaces `dir`. Without `hasAddOns`, the result is the same on all systems and runs on all.
  * With it, the result is for this system only.
  */
 function writeFiles(dir, { hasAddOns }) {
+  requireLockedVersions();
   const bundles = filesIn('dist').filter((path) =>
     /^dist\/(ottla|(command|offload-worker)(\..+)?)\.js$/.test(path),
   );

@@ -221,19 +221,30 @@ describe('the package', () => {
     readonly hasInstallScript?: boolean;
     readonly resolved?: string;
   }
+  const EXACT_VERSION = /^\d+\.\d+\.\d+$/;
   const manifest = JSON.parse(read('package.json')) as Manifest;
   const { packages } = JSON.parse(read('package-lock.json')) as {
     readonly packages: Readonly<Record<string, Locked>>;
   };
 
-  test('has exact versions of its dependencies', () => {
-    const all = {
-      ...manifest.dependencies,
-      ...manifest.devDependencies,
-      ...manifest.optionalDependencies,
-    };
-    const loose = Object.entries(all).filter(([, version]) => !/^\d+\.\d+\.\d+$/.test(version));
-    expect(loose).toEqual([]);
+  test('has exact versions of compiled dependencies, and caret ranges for all others', () => {
+    const dependencies = { ...manifest.dependencies, ...manifest.optionalDependencies };
+    const entries = Object.entries(dependencies).filter(([, range]) => !range.startsWith('^'));
+    const exact = expect.stringMatching(EXACT_VERSION);
+    expect(Object.fromEntries(entries)).toEqual({
+      '@bokuweb/zstd-wasm': exact,
+      '@node-rs/crc32': exact,
+      '@toondepauw/node-zstd': exact,
+      'ffi-rs': exact,
+      'fs-native-extensions': exact,
+      'lz4-napi': exact,
+      snappy: exact,
+    });
+  });
+
+  test('has exact versions of its development tools', () => {
+    const entries = Object.entries(manifest.devDependencies);
+    expect(entries.filter(([, version]) => !EXACT_VERSION.test(version))).toEqual([]);
   });
 
   test('has no script about which npm warns when it installs the tarball', () => {
