@@ -179,6 +179,12 @@ test('tests skip only through test/support/skip.ts, which asks for the reason', 
   expect(skipping).toEqual(['test/support/skip.ts']);
 });
 
+test('workflows name actions by a hash, because the owner of a tag can move it', () => {
+  const workflows = filesBelow('.github/workflows').map(read).join('');
+  const actions = workflows.match(/(?<=uses: )[^.].*/g);
+  expect(actions?.filter((action) => !/@[0-9a-f]{40} # v\d/.test(action))).toEqual([]);
+});
+
 test('every API of Kafka has a handler', () => {
   const served = new Set(handlers.map(({ api }) => api.name));
   expect(APIS.map(({ name }) => name).filter((name) => !served.has(name))).toEqual([]);
