@@ -1,6 +1,6 @@
 /** The wheel: the example for pytest, and the tests of packages/python. */
-import { equal, match, ok } from 'node:assert';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { equal, match } from 'node:assert';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheDir, installOnce } from '../../support/cache';
 import { runOrThrow } from '../../support/process';
@@ -55,23 +55,6 @@ const ownTests = (name: string, ...subjects: string[]): Case => ({
     }),
 });
 
-const uninstall: Case = {
-  name: 'after a run of pytest, pip uninstall leaves nothing that can be imported',
-  run: () =>
-    inProject('examples/pytest', async (project) => {
-      const own = await install();
-      const env = { PYTHONDONTWRITEBYTECODE: undefined, OTTLA_WAIT_TIMEOUT: '60000' };
-      await project.runOrThrow(own, ['-m', 'pytest', 'test_orders.py'], { env });
-      const files = readdirSync(join(own, '../../lib'), { recursive: true, encoding: 'utf8' });
-      const hasCodeCache = files.some((name) => name.endsWith('.cache'));
-      ok(hasCodeCache, 'The broker has not written its code cache.');
-      await runOrThrow('python3', [...PIP, '--python', own, 'uninstall', '--yes', 'ottla'], SLOW);
-      for (const name of ['ottla', 'ottla.libs', 'pytest_ottla']) {
-        match((await project.run(own, ['-c', `import ${name}`])).stderr, /ModuleNotFoundError/);
-      }
-    }),
-};
-
 export const parts = [
   part(
     missingPython,
@@ -92,7 +75,6 @@ export const parts = [
     },
     ownTests('the helpers for Python pass their tests and the scenarios', 'helpers', 'scenarios'),
     ownTests('a broker of Python starts, fails and ends as it should', 'process'),
-    uninstall,
     long(ownTests('the plugin for pytest works in projects, with xdist and under exec', 'plugin')),
     long(ownTests('Python has the common options, also with xdist and under exec', 'options')),
     long(ownTests('Python checks a guarantee', 'delivery', 'sink')),

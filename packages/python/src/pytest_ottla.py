@@ -6,9 +6,7 @@ import inspect
 import json
 import os
 import re
-import sys
 from contextlib import ExitStack, suppress
-from importlib.machinery import ModuleSpec, PathFinder
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Generator, Iterator, Sequence
 
@@ -32,22 +30,6 @@ _OPTIONS = {
 }
 # pytest 7 replaces a default of None with an empty value, but an empty list has a meaning.
 _UNSET = object()
-
-
-class _WithoutAssertionRewriting:
-    """Finds ottla's modules before pytest does, which would save its own .pyc files for them.
-
-    `pip uninstall` leaves such files and their directory, so `import ottla` would still succeed.
-    pytest writes them even for a module that opts out of the rewriting in its docstring.
-    """
-
-    def find_spec(
-        self, name: str, path: Sequence[str] | None = None, target: object = None
-    ) -> ModuleSpec | None:
-        return PathFinder.find_spec(name, path) if name.partition(".")[0] == "ottla" else None
-
-
-sys.meta_path.insert(0, _WithoutAssertionRewriting())
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
