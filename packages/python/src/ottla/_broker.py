@@ -411,7 +411,7 @@ class Broker:
         _must_not_block("check_guarantee")
         options = _check_options(outputs, dead_letters, fail_for, timeout)
         options.update(group=group, guarantee=guarantee, client_id=client_id)
-        return Check(self, produce, sink, is_async=False).run_blocking(options)
+        return Check(produce, sink, self._call).run_blocking(options)
 
     def redeliver(self, group: str, *, timeout: Seconds = None) -> None:
         """Redelivers what the group received in this test, and waits until it commits again.
@@ -772,7 +772,7 @@ class AsyncHelpers:
         """As in `Broker`, but your functions run in the event loop, and can be async."""
         options = _check_options(outputs, dead_letters, fail_for, timeout)
         options.update(group=group, guarantee=guarantee, client_id=client_id)
-        check = Check(self._broker, produce, sink, is_async=True)
+        check = Check(produce, sink, self._broker._call, self._call)
         return self._expect_await("check_guarantee", lambda: check.run(options))
 
     _call = _awaitable(Broker._call)

@@ -4,13 +4,10 @@ from __future__ import annotations
 
 import inspect
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Awaitable, Callable
+from typing import Any, Awaitable, Callable
 
 from ._errors import ArgumentError
 from ._types import GuaranteeReport, result
-
-if TYPE_CHECKING:
-    from ._broker import Broker
 
 __tracebackhide__ = True
 Undo = Callable[[], object]
@@ -39,15 +36,24 @@ class Check:
     """Calls the functions in the test's own thread, to which a database connection may be bound."""
 
     def __init__(
-        self, broker: Broker, produce: Callable[[int], object], sink: Sink | None, *, is_async: bool
+        self,
+        produce: Callable[[int], object],
+        sink: Sink | None,
+        call: Callable[..., Any],
+        call_async: Callable[..., Awaitable[Any]] | None = None,
     ) -> None:
+        """`call` sends a request to the control port. `call_async` does that in an event loop."""
         if sink is not None and not isinstance(sink, Sink):
             raise ArgumentError(f"sink must be an ottla.Sink, not {sink!r:.100}.")
-        self._broker, self._produce, self._sink, self._is_async = broker, produce, sink, is_async
+        self._produce = produce
+        self._sink = sink
+        self._call = call
+        self._call_async = call_async
+        self._is_async = call_async is not None
         self._pending_undo: Undo | None = None
 
     def run_blocking(self, options: dict[str, Any]) -> GuaranteeReport:
-        """Without `is_async`, `run()` never suspends, so it needs no event loop."""
+        """Without `call_async`, `run()` never suspends, so it needs no event loop."""
         try:
             self.run(options).send(None)
         except StopIteration as end:
@@ -98,7 +104,7 @@ class Check:
         try:
             await self._undo()
         finally:
-            self._broker._call("continueCheck", id=id, cancel=True)
+            self._call("continueCheck", id=id, cancel=True)
 
     async def _undo(self) -> None:
         undo, self._pending_undo = self._pending_undo, None
@@ -107,9 +113,9 @@ class Check:
             await (_despite_cancellation(undoing) if self._is_async else undoing)
 
     async def _request(self, method: str, **fields: object) -> Any:
-        if self._is_async:
-            return await self._broker.aio._call(method, **fields)
-        return self._broker._call(method, **fields)
+        if self._call_async is not None:
+            return await self._call_async(method, **fields)
+        return self._call(method, **fields)
 
     async def _resolve(self, name: str, outcome: object) -> Any:
         if not inspect.isawaitable(outcome):
