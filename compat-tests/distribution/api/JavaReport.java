@@ -73,7 +73,7 @@ public record JavaReport(CompilationUnitTree unit, String source, SourcePosition
     }
 
     private String quote(int start, int end) {
-        return source.substring(start, end).replaceAll("\\s+", " ").replace("@Override ", "").strip();
+        return source.substring(start, end).replaceAll("\\s+", " ").replace("( ", "(").replace("@Override ", "").strip();
     }
 
     private int start(Tree tree) { return (int) positions.getStartPosition(unit, tree); }

@@ -18,8 +18,8 @@ const PACKAGES = [
   'pytest-xdist==3.9.0',
 ];
 const libraries = cacheDir(`python-${PACKAGES.map((one) => one.split('==')[1]).join('-')}`);
-const PIP = ['-m', 'pip', '--quiet', '--disable-pip-version-check'];
-const SLOW = { timeoutMs: 600_000 };
+export const PIP = ['-m', 'pip', '--quiet', '--disable-pip-version-check'];
+export const SLOW = { timeoutMs: 600_000 };
 
 export const missingPython = async (): Promise<string | undefined> =>
   (await missingPip()) ??

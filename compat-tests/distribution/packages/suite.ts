@@ -6,8 +6,10 @@ import { parts as java } from './java';
 import { parts as python } from './python';
 import { parts as quarkus } from './quarkus';
 import { parts as spring } from './spring';
+import { parts as style } from './style';
 
 export const suites: readonly OwnBrokersSuite[] = [
+  style,
   contents,
   archive,
   python,

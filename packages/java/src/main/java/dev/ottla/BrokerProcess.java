@@ -22,13 +22,13 @@ import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 
 /**
- * {@code ottla start --test} as a child process. It exits when its standard input is closed, which
- * the system does even if this JVM is killed. So it needs no shutdown hook, and is still there for
- * the hooks that stop its clients.
+ * {@code ottla start --test} as a child process. It exits when its standard input is closed, which the system does even
+ * if this JVM is killed. So it needs no shutdown hook, and is still there for the hooks that stop its clients.
  */
 final class BrokerProcess {
     /** Build tools capture System.err, and Gradle does not show it by default. They do show this stream. */
     static final PrintStream UNCAPTURED_ERR = new PrintStream(new FileOutputStream(FileDescriptor.err), true);
+
     private static final int KEPT_LINES = 100;
     private static List<String> command;
 
@@ -36,15 +36,18 @@ final class BrokerProcess {
     private final ConcurrentLinkedDeque<String> log = new ConcurrentLinkedDeque<>();
     /** Null if the output ends without that line. */
     private final CompletableFuture<String> readyLine = new CompletableFuture<>();
+
     private final CompletableFuture<Void> endOfOutput = new CompletableFuture<>();
     private volatile boolean isStopped;
 
-    private BrokerProcess(List<String> flags, Map<String, Object> options, Map<String, Object> defaults) throws IOException {
+    private BrokerProcess(List<String> flags, Map<String, Object> options, Map<String, Object> defaults)
+            throws IOException {
         var arguments = new ArrayList<>(command());
         arguments.addAll(flags);
         var allDefaults = new HashMap<>(defaults);
         if (Log.LOGGER.isLoggable(DEBUG)) allDefaults.put("logLevel", "debug");
-        var variables = Map.of("OTTLA_OPTIONS", toAsciiJson(options), "OTTLA_DEFAULT_OPTIONS", toAsciiJson(allDefaults));
+        var variables =
+                Map.of("OTTLA_OPTIONS", toAsciiJson(options), "OTTLA_DEFAULT_OPTIONS", toAsciiJson(allDefaults));
         process = NodeJs.launch(arguments, variables);
         var reader = new Thread(this::readOutput, "ottla-" + process.pid());
         reader.setDaemon(true);
@@ -75,9 +78,14 @@ final class BrokerProcess {
             var ready = JsonParser.parseString(line).getAsJsonObject();
             if (!ready.get("ready").getAsBoolean()) {
                 broker.stop();
-                throw new IllegalStateException("ottla cannot start. " + ready.get("error").getAsString());
+                throw new IllegalStateException(
+                        "ottla cannot start. " + ready.get("error").getAsString());
             }
-            var control = new Control(ready.get("controlUrl").getAsString(), ready.get("controlToken").getAsString(), broker, ready);
+            var control = new Control(
+                    ready.get("controlUrl").getAsString(),
+                    ready.get("controlToken").getAsString(),
+                    broker,
+                    ready);
             return new Ottla(control, null);
         } catch (IOException error) {
             throw new IllegalStateException("ottla cannot start. " + error.getMessage(), error);
@@ -104,11 +112,16 @@ final class BrokerProcess {
         return command;
     }
 
-    /** The system property with this name, or else its environment variable: OTTLA_NODE for ottla.node. Empty means null. */
+    /**
+     * The system property with this name, or else its environment variable: OTTLA_NODE for ottla.node. Empty means
+     * null.
+     */
     static String setting(String name) {
         String variable = name.toUpperCase(Locale.ROOT).replace('.', '_');
         return Stream.of(System.getProperty(name), System.getenv(name), System.getenv(variable))
-                .filter(value -> value != null && !value.isEmpty()).findFirst().orElse(null);
+                .filter(value -> value != null && !value.isEmpty())
+                .findFirst()
+                .orElse(null);
     }
 
     private void readOutput() {
@@ -141,8 +154,11 @@ final class BrokerProcess {
     /** For error messages. Waits briefly for the exit code and the log of an exiting process. */
     String describe() {
         if (isStopped) return "The broker has been closed.";
-        CompletableFuture.allOf(process.onExit(), endOfOutput).completeOnTimeout(null, 2, SECONDS).join();
-        String state = process.isAlive() ? "Its process is running." : "It exited with code " + process.exitValue() + ".";
+        CompletableFuture.allOf(process.onExit(), endOfOutput)
+                .completeOnTimeout(null, 2, SECONDS)
+                .join();
+        String state =
+                process.isAlive() ? "Its process is running." : "It exited with code " + process.exitValue() + ".";
         return state + (log.isEmpty() ? " Its log is empty." : " Its log ends with:\n" + String.join("\n", log));
     }
 
@@ -151,7 +167,9 @@ final class BrokerProcess {
         try {
             process.getOutputStream().close();
             // The broker's last lines must be printed before the JVM exits.
-            CompletableFuture.allOf(process.onExit(), endOfOutput).completeOnTimeout(null, 10, SECONDS).join();
+            CompletableFuture.allOf(process.onExit(), endOfOutput)
+                    .completeOnTimeout(null, 10, SECONDS)
+                    .join();
         } catch (IOException error) {
             throw new UncheckedIOException(error);
         } finally {

@@ -22,8 +22,8 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
 /**
- * Directories that are filled once, and then shared by all builds of a user. A checksum finds what a
- * power loss, a killed build or a cleanup tool has corrupted, so nothing needs a lock or an fsync.
+ * Directories that are filled once, and then shared by all builds of a user. A checksum finds what a power loss, a
+ * killed build or a cleanup tool has corrupted, so nothing needs a lock or an fsync.
  */
 final class Cache {
     interface Filler {
@@ -33,6 +33,7 @@ final class Cache {
     private static final String CHECKSUM = "checksum";
     /** Brokers save V8's compiled code next to their files, and check it themselves. */
     private static final String CODE_CACHE = ".cache";
+
     private static final String ADVICE =
             "To use another cache, set ottla.cache or OTTLA_CACHE to a directory that only you can write to.";
 
@@ -50,7 +51,8 @@ final class Cache {
         Path ofUser = Path.of(Objects.requireNonNullElse(ofSystem, settings.apply("user.home") + "/.cache"), "ottla");
         if (ofUser.isAbsolute()) roots.add(ofUser);
         Path project = Path.of(settings.apply("user.dir"));
-        roots.add(project.resolve(Files.exists(project.resolve("pom.xml")) ? "target" : "build").resolve("ottla-cache"));
+        roots.add(project.resolve(Files.exists(project.resolve("pom.xml")) ? "target" : "build")
+                .resolve("ottla-cache"));
         if (!NodeJs.IS_WINDOWS) roots.add(Path.of(settings.apply("java.io.tmpdir"), "ottla-cache-" + trust.userId));
     }
 
@@ -100,7 +102,8 @@ final class Cache {
             Files.writeString(checksum, checksum(fresh));
             install(fresh, directory);
         } catch (IOException error) {
-            throw new IOException("Cannot write to " + directory + ": " + error + "\nDelete that directory. " + ADVICE, error);
+            throw new IOException(
+                    "Cannot write to " + directory + ": " + error + "\nDelete that directory. " + ADVICE, error);
         }
     }
 
@@ -118,13 +121,16 @@ final class Cache {
         return Long.toHexString(checksum(directory, "", new byte[1 << 16]));
     }
 
-    /** Covers the names, the contents and whether files are executable, in any order. Also checks who can change them. */
+    /**
+     * Covers the names, the contents and whether files are executable, in any order. Also checks who can change them.
+     */
     private long checksum(Path path, String name, byte[] buffer) throws IOException {
         Kind kind = trust.checkContent(path);
         if (kind == Kind.DIRECTORY) {
             long sum = 0;
             for (String child : namesIn(path)) {
-                if (!child.endsWith(CODE_CACHE)) sum += checksum(path.resolve(child), name.concat("/").concat(child), buffer);
+                if (!child.endsWith(CODE_CACHE))
+                    sum += checksum(path.resolve(child), name.concat("/").concat(child), buffer);
             }
             return sum;
         }
@@ -149,8 +155,8 @@ final class Cache {
     }
 
     /**
-     * Running brokers load files later, and other builds may do the same repair. So this renames single
-     * files into place, and never touches an intact one.
+     * Running brokers load files later, and other builds may do the same repair. So this renames single files into
+     * place, and never touches an intact one.
      */
     private void install(Path fresh, Path target) throws IOException {
         if (Files.isDirectory(fresh)) {
@@ -171,8 +177,10 @@ final class Cache {
     }
 
     private boolean isSameContent(Path fresh, Path target) throws IOException {
-        return Files.isRegularFile(target, NOFOLLOW_LINKS) && trust.checkContent(target) == trust.checkContent(fresh)
-                && Files.isReadable(target) && Files.mismatch(fresh, target) == -1;
+        return Files.isRegularFile(target, NOFOLLOW_LINKS)
+                && trust.checkContent(target) == trust.checkContent(fresh)
+                && Files.isReadable(target)
+                && Files.mismatch(fresh, target) == -1;
     }
 
     private static void unzip(Path directory) throws IOException {

@@ -56,7 +56,9 @@ final class Check {
     }
 
     private void keepUndo(String name, AutoCloseable undo) {
-        if (undo == null) throw new IllegalArgumentException("The sink's " + name + " must return an AutoCloseable that undoes it, not null.");
+        if (undo == null)
+            throw new IllegalArgumentException(
+                    "The sink's " + name + " must return an AutoCloseable that undoes it, not null.");
         pendingUndo = undo;
     }
 

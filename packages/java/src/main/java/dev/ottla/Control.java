@@ -19,11 +19,21 @@ final class Control {
     /** How much longer than its own timeout a method may take before we give up on the broker. */
     private static final int GRACE_PERIOD_MS = 60_000;
     /** These continue as long as a service makes progress, for example with its second deliveries. */
-    private static final Set<String> WITHOUT_TIMEOUT = Set.of("messages", "waitForMessages", "expectMessages", "waitForIdle",
-            "prepareAssertion", "checkFaults", "redeliver", "rebalance", "startCheck", "continueCheck");
+    private static final Set<String> WITHOUT_TIMEOUT = Set.of(
+            "messages",
+            "waitForMessages",
+            "expectMessages",
+            "waitForIdle",
+            "prepareAssertion",
+            "checkFaults",
+            "redeliver",
+            "rebalance",
+            "startCheck",
+            "continueCheck");
 
     /** Null if another process started the broker. */
     final BrokerProcess process;
+
     final Info info;
     private final String url;
     private final String token;
@@ -51,17 +61,24 @@ final class Control {
                 String body = stream == null ? "" : new String(stream.readAllBytes(), UTF_8);
                 if (status == 200) return JsonParser.parseString(body);
                 String error = body.startsWith("{\"error\":")
-                        ? JsonParser.parseString(body).getAsJsonObject().get("error").getAsString() : body;
+                        ? JsonParser.parseString(body)
+                                .getAsJsonObject()
+                                .get("error")
+                                .getAsString()
+                        : body;
                 switch (status) {
                     case 400, 413 -> throw new IllegalArgumentException(error);
                     case 401 -> throw new IllegalArgumentException(url + " rejected the token.");
                     case 409, 504 -> throw new AssertionError(Wording.inJava(method, error));
-                    default -> throw new IllegalStateException(method + ": " + url + " returned HTTP " + status + ". " + error);
+                    default ->
+                        throw new IllegalStateException(
+                                method + ": " + url + " returned HTTP " + status + ". " + error);
                 }
             }
         } catch (IOException error) {
             String state = process == null ? "" : " " + process.describe();
-            throw new IllegalStateException(method + ": ottla does not respond at " + url + " (" + error + ")." + state, error);
+            throw new IllegalStateException(
+                    method + ": ottla does not respond at " + url + " (" + error + ")." + state, error);
         }
     }
 
@@ -70,7 +87,8 @@ final class Control {
         var http = (HttpURLConnection) URI.create(url + "/" + method).toURL().openConnection(Proxy.NO_PROXY);
         long waits = (info == null ? 0 : info.waitTimeout()) + millis(arguments, "timeout");
         http.setConnectTimeout(GRACE_PERIOD_MS);
-        http.setReadTimeout(WITHOUT_TIMEOUT.contains(method) ? 0 : (int) Math.min(waits + GRACE_PERIOD_MS, Integer.MAX_VALUE));
+        http.setReadTimeout(
+                WITHOUT_TIMEOUT.contains(method) ? 0 : (int) Math.min(waits + GRACE_PERIOD_MS, Integer.MAX_VALUE));
         http.setRequestProperty("Authorization", "Bearer " + token);
         // Without a fixed length, Java silently repeats a POST whose connection breaks. Since it now
         // repeats nothing, it must not reuse a connection that the broker may be closing.

@@ -41,7 +41,8 @@ final class Download {
 
     private Endpoint inRegistry(String path) throws IOException {
         String mirror = settings.apply("ottla.mirror");
-        String url = mirror != null ? mirror : Objects.requireNonNullElse(npm.get("registry"), "https://registry.npmjs.org");
+        String url =
+                mirror != null ? mirror : Objects.requireNonNullElse(npm.get("registry"), "https://registry.npmjs.org");
         String source = mirror != null ? "ottla.mirror or OTTLA_MIRROR" : "npm's registry";
         return Endpoint.parse(url.strip().replaceAll("/+$", "") + "/" + path, source);
     }

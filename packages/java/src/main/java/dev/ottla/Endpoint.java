@@ -37,7 +37,8 @@ record Endpoint(URL url, String login) implements Serializable {
     private static String decodeLogin(String text) {
         if (text == null) return null;
         // URLDecoder would reject a lone %, and take + for a space.
-        String login = URLDecoder.decode(text.replaceAll("%(?!\\p{XDigit}{2})", "%25").replace("+", "%2B"), UTF_8);
+        String login =
+                URLDecoder.decode(text.replaceAll("%(?!\\p{XDigit}{2})", "%25").replace("+", "%2B"), UTF_8);
         return login.contains(":") ? login : login + ":";
     }
 
@@ -50,7 +51,11 @@ record Endpoint(URL url, String login) implements Serializable {
         return url.getProtocol() + "://" + host + (port() == url.getDefaultPort() ? "" : ":" + port());
     }
 
-    /** The result is safe to log. Some registries have a token in the path, and redirects often have one in the query. */
+    /**
+     * The result is safe to log. Some registries have a token in the path, and redirects often have one in the query.
+     */
     @Override
-    public String toString() { return origin(); }
+    public String toString() {
+        return origin();
+    }
 }

@@ -13,8 +13,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
 /**
- * We run what the cache contains, so only this user and root may be able to change it, or the path
- * to it. On Windows nothing is checked, because the default directory is private by its ACL.
+ * We run what the cache contains, so only this user and root may be able to change it, or the path to it. On Windows
+ * nothing is checked, because the default directory is private by its ACL.
  */
 final class FileTrust {
     /** The message is a sentence that names the file and the fix. */
@@ -24,7 +24,12 @@ final class FileTrust {
         }
     }
 
-    enum Kind { DIRECTORY, EXECUTABLE, FILE, OTHER }
+    enum Kind {
+        DIRECTORY,
+        EXECUTABLE,
+        FILE,
+        OTHER
+    }
 
     private static final int FILE_TYPE = 0170000;
     private static final int DIRECTORY = 0040000;
@@ -60,7 +65,8 @@ final class FileTrust {
         // In a sticky directory such as /tmp, others cannot replace our files.
         boolean isOpen = (mode & OTHERS_WRITE) != 0 || (mode & GROUP_WRITE) != 0 && !hasPrivateGroup(path);
         if (isOpen && (mode & STICKY) == 0) {
-            throw new UntrustedException("Other users can write to " + path + ". Run chmod go-w on it, and delete the cache.");
+            throw new UntrustedException(
+                    "Other users can write to " + path + ". Run chmod go-w on it, and delete the cache.");
         }
         return path.normalize();
     }
@@ -96,7 +102,8 @@ final class FileTrust {
         var attributes = Files.readAttributes(path, "unix:uid,mode", NOFOLLOW_LINKS);
         int owner = (int) attributes.get("uid");
         if (owner == userId || owner == 0 || owner == rootId) return (int) attributes.get("mode");
-        throw new UntrustedException(path + " belongs to another user (id " + owner + "). Each user needs a separate cache.");
+        throw new UntrustedException(
+                path + " belongs to another user (id " + owner + "). Each user needs a separate cache.");
     }
 
     /** Many systems give each user a group of the same name, and let it write all new directories. */

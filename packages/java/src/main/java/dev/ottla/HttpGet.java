@@ -20,8 +20,8 @@ import javax.net.ssl.SSLHandshakeException;
 /**
  * One request, whose response is saved in a file. {@code authorization} and {@code proxy} can be null.
  *
- * <p>By default, the JDK refuses Basic authentication at a proxy for HTTPS. The property that allows it applies to the whole
- * JVM, and is read only once. So a request that has a login for its proxy runs in a child JVM.
+ * <p>By default, the JDK refuses Basic authentication at a proxy for HTTPS. The property that allows it applies to the
+ * whole JVM, and is read only once. So a request that has a login for its proxy runs in a child JVM.
  */
 record HttpGet(Endpoint target, String authorization, Endpoint proxy, File file) implements Serializable {
     private static final int TIMEOUT_MS = 30_000;
@@ -54,7 +54,8 @@ record HttpGet(Endpoint target, String authorization, Endpoint proxy, File file)
             return new Result(null, error + ". Add your company's certificate to the JVM's trust store.");
         } catch (IOException error) {
             // Java reports a refused tunnel only in the message. Some proxies answer a wrong password with 401.
-            return new Result(null, error + "." + (error.toString().matches(".*Proxy returns .* 40[17].*") ? advice(407) : ""));
+            return new Result(
+                    null, error + "." + (error.toString().matches(".*Proxy returns .* 40[17].*") ? advice(407) : ""));
         } finally {
             http.disconnect();
         }
@@ -66,7 +67,8 @@ record HttpGet(Endpoint target, String authorization, Endpoint proxy, File file)
             var address = InetSocketAddress.createUnresolved(proxy.url().getHost(), proxy.port());
             return (HttpURLConnection) url.openConnection(new Proxy(Proxy.Type.HTTP, address));
         }
-        // Unless NO_PROXY has overruled the JVM's HTTP proxy, the JVM may still choose a SOCKS proxy or that of the system.
+        // Unless NO_PROXY has overruled the JVM's HTTP proxy, the JVM may still choose a SOCKS proxy or that of the
+        // system.
         boolean isOverruled = System.getProperty(url.getProtocol() + ".proxyHost") != null;
         return (HttpURLConnection) (isOverruled ? url.openConnection(Proxy.NO_PROXY) : url.openConnection());
     }
@@ -110,7 +112,11 @@ record HttpGet(Endpoint target, String authorization, Endpoint proxy, File file)
 
     private static Path ownJar() throws IOException {
         try {
-            return Path.of(HttpGet.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+            return Path.of(HttpGet.class
+                    .getProtectionDomain()
+                    .getCodeSource()
+                    .getLocation()
+                    .toURI());
         } catch (URISyntaxException error) {
             throw new IOException(error);
         }
@@ -121,7 +127,8 @@ record HttpGet(Endpoint target, String authorization, Endpoint proxy, File file)
         var input = new ObjectInputStream(System.in);
         System.getProperties().putAll((Properties) input.readObject());
         System.setProperty("jdk.http.auth.tunneling.disabledSchemes", "");
-        // npm uses Basic, so that is what the login is for. Java would spend its only attempt on NTLM if a proxy offers both.
+        // npm uses Basic, so that is what the login is for. Java would spend its only attempt on NTLM if a proxy offers
+        // both.
         System.getProperties().putIfAbsent("http.auth.preference", "Basic");
         var request = (HttpGet) input.readObject();
         Authenticator.setDefault(new ProxyLogin(request.proxy.login()));
@@ -135,7 +142,9 @@ record HttpGet(Endpoint target, String authorization, Endpoint proxy, File file)
         private final String[] userAndPassword;
         private boolean isUsed;
 
-        ProxyLogin(String login) { userAndPassword = login.split(":", 2); }
+        ProxyLogin(String login) {
+            userAndPassword = login.split(":", 2);
+        }
 
         @Override
         protected PasswordAuthentication getPasswordAuthentication() {

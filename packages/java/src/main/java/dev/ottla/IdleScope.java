@@ -8,17 +8,25 @@ import java.util.function.Supplier;
  * @param <T> the subclass
  */
 public abstract class IdleScope<T extends IdleScope<T>> extends Options<T> {
-    IdleScope(Supplier<T> create) { super(create); }
+    IdleScope(Supplier<T> create) {
+        super(create);
+    }
 
     /**
      * Waits only for these groups, even if they are not running, instead of those that the broker names. They must
      * exist. Without arguments, it turns the wait off.
      */
-    public T groups(String... groups) { return with("groups", groups); }
+    public T groups(String... groups) {
+        return with("groups", groups);
+    }
 
     /** Does not wait for these groups, in addition to those that the broker ignores. A name can contain {@code *}. */
-    public T ignoreGroups(String... groups) { return with("ignoreGroups", groups); }
+    public T ignoreGroups(String... groups) {
+        return with("ignoreGroups", groups);
+    }
 
     /** The same for the records of these topics. */
-    public T ignoreTopics(String... topics) { return with("ignoreTopics", topics); }
+    public T ignoreTopics(String... topics) {
+        return with("ignoreTopics", topics);
+    }
 }

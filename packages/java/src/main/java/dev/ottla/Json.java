@@ -43,7 +43,8 @@ final class Json {
     static JsonElement tree(Object value) {
         // Gson would write {}, which as a filter matches every object.
         if (value != null && value.getClass().isSynthetic()) {
-            throw new IllegalArgumentException("A lambda is not a value. To filter with it, use new Where().matching(...).");
+            throw new IllegalArgumentException(
+                    "A lambda is not a value. To filter with it, use new Where().matching(...).");
         }
         try {
             // The control API takes durations in milliseconds.
@@ -52,7 +53,8 @@ final class Json {
             if (value != null && tree.isJsonNull()) throw new JsonIOException("Use a record or a Map.");
             return tree;
         } catch (JsonIOException error) {
-            throw new IllegalArgumentException("Cannot write " + value.getClass() + " as JSON. " + error.getMessage(), error);
+            throw new IllegalArgumentException(
+                    "Cannot write " + value.getClass() + " as JSON. " + error.getMessage(), error);
         }
     }
 
@@ -62,9 +64,17 @@ final class Json {
                 .setStrictness(Strictness.STRICT)
                 .setObjectToNumberStrategy(reader -> exactNumber(reader.nextString()))
                 .registerTypeHierarchyAdapter(Options.class, Json.<Options<?>>writer(options -> options.fields))
-                .registerTypeAdapter(byte[].class, Json.<byte[]>writer(bytes -> object("$base64", Base64.getEncoder().encodeToString(bytes))))
-                .registerTypeAdapter(byte[].class, reader(json -> Base64.getDecoder().decode(
-                        (json.isJsonObject() ? json.getAsJsonObject().get("$base64") : json).getAsString())));
+                .registerTypeAdapter(
+                        byte[].class,
+                        Json.<byte[]>writer(
+                                bytes -> object("$base64", Base64.getEncoder().encodeToString(bytes))))
+                .registerTypeAdapter(
+                        byte[].class,
+                        reader(json -> Base64.getDecoder()
+                                .decode((json.isJsonObject()
+                                                ? json.getAsJsonObject().get("$base64")
+                                                : json)
+                                        .getAsString())));
         asText(gson, Instant.class, Instant::parse);
         asText(gson, LocalDate.class, LocalDate::parse);
         asText(gson, LocalTime.class, LocalTime::parse);

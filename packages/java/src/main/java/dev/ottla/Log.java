@@ -32,7 +32,9 @@ final class Log {
 
     private static JsonObject parse(String line) {
         try {
-            return line.startsWith("{\"level\":\"") ? JsonParser.parseString(line).getAsJsonObject() : null;
+            return line.startsWith("{\"level\":\"")
+                    ? JsonParser.parseString(line).getAsJsonObject()
+                    : null;
         } catch (JsonParseException truncated) {
             // The broker was killed in the middle of the line.
             return null;

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A message in a topic. A missing key and the value of a tombstone are null in each form. A method
- * throws an {@link AssertionError} if the bytes do not have the form that it returns.
+ * A message in a topic. A missing key and the value of a tombstone are null in each form. A method throws an
+ * {@link AssertionError} if the bytes do not have the form that it returns.
  */
 public final class Message {
     private final JsonObject fields;
@@ -22,41 +22,61 @@ public final class Message {
     }
 
     /** The partition that has the message. */
-    public int partition() { return fields.get("partition").getAsInt(); }
+    public int partition() {
+        return fields.get("partition").getAsInt();
+    }
 
     /** The offset in that partition. */
-    public long offset() { return fields.get("offset").getAsLong(); }
+    public long offset() {
+        return fields.get("offset").getAsLong();
+    }
 
     /** The timestamp, to the millisecond. */
-    public Instant timestamp() { return Instant.ofEpochMilli(fields.get("timestamp").getAsLong()); }
+    public Instant timestamp() {
+        return Instant.ofEpochMilli(fields.get("timestamp").getAsLong());
+    }
 
     /** The bytes of the key. */
-    public byte[] key() { return bytes(fields.get("key")); }
+    public byte[] key() {
+        return bytes(fields.get("key"));
+    }
 
     /** The key as UTF-8. */
-    public String keyText() { return text("key", fields.get("key")); }
+    public String keyText() {
+        return text("key", fields.get("key"));
+    }
 
     /** The key as {@link #valueAs} reads the value. */
-    public <T> T keyAs(Class<T> type) { return parse("key", type); }
+    public <T> T keyAs(Class<T> type) {
+        return parse("key", type);
+    }
 
     /** The bytes of the value. */
-    public byte[] value() { return bytes(fields.get("value")); }
+    public byte[] value() {
+        return bytes(fields.get("value"));
+    }
 
     /** The value as UTF-8. */
-    public String valueText() { return text("value", fields.get("value")); }
+    public String valueText() {
+        return text("value", fields.get("value"));
+    }
 
     /**
-     * The JSON of the value, or the fields of its schema, as a record or another class. Fields that
-     * the class lacks are ignored, and those that the message lacks are null, 0 or false.
+     * The JSON of the value, or the fields of its schema, as a record or another class. Fields that the class lacks are
+     * ignored, and those that the message lacks are null, 0 or false.
      */
-    public <T> T valueAs(Class<T> type) { return parse("value", type); }
+    public <T> T valueAs(Class<T> type) {
+        return parse("value", type);
+    }
 
     /**
-     * The same as a map. Integers are Long, or BigInteger if they need more bits, and all others
-     * BigDecimal. The decimals and times of a schema are strings, and its bytes are {"$base64": "…"}.
+     * The same as a map. Integers are Long, or BigInteger if they need more bits, and all others BigDecimal. The
+     * decimals and times of a schema are strings, and its bytes are {"$base64": "…"}.
      */
     @SuppressWarnings("unchecked")
-    public Map<String, Object> valueFields() { return parse("value", Map.class); }
+    public Map<String, Object> valueFields() {
+        return parse("value", Map.class);
+    }
 
     /** The last value of a header as UTF-8, or null if the message has none. */
     public String header(String name) {
@@ -74,7 +94,9 @@ public final class Message {
     }
 
     @Override
-    public String toString() { return fields.toString(); }
+    public String toString() {
+        return fields.toString();
+    }
 
     private List<JsonElement> headerValues(String name) {
         var found = fields.getAsJsonObject("headers").get(name);
@@ -83,7 +105,9 @@ public final class Message {
     }
 
     private static byte[] bytes(JsonElement content) {
-        return content.isJsonPrimitive() ? content.getAsString().getBytes(UTF_8) : Json.VALUES.fromJson(content, byte[].class);
+        return content.isJsonPrimitive()
+                ? content.getAsString().getBytes(UTF_8)
+                : Json.VALUES.fromJson(content, byte[].class);
     }
 
     private String text(String part, JsonElement content) {
@@ -94,17 +118,21 @@ public final class Message {
     private <T> T parse(String part, Class<T> type) {
         var decoded = fields.has("decoded") ? fields.getAsJsonObject("decoded").getAsJsonObject(part) : null;
         if (decoded != null && decoded.has("problem")) {
-            throw new AssertionError("The " + part + " cannot be decoded. " + decoded.get("problem").getAsString());
+            throw new AssertionError("The " + part + " cannot be decoded. "
+                    + decoded.get("problem").getAsString());
         }
         String json = text(part, decoded == null ? fields.get(part) : decoded.get("json"));
         try {
             // Gson would return null, which stands for a tombstone.
             if (json != null && json.isBlank()) throw new JsonParseException("The content is empty.");
             // It would also take a list of pairs, or an empty list, for a map.
-            if (json != null && type == Map.class && json.strip().startsWith("[")) throw new JsonParseException("The content is a JSON array.");
+            if (json != null && type == Map.class && json.strip().startsWith("["))
+                throw new JsonParseException("The content is a JSON array.");
             return Json.VALUES.fromJson(json, type);
         } catch (RuntimeException error) {
-            throw new AssertionError("Cannot read the " + part + " as " + type.getName() + " in " + this + ": " + error.getMessage(), error);
+            throw new AssertionError(
+                    "Cannot read the " + part + " as " + type.getName() + " in " + this + ": " + error.getMessage(),
+                    error);
         }
     }
 }

@@ -9,7 +9,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** One call of a helper that reads messages. The broker cannot run a predicate, so with one the waiting happens here. */
+/**
+ * One call of a helper that reads messages. The broker cannot run a predicate, so with one the waiting happens here.
+ */
 final class MessageReader {
     private static final int POLL_INTERVAL_MS = 25;
     private static final int DEFAULT_DURING_MS = 500;
@@ -72,8 +74,9 @@ final class MessageReader {
             var found = matching(candidates);
             if (found.size() >= count) return found;
             if (isLast) {
-                throw new AssertionError(call + " timed out after " + timeoutMs() + " ms: the predicate matches " + found.size()
-                        + " of " + candidates.size() + " messages. The last messages are:" + lastLines(candidates) + likelyCauses());
+                throw new AssertionError(call + " timed out after " + timeoutMs() + " ms: the predicate matches "
+                        + found.size() + " of " + candidates.size() + " messages. The last messages are:"
+                        + lastLines(candidates) + likelyCauses());
             }
             sleep(POLL_INTERVAL_MS);
         }
@@ -104,7 +107,8 @@ final class MessageReader {
     }
 
     private static AssertionError wrongCount(int count, List<Message> found) {
-        return new AssertionError("Expected " + count + " matching messages, but found " + found.size() + ":" + lastLines(found));
+        return new AssertionError(
+                "Expected " + count + " matching messages, but found " + found.size() + ":" + lastLines(found));
     }
 
     private static String lastLines(List<Message> messages) {
@@ -130,18 +134,23 @@ final class MessageReader {
 
     private List<Message> read(String method, JsonObject body) {
         var messages = control.call(method, body).getAsJsonArray().asList();
-        return messages.stream().map(json -> new Message(json.getAsJsonObject())).toList();
+        return messages.stream()
+                .map(json -> new Message(json.getAsJsonObject()))
+                .toList();
     }
 
     private List<Message> matching(List<Message> messages) {
-        return predicate == null ? messages : messages.stream().filter(this::matches).toList();
+        return predicate == null
+                ? messages
+                : messages.stream().filter(this::matches).toList();
     }
 
     private boolean matches(Message message) {
         try {
             return predicate.test(message);
         } catch (RuntimeException error) {
-            throw new AssertionError("The predicate threw " + error + " for this message:" + lastLines(List.of(message)), error);
+            throw new AssertionError(
+                    "The predicate threw " + error + " for this message:" + lastLines(List.of(message)), error);
         }
     }
 

@@ -18,7 +18,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** npm's configuration. The variables npm_config_* override the project's .npmrc, then the user's, then the global one. */
+/**
+ * npm's configuration. The variables npm_config_* override the project's .npmrc, then the user's, then the global one.
+ */
 final class NpmConfig {
     private static final Pattern ENTRY = Pattern.compile("([^#;=]+?)\\s*=\\s*(.*)");
     private static final Pattern QUOTED = Pattern.compile("([\"'])(.*)\\1\\s*([#;].*)?");
@@ -59,13 +61,17 @@ final class NpmConfig {
         String value = lookUp(key);
         if (value == null) return null;
         var unset = VARIABLE.matcher(value);
-        if (unset.find()) throw new IOException("Set the variable " + unset.group(1) + ", which npm's " + key + " refers to.");
+        if (unset.find())
+            throw new IOException("Set the variable " + unset.group(1) + ", which npm's " + key + " refers to.");
         return value;
     }
 
-    /** The Authorization header, or null. Of keys like //host/path/:_authToken, the one with the longest path counts. */
+    /**
+     * The Authorization header, or null. Of keys like //host/path/:_authToken, the one with the longest path counts.
+     */
     String authorization(Endpoint target) throws IOException {
-        String scope = target.origin().replaceFirst("^https?:", "") + target.url().getPath();
+        String scope =
+                target.origin().replaceFirst("^https?:", "") + target.url().getPath();
         // Each step removes the last slash or the last name.
         for (; !scope.equals("//"); scope = scope.replaceFirst("(/|[^/]+)$", "")) {
             String token = credential(scope + ":_authToken");
@@ -98,7 +104,8 @@ final class NpmConfig {
         var unset = VARIABLE.matcher(value);
         // `base64` wraps its lines. Java would reject such a header with a message that quotes it.
         if (!unset.find()) return value.replaceAll("\\R", "");
-        Log.LOGGER.log(WARNING, "Skipping credentials in .npmrc, because the variable " + unset.group(1) + " is not set.");
+        Log.LOGGER.log(
+                WARNING, "Skipping credentials in .npmrc, because the variable " + unset.group(1) + " is not set.");
         return null;
     }
 
@@ -119,7 +126,11 @@ final class NpmConfig {
 
     /** The most important file comes first. */
     private List<Path> files() throws IOException {
-        var homes = Stream.of("HOME", "user.home").map(settings).filter(Objects::nonNull).map(Path::of).toList();
+        var homes = Stream.of("HOME", "user.home")
+                .map(settings)
+                .filter(Objects::nonNull)
+                .map(Path::of)
+                .toList();
         Path module = Path.of(settings.apply("user.dir"));
         var files = new ArrayList<>(List.of(module.resolve(".npmrc")));
         // Tests run in the directory of their module, but the file is often in the root of the project.
@@ -144,7 +155,8 @@ final class NpmConfig {
 
     /** Returns the target if the command is a symbolic link, and null if there is no such command. */
     private Path findOnPath(String command) throws IOException {
-        for (String directory : Objects.requireNonNullElse(settings.apply("PATH"), "").split(File.pathSeparator)) {
+        for (String directory :
+                Objects.requireNonNullElse(settings.apply("PATH"), "").split(File.pathSeparator)) {
             var file = new File(directory, command);
             if (file.isFile()) return file.toPath().toRealPath();
         }
@@ -156,13 +168,16 @@ final class NpmConfig {
         String value = lookUp(key);
         if (value == null) return null;
         if (!value.startsWith("~/")) return Path.of(value);
-        return Path.of(Objects.requireNonNullElse(settings.apply("HOME"), settings.apply("user.home")), value.substring(2));
+        return Path.of(
+                Objects.requireNonNullElse(settings.apply("HOME"), settings.apply("user.home")), value.substring(2));
     }
 
     private Map<String, String> read(Path file) throws IOException {
         var found = new HashMap<String, String>();
         // Editors on Windows may start the file with a byte order mark.
-        for (String line : new String(Files.readAllBytes(file), UTF_8).replace("\uFEFF", "").split("\\R")) {
+        for (String line : new String(Files.readAllBytes(file), UTF_8)
+                .replace("\uFEFF", "")
+                .split("\\R")) {
             // npm does not use the entries of a section, and a section ends only at the next one.
             if (line.matches("\\[[^]]*]\\s*")) break;
             var entry = ENTRY.matcher(line.strip());
@@ -179,6 +194,8 @@ final class NpmConfig {
     private static String unquote(String text) {
         var quoted = QUOTED.matcher(text);
         if (quoted.matches()) return quoted.group(2);
-        return text.replaceFirst("(?<!\\\\)[#;].*", "").replaceAll("\\\\([#;\\\\])", "$1").strip();
+        return text.replaceFirst("(?<!\\\\)[#;].*", "")
+                .replaceAll("\\\\([#;\\\\])", "$1")
+                .strip();
     }
 }

@@ -46,5 +46,7 @@ public abstract class Options<T extends Options<T>> {
     }
 
     @Override
-    public String toString() { return fields.toString(); }
+    public String toString() {
+        return fields.toString();
+    }
 }

@@ -18,12 +18,12 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * A Kafka-compatible broker for tests, with its helpers. Get one from {@link OttlaTest}, {@link
- * #builder()} or {@link #connect(String, String)}. Several threads can use it at once.
+ * A Kafka-compatible broker for tests, with its helpers. Get one from {@link OttlaTest}, {@link #builder()} or
+ * {@link #connect(String, String)}. Several threads can use it at once.
  *
- * <p>A helper throws an {@link AssertionError} with the broker's explanation if it fails or times
- * out, an {@link IllegalArgumentException} if an argument is invalid, and an {@link
- * IllegalStateException} if the broker does not respond.
+ * <p>A helper throws an {@link AssertionError} with the broker's explanation if it fails or times out, an
+ * {@link IllegalArgumentException} if an argument is invalid, and an {@link IllegalStateException} if the broker does
+ * not respond.
  */
 public final class Ottla implements AutoCloseable {
     private final Control control;
@@ -51,25 +51,33 @@ public final class Ottla implements AutoCloseable {
     }
 
     /**
-     * The same broker with another timeout: {@code kafka.withTimeout(ofSeconds(30)).waitForIdle()}.
-     * The default is the option {@link OttlaBuilder#waitTimeout}. It is 45
-     * seconds for {@link #redeliver}, {@link #rebalance} and each step of {@link #checkGuarantee}.
+     * The same broker with another timeout: {@code kafka.withTimeout(ofSeconds(30)).waitForIdle()}. The default is the
+     * option {@link OttlaBuilder#waitTimeout}. It is 45 seconds for {@link #redeliver}, {@link #rebalance} and each
+     * step of {@link #checkGuarantee}.
      */
     public Ottla withTimeout(Duration timeout) {
         return new Ottla(control, timeout);
     }
 
     /** The addresses, the version and the credentials of the broker. */
-    public Info info() { return control.info; }
+    public Info info() {
+        return control.info;
+    }
 
     /** The value for a client's {@code bootstrap.servers}. */
-    public String bootstrapServers() { return info().bootstrapServers(); }
+    public String bootstrapServers() {
+        return info().bootstrapServers();
+    }
 
     /** The URL of the schema registry, or null if there is none. */
-    public String registryUrl() { return info().registryUrl(); }
+    public String registryUrl() {
+        return info().registryUrl();
+    }
 
     /** Environment variables for a child process, such as KAFKA_BOOTSTRAP_SERVERS. */
-    public Map<String, String> env() { return info().env(); }
+    public Map<String, String> env() {
+        return info().env();
+    }
 
     /**
      * The settings that Kafka's Java clients need: {@code bootstrap.servers} and, with the options {@code users} and
@@ -83,8 +91,10 @@ public final class Ottla implements AutoCloseable {
         String user = env().get("KAFKA_SASL_USERNAME");
         if (user != null) {
             properties.put("sasl.mechanism", "PLAIN");
-            properties.put("sasl.jaas.config", "org.apache.kafka.common.security.plain.PlainLoginModule required"
-                    + " username=" + quote(user) + " password=" + quote(env().get("KAFKA_SASL_PASSWORD")) + ";");
+            properties.put(
+                    "sasl.jaas.config",
+                    "org.apache.kafka.common.security.plain.PlainLoginModule required" + " username=" + quote(user)
+                            + " password=" + quote(env().get("KAFKA_SASL_PASSWORD")) + ";");
         }
         String certificate = env().get("KAFKA_SSL_CA_LOCATION");
         if (certificate != null) {
@@ -119,13 +129,18 @@ public final class Ottla implements AutoCloseable {
     }
 
     /** The same with a schema for the values and one for the keys. Each of them can be null. */
-    public List<Position> produce(String topic, List<NewMessage> messages, SchemaChoice schema, SchemaChoice keySchema) {
+    public List<Position> produce(
+            String topic, List<NewMessage> messages, SchemaChoice schema, SchemaChoice keySchema) {
         var arguments = timed("topic", topic, "messages", messages, "schema", schema, "keySchema", keySchema);
         return list(Position.class, "produce", arguments);
     }
 
     /** The language of a schema. */
-    public enum SchemaType { AVRO, PROTOBUF, JSON }
+    public enum SchemaType {
+        AVRO,
+        PROTOBUF,
+        JSON
+    }
 
     /**
      * Another schema that a schema uses.
@@ -172,12 +187,16 @@ public final class Ottla implements AutoCloseable {
         return waitForMessages(topic, count, new Where().matching(predicate));
     }
 
-    /** Expects exactly {@code count} messages, which can be 0, once the service is idle. It watches for at least 500 ms. */
+    /**
+     * Expects exactly {@code count} messages, which can be 0, once the service is idle. It watches for at least 500 ms.
+     */
     public List<Message> expectMessages(String topic, int count) {
         return expectMessages(topic, count, new Where());
     }
 
-    /** The same for the messages that match. {@code where} can also change the 500 ms, and which groups must be idle. */
+    /**
+     * The same for the messages that match. {@code where} can also change the 500 ms, and which groups must be idle.
+     */
     public List<Message> expectMessages(String topic, int count, Where where) {
         return reader(topic, where).expect(count);
     }
@@ -204,8 +223,8 @@ public final class Ottla implements AutoCloseable {
 
     /**
      * Waits until these groups (by default those that the broker names, or else all running groups) have committed all
-     * their records. Call it before you check an effect outside Kafka.
-     * It fails if the test's messages have reached no topic of the groups.
+     * their records. Call it before you check an effect outside Kafka. It fails if the test's messages have reached no
+     * topic of the groups.
      */
     public void waitForIdle(String... groups) {
         waitForIdle(groups.length == 0 ? new Idle() : new Idle().groups(groups));
@@ -216,7 +235,9 @@ public final class Ottla implements AutoCloseable {
         control.call("waitForIdle", options.addTo(timed()));
     }
 
-    /** Explains why the consumers of a group receive nothing, as far as the broker has evidence. Null means all groups. */
+    /**
+     * Explains why the consumers of a group receive nothing, as far as the broker has evidence. Null means all groups.
+     */
     public List<Explanation> explain(String group) {
         return list(Explanation.class, "explain", timed("group", group));
     }
@@ -233,30 +254,43 @@ public final class Ottla implements AutoCloseable {
 
     /** Makes requests of clients fail. */
     public InjectedFault inject(Fault fault) {
-        return new InjectedFault(control.call("inject", fault.fields).getAsJsonObject().get("id").getAsInt());
+        return new InjectedFault(
+                control.call("inject", fault.fields).getAsJsonObject().get("id").getAsInt());
     }
 
     /** What {@link Ottla#inject} returns. */
     public final class InjectedFault {
         private final int id;
 
-        private InjectedFault(int id) { this.id = id; }
+        private InjectedFault(int id) {
+            this.id = id;
+        }
 
         /** Its id in {@link Ottla#faults()}. */
-        public int id() { return id; }
+        public int id() {
+            return id;
+        }
 
         /** How many requests it has hit. */
-        public int hits() { return one(Integer.class, "faultHits", Json.object("id", id)); }
+        public int hits() {
+            return one(Integer.class, "faultHits", Json.object("id", id));
+        }
 
         /** Ends the fault, and sends the responses that it delays. */
-        public void remove() { control.call("removeFaults", Json.object("id", id)); }
+        public void remove() {
+            control.call("removeFaults", Json.object("id", id));
+        }
     }
 
     /** The history of fault hits, oldest first. */
-    public List<FaultEvent> faults() { return list(FaultEvent.class, "faults", Json.object()); }
+    public List<FaultEvent> faults() {
+        return list(FaultEvent.class, "faults", Json.object());
+    }
 
     /** Removes all faults. */
-    public void removeFaults() { control.call("removeFaults", Json.object()); }
+    public void removeFaults() {
+        control.call("removeFaults", Json.object());
+    }
 
     /** Writes the input for {@link #checkGuarantee}. */
     @FunctionalInterface
@@ -282,28 +316,35 @@ public final class Ottla implements AutoCloseable {
     }
 
     /**
-     * Redelivers the records that a group has received in this test, and waits until it commits them again.
-     * If it has received nothing yet, this applies to the rest of the test, which fails if nothing is
-     * redelivered. For transactions and share groups, call it before you produce the input.
+     * Redelivers the records that a group has received in this test, and waits until it commits them again. If it has
+     * received nothing yet, this applies to the rest of the test, which fails if nothing is redelivered. For
+     * transactions and share groups, call it before you produce the input.
      */
-    public void redeliver(String group) { control.call("redeliver", timed("group", group)); }
+    public void redeliver(String group) {
+        control.call("redeliver", timed("group", group));
+    }
 
     /**
-     * Makes matching requests of clients wait without any effect. Later requests of the same connection wait
-     * behind them. A hold counts as a fault, so a test fails if it never hits a request.
+     * Makes matching requests of clients wait without any effect. Later requests of the same connection wait behind
+     * them. A hold counts as a fault, so a test fails if it never hits a request.
      */
     public Hold hold(HoldFilter filter) {
-        return new Hold(control.call("hold", filter.fields).getAsJsonObject().get("id").getAsInt());
+        return new Hold(
+                control.call("hold", filter.fields).getAsJsonObject().get("id").getAsInt());
     }
 
     /** The requests that {@link Ottla#hold} holds. Closing it releases them. */
     public final class Hold implements AutoCloseable {
         private final int id;
 
-        private Hold(int id) { this.id = id; }
+        private Hold(int id) {
+            this.id = id;
+        }
 
         /** Waits until {@code count} requests have been held, and returns all of them. */
-        public List<Request> waitForRequests(int count) { return waitForRequests(count, timeout); }
+        public List<Request> waitForRequests(int count) {
+            return waitForRequests(count, timeout);
+        }
 
         /** The same with another timeout. */
         public List<Request> waitForRequests(int count, Duration timeout) {
@@ -311,17 +352,27 @@ public final class Ottla implements AutoCloseable {
         }
 
         /** Lets the requests take effect, and ends the hold. It is idempotent. */
-        public void release() { control.call("release", Json.object("id", id)); }
+        public void release() {
+            control.call("release", Json.object("id", id));
+        }
 
         /** Closes their connections, as if the requests had never arrived, and ends the hold. */
-        public void drop() { control.call("release", Json.object("id", id, "drop", true)); }
+        public void drop() {
+            control.call("release", Json.object("id", id, "drop", true));
+        }
 
         @Override
-        public void close() { release(); }
+        public void close() {
+            release();
+        }
     }
 
-    /** Expires the session of each member, and waits until they have rejoined. They continue at the committed offsets. */
-    public Group rebalance(String group) { return rebalance(group, true); }
+    /**
+     * Expires the session of each member, and waits until they have rejoined. They continue at the committed offsets.
+     */
+    public Group rebalance(String group) {
+        return rebalance(group, true);
+    }
 
     /** Without {@code wait}, it returns as soon as the sessions have ended. Use that if a hold blocks a member. */
     public Group rebalance(String group, boolean wait) {
@@ -329,8 +380,8 @@ public final class Ottla implements AutoCloseable {
     }
 
     /**
-     * Gives a partition another leader, and returns its node id. A single broker stays the leader,
-     * but sends each open connection the error that a move causes.
+     * Gives a partition another leader, and returns its node id. A single broker stays the leader, but sends each open
+     * connection the error that a move causes.
      */
     public int moveLeader(String topic, int partition) {
         return one(Integer.class, "moveLeader", timed("topic", topic, "partition", partition));
@@ -356,28 +407,41 @@ public final class Ottla implements AutoCloseable {
         SUBJECTS
     }
 
-    /** Waits for idle, empties all topics, and undoes faults, outages and changed settings. Clients can keep running. */
-    public void reset(Delete... delete) { reset(null, delete); }
+    /**
+     * Waits for idle, empties all topics, and undoes faults, outages and changed settings. Clients can keep running.
+     */
+    public void reset(Delete... delete) {
+        reset(null, delete);
+    }
 
     /** The same, but it gives up waiting after {@code quietPeriod} without a commit or a write, instead of 1 second. */
     public void reset(Duration quietPeriod, Delete... delete) {
         var parts = List.of(delete);
         Object topics = parts.contains(Delete.TOPICS) ? true : parts.contains(Delete.NEW_TOPICS) ? "new" : false;
         boolean subjects = parts.contains(Delete.SUBJECTS);
-        control.call("reset", Json.object("deleteTopics", topics, "deleteSubjects", subjects, "quietPeriod", quietPeriod));
+        control.call(
+                "reset", Json.object("deleteTopics", topics, "deleteSubjects", subjects, "quietPeriod", quietPeriod));
     }
 
     /** Unlike {@link Delete#SUBJECTS}, this does not fail with an external registry, which it leaves unchanged. */
-    void resetForReuse() { control.call("reset", Json.object("deleteTopics", true, "deleteSubjects", "own")); }
+    void resetForReuse() {
+        control.call("reset", Json.object("deleteTopics", true, "deleteSubjects", "own"));
+    }
 
     /** Saves the messages, offsets and topics for {@link #restore}. */
-    public Snapshot snapshot() { return one(Snapshot.class, "snapshot", Json.object()); }
+    public Snapshot snapshot() {
+        return one(Snapshot.class, "snapshot", Json.object());
+    }
 
     /** Restores a snapshot of this broker. Running members continue at the restored offsets. */
-    public void restore(Snapshot snapshot) { control.call("restore", Json.object("snapshot", snapshot)); }
+    public void restore(Snapshot snapshot) {
+        control.call("restore", Json.object("snapshot", snapshot));
+    }
 
     /** Moves the broker's clock, and returns when retention, compaction and expiry have run. */
-    public void advanceTime(Duration duration) { advanceTime(duration, false); }
+    public void advanceTime(Duration duration) {
+        advanceTime(duration, false);
+    }
 
     /** Moves the broker's clock. With {@code sessions}, members and idle connections time out too. */
     public void advanceTime(Duration duration, boolean sessions) {
@@ -385,28 +449,44 @@ public final class Ottla implements AutoCloseable {
     }
 
     /** Breaks the connections of a single broker, and refuses new ones. */
-    public void kill() { control.call("kill", Json.object()); }
+    public void kill() {
+        control.call("kill", Json.object());
+    }
 
     /** The same for one node of a cluster. */
-    public void kill(int node) { control.call("kill", Json.object("node", node)); }
+    public void kill(int node) {
+        control.call("kill", Json.object("node", node));
+    }
 
     /** Restarts a single broker, with the same port and data. */
-    public void restart() { control.call("restart", Json.object()); }
+    public void restart() {
+        control.call("restart", Json.object());
+    }
 
     /** The same for one node of a cluster. */
-    public void restart(int node) { control.call("restart", Json.object("node", node)); }
+    public void restart(int node) {
+        control.call("restart", Json.object("node", node));
+    }
 
     /** Keeps the connections of a single broker open, but sends no responses. */
-    public void pause() { control.call("pause", Json.object()); }
+    public void pause() {
+        control.call("pause", Json.object());
+    }
 
     /** The same for one node of a cluster. */
-    public void pause(int node) { control.call("pause", Json.object("node", node)); }
+    public void pause(int node) {
+        control.call("pause", Json.object("node", node));
+    }
 
     /** Resumes a single broker. */
-    public void resume() { control.call("resume", Json.object()); }
+    public void resume() {
+        control.call("resume", Json.object());
+    }
 
     /** The same for one node of a cluster. */
-    public void resume(int node) { control.call("resume", Json.object("node", node)); }
+    public void resume(int node) {
+        control.call("resume", Json.object("node", node));
+    }
 
     /** Stops a broker that this JVM started, and waits until it exits. It is idempotent. */
     @Override
@@ -414,11 +494,17 @@ public final class Ottla implements AutoCloseable {
         if (control.process != null) control.process.stop();
     }
 
-    BrokerProcess process() { return control.process; }
+    BrokerProcess process() {
+        return control.process;
+    }
 
-    void startTest() { control.call("startTest", Json.object()); }
+    void startTest() {
+        control.call("startTest", Json.object());
+    }
 
-    void checkFaults() { control.call("checkFaults", Json.object()); }
+    void checkFaults() {
+        control.call("checkFaults", Json.object());
+    }
 
     private JsonObject timed(Object... namesAndValues) {
         var arguments = Json.object(namesAndValues);

@@ -31,6 +31,7 @@ final class OttlaExtension
     private static final Namespace NAMESPACE = Namespace.create(OttlaExtension.class);
     /** The brokers that nobody has borrowed, by their options. */
     private static final Map<Key, Queue<Ottla>> IDLE = new ConcurrentHashMap<>();
+
     private static final Map<Field, Ottla> FILLED_STATIC_FIELDS = new ConcurrentHashMap<>();
 
     /** JUnit closes only the first of these types before version 5.13, and prefers the second since then. */
@@ -43,7 +44,8 @@ final class OttlaExtension
     private record Key(Map<String, Object> options) {
         /** Whether the broker may have a port or a directory that a broker with other options needs too. */
         boolean isExclusive() {
-            boolean hasListeners = options.get("settings") instanceof Map<?, ?> settings && settings.containsKey("listeners");
+            boolean hasListeners =
+                    options.get("settings") instanceof Map<?, ?> settings && settings.containsKey("listeners");
             return hasListeners
                     || Stream.of("port", "registryPort", "httpPort", "dataDir", "clientFiles", "file", "env")
                             .anyMatch(options::containsKey);
@@ -62,7 +64,8 @@ final class OttlaExtension
 
     @Override
     public void beforeEach(ExtensionContext context) throws Exception {
-        boolean mayHaveData = existingLease(context) != null || !options(context).dataDir().isEmpty();
+        boolean mayHaveData =
+                existingLease(context) != null || !options(context).dataDir().isEmpty();
         var lease = lease(context);
         lease.lock.acquire();
         atEnd(context, lease.lock::release);
@@ -73,13 +76,17 @@ final class OttlaExtension
     @Override
     public void afterEach(ExtensionContext context) {
         var lease = existingLease(context);
-        if (lease != null) TestLifecycle.afterTest(lease.broker, context.getExecutionException().orElse(null));
+        if (lease != null)
+            TestLifecycle.afterTest(
+                    lease.broker, context.getExecutionException().orElse(null));
     }
 
     @Override
     public void afterAll(ExtensionContext context) {
         // Other tests of an outer class may still be running, so only the borrower checks.
-        if (context.getParent().map(parent -> parent.getStore(NAMESPACE).get(key(context))).isEmpty()) afterEach(context);
+        if (context.getParent()
+                .map(parent -> parent.getStore(NAMESPACE).get(key(context)))
+                .isEmpty()) afterEach(context);
     }
 
     @Override
@@ -94,7 +101,8 @@ final class OttlaExtension
 
     /** The nearest annotation counts: that of the method, of its class, or of an outer class. */
     private static OttlaTest options(ExtensionContext context) {
-        return findAnnotation(context.getElement(), OttlaTest.class).orElseGet(() -> options(context.getParent().orElseThrow()));
+        return findAnnotation(context.getElement(), OttlaTest.class)
+                .orElseGet(() -> options(context.getParent().orElseThrow()));
     }
 
     private static Key key(ExtensionContext context) {
@@ -124,7 +132,8 @@ final class OttlaExtension
     }
 
     private static void fillInstances(ExtensionContext context) throws IllegalAccessException {
-        for (Object instance : context.getTestInstances().map(all -> all.getAllInstances()).orElse(List.of())) {
+        for (Object instance :
+                context.getTestInstances().map(all -> all.getAllInstances()).orElse(List.of())) {
             fill(context, instance.getClass(), instance);
         }
     }
@@ -139,8 +148,9 @@ final class OttlaExtension
             Ottla earlier = instance == null ? FILLED_STATIC_FIELDS.putIfAbsent(field, broker) : null;
             if (earlier == broker) continue;
             if (earlier != null) {
-                throw new ExtensionConfigurationException("Two test classes that run at the same time need different brokers in "
-                        + field + ". Use a parameter, or a field that is not static.");
+                throw new ExtensionConfigurationException(
+                        "Two test classes that run at the same time need different brokers in " + field
+                                + ". Use a parameter, or a field that is not static.");
             }
             field.set(instance, broker);
             atEnd(context, () -> {

@@ -8,12 +8,12 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Gives a clean broker to each test of a JUnit class. Parameters of the type {@link Ottla} get it,
- * and so do fields of that type that are null. A fault that has hit no request fails its test.
+ * Gives a clean broker to each test of a JUnit class. Parameters of the type {@link Ottla} get it, and so do fields of
+ * that type that are null. A fault that has hit no request fails its test.
  *
- * <p>If the class takes the broker before its tests, in {@code @BeforeAll}, a static field or its
- * constructor, its tests share that broker and run one at a time. Otherwise tests that run in
- * parallel get different brokers. Later tests with equal options reuse them.
+ * <p>If the class takes the broker before its tests, in {@code @BeforeAll}, a static field or its constructor, its
+ * tests share that broker and run one at a time. Otherwise tests that run in parallel get different brokers. Later
+ * tests with equal options reuse them.
  *
  * <p>The attributes are the options in ottla's docs/reference/options.md. An attribute with its default value, such as
  * -1, is not set. Under {@code ottla exec}, the options of that command override them.
@@ -36,8 +36,7 @@ public @interface OttlaTest {
     int nodeId() default -1;
 
     /**
-     * The port of each broker, or of the first, and the others take the ports after it. 0, the default, is a free
-     * port.
+     * The port of each broker, or of the first, and the others take the ports after it. 0, the default, is a free port.
      */
     int[] port() default {};
 
@@ -108,8 +107,7 @@ public @interface OttlaTest {
     long waitTimeout() default -1;
 
     /**
-     * The milliseconds without a commit or a write after which a reset stops waiting for idle. The default is 1
-     * second.
+     * The milliseconds without a commit or a write after which a reset stops waiting for idle. The default is 1 second.
      */
     long resetQuietPeriod() default -1;
 

@@ -35,20 +35,23 @@ record Proxies(UnaryOperator<String> settings, NpmConfig npm) {
 
     /** The JDK itself does not read proxyUser and proxyPassword, but Gradle and others do. */
     private Endpoint ofJvm(URL target) throws IOException {
-        for (String glob : setting("http.nonProxyHosts", "localhost|127.*|[::1]").split("\\|")) {
+        for (String glob :
+                setting("http.nonProxyHosts", "localhost|127.*|[::1]").split("\\|")) {
             if (matchesGlob(glob.strip(), target.getHost())) return null;
         }
         String prefix = target.getProtocol() + ".proxy";
         String address = settings.apply(prefix + "Host") + ":" + setting(prefix + "Port", "" + target.getDefaultPort());
         String user = settings.apply(prefix + "User");
         String login = user == null ? null : user + ":" + setting(prefix + "Password", "");
-        return new Endpoint(parse(address, prefix + "Host with " + prefix + "Port").url(), login);
+        return new Endpoint(
+                parse(address, prefix + "Host with " + prefix + "Port").url(), login);
     }
 
     private static Endpoint parse(String text, String source) throws IOException {
         // Java cannot use TLS to a proxy.
         if (text.strip().matches("(?is)(https|socks\\w*)://.*")) {
-            throw new IOException(source + " must begin with http://, because the jar supports no other kind of proxy.");
+            throw new IOException(
+                    source + " must begin with http://, because the jar supports no other kind of proxy.");
         }
         var proxy = Endpoint.parse(text.contains("://") ? text : "http://" + text.strip(), source);
         // A path would be the rest of a password with a slash.

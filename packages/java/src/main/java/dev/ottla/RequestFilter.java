@@ -8,23 +8,37 @@ import java.util.function.Supplier;
  * @param <T> the subclass
  */
 public abstract class RequestFilter<T extends RequestFilter<T>> extends Options<T> {
-    RequestFilter(Supplier<T> create) { super(create); }
+    RequestFilter(Supplier<T> create) {
+        super(create);
+    }
 
     /** Kafka's name of the API, such as {@code "Produce"} or {@code "OffsetCommit"}. */
-    public T api(String api) { return with("api", api); }
+    public T api(String api) {
+        return with("api", api);
+    }
 
     /** The request names this topic. */
-    public T topic(String topic) { return with("topic", topic); }
+    public T topic(String topic) {
+        return with("topic", topic);
+    }
 
     /** The request names this group. A Fetch never does. */
-    public T group(String group) { return with("group", group); }
+    public T group(String group) {
+        return with("group", group);
+    }
 
     /** The request has this transactional id. */
-    public T transactionalId(String id) { return with("transactionalId", id); }
+    public T transactionalId(String id) {
+        return with("transactionalId", id);
+    }
 
     /** The request has this client id. */
-    public T clientId(String id) { return with("clientId", id); }
+    public T clientId(String id) {
+        return with("clientId", id);
+    }
 
     /** The node with this id receives the request. */
-    public T node(int node) { return with("node", node); }
+    public T node(int node) {
+        return with("node", node);
+    }
 }

@@ -52,7 +52,8 @@ public final class RunnerSupport {
         var settings = new HashMap<String, String>();
         for (String line : lines) {
             String[] parts = line.split("=", 2);
-            if (parts.length != 2) throw new IllegalArgumentException("The option settings needs name=value, not '" + line + "'.");
+            if (parts.length != 2)
+                throw new IllegalArgumentException("The option settings needs name=value, not '" + line + "'.");
             settings.put(parts[0].strip(), parts[1].strip());
         }
         return settings;

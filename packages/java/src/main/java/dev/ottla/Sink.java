@@ -3,9 +3,9 @@ package dev.ottla;
 import java.util.concurrent.Callable;
 
 /**
- * Where a service writes outside Kafka, such as a table. {@link Ottla#checkGuarantee} calls these functions in the test's
- * thread. It closes each result of {@code block} and {@code fail} once, also after an error or an interrupt, and does
- * not call {@code count} until then.
+ * Where a service writes outside Kafka, such as a table. {@link Ottla#checkGuarantee} calls these functions in the
+ * test's thread. It closes each result of {@code block} and {@code fail} once, also after an error or an interrupt, and
+ * does not call {@code count} until then.
  *
  * @param count how many effects an input has had
  * @param block makes the service's writes wait until its result is closed

@@ -4,12 +4,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The broker's messages use the names of Node.js. Java has the same ones, but its options are methods of other
- * classes. The patterns need a space, which the name of a topic cannot have, and quoted keys and values stay as they are.
+ * The broker's messages use the names of Node.js. Java has the same ones, but its options are methods of other classes.
+ * The patterns need a space, which the name of a topic cannot have, and quoted keys and values stay as they are.
  */
 final class Wording {
     /** The broker truncates a long value, so a quotation also ends with its line. */
     private static final String QUOTED = "(?<!\\w)(['\"`])(?:\\\\.|(?!\\1).)*+\\1?";
+
     private static final String IDLE_OPTION = "the option (ignoreGroups|ignoreTopics|allowNoInput)\\b";
     private static final String MEMBERS = "\\{ members: (\\d+) }(?=\\) timed out)";
     private static final String GROUPS_LINE = "(?<=\n  )groups: \\[(.*)]";

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class CacheTest {
     @TempDir
     Path directory;
+
     final Map<String, String> settings = new HashMap<>();
     final AtomicInteger fills = new AtomicInteger();
 
@@ -38,7 +39,10 @@ class CacheTest {
     }
 
     private static String shell(Path directory, String script) throws Exception {
-        var process = new ProcessBuilder("sh", "-ec", script).directory(directory.toFile()).redirectErrorStream(true).start();
+        var process = new ProcessBuilder("sh", "-ec", script)
+                .directory(directory.toFile())
+                .redirectErrorStream(true)
+                .start();
         String output = new String(process.getInputStream().readAllBytes());
         assertEquals(0, process.waitFor(), output);
         return output;
@@ -56,10 +60,24 @@ class CacheTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"for f in $(find . -type f); do : > $f; done", "printf prog > node", "chmod -x node", "rm dist/main.js",
-            "printf edoc > dist/main.js", "printf '\\0\\0\\0\\0' > dist/main.js", "rm -r ./*", "mv dist/main.js dist/other.js",
-            "echo {} > dist/package.json", "rm node; mkdir -p node/inner", "rm -r dist; touch dist", ": > node; chmod 0 node dist",
-            "mv dist ../moved; ln -s ../moved dist", "cd ..; mv entry moved; ln -s moved entry", "rm node; mkfifo -m 755 node"})
+    @ValueSource(
+            strings = {
+                "for f in $(find . -type f); do : > $f; done",
+                "printf prog > node",
+                "chmod -x node",
+                "rm dist/main.js",
+                "printf edoc > dist/main.js",
+                "printf '\\0\\0\\0\\0' > dist/main.js",
+                "rm -r ./*",
+                "mv dist/main.js dist/other.js",
+                "echo {} > dist/package.json",
+                "rm node; mkdir -p node/inner",
+                "rm -r dist; touch dist",
+                ": > node; chmod 0 node dist",
+                "mv dist ../moved; ln -s ../moved dist",
+                "cd ..; mv entry moved; ln -s moved entry",
+                "rm node; mkfifo -m 755 node"
+            })
     void aDamagedCacheIsReplaced(String damage) throws Exception {
         shell(entry(), damage);
         assertIntact(entry());
@@ -79,10 +97,12 @@ class CacheTest {
         String before = shell(entry, ": > node; ls -id . dist dist/main.js");
         var together = new CyclicBarrier(4);
         var threads = Executors.newCachedThreadPool();
-        var results = threads.invokeAll(Collections.<Callable<Path>>nCopies(4, () -> new Cache(settings::get).directory("entry", fresh -> {
-            fill(fresh);
-            assertDoesNotThrow(() -> together.await(60, TimeUnit.SECONDS));
-        })));
+        var results = threads.invokeAll(Collections.<Callable<Path>>nCopies(
+                4,
+                () -> new Cache(settings::get).directory("entry", fresh -> {
+                    fill(fresh);
+                    assertDoesNotThrow(() -> together.await(60, TimeUnit.SECONDS));
+                })));
         threads.shutdown();
         for (var result : results) assertIntact(result.get());
         assertEquals(before, shell(entry, "ls -id . dist dist/main.js"));
@@ -92,12 +112,21 @@ class CacheTest {
     @Test
     void theFilesOfTheJarComeBackAfterAPowerLoss() throws Exception {
         Path files = new Cache(settings::get).ottla();
-        String before = shell(files, "cat package.json dist/*.js | cksum; find . -type f -exec sh -c 'for f; do : > $f; done' - {} +");
+        String before = shell(
+                files,
+                "cat package.json dist/*.js | cksum; find . -type f -exec sh -c 'for f; do : > $f; done' - {} +");
         assertEquals(before, shell(new Cache(settings::get).ottla(), "cat package.json dist/*.js | cksum"));
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"parent", "parent/cache", "parent/cache/entry", "parent/cache/entry/dist", "parent/cache/entry/node"})
+    @ValueSource(
+            strings = {
+                "parent",
+                "parent/cache",
+                "parent/cache/entry",
+                "parent/cache/entry/dist",
+                "parent/cache/entry/node"
+            })
     void aCacheThatOthersCanWriteIsRefused(String path) throws Exception {
         entry();
         shell(directory, "chmod o+w " + path);
@@ -114,7 +143,11 @@ class CacheTest {
         // Only root can give a file away. Other users pretend to be somebody else.
         if (cache.trust.userId == 0) shell(directory, "chown -h 4711 " + path);
         else cache.trust.userId++;
-        assertSays(IOException.class, () -> cache.directory("entry", this::fill), "belongs to another user", "OTTLA_CACHE");
+        assertSays(
+                IOException.class,
+                () -> cache.directory("entry", this::fill),
+                "belongs to another user",
+                "OTTLA_CACHE");
         assertEquals(1, fills.get());
     }
 
@@ -137,7 +170,13 @@ class CacheTest {
     @Test
     void anUnsafeDefaultIsSkipped() throws Exception {
         settings.remove("ottla.cache");
-        settings.putAll(Map.of("user.home", directory + "/home", "user.dir", directory + "/project", "java.io.tmpdir", directory + "/tmp"));
+        settings.putAll(Map.of(
+                "user.home",
+                directory + "/home",
+                "user.dir",
+                directory + "/project",
+                "java.io.tmpdir",
+                directory + "/tmp"));
         assertEquals(directory.resolve("home/.cache/ottla/entry"), entry());
         shell(directory, "chmod 777 home");
         assertEquals(directory.resolve("project/build/ottla-cache/entry"), entry());

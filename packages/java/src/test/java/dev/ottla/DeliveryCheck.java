@@ -13,7 +13,8 @@ import org.junit.jupiter.api.*;
 
 /** Checks a real service. It is slow, so only `mvn test -Dtest=DeliveryCheck` runs it. */
 class DeliveryCheck {
-    private static final Guarantee GUARANTEE = Guarantee.atLeastOnce("billing").outputs("invoices").failFor(Duration.ofMillis(300));
+    private static final Guarantee GUARANTEE =
+            Guarantee.atLeastOnce("billing").outputs("invoices").failFor(Duration.ofMillis(300));
 
     /** Passes orders on to invoices at least once. */
     private static final class Billing implements AutoCloseable {
@@ -22,8 +23,15 @@ class DeliveryCheck {
 
         Billing(Ottla kafka) {
             kafka.createTopics("orders", "invoices");
-            Map<String, Object> settings = Map.of("bootstrap.servers", kafka.bootstrapServers(), "group.id", "billing",
-                    "enable.auto.commit", false, "heartbeat.interval.ms", 100);
+            Map<String, Object> settings = Map.of(
+                    "bootstrap.servers",
+                    kafka.bootstrapServers(),
+                    "group.id",
+                    "billing",
+                    "enable.auto.commit",
+                    false,
+                    "heartbeat.interval.ms",
+                    100);
             running = CompletableFuture.runAsync(() -> run(settings), task -> new Thread(task).start());
             kafka.waitForGroup("billing");
         }
@@ -36,7 +44,9 @@ class DeliveryCheck {
                     var orders = consumer.poll(Duration.ofMillis(50));
                     for (var order : orders) {
                         var isWritten = new CompletableFuture<Boolean>();
-                        producer.send(new ProducerRecord<>("invoices", order.value()), (place, error) -> isWritten.complete(error == null));
+                        producer.send(
+                                new ProducerRecord<>("invoices", order.value()),
+                                (place, error) -> isWritten.complete(error == null));
                         if (!isWritten.join()) return;
                     }
                     if (!orders.isEmpty()) consumer.commitSync();
@@ -53,8 +63,13 @@ class DeliveryCheck {
 
     @Test
     void aCorrectServicePassesTheCheckAfterAnErrorOfTheInput() throws Exception {
-        try (var kafka = Ottla.builder().start(); var billing = new Billing(kafka)) {
-            assertThrows(IOException.class, () -> kafka.checkGuarantee(GUARANTEE, n -> { throw new IOException(); }));
+        try (var kafka = Ottla.builder().start();
+                var billing = new Billing(kafka)) {
+            assertThrows(
+                    IOException.class,
+                    () -> kafka.checkGuarantee(GUARANTEE, n -> {
+                        throw new IOException();
+                    }));
             var report = kafka.checkGuarantee(GUARANTEE, n -> kafka.produce("orders", NewMessage.of(n)));
             assertTrue(report.summary().startsWith("billing kept its guarantee"), report.summary());
         }
@@ -62,9 +77,11 @@ class DeliveryCheck {
 
     @Test
     void aServiceWithoutTransactionsFailsTheCheckOfExactlyOnce() throws Exception {
-        try (var kafka = Ottla.builder().start(); var billing = new Billing(kafka)) {
+        try (var kafka = Ottla.builder().start();
+                var billing = new Billing(kafka)) {
             var guarantee = Guarantee.exactlyOnce("billing").outputs("invoices").deadLetters("failed");
-            var error = assertThrows(AssertionError.class,
+            var error = assertThrows(
+                    AssertionError.class,
                     () -> kafka.checkGuarantee(guarantee, n -> kafka.produce("orders", NewMessage.of(n))));
             assertTrue(error.getMessage().startsWith("billing repeats messages"), error.getMessage());
         }
@@ -72,7 +89,8 @@ class DeliveryCheck {
 
     @Test
     void aHoldEndsWithItsBlock() throws Exception {
-        try (var kafka = Ottla.builder().start(); var billing = new Billing(kafka)) {
+        try (var kafka = Ottla.builder().start();
+                var billing = new Billing(kafka)) {
             try (var hold = kafka.hold(new HoldFilter().api("Produce"))) {
                 kafka.produce("orders", NewMessage.of("tea"));
                 hold.waitForRequests(1);
@@ -83,7 +101,8 @@ class DeliveryCheck {
 
     @Test
     void aHoldThatHasEndedCanLeaveItsBlock() throws Exception {
-        try (var kafka = Ottla.builder().start(); var billing = new Billing(kafka)) {
+        try (var kafka = Ottla.builder().start();
+                var billing = new Billing(kafka)) {
             try (var hold = kafka.hold(new HoldFilter().api("Produce"))) {
                 kafka.produce("orders", NewMessage.of("tea"));
                 hold.waitForRequests(1);

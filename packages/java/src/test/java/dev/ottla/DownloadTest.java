@@ -21,12 +21,14 @@ class DownloadTest {
     static final String STORE_PASSWORD = "changeit";
     /** The path and the credentials of each request that has reached the registry. */
     static final List<String> requests = new CopyOnWriteArrayList<>();
+
     static HttpServer plain;
     static HttpsServer secure;
     static volatile String redirect;
 
     @TempDir
     Path directory;
+
     final Map<String, String> settings = new HashMap<>();
     final CapturedLog log = new CapturedLog();
     LocalProxy proxy;
@@ -34,9 +36,23 @@ class DownloadTest {
     @BeforeAll
     static void startRegistry(@TempDir Path keys) throws Exception {
         File store = keys.resolve("registry.p12").toFile();
-        String keytool = Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
-        assertEquals(0, new ProcessBuilder(keytool, "-genkeypair", "-keyalg", "EC", "-dname", "CN=npm.invalid",
-                "-keystore", store.getPath(), "-storepass", STORE_PASSWORD).start().waitFor());
+        String keytool =
+                Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
+        assertEquals(
+                0,
+                new ProcessBuilder(
+                                keytool,
+                                "-genkeypair",
+                                "-keyalg",
+                                "EC",
+                                "-dname",
+                                "CN=npm.invalid",
+                                "-keystore",
+                                store.getPath(),
+                                "-storepass",
+                                STORE_PASSWORD)
+                        .start()
+                        .waitFor());
         System.setProperty("javax.net.ssl.trustStore", store.getPath());
         System.setProperty("javax.net.ssl.trustStorePassword", STORE_PASSWORD);
         var managers = KeyManagerFactory.getInstance("PKIX");
@@ -56,7 +72,8 @@ class DownloadTest {
     static void respond(HttpExchange exchange) throws IOException {
         String path = exchange.getRequestURI().getPath();
         var headers = exchange.getRequestHeaders();
-        requests.add(path + " " + headers.getOrDefault("Proxy-authorization", headers.getOrDefault("Authorization", List.of())));
+        requests.add(path + " "
+                + headers.getOrDefault("Proxy-authorization", headers.getOrDefault("Authorization", List.of())));
         exchange.getResponseHeaders().add("Connection", "close");
         exchange.getResponseHeaders().add("Location", String.valueOf(redirect));
         exchange.getResponseHeaders().add("WWW-Authenticate", "Basic realm=\"npm\"");
@@ -78,7 +95,9 @@ class DownloadTest {
         requests.clear();
         proxy = new LocalProxy();
         settings.put("user.home", directory.toString());
-        settings.put("user.dir", Files.createDirectories(directory.resolve("project/module")).toString());
+        settings.put(
+                "user.dir",
+                Files.createDirectories(directory.resolve("project/module")).toString());
     }
 
     @AfterEach
@@ -124,7 +143,11 @@ class DownloadTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"https_proxy,http://PROXY/,https://SECURE", "http_proxy,PROXY,https://SECURE", "http_proxy,PROXY,http://PLAIN"})
+    @CsvSource({
+        "https_proxy,http://PROXY/,https://SECURE",
+        "http_proxy,PROXY,https://SECURE",
+        "http_proxy,PROXY,http://PLAIN"
+    })
     void theDownloadGoesThroughTheProxy(String variable, String value, String registry) throws IOException {
         set(variable, value);
         set("ottla.mirror", registry);
@@ -135,7 +158,8 @@ class DownloadTest {
     @Test
     void findsNpmsGlobalFileBesideNodeJsOrBelowThePrefix() throws IOException {
         for (String name : List.of("installation", "prefix")) {
-            Path file = Files.createDirectories(directory.resolve(name + "/etc")).resolve("npmrc");
+            Path file =
+                    Files.createDirectories(directory.resolve(name + "/etc")).resolve("npmrc");
             Files.writeString(file, withAddresses("registry=http://PLAIN/" + name));
         }
         Path bin = Files.createDirectories(directory.resolve("installation/bin"));
@@ -147,7 +171,10 @@ class DownloadTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"npm/bin/npm-cli.js,npm,globalconfig=~/system/etc/npmrc", "nodejs/npm,nodejs/node_modules/npm,prefix=${APPDATA}"})
+    @CsvSource({
+        "npm/bin/npm-cli.js,npm,globalconfig=~/system/etc/npmrc",
+        "nodejs/npm,nodejs/node_modules/npm,prefix=${APPDATA}"
+    })
     void findsNpmsGlobalFileWhereTheInstallerHasMovedIt(String script, String npm, String entry) throws IOException {
         Path global = Files.createDirectories(directory.resolve("system/etc")).resolve("npmrc");
         Files.writeString(global, withAddresses("registry=http://PLAIN/global"));
@@ -191,7 +218,9 @@ class DownloadTest {
         set("https_proxy", "me:secret@PROXY");
         set("ottla.mirror", "https://SECURE");
         assertFails("Check the login of the proxy");
-        assertEquals(1, proxy.requests.stream().filter(head -> head.contains("Basic")).count());
+        assertEquals(
+                1,
+                proxy.requests.stream().filter(head -> head.contains("Basic")).count());
     }
 
     @ParameterizedTest
@@ -227,8 +256,15 @@ class DownloadTest {
     @Test
     void theJvmPropertiesCanHaveALogin() throws IOException {
         proxy.login = "me:secret";
-        settings.putAll(Map.of("http.proxyHost", "127.0.0.1", "http.proxyPort", "" + proxy.port(),
-                "http.proxyUser", "me", "http.proxyPassword", "secret"));
+        settings.putAll(Map.of(
+                "http.proxyHost",
+                "127.0.0.1",
+                "http.proxyPort",
+                "" + proxy.port(),
+                "http.proxyUser",
+                "me",
+                "http.proxyPassword",
+                "secret"));
         set("ottla.mirror", "http://npm.invalid:" + plain.getAddress().getPort());
         assertEquals("/node.tgz []", download());
     }
@@ -236,7 +272,9 @@ class DownloadTest {
     @Test
     void aCertificateForAnotherHostIsRejected() {
         set("https_proxy", "PROXY");
-        set("ottla.mirror", "https://me:secret@other.invalid:" + secure.getAddress().getPort());
+        set(
+                "ottla.mirror",
+                "https://me:secret@other.invalid:" + secure.getAddress().getPort());
         assertFails("other.invalid");
         assertEquals(List.of(), requests);
     }
@@ -270,10 +308,26 @@ class DownloadTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"*,a.corp,true", "corp,a.corp,true", ".corp,a.corp,true", "*.corp,a.corp,true", ".a.corp,a.corp,true",
-        "'x, A.Corp y',a.corp,true", "orp,a.corp,false", "a,a.corp,false", "',',a.corp,false", "a.corp:443,a.corp,true",
-        "a.corp:80,a.corp,false", "a.corp,a.corp:8443,true", "10.1.2.3,10.1.2.3,true", "10.0.0.0/8,10.255.2.3,true",
-        "10.0.0.0/8,11.0.0.0,false", "10.0.0.0/8,a.corp,false", "::1,[::1],true", "[::1]:443,[::1],true"})
+    @CsvSource({
+        "*,a.corp,true",
+        "corp,a.corp,true",
+        ".corp,a.corp,true",
+        "*.corp,a.corp,true",
+        ".a.corp,a.corp,true",
+        "'x, A.Corp y',a.corp,true",
+        "orp,a.corp,false",
+        "a,a.corp,false",
+        "',',a.corp,false",
+        "a.corp:443,a.corp,true",
+        "a.corp:80,a.corp,false",
+        "a.corp,a.corp:8443,true",
+        "10.1.2.3,10.1.2.3,true",
+        "10.0.0.0/8,10.255.2.3,true",
+        "10.0.0.0/8,11.0.0.0,false",
+        "10.0.0.0/8,a.corp,false",
+        "::1,[::1],true",
+        "[::1]:443,[::1],true"
+    })
     void noProxyExemptsExactlyTheHostsThatItNames(String list, String host, boolean isDirect) throws IOException {
         settings.putAll(Map.of("https_proxy", "proxy", "no_proxy", list));
         assertEquals(isDirect, proxyFor("https://" + host) == null);
@@ -297,10 +351,17 @@ class DownloadTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"//${HOST}/npm/:_authToken=${TOKEN},[Bearer secret$1]", "//PLAIN/:_auth=YTpiYw==,[Basic YTpiYw==]",
-        "//PLAIN/:username=a //PLAIN/:_password=YmM=,[Basic YTpiYw==]", "//PLAIN/npm:_authToken=a //PLAIN/:_authToken=b,[Bearer a]",
-        "//PLAIN/np:_authToken=a,[]", "//127.0.0.1/:_authToken=a,[]", "//registry.npmjs.org/:_authToken=a,[]", "_authToken=a,[]",
-        "//PLAIN/:_authToken=${UNSET},[]"})
+    @CsvSource({
+        "//${HOST}/npm/:_authToken=${TOKEN},[Bearer secret$1]",
+        "//PLAIN/:_auth=YTpiYw==,[Basic YTpiYw==]",
+        "//PLAIN/:username=a //PLAIN/:_password=YmM=,[Basic YTpiYw==]",
+        "//PLAIN/npm:_authToken=a //PLAIN/:_authToken=b,[Bearer a]",
+        "//PLAIN/np:_authToken=a,[]",
+        "//127.0.0.1/:_authToken=a,[]",
+        "//registry.npmjs.org/:_authToken=a,[]",
+        "_authToken=a,[]",
+        "//PLAIN/:_authToken=${UNSET},[]"
+    })
     void credentialsGoOnlyToTheRegistryThatTheyAreFor(String lines, String sent) throws IOException {
         set("HOST", "PLAIN");
         set("TOKEN", "secret$1\n");
@@ -311,7 +372,12 @@ class DownloadTest {
 
     @Test
     void aRedirectToAnotherHostGetsNoCredentialsAndItsOwnProxy() throws IOException {
-        npmrc("", "registry=http://PLAIN/moved", "//PLAIN/:_authToken=secret", "proxy=http://PROXY", "noproxy=127.0.0.1");
+        npmrc(
+                "",
+                "registry=http://PLAIN/moved",
+                "//PLAIN/:_authToken=secret",
+                "proxy=http://PROXY",
+                "noproxy=127.0.0.1");
         redirect = "/here";
         assertEquals("/here [Bearer secret]", download());
         redirect = withAddresses("https://SECURE/there?signature=secret");

@@ -21,15 +21,22 @@ class ExtensionTest {
     static List<String> run(boolean isParallel, int passing, Class<?>... classes) {
         SEEN.clear();
         var listener = new SummaryGeneratingListener();
-        LauncherFactory.create().execute(LauncherDiscoveryRequestBuilder.request()
-                .selectors(Arrays.stream(classes).map(DiscoverySelectors::selectClass).toList())
-                .configurationParameters(Map.of(
-                        "junit.jupiter.execution.parallel.enabled", "" + isParallel,
-                        "junit.jupiter.execution.parallel.mode.default", "concurrent",
-                        "junit.jupiter.execution.parallel.config.strategy", "fixed",
-                        "junit.jupiter.execution.parallel.config.fixed.parallelism", "4"))
-                .build(), listener);
-        var failures = listener.getSummary().getFailures().stream().map(each -> describe(each.getException())).toList();
+        LauncherFactory.create()
+                .execute(
+                        LauncherDiscoveryRequestBuilder.request()
+                                .selectors(Arrays.stream(classes)
+                                        .map(DiscoverySelectors::selectClass)
+                                        .toList())
+                                .configurationParameters(Map.of(
+                                        "junit.jupiter.execution.parallel.enabled", "" + isParallel,
+                                        "junit.jupiter.execution.parallel.mode.default", "concurrent",
+                                        "junit.jupiter.execution.parallel.config.strategy", "fixed",
+                                        "junit.jupiter.execution.parallel.config.fixed.parallelism", "4"))
+                                .build(),
+                        listener);
+        var failures = listener.getSummary().getFailures().stream()
+                .map(each -> describe(each.getException()))
+                .toList();
         assertEquals(passing, listener.getSummary().getTestsSucceededCount(), failures.toString());
         return failures;
     }
@@ -42,7 +49,9 @@ class ExtensionTest {
         SEEN.add(kafka.bootstrapServers());
         String value = UUID.randomUUID().toString();
         kafka.produce("orders", NewMessage.of(value));
-        assertEquals(List.of(value), kafka.messages("orders").stream().map(Message::valueText).toList());
+        assertEquals(
+                List.of(value),
+                kafka.messages("orders").stream().map(Message::valueText).toList());
     }
 
     @OttlaTest(topics = "orders")
@@ -180,8 +189,17 @@ class ExtensionTest {
 
         @BeforeAll
         static void start(Ottla kafka) {
-            Map<String, Object> settings = Map.of("bootstrap.servers", kafka.bootstrapServers(), "group.id", "audit",
-                    "enable.auto.commit", false, "auto.offset.reset", "earliest", "fetch.max.wait.ms", 10);
+            Map<String, Object> settings = Map.of(
+                    "bootstrap.servers",
+                    kafka.bootstrapServers(),
+                    "group.id",
+                    "audit",
+                    "enable.auto.commit",
+                    false,
+                    "auto.offset.reset",
+                    "earliest",
+                    "fetch.max.wait.ms",
+                    10);
             audit = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
             audit.subscribe(List.of("orders"));
         }
@@ -212,7 +230,9 @@ class ExtensionTest {
         assertTrue(hasResetWarning(NeverCommits.class));
     }
 
-    @OttlaTest(topics = "orders", ignoreGroups = {"other", "au*"})
+    @OttlaTest(
+            topics = "orders",
+            ignoreGroups = {"other", "au*"})
     static class IgnoresGroup extends NeverCommits {}
 
     @OttlaTest(topics = "orders", ignoreTopics = "orders")

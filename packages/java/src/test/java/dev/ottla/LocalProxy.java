@@ -13,6 +13,7 @@ final class LocalProxy implements AutoCloseable {
     final List<String> requests = new CopyOnWriteArrayList<>();
     /** The user:password that it demands, or null. */
     volatile String login;
+
     volatile List<String> schemes = List.of("Basic realm=\"test\"");
     private final ServerSocket server = new ServerSocket(0, 0, InetAddress.getByName("127.0.0.1"));
     private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -26,7 +27,9 @@ final class LocalProxy implements AutoCloseable {
         });
     }
 
-    int port() { return server.getLocalPort(); }
+    int port() {
+        return server.getLocalPort();
+    }
 
     private Void serve(Socket client) throws IOException {
         try (client) {
@@ -45,7 +48,9 @@ final class LocalProxy implements AutoCloseable {
             int port = URI.create((isTunnel ? "//" : "") + head.split(" ")[1]).getPort();
             try (var upstream = new Socket("127.0.0.1", port)) {
                 if (isTunnel) output.write("HTTP/1.0 200 OK\r\n\r\n".getBytes(UTF_8));
-                else upstream.getOutputStream().write(head.replaceAll("Proxy-.*\r\n", "").getBytes(UTF_8));
+                else
+                    upstream.getOutputStream()
+                            .write(head.replaceAll("Proxy-.*\r\n", "").getBytes(UTF_8));
                 threads.submit(() -> input.transferTo(upstream.getOutputStream()));
                 upstream.getInputStream().transferTo(output);
             }

@@ -26,7 +26,9 @@ class MessageTest {
         var payment = new Payment(Long.MAX_VALUE, new BigDecimal("1234567890.12345678901234567890"), Instant.EPOCH);
         var message = written(payment);
         assertEquals(payment, message.valueAs(Payment.class));
-        assertEquals(Map.of("id", payment.id, "amount", payment.amount, "at", "1970-01-01T00:00:00Z"), message.valueFields());
+        assertEquals(
+                Map.of("id", payment.id, "amount", payment.amount, "at", "1970-01-01T00:00:00Z"),
+                message.valueFields());
         assertEquals(1, kafka.messages("t", new Where().value(payment)).size());
         assertEquals(List.of(), kafka.messages("t", new Where().value(Map.of("id", Long.MAX_VALUE - 1))));
         assertEquals(BigInteger.TWO.pow(63), written("9223372036854775808").valueAs(Object.class));

@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class NodeJsTest {
     @TempDir
     Path directory;
+
     final Map<String, String> settings = new HashMap<>(Map.of("os.name", "Mac OS X", "os.arch", "aarch64"));
     final List<String> requests = new CopyOnWriteArrayList<>();
     CountDownLatch downloads = new CountDownLatch(0);
@@ -32,11 +33,15 @@ class NodeJsTest {
         node("package/bin", "24.0.0");
         Files.writeString(directory.resolve("package/LICENSE"), "A file before the program.");
         archive = new ProcessBuilder("tar", "cz", "package/LICENSE", "package/bin/node")
-                .directory(directory.toFile()).start().getInputStream().readAllBytes();
+                .directory(directory.toFile())
+                .start()
+                .getInputStream()
+                .readAllBytes();
         mirror = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
         mirror.setExecutor(task -> new Thread(task).start());
         mirror.createContext("/npm/", exchange -> {
-            requests.add(exchange.getRequestURI() + " " + exchange.getRequestHeaders().getFirst("Authorization"));
+            requests.add(exchange.getRequestURI() + " "
+                    + exchange.getRequestHeaders().getFirst("Authorization"));
             downloads.countDown();
             assertDoesNotThrow(() -> downloads.await(60, TimeUnit.SECONDS));
             exchange.sendResponseHeaders(200, archive.length);
@@ -44,7 +49,9 @@ class NodeJsTest {
             exchange.close();
         });
         mirror.start();
-        settings.put("npm_config_registry", "http://me:secret@127.0.0.1:" + mirror.getAddress().getPort() + "/npm/");
+        settings.put(
+                "npm_config_registry",
+                "http://me:secret@127.0.0.1:" + mirror.getAddress().getPort() + "/npm/");
         for (String name : List.of("user.home", "user.dir", "java.io.tmpdir")) settings.put(name, directory.toString());
     }
 
@@ -55,7 +62,9 @@ class NodeJsTest {
 
     private Path node(String place, String version) throws IOException {
         Path program = Files.createDirectories(directory.resolve(place)).resolve("node");
-        Files.writeString(program, "#!/bin/sh\necho v" + version + "\n").toFile().setExecutable(true);
+        Files.writeString(program, "#!/bin/sh\necho v" + version + "\n")
+                .toFile()
+                .setExecutable(true);
         return program;
     }
 
@@ -66,7 +75,8 @@ class NodeJsTest {
     private String find() throws Exception {
         var node = withRealHashes();
         byte[] hash = MessageDigest.getInstance("SHA-512").digest(archive);
-        node.known.setProperty("darwin-arm64.integrity", "sha512-" + Base64.getEncoder().encodeToString(hash));
+        node.known.setProperty(
+                "darwin-arm64.integrity", "sha512-" + Base64.getEncoder().encodeToString(hash));
         return node.find();
     }
 
@@ -75,7 +85,15 @@ class NodeJsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"18.20.0,false", "20.18.9,false", "20.19.0,true", "21.20.0,false", "22.11.0,false", "22.12.0,true", "26.0.0,true"})
+    @CsvSource({
+        "18.20.0,false",
+        "20.18.9,false",
+        "20.19.0,true",
+        "21.20.0,false",
+        "22.11.0,false",
+        "22.12.0,true",
+        "26.0.0,true"
+    })
     void theNodeOnThePathIsTakenOnlyIfItIsNewEnough(String version, boolean isTaken) throws Exception {
         Path program = node("bin", version);
         settings.put("PATH", "/missing:" + program.getParent());
@@ -124,9 +142,17 @@ class NodeJsTest {
 
     @Test
     void aWrongHashLeavesNothingBehindAndOneMessageListsWhatWasTried() {
-        String message = assertThrows(IOException.class, () -> withRealHashes().find()).getMessage();
-        assertLinesMatch(List.of("Node.js .* is required, but was not found.", "- The PATH: node was not found.", "- The class path: .*",
-                "- The download: The hash of the archive is .*", ".*driver-bundle.*", "Or install Node.js.*", ".*HTTPS_PROXY.*"),
+        String message =
+                assertThrows(IOException.class, () -> withRealHashes().find()).getMessage();
+        assertLinesMatch(
+                List.of(
+                        "Node.js .* is required, but was not found.",
+                        "- The PATH: node was not found.",
+                        "- The class path: .*",
+                        "- The download: The hash of the archive is .*",
+                        ".*driver-bundle.*",
+                        "Or install Node.js.*",
+                        ".*HTTPS_PROXY.*"),
                 message.lines().toList());
         assertFalse(message.contains("secret"), message);
         assertEquals(List.of(), cached());
@@ -136,7 +162,9 @@ class NodeJsTest {
     void withoutAWritableHomeTheCacheIsInTheDirOfTheBuild() throws Exception {
         settings.put("user.home", directory.resolve("package/LICENSE").toString());
         Files.createFile(directory.resolve("pom.xml"));
-        assertEquals(directory.toRealPath().resolve("target/ottla-cache/empty"), new Cache(settings::get).directory("empty", Files::list));
+        assertEquals(
+                directory.toRealPath().resolve("target/ottla-cache/empty"),
+                new Cache(settings::get).directory("empty", Files::list));
         settings.put("ottla.cache", settings.get("user.home"));
         assertSays(IOException.class, new Cache(settings::get)::ottla, "LICENSE", "OTTLA_CACHE");
     }

@@ -28,8 +28,10 @@ class OptionsTest {
     }
 
     private static Set<String> listMethods(Class<?> type) {
-        return Arrays.stream(type.getMethods()).filter(method -> method.getDeclaringClass() == type)
-                .map(Method::getName).collect(toSet());
+        return Arrays.stream(type.getMethods())
+                .filter(method -> method.getDeclaringClass() == type)
+                .map(Method::getName)
+                .collect(toSet());
     }
 
     @Test
@@ -44,7 +46,9 @@ class OptionsTest {
         var expected = readNames("runner");
         assertEquals(expected, listMethods(OttlaTest.class));
         for (String name : expected) {
-            assertEquals(OttlaTest.class.getMethod(name).getReturnType(), EmbeddedOttla.class.getMethod(name).getReturnType());
+            assertEquals(
+                    OttlaTest.class.getMethod(name).getReturnType(),
+                    EmbeddedOttla.class.getMethod(name).getReturnType());
         }
         expected.addAll(listMethods(EmbeddedKafka.class));
         assertEquals(expected, listMethods(EmbeddedOttla.class));
@@ -67,30 +71,51 @@ class OptionsTest {
             };
             var builder = Ottla.builder();
             OttlaBuilder.class.getMethod(option.name, sample.type).invoke(builder, sample.argument);
-            assertEquals("{\"" + option.name + "\":" + sample.json + "}", Json.tree(builder.options).toString());
+            assertEquals(
+                    "{\"" + option.name + "\":" + sample.json + "}",
+                    Json.tree(builder.options).toString());
         }
     }
 
-    @OttlaTest(groups = {}, acls = {}, nodeId = 0, port = 0, settings = "a = b=c")
+    @OttlaTest(
+            groups = {},
+            acls = {},
+            nodeId = 0,
+            port = 0,
+            settings = "a = b=c")
     static class EmptyValues {}
 
     @Test
     void anEmptyListAndZeroDifferFromUnset() {
-        var expected = Map.of("groups", List.of(), "acls", List.of(), "nodeId", 0, "port", List.of(0), "settings", Map.of("a", "b=c"));
-        assertEquals(expected, RunnerSupport.readAttributes(EmptyValues.class.getAnnotation(OttlaTest.class), text -> text));
+        var expected = Map.of(
+                "groups",
+                List.of(),
+                "acls",
+                List.of(),
+                "nodeId",
+                0,
+                "port",
+                List.of(0),
+                "settings",
+                Map.of("a", "b=c"));
+        assertEquals(
+                expected, RunnerSupport.readAttributes(EmptyValues.class.getAnnotation(OttlaTest.class), text -> text));
         assertEquals(Map.of("groups", List.of()), Ottla.builder().groups().options);
     }
 
     @Test
     void aRunnerShowsWhyTheCommandRefusesAnOption() {
-        ProcessTest.assertSays(IllegalStateException.class, () -> Ottla.builder().nodes(0).startFor("quarkus"), "nodes must be");
+        ProcessTest.assertSays(
+                IllegalStateException.class, () -> Ottla.builder().nodes(0).startFor("quarkus"), "nodes must be");
     }
 
     @Test
     void aClientLogsInWithTheClientProperties() throws Exception {
         String password = "a\"b\\c\u20ac";
-        var builder = Ottla.builder().users("alice=" + password).tls(true).topics("a").topics(List.of(Topic.named("b")));
-        try (var kafka = builder.start(); var admin = Admin.create(kafka.clientProperties())) {
+        var builder =
+                Ottla.builder().users("alice=" + password).tls(true).topics("a").topics(List.of(Topic.named("b")));
+        try (var kafka = builder.start();
+                var admin = Admin.create(kafka.clientProperties())) {
             assertEquals(Map.of("alice", password), kafka.info().security().users());
             assertEquals(Set.of("a", "b"), admin.listTopics().names().get());
         }

@@ -29,7 +29,10 @@ class PredicateTest {
     void aMessageMustMeetAllPredicatesAndOtherConditions() {
         var large = new Where().matching(LARGE);
         assertEquals(List.of("250"), values(kafka.messages("bills", large.key("alice"))));
-        assertEquals(List.of("250"), values(kafka.messages("bills", large.matching(message -> message.keyText().equals("alice")))));
+        assertEquals(
+                List.of("250"),
+                values(kafka.messages(
+                        "bills", large.matching(message -> message.keyText().equals("alice")))));
         assertEquals(List.of("250", "300"), values(kafka.messages("bills", large)));
         assertEquals(List.of("250", "300"), values(kafka.expectMessages("bills", 2, LARGE)));
     }
@@ -46,38 +49,69 @@ class PredicateTest {
     @Test
     void aWrongCountFailsAndShowsTheMessages() {
         var impatient = kafka.withTimeout(Duration.ofMillis(50));
-        assertSays(AssertionError.class, () -> impatient.waitForMessages("bills", 3, LARGE), "timed out", "2 of 3", "alice");
+        assertSays(
+                AssertionError.class,
+                () -> impatient.waitForMessages("bills", 3, LARGE),
+                "timed out",
+                "2 of 3",
+                "alice");
         assertSays(AssertionError.class, () -> impatient.expectMessages("bills", 3, LARGE), "expectMessages", "2 of 3");
-        assertSays(AssertionError.class, () -> kafka.expectMessages("bills", 1, AT_ONCE.matching(LARGE)), "found 2", "bob");
+        assertSays(
+                AssertionError.class,
+                () -> kafka.expectMessages("bills", 1, AT_ONCE.matching(LARGE)),
+                "found 2",
+                "bob");
     }
 
     @Test
     void aMistakeNeverCountsAsNoMatch() {
         var impatient = kafka.withTimeout(Duration.ofMillis(50));
-        assertSays(AssertionError.class, () -> impatient.expectMessages("typo", 0, AT_ONCE.matching(LARGE)), "does not exist");
+        assertSays(
+                AssertionError.class,
+                () -> impatient.expectMessages("typo", 0, AT_ONCE.matching(LARGE)),
+                "does not exist");
         assertSays(AssertionError.class, () -> impatient.waitForMessages("typo", 1, LARGE), "does not exist");
         assertSays(IllegalArgumentException.class, () -> kafka.waitForMessages("bills", 0, LARGE), "expectMessages");
         assertSays(IllegalArgumentException.class, () -> new Where().value(LARGE), "matching");
         assertSays(IllegalArgumentException.class, () -> new Where().matching(null), "null");
         var throwing = AT_ONCE.matching(message -> message.header("missing").isEmpty());
-        assertSays(AssertionError.class, () -> kafka.expectMessages("bills", 0, throwing), "NullPointerException", "alice");
+        assertSays(
+                AssertionError.class,
+                () -> kafka.expectMessages("bills", 0, throwing),
+                "NullPointerException",
+                "alice");
     }
 
     @Test
     void expectingNoMessageWaitsUntilTheGroupsAreIdle() {
-        Map<String, Object> settings = Map.of("bootstrap.servers", kafka.bootstrapServers(), "group.id", "audit",
-                "enable.auto.commit", false, "auto.offset.reset", "earliest", "fetch.max.wait.ms", 10);
+        Map<String, Object> settings = Map.of(
+                "bootstrap.servers",
+                kafka.bootstrapServers(),
+                "group.id",
+                "audit",
+                "enable.auto.commit",
+                false,
+                "auto.offset.reset",
+                "earliest",
+                "fetch.max.wait.ms",
+                10);
         try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
             consumer.subscribe(List.of("bills"));
             assertFalse(consumer.poll(Duration.ofMinutes(1)).isEmpty());
             var none = AT_ONCE.matching(message -> false);
             var impatient = kafka.withTimeout(Duration.ofMillis(200));
             assertSays(AssertionError.class, () -> impatient.expectMessages("bills", 0, none), "audit");
-            assertSays(AssertionError.class, () -> impatient.expectMessages("bills", 0, AT_ONCE.matching(LARGE)), "found 2");
+            assertSays(
+                    AssertionError.class,
+                    () -> impatient.expectMessages("bills", 0, AT_ONCE.matching(LARGE)),
+                    "found 2");
             kafka.expectMessages("bills", 0, none.ignoreGroups("audit"));
             consumer.commitSync();
             kafka.expectMessages("bills", 0, none);
-            assertEquals(1, kafka.requests(request -> request.api().equals("OffsetCommit")).size());
+            assertEquals(
+                    1,
+                    kafka.requests(request -> request.api().equals("OffsetCommit"))
+                            .size());
         }
     }
 }

@@ -28,7 +28,8 @@ class ProcessTest {
     @Test
     void aBrokerEndsWhenItsJvmIsKilled() throws Exception {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        var builder = new ProcessBuilder(java, "-cp", System.getProperty("java.class.path"), getClass().getName());
+        var builder = new ProcessBuilder(
+                java, "-cp", System.getProperty("java.class.path"), getClass().getName());
         // The broker would not start with it.
         builder.environment().put("NODE_OPTIONS", "--require=missing");
         var jvm = builder.start();
@@ -53,7 +54,12 @@ class ProcessTest {
     void anUnsafeCacheIsNotReportedAsAMissingNodeJs(@TempDir Path cache) throws Exception {
         assertTrue(cache.toFile().setWritable(true, false));
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        var builder = new ProcessBuilder(java, "-Dottla.cache=" + cache, "-cp", System.getProperty("java.class.path"), getClass().getName());
+        var builder = new ProcessBuilder(
+                java,
+                "-Dottla.cache=" + cache,
+                "-cp",
+                System.getProperty("java.class.path"),
+                getClass().getName());
         builder.environment().clear();
         var jvm = builder.redirectErrorStream(true).start();
         jvm.getOutputStream().close();
@@ -63,8 +69,12 @@ class ProcessTest {
 
     @Test
     void aFailedStartShowsTheMessageOfTheBroker() {
-        assertSays(IllegalStateException.class, Ottla.builder().setting("num.partitions", "many")::start,
-                "exited with code", "num.partitions", "many");
+        assertSays(
+                IllegalStateException.class,
+                Ottla.builder().setting("num.partitions", "many")::start,
+                "exited with code",
+                "num.partitions",
+                "many");
     }
 
     @Test

@@ -22,12 +22,20 @@ import org.junit.jupiter.params.provider.MethodSource;
 @OttlaTest(registry = true)
 class ScenariosTest {
     /** Reads the file and writes results without the package's own conversions, which are under test. */
-    private static final Gson GSON = new GsonBuilder().serializeNulls()
+    private static final Gson GSON = new GsonBuilder()
+            .serializeNulls()
             .setObjectToNumberStrategy(ToNumberPolicy.LONG_OR_DOUBLE)
-            .registerTypeAdapter(Instant.class, (JsonSerializer<Instant>) (time, type, context) -> new JsonPrimitive(time.toEpochMilli()))
+            .registerTypeAdapter(Instant.class, (JsonSerializer<Instant>)
+                    (time, type, context) -> new JsonPrimitive(time.toEpochMilli()))
             .create();
 
-    record Step(String call, Map<String, Object> with, JsonElement returns, String fails, String says, Map<String, String> saysIn) {}
+    record Step(
+            String call,
+            Map<String, Object> with,
+            JsonElement returns,
+            String fails,
+            String says,
+            Map<String, String> saysIn) {}
 
     record Scenario(String name, List<Step> steps) {}
 
@@ -60,7 +68,8 @@ class ScenariosTest {
                 assertEquals(Map.of(), with, "The runner has not used these arguments of " + step.call);
             } else {
                 var type = step.fails.equals("argument") ? IllegalArgumentException.class : AssertionError.class;
-                String message = assertThrowsExactly(type, () -> call(step.call, with), step.toString()).getMessage();
+                String message = assertThrowsExactly(type, () -> call(step.call, with), step.toString())
+                        .getMessage();
                 String says = step.saysIn == null ? step.says : step.saysIn.getOrDefault("java", step.says);
                 if (says != null) assertTrue(message.contains(says), message);
             }
@@ -74,8 +83,10 @@ class ScenariosTest {
         Integer node = method.matches("kill|restart|pause|resume") ? number(with.remove("node")) : null;
         switch (method) {
             case "produce":
-                var messages = ((List<?>) with.remove("messages")).stream().map(ScenariosTest::message).toList();
-                return kafka.produce(text(with, "topic"), messages, schema(with.remove("schema")), schema(with.remove("keySchema")));
+                var messages = ((List<?>) with.remove("messages"))
+                        .stream().map(ScenariosTest::message).toList();
+                return kafka.produce(
+                        text(with, "topic"), messages, schema(with.remove("schema")), schema(with.remove("keySchema")));
             case "registerSchema":
                 var type = Ottla.SchemaType.valueOf(Objects.requireNonNullElse(text(with, "type"), "AVRO"));
                 return kafka.registerSchema(text(with, "subject"), type, text(with, "schema"));
@@ -85,7 +96,9 @@ class ScenariosTest {
                 return kafka.groups();
             case "waitForGroup":
                 String group = text(with, "group");
-                return with.isEmpty() ? kafka.waitForGroup(group) : kafka.waitForGroup(group, number(with.remove("members")));
+                return with.isEmpty()
+                        ? kafka.waitForGroup(group)
+                        : kafka.waitForGroup(group, number(with.remove("members")));
             case "explain":
                 return kafka.explain(text(with, "group"));
             case "requests":
@@ -134,25 +147,32 @@ class ScenariosTest {
             }
             case "reset" -> {
                 var delete = Stream.of(Ottla.Delete.TOPICS, Ottla.Delete.SUBJECTS)
-                        .filter(what -> Boolean.TRUE.equals(with.remove(what == Ottla.Delete.TOPICS ? "deleteTopics" : "deleteSubjects")))
+                        .filter(what -> Boolean.TRUE.equals(
+                                with.remove(what == Ottla.Delete.TOPICS ? "deleteTopics" : "deleteSubjects")))
                         .toArray(Ottla.Delete[]::new);
                 if (with.isEmpty()) kafka.reset(delete);
                 else kafka.reset(millis(with.remove("quietPeriod")), delete);
             }
             case "restore" -> kafka.restore(snapshot);
-            case "advanceTime" -> kafka.advanceTime(millis(with.remove("duration")), Boolean.TRUE.equals(with.remove("sessions")));
+            case "advanceTime" ->
+                kafka.advanceTime(millis(with.remove("duration")), Boolean.TRUE.equals(with.remove("sessions")));
             case "hold" -> hold = kafka.hold(set(new HoldFilter(), with));
             case "release" -> {
                 if (Boolean.TRUE.equals(with.remove("drop"))) hold.drop();
                 else hold.release();
             }
             case "redeliver" -> kafka.redeliver(text(with, "group"));
-            case "consumer" -> consume(text(with, "topic"), text(with, "group"), text(with, "output"),
-                    !Boolean.FALSE.equals(with.remove("commits")));
+            case "consumer" ->
+                consume(
+                        text(with, "topic"),
+                        text(with, "group"),
+                        text(with, "output"),
+                        !Boolean.FALSE.equals(with.remove("commits")));
             case "send" -> {
                 Map<String, Object> settings = Map.of("bootstrap.servers", kafka.bootstrapServers());
                 try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
-                    producer.send(new ProducerRecord<>(text(with, "topic"), text(with, "value"))).get();
+                    producer.send(new ProducerRecord<>(text(with, "topic"), text(with, "value")))
+                            .get();
                 }
             }
             default -> {
@@ -168,19 +188,35 @@ class ScenariosTest {
     }
 
     private void consume(String topic, String group, String output, boolean commits) {
-        Map<String, Object> settings = Map.of("bootstrap.servers", broker.bootstrapServers(), "group.id", group,
-                "auto.offset.reset", "earliest", "heartbeat.interval.ms", 100, "fetch.max.wait.ms", 50, "enable.auto.commit", false);
-        consumers.add(CompletableFuture.runAsync(() -> {
-            try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
-                    var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
-                consumer.subscribe(List.of(topic));
-                while (!isOver) {
-                    var records = consumer.poll(Duration.ofMillis(50));
-                    if (output != null) records.forEach(record -> producer.send(new ProducerRecord<>(output, record.value())));
-                    if (commits && !records.isEmpty()) consumer.commitSync();
-                }
-            }
-        }, task -> new Thread(task).start()));
+        Map<String, Object> settings = Map.of(
+                "bootstrap.servers",
+                broker.bootstrapServers(),
+                "group.id",
+                group,
+                "auto.offset.reset",
+                "earliest",
+                "heartbeat.interval.ms",
+                100,
+                "fetch.max.wait.ms",
+                50,
+                "enable.auto.commit",
+                false);
+        consumers.add(CompletableFuture.runAsync(
+                () -> {
+                    try (var consumer =
+                                    new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
+                            var producer =
+                                    new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+                        consumer.subscribe(List.of(topic));
+                        while (!isOver) {
+                            var records = consumer.poll(Duration.ofMillis(50));
+                            if (output != null)
+                                records.forEach(record -> producer.send(new ProducerRecord<>(output, record.value())));
+                            if (commits && !records.isEmpty()) consumer.commitSync();
+                        }
+                    }
+                },
+                task -> new Thread(task).start()));
     }
 
     private static List<?> read(Ottla kafka, String method, Map<String, Object> with) throws Exception {
@@ -189,8 +225,10 @@ class ScenariosTest {
         Integer count = number(with.remove("count"));
         var pattern = fields(with.remove("where"));
         var where = "read_uncommitted".equals(with.remove("isolation")) ? new Where().readUncommitted() : new Where();
-        for (var header : fields(pattern.remove("headers")).entrySet()) where = where.header(header.getKey(), content(header.getValue()));
-        for (var from : fields(with.remove("from")).entrySet()) where = where.from(Integer.parseInt(from.getKey()), (Long) from.getValue());
+        for (var header : fields(pattern.remove("headers")).entrySet())
+            where = where.header(header.getKey(), content(header.getValue()));
+        for (var from : fields(with.remove("from")).entrySet())
+            where = where.from(Integer.parseInt(from.getKey()), (Long) from.getValue());
         where = set(set(where, pattern), with);
         var messages = switch (method) {
             case "messages" -> kafka.messages(topic, where);
@@ -202,10 +240,21 @@ class ScenariosTest {
 
     private static Map<String, Object> plain(Message message, boolean isJson) {
         var headers = new HashMap<String, Object>();
-        message.headers().forEach((name, values) ->
-                headers.put(name, values.size() == 1 ? plain(values.get(0)) : values.stream().map(ScenariosTest::plain).toList()));
+        message.headers()
+                .forEach((name, values) -> headers.put(
+                        name,
+                        values.size() == 1
+                                ? plain(values.get(0))
+                                : values.stream().map(ScenariosTest::plain).toList()));
         var plain = new HashMap<String, Object>(Map.of(
-                "headers", headers, "partition", message.partition(), "offset", message.offset(), "timestamp", message.timestamp()));
+                "headers",
+                headers,
+                "partition",
+                message.partition(),
+                "offset",
+                message.offset(),
+                "timestamp",
+                message.timestamp()));
         plain.put("key", plain(message.key()));
         plain.put("value", isJson ? message.valueAs(Object.class) : plain(message.value()));
         return plain;
@@ -220,13 +269,15 @@ class ScenariosTest {
     private static NewMessage message(Object given) {
         var fields = fields(given);
         var message = NewMessage.of(content(fields.remove("key")), content(fields.remove("value")));
-        for (var header : fields(fields.remove("headers")).entrySet()) message = message.header(header.getKey(), content(header.getValue()));
+        for (var header : fields(fields.remove("headers")).entrySet())
+            message = message.header(header.getKey(), content(header.getValue()));
         return set(message, fields);
     }
 
     private static Topic topic(Map<String, Object> fields) {
         var topic = Topic.named(text(fields, "topic"));
-        for (var setting : fields(fields.remove("settings")).entrySet()) topic = topic.setting(setting.getKey(), setting.getValue());
+        for (var setting : fields(fields.remove("settings")).entrySet())
+            topic = topic.setting(setting.getKey(), setting.getValue());
         return set(topic, fields);
     }
 
@@ -239,14 +290,19 @@ class ScenariosTest {
     private static <T> T set(T options, Map<String, Object> values) {
         for (String name : List.copyOf(values.keySet())) {
             Object value = values.remove(name);
-            var method = Stream.of(options.getClass().getMethods()).filter(each -> each.getName().equals(name)).findFirst().orElseThrow();
-            Object[] arguments = Stream.of(method.getParameterTypes()).map(type -> switch (type.getSimpleName()) {
-                case "int" -> number(value);
-                case "String[]" -> ((List<?>) value).toArray(String[]::new);
-                case "Duration" -> millis(value);
-                case "Instant" -> Instant.ofEpochMilli((Long) value);
-                default -> content(value);
-            }).toArray();
+            var method = Stream.of(options.getClass().getMethods())
+                    .filter(each -> each.getName().equals(name))
+                    .findFirst()
+                    .orElseThrow();
+            Object[] arguments = Stream.of(method.getParameterTypes())
+                    .map(type -> switch (type.getSimpleName()) {
+                        case "int" -> number(value);
+                        case "String[]" -> ((List<?>) value).toArray(String[]::new);
+                        case "Duration" -> millis(value);
+                        case "Instant" -> Instant.ofEpochMilli((Long) value);
+                        default -> content(value);
+                    })
+                    .toArray();
             try {
                 options = (T) method.invoke(options, arguments);
             } catch (ReflectiveOperationException error) {
@@ -258,7 +314,8 @@ class ScenariosTest {
 
     /** Turns each {"$base64": …} into a byte[]. */
     private static Object content(Object value) {
-        if (value instanceof List<?> list) return list.stream().map(ScenariosTest::content).toList();
+        if (value instanceof List<?> list)
+            return list.stream().map(ScenariosTest::content).toList();
         if (!(value instanceof Map)) return value;
         var fields = fields(value);
         if (fields.containsKey("$base64")) return Base64.getDecoder().decode(text(fields, "$base64"));
@@ -289,7 +346,8 @@ class ScenariosTest {
 
     private static boolean matches(JsonElement expected, JsonElement actual) {
         if (expected instanceof JsonObject fields && actual instanceof JsonObject found) {
-            return fields.keySet().stream().allMatch(name -> found.has(name) && matches(fields.get(name), found.get(name)));
+            return fields.keySet().stream()
+                    .allMatch(name -> found.has(name) && matches(fields.get(name), found.get(name)));
         }
         if (expected instanceof JsonArray items && actual instanceof JsonArray found && items.size() == found.size()) {
             return IntStream.range(0, items.size()).allMatch(at -> matches(items.get(at), found.get(at)));

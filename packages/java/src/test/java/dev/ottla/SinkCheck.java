@@ -20,6 +20,7 @@ class SinkCheck {
     private final Semaphore tableLock = new Semaphore(1);
     /** Each block, fail and undo. */
     private final List<String> calls = new ArrayList<>();
+
     private final Sink sink = new Sink(this::count, () -> lock("block"), () -> lock("fail"));
     private final CompletableFuture<Void> failedWrite = new CompletableFuture<>();
     private final FutureTask<Void> wallet = new FutureTask<>(this::consume, null);
@@ -41,8 +42,17 @@ class SinkCheck {
     }
 
     private void consume() {
-        Map<String, Object> settings = Map.of("bootstrap.servers", kafka.bootstrapServers(), "group.id", "wallet",
-                "enable.auto.commit", false, "heartbeat.interval.ms", 100, "fetch.max.wait.ms", 50);
+        Map<String, Object> settings = Map.of(
+                "bootstrap.servers",
+                kafka.bootstrapServers(),
+                "group.id",
+                "wallet",
+                "enable.auto.commit",
+                false,
+                "heartbeat.interval.ms",
+                100,
+                "fetch.max.wait.ms",
+                50);
         try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
             consumer.subscribe(List.of("deposits"));
             while (!isOver) {
@@ -98,8 +108,10 @@ class SinkCheck {
 
     @Test
     void aSinkWithoutFailFindsARepeatedWrite() {
-        var error = assertThrows(AssertionError.class,
-                () -> kafka.checkGuarantee(Guarantee.exactlyOnce("wallet"), this::produce, new Sink(this::count, sink.block())));
+        var error = assertThrows(
+                AssertionError.class,
+                () -> kafka.checkGuarantee(
+                        Guarantee.exactlyOnce("wallet"), this::produce, new Sink(this::count, sink.block())));
         assertTrue(error.getMessage().startsWith("wallet repeats messages"), error.getMessage());
         assertUndone("block");
     }
@@ -116,7 +128,9 @@ class SinkCheck {
     void anErrorOfTheUndoDoesNotHideThatOfTheBroker() {
         var broken = new Sink(this::count, () -> {
             kafka.reset();
-            return () -> { throw new SQLException(); };
+            return () -> {
+                throw new SQLException();
+            };
         });
         var error = assertThrows(AssertionError.class, () -> kafka.checkGuarantee(GUARANTEE, this::produce, broken));
         assertInstanceOf(SQLException.class, error.getSuppressed()[0]);
@@ -124,14 +138,16 @@ class SinkCheck {
 
     @Test
     void aBlockWithoutAnUndoIsRejected() {
-        assertThrows(IllegalArgumentException.class,
+        assertThrows(
+                IllegalArgumentException.class,
                 () -> kafka.checkGuarantee(GUARANTEE, this::produce, new Sink(this::count, () -> null)));
     }
 
     @Test
     void theInterruptOfATimeoutUndoesTheFailure() {
         failedWrite.thenRun(Thread.currentThread()::interrupt);
-        assertThrows(InterruptedException.class,
+        assertThrows(
+                InterruptedException.class,
                 () -> kafka.checkGuarantee(GUARANTEE.failFor(Duration.ofMinutes(10)), this::produce, sink));
         assertUndone("fail");
     }

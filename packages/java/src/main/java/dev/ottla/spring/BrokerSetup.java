@@ -26,9 +26,22 @@ import org.springframework.core.io.support.PropertiesLoaderUtils;
 /** Translates the attributes of {@code @EmbeddedKafka} into ottla's options, and starts the broker. */
 final class BrokerSetup {
     /** All other attributes go to the command as they are. */
-    private static final Set<String> SPRING_ATTRIBUTES = Set.of("value", "count", "partitions", "ports",
-            "brokerProperties", "brokerPropertiesLocation", "bootstrapServersProperty", "adminTimeout", "resetBeforeEach",
-            "controlledShutdown", "kraft", "zookeeperPort", "zkConnectionTimeout", "zkSessionTimeout");
+    private static final Set<String> SPRING_ATTRIBUTES = Set.of(
+            "value",
+            "count",
+            "partitions",
+            "ports",
+            "brokerProperties",
+            "brokerPropertiesLocation",
+            "bootstrapServersProperty",
+            "adminTimeout",
+            "resetBeforeEach",
+            "controlledShutdown",
+            "kraft",
+            "zookeeperPort",
+            "zkConnectionTimeout",
+            "zkSessionTimeout");
+
     private static final System.Logger LOG = System.getLogger("dev.ottla");
     private static final String CONTROLLER_LISTENER = ",\\s*CONTROLLER:[^,]*|^CONTROLLER:[^,]*,";
     private static final List<String> LISTENERS = List.of("listeners", "advertised.listeners");
@@ -39,6 +52,7 @@ final class BrokerSetup {
     final List<String> topics;
     /** The fixed ports that the brokers could not take because of another program. */
     final List<Integer> foreignPorts = new ArrayList<>();
+
     private final EmbeddedOttla annotation;
     private final int count;
     private final Map<String, Object> options;
@@ -74,18 +88,23 @@ final class BrokerSetup {
         rejectIfDifferent("partitions", "num.partitions in settings", settings.get("num.partitions"));
         if (options.containsKey("file") && !properties.isEmpty()) throw conflict("file", "brokerProperties");
         if (!properties.isEmpty() && hasFileOfExec()) {
-            throw new IllegalArgumentException("The file of 'ottla exec' would replace all brokerProperties of @EmbeddedOttla. "
-                    + "Move them to the attribute settings, or give 'ottla exec' --set instead of a file.");
+            throw new IllegalArgumentException(
+                    "The file of 'ottla exec' would replace all brokerProperties of @EmbeddedOttla. "
+                            + "Move them to the attribute settings, or give 'ottla exec' --set instead of a file.");
         }
         settings.forEach((name, value) -> {
-            if (!properties.getOrDefault(name, value).equals(value)) throw conflict(name + " in settings", "in brokerProperties");
+            if (!properties.getOrDefault(name, value).equals(value))
+                throw conflict(name + " in settings", "in brokerProperties");
         });
     }
 
     private static boolean hasFileOfExec() {
         String context = System.getenv("OTTLA_EXEC_OPTIONS");
         if (context == null || context.isEmpty()) return false;
-        return JsonParser.parseString(context).getAsJsonObject().getAsJsonObject("options").has("file");
+        return JsonParser.parseString(context)
+                .getAsJsonObject()
+                .getAsJsonObject("options")
+                .has("file");
     }
 
     private void rejectIfDifferent(String attribute, String otherName, Object otherValue) {
@@ -95,19 +114,23 @@ final class BrokerSetup {
     }
 
     private static IllegalArgumentException conflict(String first, String second) {
-        return new IllegalArgumentException("@EmbeddedOttla has both " + first + " and " + second + ". Remove one of them.");
+        return new IllegalArgumentException(
+                "@EmbeddedOttla has both " + first + " and " + second + ". Remove one of them.");
     }
 
     private void adaptProperties() {
         ignore("port", "Kafka 3.0 removed that setting. Use the attribute ports");
         ignore("(metadata\\.)?log\\.dirs?", "only the attribute dataDir chooses a directory");
         ignore("zookeeper\\..*", "there is no ZooKeeper");
-        if (annotation.zookeeperPort() != 0) LOG.log(WARNING, "@EmbeddedOttla ignores zookeeperPort, because there is no ZooKeeper.");
-        ignore("process\\.roles|controller\\.(listener\\.names|quorum\\.(voters|bootstrap\\.servers))",
+        if (annotation.zookeeperPort() != 0)
+            LOG.log(WARNING, "@EmbeddedOttla ignores zookeeperPort, because there is no ZooKeeper.");
+        ignore(
+                "process\\.roles|controller\\.(listener\\.names|quorum\\.(voters|bootstrap\\.servers))",
                 "ottla configures its own controller");
         if (count > 1) {
             // These stay in the file, so that the broker can reject a listener that would lose its security.
-            warnOfIgnored(".*listener.*|security\\.inter\\.broker\\.protocol",
+            warnOfIgnored(
+                    ".*listener.*|security\\.inter\\.broker\\.protocol",
                     "each broker of a cluster has one PLAINTEXT listener on localhost. Only its port can be set");
         }
         // @EmbeddedKafka with KRaft wants a listener CONTROLLER, and knows the protocol of EXTERNAL.
@@ -126,14 +149,18 @@ final class BrokerSetup {
     }
 
     private void warnOfIgnored(String pattern, String reason) {
-        var names = properties.stringPropertyNames().stream().filter(name -> name.matches(pattern)).sorted().toList();
+        var names = properties.stringPropertyNames().stream()
+                .filter(name -> name.matches(pattern))
+                .sorted()
+                .toList();
         if (names.isEmpty()) return;
         LOG.log(WARNING, "@EmbeddedOttla ignores " + String.join(", ", names) + ", because " + reason + ".");
     }
 
     private void translateAttributes() {
         if (options.containsKey("count")) options.put("nodes", count);
-        if (!topics.isEmpty()) options.put("topics", topics.stream().map(this::addPartitions).toList());
+        if (!topics.isEmpty())
+            options.put("topics", topics.stream().map(this::addPartitions).toList());
         if (options.containsKey("partitions") && !properties.containsKey("num.partitions")) {
             settings.put("num.partitions", annotation.partitions());
         }
@@ -145,14 +172,18 @@ final class BrokerSetup {
 
     /** As with @EmbeddedKafka, num.partitions in brokerProperties does not apply to the topics of the annotation. */
     private String addPartitions(String topic) {
-        return properties.containsKey("num.partitions") && !topic.contains(":") ? topic + ":" + annotation.partitions() : topic;
+        return properties.containsKey("num.partitions") && !topic.contains(":")
+                ? topic + ":" + annotation.partitions()
+                : topic;
     }
 
     /** Whether the topics may have another number of partitions than the attribute partitions says. */
     boolean mayOverridePartitions() {
         if (properties.containsKey("num.partitions")) return false;
         return System.getenv("OTTLA_EXEC_OPTIONS") != null
-                || annotation.settings().length > 0 || !annotation.file().isEmpty() || annotation.env();
+                || annotation.settings().length > 0
+                || !annotation.file().isEmpty()
+                || annotation.env();
     }
 
     /** Returns null if brokerProperties have no listeners. */
@@ -172,26 +203,34 @@ final class BrokerSetup {
         Integer listenerPort = findListenerPort();
         int first = listenerPort == null ? ports[0] : listenerPort;
         if (ports[0] != 0 && ports[0] != first) {
-            LOG.log(WARNING, "@EmbeddedOttla ignores ports = " + ports[0] + ", because the setting listeners overrides it.");
+            LOG.log(
+                    WARNING,
+                    "@EmbeddedOttla ignores ports = " + ports[0] + ", because the setting listeners overrides it.");
         }
-        return IntStream.range(0, count).map(index -> first == 0 ? 0 : first + index).toArray();
+        return IntStream.range(0, count)
+                .map(index -> first == 0 ? 0 : first + index)
+                .toArray();
     }
 
     Ottla start(IntPredicate isPortOfOtherContext) throws IOException {
         if (annotation.port().length == 0) return startWithFallback(isPortOfOtherContext);
         for (int port : annotation.port()) {
             if (!isPortOfOtherContext.test(port)) continue;
-            throw new IllegalStateException("@EmbeddedOttla cannot use port " + port + ", because the broker of another test "
-                    + "context has it. Add @DirtiesContext to the test classes, or give them the same configuration.");
+            throw new IllegalStateException(
+                    "@EmbeddedOttla cannot use port " + port + ", because the broker of another test "
+                            + "context has it. Add @DirtiesContext to the test classes, or give them the same configuration.");
         }
         return startProcess();
     }
 
-    /** With KRaft, @EmbeddedKafka ignores fixed ports. So cached contexts and parallel JVMs can ask for the same one. */
+    /**
+     * With KRaft, @EmbeddedKafka ignores fixed ports. So cached contexts and parallel JVMs can ask for the same one.
+     */
     private Ottla startWithFallback(IntPredicate isPortOfOtherContext) throws IOException {
         int[] ports = choosePorts();
         for (int port : ports) {
-            if (isPortOfOtherContext.test(port)) replaceWithFreePort(port, ports, "the broker of another test context uses that port");
+            if (isPortOfOtherContext.test(port))
+                replaceWithFreePort(port, ports, "the broker of another test context uses that port");
         }
         while (true) {
             try {
@@ -204,25 +243,32 @@ final class BrokerSetup {
                 int port = ports.length == 1 ? ports[0] : Integer.parseInt(inUse.group(1));
                 if (port == 0 || IntStream.of(ports).noneMatch(fixed -> fixed == port)) throw failure;
                 foreignPorts.add(port);
-                replaceWithFreePort(port, ports, "a port that it needs is in use (with Maven's forks, pass -DforkCount=1)");
+                replaceWithFreePort(
+                        port, ports, "a port that it needs is in use (with Maven's forks, pass -DforkCount=1)");
             }
         }
     }
 
     private void setPortOption(int[] ports) {
         // The option would also change the advertised port, and might move another listener than the first.
-        boolean needsListeners = count == 1 && properties.containsKey("listeners")
-                && (properties.getProperty("listeners").contains(",") || properties.containsKey("advertised.listeners"));
+        boolean needsListeners = count == 1
+                && properties.containsKey("listeners")
+                && (properties.getProperty("listeners").contains(",")
+                        || properties.containsKey("advertised.listeners"));
         if (needsListeners || IntStream.of(ports).allMatch(port -> port == 0)) options.remove("port");
         else options.put("port", ports);
     }
 
     private void replaceWithFreePort(int port, int[] ports, String reason) {
-        LOG.log(WARNING, "The broker takes a free port instead of " + port + ", because " + reason
-                + ". A hard-coded address does not reach this broker, so use ${spring.embedded.kafka.brokers}.");
+        LOG.log(
+                WARNING,
+                "The broker takes a free port instead of " + port + ", because " + reason
+                        + ". A hard-coded address does not reach this broker, so use ${spring.embedded.kafka.brokers}.");
         Arrays.setAll(ports, index -> ports[index] == port ? 0 : ports[index]);
         // The listeners keep their names, and with them their security.
-        for (String name : LISTENERS) properties.computeIfPresent(name, (key, list) -> PORT.matcher("" + list).replaceAll(":0"));
+        for (String name : LISTENERS)
+            properties.computeIfPresent(
+                    name, (key, list) -> PORT.matcher("" + list).replaceAll(":0"));
     }
 
     private Ottla startProcess() throws IOException {
@@ -245,7 +291,8 @@ final class BrokerSetup {
         complete.setProperty("num.partitions", String.valueOf(annotation.partitions()));
         // Up to 3, ottla's default is the number of brokers too, and it follows `ottla exec --nodes`.
         if (count > 3) complete.setProperty("default.replication.factor", String.valueOf(count));
-        if (!properties.containsKey("broker.id") && !settings.containsKey("broker.id")) complete.setProperty("node.id", "0");
+        if (!properties.containsKey("broker.id") && !settings.containsKey("broker.id"))
+            complete.setProperty("node.id", "0");
         complete.putAll(properties);
         return complete;
     }

@@ -35,8 +35,8 @@ public @interface EmbeddedOttla {
     int value() default 1;
 
     /**
-     * The number of brokers, which is also the default replication factor. Their ids count up from 0, or from the setting
-     * {@code node.id} or {@code broker.id}.
+     * The number of brokers, which is also the default replication factor. Their ids count up from 0, or from the
+     * setting {@code node.id} or {@code broker.id}.
      */
     @AliasFor("value")
     int count() default 1;
@@ -109,8 +109,8 @@ public @interface EmbeddedOttla {
     boolean strict() default false;
 
     /**
-     * Makes clients log in. A user is {@code "name=password"}, or {@code "name"} for a generated password. The login
-     * of the first one goes into {@code spring.kafka.properties}.
+     * Makes clients log in. A user is {@code "name=password"}, or {@code "name"} for a generated password. The login of
+     * the first one goes into {@code spring.kafka.properties}.
      */
     String[] users() default {};
 
@@ -157,8 +157,7 @@ public @interface EmbeddedOttla {
     long waitTimeout() default -1;
 
     /**
-     * The milliseconds without a commit or a write after which a reset stops waiting for idle. The default is 1
-     * second.
+     * The milliseconds without a commit or a write after which a reset stops waiting for idle. The default is 1 second.
      */
     long resetQuietPeriod() default -1;
 
@@ -168,7 +167,9 @@ public @interface EmbeddedOttla {
     /** Topics in which each record is appended twice. */
     String[] duplicate() default {};
 
-    /** More variables for the context: {@code "NAME"} for the brokers, or a template like {@code "NAME={host}:{port}"}. */
+    /**
+     * More variables for the context: {@code "NAME"} for the brokers, or a template like {@code "NAME={host}:{port}"}.
+     */
     String[] export() default {};
 
     /** debug, info, warn, error or silent. The default is warn, unless the logger dev.ottla has the level DEBUG. */

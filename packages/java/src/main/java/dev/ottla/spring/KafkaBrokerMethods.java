@@ -63,7 +63,8 @@ record KafkaBrokerMethods(TestBroker broker) {
     int getPartitionsPerTopic() {
         if (!broker.setup.mayOverridePartitions()) return broker.options.partitions();
         try (AdminClient admin = admin()) {
-            String nodeId = admin.describeCluster().nodes().get().iterator().next().idString();
+            String nodeId =
+                    admin.describeCluster().nodes().get().iterator().next().idString();
             var node = new ConfigResource(ConfigResource.Type.BROKER, nodeId);
             var settings = admin.describeConfigs(List.of(node)).all().get().get(node);
             return Integer.parseInt(settings.get("num.partitions").value());
@@ -120,13 +121,16 @@ record KafkaBrokerMethods(TestBroker broker) {
         return create(newTopics(names));
     }
 
-    /** Spring throws an IllegalArgumentException for a duplicate NewTopic, but lets the broker reject a duplicate name. */
+    /**
+     * Spring throws an IllegalArgumentException for a duplicate NewTopic, but lets the broker reject a duplicate name.
+     */
     Map<String, Exception> addTopicsWithResults(NewTopic... topics) {
         for (NewTopic topic : topics) {
             boolean isNew = broker.topics.add(topic.name());
             if (!isNew) throw new IllegalArgumentException("topic already exists: " + topic);
             if (topic.replicationFactor() > countBrokers()) {
-                throw new IllegalArgumentException("Raise the count of @EmbeddedOttla for the replication factor of " + topic);
+                throw new IllegalArgumentException(
+                        "Raise the count of @EmbeddedOttla for the replication factor of " + topic);
             }
         }
         return create(topics);
@@ -143,12 +147,14 @@ record KafkaBrokerMethods(TestBroker broker) {
         var failures = new HashMap<String, Exception>();
         var timeout = new CreateTopicsOptions().timeoutMs(broker.options.adminTimeout() * 1000);
         try (AdminClient admin = admin()) {
-            for (var topic : admin.createTopics(List.of(topics), timeout).values().entrySet()) {
+            for (var topic :
+                    admin.createTopics(List.of(topics), timeout).values().entrySet()) {
                 try {
                     topic.getValue().get();
                     failures.put(topic.getKey(), null);
                 } catch (ExecutionException | InterruptedException failure) {
-                    if (failure instanceof InterruptedException) Thread.currentThread().interrupt();
+                    if (failure instanceof InterruptedException)
+                        Thread.currentThread().interrupt();
                     failures.put(topic.getKey(), failure);
                 }
             }
@@ -186,7 +192,8 @@ record KafkaBrokerMethods(TestBroker broker) {
 
     void consumeFromEmbeddedTopics(Consumer<?, ?> consumer, boolean seekToEnd, String... topics) {
         List<String> names = List.of(topics);
-        Assert.state(broker.topics.containsAll(names),
+        Assert.state(
+                broker.topics.containsAll(names),
                 "Not all of " + names + " are among the embedded topics " + broker.topics + ".");
         var assigned = new AtomicBoolean();
         consumer.subscribe(names, new ConsumerRebalanceListener() {

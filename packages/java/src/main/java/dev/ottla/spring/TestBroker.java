@@ -38,6 +38,7 @@ final class TestBroker {
     final Set<String> topics = ConcurrentHashMap.newKeySet();
     /** What Spring's environment gets. */
     final Map<String, Object> properties = new HashMap<>();
+
     private final Map<String, String> systemProperties = new HashMap<>();
     private ThreadLocal<Object> kafkaCondition = new ThreadLocal<>();
 

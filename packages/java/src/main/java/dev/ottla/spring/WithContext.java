@@ -49,11 +49,13 @@ final class WithContext implements ContextCustomizerFactory, TestExecutionListen
             var broker = new TestBroker(options, context.getEnvironment()::resolvePlaceholders, context);
             // The system properties may name the broker of another context. Properties of the test itself still win.
             var source = new MapPropertySource("ottla", broker.properties);
-            context.getEnvironment().getPropertySources()
+            context.getEnvironment()
+                    .getPropertySources()
                     .addBefore(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME, source);
             // The variables of the JVM may be those of `ottla exec`. Spring Boot recognizes variables by this suffix.
             String systemVariables = StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME;
-            var variables = new SystemEnvironmentPropertySource("ottla-" + systemVariables, Map.copyOf(broker.ottla.env()));
+            var variables =
+                    new SystemEnvironmentPropertySource("ottla-" + systemVariables, Map.copyOf(broker.ottla.env()));
             context.getEnvironment().getPropertySources().addBefore(systemVariables, variables);
             for (int port : broker.setup.foreignPorts) rejectForeignPort(broker, port, context.getEnvironment());
 
@@ -79,7 +81,8 @@ final class WithContext implements ContextCustomizerFactory, TestExecutionListen
             for (String name : listed.getPropertyNames()) {
                 // Only the first source with a name counts.
                 if (!seen.add(name)) continue;
-                if (!address.matcher(environment.resolvePlaceholders("" + listed.getProperty(name))).find()) continue;
+                if (!address.matcher(environment.resolvePlaceholders("" + listed.getProperty(name)))
+                        .find()) continue;
                 broker.close();
                 throw new IllegalStateException("The property " + name + " refers to port " + port
                         + ", but a port that the broker needs is in use. Set it to ${spring.embedded.kafka.brokers}. "

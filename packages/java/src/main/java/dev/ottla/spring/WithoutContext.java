@@ -33,7 +33,9 @@ final class WithoutContext
 
     @Override
     public void afterEach(ExtensionContext context) {
-        broker(context).ifPresent(broker -> broker.afterTest(context.getExecutionException().orElse(null)));
+        broker(context)
+                .ifPresent(broker ->
+                        broker.afterTest(context.getExecutionException().orElse(null)));
     }
 
     @Override
@@ -45,7 +47,8 @@ final class WithoutContext
     @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
         Class<?> type = parameter.getParameter().getType();
-        return (type == Ottla.class || TestBroker.KAFKA_TYPES.contains(type)) && broker(context).isPresent();
+        return (type == Ottla.class || TestBroker.KAFKA_TYPES.contains(type))
+                && broker(context).isPresent();
     }
 
     @Override
@@ -57,8 +60,11 @@ final class WithoutContext
     private static Optional<TestBroker> broker(ExtensionContext context) {
         if (usesSpring(context.getRequiredTestClass())) return Optional.empty();
         EmbeddedOttla options = TestBroker.annotationOf(context.getRequiredTestClass());
-        return Optional.of(context.getStore(OWN).getOrComputeIfAbsent(
-                OWN, key -> new TestBroker(options, text -> text, new DefaultResourceLoader()), TestBroker.class));
+        return Optional.of(context.getStore(OWN)
+                .getOrComputeIfAbsent(
+                        OWN,
+                        key -> new TestBroker(options, text -> text, new DefaultResourceLoader()),
+                        TestBroker.class));
     }
 
     private static boolean usesSpring(Class<?> testClass) {
