@@ -17,7 +17,7 @@ import { mapNumbers, printSchemaJson } from '../schema-json';
 import { incompatibilities } from './compatibility';
 import { Documents } from './documents';
 import { asStored, load, type Node } from './nodes';
-import { sample } from './sample';
+import { createSample } from './sample';
 import { validate } from './validate';
 import { valueTypeOf } from './value-type';
 
@@ -75,7 +75,7 @@ class JsonSchema implements Schema {
   }
 
   sample(): Json | undefined {
-    return sample([this.root()], new SampleLimits());
+    return createSample(this.root(), new SampleLimits());
   }
 }
 

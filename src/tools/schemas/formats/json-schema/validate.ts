@@ -58,9 +58,6 @@ export function validate(root: Node, value: Json): void {
   if (failure !== undefined) throw failure.error();
 }
 
-export const isValid = (node: Node, value: Json): boolean =>
-  new Validation().check(node, value, '') === undefined;
-
 class Validation {
   private depth = 0;
   private count = 0;
