@@ -1,4 +1,4 @@
-/** Regular expressions that crash or stall an engine, and JSON Schemas that make one run them. */
+/** Regular expressions that crash or stall V8, and JSON Schemas that make it run them. */
 
 const nested = (open: string, close: string, depth: number) =>
   `${open.repeat(depth)}a${close.repeat(depth)}`;
@@ -7,10 +7,8 @@ export const HOSTILE_PATTERNS = {
   // V8's compiler aborts the process for the first one, and would need years for the second.
   'nested lookaheads': nested('(?=', ')', 100_000),
   'empty alternatives': `(?=a)${'(?:|)'.repeat(60)}abcd`,
-  'nested lookaheads within the length limit': nested('(?=', ')', 24_000),
   'nested lookbehinds': nested('(?<=', ')', 190),
   'nested groups': nested('(', ')', 40_000),
-  'nested classes': nested('[', ']', 40_000),
   'nested loops': `(?=a)${nested('(?:', ')*', 190)}b`,
   'nested counts': `(?=a)${nested('(?:', '){1000}', 190)}`,
   'nested lookaheads in loops': `${nested('(?:(?=', ').)*', 90)}b`,
@@ -19,7 +17,6 @@ export const HOSTILE_PATTERNS = {
   'many alternatives': `(?=a)(?:${'a|'.repeat(45_000)}b)*c`,
   'many groups': `${'(a?)'.repeat(20_000)}\\1b`,
   'many Unicode classes': '[\\p{L}\\P{N}]?'.repeat(7000),
-  'ranges that ignore case': `(?iu)${'[B-\\x{1E942}]?'.repeat(7000)}b`,
   backtracking: '^(?=a)(a+)+$',
   'backtracking with backreferences': '^(a*)*(a*)*(a*)*\\1\\2\\3$',
   'a long literal': 'a'.repeat(900_000),

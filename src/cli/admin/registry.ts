@@ -1,4 +1,5 @@
 /** How a command reaches a schema registry. */
+import { workerFile } from '../../broker/worker-file';
 import { nodePlatform } from '../../platform/node';
 import { httpSend, RegistryClient, withSendTimeout } from '../../tools/schemas/client';
 import { RecordCodec } from '../../tools/schemas/records';
@@ -23,7 +24,8 @@ export const REGISTRY_HINT =
 export function registryOf(args: RegistryArgs) {
   const url = args.registryUrl ?? process.env.SCHEMA_REGISTRY_URL;
   if (!url) return undefined;
-  const { network, clock, offload } = nodePlatform({ keepsProcessAlive: false });
+  // The patterns of a JSON Schema run only in a worker process, which can be killed.
+  const { network, clock, offload } = nodePlatform({ keepsProcessAlive: false, workerFile });
   const timeoutMs = 1000 * parseInteger('--timeout', args.timeout ?? '15', 86_400, 1);
   const send = httpSend(network, withLoginOfExec(url));
   const client = new RegistryClient(withSendTimeout(send, clock, timeoutMs));

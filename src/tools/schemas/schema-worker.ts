@@ -97,11 +97,13 @@ export class SchemaWorker {
   async #run<Job extends keyof Jobs>(job: Job, ...input: Parameters<Jobs[Job]>) {
     const running = this.offload.run(schemaTask, { job, input }, this.requester);
     const result = await running.catch((error: unknown) => {
+      const { type } = input[0];
+      const hint = type === 'JSON' ? ' A pattern in it may be the cause.' : '';
       if (error instanceof WorkerTimeoutError) {
-        return { invalid: `The schema is too complex: ${error.message}.` };
+        return { invalid: `The schema is too complex: ${error.message}.${hint}` };
       }
       if (!(error instanceof WorkerCrashError)) throw error;
-      return { invalid: 'The schema is too complex: it needs too much memory.' };
+      return { invalid: `The schema is too complex: it needs too much memory.${hint}` };
     });
     if ('invalid' in result) throw new SchemaError(result.invalid);
     return result.output as ReturnType<Jobs[Job]>;

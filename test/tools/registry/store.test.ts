@@ -8,7 +8,6 @@ import { alterConfigs, describeConfigs } from '../../../src/tools/admin/configs'
 import { consume } from '../../../src/tools/admin/consumer';
 import { createTopics, deleteTopic } from '../../../src/tools/admin/topics';
 import { eventually } from '../../support/eventually';
-import { HOSTILE_PATTERNS } from '../../support/hostile-patterns';
 import { avro, type Entry, registryOn, schemaEntry, type TestRegistry, textOf } from './support';
 
 let broker: RunningBroker;
@@ -140,10 +139,9 @@ describe('the replay', () => {
     expect(first.lines).toEqual([]);
   });
 
-  test('keeps a hostile schema, and says how its subject can get a new version', async () => {
+  test('keeps an unusable schema, and says how its subject can get a new version', async () => {
     await create();
-    const pattern = HOSTILE_PATTERNS['nested lookaheads'];
-    const schema = JSON.stringify({ patternProperties: { [pattern]: {} } });
+    const schema = JSON.stringify({ patternProperties: { '(': {} } });
     await append(schemaEntry('s', 1, { schemaType: 'JSON', schema }));
     const next = { schemaType: 'JSON', schema: '{"properties":{"a":{}}}' };
     const { body } = await first.send('POST', '/subjects/s/versions', JSON.stringify(next));

@@ -1,9 +1,7 @@
 /** Values of keywords that have a clear meaning, but that Confluent's registry rejects. */
 import { parseDecimal } from '../decimal';
-import { SchemaError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject } from '../json';
 import type { Documents } from './documents';
-import { parsePattern } from './pattern-syntax';
 import { isUri, notUri } from './uri';
 
 const COUNT = /^(max|min)(Length|Items|Properties)$/;
@@ -22,14 +20,6 @@ export function keywordError(json: JsonObject, draft: number, path: string): str
 
 /** Undefined if the value is fine. */
 function expectedAt(key: string, value: Json, draft: number): string | undefined {
-  if (key === 'pattern' && typeof value === 'string') {
-    const problem = problemOf(value);
-    return problem && `a regular expression in Java's syntax, but ${problem}`;
-  }
-  if (key === 'patternProperties' && isObject(value)) {
-    const problem = [...value.keys()].map(problemOf).find(Boolean);
-    return problem && `keyed by regular expressions in Java's syntax, but ${problem}`;
-  }
   if (draft >= 2019) {
     return key === 'items' && Array.isArray(value) ? 'one schema. Use prefixItems' : undefined;
   }
@@ -55,14 +45,4 @@ export function dynamicRefError(documents: Documents, json: JsonObject, path: st
 function contains(outer: Json, inner: JsonObject): boolean {
   const children = isObject(outer) ? [...outer.values()] : Array.isArray(outer) ? outer : [];
   return outer === inner || children.some((child) => contains(child, inner));
-}
-
-function problemOf(pattern: string): string | undefined {
-  try {
-    parsePattern(pattern);
-    return undefined;
-  } catch (error) {
-    if (error instanceof SchemaError) return error.message;
-    throw error;
-  }
 }

@@ -22,7 +22,7 @@ import { validate } from './validate';
 import { valueTypeOf } from './value-type';
 
 class JsonSchema implements Schema {
-  private loaded: Node | undefined;
+  private loaded: ReturnType<typeof load> | undefined;
   private valueType: ValueType | undefined;
 
   constructor(private readonly documents: Documents) {}
@@ -30,7 +30,7 @@ class JsonSchema implements Schema {
   /** Not needed to decode, because other registries have schemas that refer to any URL. */
   private root(): Node {
     this.loaded ??= load(this.documents);
-    return this.loaded;
+    return this.loaded.root;
   }
 
   print(form: Form): string {
@@ -42,6 +42,7 @@ class JsonSchema implements Schema {
     const text = this.print(form);
     const { confluentError } = this.documents;
     if (confluentError !== undefined) throw new SchemaError(confluentError);
+    for (const pattern of this.loaded?.patterns ?? []) pattern.checkSyntax();
     return { text, identity: text };
   }
 

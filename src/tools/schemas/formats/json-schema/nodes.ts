@@ -107,7 +107,7 @@ const number: Read<Decimal> = (json, path) =>
   (json instanceof JsonNumber && parseDecimal(json.text)) || invalid(path, 'a number');
 const type: Read<Type> = (json, path) =>
   TYPES.find((name) => name === json) ?? invalid(path, `one of ${TYPES.join(', ')}`);
-const pattern: Read<Pattern> = (json, path) => new Pattern(text(json, path));
+const pattern: Read<Pattern> = (json, path) => new Pattern(text(json, path), path);
 const listOf =
   <T>(read: Read<T>): Read<T[]> =>
   (json, path) =>
@@ -140,10 +140,7 @@ function readersOf(draft: number, schema: Read<Node>): Map<string, Read<unknown>
     required: names,
     properties: byName,
     patternProperties: (json, path) =>
-      [...byName(json, path)].map(([key, child]) => [
-        pattern(key, `${path}/${key.slice(0, 100)}`),
-        child,
-      ]),
+      [...byName(json, path)].map(([key, child]) => [pattern(key, path), child]),
     items: (json, path) => (Array.isArray(json) && draft < 2020 ? schemas : schema)(json, path),
     uniqueItems: flag,
     ...(draft < 2019 && { [draft === 4 ? 'id' : '$id']: text }),
@@ -171,7 +168,7 @@ function isIgnored(json: JsonObject, key: string): boolean {
 }
 
 /** Throws a SchemaError. */
-export function load(documents: Documents): Node {
+export function load(documents: Documents): { root: Node; patterns: Pattern[] } {
   const nodes = new Map<Json, Node>();
   const readersByDraft = new Map<number, Map<string, Read<unknown>>>();
   // A list instead of recursion, because a chain of references can have any length.
@@ -237,5 +234,10 @@ export function load(documents: Documents): Node {
       delete node.items;
     }
   }
-  return root;
+  const patterns: Pattern[] = [];
+  for (const node of nodes.values()) {
+    if (node.pattern) patterns.push(node.pattern);
+    for (const [pattern] of node.patternProperties ?? []) patterns.push(pattern);
+  }
+  return { root, patterns };
 }
