@@ -1,4 +1,7 @@
-/** The client's side of a check: calls the user's functions when the broker asks for them. */
+/**
+ * The test's side of `checkGuarantee()`. The broker runs the check (`check/check.ts`), possibly in
+ * another process, and returns a step whenever it needs one of the user's functions.
+ */
 import { deferred } from '../../base/deferred';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
@@ -7,100 +10,150 @@ import { printWarning } from '../../platform/process/host-process';
 import { check, OBJECT, rule } from '../helpers/arguments';
 import { afterTest } from '../helpers/fault-handle';
 import { DELIVERY_TIMEOUT_MS } from '../wait-timeout';
-import type { CheckStep, DeliveryCalls, GuaranteeCheck, GuaranteeReport, Undo } from './types';
+import type {
+  CheckReply,
+  CheckRequest,
+  CheckStep,
+  DeliveryCalls,
+  GuaranteeCheck,
+  GuaranteeReport,
+  Undo,
+} from './types';
 
 const FUNCTION = rule('a function', (value) => typeof value === 'function');
 const UNDO = rule('a function that undoes it', (value) => typeof value === 'function');
+/** Up to 15 digits are always a safe integer. */
+const SAFE_DIGITS = /^\d{1,15}$/;
 /** Database drivers return the result of COUNT(*) as a string or a bigint. */
 const COUNT = rule(
   'an integer of at least 0',
-  (value) => typeof value !== 'object' && /^\d{1,15}$/.test(String(value)),
+  (value) => typeof value !== 'object' && SAFE_DIGITS.test(String(value)),
 );
 
+/**
+ * Runs a check to its end. Rejects with the broker's verdict, or with an error from the user's
+ * functions. In either case, it first undoes an active `sink.block()` or `sink.fail()`.
+ */
 export async function checkGuarantee(
   broker: DeliveryCalls,
-  given: GuaranteeCheck,
+  options: GuaranteeCheck,
 ): Promise<GuaranteeReport> {
-  checkFunctions(given);
-  const { produce, sink, ...options } = given;
-  const canFail = sink?.fail !== undefined;
-  let step = await broker.startCheck({ ...options, ...(sink && { sink: { canFail } }) });
+  validateFunctions(options);
+  const userFunctions = new UserFunctions(options);
+  let step = await broker.startCheck(toRequest(options));
   let isRunning = true;
-  let undo: Undo | undefined;
-  /** The latest call of `block`, `fail` or their undo, which `cleanUp` must not interrupt. */
-  let change = Promise.resolve();
 
-  async function startFault(action: 'block' | 'fail'): Promise<void> {
-    const result = await sink?.[action]?.();
-    check('checkGuarantee', `the result of sink.${action}()`, result, UNDO);
-    undo = result;
-  }
-
-  async function restoreSink(): Promise<void> {
-    const pending = undo;
-    undo = undefined;
-    await pending?.();
-  }
-
-  async function perform({ action, input = 0 }: CheckStep): Promise<{ count?: number }> {
-    if (action === 'count') {
-      const count = await sink?.count(input);
-      check('checkGuarantee', `the result of sink.count(${input})`, count, COUNT);
-      return { count: Number(count) };
-    }
-    if (action === 'produce') {
-      const produced = produce(input);
-      await (undo === undefined ? produced : failIfStuck(produced, input, options.timeout));
-    } else {
-      change = action === 'block' || action === 'fail' ? startFault(action) : restoreSink();
-      await change;
-    }
-    return {};
-  }
-
-  /** Only logs its errors, because they must not hide the verdict or the user's error. */
-  async function cleanUp(): Promise<void> {
-    const warn = (what: string) => (error: unknown) =>
-      printWarning(`ottla: checkGuarantee could not ${what}: ${errorMessage(error)}`);
+  /** Only prints its errors, because they must not hide the verdict or the user's error. */
+  async function cancel(): Promise<void> {
     isRunning = false;
-    change = change.then(restoreSink, restoreSink).catch(warn('undo sink.block() or sink.fail()'));
-    await change;
-    await broker.continueCheck(step.id, { cancel: true }).catch(warn('cancel the check'));
+    await userFunctions.cleanUp();
+    await broker.continueCheck(step.id, { cancel: true }).catch((error: unknown) => {
+      printWarning(`ottla: checkGuarantee could not cancel the check: ${errorMessage(error)}`);
+    });
   }
 
   // A test runner abandons a test that times out, and may exit before the `catch` below runs.
-  afterTest(() => (isRunning ? cleanUp() : change));
+  afterTest(() => (isRunning ? cancel() : userFunctions.latestSinkChange));
   try {
     while (step.report === undefined) {
       if (!isRunning) throw new OperatorError('The check was cancelled by the end of its test.');
-      step = await broker.continueCheck(step.id, await perform(step));
+      const reply = await userFunctions.perform(step);
+      step = await broker.continueCheck(step.id, reply);
     }
     return step.report;
   } catch (error) {
-    await cleanUp();
+    await cancel();
     throw error;
   } finally {
     isRunning = false;
   }
 }
 
-/** A `produce` that waits for the blocked sink would keep it blocked forever. */
-async function failIfStuck(produced: unknown, input: number, timeout = DELIVERY_TIMEOUT_MS) {
-  const { promise, reject } = deferred();
-  const problem =
-    `checkGuarantee: produce(${input}) did not return within ${timeout} ms. It must not use the ` +
-    'sink or wait for the service, because it also runs during sink.block() and sink.fail().';
-  const timer = nodeClock().setTimer(timeout, () => reject(new OperatorError(problem)));
-  await Promise.race([produced, promise]).finally(() => timer.cancel());
+/** Calls the user's functions, and undoes each fault of the sink exactly once. */
+class UserFunctions {
+  /** The latest call of `block`, `fail` or their undo, which a clean-up must not interrupt. */
+  latestSinkChange = Promise.resolve();
+  /** Defined while the sink is blocked or failing. */
+  #undo: Undo | undefined;
+
+  constructor(private readonly options: GuaranteeCheck) {}
+
+  async perform({ action, input = 0 }: CheckStep): Promise<CheckReply> {
+    if (action === 'count') return { count: await this.#count(input) };
+
+    if (action === 'produce') {
+      await this.#produce(input);
+    } else {
+      const startsFault = action === 'block' || action === 'fail';
+      this.latestSinkChange = startsFault ? this.#startFault(action) : this.#undoFault();
+      await this.latestSinkChange;
+    }
+    return {};
+  }
+
+  /** Undoes a fault that is active or still starting. Never rejects. */
+  cleanUp(): Promise<void> {
+    const undoFault = () => this.#undoFault();
+    // `perform` reports an error of the previous change.
+    this.latestSinkChange = this.latestSinkChange.then(undoFault, undoFault).catch((error) => {
+      printWarning(
+        `ottla: checkGuarantee could not undo sink.block() or sink.fail(): ${errorMessage(error)}`,
+      );
+    });
+    return this.latestSinkChange;
+  }
+
+  async #count(input: number): Promise<number> {
+    const count = await this.options.sink?.count(input);
+    check('checkGuarantee', `the result of sink.count(${input})`, count, COUNT);
+    return Number(count);
+  }
+
+  async #produce(input: number): Promise<void> {
+    const { produce, timeout = DELIVERY_TIMEOUT_MS } = this.options;
+    const result = produce(input);
+    if (this.#undo === undefined) await result;
+    else await failIfStuck(result, input, timeout);
+  }
+
+  async #startFault(action: 'block' | 'fail'): Promise<void> {
+    const undo = await this.options.sink?.[action]?.();
+    check('checkGuarantee', `the result of sink.${action}()`, undo, UNDO);
+    this.#undo = undo;
+  }
+
+  async #undoFault(): Promise<void> {
+    const undo = this.#undo;
+    this.#undo = undefined;
+    await undo?.();
+  }
 }
 
-function checkFunctions(given: GuaranteeCheck): void {
-  check('checkGuarantee', 'options', given, OBJECT);
-  check('checkGuarantee', 'options.produce', given.produce, FUNCTION);
-  const { sink } = given;
+/** A `produce` that waits for the blocked sink would keep it blocked forever. */
+async function failIfStuck(result: unknown, input: number, timeoutMs: number): Promise<void> {
+  const message =
+    `checkGuarantee: produce(${input}) did not return within ${timeoutMs} ms. It must not use ` +
+    'the sink or wait for the service, because it also runs during sink.block() and sink.fail().';
+  const expiry = deferred();
+  const timer = nodeClock().setTimer(timeoutMs, () => expiry.reject(new OperatorError(message)));
+  await Promise.race([result, expiry.promise]).finally(() => timer.cancel());
+}
+
+/** The broker validates all other options. */
+function validateFunctions(options: GuaranteeCheck): void {
+  check('checkGuarantee', 'options', options, OBJECT);
+  check('checkGuarantee', 'options.produce', options.produce, FUNCTION);
+
+  const { sink } = options;
   if (sink === undefined) return;
   check('checkGuarantee', 'options.sink', sink, OBJECT);
   check('checkGuarantee', 'options.sink.count', sink.count, FUNCTION);
   check('checkGuarantee', 'options.sink.block', sink.block, FUNCTION);
   if (sink.fail !== undefined) check('checkGuarantee', 'options.sink.fail', sink.fail, FUNCTION);
+}
+
+/** Leaves out the functions, which cannot be sent to another process. */
+function toRequest({ produce: _produce, sink, ...request }: GuaranteeCheck): CheckRequest {
+  if (sink === undefined) return request;
+  return { ...request, sink: { canFail: sink.fail !== undefined } };
 }

@@ -1,66 +1,46 @@
-/** The helpers that find lost and repeated messages. `types.ts` says what each one does. */
+/**
+ * The broker's entry points for the helpers that find lost and repeated messages: checks,
+ * redeliveries, holds and rebalances. `types.ts` documents them for users.
+ */
 import { ArgumentError } from '../../base/argument-error';
 import { OperatorError } from '../../base/operator-error';
 import { printWarning } from '../../platform/process/host-process';
 import type { TestCluster } from '../cluster';
-import {
-  BOOLEAN,
-  check,
-  checkFields,
-  integer,
-  NAME,
-  NAMES,
-  OBJECT,
-  oneOf,
-  WAIT_OPTIONS,
-} from '../helpers/arguments';
+import { BOOLEAN, check, checkFields, integer, NAME, WAIT_OPTIONS } from '../helpers/arguments';
 import type { GroupReader } from '../helpers/groups';
-import type { Group, WaitOptions } from '../helpers/types';
-import { NotReadyError, pluralize, TimeoutError, waitFor } from '../helpers/wait';
+import type { Group, JournalEntry, WaitOptions } from '../helpers/types';
+import { NotReadyError, pluralize, TimeoutError, type Wait, waitFor } from '../helpers/wait';
 import { findGroup, removeMember } from '../state/coordinated-groups';
 import type { Faults } from '../traffic/faults';
 import { DELIVERY_TIMEOUT_MS } from '../wait-timeout';
-import { Check, OUTAGE_MS } from './check';
-import { Redeliveries } from './redelivery';
-import type {
-  CheckReply,
-  CheckRequest,
-  CheckSettings,
-  CheckStep,
-  DeliveryCalls,
-  RebalanceOptions,
-} from './types';
+import { type Check, startCheck } from './check/check';
+import { resolveSettings } from './check/settings';
+import { RedeliverHelper } from './redelivery/redeliver';
+import { Redeliveries } from './redelivery/redeliveries';
+import type { CheckReply, CheckRequest, CheckStep, DeliveryCalls, RebalanceOptions } from './types';
 
-const HINT_MS = 4000;
-/** A paused consumer sends no Fetch. */
-const FIRST_FETCH_MS = 3000;
-const TOPICS = (value: unknown) =>
-  Array.isArray(value) && !value.length ? undefined : NAMES(value);
-const CHECK_OPTIONS = {
-  group: NAME,
-  outputs: TOPICS,
-  sink: OBJECT,
-  guarantee: oneOf(['at-least-once', 'exactly-once']),
-  deadLetters: TOPICS,
-  failFor: integer(1, ' (milliseconds)'),
-  clientId: NAME,
-  ...WAIT_OPTIONS,
-};
+/** A missing group is reported before a test runner's usual timeout of 5 s hides the error. */
+const MISSING_GROUP_WARNING_MS = 4000;
+/** A rebalance waits only this long for a member's first Fetch, because a paused one sends none. */
+const FIRST_FETCH_TIMEOUT_MS = 3000;
 
+/** What this module needs from the other helpers. */
 interface Helpers {
+  /** The default timeout of waits, in milliseconds. */
   readonly waitTimeout: number;
-  /** A timeout's error starts with `call`. */
+  /** Waits until the group is running. The error of a timeout starts with `call`. */
   waitForGroup(
-    id: string,
+    groupId: string,
     options: WaitOptions & { members?: number },
     call: string,
   ): Promise<Group>;
 }
 
+/** Validates the arguments of these helpers and runs them. It is created on their first use. */
 export class Delivery implements DeliveryCalls {
   readonly #redeliveries: Redeliveries;
-  /** The groups for which `redeliver` came before the input, with their counts at that time. */
-  readonly #expected = new Map<string, number>();
+  readonly #redeliverHelper: RedeliverHelper;
+  /** The running checks by id, at most one for each group. */
   readonly #checks = new Map<number, Check>();
   #lastCheckId = 0;
 
@@ -71,6 +51,7 @@ export class Delivery implements DeliveryCalls {
     private readonly faults: Faults,
   ) {
     this.#redeliveries = new Redeliveries(cluster, groups);
+    this.#redeliverHelper = new RedeliverHelper(cluster.traffic, groups, this.#redeliveries);
   }
 
   onReset(): void {
@@ -83,123 +64,172 @@ export class Delivery implements DeliveryCalls {
     for (const id of this.#checks.keys()) this.#endCheck(id);
   }
 
+  /** Returns a result of `read` that includes the effects of all pending redeliveries. */
   async afterRedeliveries<T>(read: () => Promise<T>): Promise<T> {
-    const result = await this.#redeliveries.after(read, DELIVERY_TIMEOUT_MS);
-    this.#redeliveries.unawaited.clear();
+    const result = await this.#redeliveries.readWhenSettled(read, DELIVERY_TIMEOUT_MS);
+    this.#redeliveries.markAllAwaited();
     return result;
   }
 
-  async redeliver(groupId: string, options: WaitOptions = {}) {
+  /** Makes the group process its records of this test twice. */
+  async redeliver(groupId: string, options: WaitOptions = {}): Promise<void> {
     check('redeliver', 'group', groupId, NAME);
     checkFields('redeliver', 'options', options, WAIT_OPTIONS);
     const { timeout = DELIVERY_TIMEOUT_MS } = options;
-    const redeliveries = this.#redeliveries;
-    const before = redeliveries.repeated(groupId);
-    let group = await this.#waitForGroup('redeliver', groupId, timeout);
-    // Otherwise an in-flight commit would be neither rolled back nor discarded.
-    if (group.unread !== 0 && this.#irreversibleCommitType(group) === undefined) {
-      await redeliveries.catchUp(group, timeout);
-      group = (await this.groups.describe(groupId))[0] ?? group;
-    }
-    const kind = this.#irreversibleCommitType(group);
-    redeliveries.selected.add(groupId);
-    const committed = await redeliveries.rewind(group, kind === undefined);
-    if (committed === 0 && group.unread === 0) {
-      this.#expected.set(groupId, before);
-      return;
-    }
-    await redeliveries.catchUp(group, timeout).finally(() => {
-      redeliveries.selected.delete(groupId);
-      redeliveries.unawaited.delete(groupId);
-    });
-    if (committed > 0 && kind !== undefined) {
-      throw new OperatorError(
-        `redeliver: ${groupId} has already committed records ${kind}, and Kafka would never ` +
-          'deliver those again. Call redeliver() before you produce the input.',
-      );
-    }
-    if (redeliveries.repeated(groupId) === before) throw nothingRedeliveredError(groupId);
+    const startingGroup = this.#waitForGroup('redeliver', groupId, timeout);
+    await this.#redeliverHelper.redeliver(groupId, startingGroup, timeout);
   }
 
-  /** How the group commits, if Kafka never rolls such a commit back. */
-  #irreversibleCommitType({ groupId, type }: Group): string | undefined {
-    if (type === 'share') return 'as a share group';
-    const { journal } = this.cluster.traffic;
-    const filter = { api: 'TxnOffsetCommit', group: groupId } as const;
-    const hasTransactions = journal.find(filter).length > 0 || journal.hasDropped(filter);
-    return hasTransactions ? 'in a transaction' : undefined;
-  }
-
-  /** Most test runners time out long before `timeout`, and the error would then never be shown. */
-  async #waitForGroup(method: string, groupId: string, timeout: number): Promise<Group> {
-    const timer = this.cluster.platform.clock.setTimer(HINT_MS, () => {
-      if (findGroup(this.cluster, groupId) !== undefined) return;
-      printWarning(`ottla: ${method}() is still waiting, because there is no group ${groupId}.`);
-    });
-    const call = `${method}('${groupId}')`;
-    return await this.helpers
-      .waitForGroup(groupId, { timeout }, call)
-      .finally(() => timer.cancel());
-  }
-
-  /** Runs at the end of a test, which proves nothing if `redeliver` redelivered nothing. */
+  /** Rejects at the end of a test in which `redeliver` has redelivered nothing. */
   async checkRedelivered(groupId?: string): Promise<void> {
     if (groupId !== undefined) check('checkRedelivered', 'group', groupId, NAME);
-    const expected = [...this.#expected].filter(([id]) => id === (groupId ?? id));
-    if (expected.length === 0) return;
-    for (const [id] of expected) this.#expected.delete(id);
-    try {
-      await this.#redeliveries.after(async () => undefined, DELIVERY_TIMEOUT_MS);
-    } catch (error) {
-      // A test may end with its nodes down. Nothing is delivered then.
-      if (!(error instanceof NotReadyError)) throw error;
-    }
-    for (const [id, before] of expected) {
-      if (this.#redeliveries.repeated(id) > before) continue;
-      this.#redeliveries.selected.delete(id);
-      throw nothingRedeliveredError(id);
-    }
+    await this.#redeliverHelper.checkRedelivered(groupId);
   }
 
-  async waitForHeld(id: number, count = 1, options: WaitOptions = {}) {
+  /** Waits until a hold has `count` requests. Users call it as `Hold.waitForRequests`. */
+  async waitForHeld(id: number, count = 1, options: WaitOptions = {}): Promise<JournalEntry[]> {
     check('waitForRequests', 'count', count, integer(1));
     checkFields('waitForRequests', 'options', options, WAIT_OPTIONS);
-    const { fault, held } = this.#hold('waitForRequests', id);
+    const { fault, held: heldRequests } = this.#getHold('waitForRequests', id);
     const { timeout = this.helpers.waitTimeout } = options;
-    const call = `waitForRequests(${count})`;
-    return await waitFor({ timeout, clock: this.cluster.platform.clock, call }, () => {
-      if (held.length >= count) return held.map((entry) => ({ ...entry }));
-      const reason = '. Only the first request of each connection can be held';
-      const requests = pluralize(held.length, 'request');
+
+    const wait = { timeout, clock: this.cluster.platform.clock, call: `waitForRequests(${count})` };
+    return await waitFor(wait, () => {
+      if (heldRequests.length >= count) return heldRequests.map((entry) => ({ ...entry }));
+      const requests = pluralize(heldRequests.length, 'request');
       const state = `the hold ${JSON.stringify(fault)} has held ${requests}`;
-      throw new NotReadyError(held.length > 0 ? state + reason : state);
+      if (heldRequests.length === 0) throw new NotReadyError(state);
+      throw new NotReadyError(`${state}. Only the first request of each connection can be held`);
     });
   }
 
-  async release(id: number, options: { readonly drop?: boolean } = {}) {
+  /** Ends a hold. Its requests take effect, or with `drop`, their connections are closed. */
+  async release(id: number, options: { readonly drop?: boolean } = {}): Promise<void> {
     checkFields('release', 'options', options, { drop: BOOLEAN });
-    this.#hold('release', id).dropsHeld ||= options.drop === true;
+    const hold = this.#getHold('release', id);
+    if (options.drop) hold.dropsHeld = true;
     this.faults.remove(id);
   }
 
-  #hold(method: string, id: number) {
+  /** Ends the sessions of all members of the group, and by default waits until they are back. */
+  async rebalance(groupId: string, options: RebalanceOptions = {}): Promise<Group> {
+    check('rebalance', 'group', groupId, NAME);
+    checkFields('rebalance', 'options', options, { wait: BOOLEAN, ...WAIT_OPTIONS });
+    const { timeout = DELIVERY_TIMEOUT_MS } = options;
+    const wait = { timeout, clock: this.cluster.platform.clock, call: `rebalance('${groupId}')` };
+
+    await this.#waitForFirstFetches(groupId, wait);
+    const memberCount = await this.#removeMembers(groupId, wait);
+    if (options.wait === false) {
+      const [group] = await waitFor(wait, () => this.groups.describe(groupId));
+      // A group outlives its members, unless a client deletes it at this very moment.
+      return group as Group;
+    }
+
+    try {
+      return await this.helpers.waitForGroup(groupId, { members: memberCount, timeout }, wait.call);
+    } catch (error) {
+      if (!(error instanceof TimeoutError && this.faults.isHolding)) throw error;
+      throw new TimeoutError(
+        `${error.message}\nIf a hold blocks a member, set the option wait to false.`,
+      );
+    }
+  }
+
+  /** Starts a check, and runs it until it first needs one of the user's functions. */
+  async startCheck(options: CheckRequest): Promise<CheckStep> {
+    const settings = resolveSettings(options);
+    // The client of an earlier check may have exited without cancelling it.
+    for (const [id, { groupId }] of this.#checks) {
+      if (groupId === settings.group) this.#endCheck(id);
+    }
+    if (this.#redeliveries.isEnabled(settings.group)) {
+      throw new OperatorError(
+        'checkGuarantee: remove the call of redeliver(). The check redelivers by itself.',
+      );
+    }
+
+    const { cluster, groups } = this;
+    const environment = { cluster, groups, redeliveries: this.#redeliveries };
+    const startingGroup = this.#waitForGroup('checkGuarantee', settings.group, settings.timeout);
+    const runningCheck = startCheck(settings, environment, startingGroup);
+    this.#lastCheckId += 1;
+    this.#checks.set(this.#lastCheckId, runningCheck);
+    return await this.#runToNextStep(this.#lastCheckId, runningCheck);
+  }
+
+  /** Passes the result of the user's function to a check, and runs it until its next step. */
+  async continueCheck(id: number, options: CheckReply = {}): Promise<CheckStep> {
+    check('continueCheck', 'id', id, integer(1));
+    checkFields('continueCheck', 'options', options, { count: true, cancel: BOOLEAN });
+    if (options.cancel) {
+      this.#endCheck(id);
+      return { id };
+    }
+
+    const runningCheck = this.#checks.get(id);
+    if (runningCheck === undefined) {
+      throw new OperatorError(`Check ${id} is not running. A reset or the next test ends it.`);
+    }
+    return await this.#runToNextStep(id, runningCheck, options);
+  }
+
+  /** A report or any error ends the check. */
+  async #runToNextStep(
+    id: number,
+    { callbacks, report }: Check,
+    reply?: CheckReply,
+  ): Promise<CheckStep> {
+    try {
+      if (reply !== undefined) callbacks.complete(reply.count);
+      const callOrReport = await Promise.race([callbacks.nextCall, report]);
+      if ('action' in callOrReport) return { id, ...callOrReport };
+      this.#endCheck(id);
+      return { id, report: callOrReport };
+    } catch (error) {
+      this.#endCheck(id);
+      throw error;
+    }
+  }
+
+  #endCheck(id: number): void {
+    this.#checks.get(id)?.end();
+    this.#checks.delete(id);
+  }
+
+  async #waitForGroup(method: string, groupId: string, timeoutMs: number): Promise<Group> {
+    const warningTimer = this.cluster.platform.clock.setTimer(MISSING_GROUP_WARNING_MS, () => {
+      if (findGroup(this.cluster, groupId) !== undefined) return;
+      printWarning(`ottla: ${method}() is still waiting, because there is no group ${groupId}.`);
+    });
+    try {
+      const call = `${method}('${groupId}')`;
+      return await this.helpers.waitForGroup(groupId, { timeout: timeoutMs }, call);
+    } finally {
+      warningTimer.cancel();
+    }
+  }
+
+  #getHold(method: string, id: number) {
     check(method, 'id', id, integer(1));
     const hold = this.faults.hold(id);
     if (hold === undefined) throw new ArgumentError(`${method}: there is no hold ${id}.`);
     return hold;
   }
 
-  async rebalance(groupId: string, options: RebalanceOptions = {}): Promise<Group> {
-    check('rebalance', 'group', groupId, NAME);
-    checkFields('rebalance', 'options', options, { wait: BOOLEAN, ...WAIT_OPTIONS });
-    const { timeout = DELIVERY_TIMEOUT_MS } = options;
-    const wait = { timeout, clock: this.cluster.platform.clock, call: `rebalance('${groupId}')` };
-    // If a member's first Fetch came after its removal, we could not attribute the connection to
-    // its group.
-    await waitFor({ ...wait, timeout: Math.min(timeout, FIRST_FETCH_MS) }, (isLast) => {
-      if (!isLast && !this.cluster.traffic.reads.haveAllFetched(groupId, true))
-        throw new NotReadyError();
+  /** If a member's first Fetch came after its removal, we could not attribute it to its group. */
+  async #waitForFirstFetches(groupId: string, wait: Wait): Promise<void> {
+    const { reads } = this.cluster.traffic;
+    const timeout = Math.min(wait.timeout, FIRST_FETCH_TIMEOUT_MS);
+    const acceptsAmbiguousFetch = true;
+    await waitFor({ ...wait, timeout }, (isLastAttempt) => {
+      if (isLastAttempt || reads.haveAllFetched(groupId, acceptsAmbiguousFetch)) return;
+      throw new NotReadyError();
     });
+  }
+
+  /** Waits for a running member, and removes all members. Returns how many were running. */
+  async #removeMembers(groupId: string, wait: Wait): Promise<number> {
     const { coordinator, running, gone } = await waitFor(wait, () => {
       const group = findGroup(this.cluster, groupId);
       if (group !== undefined && group.running.length > 0) return group;
@@ -209,97 +239,6 @@ export class Delivery implements DeliveryCalls {
     await Promise.all(
       memberIds.map((memberId) => removeMember(coordinator, { groupId, memberId })),
     );
-    if (options.wait === false) {
-      return (await waitFor(wait, () => this.groups.describe(groupId)))[0] as Group;
-    }
-    const back = this.helpers.waitForGroup(
-      groupId,
-      { members: running.length, timeout },
-      wait.call,
-    );
-    return await back.catch((error: unknown) => {
-      if (!(error instanceof TimeoutError && this.faults.isHolding)) throw error;
-      const advice = 'If a hold blocks a member, set the option wait to false.';
-      throw new TimeoutError(`${error.message}\n${advice}`);
-    });
-  }
-
-  async startCheck(options: CheckRequest): Promise<CheckStep> {
-    const settings = settingsOf(options);
-    // The client of an earlier check may have exited without cancelling it.
-    for (const [id, { options: other }] of this.#checks) {
-      if (other.group === options.group) this.#endCheck(id);
-    }
-    if (this.#redeliveries.isSelected(options.group)) {
-      throw new OperatorError(
-        'checkGuarantee: remove the call of redeliver(). The check redelivers by itself.',
-      );
-    }
-    const { cluster, groups } = this;
-    const id = ++this.#lastCheckId;
-    const started = this.#waitForGroup('checkGuarantee', options.group, settings.timeout);
-    const running = new Check(settings, cluster, started, groups, this.#redeliveries);
-    this.#checks.set(id, running);
-    return await this.#nextStep(id, running);
-  }
-
-  async continueCheck(id: number, options: CheckReply = {}): Promise<CheckStep> {
-    check('continueCheck', 'id', id, integer(1));
-    checkFields('continueCheck', 'options', options, { count: true, cancel: BOOLEAN });
-    const running = this.#checks.get(id);
-    if (options.cancel) {
-      this.#endCheck(id);
-      return { id };
-    }
-    if (running === undefined) {
-      throw new OperatorError(`Check ${id} is not running. A reset or the next test ends it.`);
-    }
-    return await this.#nextStep(id, running, options);
-  }
-
-  /** A report or an error ends the check. */
-  async #nextStep(id: number, { callbacks, result }: Check, reply?: CheckReply) {
-    let step: CheckStep = { id };
-    try {
-      if (reply !== undefined) callbacks.complete(reply.count);
-      step = { id, ...(await Promise.race([callbacks.next, result])) };
-      return step;
-    } finally {
-      if (step.action === undefined) this.#endCheck(id);
-    }
-  }
-
-  #endCheck(id: number): void {
-    this.#checks.get(id)?.end();
-    this.#checks.delete(id);
+    return running.length;
   }
 }
-
-function settingsOf(options: CheckRequest): CheckSettings {
-  checkFields('checkGuarantee', 'options', options, CHECK_OPTIONS);
-  for (const name of ['group', 'guarantee'] as const) {
-    check('checkGuarantee', `options.${name}`, options[name], CHECK_OPTIONS[name]);
-  }
-  const {
-    sink,
-    outputs = [],
-    deadLetters = [],
-    timeout = DELIVERY_TIMEOUT_MS,
-    failFor = OUTAGE_MS,
-  } = options;
-  if (sink !== undefined) check('checkGuarantee', 'options.sink.canFail', sink.canFail, BOOLEAN);
-  else if (outputs.length === 0) {
-    throw new ArgumentError('checkGuarantee: set the option outputs, the option sink, or both.');
-  }
-  const both = outputs.find((topic) => deadLetters.includes(topic));
-  if (both !== undefined) {
-    throw new ArgumentError(`checkGuarantee: ${both} is in the options outputs and deadLetters.`);
-  }
-  return { ...options, outputs, deadLetters, timeout, failFor };
-}
-
-const nothingRedeliveredError = (groupId: string) =>
-  new OperatorError(
-    `redeliver: no record was redelivered to ${groupId}. The group must read records in this ` +
-      'test, commit them, and keep running until they are redelivered.',
-  );

@@ -94,10 +94,6 @@ export interface CheckRequest extends GuaranteeOptions {
   readonly sink?: { readonly canFail: boolean };
 }
 
-/** A request with its defaults. */
-export type CheckSettings = CheckRequest &
-  Required<Pick<CheckRequest, 'outputs' | 'deadLetters' | 'timeout' | 'failFor'>>;
-
 export interface CheckReply {
   /** The result of the action `count`. */
   readonly count?: number;

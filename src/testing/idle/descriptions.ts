@@ -1,89 +1,86 @@
-/** What the errors and warnings of the waits for idle say about pending work. */
+/** What the errors and warnings of the waits for idle say about pending work, and their advice. */
 import { partitionName } from '../../tools/admin/cluster-client';
+import type { IdleOptions } from '../helpers/types';
 import { formatList } from '../helpers/wait';
-import { REJOIN_TIMEOUT_MS } from './inputs';
-import type { PendingWork, WatchedGroup } from './pending-work';
+import { listBusyGroups, type PendingRecords, type PendingWork } from './pending-work';
+import { REJOIN_TIMEOUT_MS, type WatchedGroup } from './watched-groups';
 
-/** For example `group billing has not committed orders-0 at offset 4`. */
-export const describeWork = (work: readonly PendingWork[]): string =>
-  formatList([...new Set(work.map(describeOne))], '; ');
-
-function describeOne(work: PendingWork): string {
-  if (work.kind === 'write') return `a write to ${work.topic} is still in progress`;
-  if (work.kind === 'transaction') {
-    return `the transaction of ${work.transactionalId} in ${work.topic} is still open`;
-  }
-  const { groupId, isConnected, state } = work.group;
-  if (work.kind === 'join') return `a member is still joining group ${groupId}`;
-  const record = `${partitionName(work)} at offset ${work.from}`;
-  if (work.kind === 'skipped') return `group ${groupId} has skipped ${record}`;
-  const verb = state?.type === 'share' ? 'acknowledged' : 'committed';
-  const absence = isConnected ? '' : 'has no running member, and ';
-  return `group ${groupId} ${absence}has not ${verb} ${record}`;
+/** Describes pending work, as in `group billing has not committed orders-0 at offset 4`. */
+export function describeWork(work: readonly PendingWork[]): string {
+  return formatList([...new Set(work.map(describeItem))], '; ');
 }
 
-/** Sentences that say what the user can do about it. `isNamed`: the call has named the groups. */
-export function remediesFor(
+/** Returns the warning for records that have been uncommitted for a second, if there is advice. */
+export function describeSlowCommit(records: PendingRecords): string | undefined {
+  const { groupId, isConnected } = records.group;
+  if (!isConnected) {
+    return (
+      `ottla: ${describeRecords(records)}. It has ${REJOIN_TIMEOUT_MS / 1000} s to rejoin. If it ` +
+      'was stopped on purpose, name the services that still run in the option groups, or add ' +
+      `'${groupId}' to the option ignoreGroups.`
+    );
+  }
+
+  const advice = suggestFasterCommits(records.group);
+  if (advice === undefined) return undefined;
+  return `ottla: waiting for the commits of ${groupId} took more than a second. ${advice}`;
+}
+
+/** Returns sentences that tell the user what to do about a call that this work made time out. */
+export function suggestRemedies(
   work: readonly PendingWork[],
-  watched: readonly WatchedGroup[],
-  isNamed: boolean,
+  groups: readonly WatchedGroup[],
+  callOptions: IdleOptions,
 ): string[] {
-  const remedies = work.flatMap((one) => {
-    if (one.kind === 'skipped') return 'Call waitForGroup() before you produce.';
-    return one.kind === 'uncommitted' ? (commitAdvice(one.group) ?? []) : [];
-  });
-  const busyGroups = work.flatMap((item) => ('group' in item ? item.group.groupId : []));
-  const groups = isNamed ? [] : busyGroups;
-  // Ignoring a topic of another group would hide that group's work too.
-  const otherTopics = watched
-    .filter(({ groupId }) => !busyGroups.includes(groupId))
-    .flatMap((group) => group.topics);
-  const topics = work
-    .flatMap((item) => ('topic' in item ? item.topic : []))
-    .filter((topic) => !otherTopics.includes(topic));
-  const options = [
-    ...(groups.length > 0 ? [`${quoted(groups)} to the option ignoreGroups`] : []),
-    ...(topics.length > 0 ? [`${quoted(topics)} to the option ignoreTopics`] : []),
-  ];
-  if (work.length > 0) remedies.push('If this is your service, look for an error in its log.');
-  if (work.length > 0 && (!isNamed || options.length === 0))
-    remedies.push(suggestGroups(work, watched));
-  if (options.length > 0) {
-    remedies.push(`To ignore only this work, and any crash in it, add ${options.join(', or ')}.`);
+  if (work.length === 0) return [];
+
+  const remedies = work.map(suggestItemRemedy);
+  remedies.push('If this is your service, look for an error in its log.');
+
+  // It makes no sense to ignore a group that the call itself has named.
+  const namesGroups = callOptions.groups !== undefined;
+  const ignorableGroups = namesGroups ? [] : listBusyGroups(work);
+  const ignoreAdvice = suggestIgnoreOptions(ignorableGroups, listIgnorableTopics(work, groups));
+  if (!namesGroups || ignoreAdvice === undefined) remedies.push(suggestGroupsOption(work, groups));
+  remedies.push(ignoreAdvice);
+  return [...new Set(remedies)].filter((remedy) => remedy !== undefined);
+}
+
+function describeItem(item: PendingWork): string {
+  switch (item.kind) {
+    case 'write':
+      return `a write to ${item.topic} is still in progress`;
+    case 'transaction':
+      return `the transaction of ${item.transactionalId} in ${item.topic} is still open`;
+    case 'join':
+      return `a member is still joining group ${item.group.groupId}`;
+    case 'skipped':
+    case 'uncommitted':
+      return describeRecords(item);
   }
-  return [...new Set(remedies)];
+}
+
+function describeRecords(records: PendingRecords): string {
+  const { groupId, isConnected, state } = records.group;
+  const position = `${partitionName(records)} at offset ${records.from}`;
+  if (records.kind === 'skipped') return `group ${groupId} has skipped ${position}`;
+
+  const verb = state?.type === 'share' ? 'acknowledged' : 'committed';
+  return isConnected
+    ? `group ${groupId} has not ${verb} ${position}`
+    : `group ${groupId} has no running member, and has not ${verb} ${position}`;
+}
+
+function suggestItemRemedy(item: PendingWork): string | undefined {
+  if (item.kind === 'skipped') return 'Call waitForGroup() before you produce.';
+  return item.kind === 'uncommitted' ? suggestFasterCommits(item.group) : undefined;
 }
 
 /**
- * Shows the option `groups` with the connected groups that are idle. It has a line of its own,
- * which the packages for Python and Java translate.
+ * Returns undefined for groups that have no commit interval, or none by default. Only Kafka Streams
+ * gets a setting, because a shorter interval makes some clients commit during their handler.
  */
-function suggestGroups(work: readonly PendingWork[], watched: readonly WatchedGroup[]): string {
-  // A write or a transaction belongs to no group, so only an empty list ends the wait for it.
-  const isBusy = ({ groupId }: WatchedGroup) =>
-    work.some((item) => !('group' in item) || item.group.groupId === groupId);
-  const idleGroups = watched.filter((group) => group.isConnected && !isBusy(group));
-  const action =
-    idleGroups.length > 0
-      ? 'name all your services, for this call or once for the broker'
-      : 'turn the wait off for this call';
-  return [
-    `If the test should not wait for it, ${action}:`,
-    `  groups: [${idleGroups.map(({ groupId }) => toLiteral(groupId)).join(', ')}]`,
-    'The wait then ignores every group that is not listed, even if it crashes or writes later.',
-  ].join('\n');
-}
-
-/** Its escape sequences are valid in JavaScript, Python and Java. */
-const toLiteral = (name: string) => `'${JSON.stringify(name).slice(1, -1).replaceAll("'", "\\'")}'`;
-
-const quoted = (names: readonly string[]) => formatList([...new Set(names)].map(toLiteral));
-
-/**
- * Undefined for groups that have no commit interval, or none by default. Only Kafka Streams gets a
- * setting, because a shorter interval makes some clients commit during their handler.
- */
-function commitAdvice({ state, isConnected }: WatchedGroup): string | undefined {
+function suggestFasterCommits({ state, isConnected }: WatchedGroup): string | undefined {
   if (!isConnected || state?.type === 'share' || state?.isKafkaJs) return undefined;
   const advice = state?.isKafkaStreams
     ? 'Kafka Streams commits every 30 s by default: set commit.interval.ms=100 in tests.'
@@ -91,18 +88,60 @@ function commitAdvice({ state, isConnected }: WatchedGroup): string | undefined 
   return `${advice} See ottla's docs/guides/clients.md for each client.`;
 }
 
-/** The line to print when a record has been uncommitted for a second, if there is any advice. */
-export function slowWaitWarning(work: PendingWork & { readonly group: WatchedGroup }) {
-  const { groupId, isConnected } = work.group;
-  if (!isConnected) {
-    return (
-      `ottla: ${describeOne(work)}. It has ${REJOIN_TIMEOUT_MS / 1000} s to rejoin. If it was ` +
-      'stopped on purpose, name the services that still run in the option groups, or add ' +
-      `'${groupId}' to the option ignoreGroups.`
-    );
-  }
-  const advice = commitAdvice(work.group);
-  return (
-    advice && `ottla: waiting for the commits of ${groupId} took more than a second. ${advice}`
-  );
+/**
+ * Shows the option `groups` with the connected groups that are idle. It has a line of its own,
+ * which the packages for Python and Java translate.
+ */
+function suggestGroupsOption(
+  work: readonly PendingWork[],
+  groups: readonly WatchedGroup[],
+): string {
+  // A write or a transaction belongs to no group, so only an empty list ends the wait for it.
+  const isBusy = ({ groupId }: WatchedGroup) =>
+    work.some((item) => !('group' in item) || item.group.groupId === groupId);
+  const idleGroups = groups.filter((group) => group.isConnected && !isBusy(group));
+  const advice =
+    idleGroups.length > 0
+      ? 'If the test should not wait for it, name all your services, for this call or once for ' +
+        'the broker:'
+      : 'If the test should not wait for it, turn the wait off for this call:';
+  return [
+    advice,
+    `  groups: [${idleGroups.map(({ groupId }) => toLiteral(groupId)).join(', ')}]`,
+    'The wait then ignores every group that is not listed, even if it crashes or writes later.',
+  ].join('\n');
+}
+
+function suggestIgnoreOptions(
+  groupIds: readonly string[],
+  topics: readonly string[],
+): string | undefined {
+  const choices: string[] = [];
+  if (groupIds.length > 0) choices.push(`${formatLiterals(groupIds)} to the option ignoreGroups`);
+  if (topics.length > 0) choices.push(`${formatLiterals(topics)} to the option ignoreTopics`);
+  if (choices.length === 0) return undefined;
+  return `To ignore only this work, and any crash in it, add ${choices.join(', or ')}.`;
+}
+
+/** Leaves out the topics of idle groups, because ignoring them would hide their work too. */
+function listIgnorableTopics(
+  work: readonly PendingWork[],
+  groups: readonly WatchedGroup[],
+): string[] {
+  const busyGroupIds = listBusyGroups(work);
+  const topicsOfIdleGroups = groups
+    .filter(({ groupId }) => !busyGroupIds.includes(groupId))
+    .flatMap(({ topics }) => topics);
+  const busyTopics = work.filter((item) => item.kind !== 'join').map(({ topic }) => topic);
+  return busyTopics.filter((topic) => !topicsOfIdleGroups.includes(topic));
+}
+
+function formatLiterals(names: readonly string[]): string {
+  return formatList([...new Set(names)].map(toLiteral));
+}
+
+/** Puts a name in single quotes, with escapes that are valid in JavaScript, Python and Java. */
+function toLiteral(name: string): string {
+  const jsonWithoutQuotes = JSON.stringify(name).slice(1, -1);
+  return `'${jsonWithoutQuotes.replaceAll("'", "\\'")}'`;
 }

@@ -1,15 +1,15 @@
-/** Which partitions a group has to read before it is idle. */
+/**
+ * Works out which partitions a group has to read before it is idle. Its subscription alone does not
+ * tell: a consumer with `assign()` has none, and a subscribed changelog is no input.
+ */
+import { addTo } from '../../base/group-by';
 import type { Offset, TopicPartition } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
+import type { Log } from '../../storage/log/log';
 import { partitionName } from '../../tools/admin/cluster-client';
 import type { CoordinatedGroup } from '../state/coordinated-groups';
+import type { ClientConnection } from '../traffic/client-connection';
 import type { Traffic } from '../traffic/traffic';
-
-/**
- * A client that has disconnected looks the same whether it has exited or is about to rejoin. Some
- * back off for 5 s before they rejoin, such as kafka-go.
- */
-export const REJOIN_TIMEOUT_MS = 7000;
 
 export interface InputPartition extends TopicPartition {
   /** Where a consumer with `assign()` began to read. For members, `GroupReads` knows that. */
@@ -17,54 +17,98 @@ export interface InputPartition extends TopicPartition {
 }
 
 /**
- * By group id, the partitions of the connected consumers that use `assign()`. Such a consumer never
- * joins. It reads or commits the group's offsets, and fetches with the same client id.
+ * Returns the partitions of the connected consumers that use `assign()`, by group id. Such a
+ * consumer never joins. It is recognized because it reads or commits the group's offsets of a
+ * partition, and fetches that partition with the same client id.
  */
-export function manualAssignments({ connections, reads }: Traffic): Map<string, InputPartition[]> {
+export function findManualAssignments(traffic: Traffic): Map<string, InputPartition[]> {
+  const connections = [...traffic.connections.values()];
+  const partitionSets = connections.flatMap(({ usedOffsets }) => [...usedOffsets.values()]);
+  const partitionsOfAnyGroup = new Set(partitionSets.flatMap((names) => [...names]));
+
   const assignments = new Map<string, InputPartition[]>();
-  const usedByAny = new Set(
-    [...connections.values()].flatMap(({ usedOffsets }) =>
-      [...usedOffsets.values()].flatMap((used) => [...used]),
-    ),
-  );
-  for (const { clientId, usedOffsets } of connections.values()) {
-    for (const [groupId, used] of usedOffsets) {
-      for (const other of connections.values()) {
-        if (other.clientId !== clientId || other.consumer === undefined) continue;
-        const fetched = [...other.consumer.topics].flatMap(([topic, partitions]) =>
-          [...partitions]
-            .filter(([, progress]) => progress.fetch && reads.groupsOf(progress).length === 0)
-            .map(([partition, { fetch }]) => ({
-              topic,
-              partition,
-              firstFetchOffset: fetch?.first,
-            })),
-        );
-        if (!fetched.some((id) => used.has(partitionName(id)))) continue;
-        // It has no offset for a partition that was empty so far. But a partition with offsets of
-        // another group is probably that group's, which has the same client id.
-        const own = fetched.filter(
-          (id) => used.has(partitionName(id)) || !usedByAny.has(partitionName(id)),
-        );
-        assignments.set(groupId, [...(assignments.get(groupId) ?? []), ...own]);
+  for (const { clientId, usedOffsets } of connections) {
+    for (const [groupId, partitionsOfGroup] of usedOffsets) {
+      for (const connection of connections) {
+        if (connection.clientId !== clientId) continue;
+        const fetches = listFetchesWithoutGroup(traffic, connection);
+        const inputs = selectInputs(fetches, partitionsOfGroup, partitionsOfAnyGroup);
+        for (const input of inputs) addTo(assignments, groupId, input);
       }
     }
   }
   return assignments;
 }
 
-/** The topics of the running members, or else those that the group has read before. */
-export function topicsOf(group: CoordinatedGroup, { reads }: Traffic, image: MetadataImage) {
-  if (group.running.length > 0) return group.subscribed;
-  return [...group.committedTopics, ...reads.of(group.groupId, image).map(({ topic }) => topic)];
+/** Lists the partitions that a connection has fetched, but not for a member of any group. */
+function listFetchesWithoutGroup(
+  { reads }: Traffic,
+  { consumer }: ClientConnection,
+): InputPartition[] {
+  if (consumer === undefined) return [];
+  const fetches: InputPartition[] = [];
+  for (const [topic, partitions] of consumer.topics) {
+    for (const [partition, progress] of partitions) {
+      if (!progress.fetch || reads.groupsOf(progress).length > 0) continue;
+      fetches.push({ topic, partition, firstFetchOffset: progress.fetch.first });
+    }
+  }
+  return fetches;
 }
 
-/** All partitions of the topics, also those that the group has not noticed yet. */
-export function partitionsOf(topics: readonly string[], image: MetadataImage): InputPartition[] {
-  return [...new Set(topics)].flatMap((topic) =>
-    Array.from({ length: image.topicByName(topic)?.partitions.length ?? 0 }, (_, partition) => ({
-      topic,
-      partition,
-    })),
-  );
+/**
+ * Selects the fetches of a connection that belong to a group. The sets name the partitions whose
+ * offsets clients have read or committed.
+ */
+function selectInputs(
+  fetches: readonly InputPartition[],
+  partitionsOfGroup: ReadonlySet<string>,
+  partitionsOfAnyGroup: ReadonlySet<string>,
+): InputPartition[] {
+  if (!fetches.some((fetch) => partitionsOfGroup.has(partitionName(fetch)))) return [];
+  // The group has no offset for a partition that was empty so far. But a partition with offsets of
+  // another group is probably that group's, which has the same client id.
+  return fetches.filter((fetch) => {
+    const name = partitionName(fetch);
+    return partitionsOfGroup.has(name) || !partitionsOfAnyGroup.has(name);
+  });
+}
+
+/** Lists the topics of the running members, or else those that the group has read before. */
+export function listInputTopics(
+  group: CoordinatedGroup,
+  { reads }: Traffic,
+  image: MetadataImage,
+): string[] {
+  if (group.running.length > 0) return [...group.subscribed];
+  const readTopics = reads.of(group.groupId, image).map(({ topic }) => topic);
+  return [...group.committedTopics, ...readTopics];
+}
+
+/** Lists all partitions of the topics, also those that the group has not noticed yet. */
+export function listPartitions(topics: readonly string[], image: MetadataImage): InputPartition[] {
+  return [...new Set(topics)].flatMap((topic) => {
+    const length = image.topicByName(topic)?.partitions.length ?? 0;
+    return Array.from({ length }, (_, partition) => ({ topic, partition }));
+  });
+}
+
+/**
+ * Whether a partition looks like the group's changelog: it is compacted, and the group neither
+ * commits nor fetches it. A stateful service may subscribe to one only to restore its state.
+ */
+export function isChangelog(
+  traffic: Traffic,
+  groupId: string,
+  { topic, partition, settings, startOffset }: Log,
+  committedOffset: Offset | undefined,
+): boolean {
+  // A reset commits the start offset on behalf of each running group.
+  const hasCommitted = committedOffset !== undefined && committedOffset > startOffset;
+  if (!settings.isCompacting || hasCommitted || traffic.producedTopics.has(topic)) return false;
+
+  const fetches = traffic.reads.fetchedPartitions(groupId);
+  const isFetched = fetches.some((fetch) => fetch.topic === topic && fetch.partition === partition);
+  // A member that fetches no other topic may not have started yet.
+  return !isFetched && fetches.some((fetch) => fetch.topic !== topic);
 }

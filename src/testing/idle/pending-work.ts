@@ -1,289 +1,234 @@
-/** The definition of idle: `findPendingWork` finds nothing. See docs/decisions/idle.md. */
+/**
+ * The definition of idle: the services are idle when `findPendingWork` finds no unfinished record,
+ * joining member, write or transaction. docs/decisions/idle.md has the reasons.
+ */
 import { isSystemTopic, OFFSETS_TOPIC, type Offset } from '../../base/ids';
-import type { Log } from '../../storage/log/log';
 import { type ClusterClient, partitionName } from '../../tools/admin/cluster-client';
-import { type GroupOffset, offsetsOfGroup } from '../../tools/admin/group-offsets';
 import { unreadIn } from '../../tools/admin/lag';
 import { EXACT_ZERO_BUDGET, type LogRange, RecordCounter } from '../../tools/admin/record-counter';
 import { ENDING_STATES } from '../../tools/admin/transactions';
-import { matchingTopics } from '../../tools/admin/unread-messages';
 import type { TestCluster } from '../cluster';
 import { readsAborted } from '../helpers/groups';
 import { Nodes } from '../helpers/nodes';
-import { formatList, NotReadyError } from '../helpers/wait';
-import { type CoordinatedGroup, groupsOf, groupsWithMembers } from '../state/coordinated-groups';
+import { NotReadyError } from '../helpers/wait';
 import { RunningNodes } from '../state/running-nodes';
-import {
-  type InputPartition,
-  manualAssignments,
-  partitionsOf,
-  REJOIN_TIMEOUT_MS,
-  topicsOf,
-} from './inputs';
+import { type InputPartition, isChangelog, listPartitions } from './inputs';
+import type { Scope } from './scope';
+import { findWatchedGroups, type PollContext, type WatchedGroup } from './watched-groups';
 
-export interface Scope {
-  /** Exactly these groups, even if they are not running. By default, all running groups. */
-  readonly groups: readonly string[] | undefined;
-  /**
-   * A reset only waits for work that can still produce output. That leaves out skipped records, and
-   * groups that are not connected, even if they are named.
-   */
-  readonly isReset: boolean;
-  ignoresGroup(groupId: string): boolean;
-  ignoresTopic(topic: string): boolean;
-}
+/** Something that keeps a service busy. Its `id` stays the same for as long as it is pending. */
+export type PendingWork = PendingRecords | PendingJoin | PendingTransaction | PendingWrite;
 
-/** A group in the scope. */
-export interface WatchedGroup {
-  readonly groupId: string;
-  /** A group that only uses `assign()` does not exist until its first commit. */
-  readonly state: CoordinatedGroup | undefined;
-  readonly isConnected: boolean;
-  /** Its time to rejoin has ended during the wait. It only has to commit what it has received. */
-  readonly hasStopped: boolean;
-  /** They need not exist. */
-  readonly topics: readonly string[];
-  /** Undefined unless it uses `assign()`. */
-  readonly manualAssignment: readonly InputPartition[] | undefined;
-  /** The start offsets of a share group, by `partitionName`. */
-  readonly shareOffsets: ReadonlyMap<string, GroupOffset> | undefined;
-}
-
-/** Records of one partition that a group has not finished. */
+/** Records of one partition that a group has not committed, or has passed without reading them. */
 export interface PendingRecords extends LogRange {
   readonly kind: 'uncommitted' | 'skipped';
+  readonly id: string;
   readonly group: WatchedGroup;
 }
 
-/** `id` stays the same for as long as the work is pending. */
-export type PendingWork = { readonly id: string | object } & (
-  | PendingRecords
-  | { readonly kind: 'join'; readonly group: WatchedGroup }
-  | { readonly kind: 'transaction'; readonly transactionalId: string; readonly topic: string }
-  | { readonly kind: 'write'; readonly topic: string }
-);
+interface PendingJoin {
+  readonly kind: 'join';
+  readonly id: string;
+  readonly group: WatchedGroup;
+}
+
+interface PendingTransaction {
+  readonly kind: 'transaction';
+  readonly id: string;
+  readonly transactionalId: string;
+  readonly topic: string;
+}
+
+interface PendingWrite {
+  readonly kind: 'write';
+  /** A write has no name, so its entry in `Traffic.pendingWrites` identifies it. */
+  readonly id: object;
+  readonly topic: string;
+}
+
+interface PollResult {
+  readonly groups: readonly WatchedGroup[];
+  readonly work: readonly PendingWork[];
+}
+
+/** What the broker has seen of a group's fetches from one partition. */
+interface PartitionReads {
+  /** Where the group began to read, if that is known. */
+  readonly offset?: Offset | undefined;
+  readonly receivedUpTo?: Offset;
+  readonly skipped?: readonly { readonly from: Offset; readonly to: Offset }[];
+}
 
 /**
- * `previous` has the groups of the same wait's last call. Throws NotReadyError if a leader, a
- * coordinator or a named group is unavailable.
+ * Finds the groups in the scope, and all work that is pending now. `previousGroups` comes from the
+ * same wait's last call. Throws NotReadyError if a leader, a coordinator or a named group is
+ * unavailable.
  */
 export function findPendingWork(
   cluster: TestCluster,
   scope: Scope,
-  previous: readonly WatchedGroup[],
-) {
+  previousGroups: readonly WatchedGroup[],
+): Promise<PollResult> {
   const nodes = new Nodes(cluster);
   return nodes.attempt(async (client) => {
-    const coordinators = currentCoordinators(cluster, nodes);
-    const groups = await watchedGroups(cluster, client, coordinators, scope, previous);
-    // There must be no `await` between these lines. Otherwise a record could move from a stage that
-    // has not been checked yet to one that has.
-    const ranges = groups.flatMap((group) => unfinishedRanges(cluster, nodes, group, scope));
-    const joins = groups.filter(isJoining);
-    const writes = pendingWrites(cluster, coordinators, scope);
+    const context = { cluster, client, scope, coordinators: requireCoordinators(cluster, nodes) };
+    const groups = await findWatchedGroups(context, previousGroups);
 
-    const records = await withRecords(client, nodes, ranges);
-    const work: PendingWork[] = [
-      ...records.map((one) => ({ ...one, id: idOf(one) })),
-      ...joins.map((group) => ({ kind: 'join', id: `join ${group.groupId}`, group }) as const),
-      ...writes,
-    ];
-    return { groups, work };
+    // There must be no `await` between these lines. Otherwise a record could move from a stage of
+    // a pipeline that has not been checked yet to one that has.
+    const ranges = groups.flatMap((group) => findGroupRanges(context, nodes, group));
+    const joins = findJoins(groups);
+    const writes = findWrites(context);
+    const transactions = findTransactions(context);
+
+    const records = await dropEmptyRanges(client, nodes, ranges);
+    return { groups, work: [...records, ...joins, ...writes, ...transactions] };
   });
 }
 
-const idOf = (one: PendingRecords) => `${one.kind} ${partitionName(one)} ${one.group.groupId}`;
+/** Lists the ids of the groups that have some of this work. An id can occur several times. */
+export function listBusyGroups(work: readonly PendingWork[]): string[] {
+  return work.filter((item) => 'group' in item).map(({ group }) => group.groupId);
+}
 
 /** A group without a loaded coordinator would be missing, and so would look idle. */
-function currentCoordinators(cluster: TestCluster, nodes: Nodes): RunningNodes {
+function requireCoordinators(cluster: TestCluster, nodes: Nodes): RunningNodes {
   const { image } = nodes;
+  // This throws NotReadyError unless each partition of the topic has a running leader.
   if (image.topicByName(OFFSETS_TOPIC) !== undefined) nodes.leaders(OFFSETS_TOPIC);
+
   // A node that is disconnected from the others may still have the groups that it has lost.
-  const current = cluster.running.filter(({ nodeId }) => image.broker(nodeId)?.isFenced === false);
-  const isLoaded = current.every(
+  const unfencedNodes = cluster.running.filter(
+    ({ nodeId }) => image.broker(nodeId)?.isFenced === false,
+  );
+  const areLoaded = unfencedNodes.every(
     ({ brokerRole }) => brokerRole.groups.isLoaded && brokerRole.transactions.coordinator.isLoaded,
   );
-  if (current.length === 0 || !isLoaded) throw new NotReadyError('a coordinator is still loading');
-  return new RunningNodes(() => current, nodes.clock);
+  if (unfencedNodes.length === 0 || !areLoaded) {
+    throw new NotReadyError('a coordinator is still loading');
+  }
+  return new RunningNodes(() => unfencedNodes, nodes.clock);
 }
 
-async function watchedGroups(
-  cluster: TestCluster,
-  client: ClusterClient,
-  coordinators: RunningNodes,
-  scope: Scope,
-  previous: readonly WatchedGroup[],
-): Promise<WatchedGroup[]> {
-  const { traffic } = cluster;
-  const manual = manualAssignments(traffic);
-  const previousIds = new Set(previous.map(({ groupId }) => groupId));
-  const required = scope.isReset ? undefined : scope.groups;
-  // A required group has no time limit for its return.
-  const mayRejoin = new Set(required ?? groupsThatMayRejoin(cluster, scope));
-  const candidates =
-    scope.groups ??
-    [
-      ...new Set([
-        ...groupsWithMembers(coordinators),
-        ...manual.keys(),
-        ...mayRejoin,
-        ...previousIds,
-      ]),
-    ]
-      .filter((groupId) => !scope.ignoresGroup(groupId))
-      .sort();
-  const states = new Map(
-    groupsOf(coordinators, cluster, candidates).map((state) => [state.groupId, state]),
-  );
-  const exists = (groupId: string) => states.has(groupId) || manual.has(groupId);
-  const missing = required?.find((groupId) => !exists(groupId));
-  if (missing !== undefined) {
-    const stored = coordinators.groupCoordinators.flatMap(({ decider }) => [
-      ...decider.state.groupIds(),
-    ]);
-    const others = formatList([...new Set([...stored, ...manual.keys()])].sort()) || 'none';
-    throw new NotReadyError(
-      `group ${missing} does not exist (existing groups: ${others}). Check its name, and that ` +
-        'it has started. If this test does not need it, pass the option groups without it',
-    );
-  }
-  const groups: WatchedGroup[] = [];
-  for (const groupId of candidates.filter(exists)) {
-    const state = states.get(groupId);
-    const hasMembers = state !== undefined && state.running.length > 0;
-    const manualAssignment = hasMembers ? undefined : manual.get(groupId);
-    const isConnected = hasMembers || manualAssignment !== undefined;
-    const hasStopped = !isConnected && !mayRejoin.has(groupId);
-    if (hasStopped && (scope.isReset || !previousIds.has(groupId))) continue;
-    const topics = manualAssignment?.map(({ topic }) => topic) ?? [
-      ...(state ? topicsOf(state, traffic, coordinators.image) : []),
-      ...(await matchingTopics(client, state?.patterns ?? [])),
-    ];
-    if (required !== undefined && !topics.some((one) => coordinators.image.topicByName(one))) {
-      const names = formatList(topics) || 'none';
-      throw new NotReadyError(`group ${groupId} reads no topic that exists (its topics: ${names})`);
-    }
-    const shareOffsets =
-      state?.type === 'share'
-        ? await offsetsOfGroup(client, { group: groupId, type: 'share' })
-        : undefined;
-    groups.push({
-      groupId,
-      state,
-      isConnected,
-      hasStopped,
-      topics,
-      manualAssignment,
-      shareOffsets,
-    });
-  }
-  return groups;
-}
-
-function* groupsThatMayRejoin({ traffic, platform }: TestCluster, scope: Scope): Iterable<string> {
-  const nowMs = platform.clock.monotonicMs();
-  for (const [groupId, { timeMs, connection }] of traffic.lastMemberRequests) {
-    if (nowMs - timeMs < REJOIN_TIMEOUT_MS && (!scope.isReset || connection.isOpen)) yield groupId;
-  }
-}
-
-/** A member's first JoinGroup only gets it an id, so its topics are not known yet (KIP-394). */
-const isJoining = ({ state }: WatchedGroup): boolean => state?.hasPendingMember === true;
-
-/** The ranges may hold nothing but transaction markers and aborted records. */
-function unfinishedRanges(cluster: TestCluster, nodes: Nodes, group: WatchedGroup, scope: Scope) {
-  const { traffic } = cluster;
+/** Finds a group's unfinished ranges. They may hold only markers and aborted records. */
+function findGroupRanges(
+  context: PollContext,
+  nodes: Nodes,
+  group: WatchedGroup,
+): PendingRecords[] {
+  const { cluster, scope } = context;
   const { image } = nodes;
-  const { groupId, state, shareOffsets } = group;
-  const inputs = group.manualAssignment ?? partitionsOf(group.topics, image);
-  const reads = new Map(traffic.reads.of(groupId, image).map((one) => [partitionName(one), one]));
-  const ranges: PendingRecords[] = [];
-  for (const { topic, partition, firstFetchOffset } of inputs) {
-    if (scope.ignoresTopic(topic) || !image.topicByName(topic)?.partitions.get(partition)) continue;
-    const { log, registration } = nodes.readable(topic, partition);
-    if (log === undefined || registration === undefined) continue;
-    const name = partitionName(log);
-    const stored = shareOffsets?.get(name)?.committed ?? state?.committedOffset(topic, partition);
-    const committed = stored === undefined ? undefined : Number(stored);
-    if (isChangelog(cluster, group, log, committed)) continue;
+  const groupReads = cluster.traffic.reads.of(group.groupId, image);
+  const readsByPartition = new Map(groupReads.map((reads) => [partitionName(reads), reads]));
+  const inputs = group.manualAssignment ?? listPartitions(group.topics, image);
+  return inputs
+    .filter(({ topic }) => !scope.ignoresTopic(topic))
+    .filter(({ topic, partition }) => image.topicByName(topic)?.partitions.get(partition))
+    .flatMap((input) =>
+      findPartitionRanges(context, nodes, group, input, readsByPartition.get(partitionName(input))),
+    );
+}
 
-    const { startOffset, endOffset: logEnd } = log;
-    const add = (kind: PendingRecords['kind'], first: Offset, to: Offset) => {
-      const from = Math.max(first, startOffset);
-      const { leader } = registration;
-      if (from < to) ranges.push({ kind, group, topic, partition, leader, from, to, logEnd });
-    };
-    // A commit beyond the end says nothing about the records that are there.
-    const isValid = committed !== undefined && committed <= logEnd;
-    const { offset: firstRead, skipped = [], receivedUpTo = 0 } = reads.get(name) ?? {};
-    const position = isValid ? committed : (firstFetchOffset ?? firstRead ?? startOffset);
-    add('uncommitted', position, group.hasStopped ? Math.min(receivedUpTo, logEnd) : logEnd);
-    // A consumer that only watches an output may well begin at its end. A service must not miss the
-    // input of the test.
-    const isInput = scope.groups !== undefined || traffic.producedTopics.has(topic);
-    if (!isInput || scope.isReset || group.hasStopped) continue;
-    const firstOfTest = traffic.endsBeforeTest.get(name) ?? 0;
+function findPartitionRanges(
+  { cluster: { traffic }, scope }: PollContext,
+  nodes: Nodes,
+  group: WatchedGroup,
+  input: InputPartition,
+  { offset: firstReadOffset, receivedUpTo = 0, skipped = [] }: PartitionReads = {},
+): PendingRecords[] {
+  const { topic, partition } = input;
+  const { log, registration } = nodes.readable(topic, partition);
+  if (log === undefined || registration === undefined) return [];
+  const committedOffset = findCommittedOffset(group, input);
+  if (isChangelog(traffic, group.groupId, log, committedOffset)) return [];
+
+  const name = partitionName(input);
+  const { leader } = registration;
+  const { startOffset, endOffset: logEnd } = log;
+  const ranges: PendingRecords[] = [];
+  const addRange = (kind: PendingRecords['kind'], firstOffset: Offset, to: Offset) => {
+    const from = Math.max(firstOffset, startOffset);
+    if (from >= to) return;
+    const id = `${kind} ${name} ${group.groupId}`;
+    ranges.push({ kind, id, group, topic, partition, leader, from, to, logEnd });
+  };
+
+  // A commit beyond the end says nothing about the records that are there.
+  const hasValidCommit = committedOffset !== undefined && committedOffset <= logEnd;
+  const initialOffset = input.firstFetchOffset ?? firstReadOffset ?? startOffset;
+  const position = hasValidCommit ? committedOffset : initialOffset;
+  addRange('uncommitted', position, group.hasStopped ? Math.min(receivedUpTo, logEnd) : logEnd);
+
+  // A consumer that only watches an output may well begin at its end. A service must not miss the
+  // input of the test.
+  const isServiceInput = scope.groups !== undefined || traffic.producedTopics.has(topic);
+  if (isServiceInput && !scope.isReset && !group.hasStopped) {
+    const firstOffsetOfTest = traffic.endsBeforeTest.get(name) ?? 0;
     for (const { from, to } of skipped) {
-      add('skipped', Math.max(from, firstOfTest), Math.min(to, position));
+      addRange('skipped', Math.max(from, firstOffsetOfTest), Math.min(to, position));
     }
   }
   return ranges;
 }
 
-/** A stateful service may subscribe to its changelog, but fetch it only to restore its state. */
-export function isChangelog(
-  { traffic }: TestCluster,
-  { groupId }: Pick<WatchedGroup, 'groupId'>,
-  { topic, partition, settings, startOffset }: Log,
-  committed: Offset | undefined,
-): boolean {
-  // A reset commits the start offset on behalf of each running group.
-  const hasCommitted = committed !== undefined && committed > startOffset;
-  if (!settings.isCompacting || hasCommitted || traffic.producedTopics.has(topic)) return false;
-  const fetched = traffic.reads.fetchedPartitions(groupId);
-  const isFetched = fetched.some((one) => one.topic === topic && one.partition === partition);
-  // A member that fetches no other topic may not have started yet.
-  return !isFetched && fetched.some((one) => one.topic !== topic);
+function findCommittedOffset(group: WatchedGroup, input: InputPartition): Offset | undefined {
+  const shareOffset = group.shareOffsets?.get(partitionName(input))?.committed;
+  const offset = shareOffset ?? group.state?.committedOffset(input.topic, input.partition);
+  return offset === undefined ? undefined : Number(offset);
 }
 
-/** Keeps the ranges that have a record for their group. */
-async function withRecords(client: ClusterClient, nodes: Nodes, ranges: PendingRecords[]) {
+/** Keeps the ranges that may have a record which their group would receive. */
+async function dropEmptyRanges(
+  client: ClusterClient,
+  nodes: Nodes,
+  ranges: PendingRecords[],
+): Promise<PendingRecords[]> {
   // A new client does not know the brokers yet.
   if (ranges.length > 0) await client.metadata([]);
   const counter = new RecordCounter(client, { ...EXACT_ZERO_BUDGET, rangeBytes: 0 });
   const contents = await counter.count(ranges);
   if (counter.failure !== undefined) throw counter.failure;
-  return ranges.filter(({ from, to, group: { groupId, state } }, index) => {
-    const countsAborted = readsAborted(nodes.image, groupId, state?.type);
+
+  return ranges.filter(({ from, to, group }, index) => {
+    const countsAborted = readsAborted(nodes.image, group.groupId, group.state?.type);
     const position = { committed: from, start: from, end: to };
     return unreadIn(position, contents[index], countsAborted)?.count !== 0;
   });
 }
 
-/** The writes and transactions in flight. Any of them can be the output of a named group. */
-function pendingWrites(
-  { traffic, clients }: TestCluster,
-  coordinators: RunningNodes,
-  scope: Scope,
-): PendingWork[] {
-  const counts = (topic: string) => !isSystemTopic(topic) && !scope.ignoresTopic(topic);
-  const work: PendingWork[] = [];
-  for (const write of traffic.pendingWrites) {
-    const topic = write.topics.find(counts);
-    if (topic !== undefined) work.push({ kind: 'write', id: write, topic });
+/** A member's first JoinGroup only gets it an id, so its topics are not known yet (KIP-394). */
+function findJoins(groups: readonly WatchedGroup[]): PendingJoin[] {
+  return groups
+    .filter(({ state }) => state?.hasPendingMember)
+    .map((group) => ({ kind: 'join', id: `join ${group.groupId}`, group }));
+}
+
+/** Finds the writes of all clients, because any of them can be the output of a watched group. */
+function findWrites({ cluster, scope }: PollContext): PendingWrite[] {
+  const writes: PendingWrite[] = [];
+  for (const write of cluster.traffic.pendingWrites) {
+    const topic = findWatchedTopic(write.topics, scope);
+    if (topic !== undefined) writes.push({ kind: 'write', id: write, topic });
   }
-  for (const {
-    transactionalId,
-    status,
-    partitions,
-    startedAtMs,
-  } of coordinators.unfinishedTransactions) {
-    const topic = [...partitions.keys()].find(counts);
-    // The transaction of a producer that has exited can only abort.
-    const mayCommit = ENDING_STATES.includes(status) || clients.isProducerRunning(transactionalId);
+  return writes;
+}
+
+function findTransactions({ cluster, coordinators, scope }: PollContext): PendingTransaction[] {
+  const transactions: PendingTransaction[] = [];
+  for (const transaction of coordinators.unfinishedTransactions) {
+    const { transactionalId, status, partitions, startedAtMs } = transaction;
+    const topic = findWatchedTopic([...partitions.keys()], scope);
+    // The open transaction of a producer that has exited can only abort.
+    const mayCommit =
+      ENDING_STATES.includes(status) || cluster.clients.isProducerRunning(transactionalId);
     if (topic === undefined || !mayCommit) continue;
+
     const id = `transaction ${startedAtMs} ${transactionalId}`;
-    work.push({ kind: 'transaction', id, transactionalId, topic });
+    transactions.push({ kind: 'transaction', id, transactionalId, topic });
   }
-  return work;
+  return transactions;
+}
+
+function findWatchedTopic(topics: readonly string[], scope: Scope): string | undefined {
+  return topics.find((topic) => !isSystemTopic(topic) && !scope.ignoresTopic(topic));
 }

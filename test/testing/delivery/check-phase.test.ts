@@ -1,6 +1,6 @@
 import type { Clock } from '../../../src/platform/platform';
 import { TxnOffsetCommit } from '../../../src/protocol/apis/txn-offset-commit';
-import { CheckPhase } from '../../../src/testing/delivery/check-phase';
+import { CheckPhase } from '../../../src/testing/delivery/check/check-phase';
 import type { ClientRequest } from '../../../src/testing/traffic/traffic';
 
 type Options = ConstructorParameters<typeof CheckPhase>[0];

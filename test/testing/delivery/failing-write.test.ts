@@ -1,6 +1,11 @@
 import { errorName } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
-import { type Attempt, attemptOf, FailingWrite } from '../../../src/testing/delivery/failing-write';
+import { CLIENT_TRAITS } from '../../../src/testing/delivery/check/clients';
+import {
+  type Attempt,
+  FailingWrite,
+  readAttempt,
+} from '../../../src/testing/delivery/check/failing-write';
 
 const RETRIABLE = 'NOT_ENOUGH_REPLICAS';
 const times = <T>(count: number, item: T): T[] => Array(count).fill(item);
@@ -11,22 +16,27 @@ function errorsFor(write: FailingWrite, pauses: readonly number[]): string[] {
   let nowMs = 0;
   return pauses.map((pauseMs) => {
     nowMs += pauseMs;
-    return errorName(write.nextError(FIRST, nowMs));
+    return errorName(write.chooseError(FIRST, nowMs));
   });
 }
 
 test.each([
-  ['a client that never gives up', false, times(8, 1000), 6],
-  ['KafkaJS with a long backoff', true, [0, 300, 600, 1200, 2400, 4800, 9600, 1], 6],
-  ['KafkaJS with a short backoff', true, times(18, 1000), 16],
-])('%s gets retriable errors, and then a fatal one', (_, isKafkaJs, pauses, retriable) => {
+  ['a client that never gives up', CLIENT_TRAITS.other, times(8, 1000), 6],
+  [
+    'KafkaJS with a long backoff',
+    CLIENT_TRAITS.kafkajs,
+    [0, 300, 600, 1200, 2400, 4800, 9600, 1],
+    6,
+  ],
+  ['KafkaJS with a short backoff', CLIENT_TRAITS.kafkajs, times(18, 1000), 16],
+])('%s gets retriable errors, and then a fatal one', (_, traits, pauses, retriable) => {
   const expected = [...times(retriable, RETRIABLE), 'INVALID_RECORD', 'NONE'];
-  expect(errorsFor(new FailingWrite(isKafkaJs), pauses)).toEqual(expected);
+  expect(errorsFor(new FailingWrite(traits, 'one write'), pauses)).toEqual(expected);
 });
 
 test('an outage does not end by itself, or when the service rejoins its group', () => {
-  const outage = new FailingWrite(false, true);
-  outage.end();
+  const outage = new FailingWrite(CLIENT_TRAITS.other, 'all writes');
+  outage.acceptRetries();
   expect(errorsFor(outage, times(50, 1000))).toEqual(times(50, 'INVALID_RECORD'));
 });
 
@@ -36,25 +46,27 @@ test.each([
   ['an idempotent write does not overtake', true, { contents: ['b'] }, RETRIABLE],
   ['an idempotent write to another partition succeeds', true, { partition: 1 }, 'NONE'],
 ])('%s', (_, isIdempotent, second, expected) => {
-  const write = new FailingWrite(false);
-  write.nextError({ ...FIRST, isIdempotent }, 0);
-  expect(errorName(write.nextError({ ...FIRST, isIdempotent, ...second }, 1))).toBe(expected);
+  const write = new FailingWrite(CLIENT_TRAITS.other, 'one write');
+  write.chooseError({ ...FIRST, isIdempotent }, 0);
+  expect(errorName(write.chooseError({ ...FIRST, isIdempotent, ...second }, 1))).toBe(expected);
 });
 
 test('a retry is recognized despite a new timestamp and compression', () => {
   const value = Buffer.from('order');
-  const first = attemptOf(0, buildBatch([{ key: null, value, timestamp: 1 }]));
+  const first = readAttempt(0, buildBatch([{ key: null, value, timestamp: 1 }]));
   const retry = buildBatch([{ key: null, value, timestamp: 2 }], { compression: 'gzip' });
   expect(first.contents).toHaveLength(1);
-  expect(attemptOf(0, retry)).toEqual(first);
+  expect(readAttempt(0, retry)).toEqual(first);
 });
 
-test('no damaged batch makes attemptOf throw', () => {
+test('no damaged batch makes readAttempt throw', () => {
   const batch = buildBatch([
     { key: Buffer.from('key'), value: Buffer.from('value'), timestamp: 1 },
   ]);
   for (let position = 0; position < batch.length; position++) {
-    expect(attemptOf(0, batch.subarray(0, position)).contents).toEqual([]);
-    expect(() => attemptOf(0, Buffer.from(batch).fill(0xff, position, position + 1))).not.toThrow();
+    expect(readAttempt(0, batch.subarray(0, position)).contents).toEqual([]);
+    expect(() =>
+      readAttempt(0, Buffer.from(batch).fill(0xff, position, position + 1)),
+    ).not.toThrow();
   }
 });

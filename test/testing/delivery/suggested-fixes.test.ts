@@ -1,10 +1,6 @@
 import type { TestCluster } from '../../../src/testing/cluster';
-import {
-  CLIENTS,
-  clientOf,
-  DEFECTS,
-  suggestFix,
-} from '../../../src/testing/delivery/suggested-fixes';
+import { CLIENTS, detectClient } from '../../../src/testing/delivery/check/clients';
+import { DEFECTS, suggestFix } from '../../../src/testing/delivery/check/suggested-fixes';
 
 jest.mock('../../../src/testing/state/coordinated-groups', () => ({ findGroup: () => undefined }));
 
@@ -33,6 +29,6 @@ test.each([
     session: { clientSoftwareName: software },
   };
   const cluster = { traffic: { connections: new Set([connection]) } } as unknown as TestCluster;
-  const client = clientOf(cluster, 'billing');
+  const client = detectClient(cluster, 'billing');
   for (const defect of DEFECTS) expect(suggestFix(defect, client)).not.toMatch(invalid);
 });

@@ -11,7 +11,7 @@ import {
 } from '../../../src';
 import { deferred } from '../../../src/base/deferred';
 import { OffsetFetch } from '../../../src/protocol/apis';
-import { REJOIN_TIMEOUT_MS } from '../../../src/testing/idle/inputs';
+import { REJOIN_TIMEOUT_MS } from '../../../src/testing/idle/watched-groups';
 import '../../../src/testing/runners/jest/matchers';
 import { eventually } from '../../support/eventually';
 import { scriptedConsumer } from './scripted-consumer';

@@ -1,67 +1,49 @@
-/** The usual fixes for each defect. The broker cannot see the code, so these are suggestions. */
-import type { TestCluster } from '../cluster';
-import { findGroup } from '../state/coordinated-groups';
+/**
+ * The usual fix for each defect that a check can find, in the terms of the service's client
+ * library. The broker cannot see the code, so these are only suggestions.
+ */
+import type { Client } from './clients';
 
-export const CLIENTS = [
-  'kafkajs',
-  'confluentJs',
-  'librdkafka',
-  'java',
-  'streams',
-  'faststream',
-  'other',
-] as const;
-export type Client = (typeof CLIENTS)[number];
-type Fix = string | (Partial<Record<Client, string>> & { other: string });
+/** A mistake in a service that makes it lose or repeat messages. */
 export type Defect = keyof typeof FIXES;
 
-/** Returns at most two sentences, which continue "Suggested fix:" and lack the last period. */
+/** `other` also applies to each client without an entry. */
+type FixByClient = Partial<Record<Client, string>> & { readonly other: string };
+
+/** Returns the text after "Suggested fix:". It has at most two sentences, and no final period. */
 export function suggestFix(defect: Defect, client: Client): string {
-  const fix: Fix = FIXES[defect];
-  const text = typeof fix === 'string' ? fix : (fix[client] ?? fix.other);
+  const fixes: FixByClient = FIXES[defect];
+  const fix = fixes[client] ?? fixes.other;
+  // A service that takes its own retry for a duplicate looks like one that ignores the error.
   const isIgnoredError = defect === 'ignoredError' || defect === 'ignoredSinkError';
-  return isIgnoredError ? `${text}. ${SKIPS_REPEATS}` : text;
+  return isIgnoredError ? `${fix}. ${DEDUPLICATION_ADVICE}` : fix;
 }
 
-export function clientOf(cluster: TestCluster, groupId: string): Client {
-  const group = findGroup(cluster, groupId);
-  if (group?.isKafkaStreams) return 'streams';
-  if (group?.isKafkaJs) return 'kafkajs';
-  const members = [...cluster.traffic.connections.values()].filter(
-    ({ consumer }) =>
-      consumer?.membership.groupId === groupId && consumer.membership.memberId !== null,
-  );
-  if (members.some(({ clientId }) => clientId.startsWith('faststream-'))) return 'faststream';
-  const software = members.map(({ session }) => session.clientSoftwareName).join();
-  // It is built on librdkafka, but has other methods, and refuses enable.auto.offset.store.
-  if (software.includes('confluent-kafka-javascript')) return 'confluentJs';
-  if (/rdkafka|confluent-kafka/.test(software)) return 'librdkafka';
-  return software.includes('apache-kafka-java') ? 'java' : 'other';
-}
-
-export const BATCH_NOTE =
-  'A commit covers all earlier messages, also those that are handled in parallel. In most ' +
-  'clients, a commit without offsets covers the whole last poll.';
-const UNLIMITED = 'new FixedBackOff(1000, FixedBackOff.UNLIMITED_ATTEMPTS)';
-const SPRING_HANDLER = `new DefaultErrorHandler(${UNLIMITED})`;
-const FASTSTREAM =
+const SPRING_BACKOFF = 'new FixedBackOff(1000, FixedBackOff.UNLIMITED_ATTEMPTS)';
+const SPRING_HANDLER = `new DefaultErrorHandler(${SPRING_BACKOFF})`;
+const FASTSTREAM_FIX =
   'give the subscriber ack_policy=AckPolicy.NACK_ON_ERROR, await each write, ' +
   'and let its error leave the handler';
-const AFTER_ERROR = 'After an error, seek back, or stop without a commit';
-const CHECK_RESULTS = 'check each write, and after an error, retry or stop without a commit';
-const SKIPS_REPEATS =
+const ERROR_ADVICE = 'After an error, seek back, or stop without a commit';
+const CHECK_WRITES_FIX = 'check each write, and after an error, retry or stop without a commit';
+const DEDUPLICATION_ADVICE =
   'If the service skips messages that it has seen, mark each only after its write';
 
 const FIXES = {
+  /** The producer does not wait for acknowledgements. */
   noAcks: {
     kafkajs: 'pass acks: -1 to send(). With 0, a send succeeds before the broker has the message',
     other:
       'make the producer wait for all replicas, with its acks setting. Otherwise a send ' +
       'succeeds before the broker has the message',
   },
-  ignoredRejection: 'abort the transaction after an error, and go back to the committed offsets',
+  /** The service commits a transaction although its offsets were rejected. */
+  ignoredRejection: {
+    other: 'abort the transaction after an error, and go back to the committed offsets',
+  },
+  /** The service commits before its write to a topic has finished. */
   earlyCommit: {
-    faststream: FASTSTREAM,
+    faststream: FASTSTREAM_FIX,
     kafkajs:
       'await each producer.send() inside the handler, and call commitOffsets() or ' +
       'resolveOffset() only after that. In NestJS, write await lastValueFrom(client.emit(…))',
@@ -70,15 +52,16 @@ const FIXES = {
       'set enable.auto.commit=false, and commit only after a delivery report without an error',
     librdkafka:
       'set enable.auto.commit=false, and commit only after flush() has returned ' +
-      `and the delivery reports had no error. ${AFTER_ERROR}`,
+      `and the delivery reports had no error. ${ERROR_ADVICE}`,
     java:
       'set enable.auto.commit=false, and commit only after each send() has succeeded. ' +
       `In Spring, call send().join(), also in place of @SendTo, and use ${SPRING_HANDLER}`,
     streams: 'write with to() or forward(). Streams does not flush a producer of your own',
-    other: `commit an offset only after its writes are acknowledged. ${AFTER_ERROR}`,
+    other: `commit an offset only after its writes are acknowledged. ${ERROR_ADVICE}`,
   },
+  /** The service commits although its write to a topic has failed. */
   ignoredError: {
-    faststream: FASTSTREAM,
+    faststream: FASTSTREAM_FIX,
     kafkajs: 'await producer.send(), and let its error leave the handler',
     confluentJs:
       'await producer.send() and let its error leave the handler, or with the callback API, ' +
@@ -91,25 +74,27 @@ const FIXES = {
       `in Spring with ${SPRING_HANDLER} or, for transactions, a DefaultAfterRollbackProcessor ` +
       'with that backoff',
     streams: 'let the ProductionExceptionHandler fail',
-    other: CHECK_RESULTS,
+    other: CHECK_WRITES_FIX,
   },
+  /** The service commits before its write to the user's sink has finished. */
   commitBeforeEffect: {
-    faststream: FASTSTREAM,
+    faststream: FASTSTREAM_FIX,
     kafkajs:
       'await the write inside the handler, and call commitOffsets() or resolveOffset() only ' +
       'after that',
     confluentJs:
       'await the write inside the handler, before any commit. With the callback API, set ' +
       'enable.auto.commit=false, and commit only after the write',
-    librdkafka: `set enable.auto.commit=false, and commit only after the write. ${AFTER_ERROR}`,
+    librdkafka: `set enable.auto.commit=false, and commit only after the write. ${ERROR_ADVICE}`,
     java:
       "finish the write before the listener returns or commits. Spring's default error handler " +
       `skips a record after ten attempts, so use ${SPRING_HANDLER}`,
     streams: 'finish the write before the processor returns',
-    other: `turn off automatic commits, and commit only after the write. ${AFTER_ERROR}`,
+    other: `turn off automatic commits, and commit only after the write. ${ERROR_ADVICE}`,
   },
+  /** The service commits although its write to the user's sink has failed. */
   ignoredSinkError: {
-    faststream: FASTSTREAM,
+    faststream: FASTSTREAM_FIX,
     kafkajs: 'await the write, and let its error leave the handler',
     confluentJs:
       'await the write and let its error leave the handler, or with the callback API, set ' +
@@ -120,11 +105,15 @@ const FIXES = {
       'seek back after an error, or in Spring, let the exception leave the listener and use ' +
       SPRING_HANDLER,
     streams: 'let the exception leave the processor',
-    other: CHECK_RESULTS,
+    other: CHECK_WRITES_FIX,
   },
-  notIdempotent:
-    "store each message's id in a unique column, in one transaction with its effect, and skip " +
-    'known ids, for example with INSERT … ON CONFLICT DO NOTHING',
+  /** A redelivered input has a second effect in the user's sink. */
+  notIdempotent: {
+    other:
+      "store each message's id in a unique column, in one transaction with its effect, and skip " +
+      'known ids, for example with INSERT … ON CONFLICT DO NOTHING',
+  },
+  /** The writes to a topic and the offsets are not in one transaction. */
   notAtomic: {
     kafkajs: 'write in a transaction, call transaction.sendOffsets(), and set autoCommit: false',
     confluentJs:
@@ -137,10 +126,10 @@ const FIXES = {
       'write in a transaction, call sendOffsetsToTransaction(), and set ' +
       'enable.auto.commit=false. In Spring, call send().join(), and give the container a ' +
       'KafkaTransactionManager, stopContainerWhenFenced and ' +
-      `new DefaultAfterRollbackProcessor<>(${UNLIMITED})`,
+      `new DefaultAfterRollbackProcessor<>(${SPRING_BACKOFF})`,
     streams: 'set processing.guarantee=exactly_once_v2, and write only with to() or forward()',
     other: 'put the writes and the offsets into one transaction',
   },
-} satisfies Record<string, Fix>;
+} satisfies Record<string, FixByClient>;
 
 export const DEFECTS = Object.keys(FIXES) as Defect[];

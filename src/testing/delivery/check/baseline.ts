@@ -1,0 +1,52 @@
+/**
+ * How the service under a check behaves when nothing fails. `baseline-phases.ts` measures it, and
+ * the later phases size their faults by it and compare the service with it.
+ */
+import { CLIENT_TRAITS, type Client, type ClientTraits } from './clients';
+import { computeHoldMs } from './durations';
+import type { Write } from './writes';
+
+/** The measurements of one check. Each has a neutral value until its phase has run. */
+export class Baseline {
+  client: Client = 'other';
+  /** The writes to all topics while the service processed the first input. */
+  writes: readonly Write[] = [];
+  /** The average number of messages that one call of the user's `produce` writes. */
+  messagesPerInput = 1;
+  /** The average time in which an input of a batch is produced, processed and committed. */
+  msPerInput = 0;
+  /** The longest time from the start of a phase without faults to its first commit. */
+  commitLatencyMs = 0;
+  /** Whether several inputs together have fewer effects than one by one, as in an aggregation. */
+  mergesInputs = false;
+  /** The topics that the user has not named, and that get writes although nothing fails. */
+  readonly usualTopics = new Set<string>();
+
+  constructor(private readonly outputTopics: readonly string[]) {}
+
+  get clientTraits(): ClientTraits {
+    return CLIENT_TRAITS[this.client];
+  }
+
+  /** How long to hold a write, so that a service that does not wait for it commits meanwhile. */
+  get holdMs(): number {
+    const { minHoldMs, maxHoldMs } = this.clientTraits;
+    return Math.min(Math.max(computeHoldMs(this.commitLatencyMs), minHoldMs), maxHoldMs);
+  }
+
+  /** The successful writes to the output topics for the first input. */
+  get outputWrites(): Write[] {
+    return this.writes.filter(
+      ({ topic, state }) => this.outputTopics.includes(topic) && state === 'done',
+    );
+  }
+
+  /** Whether each of those was in a transaction with the offsets. True without output topics. */
+  get areOutputsAtomic(): boolean {
+    return this.outputWrites.every(({ isAtomic }) => isAtomic);
+  }
+
+  addUsualTopics(topics: readonly string[]): void {
+    for (const topic of topics) this.usualTopics.add(topic);
+  }
+}

@@ -1,0 +1,36 @@
+/** The phase of a check that finds a service which commits without waiting for its writes. */
+import type { CheckDriver } from './driver';
+import type { CheckedSink } from './sink';
+import { formatSeconds } from './summary';
+
+/** A blocked topic holds the first and the last write of an input. */
+const HOLDS_PER_INPUT = 2;
+
+/**
+ * Makes the writes to a sink wait. Throws a verdict if the service commits in the meantime, or if
+ * it claims exactly-once and repeats an effect afterwards.
+ */
+export async function testBlockedWrites(driver: CheckDriver, sink: CheckedSink): Promise<void> {
+  const { sinks, baseline, summary } = driver;
+  const { holdMs } = baseline;
+  const phase = await driver.startPhase();
+  phase.faults.deadLetterFault = 'hold';
+  await sink.block(phase);
+
+  // One input waits from the start of the block, and more arrive halfway through.
+  await driver.produceInput();
+  await driver.watchForCommit(holdMs / 2);
+  await driver.produceBacklog(sink);
+  await driver.watchForCommit(holdMs / 2);
+
+  await sink.restore(phase);
+  await driver.requireCommit(sinks, HOLDS_PER_INPUT * holdMs);
+  await driver.verdicts.checkPartialInput(sinks);
+  await driver.verdicts.checkNothingRepeated(sinks, `${sink.name} was blocked`);
+
+  // The relay of an outbox may not have run during the short phases before this one.
+  baseline.addUsualTopics(phase.findUnnamedTopics(phase.writes));
+  summary.addResult(
+    `It lost nothing while ${sink.name} was blocked for up to ${formatSeconds(holdMs)}.`,
+  );
+}

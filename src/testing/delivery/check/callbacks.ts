@@ -1,0 +1,61 @@
+/**
+ * Lets a check call the user's functions, which may be in another process. Each call is the
+ * response to a request of the client, and its result arrives with the next request.
+ */
+import { ArgumentError } from '../../../base/argument-error';
+import { deferred } from '../../../base/deferred';
+import { invariant } from '../../../base/invariant';
+import { check, integer } from '../../helpers/arguments';
+import type { CheckAction } from '../types';
+
+interface Call {
+  readonly action: CheckAction;
+  /** The argument of `produce` and `count`. */
+  readonly input?: number;
+}
+
+interface PendingCall {
+  readonly action: CheckAction;
+  resolve(count: number): void;
+}
+
+/** Passes one call at a time from the check (`call`) to the client (`nextCall`, `complete`). */
+export class Callbacks {
+  #nextCall = deferred<Call>();
+  #pendingCall: PendingCall | undefined;
+
+  /** Resolves when the check needs the client. */
+  get nextCall(): Promise<Call> {
+    return this.#nextCall.promise;
+  }
+
+  /**
+   * Asks the client to call a function. Resolves with the result of `count`, or with 0 for the
+   * other actions. Never resolves if the client cancels the check.
+   */
+  call(action: CheckAction, input?: number): Promise<number> {
+    invariant(this.#pendingCall === undefined, 'a check calls one function of the user at a time');
+    const { promise, resolve } = deferred<number>();
+    this.#pendingCall = { action, resolve };
+    this.#nextCall.resolve(input === undefined ? { action } : { action, input });
+    return promise;
+  }
+
+  /**
+   * Resumes the check after the client has performed the call. Throws ArgumentError if no call is
+   * pending, or if the result of `count` is invalid.
+   */
+  complete(count: number | undefined): void {
+    const call = this.#pendingCall;
+    if (call === undefined) {
+      throw new ArgumentError('continueCheck: wait for the previous call to return.');
+    }
+    if (call.action === 'count') {
+      check('checkGuarantee', 'the result of sink.count()', count, integer(0));
+    }
+
+    this.#pendingCall = undefined;
+    this.#nextCall = deferred<Call>();
+    call.resolve(count ?? 0);
+  }
+}

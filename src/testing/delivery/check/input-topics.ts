@@ -1,0 +1,151 @@
+/**
+ * The topics that the service under a check reads. The check counts their messages to learn what
+ * the user's `produce` has written, and what a commit has left unread.
+ */
+import type { Offset, TopicPartition } from '../../../base/ids';
+import type { ResponseDraft } from '../../../protocol/api';
+import type { Fetch } from '../../../protocol/apis/fetch';
+import { partitionName } from '../../../tools/admin/cluster-client';
+import { countMessagesIn } from '../../../tools/admin/unread-messages';
+import { topicName } from '../../../tools/observer/request-names';
+import type { TestCluster } from '../../cluster';
+import { Nodes } from '../../helpers/nodes';
+import type { Group } from '../../helpers/types';
+import { waitFor } from '../../helpers/wait';
+import { isChangelog } from '../../idle/inputs';
+import { discard } from '../../traffic/faulty-responses';
+import type { ClientRequest, Stage } from '../../traffic/traffic';
+import { EMPTY_FETCH_DELAY_MS, MAX_FETCH_PAUSE_MS } from './durations';
+
+/** Offsets by `partitionName`. A missing partition stands for offset 0. */
+export type Offsets = ReadonlyMap<string, Offset>;
+
+interface LogBounds extends TopicPartition {
+  readonly startOffset: Offset;
+  readonly endOffset: Offset;
+  readonly hasOpenTransaction: boolean;
+}
+
+/**
+ * Reads the input topics, and waits up to `timeoutMs` for a missing leader. As a traffic stage, it
+ * can also keep their records from consumers for a moment.
+ */
+export class InputTopics implements Stage {
+  readonly type = 'check';
+  readonly #nodes: Nodes;
+  #names: readonly string[] = [];
+  /** On the monotonic clock. 0 if fetches are not paused. */
+  #pausedUntilMs = 0;
+
+  constructor(
+    private readonly cluster: TestCluster,
+    private readonly timeoutMs: number,
+  ) {
+    this.#nodes = new Nodes(cluster);
+  }
+
+  /** Empty until `detect` has run. */
+  get names(): readonly string[] {
+    return this.#names;
+  }
+
+  /** Sets `names` to the topics of the group, except changelogs. Returns their partitions. */
+  detect(group: Group): Promise<Group['partitions']> {
+    return this.#retry(() => {
+      const partitions = group.partitions.filter(({ topic, partition, committedOffset }) => {
+        const { log } = this.#nodes.readable(topic, partition);
+        if (log === undefined) return false;
+        return !isChangelog(this.cluster.traffic, group.groupId, log, committedOffset ?? undefined);
+      });
+      this.#names = [...new Set(partitions.map(({ topic }) => topic))];
+      return partitions;
+    });
+  }
+
+  readEndOffsets(): Promise<Offsets> {
+    return this.#retry(
+      () => new Map(this.#readBounds().map((log) => [partitionName(log), log.endOffset])),
+    );
+  }
+
+  /** Counts the messages from these offsets on, by `partitionName`. Omits partitions with none. */
+  countMessagesAfter(offsets: Offsets): Promise<Map<string, number>> {
+    return this.#retry(async () => {
+      const counts = new Map<string, number>();
+      for (const log of this.#readBounds()) {
+        const name = partitionName(log);
+        const offset = offsets.get(name) ?? 0;
+        if (offset >= log.endOffset) continue;
+        const count = await this.#countMessages(log, offset);
+        if (count > 0) counts.set(name, count);
+      }
+      return counts;
+    });
+  }
+
+  async hasMessagesAfter(offsets: Offsets): Promise<boolean> {
+    const counts = await this.countMessagesAfter(offsets);
+    return counts.size > 0;
+  }
+
+  /** Returns no input to consumers while `produce` runs, so that they get it all in one fetch. */
+  async pauseFetchesDuring<T>(produce: () => Promise<T>): Promise<T> {
+    this.#pausedUntilMs = this.#nodes.clock.monotonicMs() + MAX_FETCH_PAUSE_MS;
+    try {
+      return await produce();
+    } finally {
+      this.#pausedUntilMs = 0;
+    }
+  }
+
+  handle(call: ClientRequest, next: () => unknown): unknown {
+    return call.entry.api === 'Fetch' ? this.#onFetch(call, next) : next();
+  }
+
+  /** A pause empties the response, because the request may have been waiting since before it. */
+  async #onFetch(call: ClientRequest, next: () => unknown): Promise<unknown> {
+    const { clock } = this.#nodes;
+    const response = (await next()) as ResponseDraft<typeof Fetch>;
+    if (clock.monotonicMs() >= this.#pausedUntilMs) return response;
+
+    await clock.sleep(EMPTY_FETCH_DELAY_MS);
+    const responses = response.responses?.map((topic) => {
+      if (!this.#names.includes(topicName(topic, call.services.image()))) return topic;
+      discard(call, { ...response, responses: [topic] });
+      const partitions = topic.partitions.map((partition) => ({
+        ...partition,
+        records: Buffer.alloc(0),
+      }));
+      return { ...topic, partitions };
+    });
+    return { ...response, responses };
+  }
+
+  async #countMessages(log: LogBounds, offset: Offset): Promise<number> {
+    const range = { from: Math.max(offset, log.startOffset), to: log.endOffset };
+    // A committed transaction looks open until its markers are written, but its records must count.
+    const countsUncommitted = log.hasOpenTransaction;
+    const storedCount = await this.#nodes.attempt((client) =>
+      countMessagesIn(client, log, range, log.endOffset, countsUncommitted),
+    );
+    // Kafka Streams deletes records of its own topics, possibly since the offset was recorded.
+    const deletedCount = range.from - offset;
+    return storedCount + deletedCount;
+  }
+
+  #readBounds(): LogBounds[] {
+    return this.#names.flatMap((topic) =>
+      this.#nodes.leaders(topic).map(({ log, lastStableOffset }, partition) => {
+        const startOffset = log?.startOffset ?? 0;
+        const endOffset = log?.endOffset ?? 0;
+        const hasOpenTransaction = lastStableOffset < endOffset;
+        return { topic, partition, startOffset, endOffset, hasOpenTransaction };
+      }),
+    );
+  }
+
+  #retry<T>(attempt: () => T | Promise<T>): Promise<T> {
+    const wait = { timeout: this.timeoutMs, clock: this.#nodes.clock, call: 'checkGuarantee()' };
+    return waitFor(wait, attempt);
+  }
+}

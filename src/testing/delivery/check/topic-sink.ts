@@ -1,0 +1,149 @@
+/**
+ * An output topic as the sink of a check. The broker sees each write and can hold or fail it, but
+ * does not know which input it belongs to. So this sink compares totals.
+ */
+import { invariant } from '../../../base/invariant';
+import { formatPositions } from '../group-requests';
+import type { Baseline } from './baseline';
+import type { CheckPhase, Commit } from './check-phase';
+import type { CheckedSink, Explanation, Failure, FailurePlan } from './sink';
+import type { Defect } from './suggested-fixes';
+import { countWritten, isUnfinished } from './writes';
+
+/** Each failure takes a phase, so only this many writes of an input fail, and then its last one. */
+const MAX_FAILED_WRITES = 5;
+/** A phase numbers the records that the service sends to the topic. */
+const FIRST_RECORD = 1;
+
+const OUTBOX_NOTE =
+  'If the service saves its output in an outbox table, count the rows with the option sink, and ' +
+  'leave the topic out of outputs.';
+
+/** Counts effects in the writes that the phase has recorded, without reading the topic. */
+export class TopicSink implements CheckedSink {
+  readonly kind = 'topic';
+  readonly repeatDefect = 'notAtomic';
+  effectsPerInput = 0;
+
+  constructor(readonly name: string) {}
+
+  async countEffects({ writes }: CheckPhase): Promise<number> {
+    return countWritten(writes, this.name);
+  }
+
+  async countRepeats({ writes, inputs }: CheckPhase): Promise<number> {
+    return Math.max(0, countWritten(writes, this.name) - inputs.length * this.effectsPerInput);
+  }
+
+  async countEffectsBefore({ writes }: Commit): Promise<number> {
+    return countWritten(writes, this.name);
+  }
+
+  /** Holds the first and the last write of the next input. */
+  async block(phase: CheckPhase): Promise<void> {
+    invariant(phase.inputs.length === 0, 'a block starts before the first input of its phase');
+    const recordNumbers = [FIRST_RECORD, this.effectsPerInput];
+    phase.faults.startOutputFault({ type: 'hold', topic: this.name, recordNumbers });
+  }
+
+  /** Fails each write separately, because each can be a call site with its own error handling. */
+  planFailures(baseline: Baseline): FailurePlan {
+    const topic = this.name;
+    const writeStarts = this.#findWriteStarts(baseline);
+    const laterRecords = new Set([
+      ...writeStarts.slice(0, MAX_FAILED_WRITES),
+      this.effectsPerInput,
+    ]);
+    laterRecords.delete(FIRST_RECORD);
+
+    const failures = [this.#createFailure('first write', `a write to ${topic}`, FIRST_RECORD)];
+    for (const recordNumber of laterRecords) {
+      const name = `the write of message ${recordNumber} to ${topic}`;
+      failures.push(this.#createFailure('later write', name, recordNumber));
+    }
+    failures.push(this.#createFailure('outage', `all writes to ${topic}`, FIRST_RECORD));
+
+    const isComplete = writeStarts.slice(1).every((recordNumber) => laterRecords.has(recordNumber));
+    return { failures, untested: isComplete ? [] : [`a failure of the other writes to ${topic}`] };
+  }
+
+  async restore(phase: CheckPhase): Promise<void> {
+    phase.faults.stopFailingOutput();
+  }
+
+  async explainMissingEffects(commit: Commit, phase: CheckPhase): Promise<Explanation | undefined> {
+    const topic = this.name;
+    const offsets = formatPositions(commit.positions);
+    const writesAtCommit = commit.writes.filter((write) => write.topic === topic);
+    const currentWrites = phase.writes.filter((write) => write.topic === topic);
+    const explainLoss = (defect: Defect, observation: string): Explanation => ({
+      observation,
+      // With acks=0, even a service that awaits each write cannot know its result.
+      defect: currentWrites.some(({ acks }) => acks === 0) ? 'noAcks' : defect,
+      note: OUTBOX_NOTE,
+    });
+
+    if (writesAtCommit.some(({ state }) => state === 'failed')) {
+      return explainLoss(
+        'ignoredError',
+        `it committed ${offsets} although its write to ${topic} had failed`,
+      );
+    }
+
+    const unfinishedWrite = writesAtCommit.find(isUnfinished);
+    if (unfinishedWrite !== undefined) {
+      const observation =
+        unfinishedWrite.state === 'open'
+          ? `it committed ${offsets} while its write to ${topic} was in an open transaction`
+          : `it committed ${offsets} while its write to ${topic} was not acknowledged`;
+      return explainLoss('earlyCommit', observation);
+    }
+
+    // Kafka Streams can keep a message as state in a changelog, and write the output later.
+    const [otherTopic] = phase.findUnnamedTopics(commit.writes);
+    if (otherTopic !== undefined) {
+      return {
+        observation:
+          `it committed ${offsets} without its write to ${topic}, but may have kept the ` +
+          `message in ${otherTopic}`,
+      };
+    }
+
+    if (currentWrites.length === writesAtCommit.length) return undefined;
+    return explainLoss(
+      'earlyCommit',
+      `it committed ${offsets} before its write to ${topic} had reached the broker`,
+    );
+  }
+
+  /** Returns the number of the first record of each write that one input message causes. */
+  #findWriteStarts({ outputWrites, messagesPerInput }: Baseline): number[] {
+    const effectsPerMessage = Math.ceil(this.effectsPerInput / messagesPerInput);
+    const starts: number[] = [];
+    let recordNumber = FIRST_RECORD;
+    for (const { topic, recordCount } of outputWrites) {
+      if (topic !== this.name) continue;
+      if (recordNumber <= effectsPerMessage) starts.push(recordNumber);
+      recordNumber += recordCount;
+    }
+    return starts;
+  }
+
+  #createFailure(type: Failure['type'], name: string, recordNumber: number): Failure {
+    const topic = this.name;
+    const scope = type === 'outage' ? 'all writes' : 'one write';
+    return {
+      sink: this,
+      type,
+      name,
+      async start(phase) {
+        invariant(
+          phase.inputs.length === 0,
+          'a failure starts before the first input of its phase',
+        );
+        phase.faults.startOutputFault({ type: 'fail', topic, recordNumber, scope });
+      },
+      mayHaveOccurred: (phase) => phase.faults.hasFailedWrite(topic),
+    };
+  }
+}

@@ -1,0 +1,82 @@
+/**
+ * Estimates when a group has finished a redelivery, from the time that its first delivery took. The
+ * second commit alone does not prove that, because some services resend their old offsets before
+ * they have done the work.
+ */
+import type { Clock } from '../../../platform/platform';
+import type { CoordinatedGroup } from '../../state/coordinated-groups';
+import type { LostRange } from './lost-ranges';
+
+/** Most clients commit every 5 s. */
+const COMMIT_TIMEOUT_MS = 10_000;
+/** Kafka Streams commits every 30 s. */
+const STREAMS_COMMIT_TIMEOUT_MS = 35_000;
+/** A redelivery may take this multiple of the first delivery's time, up to the commit timeout. */
+const SLOWDOWN_FACTOR = 1.5;
+/** The time for a redelivery if the first delivery was not measured. */
+const DEFAULT_REDELIVERY_MS = 1000;
+
+/** Times on the monotonic clock. */
+interface GroupTimes {
+  /** When the first delivery of the current records began. Undefined if none is being measured. */
+  firstDeliveryStartMs: number | undefined;
+  /** When the group last committed a record, or 0 if it never has. */
+  lastCommitMs: number;
+  /** When all redeliveries so far should be complete, or 0 if there were none. */
+  redeliveryEndMs: number;
+}
+
+/** Measures the deliveries of each group. */
+export class DeliveryTimes {
+  readonly #groups = new Map<string, GroupTimes>();
+
+  constructor(private readonly clock: Clock) {}
+
+  /** Starts to measure a first delivery, unless one is being measured already. */
+  onFirstDelivery(groupId: string): void {
+    this.#getOrCreate(groupId).firstDeliveryStartMs ??= this.clock.monotonicMs();
+  }
+
+  onRecordsCommitted(groupId: string): void {
+    this.#getOrCreate(groupId).lastCommitMs = this.clock.monotonicMs();
+  }
+
+  /** Allows the group time, at most `limitMs`, for a range that it has just fetched again. */
+  onRedelivery(groupId: string, range: LostRange, limitMs: number): void {
+    const times = this.#getOrCreate(groupId);
+    const { firstDeliveryStartMs, lastCommitMs } = times;
+    const measuredMs = firstDeliveryStartMs === undefined ? 0 : lastCommitMs - firstDeliveryStartMs;
+    const expectedMs = range.isRewound ? DEFAULT_REDELIVERY_MS : SLOWDOWN_FACTOR * measuredMs;
+    const endMs = this.clock.monotonicMs() + Math.min(expectedMs, limitMs);
+
+    times.redeliveryEndMs = Math.max(times.redeliveryEndMs, endMs);
+    times.firstDeliveryStartMs = undefined;
+  }
+
+  /** Returns when the group last committed a record, or 0 if it never has. */
+  getLastCommitMs(groupId: string): number {
+    return this.#groups.get(groupId)?.lastCommitMs ?? 0;
+  }
+
+  isRedeliveryTimeOver(groupId: string): boolean {
+    return this.clock.monotonicMs() >= (this.#groups.get(groupId)?.redeliveryEndMs ?? 0);
+  }
+
+  clear(): void {
+    this.#groups.clear();
+  }
+
+  #getOrCreate(groupId: string): GroupTimes {
+    let times = this.#groups.get(groupId);
+    if (times === undefined) {
+      times = { firstDeliveryStartMs: undefined, lastCommitMs: 0, redeliveryEndMs: 0 };
+      this.#groups.set(groupId, times);
+    }
+    return times;
+  }
+}
+
+/** Returns how long a group with default settings may take for its next commit. */
+export function getCommitTimeoutMs(group: CoordinatedGroup | undefined): number {
+  return group?.isKafkaStreams ? STREAMS_COMMIT_TIMEOUT_MS : COMMIT_TIMEOUT_MS;
+}

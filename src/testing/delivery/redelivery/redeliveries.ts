@@ -1,0 +1,333 @@
+/**
+ * Controls which groups get their records twice, counts those records, and waits for them.
+ * `redeliver()` and `checkGuarantee()` both use it. The work is done by two traffic stages:
+ * `ExpiredLocks` for share groups, and `LostCommits` for all others.
+ */
+import type { Offset } from '../../../base/ids';
+import { OperatorError } from '../../../base/operator-error';
+import { printWarning } from '../../../platform/process/host-process';
+import { partitionName } from '../../../tools/admin/cluster-client';
+import type { TestCluster } from '../../cluster';
+import type { GroupReader } from '../../helpers/groups';
+import { noneIfUnavailable } from '../../helpers/messages';
+import type { Group } from '../../helpers/types';
+import { formatList, groupSummary } from '../../helpers/wait';
+import { StallTimer } from '../../idle/stall-timer';
+import { REJOIN_TIMEOUT_MS } from '../../idle/watched-groups';
+import { findGroup } from '../../state/coordinated-groups';
+import { isOnlyGroup } from '../group-requests';
+import { sum } from '../sum';
+import type { RedeliveryContext } from './context';
+import { getCommitTimeoutMs } from './delivery-times';
+import { ExpiredLocks } from './expired-locks';
+import { LostCommits } from './lost-commits';
+import type { LostRange } from './lost-ranges';
+
+/** The output of one group can be the input of the next, but endless traffic must not block. */
+const MAX_ROUNDS = 5;
+/** Some services replace their consumer after a rejected transaction. Others exit. */
+const RESTART_TIMEOUT_MS = 10_000;
+const POLL_INTERVAL_MS = 10;
+
+/** Both timeouts restart whenever the group makes progress. */
+interface GroupWaitOptions {
+  /** The time for the second commit of a record, after which the wait fails. */
+  readonly timeoutMs: number;
+  /** The time for the first commit, after which the wait only warns. By default `timeoutMs`. */
+  readonly firstCommitTimeoutMs?: number;
+  /** Whether the group was running when the test began to wait. By default true. */
+  readonly wasRunning?: boolean;
+}
+
+/** How far a group has got with the records that a wait covers. */
+interface GroupProgress {
+  readonly isDone: boolean;
+  /** The records that it still has to commit a second time. */
+  readonly dueRanges: readonly LostRange[];
+  /** A string that changes with each step that the group takes. */
+  readonly fingerprint: string;
+}
+
+/** The redeliveries of one cluster. The constructor adds the stages to its traffic for good. */
+export class Redeliveries implements RedeliveryContext {
+  readonly #lostCommits: LostCommits;
+  readonly #expiredLocks = new ExpiredLocks(this);
+  readonly #enabledGroups = new Set<string>();
+  /** The groups under a check, which waits for their redelivery itself. */
+  readonly #checkedGroups = new Set<string>();
+  /** The groups with redeliveries since the test's last wait. */
+  readonly #unawaitedGroups = new Set<string>();
+  readonly #warnedGroups = new Set<string>();
+  readonly #redeliveredCounts = new Map<string, number>();
+  /** By group id, the fingerprint at which a wait gave up. Later waits do not wait for it again. */
+  readonly #stuckFingerprints = new Map<string, string>();
+
+  constructor(
+    private readonly cluster: TestCluster,
+    private readonly groups: GroupReader,
+  ) {
+    this.#lostCommits = new LostCommits(cluster, this);
+    cluster.traffic.addStage(this.#expiredLocks);
+    cluster.traffic.addStage(this.#lostCommits);
+  }
+
+  /** Redelivers the records that the group commits from now on. */
+  enable(groupId: string): void {
+    this.#enabledGroups.add(groupId);
+  }
+
+  /** Starts no more redeliveries for the group. Commits that are already lost stay lost. */
+  disable(groupId: string): void {
+    this.#enabledGroups.delete(groupId);
+  }
+
+  isEnabled(groupId: string): boolean {
+    return this.#enabledGroups.has(groupId);
+  }
+
+  /** Redelivers what the group has committed in this test, or only counts it. Returns the count. */
+  rewind(group: Group, options: { readonly countOnly: boolean }): Promise<number> {
+    return this.#lostCommits.rewind(group, options);
+  }
+
+  /** Counts the group's redelivered records since the start. A reset does not change this. */
+  countRedelivered(groupId: string): number {
+    return this.#redeliveredCounts.get(groupId) ?? 0;
+  }
+
+  onRedelivered(groupId: string, count: number): void {
+    if (count === 0) return;
+    if (!this.#checkedGroups.has(groupId)) this.#unawaitedGroups.add(groupId);
+    this.#redeliveredCounts.set(groupId, this.countRedelivered(groupId) + count);
+  }
+
+  /** Notes that the test has waited for the group's redeliveries, so that it gets no warning. */
+  markAwaited(groupId: string): void {
+    this.#unawaitedGroups.delete(groupId);
+  }
+
+  markAllAwaited(): void {
+    this.#unawaitedGroups.clear();
+  }
+
+  onCheckStarted(groupId: string): void {
+    this.#checkedGroups.add(groupId);
+  }
+
+  onCheckEnded(groupId: string): void {
+    this.#checkedGroups.delete(groupId);
+    this.disable(groupId);
+  }
+
+  onReset(): void {
+    this.#enabledGroups.clear();
+    this.#lostCommits.clear();
+    this.#expiredLocks.clear();
+    this.#stuckFingerprints.clear();
+  }
+
+  /** Ends the redeliveries of the last test, and warns once per group if it did not await them. */
+  onNextTest(): void {
+    this.#enabledGroups.clear();
+    const pendingGroups = this.#lostCommits.ranges.groupIds.filter((id) => this.isRunning(id));
+    for (const groupId of [...this.#unawaitedGroups, ...pendingGroups]) {
+      if (this.#warnedGroups.has(groupId)) continue;
+      this.#warnedGroups.add(groupId);
+      printWarning(
+        `ottla: a test did not wait for the second delivery of ${groupId}, so its assertions may ` +
+          `have come too early. Call waitForIdle('${groupId}') before them.`,
+      );
+    }
+    this.#unawaitedGroups.clear();
+    this.#lostCommits.reinstate();
+  }
+
+  /** Repeats `read` until no redelivery has happened in the meantime or is pending. */
+  async readWhenSettled<T>(read: () => Promise<T>, timeoutMs: number): Promise<T> {
+    if (this.#enabledGroups.size === 0) return await read();
+
+    const runningGroups = this.#findConnectedGroups();
+    for (let round = 0; round < MAX_ROUNDS; round++) {
+      const earlierTotal = sum(this.#redeliveredCounts.values());
+      const result = await read();
+      const hasWaited = await this.#waitForEnabledGroups(runningGroups, timeoutMs);
+      if (!hasWaited && sum(this.#redeliveredCounts.values()) === earlierTotal) return result;
+    }
+    return await read();
+  }
+
+  /**
+   * Waits until the group has committed the records that its topics have in `initialGroup`, twice
+   * if a commit is lost, or until its clients are gone. Returns whether it had to wait. Throws
+   * OperatorError if a second commit does not come in time.
+   */
+  async waitForGroup(initialGroup: Group, options: GroupWaitOptions): Promise<boolean> {
+    const { timeoutMs, firstCommitTimeoutMs = timeoutMs, wasRunning = true } = options;
+    const { groupId, partitions } = initialGroup;
+    const { clock } = this.cluster.platform;
+    const endOffsets = new Map(
+      partitions.map((partition) => [partitionName(partition), partition.endOffset]),
+    );
+    const stallTimer = new StallTimer(clock);
+    let group = initialGroup;
+    let hasWaited = false;
+    for (;;) {
+      const { isDone, dueRanges, fingerprint } = this.#measureProgress(group, endOffsets);
+      if (isDone || this.#stuckFingerprints.get(groupId) === fingerprint) return hasWaited;
+      stallTimer.observe(fingerprint);
+      const stalledMs = clock.monotonicMs() - stallTimer.lastChangeMs;
+      const isRedelivering = dueRanges.length > 0;
+
+      // A test may stop its own consumer, but rarely during a wait, so assume that it crashed.
+      const awaitsRestart =
+        (wasRunning || hasWaited) && mayRestart(dueRanges, stalledMs, timeoutMs);
+      if (!this.isRunning(groupId) && !awaitsRestart) {
+        if (isRedelivering) this.#stuckFingerprints.set(groupId, fingerprint);
+        warnAboutStop(groupId, dueRanges);
+        return hasWaited;
+      }
+
+      const limitMs = isRedelivering ? timeoutMs : firstCommitTimeoutMs;
+      if (stalledMs >= limitMs) {
+        this.#stuckFingerprints.set(groupId, fingerprint);
+        if (isRedelivering) throw createTimeoutError(group, dueRanges, limitMs);
+        warnAboutMissingCommit(groupId, limitMs);
+        return hasWaited;
+      }
+
+      await clock.sleep(POLL_INTERVAL_MS);
+      hasWaited = true;
+      const [latestGroup] = await this.groups.describe(groupId).catch(noneIfUnavailable);
+      group = latestGroup ?? group;
+    }
+  }
+
+  /** Whether a client of the group is connected, or is expected to rejoin. */
+  isRunning(groupId: string): boolean {
+    if (this.#findConnectedGroups().has(groupId) || this.#mayRejoin(groupId)) return true;
+    // Between two sessions, a client may have only its connections to the leaders.
+    return this.#lostCommits.ranges.hasGroup(groupId) && this.#hasFetchConnection(groupId);
+  }
+
+  /** Returns whether it had to wait for any of them. */
+  async #waitForEnabledGroups(
+    runningGroups: ReadonlySet<string>,
+    timeoutMs: number,
+  ): Promise<boolean> {
+    let hasWaitedForAny = false;
+    for (const group of await this.groups.describe()) {
+      if (!this.isEnabled(group.groupId)) continue;
+      const hasWaited = await this.waitForGroup(group, {
+        timeoutMs,
+        firstCommitTimeoutMs: getCommitTimeoutMs(findGroup(this.cluster, group.groupId)),
+        wasRunning: runningGroups.has(group.groupId),
+      });
+      hasWaitedForAny ||= hasWaited;
+    }
+    return hasWaitedForAny;
+  }
+
+  /** Ignores the records after `endOffsets`, and the partitions that are missing there. */
+  #measureProgress(
+    { groupId, partitions }: Group,
+    endOffsets: ReadonlyMap<string, Offset>,
+  ): GroupProgress {
+    const dueRanges = this.#lostCommits.ranges
+      .list(groupId)
+      .filter((range) => range.from < (endOffsets.get(partitionName(range)) ?? 0));
+    const hasCommittedOnce = partitions.every((partition) => {
+      const endOffset = endOffsets.get(partitionName(partition));
+      if (partition.unread === 0 || endOffset === undefined) return true;
+      return partition.committedOffset !== null && partition.committedOffset >= endOffset;
+    });
+    return {
+      isDone: hasCommittedOnce && dueRanges.length === 0 && this.#lostCommits.isSettled(groupId),
+      dueRanges,
+      fingerprint: JSON.stringify({
+        endOffsets: [...endOffsets.values()],
+        committedOffsets: partitions.map(({ committedOffset }) => committedOffset),
+        dueRanges: dueRanges.map(({ from, state }) => ({ from, state })),
+      }),
+    };
+  }
+
+  /** A client whose session we have ended may close all its connections while it backs off. */
+  #mayRejoin(groupId: string): boolean {
+    const { traffic, platform } = this.cluster;
+    const ranges = this.#lostCommits.ranges.list(groupId);
+    if (!ranges.some(({ state }) => state === 'sessionEnded')) return false;
+    const lastRequest = traffic.lastMemberRequests.get(groupId);
+    if (lastRequest === undefined) return false;
+    return platform.clock.monotonicMs() - lastRequest.timeMs < REJOIN_TIMEOUT_MS;
+  }
+
+  #hasFetchConnection(groupId: string): boolean {
+    const { reads, connections } = this.cluster.traffic;
+    for (const { consumer } of connections.values()) {
+      if (consumer === undefined) continue;
+      const partitions = [...consumer.topics.values()].flatMap((topic) => [...topic.values()]);
+      if (partitions.some((progress) => isOnlyGroup(reads.groupsOf(progress), groupId)))
+        return true;
+    }
+    return false;
+  }
+
+  #findConnectedGroups(): Set<string> {
+    const { connected, reconnecting } = this.cluster.traffic.consumers.members;
+    // The key of a member is a JSON array that starts with its group id.
+    return new Set([...connected, ...reconnecting].map((key) => JSON.parse(key)[0]));
+  }
+}
+
+/** Whether to keep waiting for a group that has disconnected with these records still due. */
+function mayRestart(
+  dueRanges: readonly LostRange[],
+  stalledMs: number,
+  timeoutMs: number,
+): boolean {
+  // A service that crashes on a redelivered record must come back, or else fail the wait.
+  if (dueRanges.some(({ state }) => state === 'refetched')) return true;
+  // An exit after a rejection only gets a warning, so this limit must be below the timeout.
+  const limitMs = Math.min(RESTART_TIMEOUT_MS, timeoutMs / 2);
+  return stalledMs < limitMs && dueRanges.some(({ rejections }) => rejections > 0);
+}
+
+function warnAboutStop(groupId: string, dueRanges: readonly LostRange[]): void {
+  // Otherwise a wait for its output would time out without mentioning the rejection.
+  if (dueRanges.some(({ rejections, state }) => rejections > 0 && state !== 'refetched')) {
+    printWarning(
+      `ottla: ${groupId} has stopped after ottla rejected the offsets of its transaction to ` +
+        'deliver the records twice. A service must abort such a transaction, and try again.',
+    );
+    return;
+  }
+
+  const refetchedRanges = dueRanges.filter(({ state }) => state === 'refetched');
+  if (refetchedRanges.length === 0) return;
+  printWarning(
+    `ottla: ${groupId} got ${formatRanges(refetchedRanges)} again, and stopped without a commit.`,
+  );
+}
+
+function warnAboutMissingCommit(groupId: string, timeoutMs: number): void {
+  printWarning(
+    `ottla: ${groupId} has not committed its records within ${timeoutMs} ms, so the test ` +
+      'continues without their redelivery. If it is only slow, call waitForIdle().',
+  );
+}
+
+function createTimeoutError(
+  group: Group,
+  dueRanges: readonly LostRange[],
+  timeoutMs: number,
+): Error {
+  return new OperatorError(
+    `${group.groupId} had to process ${formatRanges(dueRanges)} a second time, but has not ` +
+      `committed that within ${timeoutMs} ms. Look for an error in its log. ` +
+      `The ${groupSummary(group)}.`,
+  );
+}
+
+function formatRanges(ranges: readonly LostRange[]): string {
+  return formatList(ranges.map((range) => `${partitionName(range)} from offset ${range.from}`));
+}

@@ -1,0 +1,6 @@
+/** Adds up numbers. The sum of none is 0. */
+export function sum(values: Iterable<number>): number {
+  let total = 0;
+  for (const value of values) total += value;
+  return total;
+}

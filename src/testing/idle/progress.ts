@@ -1,0 +1,90 @@
+/**
+ * Follows the pending work during one wait for idle. The wait runs in rounds. A round ends when the
+ * work that was pending at its start is done, so it takes each record through one more stage of a
+ * pipeline, and never ends while a group is stuck.
+ */
+import { invariant } from '../../base/invariant';
+import type { TestCluster } from '../cluster';
+import { NotReadyError } from '../helpers/wait';
+import { describeWork } from './descriptions';
+import { findPendingWork, type PendingRecords, type PendingWork } from './pending-work';
+import type { Scope } from './scope';
+import type { WatchedGroup } from './watched-groups';
+
+/** Without a limit, steady traffic from elsewhere would always start another round. */
+export const MAX_ROUNDS = 20;
+/** After this time, a round reports the records that it is still waiting for. */
+const SLOW_ROUND_MS = 1000;
+
+/** The state of one wait, as of its latest `update`. */
+export class Progress {
+  groups: readonly WatchedGroup[] = [];
+  /** What was pending at the start of this round, and still is. */
+  work: readonly PendingWork[] = [];
+  completedRounds = 0;
+  /** The topics to which the helper `produce()` has written in this test. */
+  producedTopics: ReadonlySet<string> = new Set();
+  /** The topics to which clients have written in this test. */
+  writtenTopics: ReadonlySet<string> = new Set();
+  #roundStartMs = 0;
+
+  constructor(
+    private readonly cluster: TestCluster,
+    readonly scope: Scope,
+    private readonly onSlowCommit: (records: PendingRecords) => void,
+  ) {}
+
+  /** Polls the cluster once. Throws NotReadyError if a leader or a group is unavailable. */
+  async update(): Promise<void> {
+    const { traffic, platform } = this.cluster;
+    // The copies come first, so that they have no topic whose write this poll may have missed.
+    this.producedTopics = new Set(traffic.producedTopics);
+    this.writtenTopics = new Set(traffic.writtenTopics);
+    const { groups, work: currentWork } = await findPendingWork(
+      this.cluster,
+      this.scope,
+      this.groups,
+    );
+    const hadWork = this.work.length > 0;
+    this.groups = groups;
+    this.work = findRemainingWork(this.work, currentWork);
+
+    const nowMs = platform.clock.monotonicMs();
+    if (this.work.length === 0) {
+      if (hadWork) this.completedRounds += 1;
+      if (this.completedRounds < MAX_ROUNDS) this.work = currentWork;
+      this.#roundStartMs = nowMs;
+    } else if (nowMs - this.#roundStartMs >= SLOW_ROUND_MS) {
+      for (const item of this.work) {
+        if (item.kind === 'uncommitted') this.onSlowCommit(item);
+      }
+    }
+  }
+
+  /** Throws a NotReadyError that describes the pending work, if there is any. */
+  throwIfBusy(): void {
+    if (this.work.length > 0) throw new NotReadyError(describeWork(this.work));
+  }
+}
+
+/** Returns the part of `currentWork` that was already pending in `earlierWork`. */
+function findRemainingWork(
+  earlierWork: readonly PendingWork[],
+  currentWork: readonly PendingWork[],
+): PendingWork[] {
+  const earlierItems = new Map(earlierWork.map((item) => [item.id, item]));
+  const remainingWork: PendingWork[] = [];
+  for (const item of currentWork) {
+    const earlierItem = earlierItems.get(item.id);
+    if (earlierItem === undefined) continue;
+    if (item.kind !== 'uncommitted') {
+      remainingWork.push(item);
+      continue;
+    }
+
+    invariant(earlierItem.kind === 'uncommitted', 'work with the same id is of the same kind');
+    // Records that have arrived since then belong to the next round.
+    if (item.from < earlierItem.to) remainingWork.push({ ...item, to: earlierItem.to });
+  }
+  return remainingWork;
+}

@@ -1,0 +1,156 @@
+/**
+ * Finds the groups that a wait for idle has to watch. These are the groups that the user has named,
+ * or else all that are running, may still rejoin, or have stopped during the wait.
+ */
+import { invariant } from '../../base/invariant';
+import type { ClusterClient } from '../../tools/admin/cluster-client';
+import { type GroupOffset, offsetsOfGroup } from '../../tools/admin/group-offsets';
+import { matchingTopics } from '../../tools/admin/unread-messages';
+import type { TestCluster } from '../cluster';
+import { formatList, NotReadyError } from '../helpers/wait';
+import { type CoordinatedGroup, groupsOf, groupsWithMembers } from '../state/coordinated-groups';
+import type { RunningNodes } from '../state/running-nodes';
+import { findManualAssignments, type InputPartition, listInputTopics } from './inputs';
+import type { Scope } from './scope';
+
+/**
+ * How long a group may be disconnected before it counts as stopped. A client that has exited looks
+ * like one that is about to rejoin, and some back off for 5 s before they do, such as kafka-go.
+ */
+export const REJOIN_TIMEOUT_MS = 7000;
+
+export interface WatchedGroup {
+  readonly groupId: string;
+  /** Undefined for a group that only uses `assign()`, which does not exist until it commits. */
+  readonly state: CoordinatedGroup | undefined;
+  readonly isConnected: boolean;
+  /** Its time to rejoin has ended during the wait. It only has to commit what it has received. */
+  readonly hasStopped: boolean;
+  /** The topics that it reads, which need not exist. */
+  readonly topics: readonly string[];
+  /** Undefined unless it uses `assign()`. */
+  readonly manualAssignment: readonly InputPartition[] | undefined;
+  /** The start offsets of a share group, by `partitionName`. */
+  readonly shareOffsets: ReadonlyMap<string, GroupOffset> | undefined;
+}
+
+/** What one poll of a wait looks at. */
+export interface PollContext {
+  readonly cluster: TestCluster;
+  readonly client: ClusterClient;
+  /** The nodes whose coordinators are loaded and up to date. */
+  readonly coordinators: RunningNodes;
+  readonly scope: Scope;
+}
+
+/**
+ * Describes the groups in the scope. `previousGroups` is the result of the wait's last poll. Except
+ * in a reset, throws NotReadyError if a named group or all of its topics do not exist.
+ */
+export async function findWatchedGroups(
+  context: PollContext,
+  previousGroups: readonly WatchedGroup[],
+): Promise<WatchedGroup[]> {
+  const { cluster, coordinators, scope } = context;
+  const manualAssignments = findManualAssignments(cluster.traffic);
+  const previousIds = new Set(previousGroups.map(({ groupId }) => groupId));
+  const requiredIds = requiresGroups(scope) ? scope.groups : undefined;
+  // A required group has no time limit for its return.
+  const rejoiningIds = new Set(requiredIds ?? listRecentGroups(context));
+  const candidateIds =
+    scope.groups ??
+    listCandidates(context, [...manualAssignments.keys(), ...rejoiningIds, ...previousIds]);
+
+  const states = new Map(
+    groupsOf(coordinators, cluster, candidateIds).map((state) => [state.groupId, state]),
+  );
+  const exists = (groupId: string) => states.has(groupId) || manualAssignments.has(groupId);
+  const missingId = requiredIds?.find((groupId) => !exists(groupId));
+  if (missingId !== undefined) {
+    throw createMissingGroupError(missingId, coordinators, manualAssignments.keys());
+  }
+
+  const groups: WatchedGroup[] = [];
+  for (const groupId of candidateIds.filter(exists)) {
+    const state = states.get(groupId);
+    const hasMembers = state !== undefined && state.running.length > 0;
+    const manualAssignment = hasMembers ? undefined : manualAssignments.get(groupId);
+    const isConnected = hasMembers || manualAssignment !== undefined;
+    const hasStopped = !isConnected && !rejoiningIds.has(groupId);
+    // Only a wait that has seen the group fails for it, so that one crash does not fail every test.
+    if (hasStopped && (scope.isReset || !previousIds.has(groupId))) continue;
+
+    groups.push(
+      await addInputs(context, { groupId, state, isConnected, hasStopped, manualAssignment }),
+    );
+  }
+  return groups;
+}
+
+/** Lists the groups whose last request is so recent that they may rejoin if they are gone. */
+function listRecentGroups({ cluster, scope }: PollContext): string[] {
+  const nowMs = cluster.platform.clock.monotonicMs();
+  const groupIds: string[] = [];
+  for (const [groupId, { timeMs, connection }] of cluster.traffic.lastMemberRequests) {
+    if (scope.isReset && !connection.isOpen) continue;
+    if (nowMs - timeMs < REJOIN_TIMEOUT_MS) groupIds.push(groupId);
+  }
+  return groupIds;
+}
+
+/** Lists the groups with members and those of `otherIds`, unless the scope ignores them. */
+function listCandidates(
+  { coordinators, scope }: PollContext,
+  otherIds: readonly string[],
+): string[] {
+  const groupIds = new Set([...groupsWithMembers(coordinators), ...otherIds]);
+  return [...groupIds].filter((groupId) => !scope.ignoresGroup(groupId)).sort();
+}
+
+/** Completes the description of a group with what it reads. */
+async function addInputs(
+  context: PollContext,
+  group: Omit<WatchedGroup, 'topics' | 'shareOffsets'>,
+): Promise<WatchedGroup> {
+  const { cluster, client, coordinators, scope } = context;
+  const { groupId, state, manualAssignment } = group;
+  let topics: string[];
+  if (manualAssignment === undefined) {
+    invariant(state !== undefined, 'a watched group has a coordinator or a manual assignment');
+    const namedTopics = listInputTopics(state, cluster.traffic, coordinators.image);
+    const patternTopics = await matchingTopics(client, state.patterns);
+    topics = [...namedTopics, ...patternTopics];
+  } else {
+    topics = manualAssignment.map(({ topic }) => topic);
+  }
+
+  if (requiresGroups(scope) && !topics.some((topic) => coordinators.image.topicByName(topic))) {
+    const names = formatList(topics) || 'none';
+    throw new NotReadyError(`group ${groupId} reads no topic that exists (its topics: ${names})`);
+  }
+
+  if (state?.type !== 'share') return { ...group, topics, shareOffsets: undefined };
+  const shareOffsets = await offsetsOfGroup(client, { group: groupId, type: 'share' });
+  return { ...group, topics, shareOffsets };
+}
+
+/** A mistyped name must not turn a wait off. But a reset often runs before the service starts. */
+function requiresGroups({ groups, isReset }: Scope): boolean {
+  return groups !== undefined && !isReset;
+}
+
+function createMissingGroupError(
+  groupId: string,
+  coordinators: RunningNodes,
+  manualGroupIds: Iterable<string>,
+): Error {
+  const storedIds = coordinators.groupCoordinators.flatMap(({ decider }) => [
+    ...decider.state.groupIds(),
+  ]);
+  const existingIds = [...new Set([...storedIds, ...manualGroupIds])].sort();
+  const names = formatList(existingIds) || 'none';
+  return new NotReadyError(
+    `group ${groupId} does not exist (existing groups: ${names}). Check its name, and that it ` +
+      'has started. If this test does not need it, pass the option groups without it',
+  );
+}
