@@ -36,9 +36,13 @@ export interface DeliveryHelpers {
 export interface DeliveryCalls {
   /** The part of `checkFaults` that rejects if `redeliver` has redelivered nothing. */
   checkRedelivered(group?: string): Promise<void>;
+  /** Starts a check, and runs it until it first needs one of the user's functions. */
   startCheck(options: CheckRequest): Promise<CheckStep>;
+  /** Reports the result of that function, and runs the check until its next step. */
   continueCheck(id: number, options?: CheckReply): Promise<CheckStep>;
+  /** Implements `waitForRequests` of the hold with this id. */
   waitForHeld(id: number, count?: number, options?: WaitOptions): Promise<JournalEntry[]>;
+  /** Implements `release` and `drop` of the hold with this id. */
   release(id: number, options?: { readonly drop?: boolean }): Promise<void>;
 }
 

@@ -5,7 +5,12 @@
 import { Errors } from '../../../protocol/errors';
 import type { TestCluster } from '../../cluster';
 import { findGroup } from '../../state/coordinated-groups';
-import { AUTO_COMMIT_HOLD_MS, HOLD_MARGIN_MS, MAX_KAFKAJS_HOLD_MS } from './durations';
+import {
+  AUTO_COMMIT_HOLD_MS,
+  HOLD_MARGIN_MS,
+  MAX_FAST_BACKOFF_MS,
+  MAX_KAFKAJS_HOLD_MS,
+} from './durations';
 
 export const CLIENTS = [
   'kafkajs',
@@ -52,8 +57,8 @@ export const CLIENT_TRAITS: Readonly<Record<Client, ClientTraits>> = {
     maxHoldMs: MAX_KAFKAJS_HOLD_MS,
     // It soon gives up on a retriable error, whereas a fatal one would stop its consumer.
     outageErrorCode: Errors.NOT_ENOUGH_REPLICAS,
-    // With NODE_ENV=test, it retries more often and with a shorter backoff.
-    fastRetries: { retriableErrors: 16, maxBackoffMs: 5000 },
+    // With NODE_ENV=test, it retries more often before it gives up.
+    fastRetries: { retriableErrors: 16, maxBackoffMs: MAX_FAST_BACKOFF_MS },
     reusesFailedSequence: true,
   },
   // Java's consumer does not commit in the background either.

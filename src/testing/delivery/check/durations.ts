@@ -38,6 +38,8 @@ export const DEFAULT_OUTAGE_MS = 30_000;
 export const GRACE_PERIOD_MS = 12_000;
 /** The check continues after this time even if the service is still retrying. */
 export const MAX_RETRYING_MS = 120_000;
+/** A client with a longer backoff gets no extra retries, because they would take too long. */
+export const MAX_FAST_BACKOFF_MS = 5000;
 /** Clients roughly double their backoff, so the next attempt comes within this multiple of it. */
 const BACKOFF_FACTOR = 3;
 
