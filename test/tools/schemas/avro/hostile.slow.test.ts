@@ -1,12 +1,12 @@
 /** Without its limit or its memory of pairs, each of these would run out of time, heap or stack. */
 import { parseAvro } from '../../../../src/tools/schemas/formats/avro';
-import { varint } from '../../../../src/tools/schemas/formats/avro/numbers';
+import { encodeVarint } from '../../../../src/tools/schemas/formats/avro/numbers';
 import { DataError, SchemaError } from '../../../../src/tools/schemas/formats/format';
 import { parseJson } from '../../../../src/tools/schemas/formats/json';
 import { seededRandom } from '../../../support/seeded-random';
 import { arrayOf, decoded, encoded, mapOf, ROLES, record, schemaOf } from './support';
 
-const hex = (number: number): string => varint(number).toString('hex');
+const hex = (number: number): string => encodeVarint(number).toString('hex');
 const nested = <Value>(levels: number, inner: Value, wrap: (inner: Value) => Value): Value =>
   levels === 0 ? inner : wrap(nested(levels - 1, inner, wrap));
 

@@ -1,15 +1,31 @@
-/** Schema resolution of Avro's specification, with the verdicts of Apache Avro for Java. */
-
+/**
+ * Decides whether one Avro schema can read the data of another. It follows "Schema Resolution" in
+ * Avro's specification, and gives the verdicts and error types of Apache Avro for Java.
+ */
 import { type Incompatibility, type Roles, SchemaError } from '../format';
 import { MAX_DEPTH } from '../json';
 import { listed } from '../values';
-import { describeType, isNamed, PairMap, type RecordType, shortName, type Type } from './types';
+import { PairCache } from './pair-cache';
+import {
+  type CollectionType,
+  type EnumType,
+  type Field,
+  type FixedType,
+  formatType,
+  ITEM_KEYS,
+  isCollection,
+  isNamed,
+  type RecordType,
+  stripNamespace,
+  type Type,
+  type UnionType,
+} from './types';
 
-/** A type that is used again and again would repeat its problems exponentially often. */
+/** A type that is used at many levels would repeat its problems exponentially often. */
 const MAX_PROBLEMS = 50;
 
-/** Which other types each type can read. */
-const PROMOTIONS: Partial<Record<Type['kind'], readonly string[]>> = {
+/** For each kind of reader, the other kinds that it can read. */
+const PROMOTIONS: Partial<Record<Type['kind'], readonly Type['kind'][]>> = {
   long: ['int'],
   float: ['int', 'long'],
   double: ['int', 'long', 'float'],
@@ -17,95 +33,190 @@ const PROMOTIONS: Partial<Record<Type['kind'], readonly string[]>> = {
   string: ['bytes'],
 };
 
-export function problemsReading(readerRoot: Type, writerRoot: Type, roles: Roles) {
-  const compared = new PairMap<Type, Type, Incompatibility[]>();
+/** The place in the schemas at which two types are compared. */
+interface Location {
+  /** What messages call the place, for example `The field id of Order`. */
+  readonly subject: string;
+  readonly depth: number;
+}
 
-  /** `what` starts a sentence. Paths start at these two types. */
-  function compare(reader: Type, writer: Type, what: string, depth: number): Incompatibility[] {
-    if (depth > MAX_DEPTH) throw new SchemaError(`The schema has more than ${MAX_DEPTH} levels.`);
-    if (writer.kind === 'union') {
-      return writer.branches.flatMap((branch, i) =>
-        below(`/${i}`, compare(reader, branch, what, depth)),
-      );
+/**
+ * Returns the reasons why `reader` cannot read all data of `writer`, or an empty list if it can.
+ * Throws a SchemaError if the schemas are nested too deeply.
+ */
+export function findIncompatibilities(reader: Type, writer: Type, roles: Roles): Incompatibility[] {
+  const problems = new Comparison(roles).compare(reader, writer, {
+    subject: 'The value',
+    depth: 0,
+  });
+  return problems
+    .slice(0, MAX_PROBLEMS)
+    .map((problem) => ({ ...problem, path: problem.path || '/' }));
+}
+
+/**
+ * Has one method for each rule. The paths in a result are relative to the method's arguments, so
+ * the result for two records is valid wherever the schemas use them.
+ */
+class Comparison {
+  /** A recursive use of a record adds no problem to those that its first use reports. */
+  readonly #recordResults = new PairCache<RecordType, RecordType, Incompatibility[]>({
+    resultOnCycle: [],
+  });
+
+  constructor(private readonly roles: Roles) {}
+
+  compare(reader: Type, writer: Type, location: Location): Incompatibility[] {
+    if (location.depth > MAX_DEPTH) {
+      throw new SchemaError(`The schema has more than ${MAX_DEPTH} levels.`);
     }
-    const differs = (own: string | number, other: string | number): string =>
-      `${what} is ${own} in ${roles.reader}, but ${other} in ${roles.writer}.`;
-    const lacks = (lost: string): string =>
-      `${what} can be ${lost} in ${roles.writer}, but not in ${roles.reader}`;
-    if (reader.kind === 'union') {
-      let cause = '';
-      for (const branch of reader.branches) {
-        if (!isPromoted(branch, writer) && !isSameType(branch, writer)) continue;
-        const [first] = compare(branch, writer, what, depth);
-        if (first === undefined) return [];
-        cause = first.reason;
-      }
-      return problem('MISSING_UNION_BRANCH', '', cause || `${lacks(describeType(writer))}.`);
-    }
-    if (reader.kind !== writer.kind) {
-      if (isPromoted(reader, writer)) return [];
-      return problem('TYPE_MISMATCH', '', differs(describeType(reader), describeType(writer)));
-    }
-    if ('of' in reader && 'of' in writer) {
-      const step = reader.kind === 'array' ? 'item' : 'value';
-      const inner = `Each ${step} of ${what.charAt(0).toLowerCase()}${what.slice(1)}`;
-      return below(`/${step}s`, compare(reader.of, writer.of, inner, depth + 1));
-    }
-    const problems = isSameType(reader, writer)
-      ? []
-      : problem('NAME_MISMATCH', '/name', `${differs(reader.name, writer.name)} Add an alias.`);
-    if (reader.kind === 'fixed' && writer.kind === 'fixed' && reader.size !== writer.size) {
-      const reason = differs(`${reader.size} bytes long`, writer.size);
-      problems.push(...problem('FIXED_SIZE_MISMATCH', '/size', reason));
-    }
-    if (reader.kind === 'enum' && writer.kind === 'enum' && reader.default === undefined) {
-      const symbols = new Set(reader.symbols);
-      const lost = writer.symbols.filter((symbol) => !symbols.has(symbol));
-      const reason = `${lacks(listed(lost))}, where the enum ${reader.name} has no default.`;
-      if (lost.length > 0) problems.push(...problem('MISSING_ENUM_SYMBOLS', '/symbols', reason));
-    }
-    if (reader.kind === 'record' && writer.kind === 'record') {
-      problems.push(
-        ...compared.memoize(reader, writer, [], () => compareFields(reader, writer, depth + 1)),
-      );
-    }
-    return problems;
+    if (writer.kind === 'union') return this.#compareWriterUnion(reader, writer, location);
+    if (reader.kind === 'union') return this.#compareReaderUnion(reader, writer, location);
+    if (reader.kind !== writer.kind) return this.#checkPromotion(reader, writer, location);
+    return [
+      ...this.#compareNames(reader, writer, location),
+      ...this.#compareContents(reader, writer, location),
+    ];
   }
 
-  function compareFields(reader: RecordType, writer: RecordType, depth: number): Incompatibility[] {
+  /** The data can have any branch of the writer, so the reader must read all of them. */
+  #compareWriterUnion(reader: Type, writer: UnionType, location: Location): Incompatibility[] {
+    return writer.branches.flatMap((branch, index) =>
+      prefixPaths(`/${index}`, this.compare(reader, branch, location)),
+    );
+  }
+
+  /** It is enough that one branch of the reader can read the data. */
+  #compareReaderUnion(reader: UnionType, writer: Type, location: Location): Incompatibility[] {
+    let branchProblem: Incompatibility | undefined;
+    for (const branch of reader.branches) {
+      if (!canPromote(branch, writer) && !matchesByName(branch, writer)) continue;
+      branchProblem = this.compare(branch, writer, location)[0];
+      if (branchProblem === undefined) return [];
+    }
+
+    const reason =
+      branchProblem?.reason ??
+      `${location.subject} can be ${formatType(writer)} in ${this.roles.writer}, ` +
+        `but not in ${this.roles.reader}.`;
+    return [{ errorType: 'MISSING_UNION_BRANCH', path: '', reason }];
+  }
+
+  #checkPromotion(reader: Type, writer: Type, { subject }: Location): Incompatibility[] {
+    if (canPromote(reader, writer)) return [];
+    const reason =
+      `${subject} is ${formatType(reader)} in ${this.roles.reader}, ` +
+      `but ${formatType(writer)} in ${this.roles.writer}.`;
+    return [{ errorType: 'TYPE_MISMATCH', path: '', reason }];
+  }
+
+  #compareNames(reader: Type, writer: Type, { subject }: Location): Incompatibility[] {
+    if (matchesByName(reader, writer)) return [];
+    const reason =
+      `${subject} is ${reader.name} in ${this.roles.reader}, ` +
+      `but ${writer.name} in ${this.roles.writer}. Add an alias.`;
+    return [{ errorType: 'NAME_MISMATCH', path: '/name', reason }];
+  }
+
+  /** Compares two types of the same kind. */
+  #compareContents(reader: Type, writer: Type, location: Location): Incompatibility[] {
+    if (isCollection(reader) && isCollection(writer)) {
+      return this.#compareItems(reader, writer, location);
+    }
+    if (reader.kind === 'fixed' && writer.kind === 'fixed') {
+      return this.#compareSizes(reader, writer, location);
+    }
+    if (reader.kind === 'enum' && writer.kind === 'enum') {
+      return this.#compareSymbols(reader, writer, location);
+    }
+    if (reader.kind === 'record' && writer.kind === 'record') {
+      const compareFields = () => this.#compareFields(reader, writer, location.depth + 1);
+      return this.#recordResults.getOrCompute(reader, writer, compareFields);
+    }
+    return [];
+  }
+
+  #compareItems(
+    reader: CollectionType,
+    writer: CollectionType,
+    { subject, depth }: Location,
+  ): Incompatibility[] {
+    const noun = reader.kind === 'array' ? 'item' : 'value';
+    const itemLocation = { subject: `Each ${noun} of ${uncapitalize(subject)}`, depth: depth + 1 };
+    const problems = this.compare(reader.itemType, writer.itemType, itemLocation);
+    return prefixPaths(`/${ITEM_KEYS[reader.kind]}`, problems);
+  }
+
+  #compareSizes(reader: FixedType, writer: FixedType, { subject }: Location): Incompatibility[] {
+    if (reader.size === writer.size) return [];
+    const reason =
+      `${subject} is ${reader.size} bytes long in ${this.roles.reader}, ` +
+      `but ${writer.size} in ${this.roles.writer}.`;
+    return [{ errorType: 'FIXED_SIZE_MISMATCH', path: '/size', reason }];
+  }
+
+  #compareSymbols(reader: EnumType, writer: EnumType, { subject }: Location): Incompatibility[] {
+    if (reader.default !== undefined) return [];
+    const readerSymbols = new Set(reader.symbols);
+    const missingSymbols = writer.symbols.filter((symbol) => !readerSymbols.has(symbol));
+    if (missingSymbols.length === 0) return [];
+
+    const reason =
+      `${subject} can be ${listed(missingSymbols)} in ${this.roles.writer}, ` +
+      `but not in ${this.roles.reader}, where the enum ${reader.name} has no default.`;
+    return [{ errorType: 'MISSING_ENUM_SYMBOLS', path: '/symbols', reason }];
+  }
+
+  /** A reader skips the fields that only the writer has, so those need no check. */
+  #compareFields(reader: RecordType, writer: RecordType, depth: number): Incompatibility[] {
     const problems = [...reader.fields.values()].flatMap((field, index) => {
-      const [what, path] = [`The field ${field.name} of ${reader.name}`, `/fields/${index}`];
-      const [old, second] = [field.name, ...field.aliases].flatMap(
-        (name) => writer.fields.get(name) ?? [],
-      );
-      if (old === undefined) {
-        const reason = `${what} has no default in ${roles.reader}, and ${roles.writer} lacks it.`;
-        if (field.default !== undefined) return [];
-        // Java reports a different error type if the type has a default, but still rejects it.
-        const hasOwn = field.type.kind === 'enum' && field.type.default !== undefined;
-        if (hasOwn) return problem('TYPE_MISMATCH', `${path}/type`, reason);
-        return problem('READER_FIELD_MISSING_DEFAULT_VALUE', path, reason);
-      }
-      if (second === undefined)
-        return below(`${path}/type`, compare(field.type, old.type, what, depth));
-      const both = `both ${old.name} and ${second.name} of ${roles.writer}`;
-      return problem('NAME_MISMATCH', path, `${what} matches ${both}. Remove an alias.`);
+      const location = { subject: `The field ${field.name} of ${reader.name}`, depth };
+      return prefixPaths(`/fields/${index}`, this.#compareField(field, writer, location));
     });
     return problems.slice(0, MAX_PROBLEMS);
   }
 
-  const problems = compare(readerRoot, writerRoot, 'The value', 0).slice(0, MAX_PROBLEMS);
-  return problems.map((found) => ({ ...found, path: found.path || '/' }));
+  #compareField(readerField: Field, writer: RecordType, location: Location): Incompatibility[] {
+    const [writerField, secondMatch] = [readerField.name, ...readerField.aliases]
+      .map((name) => writer.fields.get(name))
+      .filter((field) => field !== undefined);
+    if (writerField === undefined) return this.#checkAddedField(readerField, location);
+    if (secondMatch !== undefined) {
+      const reason =
+        `${location.subject} matches both ${writerField.name} and ${secondMatch.name} ` +
+        `of ${this.roles.writer}. Remove an alias.`;
+      return [{ errorType: 'NAME_MISMATCH', path: '', reason }];
+    }
+    return prefixPaths('/type', this.compare(readerField.type, writerField.type, location));
+  }
+
+  #checkAddedField(field: Field, { subject }: Location): Incompatibility[] {
+    if (field.default !== undefined) return [];
+    const { reader, writer } = this.roles;
+    const reason = `${subject} has no default in ${reader}, and ${writer} lacks it.`;
+    // The default of an enum does not replace that of the field, but it changes Java's error type.
+    if (field.type.kind === 'enum' && field.type.default !== undefined) {
+      return [{ errorType: 'TYPE_MISMATCH', path: '/type', reason }];
+    }
+    return [{ errorType: 'READER_FIELD_MISSING_DEFAULT_VALUE', path: '', reason }];
+  }
 }
 
-const isPromoted = (reader: Type, writer: Type) => PROMOTIONS[reader.kind]?.includes(writer.kind);
+function canPromote(reader: Type, writer: Type): boolean {
+  return PROMOTIONS[reader.kind]?.includes(writer.kind) ?? false;
+}
 
-/** Namespaces do not count, except in an alias. */
-const isSameType = (reader: Type, writer: Type): boolean =>
-  reader.kind === writer.kind &&
-  (shortName(reader.name) === shortName(writer.name) ||
-    (isNamed(reader) && reader.aliases.includes(writer.name)));
+/** Names match regardless of their namespaces, but an alias must be the writer's full name. */
+function matchesByName(reader: Type, writer: Type): boolean {
+  if (reader.kind !== writer.kind) return false;
+  if (stripNamespace(reader.name) === stripNamespace(writer.name)) return true;
+  return isNamed(reader) && reader.aliases.includes(writer.name);
+}
 
-const problem = (errorType: string, path: string, reason: string) => [{ errorType, path, reason }];
-const below = (step: string, problems: readonly Incompatibility[]): Incompatibility[] =>
-  problems.map((found) => ({ ...found, path: step + found.path }));
+function prefixPaths(prefix: string, problems: readonly Incompatibility[]): Incompatibility[] {
+  return problems.map((problem) => ({ ...problem, path: prefix + problem.path }));
+}
+
+function uncapitalize(text: string): string {
+  return text.charAt(0).toLowerCase() + text.slice(1);
+}

@@ -1,143 +1,212 @@
-/** Turns Avro's binary encoding into JSON. The time that it takes depends on the JSON's length. */
+/**
+ * Turns Avro's binary encoding into JSON text. The time that this takes grows with the length of
+ * the JSON, so the limit on that length also limits the work that a hostile record can cause.
+ */
 import { isUtf8 } from 'node:buffer';
 import { shortestFloat } from '../../../../base/shortest-float';
-import { type Form, integerForm } from '../../../../base/value-types';
 import { DataError, MAX_DECODED_LENGTH } from '../format';
 import { MAX_DEPTH, printJson } from '../json';
 import { bytesAsJson, fieldAt, floatAsJson, pathTo } from '../values';
-import { logicalOfBytes, logicalOfInteger } from './logical';
-import { varintAt } from './numbers';
-import type { Type } from './types';
+import { findBytesLogicalType, findIntegerLogicalType } from './logical';
+import { decodeVarint, type IntegerKind } from './numbers';
+import {
+  type CollectionType,
+  isCollection,
+  type RecordType,
+  type ScalarType,
+  type Type,
+} from './types';
 
-/** An item such as null takes no bytes. A tiny record must not keep the worker busy with those. */
-const MAX_LENGTH_PER_BYTE = 1024;
-const MAX_LENGTH_WITHOUT_BYTES = 128 * 1024;
-const MAX_CHUNKS = 4096;
+/**
+ * An item such as null takes no bytes, so a tiny record can stand for any amount of JSON. Each
+ * record may therefore produce a base length, and some more characters for each of its bytes.
+ */
+const BASE_JSON_LENGTH = 128 * 1024;
+const JSON_LENGTH_PER_BYTE = 1024;
+/** Millions of tiny strings would take far more memory than their text, so they are joined. */
+const MAX_PENDING_CHUNKS = 4096;
+const MAX_QUOTED_PATH_LENGTH = 200;
 
-const FORMS = {
-  int: integerForm(32),
-  long: integerForm(64),
-  double: { kind: 'number' },
-  fixed: { kind: 'bytes' },
-};
-
-/** What `decode` gives for a type. */
-export function formOf(type: Type, rowOf: (inner: Type) => number): Form {
-  if (type.kind === 'union') return { kind: 'union', of: type.branches.map(rowOf) };
-  if (type.kind === 'enum') return { kind: 'enum', values: type.symbols };
-  if ('of' in type) return { kind: type.kind, of: rowOf(type.of) };
-  if (type.kind === 'record') {
-    const fields = [...type.fields].map(([name, field]) => [name, rowOf(field.type)] as const);
-    return { kind: 'record', fields };
-  }
-  const logical = logicalOfInteger(type) ?? logicalOfBytes(type);
-  return logical?.form ?? Reflect.get(FORMS, type.kind) ?? { kind: type.kind };
+/** Returns the payload as JSON. Throws a DataError that names the field which does not fit. */
+export function decode(root: Type, payload: Buffer): string {
+  return new Decoder(root, payload).decode();
 }
 
-export function decode(root: Type, payload: Buffer): string {
-  const allowed = MAX_LENGTH_WITHOUT_BYTES + MAX_LENGTH_PER_BYTE * payload.length;
-  const maxLength = Math.min(allowed, MAX_DECODED_LENGTH);
-  /** The names, keys and indexes on the path to the current value. */
-  const path: (string | number)[] = [];
-  const chunks: string[] = [];
-  let at = 0;
-  let length = 0;
-  let json = '';
+/** The `read` methods return what they consume. The `decode` methods append it to the JSON. */
+class Decoder {
+  readonly #maxJsonLength: number;
+  /** The field names, map keys and array indexes that lead to the current value. */
+  readonly #path: (string | number)[] = [];
+  #position = 0;
+  #json = '';
+  #pendingChunks: string[] = [];
+  /** This includes the pending chunks. */
+  #jsonLength = 0;
 
-  function fail(problem: string): never {
-    throw new DataError(`${fieldAt(path.reduce(pathTo, '').slice(0, 200))} ${problem}.`);
+  constructor(
+    private readonly root: Type,
+    private readonly payload: Buffer,
+  ) {
+    const allowedLength = BASE_JSON_LENGTH + JSON_LENGTH_PER_BYTE * payload.length;
+    this.#maxJsonLength = Math.min(allowedLength, MAX_DECODED_LENGTH);
   }
 
-  function write(text: string): void {
-    // Millions of tiny strings would take far more memory than their text.
-    if (chunks.push(text) === MAX_CHUNKS) json += chunks.splice(0).join('');
-    length += text.length;
-    if (length > maxLength) fail(`makes the JSON longer than ${maxLength} characters`);
-  }
-
-  function integer(bits = 64): bigint {
-    const found = varintAt(payload, at, bits) ?? fail(`lacks a valid number at byte ${at}`);
-    at = found.end;
-    return found.value;
-  }
-
-  function take(size = Number(integer())): Buffer {
-    const left = payload.length - at;
-    if (size < 0 || size > left) fail(`needs ${size} bytes, but ${left} are left`);
-    at += size;
-    return payload.subarray(at - size, at);
-  }
-
-  function text(): string {
-    const bytes = take();
-    return isUtf8(bytes) ? bytes.toString() : fail('is not valid UTF-8');
-  }
-
-  function choice<Item>(items: readonly Item[], what: string): Item {
-    const index = Number(integer(32));
-    return items[index] ?? fail(`has no ${what} with the index ${index}`);
-  }
-
-  function member(step: string | number, index: number, type: Type): void {
-    if (index > 0) write(',');
-    if (typeof step === 'string') write(`${JSON.stringify(step)}:`);
-    if (path.push(step) >= MAX_DEPTH) fail(`is nested more than ${MAX_DEPTH} levels deep`);
-    value(type);
-    path.pop();
-  }
-
-  function blocks(type: Type, hasKeys: boolean): void {
-    for (let index = 0, count = Number(integer()); count !== 0; count = Number(integer())) {
-      // The size in bytes follows a negative count, for readers that skip the block.
-      if (count < 0) integer();
-      const end = index + Math.abs(count);
-      for (; index < end; index++) member(hasKeys ? text() : index, index, type);
+  decode(): string {
+    this.#decodeValue(this.root);
+    const size = this.payload.length;
+    if (this.#position < size) {
+      throw new DataError(`The value ends after ${this.#position} of ${size} bytes.`);
     }
+    this.#flush();
+    return this.#json;
   }
 
-  function value(type: Type): void {
-    if (type.kind === 'union') value(choice(type.branches, 'branch'));
-    else if (type.kind === 'record') {
-      write('{');
-      let index = 0;
-      for (const field of type.fields.values()) member(field.name, index++, field.type);
-      write('}');
-    } else if ('of' in type) {
-      write(type.kind === 'map' ? '{' : '[');
-      blocks(type.of, type.kind === 'map');
-      write(type.kind === 'map' ? '}' : ']');
-    } else write(scalar(type));
+  /** What an error message calls the current value, for example `The field items[0].price`. */
+  get #subject(): string {
+    return fieldAt(this.#path.reduce(pathTo, '').slice(0, MAX_QUOTED_PATH_LENGTH));
   }
 
-  function scalar(type: Type): string {
+  #decodeValue(type: Type): void {
+    if (type.kind === 'union') this.#decodeValue(this.#readChoice(type.branches, 'branch'));
+    else if (type.kind === 'record') this.#decodeRecord(type);
+    else if (isCollection(type)) this.#decodeCollection(type);
+    else this.#append(this.#readScalarAsJson(type));
+  }
+
+  #decodeRecord(record: RecordType): void {
+    this.#append('{');
+    let isFirst = true;
+    for (const field of record.fields.values()) {
+      if (!isFirst) this.#append(',');
+      this.#decodeMember(field.name, field.type);
+      isFirst = false;
+    }
+    this.#append('}');
+  }
+
+  /** The items come in blocks, and an empty block ends the collection. */
+  #decodeCollection(collection: CollectionType): void {
+    const isMap = collection.kind === 'map';
+    this.#append(isMap ? '{' : '[');
+    let remainingInBlock = this.#readBlockCount();
+    for (let index = 0; remainingInBlock > 0; index++) {
+      const key = isMap ? this.#readString() : index;
+      if (index > 0) this.#append(',');
+      this.#decodeMember(key, collection.itemType);
+      remainingInBlock--;
+      if (remainingInBlock === 0) remainingInBlock = this.#readBlockCount();
+    }
+    this.#append(isMap ? '}' : ']');
+  }
+
+  #decodeMember(key: string | number, type: Type): void {
+    if (typeof key === 'string') this.#append(`${JSON.stringify(key)}:`);
+    this.#path.push(key);
+    if (this.#path.length >= MAX_DEPTH) {
+      throw new DataError(`${this.#subject} is nested more than ${MAX_DEPTH} levels deep.`);
+    }
+    this.#decodeValue(type);
+    this.#path.pop();
+  }
+
+  #readScalarAsJson(type: ScalarType): string {
     switch (type.kind) {
-      case 'boolean':
-        return ['false', 'true'][take(1).readUInt8()] ?? fail('is neither true nor false');
-      case 'int':
-      case 'long': {
-        const raw = integer(type.kind === 'int' ? 32 : 64);
-        return JSON.stringify(logicalOfInteger(type)?.show(raw)) ?? String(raw);
-      }
-      case 'float':
-        return printJson(floatAsJson(shortestFloat(take(4).readFloatLE())));
-      case 'double':
-        return printJson(floatAsJson(take(8).readDoubleLE()));
-      case 'string':
-        return JSON.stringify(text());
-      case 'enum':
-        return JSON.stringify(choice(type.symbols, 'symbol'));
-      case 'bytes':
-      case 'fixed': {
-        // If the whole schema is `bytes`, Confluent's serializers write no length.
-        const raw = take('size' in type ? type.size : type === root ? payload.length : undefined);
-        return JSON.stringify(logicalOfBytes(type)?.show(raw)) ?? printJson(bytesAsJson(raw));
-      }
-      default:
+      case 'null':
         return 'null';
+      case 'boolean':
+        return String(this.#readBoolean());
+      case 'int':
+      case 'long':
+        return formatInteger(type, this.#readInteger(type.kind));
+      case 'float':
+        return printJson(floatAsJson(shortestFloat(this.#readFixed(4).readFloatLE())));
+      case 'double':
+        return printJson(floatAsJson(this.#readFixed(8).readDoubleLE()));
+      case 'string':
+        return JSON.stringify(this.#readString());
+      case 'enum':
+        return JSON.stringify(this.#readChoice(type.symbols, 'symbol'));
+      case 'fixed':
+        return formatBytes(type, this.#readFixed(type.size));
+      case 'bytes':
+        // If the whole schema is `bytes`, Confluent's serializers write no length.
+        if (type === this.root) return formatBytes(type, this.#readFixed(this.payload.length));
+        return formatBytes(type, this.#readBytes());
     }
   }
 
-  value(root);
-  if (at < payload.length) fail(`ends after ${at} of ${payload.length} bytes`);
-  return json + chunks.join('');
+  #readBlockCount(): number {
+    const count = Number(this.#readInteger('long'));
+    // The size in bytes follows a negative count, for readers that skip the block.
+    if (count < 0) this.#readInteger('long');
+    return Math.abs(count);
+  }
+
+  #readChoice<Choice>(choices: readonly Choice[], noun: 'branch' | 'symbol'): Choice {
+    const index = Number(this.#readInteger('int'));
+    const choice = choices[index];
+    if (choice !== undefined) return choice;
+    throw new DataError(`${this.#subject} has no ${noun} with the index ${index}.`);
+  }
+
+  #readBoolean(): boolean {
+    const byte = this.#readFixed(1).readUInt8();
+    if (byte > 1) throw new DataError(`${this.#subject} is neither true nor false.`);
+    return byte === 1;
+  }
+
+  #readInteger(kind: IntegerKind): bigint {
+    const varint = decodeVarint(this.payload, this.#position, kind);
+    if (varint === undefined) {
+      throw new DataError(`${this.#subject} lacks a valid number at byte ${this.#position}.`);
+    }
+    this.#position = varint.end;
+    return varint.value;
+  }
+
+  #readString(): string {
+    const bytes = this.#readBytes();
+    if (!isUtf8(bytes)) throw new DataError(`${this.#subject} is not valid UTF-8.`);
+    return bytes.toString();
+  }
+
+  #readBytes(): Buffer {
+    const size = Number(this.#readInteger('long'));
+    return this.#readFixed(size);
+  }
+
+  #readFixed(size: number): Buffer {
+    const start = this.#position;
+    const remainingBytes = this.payload.length - start;
+    if (size < 0 || size > remainingBytes) {
+      throw new DataError(`${this.#subject} needs ${size} bytes, but ${remainingBytes} are left.`);
+    }
+    this.#position += size;
+    return this.payload.subarray(start, this.#position);
+  }
+
+  #append(text: string): void {
+    this.#jsonLength += text.length;
+    if (this.#jsonLength > this.#maxJsonLength) {
+      throw new DataError(
+        `${this.#subject} makes the JSON longer than ${this.#maxJsonLength} characters.`,
+      );
+    }
+    this.#pendingChunks.push(text);
+    if (this.#pendingChunks.length === MAX_PENDING_CHUNKS) this.#flush();
+  }
+
+  #flush(): void {
+    this.#json += this.#pendingChunks.join('');
+    this.#pendingChunks = [];
+  }
+}
+
+function formatInteger(type: Type, integer: bigint): string {
+  const logicalValue = findIntegerLogicalType(type)?.toJson(integer);
+  return logicalValue === undefined ? String(integer) : printJson(logicalValue);
+}
+
+function formatBytes(type: Type, bytes: Buffer): string {
+  return printJson(findBytesLogicalType(type)?.toJson(bytes) ?? bytesAsJson(bytes));
 }

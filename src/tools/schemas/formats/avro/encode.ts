@@ -1,247 +1,265 @@
-/** Turns JSON into Avro's binary encoding. */
-
-import { UUID_PATTERN } from '../../../../base/format-uuid';
-import { unscaledOf } from '../decimal';
+/**
+ * Turns JSON into Avro's binary encoding. The JSON need not name the branch of a union, so the
+ * encoder tries all branches. A value that does not fit is therefore a result, not an exception.
+ */
 import { DataError } from '../format';
-import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH } from '../json';
-import { bytesOfJson, floatOfJson, listed, mismatch, pathTo, utf8Of } from '../values';
-import { isUuidString, logicalOfBytes, logicalOfInteger } from './logical';
-import { varint } from './numbers';
+import { isObject, type Json, type JsonObject, MAX_DEPTH } from '../json';
+import { listed, mismatch, pathTo } from '../values';
+import { type Encoded, encodeScalar, encodeString, markExact } from './encode-scalar';
+import { findLogicalType, isUuidString } from './logical';
+import { encodeVarint } from './numbers';
+import { PairCache } from './pair-cache';
 import {
-  describeType,
   type Field,
-  PairMap,
+  formatType,
   type RecordType,
-  shortName,
+  stripNamespace,
   type Type,
-  type Union,
+  type UnionType,
 } from './types';
 
-/** `isExact` says that decoding gives the value in the same form, without added defaults. */
-type Encoded = { readonly bytes: Buffer; readonly isExact: boolean };
-/** Unions try their branches, so a mismatch must be cheap. `progress` finds the closest branch. */
-type Mismatch = { readonly error: () => DataError; readonly progress: number };
-type Result = Encoded | Mismatch;
+/** Defaults inside defaults can make a small value exponentially large. Each level copies once. */
+const MAX_COPIED_BYTES = 128 * 1024 * 1024;
+const END_OF_BLOCKS = markExact(encodeVarint(0));
+
+/** How far the encoder got before it failed. A record adds one for each field that did fit. */
+const PROGRESS = { wrongType: 0, unknownField: 1, wrongContent: 2 };
+
+interface Failure {
+  /** Most failures only rule out a branch, so the costly error is created on demand. */
+  readonly createError: () => DataError;
+  /** If no branch of a union fits, the user sees the failure with the highest progress. */
+  readonly progress: number;
+}
+
+type Result = Encoded | Failure;
+
+/** A branch of a union that a value fits. The bytes start with the index of the branch. */
+interface BranchMatch extends Encoded {
+  readonly branch: Type;
+}
 
 interface Location {
+  /** For example `items[0].price`. */
   readonly path: string;
   readonly depth: number;
-  /** A default has the forms of Avro's specification: no logical types, and bytes in a string. */
+  /** Whether the value comes from a default in the schema instead of from the user. */
   readonly isDefault: boolean;
 }
 
-/** Defaults of defaults can make a small value exponentially large. Each level copies once. */
-const MAX_COPIED_BYTES = 128 * 1024 * 1024;
-const NOTHING = Buffer.alloc(0);
-const END_OF_BLOCKS = exact(varint(0));
-
-export function encode(root: Type, given: Json): Buffer {
-  const chosen = new PairMap<Union, Json, Result | undefined>();
-  const defaults = new Map<Field, Result>();
-  let copied = 0;
-
-  function joined(parts: readonly Encoded[]): Encoded {
-    for (const { bytes } of parts) copied += bytes.length;
-    if (copied > MAX_COPIED_BYTES) throw new DataError('The value is too large.');
-    const bytes = Buffer.concat(parts.map((part) => part.bytes));
-    return { bytes, isExact: parts.every((part) => part.isExact) };
-  }
-
-  function value(type: Type, json: Json | undefined, location: Location): Result {
-    if (location.depth > MAX_DEPTH) throw new DataError(`The value has over ${MAX_DEPTH} levels.`);
-    if (json === undefined) return wrong(type, json, location);
-    if (type.kind === 'union') {
-      const choose = () => union(type, json, location);
-      const hasChildren = isObject(json) || Array.isArray(json);
-      return (hasChildren ? chosen.memoize(type, json, undefined, choose) : undefined) ?? choose();
-    }
-    if (type.kind === 'record' && isObject(json)) return record(type, json, location);
-    if (type.kind === 'array' && Array.isArray(json))
-      return block(type.of, json.entries(), location);
-    if (type.kind === 'map' && isObject(json)) return block(type.of, json, location);
-    // If the whole schema is `bytes`, Confluent's serializers write no length.
-    return scalar(type, json, location.isDefault, type !== root) ?? wrong(type, json, location);
-  }
-
-  function record(type: RecordType, json: JsonObject, location: Location): Result {
-    for (const key of json.keys()) {
-      if (location.isDefault || type.fields.has(key)) continue;
-      const error = () => {
-        const known = `${type.name} has: ${listed([...type.fields.keys()])}`;
-        return new DataError(`There is no field ${pathTo(location.path, key)}. ${known}.`);
-      };
-      return { error, progress: 1 };
-    }
-    const parts: Encoded[] = [];
-    for (const field of type.fields.values()) {
-      const child = json.get(field.name);
-      const at = inside(location, field.name);
-      const part = child === undefined ? defaultOf(field, at) : value(field.type, child, at);
-      if ('error' in part) return { ...part, progress: 2 + parts.length };
-      parts.push(part);
-    }
-    return joined(parts);
-  }
-
-  function defaultOf(field: Field, location: Location): Result {
-    if (field.default === undefined) return wrong(field.type, undefined, location);
-    const result =
-      defaults.get(field) ?? value(field.type, field.default, { ...location, isDefault: true });
-    defaults.set(field, result);
-    return { ...result, isExact: false };
-  }
-
-  function block(type: Type, items: Iterable<[string | number, Json]>, location: Location): Result {
-    const parts: Encoded[] = [];
-    let count = 0;
-    for (const [key, item] of items) {
-      const at = inside(location, key);
-      const name = typeof key === 'number' ? NOTHING : textBytes(key);
-      if (name === undefined) throw new DataError(`The key of ${at.path} is not valid Unicode.`);
-      const part = value(type, item, at);
-      if ('error' in part) return { ...part, progress: 2 };
-      parts.push(exact(name), part);
-      count += 1;
-    }
-    return count === 0 ? END_OF_BLOCKS : joined([exact(varint(count)), ...parts, END_OF_BLOCKS]);
-  }
-
-  /** Prefers the form that decoding gives, then Avro's `{"type": value}`, then the other forms. */
-  function union(type: Union, json: Json, location: Location): Result {
-    const attempt = (branch: Type, index: number, inner: Json) => {
-      const result = value(branch, inner, location);
-      return { branch, ...('error' in result ? result : joined([exact(varint(index)), result])) };
-    };
-    const attempts = type.branches.map((branch, index) => attempt(branch, index, json));
-    const fits = attempts.filter((result) => 'bytes' in result);
-    const exacts = fits.filter(({ isExact }) => isExact);
-    if (location.isDefault) return fits[0] ?? wrong(type, json, location);
-    const [member] = exacts.length === 0 && isObject(json) && json.size === 1 ? json : [];
-    const named = member && branchNamed(type, member[0]);
-    if (member && named) {
-      const wrapped = attempt(named, type.branches.indexOf(named), member[1]);
-      if ('bytes' in wrapped || fits.length === 0) return wrapped;
-    }
-    const best = exacts.length > 0 ? exacts : fits;
-    // An int and a long mean the same, but two records may be different events.
-    const ambiguous = best.filter(({ isExact, branch }) => !isExact || branch.kind === 'record');
-    if (ambiguous.length > 1) {
-      const forms = ambiguous.map(({ branch }) => `{"${branch.name}": …}`);
-      const expected = `${listed(forms, ' or ')}, because it fits several types`;
-      return { error: () => mismatch(location.path, expected, json), progress: 2 };
-    }
-    const closer = (a: Result, b: Result) =>
-      'error' in a && 'error' in b && b.progress > a.progress ? b : a;
-    return best[0] ?? attempts.reduce(closer, wrong(type, json, location));
-  }
-
-  const result = value(root, given, { path: '', depth: 0, isDefault: false });
-  if ('error' in result) throw result.error();
+/** Returns the bytes of the value. Throws a DataError that names the field which does not fit. */
+export function encode(root: Type, json: Json): Buffer {
+  const result = new Encoder(root).encode(root, json, { path: '', depth: 0, isDefault: false });
+  if (isFailure(result)) throw result.createError();
   return result.bytes;
 }
 
-/** The namespace may be left out if no other branch has the same name. */
-function branchNamed({ branches }: Union, key: string): Type | undefined {
-  const [first, second] = branches.filter(({ name }) => shortName(name) === key);
-  return branches.find(({ name }) => name === key) ?? (second ? undefined : first);
-}
+class Encoder {
+  readonly #unionResults = new PairCache<UnionType, Json, Result>();
+  readonly #defaultResults = new Map<Field, Result>();
+  #copiedBytes = 0;
 
-function scalar(
-  type: Type,
-  json: Json,
-  isDefault: boolean,
-  hasLength: boolean,
-): Encoded | undefined {
-  const isNumber = json instanceof JsonNumber;
-  switch (type.kind) {
-    case 'null':
-      return json === null ? exact(NOTHING) : undefined;
-    case 'boolean':
-      return typeof json === 'boolean' ? exact(Buffer.of(Number(json))) : undefined;
-    case 'int':
-    case 'long': {
-      const logical = logicalOfInteger(type);
-      const read = isDefault ? undefined : logical?.read(json);
-      const hasDigits = isNumber || (type.kind === 'long' && !isDefault);
-      const raw = read ?? (hasDigits ? unscaledOf(json, 0) : undefined);
-      if (raw === undefined || BigInt.asIntN(type.kind === 'int' ? 32 : 64, raw) !== raw) break;
-      const isExact = logical ? logical.show(raw) === json : isNumber && json.text === `${raw}`;
-      return { bytes: varint(raw), isExact };
-    }
-    case 'float':
-    case 'double': {
-      if (isDefault && !isNumber) break;
-      // Only a default may be rounded, as in Java.
-      const stored = isDefault && isNumber ? Number(json.text) : floatOfJson(json, type.kind);
-      if (stored === undefined) break;
-      const bytes = Buffer.alloc(type.kind === 'float' ? 4 : 8);
-      bytes[type.kind === 'float' ? 'writeFloatLE' : 'writeDoubleLE'](stored);
-      // Decoding gives this many digits without an exponent only for a long.
-      return { bytes, isExact: !isNumber || !/^-?\d{16,}$/.test(json.text) };
-    }
-    case 'string': {
-      if (
-        typeof json !== 'string' ||
-        (isUuidString(type) && !isDefault && !UUID_PATTERN.test(json))
-      )
-        break;
-      const bytes = textBytes(json);
-      return bytes && exact(bytes);
-    }
-    case 'enum': {
-      const index = typeof json === 'string' ? type.symbols.indexOf(json) : -1;
-      return index === -1 ? undefined : exact(varint(index));
-    }
-    case 'bytes':
-    case 'fixed': {
-      const logical = logicalOfBytes(type);
-      const read = isDefault ? undefined : logical?.read(json);
-      const latin1 =
-        isDefault && typeof json === 'string' ? Buffer.from(json, 'latin1') : undefined;
-      const raw = isDefault ? latin1 : (read ?? bytesOfJson(json));
-      if (raw === undefined || (type.kind === 'fixed' && raw.length !== type.size)) break;
-      const bytes = type.kind === 'bytes' && hasLength ? withLength(raw) : raw;
-      const isExact = read ? isObject(json) || logical?.show(raw) === json : !logical;
-      return { bytes, isExact };
+  constructor(private readonly root: Type) {}
+
+  encode(type: Type, json: Json, location: Location): Result {
+    if (location.depth > MAX_DEPTH) throw new DataError(`The value has over ${MAX_DEPTH} levels.`);
+    return this.#encodeByKind(type, json, location) ?? rejectValue(type, json, location);
+  }
+
+  /** Returns undefined if the JSON is not the kind of value that the type needs. */
+  #encodeByKind(type: Type, json: Json, location: Location): Result | undefined {
+    switch (type.kind) {
+      case 'union': {
+        const encodeUnion = () => this.#encodeUnion(type, json, location);
+        // Equal scalars can be at different paths, so they must not share a cached failure.
+        if (!isObject(json) && !Array.isArray(json)) return encodeUnion();
+        return this.#unionResults.getOrCompute(type, json, encodeUnion);
+      }
+      case 'record':
+        return isObject(json) ? this.#encodeRecord(type, json, location) : undefined;
+      case 'array':
+        return Array.isArray(json) ? this.#encodeItems(type.itemType, json, location) : undefined;
+      case 'map':
+        return isObject(json) ? this.#encodeItems(type.itemType, json, location) : undefined;
+      default:
+        return encodeScalar(type, json, {
+          isDefault: location.isDefault,
+          isRoot: type === this.root,
+        });
     }
   }
-  return undefined;
+
+  #encodeRecord(record: RecordType, json: JsonObject, location: Location): Result {
+    for (const key of json.keys()) {
+      if (!location.isDefault && !record.fields.has(key)) return rejectKey(record, key, location);
+    }
+
+    const parts: Encoded[] = [];
+    for (const field of record.fields.values()) {
+      const part = this.#encodeField(field, json.get(field.name), descend(location, field.name));
+      if (isFailure(part)) return { ...part, progress: PROGRESS.wrongContent + parts.length };
+      parts.push(part);
+    }
+    return this.#concat(parts);
+  }
+
+  #encodeField(field: Field, json: Json | undefined, location: Location): Result {
+    if (json !== undefined) return this.encode(field.type, json, location);
+    if (field.default === undefined) return rejectValue(field.type, undefined, location);
+
+    let result = this.#defaultResults.get(field);
+    if (result === undefined) {
+      result = this.encode(field.type, field.default, { ...location, isDefault: true });
+      this.#defaultResults.set(field, result);
+    }
+    return isFailure(result) ? result : { bytes: result.bytes, isExact: false };
+  }
+
+  /** Writes an array or a map as a single block. */
+  #encodeItems(itemType: Type, items: Json[] | JsonObject, location: Location): Result {
+    const count = Array.isArray(items) ? items.length : items.size;
+    if (count === 0) return END_OF_BLOCKS;
+
+    const parts = [markExact(encodeVarint(count))];
+    for (const [key, item] of items.entries()) {
+      const itemLocation = descend(location, key);
+      if (typeof key === 'string') parts.push(encodeKey(key, itemLocation));
+      const part = this.encode(itemType, item, itemLocation);
+      if (isFailure(part)) return { ...part, progress: PROGRESS.wrongContent };
+      parts.push(part);
+    }
+    parts.push(END_OF_BLOCKS);
+    return this.#concat(parts);
+  }
+
+  /** Prefers the form that decoding gives, then Avro's `{"type": value}`, then any other form. */
+  #encodeUnion(union: UnionType, json: Json, location: Location): Result {
+    const matches: BranchMatch[] = [];
+    let closestFailure = rejectValue(union, json, location);
+    for (const [index, branch] of union.branches.entries()) {
+      const result = this.#encodeBranch(branch, index, json, location);
+      if (!isFailure(result)) matches.push({ ...result, branch });
+      else if (result.progress > closestFailure.progress) closestFailure = result;
+    }
+    if (location.isDefault) return matches[0] ?? rejectValue(union, json, location);
+
+    const exactMatches = matches.filter((match) => match.isExact);
+    const exactResult = chooseMatch(exactMatches, json, location);
+    if (exactResult !== undefined) return exactResult;
+
+    const taggedResult = this.#encodeTagged(union, json, location);
+    if (taggedResult !== undefined && !isFailure(taggedResult)) return taggedResult;
+    return chooseMatch(matches, json, location) ?? taggedResult ?? closestFailure;
+  }
+
+  /** Encodes `{"type": value}`. Returns undefined unless the only key names a branch. */
+  #encodeTagged(union: UnionType, json: Json, location: Location): Result | undefined {
+    if (!isObject(json)) return undefined;
+    const [member] = json;
+    if (member === undefined || json.size > 1) return undefined;
+
+    const [name, value] = member;
+    const branch = findBranch(union, name);
+    if (branch === undefined) return undefined;
+    return this.#encodeBranch(branch, union.branches.indexOf(branch), value, location);
+  }
+
+  #encodeBranch(branch: Type, index: number, json: Json, location: Location): Result {
+    const result = this.encode(branch, json, location);
+    return isFailure(result) ? result : this.#concat([markExact(encodeVarint(index)), result]);
+  }
+
+  #concat(parts: readonly Encoded[]): Encoded {
+    for (const part of parts) this.#copiedBytes += part.bytes.length;
+    if (this.#copiedBytes > MAX_COPIED_BYTES) throw new DataError('The value is too large.');
+    return {
+      bytes: Buffer.concat(parts.map((part) => part.bytes)),
+      isExact: parts.every((part) => part.isExact),
+    };
+  }
 }
 
-function expectedOf(type: Type): string {
-  if (type.kind === 'union') return listed(type.branches.map(expectedOf), ' or ') || 'nothing';
-  if (type.kind === 'enum') return `one of ${listed(type.symbols)}`;
-  const logical = logicalOfInteger(type) ?? logicalOfBytes(type);
-  if (logical !== undefined || isUuidString(type)) return logical?.expected ?? 'a UUID';
-  if (type.kind === 'fixed') return `${type.size} bytes as {"$base64":"…"}`;
-  const words: Partial<Record<Type['kind'], string>> = {
-    null: 'null',
-    int: 'a 32-bit integer',
-    long: 'a 64-bit integer',
-    float: 'a number that a float holds without rounding',
-    double: 'a number that a double holds without rounding',
-    bytes: 'bytes as {"$base64":"…"}',
-    record: `a record ${type.name}`,
+function isFailure(result: Result): result is Failure {
+  return 'createError' in result;
+}
+
+function descend({ path, depth, isDefault }: Location, key: string | number): Location {
+  return { path: pathTo(path, key), depth: depth + 1, isDefault };
+}
+
+function encodeKey(key: string, { path }: Location): Encoded {
+  const encodedKey = encodeString(key);
+  if (encodedKey === undefined) throw new DataError(`The key of ${path} is not valid Unicode.`);
+  return encodedKey;
+}
+
+/** The name may lack the namespace if that leaves only one branch. */
+function findBranch({ branches }: UnionType, name: string): Type | undefined {
+  const fullMatch = branches.find((branch) => branch.name === name);
+  if (fullMatch !== undefined) return fullMatch;
+  const shortMatches = branches.filter((branch) => stripNamespace(branch.name) === name);
+  return shortMatches.length === 1 ? shortMatches[0] : undefined;
+}
+
+/** Returns the first match, if any, or a failure if the choice could change the meaning. */
+function chooseMatch(
+  matches: readonly BranchMatch[],
+  json: Json,
+  { path }: Location,
+): Result | undefined {
+  // An int and a long mean the same, but two records may be different events.
+  const rivals = matches.filter(({ isExact, branch }) => !isExact || branch.kind === 'record');
+  if (rivals.length <= 1) return matches[0];
+
+  const taggedForms = rivals.map(({ branch }) => `{"${branch.name}": …}`);
+  const expected = `${listed(taggedForms, ' or ')}, because it fits several types`;
+  return { createError: () => mismatch(path, expected, json), progress: PROGRESS.wrongContent };
+}
+
+function rejectKey(record: RecordType, key: string, { path }: Location): Failure {
+  const createError = () => {
+    const names = listed([...record.fields.keys()]);
+    return new DataError(`There is no field ${pathTo(path, key)}. ${record.name} has: ${names}.`);
   };
-  return words[type.kind] ?? `${type.kind === 'array' ? 'an' : 'a'} ${describeType(type)}`;
+  return { createError, progress: PROGRESS.unknownField };
 }
 
-const wrong = (type: Type, json: Json | undefined, { path }: Location): Mismatch => ({
-  error: () => mismatch(path, expectedOf(type), json),
-  progress: 0,
-});
-
-function inside({ path, depth, isDefault }: Location, step: string | number): Location {
-  return { path: pathTo(path, step), depth: depth + 1, isDefault };
+/** `json` is undefined if the value is missing. */
+function rejectValue(type: Type, json: Json | undefined, { path }: Location): Failure {
+  return {
+    createError: () => mismatch(path, describeValidValues(type), json),
+    progress: PROGRESS.wrongType,
+  };
 }
 
-function exact(bytes: Buffer): Encoded {
-  return { bytes, isExact: true };
-}
+function describeValidValues(type: Type): string {
+  const logicalType = findLogicalType(type);
+  if (logicalType !== undefined) return logicalType.description;
+  if (isUuidString(type)) return 'a UUID';
 
-const withLength = (bytes: Buffer): Buffer => Buffer.concat([varint(bytes.length), bytes]);
-
-function textBytes(text: string): Buffer | undefined {
-  const bytes = utf8Of(text);
-  return bytes && withLength(bytes);
+  switch (type.kind) {
+    case 'null':
+      return 'null';
+    case 'int':
+      return 'a 32-bit integer';
+    case 'long':
+      return 'a 64-bit integer';
+    case 'float':
+    case 'double':
+      return `a number that a ${type.kind} holds without rounding`;
+    case 'bytes':
+      return 'bytes as {"$base64":"…"}';
+    case 'fixed':
+      return `${type.size} bytes as {"$base64":"…"}`;
+    case 'enum':
+      return `one of ${listed(type.symbols)}`;
+    case 'record':
+      return `a record ${type.name}`;
+    case 'union':
+      return listed(type.branches.map(describeValidValues), ' or ') || 'nothing';
+    case 'array':
+      return `an ${formatType(type)}`;
+    default:
+      return `a ${formatType(type)}`;
+  }
 }

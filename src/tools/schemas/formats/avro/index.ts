@@ -1,7 +1,8 @@
-/** The Avro format. */
-import { tableOf, type ValueType } from '../../../../base/value-types';
+/** The entry point of the Avro format. It implements the `Schema` interface of all formats. */
+import type { ValueType } from '../../../../base/value-types';
 import {
   type Form,
+  type Incompatibility,
   type Roles,
   type Schema,
   SchemaError,
@@ -10,41 +11,48 @@ import {
 } from '../format';
 import type { Json } from '../json';
 import { SampleLimits } from '../sample';
-import { problemsReading } from './compatibility';
-import { decode, formOf } from './decode';
+import { findIncompatibilities } from './compatibility';
+import { decode } from './decode';
 import { encode } from './encode';
-import { identityOf } from './identity';
+import { computeIdentity } from './identity';
 import { Parser } from './parse';
-import { print } from './print';
+import { printSchema } from './print';
 import { createSample } from './sample';
 import { isNamed, type Type } from './types';
+import { toValueType } from './value-type';
 
 /**
- * Like Confluent's registry, it rejects bad names and defaults only in a new schema. So `print`
- * throws for them, and records of a schema that an older registry has accepted stay readable.
+ * Parses a schema with its references, and throws a SchemaError if that is impossible.
+ *
+ * Invalid names and defaults do not throw here, because older registries accepted them and their
+ * records must stay readable. As in Confluent's registry, they only rule out a new schema, so
+ * `identify` and `print` report them.
  */
-export const parseAvro = (source: SchemaSource): Schema => new AvroSchema(source);
+export function parseAvro(source: SchemaSource): Schema {
+  return new AvroSchema(source);
+}
 
 class AvroSchema implements Schema {
   readonly #source: SchemaSource;
-  readonly #type: Type;
-  readonly #referenced: readonly string[];
+  readonly #root: Type;
+  /** The top-level types of the references, which the printed schema uses without defining them. */
+  readonly #referencedNames: readonly string[];
   readonly #validationError: string | undefined;
   readonly #confluentError: string | undefined;
   #valueType: ValueType | undefined;
 
   constructor(source: SchemaSource) {
     const parser = new Parser();
-    const referenced = source.references.map(({ text }) => parser.parse(text));
+    const referencedTypes = source.references.map(({ text }) => parser.parse(text));
     this.#source = source;
-    this.#referenced = referenced.filter(isNamed).map(({ name }) => name);
-    this.#type = parser.parse(source.text);
+    this.#referencedNames = referencedTypes.filter(isNamed).map(({ name }) => name);
+    this.#root = parser.parse(source.text);
     this.#validationError = parser.validationError;
     this.#confluentError = parser.confluentError;
   }
 
   print(form: Form): string {
-    if (form === 'resolved') return print(this.#type, [], 'stored');
+    if (form === 'resolved') return printSchema(this.#root, 'stored');
     const { text, validationError } = this.identify(form);
     if (validationError !== undefined) throw new SchemaError(validationError);
     return text;
@@ -52,33 +60,40 @@ class AvroSchema implements Schema {
 
   identify(form: Form): SchemaIdentity {
     if (this.#confluentError !== undefined) throw new SchemaError(this.#confluentError);
-    const text = print(this.#type, this.#referenced, form === 'normalized' ? form : 'stored');
-    // This also keeps schemas that could not be parsed again out of the registry.
-    const again = new AvroSchema({ ...this.#source, text });
-    const validationError = this.#validationError ?? again.#validationError;
-    if (form !== 'normalized') return { text, identity: identityOf(this.#type), validationError };
-    const normalized = print(again.#type, this.#referenced, 'stored');
-    return { text: normalized, identity: identityOf(again.#type), validationError };
+    const style = form === 'normalized' ? 'normalized' : 'stored';
+    const text = printSchema(this.#root, style, this.#referencedNames);
+
+    // Parsing the printed text keeps schemas out of the registry that it could not read back.
+    const reparsed = new AvroSchema({ ...this.#source, text });
+    const validationError = this.#validationError ?? reparsed.#validationError;
+    if (style === 'stored') return { text, identity: computeIdentity(this.#root), validationError };
+
+    // The registry stores the result of normalization like any other schema.
+    return {
+      text: printSchema(reparsed.#root, 'stored', this.#referencedNames),
+      identity: computeIdentity(reparsed.#root),
+      validationError,
+    };
   }
 
-  problemsReading(writer: this, roles: Roles) {
-    return problemsReading(this.#type, writer.#type, roles);
+  problemsReading(writer: this, roles: Roles): Incompatibility[] {
+    return findIncompatibilities(this.#root, writer.#root, roles);
   }
 
   decode(payload: Buffer): string {
-    return decode(this.#type, payload);
+    return decode(this.#root, payload);
   }
 
   typeOf(): ValueType {
-    this.#valueType ??= { table: tableOf([this.#type], formOf), row: 0 };
+    this.#valueType ??= toValueType(this.#root);
     return this.#valueType;
   }
 
   encode(value: Json): Buffer {
-    return encode(this.#type, value);
+    return encode(this.#root, value);
   }
 
   sample(): Json | undefined {
-    return createSample(this.#type, new SampleLimits());
+    return createSample(this.#root, new SampleLimits());
   }
 }

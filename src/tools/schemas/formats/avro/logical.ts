@@ -1,8 +1,8 @@
 /**
- * Avro's logical types in JSON. A value that has no such form, for example a timestamp after the
- * year 275760, stays a number or bytes, and the encoder accepts those too.
+ * Converts Avro's logical types, such as timestamps and decimals, to readable JSON and back. A
+ * value that has no such form, like a timestamp after the year 275760, stays a number or bytes. As
+ * the specification requires, a logical type that does not fit its underlying type is ignored.
  */
-
 import { formatUuid, UUID_PATTERN } from '../../../../base/format-uuid';
 import type { ScalarForm } from '../../../../base/value-types';
 import {
@@ -13,159 +13,225 @@ import {
   MAX_DIGITS,
   unscaledOf,
 } from '../decimal';
-import { isObject, type Json } from '../json';
+import { isObject, type Json, JsonNumber, type JsonObject } from '../json';
 import { isoTime, timeOfJson } from '../values';
-import { integerOf, varint, varintAt } from './numbers';
+import { decodeVarint, encodeVarint, parseInteger, prefixWithLength } from './numbers';
 import type { Type } from './types';
 
-export interface Logical<Raw> {
+/** Converts between the value of the underlying type (`Raw`) and its readable form. */
+interface LogicalType<Raw, Readable extends Json = Json> {
+  /** Tells searches what the readable form means. */
   readonly form: ScalarForm;
-  /** Completes the sentence "The field must be". */
-  readonly expected: string;
-  /** Returns a string, or an object for JSON. */
-  show(raw: Raw): string | object | undefined;
-  read(value: Json): Raw | undefined;
+  /** Names the valid values in an error message, for example `a UUID`. */
+  readonly description: string;
+  /** Returns undefined if the value has no readable form. */
+  toJson(raw: Raw): Readable | undefined;
+  /** Returns undefined if the JSON is not in the readable form. */
+  fromJson(json: Json): Raw | undefined;
 }
 
+const SECONDS_PER_DAY = 86_400n;
+const FRACTION_DIGITS = { seconds: 0, millis: 3, micros: 6, nanos: 9 };
+type TimeUnit = keyof typeof FRACTION_DIGITS;
+
+const UUID_BYTES = 16;
+const UINT32_BYTES = 4;
+const MAX_UINT32 = 2 ** 32 - 1;
+/** A duration consists of these unsigned 32-bit integers. */
 const DURATION_PARTS = ['months', 'days', 'milliseconds'];
+const DURATION_BYTES = DURATION_PARTS.length * UINT32_BYTES;
 
-/** `digits` is the number of digits after the seconds. `zone` is empty for local times. */
-function timestamp(digits: number, zone: 'Z' | ''): Logical<bigint> {
-  const perSecond = 10n ** BigInt(digits);
-  return {
-    form: { kind: zone === '' ? 'local timestamp' : 'timestamp', scale: digits },
-    expected: `a time like "2026-12-27T10:00:00.${'0'.repeat(digits)}${zone}"`,
-    show(raw) {
-      const fraction = ((raw % perSecond) + perSecond) % perSecond;
-      const seconds = isoTime(Number((raw - fraction) / perSecond));
-      return seconds && `${seconds}.${String(fraction).padStart(digits, '0')}${zone}`;
-    },
-    read(value) {
-      const time = timeOfJson(value);
-      if (time === undefined) return undefined;
-      // A Date of JavaScript has a Z in JSON, even if it is meant as a local time.
-      const hasRightZone = zone === '' ? ['', 'Z'].includes(time.zone) : time.zone !== '';
-      const part = unscaledOf(time.fraction, digits);
-      if (!hasRightZone || part === undefined) return undefined;
-      return BigInt(time.seconds) * perSecond + part;
-    },
-  };
-}
-
-function timeOfDay(digits: number): Logical<bigint> {
-  const day = '1970-01-01T';
-  const local = timestamp(digits, '');
-  const perDay = 86_400n * 10n ** BigInt(digits);
-  return {
-    form: { kind: 'time of day', scale: digits },
-    expected: `a time of day like "10:00:00.${'0'.repeat(digits)}"`,
-    show: (raw) =>
-      raw >= 0n && raw < perDay ? String(local.show(raw)).slice(day.length) : undefined,
-    read: (value) => (typeof value === 'string' ? local.read(day + value) : undefined),
-  };
-}
-
-const SECONDS = timestamp(0, '');
-const date: Logical<bigint> = {
-  form: { kind: 'date' },
-  expected: 'a date like "2026-12-27"',
-  show: (raw) => isoTime(Number(raw) * 86_400)?.split('T')[0],
-  read(value) {
-    if (typeof value !== 'string') return undefined;
-    const seconds = SECONDS.read(value.includes('T') ? value : `${value}T00:00`);
-    return seconds !== undefined && seconds % 86_400n === 0n ? seconds / 86_400n : undefined;
-  },
-};
-
-const OF_INTEGERS = new Map([
-  ['int date', date],
-  ['int time-millis', timeOfDay(3)],
-  ['long time-micros', timeOfDay(6)],
-  ...Object.entries({ millis: 3, micros: 6, nanos: 9 }).flatMap(([unit, digits]) => [
-    [`long timestamp-${unit}`, timestamp(digits, 'Z')] as const,
-    [`long local-timestamp-${unit}`, timestamp(digits, '')] as const,
-  ]),
+const INT_TYPES = new Map([
+  ['date', createDateType()],
+  ['time-millis', createTimeOfDayType('millis')],
 ]);
 
-function decimal({ custom }: Type, size: number | undefined): Logical<Buffer> | undefined {
-  const precision = Number(integerOf(custom.get('precision'), 32));
-  const scale = custom.has('scale') ? Number(integerOf(custom.get('scale'), 32)) : 0;
-  const room = Math.log10(2) * (8 * (size ?? Infinity) - 1);
-  if (!(precision > 0 && precision <= room && scale >= 0 && scale <= precision)) return undefined;
+const LONG_TYPES = new Map([
+  ['time-micros', createTimeOfDayType('micros')],
+  ['timestamp-millis', createTimestampType('timestamp', 'millis')],
+  ['timestamp-micros', createTimestampType('timestamp', 'micros')],
+  ['timestamp-nanos', createTimestampType('timestamp', 'nanos')],
+  ['local-timestamp-millis', createTimestampType('local timestamp', 'millis')],
+  ['local-timestamp-micros', createTimestampType('local timestamp', 'micros')],
+  ['local-timestamp-nanos', createTimestampType('local timestamp', 'nanos')],
+]);
+
+/** Returns the logical type that changes the JSON of this type, if there is one. */
+export function findLogicalType(type: Type): LogicalType<bigint> | LogicalType<Buffer> | undefined {
+  return findIntegerLogicalType(type) ?? findBytesLogicalType(type);
+}
+
+/** Returns the logical type of an int or a long, if it has a valid one. */
+export function findIntegerLogicalType(type: Type): LogicalType<bigint> | undefined {
+  const name = type.properties.get('logicalType');
+  if (typeof name !== 'string') return undefined;
+  if (type.kind === 'int') return INT_TYPES.get(name);
+  return type.kind === 'long' ? LONG_TYPES.get(name) : undefined;
+}
+
+/** Returns the logical type of a `bytes` or a `fixed`, if it has a valid one. */
+export function findBytesLogicalType(type: Type): LogicalType<Buffer> | undefined {
+  const name = type.properties.get('logicalType');
+  if (type.kind === 'bytes') {
+    if (name === 'decimal') return createDecimalType(type.properties);
+    if (name === 'big-decimal') return BIG_DECIMAL;
+  }
+  if (type.kind === 'fixed') {
+    if (name === 'decimal') return createDecimalType(type.properties, type.size);
+    if (name === 'uuid' && type.size === UUID_BYTES) return UUID;
+    if (name === 'duration' && type.size === DURATION_BYTES) return DURATION;
+  }
+  return undefined;
+}
+
+/** Whether the type is a string that must be a UUID. Such a string needs no conversion. */
+export function isUuidString(type: Type): boolean {
+  return type.kind === 'string' && type.properties.get('logicalType') === 'uuid';
+}
+
+function createTimestampType(
+  kind: 'timestamp' | 'local timestamp',
+  unit: TimeUnit,
+): LogicalType<bigint, string> {
+  const digits = FRACTION_DIGITS[unit];
+  const ticksPerSecond = 10n ** BigInt(digits);
+  const isLocal = kind === 'local timestamp';
+  const suffix = isLocal ? '' : 'Z';
   return {
-    form: { kind: 'decimal', scale, wholeDigits: precision - scale },
-    expected: `a decimal with at most ${precision} digits, ${scale} of them after the point`,
-    show: (raw) => formatDecimalBytes(raw, scale),
-    read(value) {
-      const unscaled = unscaledOf(value, scale);
-      if (unscaled === undefined || (size ?? 0) > MAX_DIGITS) return undefined;
-      const fits = digitsOf(unscaled).length <= precision;
-      return fits ? bytesOfDecimal(unscaled, size) : undefined;
+    form: { kind, scale: digits },
+    description: `a time like "2026-12-27T10:00:00.${'0'.repeat(digits)}${suffix}"`,
+    toJson(ticks) {
+      // The remainder is negative before 1970, but the fraction must count forward.
+      const fraction = ((ticks % ticksPerSecond) + ticksPerSecond) % ticksPerSecond;
+      const dateTime = isoTime(Number((ticks - fraction) / ticksPerSecond));
+      if (dateTime === undefined) return undefined;
+      return `${dateTime}.${String(fraction).padStart(digits, '0')}${suffix}`;
+    },
+    fromJson(json) {
+      const time = timeOfJson(json);
+      if (time === undefined) return undefined;
+      // A JavaScript Date has a Z in JSON, even if it is meant as a local time.
+      const hasValidZone = isLocal ? time.zone === '' || time.zone === 'Z' : time.zone !== '';
+      const fraction = unscaledOf(time.fraction, digits);
+      if (!hasValidZone || fraction === undefined) return undefined;
+      return BigInt(time.seconds) * ticksPerSecond + fraction;
     },
   };
 }
 
-/** Its bytes hold Avro again: the bytes of a decimal, and the scale as an int. */
-const bigDecimal: Logical<Buffer> = {
+/** A time of day has the same number as that local time on the first day of 1970. */
+function createTimeOfDayType(unit: TimeUnit): LogicalType<bigint> {
+  const datePrefix = '1970-01-01T';
+  const timestamp = createTimestampType('local timestamp', unit);
+  const digits = FRACTION_DIGITS[unit];
+  const ticksPerDay = SECONDS_PER_DAY * 10n ** BigInt(digits);
+  return {
+    form: { kind: 'time of day', scale: digits },
+    description: `a time of day like "10:00:00.${'0'.repeat(digits)}"`,
+    toJson(ticks) {
+      if (ticks < 0n || ticks >= ticksPerDay) return undefined;
+      return timestamp.toJson(ticks)?.slice(datePrefix.length);
+    },
+    fromJson(json) {
+      return typeof json === 'string' ? timestamp.fromJson(datePrefix + json) : undefined;
+    },
+  };
+}
+
+/** The user may also give a date as a timestamp at midnight. */
+function createDateType(): LogicalType<bigint> {
+  const timestamp = createTimestampType('local timestamp', 'seconds');
+  return {
+    form: { kind: 'date' },
+    description: 'a date like "2026-12-27"',
+    toJson(days) {
+      return isoTime(Number(days * SECONDS_PER_DAY))?.split('T')[0];
+    },
+    fromJson(json) {
+      if (typeof json !== 'string') return undefined;
+      const seconds = timestamp.fromJson(json.includes('T') ? json : `${json}T00:00`);
+      if (seconds === undefined || seconds % SECONDS_PER_DAY !== 0n) return undefined;
+      return seconds / SECONDS_PER_DAY;
+    },
+  };
+}
+
+/** Returns undefined if the precision or the scale is invalid. */
+function createDecimalType(
+  properties: JsonObject,
+  fixedSize?: number,
+): LogicalType<Buffer> | undefined {
+  // A property that is not an int becomes NaN, which fails each comparison.
+  const precision = Number(parseInteger(properties.get('precision'), 'int'));
+  const scale = properties.has('scale') ? Number(parseInteger(properties.get('scale'), 'int')) : 0;
+  const magnitudeBits = fixedSize === undefined ? Infinity : 8 * fixedSize - 1;
+  const maxPrecision = Math.log10(2) * magnitudeBits;
+  const isValid = precision > 0 && precision <= maxPrecision && scale >= 0 && scale <= precision;
+  if (!isValid) return undefined;
+
+  return {
+    form: { kind: 'decimal', scale, wholeDigits: precision - scale },
+    description: `a decimal with at most ${precision} digits, ${scale} of them after the point`,
+    toJson: (bytes) => formatDecimalBytes(bytes, scale),
+    fromJson(json) {
+      // A hostile schema could otherwise have a small number padded to gigabytes.
+      if (fixedSize !== undefined && fixedSize > MAX_DIGITS) return undefined;
+      const unscaled = unscaledOf(json, scale);
+      if (unscaled === undefined || digitsOf(unscaled).length > precision) return undefined;
+      return bytesOfDecimal(unscaled, fixedSize);
+    },
+  };
+}
+
+/** The bytes hold two more Avro values: the unscaled number as `bytes`, and the scale as an int. */
+const BIG_DECIMAL: LogicalType<Buffer> = {
   form: { kind: 'decimal' },
-  expected: 'a decimal like "12.50"',
-  show(raw) {
-    const length = varintAt(raw, 0, 32);
+  description: 'a decimal like "12.50"',
+  toJson(bytes) {
+    const length = decodeVarint(bytes, 0, 'int');
     if (length === undefined || length.value < 0n) return undefined;
-    const end = length.end + Number(length.value);
-    const scale = varintAt(raw, end, 32);
-    if (scale?.end !== raw.length) return undefined;
-    return formatDecimalBytes(raw.subarray(length.end, end), Number(scale.value));
+    const unscaledEnd = length.end + Number(length.value);
+    const scale = decodeVarint(bytes, unscaledEnd, 'int');
+    if (scale?.end !== bytes.length) return undefined;
+    return formatDecimalBytes(bytes.subarray(length.end, unscaledEnd), Number(scale.value));
   },
-  read(value) {
-    const given = decimalOf(value);
-    if (given === undefined) return undefined;
-    const bytes = bytesOfDecimal(given.unscaled);
-    return Buffer.concat([varint(bytes.length), bytes, varint(given.scale)]);
+  fromJson(json) {
+    const decimal = decimalOf(json);
+    if (decimal === undefined) return undefined;
+    const unscaledBytes = prefixWithLength(bytesOfDecimal(decimal.unscaled));
+    return Buffer.concat([unscaledBytes, encodeVarint(decimal.scale)]);
   },
 };
 
-const uuid: Logical<Buffer> = {
+const UUID: LogicalType<Buffer> = {
   form: { kind: 'UUID' },
-  expected: 'a UUID',
-  show: formatUuid,
-  read: (value) =>
-    typeof value === 'string' && UUID_PATTERN.test(value)
-      ? Buffer.from(value.replaceAll('-', ''), 'hex')
-      : undefined,
+  description: 'a UUID',
+  toJson: formatUuid,
+  fromJson(json) {
+    if (typeof json !== 'string' || !UUID_PATTERN.test(json)) return undefined;
+    return Buffer.from(json.replaceAll('-', ''), 'hex');
+  },
 };
 
-const duration: Logical<Buffer> = {
+const DURATION: LogicalType<Buffer> = {
   form: { kind: 'any' },
-  expected: 'a duration like {"months":0,"days":1,"milliseconds":0}',
-  show: (raw) => Object.fromEntries(DURATION_PARTS.map((key, i) => [key, raw.readUInt32LE(4 * i)])),
-  read(value) {
-    if (!isObject(value) || value.size !== DURATION_PARTS.length) return undefined;
-    const bytes = Buffer.alloc(12);
-    for (const [index, key] of DURATION_PARTS.entries()) {
-      const part = integerOf(value.get(key), 33) ?? -1n;
-      if (part < 0n) return undefined;
-      bytes.writeUInt32LE(Number(part), 4 * index);
+  description: 'a duration like {"months":0,"days":1,"milliseconds":0}',
+  toJson(bytes) {
+    const json: JsonObject = new Map();
+    for (const [index, name] of DURATION_PARTS.entries()) {
+      const part = bytes.readUInt32LE(index * UINT32_BYTES);
+      json.set(name, new JsonNumber(String(part)));
+    }
+    return json;
+  },
+  fromJson(json) {
+    if (!isObject(json) || json.size !== DURATION_PARTS.length) return undefined;
+    const bytes = Buffer.alloc(DURATION_BYTES);
+    for (const [index, name] of DURATION_PARTS.entries()) {
+      const part = parseInteger(json.get(name), 'long');
+      if (part === undefined || part < 0n || part > MAX_UINT32) return undefined;
+      bytes.writeUInt32LE(Number(part), index * UINT32_BYTES);
     }
     return bytes;
   },
 };
-
-/** As the specification says, a logical type that does not fit its type is ignored. */
-export function logicalOfInteger({ kind, custom }: Type): Logical<bigint> | undefined {
-  const name = custom.get('logicalType');
-  return typeof name === 'string' ? OF_INTEGERS.get(`${kind} ${name}`) : undefined;
-}
-
-export function logicalOfBytes(type: Type): Logical<Buffer> | undefined {
-  const name = type.custom.get('logicalType');
-  const size = type.kind === 'fixed' ? type.size : undefined;
-  if (size === undefined && type.kind !== 'bytes') return undefined;
-  if (name === 'decimal') return decimal(type, size);
-  if (name === 'big-decimal' && size === undefined) return bigDecimal;
-  if (name === 'uuid' && size === 16) return uuid;
-  return name === 'duration' && size === 12 ? duration : undefined;
-}
-
-export const isUuidString = ({ kind, custom }: Type): boolean =>
-  kind === 'string' && custom.get('logicalType') === 'uuid';

@@ -1,30 +1,68 @@
-/** Avro's ints and longs, in JSON and as bytes. */
+/**
+ * Reads and writes Avro's ints and longs. In the binary encoding, both are zigzag varints: the sign
+ * moves to the lowest bit, and each byte then carries seven bits, starting with the lowest.
+ */
 import { type Json, JsonNumber } from '../json';
 
-/** Undefined unless the value is written as an integer, and fits into that many bits. */
-export function integerOf(value: Json | undefined, bits: number): bigint | undefined {
-  if (!(value instanceof JsonNumber) || !/^-?\d{1,19}$/.test(value.text)) return undefined;
-  const integer = BigInt(value.text);
-  return BigInt.asIntN(bits, integer) === integer ? integer : undefined;
+/** The widths of Avro's integer types, which are both signed. */
+export const INTEGER_BITS = { int: 32, long: 64 } as const;
+export type IntegerKind = keyof typeof INTEGER_BITS;
+
+/** No long has more than 19 digits. */
+const INTEGER_LITERAL = /^-?\d{1,19}$/;
+const PAYLOAD_BITS = 7n;
+const PAYLOAD_MASK = 0x7fn;
+/** Each byte of a varint has this bit, except for the last. */
+const CONTINUATION_BIT = 0x80;
+
+interface Varint {
+  readonly value: bigint;
+  /** The position after its last byte. */
+  readonly end: number;
 }
 
-/** An int or a long: zigzag, and then seven bits in each byte. */
-export function varint(integer: bigint | number): Buffer {
+/** Whether an int or a long can hold the integer. */
+export function isInRange(integer: bigint, kind: IntegerKind): boolean {
+  return BigInt.asIntN(INTEGER_BITS[kind], integer) === integer;
+}
+
+/** Reads a JSON number that has no point or exponent and is in range. Else returns undefined. */
+export function parseInteger(json: Json | undefined, kind: IntegerKind): bigint | undefined {
+  if (!(json instanceof JsonNumber) || !INTEGER_LITERAL.test(json.text)) return undefined;
+  const integer = BigInt(json.text);
+  return isInRange(integer, kind) ? integer : undefined;
+}
+
+/** Encodes an int or a long. */
+export function encodeVarint(integer: bigint | number): Buffer {
+  const value = BigInt(integer);
+  let zigzag = value < 0n ? ~(value << 1n) : value << 1n;
   const bytes: number[] = [];
-  let rest = (BigInt(integer) << 1n) ^ (BigInt(integer) >> 63n);
-  for (; rest > 127n; rest >>= 7n) bytes.push(Number(rest & 127n) | 128);
-  return Buffer.from([...bytes, Number(rest)]);
+  while (zigzag > PAYLOAD_MASK) {
+    bytes.push(Number(zigzag & PAYLOAD_MASK) | CONTINUATION_BIT);
+    zigzag >>= PAYLOAD_BITS;
+  }
+  bytes.push(Number(zigzag));
+  return Buffer.from(bytes);
 }
 
-/** The inverse of `varint`. Undefined if the bytes end early, or the number has too many bits. */
-export function varintAt(bytes: Buffer, start: number, bits: number) {
+/** Decodes the varint at `start`. Returns undefined if it is cut off or out of range. */
+export function decodeVarint(bytes: Buffer, start: number, kind: IntegerKind): Varint | undefined {
   let zigzag = 0n;
-  for (let at = start, shift = 0n; at < bytes.length && shift < bits; at++, shift += 7n) {
-    const byte = bytes.readUInt8(at);
-    zigzag |= BigInt(byte & 127) << shift;
-    if (byte > 127) continue;
-    if (zigzag >> BigInt(bits) > 0n) break;
-    return { value: (zigzag >> 1n) ^ -(zigzag & 1n), end: at + 1 };
+  let shift = 0n;
+  for (let position = start; position < bytes.length && shift < INTEGER_BITS[kind]; position++) {
+    const byte = bytes.readUInt8(position);
+    zigzag |= BigInt(byte & ~CONTINUATION_BIT) << shift;
+    if ((byte & CONTINUATION_BIT) === 0) {
+      const value = (zigzag & 1n) === 1n ? ~(zigzag >> 1n) : zigzag >> 1n;
+      return isInRange(value, kind) ? { value, end: position + 1 } : undefined;
+    }
+    shift += PAYLOAD_BITS;
   }
   return undefined;
+}
+
+/** Puts the length before the bytes, which is how Avro encodes `bytes` and `string`. */
+export function prefixWithLength(bytes: Buffer): Buffer {
+  return Buffer.concat([encodeVarint(bytes.length), bytes]);
 }

@@ -1,254 +1,337 @@
-/** Reads and checks Avro schemas as Apache Avro 1.12 for Java does. */
-
+/**
+ * Reads and checks Avro schemas as Apache Avro 1.12 for Java does. Throughout this file, `subject`
+ * is what an error message calls the current place, for example `The field id of Order`.
+ */
 import { checkNameLength, SchemaError } from '../format';
-import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH, printJson } from '../json';
+import { isObject, type Json, type JsonObject, printJson } from '../json';
 import { parseSchemaJson } from '../schema-json';
-import { integerOf } from './numbers';
-import { shapeOf } from './print';
+import { DefaultValidator, parseDefault } from './defaults';
+import { parseInteger } from './numbers';
+import { printSchema } from './print';
 import {
-  describeType,
+  type Declaration,
+  type EnumType,
   type Field,
+  type FixedType,
+  formatType,
+  getNamespace,
+  ITEM_KEYS,
+  isPrimitiveKind,
   type NamedType,
-  namespaceOf,
-  PairMap,
-  PRIMITIVES,
-  type Primitive,
-  shortName,
+  type RecordType,
+  stripNamespace,
   type Type,
+  type UnionType,
 } from './types';
 
-const TYPE_KEYS = 'type name namespace doc aliases fields symbols items values size'.split(' ');
-const FIELD_KEYS = 'name type doc default order aliases'.split(' ');
+/** These are the keys that Avro reserves. All others become `properties`. */
+const TYPE_KEYS = [
+  'type',
+  'name',
+  'namespace',
+  'doc',
+  'aliases',
+  'fields',
+  'symbols',
+  'items',
+  'values',
+  'size',
+];
+const ENUM_KEYS = [...TYPE_KEYS, 'default'];
+const FIELD_KEYS = ['name', 'type', 'doc', 'default', 'order', 'aliases'];
+
+const NAMED_KINDS = ['record', 'error', 'enum', 'fixed'];
+const SORT_ORDERS = ['ascending', 'descending', 'ignore'];
+const MAX_QUOTED_DEFAULT_LENGTH = 60;
+
+/** Strings match too, because `//` inside one is no comment. Either may lack its end. */
 const STRING_OR_COMMENT = /"[^"\\]*(?:\\.[^"\\]*)*"?|\/\/[^\r\n]*|\/\*.*?(?:\*\/|$)/gs;
 const ASCII_NAME = /^[A-Za-z_]\w*$/;
 const UNICODE_NAME = /^[\p{L}_][\p{L}\p{Nd}_]*$/u;
-const JAVA_DOUBLE = /^[+-]?(NaN|Infinity|(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?)$/;
+/** Matches the dot of `.Order`, which means that the type has no namespace. */
+const EMPTY_NAMESPACE_PREFIX = /^\.(?=\w*$)/;
 
-/** A schema may use the types of the schemas that were parsed before it. */
+interface FieldDefault {
+  readonly type: Type;
+  readonly value: Json;
+  readonly subject: string;
+}
+
+/** Parses a series of schemas, each of which may use the named types of the earlier ones. */
 export class Parser {
-  /** The first bad name or default. Older registries accepted them, so their records exist. */
+  /**
+   * Describes the first invalid name or default. The parser does not throw for those, because older
+   * registries accepted them, and so records with such schemas exist.
+   */
   validationError: string | undefined;
-  /** The first of the bad names that Confluent's registry rejects in a lookup too. */
+  /** Describes the first invalid name that Confluent's registry rejects even in a lookup. */
   confluentError: string | undefined;
-  readonly #defined = new Map<string, NamedType>();
-  /** Forward references to types. The definition later fills in the same object. */
-  readonly #awaited = new Map<string, NamedType>();
-  #checks: (() => void)[] = [];
-  #fitting = new PairMap<Type, Json, boolean>();
 
+  readonly #definedTypes = new Map<string, NamedType>();
+  /** Placeholders for the types that were used before their definition, which fills them in. */
+  readonly #forwardReferences = new Map<string, NamedType>();
+  #defaultsToRecheck: FieldDefault[] = [];
+  #defaultValidator = new DefaultValidator();
+
+  /** Returns the top-level type. Throws a SchemaError if the text is not a schema. */
   parse(text: string): Type {
-    const type = this.#type(jsonOf(text), '', 'The schema');
-    for (const name of this.#awaited.keys()) {
-      throw new SchemaError(`The type ${name} is not defined. Define it, or add a reference.`);
+    const json = parseSchemaJson(blankOutComments(text.trimEnd()));
+    const type = this.#parseType(json, '', 'The schema');
+    const [missingName] = this.#forwardReferences.keys();
+    if (missingName !== undefined) {
+      throw new SchemaError(
+        `The type ${missingName} is not defined. Define it, or add a reference.`,
+      );
     }
-    this.#fitting = new PairMap();
-    for (const check of this.#checks.splice(0)) check();
+
+    // Java checks each default twice: at its field, where a forward reference counts as an empty
+    // record, and again when all types are complete.
+    this.#defaultValidator = new DefaultValidator();
+    for (const fieldDefault of this.#defaultsToRecheck) this.#checkDefault(fieldDefault);
+    this.#defaultsToRecheck = [];
     return type;
   }
 
-  /** `where` starts a sentence, for example `The field id of Order`. */
-  #type(json: Json | undefined, space: string, where: string): Type {
-    if (Array.isArray(json)) return this.#union(json, space, where);
-    const object: JsonObject = isObject(json) ? json : new Map([['type', json ?? null]]);
-    const kind = textOf(object, 'type');
-    if (kind === undefined) {
-      throw new SchemaError(`${where} needs a type: a name, a union, or a name under "type".`);
+  #parseType(json: Json | undefined, namespace: string, subject: string): Type {
+    if (Array.isArray(json)) return this.#parseUnion(json, namespace, subject);
+    const kind = isObject(json) ? json.get('type') : json;
+    if (typeof kind !== 'string') {
+      throw new SchemaError(`${subject} needs a type: a name, a union, or a name under "type".`);
     }
-    const common = { name: kind, custom: without(object, TYPE_KEYS) };
-    if (PRIMITIVES.includes(kind)) return { ...common, kind: kind as Primitive['kind'] };
-    if (!isObject(json)) return this.#find(kind, space);
+
+    const properties: JsonObject = isObject(json) ? omitKeys(json, TYPE_KEYS) : new Map();
+    if (isPrimitiveKind(kind)) return { kind, name: kind, properties };
+    if (!isObject(json)) return this.#resolveName(kind, namespace);
     if (kind === 'array' || kind === 'map') {
-      const key = kind === 'array' ? 'items' : 'values';
-      if (!json.has(key)) throw new SchemaError(`${where} has a type ${kind} without "${key}".`);
-      return { ...common, kind, of: this.#type(json.get(key), space, where) };
+      const key = ITEM_KEYS[kind];
+      if (!json.has(key)) throw new SchemaError(`${subject} has a type ${kind} without "${key}".`);
+      const itemType = this.#parseType(json.get(key), namespace, subject);
+      return { kind, name: kind, properties, itemType };
     }
-    if (!['record', 'error', 'enum', 'fixed'].includes(kind)) return this.#find(kind, space);
-    return this.#define(this.#named(json, kind, space));
+    if (!NAMED_KINDS.includes(kind)) return this.#resolveName(kind, namespace);
+    return this.#define(this.#parseNamedType(json, kind, namespace));
   }
 
-  #union(json: Json[], space: string, where: string): Type {
-    if (json.some(Array.isArray)) throw new SchemaError(`${where} has a union inside a union.`);
-    const branches = json.map((branch) => this.#type(branch, space, where));
-    const names = branches.map(({ name }) => name);
-    rejectDuplicates(names, `${where} has a union with the branch`);
-    return { kind: 'union', name: 'union', custom: new Map(), branches };
+  #parseUnion(json: Json[], namespace: string, subject: string): UnionType {
+    if (json.some(Array.isArray)) throw new SchemaError(`${subject} has a union inside a union.`);
+    const branches = json.map((branch) => this.#parseType(branch, namespace, subject));
+    const duplicate = findDuplicate(branches.map((branch) => branch.name));
+    if (duplicate !== undefined) {
+      throw new SchemaError(`${subject} has a union with the branch ${duplicate} twice.`);
+    }
+    return { kind: 'union', name: 'union', properties: new Map(), branches };
   }
 
-  #named(json: JsonObject, kind: string, enclosing: string): NamedType {
-    const given = textOf(json, 'name');
-    if (given === undefined) throw new SchemaError(`Each ${kind} needs a "name".`);
-    const name = fullName(given, textOf(json, 'namespace') ?? enclosing).replace(/^\.(?=\w*$)/, '');
-    const [space, where] = [namespaceOf(name), `The ${kind} ${name}`];
-    if (PRIMITIVES.includes(name)) throw new SchemaError(`${where} has the name of a primitive.`);
-    const aliases = aliasesOf(json, where).map((alias) => fullName(alias, space));
-    this.#checkNames([shortName(name)], where);
-    this.validationError ??= nameProblem(
-      [...name.split('.'), ...aliases.map(shortName)],
-      ASCII_NAME,
-      where,
+  #parseNamedType(json: JsonObject, kind: string, enclosingNamespace: string): NamedType {
+    const declaredName = getString(json, 'name');
+    if (declaredName === undefined) throw new SchemaError(`Each ${kind} needs a "name".`);
+    const namespace = getString(json, 'namespace') ?? enclosingNamespace;
+    const name = qualifyName(declaredName, namespace).replace(EMPTY_NAMESPACE_PREFIX, '');
+    const subject = `The ${kind} ${name}`;
+    if (isPrimitiveKind(name)) throw new SchemaError(`${subject} has the name of a primitive.`);
+
+    const aliases = parseAliases(json, subject).map((alias) =>
+      qualifyName(alias, getNamespace(name)),
     );
-    const custom = without(json, kind === 'enum' ? [...TYPE_KEYS, 'default'] : TYPE_KEYS);
-    const common = { name, custom, doc: textOf(json, 'doc'), aliases: [...new Set(aliases)] };
-    if (kind === 'fixed') {
-      const size = Number(integerOf(json.get('size'), 32) ?? -1);
-      if (size < 0) throw new SchemaError(`${where} needs a "size" in bytes.`);
-      return { ...common, kind, size };
-    }
-    const list = json.get(kind === 'enum' ? 'symbols' : 'fields');
-    if (kind === 'enum') {
-      if (!isStringArray(list))
-        throw new SchemaError(`${where} needs "symbols", an array of strings.`);
-      this.#checkNames(list, where);
-      rejectDuplicates(list, `${where} has the symbol`);
-      const fallback = textOf(json, 'default');
-      if (fallback !== undefined && !list.includes(fallback)) {
-        throw new SchemaError(`${where} has the default ${fallback}, which is not a symbol of it.`);
-      }
-      return { ...common, kind, symbols: list, default: fallback };
-    }
-    if (!Array.isArray(list)) throw new SchemaError(`${where} needs "fields", an array.`);
-    const earlier = this.#defined.get(name);
-    const fields = list.map((field) => this.#field(field, name));
-    if (this.#defined.get(name) !== earlier)
-      throw new SchemaError(`${where} is redefined inside itself.`);
-    const names = fields.map((field) => field.name);
-    this.#checkNames(names, where);
-    rejectDuplicates(names, `${where} has the field`);
-    const byName = new Map(fields.map((field) => [field.name, field]));
-    return { ...common, kind: 'record', isError: kind === 'error', fields: byName };
-  }
+    this.#checkNames([stripNamespace(name)], subject);
+    // A lookup accepts any namespace and any alias, so these never set `confluentError`.
+    const otherNames = [...name.split('.'), ...aliases.map(stripNamespace)];
+    this.validationError ??= findNameError(otherNames, ASCII_NAME, subject);
 
-  #field(json: Json, record: string): Field {
-    const name = isObject(json) ? textOf(json, 'name') : undefined;
-    if (name === undefined || !isObject(json)) {
-      throw new SchemaError(`Each field of ${record} must be an object with a "name".`);
-    }
-    const where = `The field ${name} of ${record}`;
-    const type = this.#type(json.get('type'), namespaceOf(record), where);
-    const order = json.has('order') ? (textOf(json, 'order') ?? '').toLowerCase() : 'ascending';
-    if (!['ascending', 'descending', 'ignore'].includes(order)) {
-      throw new SchemaError(`${where} needs the "order" ascending, descending or ignore.`);
-    }
-    const value = defaultOf(type, json.get('default'));
-    const check = (): void => {
-      if (value === undefined || this.validationError !== undefined || this.#fits(type, value, 0))
-        return;
-      const shown = printJson(value).slice(0, 60);
-      const problem = `has the default ${shown}, which does not fit ${describeType(type)}`;
-      this.validationError = `${where} ${problem}.`;
+    const declaration: Declaration = {
+      name,
+      doc: getString(json, 'doc'),
+      aliases: [...new Set(aliases)],
+      properties: omitKeys(json, kind === 'enum' ? ENUM_KEYS : TYPE_KEYS),
     };
-    // Java checks twice. The first time, it takes a type that comes later for an empty record.
-    check();
-    this.#checks.push(check);
-    const [custom, aliases] = [without(json, FIELD_KEYS), aliasesOf(json, where)];
-    return { name, type, doc: textOf(json, 'doc'), default: value, order, aliases, custom };
+    if (kind === 'fixed') return parseFixed(json, declaration, subject);
+    if (kind === 'enum') return this.#parseEnum(json, declaration, subject);
+    const fields = this.#parseFields(json.get('fields'), name, subject);
+    return { ...declaration, kind: 'record', isError: kind === 'error', fields };
   }
 
-  #find(given: string, space: string): Type {
-    const name = fullName(given, space);
-    const known = this.#defined.get(name) ?? this.#defined.get(given) ?? this.#awaited.get(name);
-    if (known !== undefined) return known;
-    const empty = { custom: new Map(), doc: undefined, aliases: [], fields: new Map() };
-    const awaited: NamedType = { ...empty, kind: 'record', name, isError: false };
-    this.#awaited.set(name, awaited);
-    return awaited;
+  #parseEnum(json: JsonObject, declaration: Declaration, subject: string): EnumType {
+    const symbols = json.get('symbols');
+    if (!isStringArray(symbols)) {
+      throw new SchemaError(`${subject} needs "symbols", an array of strings.`);
+    }
+    this.#checkNames(symbols, subject);
+    const duplicate = findDuplicate(symbols);
+    if (duplicate !== undefined) {
+      throw new SchemaError(`${subject} has the symbol ${duplicate} twice.`);
+    }
+
+    const defaultSymbol = getString(json, 'default');
+    if (defaultSymbol !== undefined && !symbols.includes(defaultSymbol)) {
+      throw new SchemaError(
+        `${subject} has the default ${defaultSymbol}, which is not a symbol of it.`,
+      );
+    }
+    return { ...declaration, kind: 'enum', symbols, default: defaultSymbol };
   }
 
+  #parseFields(json: Json | undefined, recordName: string, subject: string): Map<string, Field> {
+    if (!Array.isArray(json)) throw new SchemaError(`${subject} needs "fields", an array.`);
+    const wasDefined = this.#definedTypes.has(recordName);
+    const fields = json.map((field) => this.#parseField(field, recordName));
+    if (!wasDefined && this.#definedTypes.has(recordName)) {
+      throw new SchemaError(`${subject} is redefined inside itself.`);
+    }
+
+    const names = fields.map((field) => field.name);
+    this.#checkNames(names, subject);
+    const duplicate = findDuplicate(names);
+    if (duplicate !== undefined) {
+      throw new SchemaError(`${subject} has the field ${duplicate} twice.`);
+    }
+    return new Map(fields.map((field) => [field.name, field]));
+  }
+
+  #parseField(json: Json, recordName: string): Field {
+    const name = isObject(json) ? getString(json, 'name') : undefined;
+    if (!isObject(json) || name === undefined) {
+      throw new SchemaError(`Each field of ${recordName} must be an object with a "name".`);
+    }
+    const subject = `The field ${name} of ${recordName}`;
+    const type = this.#parseType(json.get('type'), getNamespace(recordName), subject);
+    const order = parseSortOrder(json, subject);
+
+    const defaultValue = parseDefault(type, json.get('default'));
+    if (defaultValue !== undefined) {
+      const fieldDefault = { type, value: defaultValue, subject };
+      this.#checkDefault(fieldDefault);
+      this.#defaultsToRecheck.push(fieldDefault);
+    }
+    return {
+      name,
+      type,
+      order,
+      default: defaultValue,
+      doc: getString(json, 'doc'),
+      aliases: parseAliases(json, subject),
+      properties: omitKeys(json, FIELD_KEYS),
+    };
+  }
+
+  /** Returns the type with this name, or a placeholder if its definition is still to come. */
+  #resolveName(name: string, namespace: string): NamedType {
+    const fullName = qualifyName(name, namespace);
+    const type =
+      this.#definedTypes.get(fullName) ??
+      this.#definedTypes.get(name) ??
+      this.#forwardReferences.get(fullName);
+    if (type !== undefined) return type;
+
+    const placeholder: RecordType = {
+      kind: 'record',
+      name: fullName,
+      isError: false,
+      fields: new Map(),
+      doc: undefined,
+      aliases: [],
+      properties: new Map(),
+    };
+    this.#forwardReferences.set(fullName, placeholder);
+    return placeholder;
+  }
+
+  /** Registers the type under its name, and returns the object that stands for it. */
   #define(type: NamedType): NamedType {
-    const earlier = this.#defined.get(type.name);
-    if (earlier !== undefined) {
-      if (shapeOf(earlier) === shapeOf(type)) return type;
+    const earlierType = this.#definedTypes.get(type.name);
+    if (earlierType !== undefined) {
+      if (printSchema(earlierType, 'shape') === printSchema(type, 'shape')) return type;
       throw new SchemaError(`The type ${type.name} has two different definitions.`);
     }
-    const defined = Object.assign(this.#awaited.get(type.name) ?? {}, type);
-    this.#awaited.delete(type.name);
-    this.#defined.set(type.name, defined);
-    return defined;
+
+    // Earlier uses already point to the placeholder, so it must become the definition.
+    const placeholder = this.#forwardReferences.get(type.name);
+    const definition = placeholder === undefined ? type : Object.assign(placeholder, type);
+    this.#forwardReferences.delete(type.name);
+    this.#definedTypes.set(type.name, definition);
+    return definition;
   }
 
-  #checkNames(names: readonly string[], where: string): void {
-    this.validationError ??= nameProblem(names, ASCII_NAME, where);
-    this.confluentError ??= nameProblem(names, UNICODE_NAME, where);
+  #checkNames(names: readonly string[], subject: string): void {
+    this.validationError ??= findNameError(names, ASCII_NAME, subject);
+    this.confluentError ??= findNameError(names, UNICODE_NAME, subject);
   }
 
-  /** Like Java, it does not look at the symbol of an enum or at the size of a fixed. */
-  #fits(type: Type, value: Json | undefined, depth: number): boolean {
-    if (value === undefined || depth > MAX_DEPTH) return false;
-    const fits = (inner: Type, child: Json | undefined) => this.#fits(inner, child, depth + 1);
-    switch (type.kind) {
-      case 'null':
-        return value === null;
-      case 'boolean':
-        return typeof value === 'boolean';
-      case 'int':
-      case 'long':
-        return integerOf(value, type.kind === 'int' ? 32 : 64) !== undefined;
-      case 'float':
-      case 'double':
-        return value instanceof JsonNumber;
-      case 'array':
-        return Array.isArray(value) && value.every((item) => fits(type.of, item));
-      case 'map':
-        return isObject(value) && [...value.values()].every((item) => fits(type.of, item));
-      case 'union':
-        return type.branches.some((branch) => this.#fits(branch, value, depth));
-      case 'record':
-        if (!isObject(value)) return false;
-        return this.#fitting.memoize(type, value, false, () =>
-          [...type.fields.values()].every((field) =>
-            fits(field.type, value.has(field.name) ? value.get(field.name) : field.default),
-          ),
-        );
-      default:
-        return typeof value === 'string';
-    }
+  #checkDefault({ type, value, subject }: FieldDefault): void {
+    if (this.validationError !== undefined || this.#defaultValidator.isValid(type, value)) return;
+    const text = printJson(value).slice(0, MAX_QUOTED_DEFAULT_LENGTH);
+    const message = `${subject} has the default ${text}, which does not fit ${formatType(type)}.`;
+    this.validationError = message;
   }
 }
 
-/** Java allows comments, but not after the schema. Spaces keep the positions in messages right. */
-function jsonOf(source: string): Json {
-  const text = source.trimEnd();
-  const blank = (found: string, at: number): string =>
-    found.startsWith('"') || at + found.length === text.length ? found : ' '.repeat(found.length);
-  return parseSchemaJson(text.replace(STRING_OR_COMMENT, blank));
+/**
+ * Replaces comments with spaces, which keeps the positions in error messages right. Java allows no
+ * comment after the schema, so that one stays for the JSON parser to reject.
+ */
+function blankOutComments(text: string): string {
+  return text.replace(STRING_OR_COMMENT, (match: string, position: number) => {
+    const isString = match.startsWith('"');
+    const isAtEnd = position + match.length === text.length;
+    return isString || isAtEnd ? match : ' '.repeat(match.length);
+  });
 }
 
-/** A float or a double may have its default in a string, because JSON has no NaN. */
-function defaultOf({ kind }: Type, value: Json | undefined): Json | undefined {
-  if (typeof value !== 'string' || (kind !== 'float' && kind !== 'double')) return value;
-  if (!JAVA_DOUBLE.test(value.trim())) return value;
-  return new JsonNumber(/^[+-]?\d+$/.test(value.trim()) ? `${value.trim()}.0` : value.trim());
+function parseFixed(json: JsonObject, declaration: Declaration, subject: string): FixedType {
+  const size = parseInteger(json.get('size'), 'int');
+  if (size === undefined || size < 0n) throw new SchemaError(`${subject} needs a "size" in bytes.`);
+  return { ...declaration, kind: 'fixed', size: Number(size) };
 }
 
-function aliasesOf(json: JsonObject, where: string): string[] {
-  const aliases = json.has('aliases') ? json.get('aliases') : [];
+function parseSortOrder(json: JsonObject, subject: string): string {
+  if (!json.has('order')) return 'ascending';
+  const order = getString(json, 'order')?.toLowerCase();
+  if (order !== undefined && SORT_ORDERS.includes(order)) return order;
+  throw new SchemaError(`${subject} needs the "order" ascending, descending or ignore.`);
+}
+
+function parseAliases(json: JsonObject, subject: string): string[] {
+  const aliases = json.get('aliases');
+  if (aliases === undefined) return [];
   if (isStringArray(aliases)) return [...new Set(aliases)];
-  throw new SchemaError(`${where} has "aliases" that are not an array of strings.`);
+  throw new SchemaError(`${subject} has "aliases" that are not an array of strings.`);
 }
 
-function nameProblem(names: readonly string[], valid: RegExp, where: string): string | undefined {
-  const bad = names.find((name) => !valid.test(name));
-  if (bad === undefined) return undefined;
-  const rule = 'A name has only A to Z, a to z, digits and _, and does not start with a digit.';
-  return `${where} uses the name ${JSON.stringify(bad)}. ${rule}`;
+function findNameError(
+  names: readonly string[],
+  pattern: RegExp,
+  subject: string,
+): string | undefined {
+  const invalidName = names.find((name) => !pattern.test(name));
+  if (invalidName === undefined) return undefined;
+  return (
+    `${subject} uses the name ${JSON.stringify(invalidName)}. ` +
+    'A name has only A to Z, a to z, digits and _, and does not start with a digit.'
+  );
 }
 
-function rejectDuplicates(names: readonly string[], start: string): void {
-  const seen = new Set<string>();
+function findDuplicate(names: readonly string[]): string | undefined {
+  const seenNames = new Set<string>();
   for (const name of names) {
-    if (seen.has(name)) throw new SchemaError(`${start} ${name} twice.`);
-    seen.add(name);
+    if (seenNames.has(name)) return name;
+    seenNames.add(name);
   }
+  return undefined;
 }
 
-function textOf(json: JsonObject, key: string): string | undefined {
+function qualifyName(name: string, namespace: string): string {
+  const isFullName = namespace === '' || name.includes('.');
+  return checkNameLength(isFullName ? name : `${namespace}.${name}`);
+}
+
+function getString(json: JsonObject, key: string): string | undefined {
   const value = json.get(key);
   return typeof value === 'string' ? value : undefined;
 }
 
-const fullName = (name: string, space: string): string =>
-  checkNameLength(space === '' || name.includes('.') ? name : `${space}.${name}`);
-const isStringArray = (json: Json | undefined): json is string[] =>
-  Array.isArray(json) && json.every((item) => typeof item === 'string');
-const without = (json: JsonObject, keys: readonly string[]): JsonObject =>
-  new Map([...json].filter(([key]) => !keys.includes(key)));
+function isStringArray(json: Json | undefined): json is string[] {
+  return Array.isArray(json) && json.every((item) => typeof item === 'string');
+}
+
+function omitKeys(json: JsonObject, keys: readonly string[]): JsonObject {
+  return new Map([...json].filter(([key]) => !keys.includes(key)));
+}

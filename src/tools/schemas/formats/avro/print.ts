@@ -1,135 +1,175 @@
-/** Prints schemas byte for byte as Confluent's registry does, because a GUID is a hash of that. */
-
-import { shortestFloat } from '../../../../base/shortest-float';
+/**
+ * Prints Avro schemas byte for byte as Confluent's registry does, because the GUID of a schema is a
+ * hash of that text. The order in which this file adds keys therefore matters.
+ */
 import { SchemaError } from '../format';
-import { isObject, type Json, JsonNumber, MAX_DEPTH } from '../json';
-import { mapNumbers, membersOf, printSchemaJson } from '../schema-json';
-import { isUuidString, logicalOfBytes, logicalOfInteger } from './logical';
-import { integerOf } from './numbers';
-import { isNamed, type NamedType, namespaceOf, PRIMITIVES, shortName, type Type } from './types';
+import { type Json, JsonNumber, type JsonObject, MAX_DEPTH } from '../json';
+import { printSchemaJson } from '../schema-json';
+import { normalizeDefault } from './defaults';
+import { toJavaJson } from './java-json';
+import { findLogicalType, isUuidString } from './logical';
+import { parseInteger } from './numbers';
+import {
+  type Declaration,
+  type Field,
+  getNamespace,
+  ITEM_KEYS,
+  isCollection,
+  isNamed,
+  isPrimitiveKind,
+  type NamedType,
+  stripNamespace,
+  type Type,
+} from './types';
 
-const KINDS = [...PRIMITIVES, 'record', 'enum', 'array', 'map', 'union', 'fixed'];
-
-/** `shape` has only what must be equal if a type is defined twice. */
+/**
+ * - `stored` keeps the author's order of properties and aliases.
+ * - `normalized` sorts them, and drops `error` and a type's empty doc or empty namespace.
+ * - `shape` has only what must be equal if a schema defines a type twice.
+ */
 type Style = 'stored' | 'normalized' | 'shape';
-type Member = readonly [key: string, value: Json | undefined];
 
-export const shapeOf = (type: NamedType): string => print(type, [], 'shape');
+const COMPLEX_KINDS = ['record', 'enum', 'array', 'map', 'union', 'fixed'];
+/** In JSON, the type of a field is inside the record, its array of fields, and the field. */
+const LEVELS_PER_FIELD = 3;
 
-/** Types with the `known` names appear only by their names. */
-export function print(root: Type, known: readonly string[], style: Style): string {
-  const printed = new Set(known);
-  const isSorted = style !== 'stored';
-  const value = (json: Json | undefined) => json && mapNumbers(json, toJavaNumber, isSorted);
-  const unlessShape = (json: Json | undefined) => (style === 'shape' ? undefined : json);
-  const members = (custom: ReadonlyMap<string, Json>): Member[] =>
-    membersOf(custom, isSorted).map(([key, json]) => [key, value(json)]);
-  const aliasesOf = (aliases: readonly string[], shown = (alias: string) => alias) =>
-    aliases.length === 0 ? undefined : (isSorted ? [...aliases].sort() : aliases).map(shown);
+/**
+ * Returns the schema as JSON without white space. The types in `referencedNames` appear only by
+ * name. Throws a SchemaError if the result would be nested too deeply.
+ */
+export function printSchema(
+  root: Type,
+  style: Style,
+  referencedNames: readonly string[] = [],
+): string {
+  return printSchemaJson(new JsonBuilder(style, referencedNames).buildType(root, '', 0));
+}
 
-  function jsonOf(type: Type, space: string, depth: number): Json {
+class JsonBuilder {
+  readonly #style: Style;
+  readonly #isSorted: boolean;
+  /** The first use of a named type defines it, and all later ones give only its name. */
+  readonly #definedNames: Set<string>;
+
+  constructor(style: Style, referencedNames: readonly string[]) {
+    this.#style = style;
+    this.#isSorted = style !== 'stored';
+    this.#definedNames = new Set(referencedNames);
+  }
+
+  /** `namespace` is that of the enclosing record. */
+  buildType(type: Type, namespace: string, depth: number): Json {
     if (depth > MAX_DEPTH) throw new SchemaError(`The schema has more than ${MAX_DEPTH} levels.`);
-    if (type.kind === 'union') return type.branches.map((of) => jsonOf(of, space, depth + 1));
-    // A repeated key keeps its first position.
-    const custom = [...(isSorted ? logicalMembers(type) : []), ...members(type.custom)];
-    if (!isNamed(type)) {
-      if (!('of' in type))
-        return custom.length ? object(['type', type.kind], ...custom) : type.kind;
-      const key = type.kind === 'array' ? 'items' : 'values';
-      return object(['type', type.kind], [key, jsonOf(type.of, space, depth + 1)], ...custom);
+    if (isNamed(type)) return this.#buildNamedType(type, namespace, depth);
+    if (type.kind === 'union') {
+      return type.branches.map((branch) => this.buildType(branch, namespace, depth + 1));
     }
-    if (printed.has(type.name) || (style === 'shape' && depth > 0)) {
-      return relativeName(type.name, space);
+    if (!isCollection(type) && type.properties.size === 0) return type.kind;
+
+    const json: JsonObject = new Map([['type', type.kind]]);
+    if (isCollection(type)) {
+      json.set(ITEM_KEYS[type.kind], this.buildType(type.itemType, namespace, depth + 1));
     }
-    printed.add(type.name);
-    const own = namespaceOf(type.name);
-    const fields = Array.from(type.kind === 'record' ? type.fields.values() : [], (field) =>
-      object(
-        ['name', field.name],
-        ['type', jsonOf(field.type, own, depth + 3)],
-        ['doc', unlessShape(field.doc)],
-        [
-          'default',
-          value(style === 'normalized' ? typed(field.type, field.default) : field.default),
-        ],
-        ['order', field.order === 'ascending' ? undefined : field.order],
-        ['aliases', unlessShape(aliasesOf(field.aliases))],
-        ...members(field.custom),
-      ),
-    );
-    // Confluent's normalization drops `error`, an empty doc and an empty namespace.
-    const isInherited = own === space || (style === 'normalized' && own === '');
-    const aliases = aliasesOf(type.aliases, (alias) =>
-      relativeName(style === 'stored' ? alias.replace(/^\./, '') : alias, own),
-    );
-    return object(
-      ['type', type.kind === 'record' && type.isError && !isSorted ? 'error' : type.kind],
-      ['name', shortName(type.name)],
-      ['namespace', isInherited ? undefined : own],
-      ['doc', unlessShape(isSorted ? type.doc || undefined : type.doc)],
-      ['fields', type.kind === 'record' ? fields : undefined],
-      ['symbols', type.kind === 'enum' ? [...type.symbols] : undefined],
-      ['default', unlessShape(type.kind === 'enum' ? type.default : undefined)],
-      ['size', type.kind === 'fixed' ? new JsonNumber(String(type.size)) : undefined],
-      ...custom,
-      ['aliases', unlessShape(aliases)],
-    );
+    this.#addProperties(json, type.properties, listLogicalKeys(type));
+    return json;
   }
 
-  return printSchemaJson(jsonOf(root, '', 0));
-}
+  #buildNamedType(type: NamedType, namespace: string, depth: number): Json {
+    const isInsideShape = this.#style === 'shape' && depth > 0;
+    if (isInsideShape || this.#definedNames.has(type.name))
+      return shortenName(type.name, namespace);
+    this.#definedNames.add(type.name);
 
-const object = (...members: Member[]): Json =>
-  new Map(members.filter((member): member is [string, Json] => member[1] !== undefined));
-
-function relativeName(name: string, space: string): string {
-  const short = shortName(name);
-  return space !== '' && namespaceOf(name) === space && !KINDS.includes(short) ? short : name;
-}
-
-/** The keys of a valid logical type come before the sorted ones. */
-function logicalMembers(type: Type): Member[] {
-  if (!(logicalOfInteger(type) || logicalOfBytes(type) || isUuidString(type))) return [];
-  const keys = ['logicalType'];
-  if (type.custom.get('logicalType') === 'decimal') {
-    keys.push('precision', ...(integerOf(type.custom.get('scale'), 32) ? ['scale'] : []));
+    const json = this.#buildHeader(type, namespace);
+    this.#addContent(json, type, depth);
+    this.#addProperties(json, type.properties, listLogicalKeys(type));
+    const aliases = this.#listAliases(type).map((alias) => this.#formatAlias(alias, type));
+    if (aliases.length > 0) json.set('aliases', aliases);
+    return json;
   }
-  return keys.map((key) => [key, type.custom.get(key)]);
-}
 
-/** Java reads a number with a point or an exponent as a double, and prints that. */
-export function toJavaNumber(json: JsonNumber): Json {
-  if (/^-?\d+$/.test(json.text)) return json.text === '-0' ? new JsonNumber('0') : json;
-  return javaDouble(Number(json.text));
-}
+  #buildHeader(type: NamedType, enclosingNamespace: string): JsonObject {
+    const json: JsonObject = new Map();
+    const isError = this.#style === 'stored' && type.kind === 'record' && type.isError;
+    json.set('type', isError ? 'error' : type.kind);
+    json.set('name', stripNamespace(type.name));
 
-function javaDouble(number: number): Json {
-  if (!Number.isFinite(number)) return String(number);
-  const size = Math.abs(number);
-  const isPlain = size === 0 || (size >= 1e-3 && size < 1e7);
-  const text = isPlain ? String(size) : size.toExponential().replace(/e\+?/, 'E');
-  const sign = number < 0 || Object.is(number, -0) ? '-' : '';
-  return new JsonNumber(sign + text.replace(/^\d+(?=E|$)/, '$&.0'));
-}
-
-/** Normalization reads a default as the first branch of a union, and drops it if that fails. */
-function typed(given: Type | undefined, json: Json | undefined): Json | undefined {
-  const type = given?.kind === 'union' ? given.branches[0] : given;
-  if (type === undefined) return json;
-  const inner = (item: Json, key = ''): Json => {
-    const of = type.kind === 'record' ? type.fields.get(key)?.type : 'of' in type && type.of;
-    return typed(of || undefined, item) ?? item;
-  };
-  if (Array.isArray(json)) return json.map((item) => inner(item));
-  if (isObject(json)) return new Map([...json].map(([key, item]) => [key, inner(item, key)]));
-  if (typeof json === 'string') {
-    return ['string', 'bytes', 'enum', 'fixed'].includes(type.kind) ? json : undefined;
+    const setText = (key: string, text: string): void => {
+      if (text !== '' || this.#style !== 'normalized') json.set(key, text);
+    };
+    const namespace = getNamespace(type.name);
+    if (namespace !== enclosingNamespace) setText('namespace', namespace);
+    if (type.doc !== undefined && this.#style !== 'shape') setText('doc', type.doc);
+    return json;
   }
-  if (!(json instanceof JsonNumber)) return json;
-  if (type.kind === 'int' || type.kind === 'long') {
-    return integerOf(json, 64) === undefined ? undefined : json;
+
+  #addContent(json: JsonObject, type: NamedType, depth: number): void {
+    if (type.kind === 'record') {
+      const namespace = getNamespace(type.name);
+      const fields = Array.from(type.fields.values(), (field) =>
+        this.#buildField(field, namespace, depth + LEVELS_PER_FIELD),
+      );
+      json.set('fields', fields);
+    } else if (type.kind === 'enum') {
+      json.set('symbols', [...type.symbols]);
+      if (type.default !== undefined && this.#style !== 'shape') json.set('default', type.default);
+    } else {
+      json.set('size', new JsonNumber(String(type.size)));
+    }
   }
-  if (type.kind !== 'float' && type.kind !== 'double') return undefined;
-  const double = json.text === '-0' ? 0 : Number(json.text);
-  return javaDouble(type.kind === 'float' ? shortestFloat(Math.fround(double)) : double);
+
+  #buildField(field: Field, namespace: string, depth: number): Json {
+    const json: JsonObject = new Map();
+    json.set('name', field.name);
+    json.set('type', this.buildType(field.type, namespace, depth));
+    if (field.doc !== undefined && this.#style !== 'shape') json.set('doc', field.doc);
+    this.#addValue(json, 'default', this.#getDefault(field));
+    if (field.order !== 'ascending') json.set('order', field.order);
+
+    const aliases = this.#listAliases(field);
+    if (aliases.length > 0) json.set('aliases', aliases);
+    this.#addProperties(json, field.properties);
+    return json;
+  }
+
+  #getDefault(field: Field): Json | undefined {
+    if (field.default === undefined || this.#style !== 'normalized') return field.default;
+    return normalizeDefault(field.type, field.default);
+  }
+
+  /** If the style sorts properties, `leadingKeys` come before all others. */
+  #addProperties(json: JsonObject, properties: JsonObject, leadingKeys: string[] = []): void {
+    const keys = [...properties.keys()];
+    const orderedKeys = this.#isSorted ? new Set([...leadingKeys, ...keys.sort()]) : keys;
+    for (const key of orderedKeys) this.#addValue(json, key, properties.get(key));
+  }
+
+  #addValue(json: JsonObject, key: string, value: Json | undefined): void {
+    if (value !== undefined) json.set(key, toJavaJson(value, { sortKeys: this.#isSorted }));
+  }
+
+  #listAliases({ aliases }: Declaration): string[] {
+    if (this.#style === 'shape') return [];
+    return this.#isSorted ? [...aliases].sort() : [...aliases];
+  }
+
+  #formatAlias(alias: string, type: NamedType): string {
+    const dropsLeadingDot = this.#style === 'stored' && alias.startsWith('.');
+    return shortenName(dropsLeadingDot ? alias.slice(1) : alias, getNamespace(type.name));
+  }
+}
+
+/** Drops the enclosing namespace from a name, unless the rest would read as a built-in type. */
+function shortenName(fullName: string, namespace: string): string {
+  if (namespace === '' || getNamespace(fullName) !== namespace) return fullName;
+  const shortName = stripNamespace(fullName);
+  return isPrimitiveKind(shortName) || COMPLEX_KINDS.includes(shortName) ? fullName : shortName;
+}
+
+/** Returns the keys that make up a valid logical type. A scale of zero is not one of them. */
+function listLogicalKeys(type: Type): string[] {
+  if (findLogicalType(type) === undefined && !isUuidString(type)) return [];
+  if (type.properties.get('logicalType') !== 'decimal') return ['logicalType'];
+  const scale = parseInteger(type.properties.get('scale'), 'int') ?? 0n;
+  return scale === 0n ? ['logicalType', 'precision'] : ['logicalType', 'precision', 'scale'];
 }

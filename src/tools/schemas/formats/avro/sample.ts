@@ -4,7 +4,7 @@ import type { Json, JsonObject } from '../json';
 import { SAMPLE_NUMBER, SAMPLE_STRING, type SampleLimits } from '../sample';
 import { bytesAsJson } from '../values';
 import { isUuidString } from './logical';
-import type { RecordType, Type, Union } from './types';
+import type { RecordType, Type, UnionType } from './types';
 
 /**
  * Returns a plain value that the encoder accepts, or undefined if the type has no finite value.
@@ -38,7 +38,7 @@ function createRecord(record: RecordType, limits: SampleLimits): Json | undefine
   return members;
 }
 
-function createUnion({ branches }: Union, limits: SampleLimits): Json | undefined {
+function createUnion({ branches }: UnionType, limits: SampleLimits): Json | undefined {
   if (branches.some((branch) => branch.kind === 'null')) return null;
   for (const branch of branches) {
     const value = createSample(branch, limits);

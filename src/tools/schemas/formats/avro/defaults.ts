@@ -1,0 +1,104 @@
+/** Reads, validates and normalizes the defaults of Avro fields, as Confluent's registry does. */
+import { shortestFloat } from '../../../../base/shortest-float';
+import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH } from '../json';
+import { toJavaDouble } from './java-json';
+import { parseInteger } from './numbers';
+import { PairCache } from './pair-cache';
+import { isCollection, type RecordType, type Type } from './types';
+
+const JAVA_DOUBLE_LITERAL = /^[+-]?(NaN|Infinity|(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?)$/;
+const JAVA_INTEGER_LITERAL = /^[+-]?\d+$/;
+const KINDS_WITH_STRING_DEFAULT: readonly Type['kind'][] = ['string', 'bytes', 'enum', 'fixed'];
+
+/**
+ * Returns the default that a schema means. A float or a double may have its default in a string,
+ * because JSON has no NaN. All other defaults stay as they are.
+ */
+export function parseDefault(type: Type, json: Json | undefined): Json | undefined {
+  if (typeof json !== 'string' || (type.kind !== 'float' && type.kind !== 'double')) return json;
+  const literal = json.trim();
+  if (JAVA_INTEGER_LITERAL.test(literal)) return new JsonNumber(`${literal}.0`);
+  return JAVA_DOUBLE_LITERAL.test(literal) ? new JsonNumber(literal) : json;
+}
+
+/** Checks defaults against their types. It caches its verdicts, so changed types need a new one. */
+export class DefaultValidator {
+  /** A default that contains itself is infinite, and therefore invalid. */
+  readonly #recordVerdicts = new PairCache<RecordType, Json, boolean>({ resultOnCycle: false });
+
+  /** Whether the value fits. Like Java, this ignores an enum's symbols and the size of a fixed. */
+  isValid(type: Type, json: Json, depth = 0): boolean {
+    if (depth > MAX_DEPTH) return false;
+    switch (type.kind) {
+      case 'null':
+        return json === null;
+      case 'boolean':
+        return typeof json === 'boolean';
+      case 'int':
+      case 'long':
+        return parseInteger(json, type.kind) !== undefined;
+      case 'float':
+      case 'double':
+        return json instanceof JsonNumber;
+      case 'array':
+        return Array.isArray(json) && this.#areItemsValid(type.itemType, json, depth + 1);
+      case 'map':
+        return isObject(json) && this.#areItemsValid(type.itemType, [...json.values()], depth + 1);
+      case 'union':
+        return type.branches.some((branch) => this.isValid(branch, json, depth));
+      case 'record':
+        return isObject(json) && this.#areFieldsValid(type, json, depth + 1);
+      default:
+        return typeof json === 'string';
+    }
+  }
+
+  #areItemsValid(itemType: Type, items: readonly Json[], depth: number): boolean {
+    return items.every((item) => this.isValid(itemType, item, depth));
+  }
+
+  #areFieldsValid(record: RecordType, json: JsonObject, depth: number): boolean {
+    return this.#recordVerdicts.getOrCompute(record, json, () =>
+      [...record.fields.values()].every((field) => {
+        const value = json.has(field.name) ? json.get(field.name) : field.default;
+        return value !== undefined && this.isValid(field.type, value, depth);
+      }),
+    );
+  }
+}
+
+/**
+ * Converts a default to its type, which for a union is the first branch. Returns undefined if that
+ * fails, in which case the normalized schema has no default.
+ */
+export function normalizeDefault(declaredType: Type, json: Json): Json | undefined {
+  const type = declaredType.kind === 'union' ? declaredType.branches[0] : declaredType;
+  if (type === undefined) return json;
+
+  if (Array.isArray(json)) return json.map((item) => normalizeMember(type, item));
+  if (isObject(json)) {
+    return new Map(Array.from(json, ([key, member]) => [key, normalizeMember(type, member, key)]));
+  }
+  if (json instanceof JsonNumber) return normalizeNumber(type, json);
+  if (typeof json === 'string' && !KINDS_WITH_STRING_DEFAULT.includes(type.kind)) return undefined;
+  return json;
+}
+
+/** Inside an array or an object, a value that cannot be converted stays as it is. */
+function normalizeMember(parent: Type, member: Json, key?: string): Json {
+  if (isCollection(parent)) return normalizeDefault(parent.itemType, member) ?? member;
+  if (parent.kind !== 'record' || key === undefined) return member;
+  const field = parent.fields.get(key);
+  if (field === undefined) return member;
+  return normalizeDefault(field.type, member) ?? member;
+}
+
+function normalizeNumber({ kind }: Type, json: JsonNumber): Json | undefined {
+  if (kind === 'int' || kind === 'long') {
+    return parseInteger(json, 'long') === undefined ? undefined : json;
+  }
+  // Java reads `-0` as an integer, which has no negative zero.
+  const number = json.text === '-0' ? 0 : Number(json.text);
+  if (kind === 'float') return toJavaDouble(shortestFloat(Math.fround(number)));
+  return kind === 'double' ? toJavaDouble(number) : undefined;
+}
