@@ -8,8 +8,8 @@ import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
 import type { Schema } from '../../../src/tools/schemas/formats/format';
 import { type Json, JsonNumber, parseJson } from '../../../src/tools/schemas/formats/json';
 import { parseProtobuf } from '../../../src/tools/schemas/formats/protobuf';
-import { builtInNames } from '../../../src/tools/schemas/formats/protobuf/built-in';
-import { descriptorOf } from '../../../src/tools/schemas/formats/protobuf/to-descriptor';
+import { loadBuiltInNames } from '../../../src/tools/schemas/formats/protobuf/built-in';
+import { buildDescriptor } from '../../../src/tools/schemas/formats/protobuf/to-descriptor';
 import { temporaryDir } from '../../support/ottla';
 import { sample } from '../../support/sample';
 import type { OwnBrokersSuite, SuiteOptions } from '../../support/suite';
@@ -96,7 +96,7 @@ function checkBuiltIn(dir: string): void {
     const { proto, registry } = compile(dir, `google/type/${name}`);
     const expected = normalizeDescriptor({ ...proto, options: undefined }, registry);
     assert.deepEqual(
-      normalizeDescriptor(descriptorOf(proto.name, builtInNames()), registry),
+      normalizeDescriptor(buildDescriptor(proto.name, loadBuiltInNames()), registry),
       expected,
     );
   }

@@ -1,6 +1,8 @@
-/** Turns a `FileDescriptorProto` into text without a layout, which the parser then reads. */
+/**
+ * Turns a `FileDescriptorProto` into the text of a .proto file. Clients may register either, and
+ * this way both pass through the same parser. Only that parser reads the text, so it has no layout.
+ */
 import { isFieldSet, type Message, type Registry } from '@bufbuild/protobuf';
-import { nestedTypes } from '@bufbuild/protobuf/reflect';
 import { toText } from '@bufbuild/protobuf/txtpb';
 import {
   type DescriptorProto,
@@ -11,151 +13,288 @@ import {
   file_google_protobuf_descriptor,
   FieldDescriptorProto_Label as Label,
   type MethodDescriptorProto,
+  type ServiceDescriptorProto,
   FieldDescriptorProto_Type as Type,
 } from '@bufbuild/protobuf/wkt';
+import { addTo } from '../../../../base/group-by';
+import { invariant } from '../../../../base/invariant';
 import { SchemaError } from '../format';
 import { quote, unquote } from './literals';
-import { parseText } from './parse';
+import { parseFile } from './parse';
 import { printValue } from './print';
-import { isMessage } from './tree';
+import { isMessageValue, type MessageValue, type OptionValue, toList } from './tree';
 
-const OPTION_SCHEMAS = [...nestedTypes(file_google_protobuf_descriptor)].filter(
-  (type) => type.kind === 'message' && type.name.endsWith('Options'),
+const DESCRIPTOR_SCHEMAS = new Map(
+  file_google_protobuf_descriptor.messages.map((schema) => [schema.typeName, schema]),
 );
-const FIELD = FieldDescriptorProtoSchema.field;
+const SAFE_WORD = /^[\w.+-]+$/;
+const MAX_QUOTED_NAME_LENGTH = 40;
 
-/** Any other text could change the meaning of what follows it. */
-function word(text: string): string {
-  if (/^[\w.+-]+$/.test(text)) return text;
-  throw new SchemaError(`The descriptor has the invalid name ${quote(text.slice(0, 40))}.`);
+/**
+ * The messages of a file or a message that are still to be printed, by name. A group removes its
+ * message, because that is printed as part of the field.
+ */
+type PendingMessages = Map<string, DescriptorProto>;
+
+/**
+ * Returns the text of the file, or throws a SchemaError if the descriptor is malformed. A
+ * descriptor has only the numbers of custom options, so the text lacks those that the registry does
+ * not define. `loadRegistry` is called only if there are custom options.
+ */
+export function printDescriptor(file: FileDescriptorProto, loadRegistry?: () => Registry): string {
+  return new DescriptorPrinter(file, loadRegistry).print();
 }
 
-const each = <Item>(items: readonly Item[], text: (item: Item) => string): string =>
-  items.map(text).join('\n');
-const block = (kind: string, name: string, ...parts: string[]) =>
-  `${kind} ${word(name)} { ${parts.join(' ')} }`;
-const range = (start: number, end: number) => (start === end ? start : `${start} to ${end}`);
-const inBrackets = (items: string[]) => (items.length === 0 ? '' : `[${items.join()}]`);
+class DescriptorPrinter {
+  constructor(
+    private readonly file: FileDescriptorProto,
+    private readonly loadRegistry: (() => Registry) | undefined,
+  ) {}
 
-/** A descriptor has only the numbers of custom options. It loses those that `registry` lacks. */
-export function textOfDescriptor(file: FileDescriptorProto, registry?: () => Registry): string {
-  const isProto3 = file.syntax === 'proto3';
-
-  function options(message: Message | undefined): string[] {
-    const schema = OPTION_SCHEMAS.find(({ typeName }) => typeName === message?.$typeName);
-    if (message === undefined || schema?.kind !== 'message') return [];
-    const text = toText(schema, message, { registry: message.$unknown && registry?.() });
-    const values = parseText(`option all = {${text}};`).options[0]?.value;
-    if (!isMessage(values)) return [];
-    const names = new Set([...schema.fields.map(({ name }) => name), ...values.keys()]);
-    return [...names].flatMap((name) =>
-      [values.get(name) ?? []].flat().map((value) => {
-        // Confluent's registry writes these as lists, even if they have only one item.
-        if (name.startsWith('[confluent.') && isMessage(value)) {
-          for (const [key, item] of value) if (key !== 'doc') value.set(key, [item].flat());
-        }
-        return `${name.replace(/^\[(.*)]$/, '($1)')} = ${printValue(value)}`;
-      }),
-    );
+  print(): string {
+    const { file } = this;
+    const services = file.service.map((service) => this.#printService(service));
+    const header = printHeader(file);
+    const definitions = this.#printDefinitions(file, indexMessages(file.messageType));
+    return [...header, ...definitions, ...services].join('\n');
   }
 
-  const statements = (message: Message | undefined) =>
-    each(options(message), (option) => `option ${option};`);
+  get #isProto3(): boolean {
+    return this.file.syntax === 'proto3';
+  }
 
-  /** Takes the body of a group out of `nested`. */
-  function field(proto: FieldDescriptorProto, nested: Map<string, DescriptorProto>): string {
-    const { type, typeName, defaultValue, proto3Optional } = proto;
-    const all = options(proto.options);
-    if (!isProto3 && isFieldSet(proto, FIELD.defaultValue)) {
-      const bytes = type === Type.BYTES ? unquote(`"${defaultValue}"`) : defaultValue;
-      const isText = type === Type.STRING || type === Type.BYTES;
-      all.push(`default = ${isText ? quote(bytes) : word(defaultValue)}`);
+  /** Prints what files and messages have in common. The fields must have taken their groups. */
+  #printDefinitions(
+    parent: FileDescriptorProto | DescriptorProto,
+    messages: PendingMessages,
+  ): string[] {
+    const fieldsByExtendee = new Map<string, string[]>();
+    for (const field of parent.extension) {
+      addTo(fieldsByExtendee, field.extendee, this.#printField(field, messages));
     }
-    if (isFieldSet(proto, FIELD.jsonName)) all.push(`json_name = ${quote(proto.jsonName)}`);
-    const isPlain = isProto3 ? proto.label !== Label.REPEATED : isFieldSet(proto, FIELD.oneofIndex);
-    const label = isPlain && !proto3Optional ? '' : word(Label[proto.label] ?? '').toLowerCase();
-    const end = `= ${proto.number} ${inBrackets(all)}`;
-    if (type !== Type.GROUP) {
-      const name = typeName || (isFieldSet(proto, FIELD.type) && Type[type]?.toLowerCase()) || '';
-      return `${label} ${word(name)} ${word(proto.name)} ${end};`;
+    return [
+      ...this.#printOptionStatements(parent.options),
+      ...Array.from(fieldsByExtendee, ([name, fields]) => printBlock('extend', name, fields)),
+      ...Array.from(messages, ([name, message]) =>
+        printBlock('message', name, this.#printMessageBody(message)),
+      ),
+      ...parent.enumType.map((enumType) => this.#printEnum(enumType)),
+    ];
+  }
+
+  #printMessageBody(message: DescriptorProto): string[] {
+    const nestedMessages = indexMessages(message.nestedType);
+    const fields = this.#printFieldsAndOneofs(message, nestedMessages);
+    // In a descriptor, the ranges of a message exclude their ends, unlike those of an enum.
+    const extensionRanges = message.extensionRange.map(({ start, end, options }) => {
+      const optionList = wrapInBrackets(this.#printOptions(options));
+      return `extensions ${printRange(start, end - 1)} ${optionList};`;
+    });
+    return [
+      ...message.reservedRange.map(({ start, end }) => `reserved ${printRange(start, end - 1)};`),
+      ...message.reservedName.map(printReservedName),
+      ...fields,
+      ...extensionRanges,
+      ...this.#printDefinitions(message, nestedMessages),
+    ];
+  }
+
+  #printFieldsAndOneofs(message: DescriptorProto, nestedMessages: PendingMessages): string[] {
+    const statements: string[] = [];
+    const fieldsByOneof = new Map<number, string[]>();
+    for (const field of message.field) {
+      // An optional field of proto3 is in a synthetic oneof, which the text does not have.
+      if (field.proto3Optional || !hasAttribute(field, 'oneofIndex')) {
+        statements.push(this.#printField(field, nestedMessages));
+      } else if (message.oneofDecl[field.oneofIndex] !== undefined) {
+        addTo(fieldsByOneof, field.oneofIndex, this.#printField(field, nestedMessages));
+      } else {
+        throw new SchemaError(`The field ${checkWord(field.name)} is in an unknown oneof.`);
+      }
     }
-    const group = nested.get(typeName.slice(typeName.lastIndexOf('.') + 1));
-    if (group === undefined) throw new SchemaError(`The group ${word(proto.name)} has no type.`);
-    nested.delete(group.name);
-    return `${label} group ${word(group.name)} ${end} { ${message(group)} }`;
-  }
 
-  /** What files and messages have in common. It must run after their fields. */
-  function definitions(
-    owner: FileDescriptorProto | DescriptorProto,
-    nested: Map<string, DescriptorProto>,
-  ): string {
-    const extended = new Map<string, string>();
-    for (const proto of owner.extension) {
-      extended.set(proto.extendee, (extended.get(proto.extendee) ?? '') + field(proto, nested));
+    for (const [index, oneof] of message.oneofDecl.entries()) {
+      const fields = fieldsByOneof.get(index);
+      if (fields === undefined) continue;
+      const options = this.#printOptionStatements(oneof.options);
+      statements.push(printBlock('oneof', oneof.name, [...options, ...fields]));
     }
-    return `${statements(owner.options)}
-      ${each([...extended], ([name, fields]) => block('extend', name, fields))}
-      ${each([...nested.values()], (type) => block('message', type.name, message(type)))}
-      ${each(owner.enumType, enumeration)}`;
+    return statements;
   }
 
-  function message(proto: DescriptorProto): string {
-    const nested = byName(proto.nestedType);
-    const members = proto.oneofDecl.map(() => '');
-    let fields = '';
-    for (const item of proto.field) {
-      if (item.proto3Optional || !isFieldSet(item, FIELD.oneofIndex)) fields += field(item, nested);
-      else if (item.oneofIndex in members) members[item.oneofIndex] += field(item, nested);
-      else throw new SchemaError(`The field ${word(item.name)} is in an unknown oneof.`);
+  #printField(field: FieldDescriptorProto, messages: PendingMessages): string {
+    const assignment = `= ${field.number} ${wrapInBrackets(this.#printFieldOptions(field))}`;
+    const label = this.#printLabel(field);
+    if (field.type !== Type.GROUP) {
+      return `${label} ${printFieldType(field)} ${checkWord(field.name)} ${assignment};`;
     }
-    const oneofs = proto.oneofDecl.map(
-      ({ name, options }, index) =>
-        members[index] && block('oneof', name, statements(options), members[index]),
-    );
-    const extensions = proto.extensionRange.map(
-      (item) =>
-        `extensions ${range(item.start, item.end - 1)} ${inBrackets(options(item.options))};`,
-    );
-    const rest = [...oneofs, ...extensions, definitions(proto, nested)];
-    return `${reserved(proto, 1)} ${fields} ${rest.join(' ')}`;
+
+    const group = messages.get(field.typeName.slice(field.typeName.lastIndexOf('.') + 1));
+    if (group === undefined)
+      throw new SchemaError(`The group ${checkWord(field.name)} has no type.`);
+    messages.delete(group.name);
+    const header = `${label} group ${checkWord(group.name)} ${assignment}`;
+    return `${header} ${wrapInBraces(this.#printMessageBody(group))}`;
   }
 
-  function enumeration(proto: EnumDescriptorProto): string {
-    const values = each(
-      proto.value,
-      (value) => `${word(value.name)} = ${value.number} ${inBrackets(options(value.options))};`,
-    );
-    return block('enum', proto.name, reserved(proto, 0), statements(proto.options), values);
+  #printLabel(field: FieldDescriptorProto): string {
+    const isImplied = this.#isProto3
+      ? field.label !== Label.REPEATED
+      : hasAttribute(field, 'oneofIndex');
+    if (isImplied && !field.proto3Optional) return '';
+    return checkWord(Label[field.label]).toLowerCase();
   }
 
-  const rpc = (proto: MethodDescriptorProto) =>
-    `rpc ${word(proto.name)} (${proto.clientStreaming ? 'stream' : ''} ${word(proto.inputType)})
-      returns (${proto.serverStreaming ? 'stream' : ''} ${word(proto.outputType)})
-      { ${statements(proto.options)} }`;
+  #printFieldOptions(field: FieldDescriptorProto): string[] {
+    const options = this.#printOptions(field.options);
+    if (!this.#isProto3 && hasAttribute(field, 'defaultValue')) {
+      options.push(`default = ${printDefault(field)}`);
+    }
+    if (hasAttribute(field, 'jsonName')) options.push(`json_name = ${quote(field.jsonName)}`);
+    return options;
+  }
 
-  const services = each(file.service, ({ name, options, method }) =>
-    block('service', name, statements(options), each(method, rpc)),
-  );
-  const [publics, weaks] = [new Set(file.publicDependency), new Set(file.weakDependency)];
-  const modifier = (index: number) =>
-    publics.has(index) ? 'public' : weaks.has(index) ? 'weak' : '';
-  return `${file.syntax && `syntax = ${quote(file.syntax)};`}
-    ${file.package && `package ${word(file.package)};`}
-    ${file.dependency.map((path, index) => `import ${modifier(index)} ${quote(path)};`).join('')}
-    ${definitions(file, byName(file.messageType))}
-    ${services}`;
+  #printEnum(enumType: EnumDescriptorProto): string {
+    const values = enumType.value.map(
+      ({ name, number, options }) =>
+        `${checkWord(name)} = ${number} ${wrapInBrackets(this.#printOptions(options))};`,
+    );
+    return printBlock('enum', enumType.name, [
+      ...enumType.reservedRange.map(({ start, end }) => `reserved ${printRange(start, end)};`),
+      ...enumType.reservedName.map(printReservedName),
+      ...this.#printOptionStatements(enumType.options),
+      ...values,
+    ]);
+  }
+
+  #printService(service: ServiceDescriptorProto): string {
+    return printBlock('service', service.name, [
+      ...this.#printOptionStatements(service.options),
+      ...service.method.map((method) => this.#printRpc(method)),
+    ]);
+  }
+
+  #printRpc(method: MethodDescriptorProto): string {
+    const name = checkWord(method.name);
+    const inputType = checkWord(method.inputType);
+    const outputType = checkWord(method.outputType);
+    const request = method.clientStreaming ? `stream ${inputType}` : inputType;
+    const response = method.serverStreaming ? `stream ${outputType}` : outputType;
+    const body = wrapInBraces(this.#printOptionStatements(method.options));
+    return `rpc ${name} (${request}) returns (${response}) ${body}`;
+  }
+
+  #printOptionStatements(options: Message | undefined): string[] {
+    return this.#printOptions(options).map((option) => `option ${option};`);
+  }
+
+  /** Returns `name = value` for each value in a message such as `FieldOptions`. */
+  #printOptions(options: Message | undefined): string[] {
+    if (options === undefined) return [];
+    const schema = DESCRIPTOR_SCHEMAS.get(options.$typeName);
+    invariant(schema !== undefined, 'descriptor.proto defines each message of options');
+    const registry = options.$unknown === undefined ? undefined : this.loadRegistry?.();
+    const values = parseTextFormat(toText(schema, options, { registry }));
+
+    // The standard options come first, in the order in which descriptor.proto declares them.
+    const keys = new Set([...schema.fields.map((field) => field.name), ...values.keys()]);
+    const assignments: string[] = [];
+    for (const key of keys) {
+      const value = values.get(key);
+      if (value === undefined) continue;
+      for (const item of toList(value)) assignments.push(printOption(key, item));
+    }
+    return assignments;
+  }
 }
 
-function byName(messages: readonly DescriptorProto[]): Map<string, DescriptorProto> {
-  const all = new Map(messages.map((message) => [message.name, message]));
-  if (all.size === messages.length) return all;
+function printHeader(file: FileDescriptorProto): string[] {
+  const statements: string[] = [];
+  if (file.syntax !== '') statements.push(`syntax = ${quote(file.syntax)};`);
+  if (file.package !== '') statements.push(`package ${checkWord(file.package)};`);
+
+  const publicIndexes = new Set(file.publicDependency);
+  const weakIndexes = new Set(file.weakDependency);
+  for (const [index, path] of file.dependency.entries()) {
+    if (publicIndexes.has(index)) statements.push(`import public ${quote(path)};`);
+    else if (weakIndexes.has(index)) statements.push(`import weak ${quote(path)};`);
+    else statements.push(`import ${quote(path)};`);
+  }
+  return statements;
+}
+
+/** Reads a message in Protobuf's text format, which is also the syntax of an option's value. */
+function parseTextFormat(text: string): MessageValue {
+  const value = parseFile(`option message = {${text}};`).options[0]?.value;
+  invariant(isMessageValue(value), 'a value in braces is a message');
+  return value;
+}
+
+/** The text format has an extension in square brackets, where an option has parentheses. */
+function printOption(key: string, value: OptionValue): string {
+  const name = key.startsWith('[') ? `(${key.slice(1, -1)})` : key;
+  const isConfluentMeta = name.startsWith('(confluent.') && isMessageValue(value);
+  const printedValue = printValue(isConfluentMeta ? restoreMetaLists(value) : value);
+  return `${name} = ${printedValue}`;
+}
+
+/** Confluent's registry writes all fields of its `Meta` but `doc` as lists, even of one item. */
+function restoreMetaLists(meta: MessageValue): MessageValue {
+  return new Map(Array.from(meta, ([key, value]) => [key, key === 'doc' ? value : toList(value)]));
+}
+
+function printFieldType(field: FieldDescriptorProto): string {
+  const isScalar = field.typeName === '' && hasAttribute(field, 'type');
+  return isScalar ? checkWord(Type[field.type]).toLowerCase() : checkWord(field.typeName);
+}
+
+/** A descriptor has the default of a string as it is, and that of bytes with escapes. */
+function printDefault({ type, defaultValue }: FieldDescriptorProto): string {
+  if (type === Type.STRING) return quote(defaultValue);
+  if (type === Type.BYTES) return quote(unquote(`"${defaultValue}"`));
+  return checkWord(defaultValue);
+}
+
+function printBlock(keyword: string, name: string, statements: readonly string[]): string {
+  return `${keyword} ${checkWord(name)} ${wrapInBraces(statements)}`;
+}
+
+function printRange(first: number, last: number): string {
+  return first === last ? String(first) : `${first} to ${last}`;
+}
+
+function printReservedName(name: string): string {
+  return `reserved ${quote(name)};`;
+}
+
+function wrapInBraces(statements: readonly string[]): string {
+  return `{ ${statements.join(' ')} }`;
+}
+
+function wrapInBrackets(options: readonly string[]): string {
+  return options.length === 0 ? '' : `[${options.join(', ')}]`;
+}
+
+/** Tells an attribute that the descriptor sets from one that merely has its default value. */
+function hasAttribute(
+  field: FieldDescriptorProto,
+  name: 'type' | 'oneofIndex' | 'defaultValue' | 'jsonName',
+): boolean {
+  return isFieldSet(field, FieldDescriptorProtoSchema.field[name]);
+}
+
+function indexMessages(messages: readonly DescriptorProto[]): PendingMessages {
+  const messagesByName = new Map(messages.map((message) => [message.name, message]));
+  if (messagesByName.size === messages.length) return messagesByName;
   throw new SchemaError('The descriptor has two messages with the same name.');
 }
 
-/** The range of a message excludes its end, and that of an enum includes it. */
-const reserved = (proto: DescriptorProto | EnumDescriptorProto, behind: number): string =>
-  [
-    ...proto.reservedRange.map(({ start, end }) => `reserved ${range(start, end - behind)};`),
-    ...proto.reservedName.map((name) => `reserved ${quote(name)};`),
-  ].join('');
+/**
+ * Returns the text if it is a single word. The descriptor is untrusted, and any other text could
+ * inject statements. A label or type with an unknown number has no text, and fails too.
+ */
+function checkWord(text = ''): string {
+  if (SAFE_WORD.test(text)) return text;
+  const quotedText = quote(text.slice(0, MAX_QUOTED_NAME_LENGTH));
+  throw new SchemaError(`The descriptor has the invalid name ${quotedText}.`);
+}

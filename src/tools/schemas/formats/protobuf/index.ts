@@ -1,10 +1,23 @@
-/** Protobuf schemas, given as the text of a .proto file or as a descriptor in base64. */
-import { type DescFile, type FileRegistry, fromBinary, toBinary } from '@bufbuild/protobuf';
+/**
+ * The entry point of the Protobuf format. It implements the `Schema` interface of all formats.
+ * Printing and comparing work on the syntax tree. Records need descriptors, which are built on
+ * first use, because the registry also accepts files that have no valid descriptor.
+ */
+import {
+  type DescFile,
+  type DescMessage,
+  type FileRegistry,
+  fromBinary,
+  toBinary,
+} from '@bufbuild/protobuf';
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
+import { invariant } from '../../../../base/invariant';
+import { errorMessage } from '../../../../base/system-error';
 import type { ValueType } from '../../../../base/value-types';
 import {
   DataError,
   type Form,
+  type Incompatibility,
   type Roles,
   type Schema,
   SchemaError,
@@ -13,86 +26,108 @@ import {
 } from '../format';
 import type { Json } from '../json';
 import { SampleLimits } from '../sample';
-import { builtInNames } from './built-in';
-import { problemsReading } from './compare';
-import { decodeMessage, encodeMessage, messageNamed, typeReader } from './data';
-import { textOfDescriptor } from './from-descriptor';
+import { loadBuiltInNames } from './built-in';
+import { findIncompatibilities } from './compare';
+import { decode } from './decode';
+import { encode } from './encode';
+import { printDescriptor } from './from-descriptor';
+import { encodeIndexes, selectMessage, splitPayload } from './message-indexes';
 import { Names } from './names';
-import { normalize } from './normalize';
-import { parseText } from './parse';
-import { printText } from './print';
+import { normalizeFile } from './normalize';
+import { parseFile } from './parse';
+import { printFile, printFileWithoutExtensions } from './print';
 import { createSample } from './sample';
-import { descriptorOf, OWN_PATH, registryOf } from './to-descriptor';
+import { buildDescriptor, buildRegistry, MAIN_FILE_PATH } from './to-descriptor';
 import type { File } from './tree';
+import { buildValueTypes } from './value-type';
 
 /** No .proto file matches this, because each statement has a semicolon or braces. */
 const BASE64 = /^[A-Za-z\d+/]+={0,2}$/;
+/** Matches how a syntax error starts, as in `At line 1, column 2, the`. */
+const ERROR_LOCATION = /^At line.*?, the/;
+const FINAL_PERIOD = /\.$/;
 /** The normalized text and the descriptor have the full name wherever the text has a short one. */
 const MAX_LENGTH_OF_FULL_NAMES = 16 * 1024 * 1024;
 
-export function parseProtobuf({ text, references }: SchemaSource): Schema {
-  const files = new Map<string, File>();
-  const namesWith = (file: File) => new Names(new Map(files).set(OWN_PATH, file), builtInNames());
-  for (const reference of references) {
+/** The files that a schema refers to, by import path. */
+type References = ReadonlyMap<string, File>;
+
+/**
+ * Parses a schema and its references. Each is the text of a .proto file, or a descriptor in base64.
+ * Throws a SchemaError if one of them is not valid.
+ */
+export function parseProtobuf(source: SchemaSource): Schema {
+  const references = new Map<string, File>();
+  for (const { name, text } of source.references) {
     try {
-      files.set(reference.name, fileOf(reference.text, namesWith));
+      references.set(name, parseTextOrDescriptor(text, references));
     } catch (error) {
       if (!(error instanceof SchemaError)) throw error;
-      throw new SchemaError(`The reference ${reference.name} is not valid. ${error.message}`);
+      throw new SchemaError(`The reference ${name} is not valid. ${error.message}`);
     }
   }
-  return new ProtobufSchema(fileOf(text, namesWith), namesWith);
+  return new ProtobufSchema(parseTextOrDescriptor(source.text, references), references);
 }
 
-function fileOf(text: string, namesWith: (file: File) => Names): File {
-  if (!BASE64.test(text.trim())) return parseText(text);
+function parseTextOrDescriptor(text: string, references: References): File {
+  if (!BASE64.test(text.trim())) return parseFile(text);
   try {
-    const proto = fromBinary(FileDescriptorProtoSchema, Buffer.from(text, 'base64'));
-    if (proto.name + proto.package + proto.syntax === '' && proto.messageType.length === 0) {
-      throw new SchemaError('It has neither a name nor a message.');
-    }
-    // The file may define the custom options that it uses, so it is first read without them.
-    let registry: FileRegistry | undefined;
-    const lazyRegistry = () => {
-      registry ??= registryOf(namesWith(parseText(textOfDescriptor(proto))));
-      return registry;
-    };
-    return { ...parseText(textOfDescriptor(proto, lazyRegistry)), confluentError: undefined };
+    return parseDescriptor(Buffer.from(text, 'base64'), references);
   } catch (error) {
-    const reason = (error as Error).message.replace(/^At line.*?, the|\.$/g, '').trim();
+    // A location would refer to generated text, which the user has never seen.
+    const reason = errorMessage(error).replace(ERROR_LOCATION, '').replace(FINAL_PERIOD, '').trim();
     throw new SchemaError(`The schema is neither a .proto file nor a valid descriptor: ${reason}.`);
   }
 }
 
-class ProtobufSchema implements Schema {
-  readonly names: Names;
-  readonly #normalized: File;
-  #registry: FileRegistry | undefined;
-  #typeReader: Schema['typeOf'] | undefined;
+function parseDescriptor(bytes: Buffer, references: References): File {
+  const proto = fromBinary(FileDescriptorProtoSchema, bytes);
+  const hasHeader = proto.name !== '' || proto.package !== '' || proto.syntax !== '';
+  if (!hasHeader && proto.messageType.length === 0) {
+    throw new SchemaError('It has neither a name nor a message.');
+  }
 
-  constructor(
-    readonly file: File,
-    private readonly namesWith: (file: File) => Names,
-  ) {
-    this.names = namesWith(file);
-    this.#normalized = normalize(file, this.names);
-    if (this.names.foundLength > MAX_LENGTH_OF_FULL_NAMES) {
+  // The file may define the custom options that it uses, so it is first read without them.
+  let registry: FileRegistry | undefined;
+  const loadRegistry = (): FileRegistry => {
+    registry ??= buildRegistry(collectNames(parseFile(printDescriptor(proto)), references));
+    return registry;
+  };
+  const file = parseFile(printDescriptor(proto, loadRegistry));
+  // The restrictions of Confluent's parser apply only to text.
+  return { ...file, confluentError: undefined };
+}
+
+function collectNames(mainFile: File, references: References): Names {
+  const files = new Map(references);
+  files.set(MAIN_FILE_PATH, mainFile);
+  return new Names(files, loadBuiltInNames());
+}
+
+class ProtobufSchema implements Schema {
+  readonly file: File;
+  readonly names: Names;
+  readonly #references: References;
+  readonly #normalizedFile: File;
+  #registry: FileRegistry | undefined;
+  #valueTypes: Map<DescMessage, ValueType> | undefined;
+
+  constructor(file: File, references: References) {
+    this.file = file;
+    this.names = collectNames(file, references);
+    this.#references = references;
+    // Normalizing resolves every name, so it also rejects a file that uses an unknown type.
+    this.#normalizedFile = normalizeFile(file, this.names);
+    if (this.names.resolvedLength > MAX_LENGTH_OF_FULL_NAMES) {
       throw new SchemaError('The fully qualified names in the schema are too long in total.');
     }
   }
 
   print(form: Form): string {
-    if (form === 'normalized') {
-      // Never return a schema that cannot be parsed. The entry of a map in a oneof would give one.
-      const text = printText(this.#normalized);
-      const file = parseText(text);
-      normalize(file, this.namesWith(file));
-      return text;
-    }
-    if (form !== 'serialized') return printText(this.file, form !== 'ignore_extensions');
-    this.#registry ??= registryOf(this.names);
-    const proto = descriptorOf(OWN_PATH, this.names, this.#registry);
-    return Buffer.from(toBinary(FileDescriptorProtoSchema, proto)).toString('base64');
+    if (form === 'normalized') return this.#printNormalized();
+    if (form === 'serialized') return this.#printSerialized();
+    if (form === 'ignore_extensions') return printFileWithoutExtensions(this.file);
+    return printFile(this.file);
   }
 
   identify(form: Form): SchemaIdentity {
@@ -101,34 +136,59 @@ class ProtobufSchema implements Schema {
     return { text, identity: text };
   }
 
-  problemsReading(writer: this, roles: Roles) {
-    return problemsReading(this, writer, roles);
+  problemsReading(writer: this, roles: Roles): Incompatibility[] {
+    return findIncompatibilities(this, writer, roles);
   }
 
   decode(payload: Buffer): string {
-    return decodeMessage(...this.#descriptors(), payload);
+    const { message, body } = splitPayload(this.#loadMainDescriptor(), payload);
+    return decode(this.#loadRegistry(), message, body);
   }
 
   typeOf(payload: Buffer): ValueType {
-    this.#typeReader ??= typeReader(...this.#descriptors());
-    return this.#typeReader(payload);
+    const descriptor = this.#loadMainDescriptor();
+    this.#valueTypes ??= buildValueTypes(this.#loadRegistry(), descriptor);
+    const valueType = this.#valueTypes.get(splitPayload(descriptor, payload).message);
+    invariant(valueType !== undefined, 'each message of the main file has a value type');
+    return valueType;
   }
 
-  encode(value: Json, message?: string): Buffer {
-    return encodeMessage(...this.#descriptors(), value, message);
+  encode(value: Json, messageName?: string): Buffer {
+    const message = selectMessage(this.#loadMainDescriptor(), messageName);
+    return Buffer.concat([encodeIndexes(message), encode(this.#loadRegistry(), message, value)]);
   }
 
-  sample(message?: string): Json | undefined {
-    const [, file] = this.#descriptors();
-    return createSample(messageNamed(file, message), new SampleLimits());
+  sample(messageName?: string): Json | undefined {
+    const message = selectMessage(this.#loadMainDescriptor(), messageName);
+    return createSample(message, new SampleLimits());
   }
 
-  #descriptors(): [FileRegistry, DescFile] {
+  #printNormalized(): string {
+    const text = printFile(this.#normalizedFile);
+    // This throws if the text could not be read back, which a map entry in a oneof can cause.
+    const reparsedFile = parseFile(text);
+    normalizeFile(reparsedFile, collectNames(reparsedFile, this.#references));
+    return text;
+  }
+
+  #printSerialized(): string {
+    const proto = buildDescriptor(MAIN_FILE_PATH, this.names, this.#loadRegistry());
+    return Buffer.from(toBinary(FileDescriptorProtoSchema, proto)).toString('base64');
+  }
+
+  #loadRegistry(): FileRegistry {
+    this.#registry ??= buildRegistry(this.names);
+    return this.#registry;
+  }
+
+  /** The callers handle records, so a file without a valid descriptor gives them a DataError. */
+  #loadMainDescriptor(): DescFile {
     try {
-      this.#registry ??= registryOf(this.names);
+      const descriptor = this.#loadRegistry().getFile(MAIN_FILE_PATH);
+      invariant(descriptor !== undefined, 'the registry has the main file');
+      return descriptor;
     } catch (error) {
       throw error instanceof SchemaError ? new DataError(error.message) : error;
     }
-    return [this.#registry, this.#registry.getFile(OWN_PATH) as DescFile];
   }
 }

@@ -1,102 +1,158 @@
-/** Resolves names to their definitions. */
+/** Resolves the names of types and extensions in .proto files to their definitions. */
 import { SchemaError } from '../format';
-import { type Block, type Field, type File, innerBlocks, isMapEntry, SCALAR } from './tree';
+import {
+  type Block,
+  type Field,
+  type File,
+  isMapEntry,
+  listInnerBlocks,
+  MAP_KEY_NUMBER,
+  MAP_VALUE_NUMBER,
+  SCALAR_TYPE,
+} from './tree';
 
+/** A block together with the file that has it. */
 export interface Definition {
   readonly block: Block;
   readonly file: File;
-  /** How others import the file. */
-  readonly path: string;
 }
 
-/** The type of a field, or of the values of a map. A scalar type has no definition. */
+interface TypeDefinition extends Definition {
+  readonly importPath: string;
+}
+
+/** The resolved type of a field. For a map, `name` and `definition` describe its values. */
 export interface FieldType {
+  /** A scalar type like `int32`, or a full name like `.shop.Order`. */
   readonly name: string;
-  readonly definition?: Definition;
+  /** A scalar type has no definition. */
+  readonly definition?: TypeDefinition;
+  /** Only a map has a key type. */
   readonly keyType?: string | undefined;
 }
 
+interface Extension {
+  /** The full name without its leading dot. */
+  readonly name: string;
+  readonly field: Field;
+}
+
 /**
- * The names that some files define, on top of those of `outer`. As in Confluent's registry, a file
- * may use all of them, also without an import.
+ * The symbol table of some files. As in Confluent's registry, each file may use all of the names,
+ * even without an import.
  */
 export class Names {
-  readonly #types = new Map<string, Definition>();
-  readonly #extensions = new Map<string, Field>();
-  /** The total length of all full names that were looked up. */
-  foundLength = 0;
+  readonly #types = new Map<string, TypeDefinition>();
+  readonly #extensions = new Map<string, Extension>();
+  #resolvedLength = 0;
 
-  /** `files` is keyed by import path. */
+  /**
+   * `files` is keyed by import path, and hides equal paths and names in `fallback`. Throws a
+   * SchemaError if one file defines a type twice.
+   */
   constructor(
     private readonly files: ReadonlyMap<string, File>,
-    private readonly outer?: Names,
+    private readonly fallback?: Names,
   ) {
-    for (const [path, file] of files) this.#add({ block: file, file, path });
+    for (const [importPath, file] of files) this.#register({ block: file, file, importPath });
   }
 
-  #add(definition: Definition): void {
+  /** The total length of the full names that all lookups have found so far. */
+  get resolvedLength(): number {
+    return this.#resolvedLength;
+  }
+
+  /** Returns the file with this import path, if there is one. */
+  findFile(importPath: string): File | undefined {
+    return this.files.get(importPath) ?? this.fallback?.findFile(importPath);
+  }
+
+  /** Resolves a name that is used in `block`. Throws a SchemaError if there is no such type. */
+  resolveType(block: Block, name: string): FieldType {
+    if (SCALAR_TYPE.test(name)) return { name };
+    const definition = this.#search(block, name, (names) => names.#types);
+    if (definition !== undefined) return { name: definition.block.scope, definition };
+    throw new SchemaError(
+      `The ${block.kind} ${block.name} uses the type ${name}, but neither the schema nor its ` +
+        'references define it.',
+    );
+  }
+
+  /**
+   * Like `resolveType`, but gives the same result for `map<K, V>` and for an explicit map entry.
+   */
+  resolveFieldType(block: Block, field: Field): FieldType {
+    const type = this.resolveType(block, field.type);
+    if (field.keyType !== undefined) return { ...type, keyType: field.keyType };
+    const entry = type.definition?.block;
+    if (entry === undefined || !isMapEntry(entry)) return type;
+
+    const key = entry.fields.find(({ number }) => number === MAP_KEY_NUMBER);
+    const value = entry.fields.find(({ number }) => number === MAP_VALUE_NUMBER);
+    if (key === undefined || value === undefined || !SCALAR_TYPE.test(key.type)) {
+      throw new SchemaError(`The map entry ${entry.name} needs a scalar key and a value.`);
+    }
+    return { ...this.resolveType(entry, value.type), keyType: key.type };
+  }
+
+  /** Resolves `(name)` or `[name]`. Returns undefined if it is unknown or has no brackets. */
+  findExtension(block: Block, name: string): Extension | undefined {
+    if (!isExtensionName(name)) return undefined;
+    return this.#search(block, name.slice(1, -1), (names) => names.#extensions);
+  }
+
+  /** Spells a name as a key in Protobuf's text format, where an extension is `[full.name]`. */
+  toTextFormatKey(block: Block, name: string): string {
+    if (!isExtensionName(name)) return name;
+    const fullName = this.findExtension(block, name)?.name ?? name.slice(1, -1);
+    return `[${fullName}]`;
+  }
+
+  #register(definition: TypeDefinition): void {
     const { block, file } = definition;
     if (block.kind === 'extend') {
-      for (const field of block.fields) this.#extensions.set(`${block.scope}.${field.name}`, field);
+      for (const field of block.fields) {
+        const fullName = `${block.scope}.${field.name}`;
+        this.#extensions.set(fullName, { name: fullName.slice(1), field });
+      }
     } else if (block.kind === 'message' || block.kind === 'enum') {
       if (this.#types.get(block.scope)?.file === file) {
         throw new SchemaError(`The type ${block.scope.slice(1)} is defined twice.`);
       }
       this.#types.set(block.scope, definition);
     }
-    for (const inner of innerBlocks(block)) this.#add({ ...definition, block: inner });
+    for (const child of listInnerBlocks(block)) this.#register({ ...definition, block: child });
   }
 
-  file(path: string): File | undefined {
-    return this.files.get(path) ?? this.outer?.file(path);
-  }
-
-  /** Throws a SchemaError if there is no such type. */
-  type(user: Block, name: string): FieldType {
-    if (SCALAR.test(name)) return { name };
-    const found = this.#search(user.scope, name, (names) => names.#types);
-    if (found !== undefined) return { name: found[1].block.scope, definition: found[1] };
-    throw new SchemaError(
-      `The ${user.kind} ${user.name} uses the type ${name}, but neither the schema nor its ` +
-        'references define it.',
-    );
-  }
-
-  /** Returns the same type for `map<K, V>` and for an explicit map entry message. */
-  typeOfField(user: Block, field: Field): FieldType {
-    const type = this.type(user, field.type);
-    const entry = type.definition?.block;
-    if (entry !== undefined && field.keyType === undefined && isMapEntry(entry)) {
-      const [key, value] = [1, 2].map((at) => entry.fields.find(({ number }) => number === at));
-      if (key !== undefined && value !== undefined && SCALAR.test(key.type)) {
-        return { ...this.type(entry, value.type), keyType: key.type };
-      }
-      throw new SchemaError(`The map entry ${entry.name} needs a scalar key and a value.`);
-    }
-    return { ...type, keyType: field.keyType };
-  }
-
-  /** `name` may be in brackets. The name in the result is the full one, without the first dot. */
-  extension(user: Block, name: string): { name: string; field: Field } | undefined {
-    if (!/^[([]/.test(name)) return undefined;
-    const found = this.#search(user.scope, name.slice(1, -1), (names) => names.#extensions);
-    return found && { name: found[0].slice(1), field: found[1] };
-  }
-
-  #search<Item>(
-    scope: string,
+  #search<Entry>(
+    block: Block,
     name: string,
-    table: (names: Names) => Map<string, Item>,
-  ): [fullName: string, item: Item] | undefined {
-    const isAbsolute = name.startsWith('.');
-    for (let end = isAbsolute ? 0 : scope.length; ; end = scope.lastIndexOf('.', end - 1)) {
-      const fullName = isAbsolute ? name : `${scope.slice(0, end)}.${name}`;
-      const item = table(this).get(fullName) ?? (this.outer && table(this.outer).get(fullName));
-      if (item !== undefined) {
-        this.foundLength += fullName.length;
-        return [fullName, item];
-      }
-      if (end === 0) return undefined;
+    getTable: (names: Names) => Map<string, Entry>,
+  ): Entry | undefined {
+    const table = getTable(this);
+    const fallbackTable = this.fallback && getTable(this.fallback);
+    for (const fullName of generateFullNames(block.scope, name)) {
+      const entry = table.get(fullName) ?? fallbackTable?.get(fullName);
+      if (entry === undefined) continue;
+      this.#resolvedLength += fullName.length;
+      return entry;
     }
+    return undefined;
   }
+}
+
+/** Yields what a name can mean, from the innermost scope outward: `.a.b.X`, `.a.X`, `.X`. */
+function* generateFullNames(scope: string, name: string): Generator<string> {
+  if (name.startsWith('.')) {
+    yield name;
+    return;
+  }
+  for (let end = scope.length; end > 0; end = scope.lastIndexOf('.', end - 1)) {
+    yield `${scope.slice(0, end)}.${name}`;
+  }
+  yield `.${name}`;
+}
+
+function isExtensionName(name: string): boolean {
+  return name.startsWith('(') || name.startsWith('[');
 }

@@ -1,128 +1,207 @@
-/** What `normalize` does: it sorts what has no order, and makes names absolute. */
-import { plainNumber } from './literals';
+/**
+ * Normalizes a .proto file as Confluent's registry does for `normalize=true`, so that files with
+ * the same meaning get the same text. It makes names absolute, and sorts what has no meaningful
+ * order.
+ */
+import { normalizeNumber } from './literals';
 import type { Names } from './names';
 import {
   addValue,
   type Block,
+  type ExtensionsStatement,
   type Field,
   type File,
   isMapEntry,
-  isMessage,
+  isMessageValue,
+  type MessageValue,
+  nestValue,
   type Option,
+  type OptionValue,
   type Range,
-  type Value,
+  type Reservation,
+  toList,
 } from './tree';
 
-const byText = (a: string, b: string): number => (a < b ? -1 : Number(a > b));
-const startOf = (item: Range | string): number => (typeof item === 'string' ? 2 ** 32 : item.start);
-const byStart = (a: Range | string, b: Range | string): number =>
-  startOf(a) - startOf(b) || byText(String(a), String(b));
-const shortest = (range: Range): Range =>
-  range.start === range.end ? { start: range.start } : range;
+/** Matches the start of a number like `1.5e+30`, and captures what precedes the plus sign. */
+const PLUS_IN_EXPONENT = /^([-\d.]+e)\+/;
 
-/** Throws a SchemaError if the file uses an unknown type. */
-export function normalize(file: File, names: Names): File {
-  const imports = new Map(file.imports.map((item) => [`${item.modifier} ${item.path}`, item]));
+/** Returns a normalized copy of the file. Throws a SchemaError if it uses an unknown type. */
+export function normalizeFile(file: File, names: Names): File {
+  const uniqueImports = new Map(
+    file.imports.map((item) => [`${item.modifier} ${item.path}`, item]),
+  );
   return {
     ...normalizeBlock(file, names),
     syntax: file.syntax === 'proto3' ? file.syntax : '',
-    imports: [...imports.values()].sort((a, b) => byText(a.path, b.path)),
+    imports: [...uniqueImports.values()].sort((a, b) => compareText(a.path, b.path)),
   };
 }
 
 function normalizeBlock(block: Block, names: Names): Block {
-  const options = (all: readonly Option[]) => normalizeOptions(all, block, names);
-  const fields = block.fields.map((field): Field => {
-    if (block.kind === 'enum') return { ...field, options: options(field.options) };
-    const { name: type, keyType } = names.typeOfField(block, field);
-    const label = keyType === undefined ? field.label : '';
-    const group = field.group && normalizeBlock(field.group, names);
-    return { ...field, label, type, keyType, group, options: options(field.options) };
-  });
-
-  // Messages keep their order, because records name them by their index.
-  const blocks: Block[] = [];
-  const oneofs: Block[] = [];
-  const extended = new Map<string, Block>();
-  for (const inner of block.blocks) {
-    if (inner.kind === 'extend') {
-      const { name } = names.type(inner, inner.name);
-      const merged = extended.get(name) ?? { ...inner, name, fields: [] };
-      for (const field of inner.fields) merged.fields.push(field);
-      extended.set(name, merged);
-    } else if (inner.kind !== 'oneof') blocks.push(inner);
-    else if (inner.fields.length > 0) oneofs.push(normalizeBlock(inner, names));
-  }
-  oneofs.sort((a, b) => (a.fields[0]?.number ?? 0) - (b.fields[0]?.number ?? 0));
-  const others = [...blocks, ...extended.values()].map((inner) => normalizeBlock(inner, names));
-
-  const byName = (a: Field, b: Field) => (block.kind === 'enum' ? byText(a.name, b.name) : 0);
   return {
     ...block,
-    options: options(block.options),
-    fields: fields.sort((a, b) => a.number - b.number || byName(a, b)),
-    blocks: oneofs.concat(others.filter((inner) => !isMapEntry(inner))),
-    reserved: block.reserved
-      .flat()
-      .sort(byStart)
-      .map((item) => [typeof item === 'string' ? item : shortest(item)]),
-    extensions: block.extensions
-      .flatMap((statement) => statement.ranges.map((range) => ({ ...statement, range })))
-      .sort((a, b) => byStart(a.range, b.range))
-      .map((item) => ({ ranges: [shortest(item.range)], options: options(item.options) })),
+    fields:
+      block.kind === 'enum' ? normalizeEnumValues(block, names) : normalizeFields(block, names),
+    blocks: normalizeChildren(block, names),
+    options: normalizeOptions(block.options, block, names),
+    reserved: normalizeReserved(block),
+    extensions: normalizeExtensionRanges(block, names),
   };
 }
 
-/** All parts of a known custom option become one value: `(a).b = 1` is `(p.a) = { b: 1 }`. */
-export function normalizeOptions(options: readonly Option[], user: Block, names: Names): Option[] {
-  function normalizeValue(value: Value): Value {
-    // Confluent's clients cannot parse a plus sign in an exponent.
-    if (typeof value === 'string') return plainNumber(value).replace(/^([-\d.]+e)\+/, '$1');
-    if (Array.isArray(value)) return value.map(normalizeValue);
-    const entries = [...value].flatMap(([key, item]): [string, Value][] => {
-      const [first, second] = [item].flat();
-      if (first === undefined) return [];
-      return [[keyOf(key, user, names), normalizeValue(second === undefined ? first : item)]];
-    });
-    return new Map(entries.sort(([a], [b]) => byText(a, b)));
+function normalizeEnumValues(block: Block, names: Names): Field[] {
+  return block.fields
+    .map((value) => ({ ...value, options: normalizeOptions(value.options, block, names) }))
+    .sort((a, b) => a.number - b.number || compareText(a.name, b.name));
+}
+
+/** A repeated field of map entries becomes a `map<K, V>`, which has no label. */
+function normalizeFields(block: Block, names: Names): Field[] {
+  const fields = block.fields.map((field): Field => {
+    const type = names.resolveFieldType(block, field);
+    return {
+      ...field,
+      label: type.keyType === undefined ? field.label : '',
+      type: type.name,
+      keyType: type.keyType,
+      group: field.group && normalizeBlock(field.group, names),
+      options: normalizeOptions(field.options, block, names),
+    };
+  });
+  return fields.sort((a, b) => a.number - b.number);
+}
+
+/** Drops map entries and empty oneofs, and merges the `extend` blocks for the same message. */
+function normalizeChildren(block: Block, names: Names): Block[] {
+  const oneofs: { readonly oneof: Block; readonly lowestNumber: number }[] = [];
+  const extendBlocks = new Map<string, Block>();
+  const declarations: Block[] = [];
+  for (const child of block.blocks) {
+    if (child.kind === 'extend') {
+      const { name } = names.resolveType(child, child.name);
+      const mergedBlock = extendBlocks.get(name) ?? { ...child, name, fields: [] };
+      for (const field of child.fields) mergedBlock.fields.push(field);
+      extendBlocks.set(name, mergedBlock);
+    } else if (child.kind !== 'oneof') {
+      declarations.push(child);
+    } else if (child.fields.length > 0) {
+      const lowestNumber = child.fields.reduce(
+        (min, field) => Math.min(min, field.number),
+        Infinity,
+      );
+      oneofs.push({ oneof: normalizeBlock(child, names), lowestNumber });
+    }
   }
 
-  const separate: Option[] = [];
-  const merged = new Map<string, Value>();
+  // Only oneofs are sorted. Messages keep their order, because records name them by their index.
+  oneofs.sort((a, b) => a.lowestNumber - b.lowestNumber);
+  const otherBlocks = [...declarations, ...extendBlocks.values()]
+    .map((child) => normalizeBlock(child, names))
+    .filter((child) => !isMapEntry(child));
+  return oneofs.map(({ oneof }) => oneof).concat(otherBlocks);
+}
+
+/** Returns one statement for each range, followed by one for each name. */
+function normalizeReserved(block: Block): Reservation[][] {
+  const reservations = block.reserved.flat();
+  const ranges = reservations.filter((item) => typeof item !== 'string').map(simplifyRange);
+  const reservedNames = reservations.filter((item) => typeof item === 'string');
+  ranges.sort((a, b) => a.start - b.start);
+  reservedNames.sort();
+  return [...ranges, ...reservedNames].map((reservation) => [reservation]);
+}
+
+/** Returns one statement for each range. */
+function normalizeExtensionRanges(block: Block, names: Names): ExtensionsStatement[] {
+  return block.extensions
+    .flatMap(({ ranges, options }) => ranges.map((range) => ({ range, options })))
+    .sort((a, b) => a.range.start - b.range.start)
+    .map(({ range, options }) => ({
+      ranges: [simplifyRange(range)],
+      options: normalizeOptions(options, block, names),
+    }));
+}
+
+function simplifyRange(range: Range): Range {
+  return range.start === range.end ? { start: range.start } : range;
+}
+
+/**
+ * Sorts the options that are used in `block`, and merges all parts of a known custom option into
+ * one value. For example, `(rule).min = 1` becomes `(shop.rule) = { min: 1 }`.
+ */
+export function normalizeOptions(options: readonly Option[], block: Block, names: Names): Option[] {
+  const result: Option[] = [];
+  const mergedValues: MessageValue = new Map();
   for (const { path, value } of options) {
-    const [first, ...rest] = path;
-    const extension = names.extension(user, first);
-    const name = extension === undefined ? first : `(${extension.name})`;
+    const [declaredName, ...fieldNames] = path;
+    const extension = names.findExtension(block, declaredName);
+    const name = extension === undefined ? declaredName : `(${extension.name})`;
     if (extension === undefined || extension.field.label === 'repeated') {
-      separate.push({ path: [name, ...rest], value });
+      result.push({ path: [name, ...fieldNames], value });
       continue;
     }
-    const keys = rest.map((key) => keyOf(key, user, names));
-    // `mergeAt` changes what it is given, so it gets a copy.
-    const copy = normalizeValue(value);
-    if (keys.length > 0) mergeAt(merged, [name, ...keys], copy);
-    else if (!isMessage(copy) || !merged.has(name)) merged.set(name, copy);
-    else for (const [key, item] of copy) mergeAt(merged, [name, key], item);
+    const keys = fieldNames.map((fieldName) => names.toTextFormatKey(block, fieldName));
+    // Merging changes values in place, so it works on the copy that `normalizeValue` makes.
+    mergeOption(mergedValues, {
+      path: [name, ...keys],
+      value: normalizeValue(value, block, names),
+    });
   }
-  const bare = ({ path }: Option) => path[0].replace(/[()]/g, '');
-  return separate
-    .concat(Array.from(merged, ([name, value]) => ({ path: [name], value })))
-    .map(({ path, value }) => ({ path, value: normalizeValue(value) }))
-    .sort((a, b) => byText(bare(a), bare(b)));
+  for (const [name, value] of mergedValues) result.push({ path: [name], value });
+
+  const getSortKey = (option: Option) => option.path[0].replace(/[()]/g, '');
+  return result
+    .map(({ path, value }) => ({ path, value: normalizeValue(value, block, names) }))
+    .sort((a, b) => compareText(getSortKey(a), getSortKey(b)));
 }
 
-/** How a message in an option names a field or an extension. */
-export function keyOf(name: string, user: Block, names: Names): string {
-  return /^[([]/.test(name) ? `[${names.extension(user, name)?.name ?? name.slice(1, -1)}]` : name;
+/** If an option is set again, a message adds to the earlier value, and any other replaces it. */
+function mergeOption(mergedValues: MessageValue, { path, value }: Option): void {
+  const [name, ...keys] = path;
+  if (keys.length > 0) {
+    addNestedValue(mergedValues, name, keys, value);
+  } else if (isMessageValue(value) && mergedValues.has(name)) {
+    for (const [key, member] of value) addNestedValue(mergedValues, name, [key], member);
+  } else {
+    mergedValues.set(name, value);
+  }
 }
 
-function mergeAt(message: Map<string, Value>, [key = '', ...rest]: string[], value: Value): void {
-  const earlier = message.get(key);
-  if (rest.length === 0) addValue(message, key, value);
-  else if (isMessage(earlier)) mergeAt(earlier, rest, value);
-  else addValue(message, key, nested(rest, value));
+/** Adds the value below `key` and then `innerKeys`, reusing the messages that already exist. */
+function addNestedValue(
+  message: MessageValue,
+  key: string,
+  innerKeys: readonly string[],
+  value: OptionValue,
+): void {
+  const child = message.get(key);
+  const [nextKey, ...remainingKeys] = innerKeys;
+  if (nextKey !== undefined && isMessageValue(child)) {
+    addNestedValue(child, nextKey, remainingKeys, value);
+  } else {
+    addValue(message, key, nestValue(innerKeys, value));
+  }
 }
 
-/** The value inside one message for each key. */
-export const nested = (keys: readonly string[], value: Value): Value =>
-  keys.reduceRight((inner, key) => new Map([[key, inner]]), value);
+/** Inside a message, an empty list is dropped, and a list of one item becomes that item. */
+function normalizeValue(value: OptionValue, block: Block, names: Names): OptionValue {
+  // Confluent's clients cannot parse a plus sign in an exponent.
+  if (typeof value === 'string') return normalizeNumber(value).replace(PLUS_IN_EXPONENT, '$1');
+  if (Array.isArray(value)) return value.map((item) => normalizeValue(item, block, names));
+
+  const message: MessageValue = new Map();
+  for (const [key, member] of value) {
+    const [firstItem, secondItem] = toList(member);
+    if (firstItem === undefined) continue;
+    const content = secondItem === undefined ? firstItem : member;
+    message.set(names.toTextFormatKey(block, key), normalizeValue(content, block, names));
+  }
+  return new Map([...message].sort(([keyA], [keyB]) => compareText(keyA, keyB)));
+}
+
+/** Compares by UTF-16 code units, as Java does. */
+function compareText(a: string, b: string): number {
+  if (a === b) return 0;
+  return a < b ? -1 : 1;
+}

@@ -1,97 +1,174 @@
-/** Writes a file in the layout of Confluent's registry, because the GUID is a hash of this text. */
+/**
+ * Prints a .proto file byte for byte as Confluent's registry does, because the GUID of a schema is
+ * a hash of that text.
+ */
 import { quote } from './literals';
 import {
   type Block,
-  childrenOf,
+  type BlockKind,
   type Field,
   type File,
-  isMessage,
-  maxOf,
+  getMaxNumber,
+  getSignature,
+  listChildren,
   type Option,
+  type OptionValue,
+  PSEUDO_OPTIONS,
   type Range,
-  type Value,
+  type Reservation,
 } from './tree';
 
-const lines = (items: readonly string[]): string => items.map((item) => `${item}\n`).join('');
-const indent = (item: string): string => `  ${item.replaceAll('\n', '\n  ')}`;
-/** Each section that has items starts with a line break. */
-const sections = (all: readonly string[][]): string =>
-  all.map((items) => (items.length === 0 ? '' : `\n${lines(items)}`)).join('');
-const listed = (items: readonly string[]): string =>
-  items.length === 0 ? '\n' : `\n${items.map(indent).join(',\n')}\n`;
+const IMPORT_ORDER = ['', 'public', 'weak'];
 
-/** Without extensions, it also leaves out all custom options except Confluent's. */
-export function printText(file: File, hasExtensions = true): string {
-  const isShown = ({ path: [name] }: Option) => hasExtensions || !/^\((?!confluent\.)/.test(name);
-  const options = (all: readonly Option[]) =>
-    all.filter(isShown).map(({ path, value }) => `${path.join('.')} = ${printValue(value)}`);
-  const statements = (block: Block) => options(block.options).map((text) => `option ${text};`);
-  const children = (block: Block, ...kinds: Block['kind'][]) =>
-    kinds
-      .filter((kind) => hasExtensions || kind !== 'extend')
-      .flatMap((kind) => childrenOf(block, kind).map(printBlock));
+/** Returns the text of the file, in which statements of the same kind stand together. */
+export function printFile(file: File): string {
+  const header: string[] = [];
+  if (file.syntax !== '') header.push(`syntax = "${file.syntax}";`);
+  if (file.name !== '') header.push(`package ${file.name};`);
 
-  function inBrackets(all: readonly Option[]): string {
-    // The sort is stable, so it only moves these two to the end.
-    const rank = ({ path }: Option) => ['default', 'json_name'].indexOf(path[0]);
-    const items = options([...all].sort((a, b) => rank(a) - rank(b)));
-    return items.length === 0 ? '' : ` [${items.length === 1 ? items[0] : listed(items)}]`;
-  }
-
-  function printField({ label, type, keyType, name, number, options, group }: Field): string {
-    const end = `= ${number}${inBrackets(options)}`;
-    if (group !== undefined) return words(label, 'group', group.name, end, body(group));
-    return `${words(label, keyType ? `map<${keyType}, ${type}>` : type, name, end)};`;
-  }
-
-  function printBlock(block: Block): string {
-    if (block.kind !== 'rpc') return words(block.kind, block.name, body(block));
-    const [request, response] = block.fields.map(({ label, type }) => `(${words(label, type)})`);
-    const rest = statements(block).length === 0 ? '' : ` ${body({ ...block, fields: [] })}`;
-    return `rpc ${block.name} ${request} returns ${response}${rest};`;
-  }
-
-  function body(block: Block): string {
-    const all = [
-      block.reserved.map((items) => `reserved ${printRanges(items, block)};`),
-      statements(block),
-      block.fields.filter(({ group }) => group === undefined).map(printField),
-      children(block, 'oneof', 'rpc'),
-      block.fields.filter(({ group }) => group !== undefined).map(printField),
-      (hasExtensions ? block.extensions : []).map(
-        ({ ranges, options }) => `extensions ${printRanges(ranges, block)}${inBrackets(options)};`,
-      ),
-      children(block, 'extend'),
-      children(block, 'message', 'enum'),
-    ];
-    const parts = block.kind === 'enum' ? [all.flat()] : all;
-    return `{${sections(parts.map((items) => items.map(indent)))}}`;
-  }
-
-  const imports = ['', 'public', 'weak'].flatMap((wanted) =>
-    file.imports
-      .filter(({ modifier }) => modifier === wanted)
-      .map(({ modifier, path }) => `${words('import', modifier, quote(path))};`),
-  );
-  const head = [file.syntax && `syntax = "${file.syntax}";`, file.name && `package ${file.name};`];
-  const rest = [
-    children(file, 'message', 'enum'),
-    children(file, 'extend'),
-    children(file, 'service'),
+  const sections = [
+    printImports(file),
+    printOptionStatements(file),
+    printChildren(file, 'message', 'enum'),
+    printChildren(file, 'extend'),
+    printChildren(file, 'service'),
   ];
-  return lines(head.filter(Boolean)) + sections([imports, statements(file), ...rest]);
+  return joinLines(header) + joinSections(sections);
 }
 
-const words = (...all: string[]): string => all.filter(Boolean).join(' ');
+/** Like `printFile`, but leaves out extensions, and all custom options except Confluent's. */
+export function printFileWithoutExtensions(file: File): string {
+  return printFile({ ...file, ...removeExtensions(file) });
+}
 
-export function printValue(value: Value): string {
+/** Prints the value of an option in Protobuf's text format. */
+export function printValue(value: OptionValue): string {
   if (typeof value === 'string') return value;
-  if (!isMessage(value)) return `[${listed(value.map(printValue))}]`;
-  return `{${listed(Array.from(value, ([key, item]) => `${key}: ${printValue(item)}`))}}`;
+  if (Array.isArray(value)) return `[${joinItems(value.map(printValue))}]`;
+  const members = Array.from(value, ([key, member]) => `${key}: ${printValue(member)}`);
+  return `{${joinItems(members)}}`;
 }
 
-function printRanges(items: readonly (Range | string)[], block: Block): string {
-  const print = ({ start, end }: Range) =>
-    end === undefined ? start : `${start} to ${end === maxOf(block) ? 'max' : end}`;
-  return items.map((item) => (typeof item === 'string' ? item : print(item))).join(', ');
+function removeExtensions(block: Block): Block {
+  const isKept = ({ path: [name] }: Option) =>
+    !name.startsWith('(') || name.startsWith('(confluent.');
+  return {
+    ...block,
+    options: block.options.filter(isKept),
+    fields: block.fields.map((field) => ({
+      ...field,
+      options: field.options.filter(isKept),
+      group: field.group && removeExtensions(field.group),
+    })),
+    blocks: block.blocks.filter((child) => child.kind !== 'extend').map(removeExtensions),
+    extensions: [],
+  };
+}
+
+function printImports(file: File): string[] {
+  return [...file.imports]
+    .sort((a, b) => IMPORT_ORDER.indexOf(a.modifier) - IMPORT_ORDER.indexOf(b.modifier))
+    .map(({ modifier, path }) => `${joinWords('import', modifier, quote(path))};`);
+}
+
+function printChildren(block: Block, ...kinds: BlockKind[]): string[] {
+  return kinds.flatMap((kind) => listChildren(block, kind)).map(printBlock);
+}
+
+function printBlock(block: Block): string {
+  if (block.kind === 'rpc') return printRpc(block);
+  return `${block.kind} ${block.name} ${printBody(block)}`;
+}
+
+function printRpc(rpc: Block): string {
+  const { request, response } = getSignature(rpc);
+  const requestType = joinWords(request.label, request.type);
+  const responseType = joinWords(response.label, response.type);
+  const signature = `rpc ${rpc.name} (${requestType}) returns (${responseType})`;
+  if (rpc.options.length === 0) return `${signature};`;
+  return `${signature} ${wrapInBraces([printOptionStatements(rpc)])};`;
+}
+
+function printBody(block: Block): string {
+  const sections = [
+    block.reserved.map((reservations) => `reserved ${printRanges(reservations, block)};`),
+    printOptionStatements(block),
+    block.fields.filter((field) => field.group === undefined).map(printField),
+    printChildren(block, 'oneof', 'rpc'),
+    block.fields.filter((field) => field.group !== undefined).map(printField),
+    block.extensions.map(
+      ({ ranges, options }) =>
+        `extensions ${printRanges(ranges, block)}${printOptionList(options)};`,
+    ),
+    printChildren(block, 'extend'),
+    printChildren(block, 'message', 'enum'),
+  ];
+  // An enum has no blank lines between its sections.
+  return wrapInBraces(block.kind === 'enum' ? [sections.flat()] : sections);
+}
+
+function printField({ label, type, keyType, name, number, options, group }: Field): string {
+  const assignment = `= ${number}${printOptionList(options)}`;
+  if (group !== undefined)
+    return joinWords(label, 'group', group.name, assignment, printBody(group));
+  const fullType = keyType === undefined ? type : `map<${keyType}, ${type}>`;
+  return `${joinWords(label, fullType, name, assignment)};`;
+}
+
+function printRanges(items: readonly Reservation[], block: Block): string {
+  return items
+    .map((item) => (typeof item === 'string' ? item : printRange(item, block)))
+    .join(', ');
+}
+
+function printRange({ start, end }: Range, block: Block): string {
+  if (end === undefined) return String(start);
+  return end === getMaxNumber(block) ? `${start} to max` : `${start} to ${end}`;
+}
+
+function printOptionStatements(block: Block): string[] {
+  return block.options.map((option) => `option ${printOption(option)};`);
+}
+
+/** Prints a space and the options in brackets, or nothing if there are none. */
+function printOptionList(options: readonly Option[]): string {
+  if (options.length === 0) return '';
+  // The sort is stable, so it only moves the pseudo-options to the end.
+  const getRank = (option: Option) => PSEUDO_OPTIONS.indexOf(option.path[0]);
+  const items = [...options].sort((a, b) => getRank(a) - getRank(b)).map(printOption);
+  return items.length === 1 ? ` [${items[0]}]` : ` [${joinItems(items)}]`;
+}
+
+function printOption({ path, value }: Option): string {
+  return `${path.join('.')} = ${printValue(value)}`;
+}
+
+function wrapInBraces(sections: readonly string[][]): string {
+  const indentedSections = sections.map((lines) => lines.map(indent));
+  return `{${joinSections(indentedSections)}}`;
+}
+
+/** Starts each section with a line break, and skips the empty ones. */
+function joinSections(sections: readonly string[][]): string {
+  return sections
+    .filter((lines) => lines.length > 0)
+    .map((lines) => `\n${joinLines(lines)}`)
+    .join('');
+}
+
+function joinLines(lines: readonly string[]): string {
+  return lines.map((line) => `${line}\n`).join('');
+}
+
+/** Lays out the inside of brackets, with one indented item on each line. */
+function joinItems(items: readonly string[]): string {
+  return items.length === 0 ? '\n' : `\n${items.map(indent).join(',\n')}\n`;
+}
+
+function joinWords(...words: string[]): string {
+  return words.filter((word) => word !== '').join(' ');
+}
+
+function indent(text: string): string {
+  return `  ${text.replaceAll('\n', '\n  ')}`;
 }

@@ -1,6 +1,7 @@
 /**
- * Builds the `FileDescriptorProto` that protoc would build, except that the types of maps and
- * groups follow the declared messages. That is how Confluent's serializers count nested messages.
+ * Turns the syntax tree of a .proto file into a `FileDescriptorProto`, for clients and for decoding
+ * records. The result is what protoc would build, except that the messages of groups and maps
+ * follow the declared messages. That is how Confluent's serializers count nested messages.
  */
 import {
   create,
@@ -13,258 +14,358 @@ import {
 } from '@bufbuild/protobuf';
 import { fromText } from '@bufbuild/protobuf/txtpb';
 import * as wkt from '@bufbuild/protobuf/wkt';
+import { invariant } from '../../../../base/invariant';
+import { errorMessage } from '../../../../base/system-error';
 import { SchemaError } from '../format';
-import { plainNumber, quote, unquote } from './literals';
+import { escapeToAscii, normalizeNumber, unquote } from './literals';
 import type { Names } from './names';
-import { keyOf, nested, normalizeOptions } from './normalize';
+import { normalizeOptions } from './normalize';
 import { printValue } from './print';
 import {
   type Block,
-  childrenOf,
   type Field,
   type File,
+  findOption,
+  getSignature,
+  listChildren,
+  listGroups,
+  MAP_KEY_NUMBER,
+  MAP_VALUE_NUMBER,
   MAX_FIELD_NUMBER,
   MAX_INT32,
+  nestValue,
   type Option,
-  optionOf,
+  PSEUDO_OPTIONS,
+  type Range,
 } from './tree';
 
 const { FieldDescriptorProto_Label: Label, FieldDescriptorProto_Type: Type } = wkt;
-/** What Confluent's registry calls the file of the schema itself. */
-export const OWN_PATH = 'default';
 
-/** The file at `OWN_PATH` and all that it needs. Throws a SchemaError. */
-export function registryOf(names: Names): FileRegistry {
+/** What Confluent's registry calls the file of the schema itself. */
+export const MAIN_FILE_PATH = 'default';
+
+/** What both files and messages can declare. */
+interface Definitions {
+  readonly messages: wkt.DescriptorProto[];
+  readonly enums: wkt.EnumDescriptorProto[];
+  readonly extensions: wkt.FieldDescriptorProto[];
+}
+
+interface TypeReference {
+  readonly type: wkt.FieldDescriptorProto_Type;
+  /** A scalar type has no name. */
+  readonly typeName?: string;
+}
+
+/**
+ * Links the descriptors of the main file and of all files that it needs. Throws a SchemaError if
+ * they are not valid.
+ */
+export function buildRegistry(names: Names): FileRegistry {
   const files: wkt.FileDescriptorProto[] = [];
-  const seen = new Set<string>();
-  function add(path: string): void {
-    if (seen.has(path)) return;
-    seen.add(path);
-    const proto = descriptorOf(path, names);
-    proto.dependency.forEach(add);
-    files.push(proto);
-  }
-  add(OWN_PATH);
+  const visitedPaths = new Set<string>();
+  const addAfterDependencies = (path: string): void => {
+    if (visitedPaths.has(path)) return;
+    visitedPaths.add(path);
+    const file = buildDescriptor(path, names);
+    file.dependency.forEach(addAfterDependencies);
+    files.push(file);
+  };
+  addAfterDependencies(MAIN_FILE_PATH);
+
   try {
     return createFileRegistry(create(wkt.FileDescriptorSetSchema, { file: files }));
   } catch (error) {
-    throw new SchemaError(`The schema has no valid descriptor: ${(error as Error).message}.`);
+    throw new SchemaError(`The schema has no valid descriptor: ${errorMessage(error)}.`);
   }
 }
 
-const camelCase = (name: string): string =>
-  name.replace(/_+(.?)/g, (_, letter: string) => letter.toUpperCase());
-const entryNameOf = ({ name }: Field): string => `${camelCase(`_${name}`)}Entry`;
-const membersOf = (message: Block): Field[] =>
-  [message, ...childrenOf(message, 'oneof')].flatMap(({ fields }) => fields);
-
 /**
- * Without `registry`, the result is for `registryOf`, and all fields have a JSON name. With it, the
- * result is for clients, and has the custom options.
+ * Builds the descriptor of a file in `names`, or throws a SchemaError if the file is not valid.
+ *
+ * Encoding custom options needs a registry, which is itself made of descriptors. So without
+ * `registry`, the result is meant for `buildRegistry`: it lacks custom options, and each field has
+ * a JSON name. With `registry`, it is meant for clients.
  */
-export function descriptorOf(
+export function buildDescriptor(
   path: string,
   names: Names,
   registry?: FileRegistry,
 ): wkt.FileDescriptorProto {
-  const file = names.file(path) as File;
-  const isProto3 = file.syntax === 'proto3';
-  const usedPaths = new Set<string>();
+  const file = names.findFile(path);
+  invariant(file !== undefined, 'descriptors are built only for known files');
+  return new DescriptorBuilder(file, names, registry).build(path);
+}
 
-  function optionsOf<Desc extends DescMessage>(
-    schema: Desc,
-    user: Block,
-    all: readonly Option[] = user.options,
-  ) {
-    let options: MessageShape<Desc> | undefined;
-    const wanted = all.filter(({ path: [name] }) =>
-      name.startsWith('(') ? registry : name !== 'default' && name !== 'json_name',
-    );
-    for (const option of normalizeOptions(wanted, user, names)) {
-      const [first, ...rest] = option.path.map((name) => keyOf(name, user, names));
-      const value = option.value === '-nan' ? 'nan' : option.value;
-      const text = `${first}: ${printValue(nested(rest, value))}`;
-      try {
-        const bytes = toBinary(schema, fromText(schema, text, { registry }));
-        options = mergeFromBinary(schema, options ?? create(schema), bytes);
-      } catch {
-        // The text may have options that are unknown or do not fit. A descriptor cannot hold them.
-      }
-    }
-    return options;
-  }
+class DescriptorBuilder {
+  /** The import paths of the files whose types the descriptor has used so far. */
+  readonly #usedPaths = new Set<string>();
 
-  function typeOf(user: Block, name: string) {
-    const { name: typeName, definition } = names.type(user, name);
-    if (definition === undefined) return { type: Type[name.toUpperCase() as keyof typeof Type] };
-    usedPaths.add(definition.path);
-    return { typeName, type: definition.block.kind === 'enum' ? Type.ENUM : Type.MESSAGE };
-  }
+  constructor(
+    private readonly file: File,
+    private readonly names: Names,
+    private readonly registry: FileRegistry | undefined,
+  ) {}
 
-  function fieldOf(user: Block, field: Field): wkt.FieldDescriptorProto {
-    const { name, number, label } = field;
-    const proto = create(wkt.FieldDescriptorProtoSchema, {
-      name,
-      number,
-      label: Label[(label || 'optional').toUpperCase() as keyof typeof Label],
-      ...typeOf(user, field.type),
-      options: optionsOf(wkt.FieldOptionsSchema, user, field.options),
+  build(path: string): wkt.FileDescriptorProto {
+    const { file } = this;
+    const { messages, enums, extensions } = this.#buildDefinitions(file);
+    const proto = create(wkt.FileDescriptorProtoSchema, {
+      name: path,
+      messageType: messages,
+      enumType: enums,
+      extension: extensions,
+      service: listChildren(file, 'service').map((service) => this.#buildService(service)),
+      options: this.#buildOptions(wkt.FileOptionsSchema, file),
     });
-    if (field.group !== undefined) proto.type = Type.GROUP;
-    if (field.keyType !== undefined) {
-      const typeName = `${user.scope}.${entryNameOf(field)}`;
-      Object.assign(proto, { label: Label.REPEATED, type: Type.MESSAGE, typeName });
-    }
-    if (isProto3 && label === 'optional') proto.proto3Optional = true;
-    const jsonName = contentOf(field.options, 'json_name', false);
-    if (jsonName !== undefined || !registry) proto.jsonName = jsonName ?? camelCase(name);
-    const fallback = contentOf(field.options, 'default', proto.type === Type.BYTES);
-    if (fallback !== undefined) proto.defaultValue = fallback;
+    if (file.name !== '') proto.package = file.name;
+    if (file.syntax !== '') proto.syntax = file.syntax;
+    this.#addDeclaredImports(proto);
+    this.#addMissingImports(proto);
     return proto;
   }
 
-  function entryOf(user: Block, field: Field): wkt.DescriptorProto {
-    const part = (name: string, number: number, type = field.type) =>
-      fieldOf(user, { label: '', type, name, number, options: [] });
+  /** Leaves out duplicates, and the imports of files that do not exist. */
+  #addDeclaredImports(proto: wkt.FileDescriptorProto): void {
+    const modifiers = new Map(this.file.imports.map(({ path, modifier }) => [path, modifier]));
+    for (const [path, modifier] of modifiers) {
+      if (this.names.findFile(path) === undefined) continue;
+      const index = proto.dependency.length;
+      proto.dependency.push(path);
+      if (modifier === 'public') proto.publicDependency.push(index);
+      if (modifier === 'weak') proto.weakDependency.push(index);
+    }
+  }
+
+  /** The text may use a type without importing its file, but a descriptor may not. */
+  #addMissingImports(proto: wkt.FileDescriptorProto): void {
+    const visiblePaths = new Set(proto.dependency);
+    // The loop also visits the paths that it adds, and so follows chains of public imports.
+    for (const visiblePath of visiblePaths) {
+      for (const { modifier, path } of this.names.findFile(visiblePath)?.imports ?? []) {
+        if (modifier === 'public') visiblePaths.add(path);
+      }
+    }
+    for (const path of this.#usedPaths) {
+      if (path !== proto.name && !visiblePaths.has(path)) proto.dependency.push(path);
+    }
+  }
+
+  #buildDefinitions(block: Block): Definitions {
+    const extendBlocks = listChildren(block, 'extend');
+    const fields = [...listAllFields(block), ...extendBlocks.flatMap((child) => child.fields)];
+    const messageBlocks = [...listChildren(block, 'message'), ...listGroups(fields)];
+    const messages = messageBlocks.map((message) => this.#buildMessage(message));
+    for (const field of fields) {
+      if (field.keyType === undefined) continue;
+      messages.push(this.#buildMapEntry(block, field, field.keyType));
+    }
+    return {
+      messages,
+      enums: listChildren(block, 'enum').map((child) => this.#buildEnum(child)),
+      extensions: extendBlocks.flatMap((child) => this.#buildExtensions(child)),
+    };
+  }
+
+  #buildMessage(message: Block): wkt.DescriptorProto {
+    checkFields(message);
+    const { messages, enums, extensions } = this.#buildDefinitions(message);
+    const proto = create(wkt.DescriptorProtoSchema, {
+      name: message.name,
+      field: message.fields.map((field) => this.#buildField(message, field)),
+      nestedType: messages,
+      enumType: enums,
+      extension: extensions,
+      reservedName: listReservedNames(message),
+      // In a descriptor, the ranges of a message exclude their ends, unlike those of an enum.
+      reservedRange: listReservedRanges(message).map(({ start, end }) => ({ start, end: end + 1 })),
+      extensionRange: this.#buildExtensionRanges(message),
+      options: this.#buildOptions(wkt.MessageOptionsSchema, message),
+    });
+    for (const oneof of listChildren(message, 'oneof')) this.#addOneof(proto, message, oneof);
+    addSyntheticOneofs(proto);
+    return proto;
+  }
+
+  #addOneof(proto: wkt.DescriptorProto, message: Block, oneof: Block): void {
+    if (oneof.fields.length === 0) return;
+    for (const field of oneof.fields) {
+      const fieldProto = this.#buildField(message, field);
+      fieldProto.oneofIndex = proto.oneofDecl.length;
+      proto.field.push(fieldProto);
+    }
+    const options = this.#buildOptions(wkt.OneofOptionsSchema, oneof);
+    proto.oneofDecl.push(create(wkt.OneofDescriptorProtoSchema, { name: oneof.name, options }));
+  }
+
+  #buildExtensionRanges(message: Block): wkt.DescriptorProto_ExtensionRange[] {
+    const isMessageSet = findOption(message.options, 'message_set_wire_format') === 'true';
+    return message.extensions.flatMap((statement) => {
+      const options = this.#buildOptions(
+        wkt.ExtensionRangeOptionsSchema,
+        message,
+        statement.options,
+      );
+      return statement.ranges.map((range) => {
+        const last = range.end ?? range.start;
+        // In a message set, `max` stands for a higher number.
+        const end = isMessageSet && last === MAX_FIELD_NUMBER ? MAX_INT32 : last + 1;
+        return create(wkt.DescriptorProto_ExtensionRangeSchema, {
+          start: range.start,
+          end,
+          options,
+        });
+      });
+    });
+  }
+
+  #buildExtensions(block: Block): wkt.FieldDescriptorProto[] {
+    const extendee = this.#resolveMessageName(block, block.name);
+    const fields = block.fields.map((field) => this.#buildField(block, field));
+    for (const field of fields) field.extendee = extendee;
+    return fields;
+  }
+
+  #buildField(block: Block, field: Field): wkt.FieldDescriptorProto {
+    const proto = create(wkt.FieldDescriptorProtoSchema, {
+      name: field.name,
+      number: field.number,
+      label: toLabel(field),
+      ...this.#resolveType(block, field.type),
+      options: this.#buildOptions(wkt.FieldOptionsSchema, block, field.options),
+    });
+    if (field.group !== undefined) proto.type = Type.GROUP;
+    if (field.keyType !== undefined) {
+      proto.type = Type.MESSAGE;
+      proto.typeName = `${block.scope}.${toMapEntryName(field)}`;
+    }
+    if (this.file.syntax === 'proto3' && field.label === 'optional') proto.proto3Optional = true;
+
+    const jsonName = findOption(field.options, 'json_name');
+    if (typeof jsonName === 'string') proto.jsonName = toDescriptorText(jsonName, Type.STRING);
+    else if (this.registry === undefined) proto.jsonName = toCamelCase(field.name);
+
+    const defaultValue = findOption(field.options, 'default');
+    if (typeof defaultValue === 'string') {
+      proto.defaultValue = toDescriptorText(defaultValue, proto.type);
+    }
+    return proto;
+  }
+
+  #buildMapEntry(block: Block, map: Field, keyType: string): wkt.DescriptorProto {
+    const fields: Field[] = [
+      { label: '', type: keyType, name: 'key', number: MAP_KEY_NUMBER, options: [] },
+      { label: '', type: map.type, name: 'value', number: MAP_VALUE_NUMBER, options: [] },
+    ];
     return create(wkt.DescriptorProtoSchema, {
-      name: entryNameOf(field),
-      field: [part('key', 1, field.keyType), part('value', 2)],
+      name: toMapEntryName(map),
+      field: fields.map((field) => this.#buildField(block, field)),
       options: { mapEntry: true },
     });
   }
 
-  /** What files and messages have in common. */
-  function definitionsOf(block: Block) {
-    const extended = childrenOf(block, 'extend');
-    const fields = [...membersOf(block), ...extended.flatMap(({ fields }) => fields)];
-    const groups = fields.flatMap(({ group }) => group ?? []);
-    return {
-      messages: [
-        ...[...childrenOf(block, 'message'), ...groups].map(messageOf),
-        ...fields.filter(({ keyType }) => keyType).map((field) => entryOf(block, field)),
-      ],
-      enumType: childrenOf(block, 'enum').map(enumOf),
-      extension: extended.flatMap((user) => {
-        const extendee = typeOf(user, user.name).typeName ?? '';
-        return user.fields.map((field) => Object.assign(fieldOf(user, field), { extendee }));
-      }),
-    };
+  #buildEnum(block: Block): wkt.EnumDescriptorProto {
+    if (block.fields.length === 0) throw new SchemaError(`The enum ${block.name} has no values.`);
+    const values = this.file.syntax === 'proto3' ? moveZeroToFront(block.fields) : block.fields;
+    return create(wkt.EnumDescriptorProtoSchema, {
+      name: block.name,
+      value: values.map(({ name, number, options }) => ({
+        name,
+        number,
+        options: this.#buildOptions(wkt.EnumValueOptionsSchema, block, options),
+      })),
+      reservedName: listReservedNames(block),
+      reservedRange: listReservedRanges(block),
+      options: this.#buildOptions(wkt.EnumOptionsSchema, block),
+    });
   }
 
-  function messageOf(block: Block): wkt.DescriptorProto {
-    const taken = checkFields(block);
-    // In such a message, `max` is higher.
-    const isSet = optionOf(block.options, 'message_set_wire_format') === 'true';
-    const { messages, ...definitions } = definitionsOf(block);
-    const proto = create(wkt.DescriptorProtoSchema, {
-      name: block.name,
-      field: block.fields.map((field) => fieldOf(block, field)),
-      nestedType: messages,
-      ...definitions,
-      ...reservedOf(block, 1),
-      extensionRange: block.extensions.flatMap((statement) => {
-        const options = optionsOf(wkt.ExtensionRangeOptionsSchema, block, statement.options);
-        return statement.ranges.map(({ start, end = start }) => {
-          return { start, end: isSet && end === MAX_FIELD_NUMBER ? MAX_INT32 : end + 1, options };
-        });
-      }),
-      options: optionsOf(wkt.MessageOptionsSchema, block),
+  #buildService(service: Block): wkt.ServiceDescriptorProto {
+    return create(wkt.ServiceDescriptorProtoSchema, {
+      name: service.name,
+      method: service.blocks.map((rpc) => this.#buildMethod(rpc)),
+      options: this.#buildOptions(wkt.ServiceOptionsSchema, service),
     });
-    function addOneof(
-      name: string,
-      fields: wkt.FieldDescriptorProto[],
-      options?: wkt.OneofOptions,
-    ) {
-      for (const field of fields) field.oneofIndex = proto.oneofDecl.length;
-      proto.oneofDecl.push(create(wkt.OneofDescriptorProtoSchema, { name, options }));
-      taken.add(name);
-    }
-    for (const oneof of childrenOf(block, 'oneof').filter(({ fields }) => fields.length > 0)) {
-      const fields = oneof.fields.map((field) => fieldOf(block, field));
-      addOneof(oneof.name, fields, optionsOf(wkt.OneofOptionsSchema, oneof));
-      for (const field of fields) proto.field.push(field);
-    }
-    for (const field of proto.field.filter(({ proto3Optional }) => proto3Optional)) {
-      let name = field.name.replace(/^_?/, '_');
-      while (taken.has(name)) name = `X${name}`;
-      addOneof(name, [field]);
-    }
+  }
+
+  #buildMethod(rpc: Block): wkt.MethodDescriptorProto {
+    const { request, response } = getSignature(rpc);
+    const proto = create(wkt.MethodDescriptorProtoSchema, {
+      name: rpc.name,
+      inputType: this.#resolveMessageName(rpc, request.type),
+      outputType: this.#resolveMessageName(rpc, response.type),
+      options: this.#buildOptions(wkt.MethodOptionsSchema, rpc),
+    });
+    // An explicit `false` would be serialized, so these stay unset otherwise.
+    if (request.label === 'stream') proto.clientStreaming = true;
+    if (response.label === 'stream') proto.serverStreaming = true;
     return proto;
   }
 
-  function enumOf(block: Block): wkt.EnumDescriptorProto {
-    if (block.fields.length === 0) throw new SchemaError(`The enum ${block.name} has no values.`);
-    // Normalizing moves negative values before the default.
-    const rank = ({ number }: Field) => Number(isProto3 && number !== 0);
-    const fields = [...block.fields].sort((a, b) => rank(a) - rank(b));
-    return create(wkt.EnumDescriptorProtoSchema, {
-      name: block.name,
-      value: fields.map(({ name, number, options }) => ({
-        name,
-        number,
-        options: optionsOf(wkt.EnumValueOptionsSchema, block, options),
-      })),
-      ...reservedOf(block, 0),
-      options: optionsOf(wkt.EnumOptionsSchema, block),
-    });
+  /** Builds a message such as `FieldOptions`. Returns undefined if it would have no option. */
+  #buildOptions<Schema extends DescMessage>(
+    schema: Schema,
+    block: Block,
+    options: readonly Option[] = block.options,
+  ): MessageShape<Schema> | undefined {
+    const encodableOptions = options.filter((option) => this.#canEncode(option));
+    let message: MessageShape<Schema> | undefined;
+    for (const option of normalizeOptions(encodableOptions, block, this.names)) {
+      const text = this.#toTextFormat(option, block);
+      try {
+        const bytes = toBinary(schema, fromText(schema, text, { registry: this.registry }));
+        message = mergeFromBinary(schema, message ?? create(schema), bytes);
+      } catch {
+        // The text may have options that are unknown or do not fit. A descriptor cannot hold them.
+      }
+    }
+    return message;
   }
 
-  function methodOf(rpc: Block) {
-    const [request, response] = rpc.fields as [Field, Field];
-    return {
-      name: rpc.name,
-      inputType: typeOf(rpc, request.type).typeName ?? '',
-      outputType: typeOf(rpc, response.type).typeName ?? '',
-      ...(request.label === 'stream' && { clientStreaming: true }),
-      ...(response.label === 'stream' && { serverStreaming: true }),
-      options: optionsOf(wkt.MethodOptionsSchema, rpc),
-    };
+  #canEncode({ path: [name] }: Option): boolean {
+    const isCustom = name.startsWith('(');
+    return isCustom ? this.registry !== undefined : !PSEUDO_OPTIONS.includes(name);
   }
 
-  const { messages, ...definitions } = definitionsOf(file);
-  const service = file.blocks
-    .filter(({ kind }) => kind === 'service')
-    .map((block) => ({
-      name: block.name,
-      method: block.blocks.map(methodOf),
-      options: optionsOf(wkt.ServiceOptionsSchema, block),
-    }));
-  usedPaths.delete(path);
-  return create(wkt.FileDescriptorProtoSchema, {
-    name: path,
-    ...(file.name && { package: file.name }),
-    ...(file.syntax && { syntax: file.syntax }),
-    ...dependenciesOf(file, names, usedPaths),
-    messageType: messages,
-    ...definitions,
-    service,
-    options: optionsOf(wkt.FileOptionsSchema, file),
-  });
+  #toTextFormat(option: Option, block: Block): string {
+    const [key, ...innerKeys] = option.path.map((name) => this.names.toTextFormatKey(block, name));
+    // The sign of NaN has no meaning.
+    const value = option.value === '-nan' ? 'nan' : option.value;
+    return `${key}: ${printValue(nestValue(innerKeys, value))}`;
+  }
+
+  /** The parser also accepts a scalar type where a message belongs. That gives an empty name. */
+  #resolveMessageName(block: Block, name: string): string {
+    return this.#resolveType(block, name).typeName ?? '';
+  }
+
+  #resolveType(block: Block, name: string): TypeReference {
+    const { name: typeName, definition } = this.names.resolveType(block, name);
+    // Only scalar types lack a definition, and `Type` has all their names in upper case.
+    if (definition === undefined) return { type: Type[name.toUpperCase() as keyof typeof Type] };
+    this.#usedPaths.add(definition.importPath);
+    return { typeName, type: definition.block.kind === 'enum' ? Type.ENUM : Type.MESSAGE };
+  }
 }
 
-/** Leaves out the imports that do not exist, and adds those that the text omits. */
-function dependenciesOf(file: File, names: Names, usedPaths: ReadonlySet<string>) {
-  const known = file.imports.filter(({ path }) => names.file(path) !== undefined);
-  const imports = [...new Map(known.map(({ path, modifier }) => [path, modifier]))];
-  const paths = imports.map(([path]) => path);
-  const visible = new Set(paths);
-  for (const path of visible) {
-    const publicImports = names.file(path)?.imports.filter(({ modifier }) => modifier === 'public');
-    for (const item of publicImports ?? []) visible.add(item.path);
+/** Like protoc, gives each optional field of proto3 a oneof of its own with an unused name. */
+function addSyntheticOneofs(message: wkt.DescriptorProto): void {
+  const usedNames = new Set([...message.field, ...message.oneofDecl].map(({ name }) => name));
+  for (const field of message.field) {
+    if (!field.proto3Optional) continue;
+    let name = field.name.startsWith('_') ? field.name : `_${field.name}`;
+    while (usedNames.has(name)) name = `X${name}`;
+    usedNames.add(name);
+    field.oneofIndex = message.oneofDecl.length;
+    message.oneofDecl.push(create(wkt.OneofDescriptorProtoSchema, { name }));
   }
-  const indexesOf = (wanted: string) =>
-    imports.flatMap(([, modifier], index) => (modifier === wanted ? index : []));
-  return {
-    dependency: [...paths, ...[...usedPaths].filter((path) => !visible.has(path))],
-    publicDependency: indexesOf('public'),
-    weakDependency: indexesOf('weak'),
-  };
 }
 
-/** The text may break these rules, but then records have no clear meaning. Returns the names. */
-function checkFields(message: Block): Set<string> {
-  const [names, numbers] = [new Set<string>(), new Set<number>()];
-  for (const { name, number } of membersOf(message)) {
+/** The registry accepts a text that breaks these rules, but its records have no clear meaning. */
+function checkFields(message: Block): void {
+  const names = new Set<string>();
+  const numbers = new Set<number>();
+  for (const { name, number } of listAllFields(message)) {
     if (names.has(name) || numbers.has(number) || number < 1 || number > MAX_FIELD_NUMBER) {
       throw new SchemaError(
         `The field ${message.name}.${name} needs a name of its own, and a number of its own from ` +
@@ -274,24 +375,47 @@ function checkFields(message: Block): Set<string> {
     names.add(name);
     numbers.add(number);
   }
-  return names;
 }
 
-/** The range of a message excludes its end, and that of an enum includes it. */
-function reservedOf(block: Block, behind: number) {
-  const items = block.reserved.flat();
-  return {
-    reservedName: items.flatMap((item) => (typeof item === 'string' ? `${unquote(item)}` : [])),
-    reservedRange: items.flatMap((item) =>
-      typeof item === 'string' ? [] : { start: item.start, end: (item.end ?? item.start) + behind },
-    ),
-  };
+/** An enum of proto3 must start with zero, but normalizing moves negative values before it. */
+function moveZeroToFront(values: readonly Field[]): Field[] {
+  const zeros = values.filter(({ number }) => number === 0);
+  return zeros.concat(values.filter(({ number }) => number !== 0));
 }
 
-/** A descriptor has strings as they are, and bytes with escapes. */
-function contentOf(options: readonly Option[], name: string, isBytes: boolean): string | undefined {
-  const value = optionOf(options, name);
-  if (typeof value !== 'string') return undefined;
-  if (!value.startsWith('"')) return plainNumber(value);
-  return isBytes ? quote(unquote(value), true).slice(1, -1) : unquote(value).toString();
+/** Returns the fields of the message, including those of its oneofs. */
+function listAllFields(message: Block): Field[] {
+  return [message, ...listChildren(message, 'oneof')].flatMap((block) => block.fields);
+}
+
+function listReservedNames(block: Block): string[] {
+  const literals = block.reserved.flat().filter((item) => typeof item === 'string');
+  return literals.map((literal) => unquote(literal).toString());
+}
+
+function listReservedRanges(block: Block): Required<Range>[] {
+  const ranges = block.reserved.flat().filter((item) => typeof item !== 'string');
+  return ranges.map(({ start, end }) => ({ start, end: end ?? start }));
+}
+
+function toLabel(field: Field): wkt.FieldDescriptorProto_Label {
+  if (field.label === 'repeated' || field.keyType !== undefined) return Label.REPEATED;
+  return field.label === 'required' ? Label.REQUIRED : Label.OPTIONAL;
+}
+
+/** A descriptor has strings as they are, bytes with escapes, and numbers in decimal. */
+function toDescriptorText(literal: string, type: wkt.FieldDescriptorProto_Type): string {
+  if (!literal.startsWith('"')) return normalizeNumber(literal);
+  const bytes = unquote(literal);
+  return type === Type.BYTES ? escapeToAscii(bytes) : bytes.toString();
+}
+
+/** Returns `UnitPricesEntry` for the map `unit_prices`. */
+function toMapEntryName(map: Field): string {
+  const pascalCaseName = toCamelCase(`_${map.name}`);
+  return `${pascalCaseName}Entry`;
+}
+
+function toCamelCase(name: string): string {
+  return name.replace(/_+(.?)/g, (_match, letter: string) => letter.toUpperCase());
 }

@@ -1,88 +1,148 @@
 /**
- * A .proto file as it is written. A descriptor cannot take its place, because the stored text keeps
- * relative names and the order of options, and because it may have options that nobody defines.
+ * The syntax tree of a .proto file, which the registry prints and compares. A descriptor cannot
+ * take its place, because the stored text keeps relative names, the order of options, and options
+ * that no file defines.
  */
+import { invariant } from '../../../../base/invariant';
 
-/** A literal as it is printed (`"a"`, `1`, `SPEED`), a list, or a message. */
-export type Value = string | Value[] | Map<string, Value>;
+export const MAX_FIELD_NUMBER = 2 ** 29 - 1;
+export const MAX_INT32 = 2 ** 31 - 1;
+/** Matches the names of Protobuf's scalar types. */
+export const SCALAR_TYPE = /^(double|float|bool|string|bytes|([su]?int|s?fixed)(32|64))$/;
+/** A map is a list of entries, each of which is a message with these two field numbers. */
+export const MAP_KEY_NUMBER = 1;
+export const MAP_VALUE_NUMBER = 2;
+/** These are written like options, but a descriptor has them as attributes of the field. */
+export const PSEUDO_OPTIONS = ['default', 'json_name'];
 
-export interface Option {
-  /** `(a.b).c` is `['(a.b)', 'c']`. `default` and `json_name` count as options. */
-  readonly path: readonly [string, ...string[]];
-  readonly value: Value;
+export interface File extends Block {
+  /** `proto2` or `proto3`. It is empty if the file does not say, which means proto2. */
+  syntax: string;
+  readonly imports: Import[];
+  /** Why Confluent's registry would reject the file, although ottla can read it. */
+  confluentError?: string | undefined;
 }
 
-/** Also a value of an enum, whose type is empty, and the request or response of an rpc. */
+export interface Import {
+  readonly modifier: '' | 'public' | 'weak';
+  readonly path: string;
+}
+
+export type BlockKind = 'file' | 'message' | 'enum' | 'oneof' | 'extend' | 'service' | 'rpc';
+
+/** A file, or a declaration that can have a body in braces. */
+export interface Block {
+  readonly kind: BlockKind;
+  /** A file has its package here, and an `extend` has the message that it extends. */
+  name: string;
+  /** Where the search for a name starts, like `.shop.Order`. For a type, this is its full name. */
+  scope: string;
+  readonly options: Option[];
+  readonly fields: Field[];
+  readonly blocks: Block[];
+  /** One list for each `reserved` statement. */
+  readonly reserved: Reservation[][];
+  readonly extensions: ExtensionsStatement[];
+}
+
+/** A field of a message, a value of an enum, or the request or response of an rpc. */
 export interface Field {
-  /** `optional`, `required`, `repeated`, `stream` or empty. */
-  readonly label: string;
-  /** For a map, this is the type of its values. */
+  readonly label: '' | 'optional' | 'required' | 'repeated' | 'stream';
+  /** For a map, this is the type of its values. It is empty for a value of an enum. */
   readonly type: string;
+  /** Only a map has a key type. */
   readonly keyType?: string | undefined;
   readonly name: string;
   readonly number: number;
   readonly options: readonly Option[];
+  /** If the field is a group of proto2, this is the message that it declares. */
   readonly group?: Block | undefined;
 }
 
-/** Includes its end. A single number has none. */
+/** A range of numbers that includes its end. A single number has no `end`. */
 export interface Range {
   readonly start: number;
   readonly end?: number;
 }
 
-export interface Block {
-  readonly kind: 'file' | 'message' | 'enum' | 'oneof' | 'extend' | 'service' | 'rpc';
-  /** For a file, this is its package. */
-  name: string;
-  /** Where the search for a name starts, like `.p.M`. For a type, this is its full name. */
-  scope: string;
-  readonly options: Option[];
-  readonly fields: Field[];
-  readonly blocks: Block[];
-  /** One list for each statement. Names have their quotes. */
-  readonly reserved: (Range | string)[][];
-  readonly extensions: { readonly ranges: Range[]; readonly options: readonly Option[] }[];
+/** Reserved numbers, or a reserved name with its quotes. */
+export type Reservation = Range | string;
+
+export interface ExtensionsStatement {
+  readonly ranges: Range[];
+  readonly options: readonly Option[];
 }
 
-export interface File extends Block {
-  /** Empty if the file does not name it, which means proto2. */
-  syntax: string;
-  /** The modifier is `public`, `weak` or empty. */
-  readonly imports: { readonly modifier: string; readonly path: string }[];
-  /** Why Confluent's registry would reject the file, although ottla can read it. */
-  confluentError?: string | undefined;
+export interface Option {
+  /** The parts of the name. For example, `(a.b).c` is `['(a.b)', 'c']`. */
+  readonly path: readonly [string, ...string[]];
+  readonly value: OptionValue;
 }
 
-export const MAX_FIELD_NUMBER = 2 ** 29 - 1;
-export const MAX_INT32 = 2 ** 31 - 1;
-export const SCALAR = /^(double|float|bool|string|bytes|([su]?int|s?fixed)(32|64))$/;
+/** A literal as it is printed (`"a"`, `1`, `SPEED`), a list, or a message. */
+export type OptionValue = string | OptionValue[] | MessageValue;
+export type MessageValue = Map<string, OptionValue>;
 
-/** What `max` stands for in a range. */
-export const maxOf = ({ kind }: Block): number => (kind === 'enum' ? MAX_INT32 : MAX_FIELD_NUMBER);
+/** Returns the number that `max` stands for in a range of this block. */
+export function getMaxNumber(block: Block): number {
+  return block.kind === 'enum' ? MAX_INT32 : MAX_FIELD_NUMBER;
+}
 
-export const childrenOf = (block: Block, kind: Block['kind']): Block[] =>
-  block.blocks.filter((child) => child.kind === kind);
+/** Returns the blocks of one kind that are directly inside `block`. Groups do not count. */
+export function listChildren(block: Block, kind: BlockKind): Block[] {
+  return block.blocks.filter((child) => child.kind === kind);
+}
 
-/** The blocks directly inside this one, with those of its groups. */
-export const innerBlocks = (block: Block): Block[] =>
-  block.blocks.concat(block.fields.flatMap(({ group }) => group ?? []));
+/** Returns all blocks that are directly inside `block`, including its groups. */
+export function listInnerBlocks(block: Block): Block[] {
+  return block.blocks.concat(listGroups(block.fields));
+}
 
-export const optionOf = (options: readonly Option[], name: string): Value | undefined =>
-  options.filter(({ path }) => path[0] === name).at(-1)?.value;
+/** Returns the messages that the groups among these fields declare. */
+export function listGroups(fields: readonly Field[]): Block[] {
+  return fields.map((field) => field.group).filter((group) => group !== undefined);
+}
 
-/** A descriptor has such a message for each map, and the text that is made of it keeps them. */
-export const isMapEntry = (block: Block): boolean =>
-  optionOf(block.options, 'map_entry') === 'true';
+/** Returns the two fields of a block of the kind `rpc`. */
+export function getSignature(rpc: Block): { request: Field; response: Field } {
+  const [request, response] = rpc.fields;
+  invariant(request && response, 'an rpc has a request and a response');
+  return { request, response };
+}
 
-/** A key that is set again becomes a list. */
-export function addValue(message: Map<string, Value>, key: string, value: Value): void {
-  const earlier = message.get(key);
-  if (earlier === undefined) return void message.set(key, value);
-  const list = Array.isArray(earlier) ? earlier : [earlier];
-  for (const item of [value].flat()) list.push(item);
+/** Returns the value of an option. If it is set several times, the last value counts. */
+export function findOption(options: readonly Option[], name: string): OptionValue | undefined {
+  return options.filter(({ path }) => path[0] === name).at(-1)?.value;
+}
+
+/** Whether this is the message that a descriptor has for a map. Its text keeps such messages. */
+export function isMapEntry(block: Block): boolean {
+  return findOption(block.options, 'map_entry') === 'true';
+}
+
+/** Whether the value is a message, as opposed to a literal or a list. */
+export function isMessageValue(value: OptionValue | undefined): value is MessageValue {
+  return typeof value === 'object' && !Array.isArray(value);
+}
+
+/** Returns a list as it is, and wraps any other value in one. */
+export function toList(value: OptionValue): OptionValue[] {
+  return Array.isArray(value) ? value : [value];
+}
+
+/** Sets a key of the message. A key that is set again gets a list of all its values. */
+export function addValue(message: MessageValue, key: string, value: OptionValue): void {
+  const earlierValue = message.get(key);
+  if (earlierValue === undefined) {
+    message.set(key, value);
+    return;
+  }
+  const list = toList(earlierValue);
+  for (const item of toList(value)) list.push(item);
   message.set(key, list);
 }
 
-export const isMessage = (value: Value | undefined): value is Map<string, Value> =>
-  typeof value === 'object' && !Array.isArray(value);
+/** Wraps the value in one message for each key: the keys `a` and `b` give `{ a: { b: value } }`. */
+export function nestValue(keys: readonly string[], value: OptionValue): OptionValue {
+  return keys.reduceRight((innerValue, key) => new Map([[key, innerValue]]), value);
+}

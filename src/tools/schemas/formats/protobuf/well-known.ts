@@ -1,137 +1,201 @@
 /**
- * The messages that have a short form in JSON: those of Protobuf's JSON mapping, and Confluent's
- * decimal. `Any` is in `data.ts`, because it holds another message.
+ * The messages that have a short form in JSON, such as a string for a timestamp. They are those of
+ * Protobuf's JSON mapping (https://protobuf.dev/programming-guides/json/), and Confluent's decimal.
+ * The encoder and the decoder convert `Any` themselves, because it holds another message.
  */
+import type { DescMessage, FileRegistry } from '@bufbuild/protobuf';
 import { protoCamelCase, protoSnakeCase } from '@bufbuild/protobuf/reflect';
 import type { LogicalKind } from '../../../../base/value-types';
 import { bytesOfDecimal, decimalOf, digitsOf, formatDecimalBytes, unscaledOf } from '../decimal';
 import { type Json, JsonNumber, type JsonObject } from '../json';
 import { bytesAsJson, bytesOfJson, isoTime, timeOfJson } from '../values';
 
-export interface ShortForm {
-  /** Without it, the form is that of the only field. */
+/** A schema can redefine a well-known type, so a short form cannot rely on its usual fields. */
+interface ShortForm {
+  /** Tells searches what the short form means. A wrapper has the kind of its only field instead. */
   readonly kind?: LogicalKind | 'string' | 'any';
-  readonly expected: string;
-  /** Undefined if the fields have no short form. They are then shown as they are. */
+  /** Names the valid values in an error message. */
+  readonly description: string;
+  /** Returns the short form of decoded fields, or undefined if it cannot express them. */
   shorten(fields: JsonObject): Json | undefined;
-  /** Undefined if the value is not a short form. */
-  expand(value: Json): Record<string, Json> | undefined;
+  /** Returns the fields for a short form, or undefined if the value is none. */
+  expand(json: Json): Record<string, Json> | undefined;
 }
 
+export const ANY_TYPE_NAME = 'google.protobuf.Any';
+export const NULL_TYPE_NAME = 'google.protobuf.NullValue';
+export const VALUE_TYPE_NAME = 'google.protobuf.Value';
+
+const NANOS_DIGITS = 9;
+const NANOS_PER_SECOND = 1e9;
 /** A timestamp is in the years 1 to 9999. */
-const MIN_SECONDS = -62_135_596_800;
-const MAX_SECONDS = 253_402_300_799;
-const DURATION = /^(-?)(\d{1,12})(?:\.(\d{1,9}))?s$/;
+const MIN_TIMESTAMP_SECONDS = -62_135_596_800;
+const MAX_TIMESTAMP_SECONDS = 253_402_300_799;
+const DURATION_TEXT = /^(?<sign>-?)(?<seconds>\d{1,12})(?:\.(?<fraction>\d{1,9}))?s$/;
+/** This is the most that `DURATION_TEXT` can read back. */
+const MAX_DURATION_SECONDS = 999_999_999_999;
+const FIELD_PATH = /^[\w.]+$/;
 
-const asNumber = (value: number | bigint): JsonNumber => new JsonNumber(String(value));
-const numberIn = (fields: JsonObject, name: string): number => {
-  const value = fields.get(name);
-  return value instanceof JsonNumber ? Number(value.text) : Number.NaN;
-};
-/** The mapping requires 0, 3, 6 or 9 digits. */
-const fractionOf = (nanos: number): string =>
-  `.${String(nanos).padStart(9, '0')}`.replace(/\.?(000)+$/, '');
-const isInRange = (seconds: number): boolean => seconds >= MIN_SECONDS && seconds <= MAX_SECONDS;
-
-const timestamp: ShortForm = {
+const TIMESTAMP: ShortForm = {
   kind: 'timestamp',
-  expected: 'a time such as "2026-12-27T10:00:00Z"',
+  description: 'a time such as "2026-12-27T10:00:00Z"',
   shorten(fields) {
-    const [seconds, nanos] = [numberIn(fields, 'seconds'), numberIn(fields, 'nanos')];
-    const isValid = isInRange(seconds) && nanos >= 0 && nanos < 1e9;
-    return isValid ? `${isoTime(seconds)}${fractionOf(nanos)}Z` : undefined;
+    const seconds = getNumber(fields, 'seconds');
+    const nanos = getNumber(fields, 'nanos');
+    if (seconds === undefined || nanos === undefined) return undefined;
+    if (!isInTimestampRange(seconds) || nanos < 0 || nanos >= NANOS_PER_SECOND) return undefined;
+    return `${isoTime(seconds)}${formatFraction(nanos)}Z`;
   },
-  expand(value) {
-    const time = timeOfJson(value);
+  expand(json) {
+    const time = timeOfJson(json);
     if (time === undefined || time.zone === '') return undefined;
-    const nanos = unscaledOf(time.fraction, 9);
-    if (nanos === undefined || !isInRange(time.seconds)) return undefined;
-    return { seconds: asNumber(time.seconds), nanos: asNumber(nanos) };
+    const nanos = unscaledOf(time.fraction, NANOS_DIGITS);
+    if (nanos === undefined || !isInTimestampRange(time.seconds)) return undefined;
+    return { seconds: toJsonNumber(time.seconds), nanos: toJsonNumber(nanos) };
   },
 };
 
-const duration: ShortForm = {
+const DURATION: ShortForm = {
   kind: 'duration',
-  expected: 'a duration such as "1.5s"',
+  description: 'a duration such as "1.5s"',
   shorten(fields) {
-    const [seconds, nanos] = [numberIn(fields, 'seconds'), numberIn(fields, 'nanos')];
-    const isValid = Math.abs(seconds) < 1e12 && Math.abs(nanos) < 1e9 && seconds * nanos >= 0;
+    const seconds = getNumber(fields, 'seconds');
+    const nanos = getNumber(fields, 'nanos');
+    if (seconds === undefined || nanos === undefined) return undefined;
+    const isInRange =
+      Math.abs(seconds) <= MAX_DURATION_SECONDS && Math.abs(nanos) < NANOS_PER_SECOND;
+    const hasMixedSigns = seconds * nanos < 0;
+    if (!isInRange || hasMixedSigns) return undefined;
+
     const sign = seconds < 0 || nanos < 0 ? '-' : '';
-    return isValid ? `${sign}${Math.abs(seconds)}${fractionOf(Math.abs(nanos))}s` : undefined;
+    return `${sign}${Math.abs(seconds)}${formatFraction(Math.abs(nanos))}s`;
   },
-  expand(value) {
-    const [, sign, seconds, fraction = ''] =
-      (typeof value === 'string' && DURATION.exec(value)) || [];
-    if (seconds === undefined) return undefined;
-    return { seconds: `${sign}${seconds}`, nanos: `${sign}${fraction.padEnd(9, '0')}` };
+  expand(json) {
+    const parts = typeof json === 'string' ? DURATION_TEXT.exec(json)?.groups : undefined;
+    if (parts === undefined) return undefined;
+    const { sign, seconds, fraction = '' } = parts;
+    return { seconds: `${sign}${seconds}`, nanos: `${sign}${fraction.padEnd(NANOS_DIGITS, '0')}` };
   },
 };
 
-const fieldMask: ShortForm = {
+const FIELD_MASK: ShortForm = {
   kind: 'string',
-  expected: 'paths such as "user.displayName,photo"',
+  description: 'paths such as "user.displayName,photo"',
   shorten(fields) {
-    const paths = [fields.get('paths')].flat().map(String);
-    const isExact = (path: string) =>
-      /^[\w.]+$/.test(path) && protoSnakeCase(protoCamelCase(path)) === path;
-    return paths.every(isExact) ? paths.map(protoCamelCase).join() : undefined;
+    const value = fields.get('paths');
+    const paths = Array.isArray(value) ? value.map(String) : [String(value)];
+    return paths.every(isReversiblePath) ? paths.map(protoCamelCase).join(',') : undefined;
   },
-  expand: (value) =>
-    typeof value === 'string'
-      ? { paths: value.match(/[^,]+/g)?.map(protoSnakeCase) ?? [] }
-      : undefined,
+  expand(json) {
+    if (typeof json !== 'string') return undefined;
+    const paths = json.split(',').filter((path) => path !== '');
+    return { paths: paths.map(protoSnakeCase) };
+  },
 };
 
-/** `value` is the unscaled number in two's complement. */
-const decimal: ShortForm = {
+/** Its field `value` is the unscaled number in two's complement, where no bytes mean zero. */
+const DECIMAL: ShortForm = {
   kind: 'decimal',
-  expected: 'a decimal number such as "12.50"',
+  description: 'a decimal number such as "12.50"',
   shorten(fields) {
     const bytes = bytesOfJson(fields.get('value') ?? null);
-    const scale = numberIn(fields, 'scale');
-    if (bytes === undefined || Number.isNaN(scale)) return undefined;
+    const scale = getNumber(fields, 'scale');
+    if (bytes === undefined || scale === undefined) return undefined;
     return formatDecimalBytes(bytes.length === 0 ? Buffer.of(0) : bytes, scale);
   },
-  expand(value) {
-    const number = decimalOf(value);
-    if (number === undefined) return undefined;
-    const { unscaled, scale } = number;
+  expand(json) {
+    const decimal = decimalOf(json);
+    if (decimal === undefined) return undefined;
     return {
-      value: bytesAsJson(bytesOfDecimal(unscaled)),
-      precision: asNumber(digitsOf(unscaled).length),
-      scale: asNumber(scale),
+      value: bytesAsJson(bytesOfDecimal(decimal.unscaled)),
+      precision: toJsonNumber(digitsOf(decimal.unscaled).length),
+      scale: toJsonNumber(decimal.scale),
     };
   },
 };
 
-const anyValue: ShortForm = {
+/** Its fields form a oneof, with one field for each kind of JSON value. */
+const VALUE: ShortForm = {
   kind: 'any',
-  expected: 'any value',
-  shorten: (fields) => [...fields.values()][0] ?? null,
-  expand(value) {
-    if (value === null) return { null_value: null };
-    if (value instanceof JsonNumber) return { number_value: value };
-    if (typeof value === 'string') return { string_value: value };
-    if (typeof value === 'boolean') return { bool_value: value };
-    return Array.isArray(value) ? { list_value: value } : { struct_value: value };
+  description: 'any value',
+  shorten(fields) {
+    const [value] = fields.values();
+    return value ?? null;
+  },
+  expand(json) {
+    if (json === null) return { null_value: null };
+    if (json instanceof JsonNumber) return { number_value: json };
+    if (typeof json === 'string') return { string_value: json };
+    if (typeof json === 'boolean') return { bool_value: json };
+    return Array.isArray(json) ? { list_value: json } : { struct_value: json };
   },
 };
 
-const onlyField = (name: string): ShortForm => ({
-  expected: `a value for its field ${name}`,
-  shorten: (fields) => fields.get(name),
-  expand: (value) => ({ [name]: value }),
-});
+const SCALAR_WRAPPER = createWrapperForm('value');
 
-const WRAPPERS = 'Double Float Int64 UInt64 Int32 UInt32 Bool String Bytes'.split(' ');
-
+/** The short forms by the full names of their messages. */
 export const SHORT_FORMS: ReadonlyMap<string, ShortForm> = new Map([
-  ['google.protobuf.Timestamp', timestamp],
-  ['google.protobuf.Duration', duration],
-  ['google.protobuf.FieldMask', fieldMask],
-  ['google.protobuf.Value', anyValue],
-  ['google.protobuf.Struct', onlyField('fields')],
-  ['google.protobuf.ListValue', onlyField('values')],
-  ...WRAPPERS.map((name) => [`google.protobuf.${name}Value`, onlyField('value')] as const),
-  ['confluent.type.Decimal', decimal],
+  ['google.protobuf.Timestamp', TIMESTAMP],
+  ['google.protobuf.Duration', DURATION],
+  ['google.protobuf.FieldMask', FIELD_MASK],
+  [VALUE_TYPE_NAME, VALUE],
+  ['google.protobuf.Struct', createWrapperForm('fields')],
+  ['google.protobuf.ListValue', createWrapperForm('values')],
+  ['google.protobuf.DoubleValue', SCALAR_WRAPPER],
+  ['google.protobuf.FloatValue', SCALAR_WRAPPER],
+  ['google.protobuf.Int64Value', SCALAR_WRAPPER],
+  ['google.protobuf.UInt64Value', SCALAR_WRAPPER],
+  ['google.protobuf.Int32Value', SCALAR_WRAPPER],
+  ['google.protobuf.UInt32Value', SCALAR_WRAPPER],
+  ['google.protobuf.BoolValue', SCALAR_WRAPPER],
+  ['google.protobuf.StringValue', SCALAR_WRAPPER],
+  ['google.protobuf.BytesValue', SCALAR_WRAPPER],
+  ['confluent.type.Decimal', DECIMAL],
 ]);
+
+/**
+ * Whether an `Any` has this message under the key `value`, instead of its fields beside `@type`.
+ */
+export function isBoxedInAny({ typeName }: DescMessage): boolean {
+  return typeName === ANY_TYPE_NAME || SHORT_FORMS.has(typeName);
+}
+
+/** Returns the message for a type URL like `type.googleapis.com/shop.Order`, if it is known. */
+export function findMessageByUrl(registry: FileRegistry, url: Json): DescMessage | undefined {
+  if (typeof url !== 'string') return undefined;
+  return registry.getMessage(url.slice(url.lastIndexOf('/') + 1));
+}
+
+/** The short form of a wrapper is the value of its only field. */
+function createWrapperForm(fieldName: string): ShortForm {
+  return {
+    description: `a value for its field ${fieldName}`,
+    shorten: (fields) => fields.get(fieldName),
+    expand: (json) => ({ [fieldName]: json }),
+  };
+}
+
+/** Drops trailing zeros in groups of three, because the mapping requires 0, 3, 6 or 9 digits. */
+function formatFraction(nanos: number): string {
+  if (nanos === 0) return '';
+  const digits = String(nanos).padStart(NANOS_DIGITS, '0');
+  return `.${digits.replace(/(000)+$/, '')}`;
+}
+
+function isInTimestampRange(seconds: number): boolean {
+  return seconds >= MIN_TIMESTAMP_SECONDS && seconds <= MAX_TIMESTAMP_SECONDS;
+}
+
+/** Whether the encoder would get the same path back from the short form of a field mask. */
+function isReversiblePath(path: string): boolean {
+  return FIELD_PATH.test(path) && protoSnakeCase(protoCamelCase(path)) === path;
+}
+
+function getNumber(fields: JsonObject, name: string): number | undefined {
+  const value = fields.get(name);
+  return value instanceof JsonNumber ? Number(value.text) : undefined;
+}
+
+function toJsonNumber(value: number | bigint): JsonNumber {
+  return new JsonNumber(String(value));
+}
