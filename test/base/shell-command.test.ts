@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { shellCommand } from '../../src/base/shell-command';
-import { command } from '../../src/tools/explain/sentence';
+import { formatCommand } from '../../src/tools/explain/sentence';
 import { skipOnWindows } from '../support/skip';
 
 const testWithShell = skipOnWindows('Windows has no POSIX shell').test;
@@ -21,5 +21,5 @@ testWithShell('no word starts a command in sh, which may not know all kinds of q
 });
 
 test('the command in an explanation has no character that a terminal would act on', () => {
-  expect(command('transactions', 'abort', ...WITH_CONTROLS).name).not.toMatch(/\p{C}/u);
+  expect(formatCommand('transactions', 'abort', ...WITH_CONTROLS).name).not.toMatch(/\p{C}/u);
 });

@@ -119,7 +119,7 @@ const explain: AdminCommand<{ group: string; follow?: boolean }> = {
     const { state = null, members = [], lastRebalance = null } = found ?? {};
     await print(
       { ...withoutParts(explanation), names, state, members: members.length, lastRebalance },
-      ...formatLines(explanation, true),
+      ...formatLines(explanation, { includeFacts: true }),
       found === undefined ? '' : (lastRebalanceOf(found) ?? NO_LAST_REBALANCE),
     );
     if (follow !== true) return;

@@ -1,150 +1,247 @@
-/** Groups that have no members, or do not exist. */
+/** The checks for a group that has no members, or does not exist. */
 import { isTypo } from '../../base/closest';
+import { invariant } from '../../base/invariant';
 import { listGroupsUnsorted } from '../admin/groups';
 import type { Trace } from '../observer/reports/consumer-traces';
-import {
-  asHints,
-  failuresWithoutGroup,
-  isRetrying,
-  latestAttempts,
-  unreachable,
-} from './client-errors';
-import { isOpen } from './connections';
+import { explainInjectedFault, explainUnreachableAddress, isAwaitingTopic } from './client-errors';
+import { explainClientsWithoutGroup, formatHints } from './clients-without-group';
+import { getLastSeenAgoMs, isOpen, isRecent } from './connections';
 import type { Facts } from './facts';
-import { describeAge, describeRecord, firstUncommittedFetch, recordAges } from './records';
-import * as fmt from './sentence';
-import { type Finding, msg, newFinding, type Phrase } from './sentence';
+import type { Cause, Finding } from './finding';
+import { explainMissingAccess } from './missing-access';
+import {
+  describeRecord,
+  describeRecordAge,
+  fetchRecordAgesMs,
+  findUncommittedFetch,
+} from './records';
+import {
+  formatAgo,
+  formatClient,
+  formatCode,
+  formatDetail,
+  formatGroup,
+  formatList,
+  formatPartition,
+  joinSentences,
+  msg,
+  type Phrase,
+} from './sentence';
 
-const describeEmpty = ({ description: { group, state } }: Facts): Phrase =>
-  state === 'Dead'
-    ? msg`There is no group ${fmt.code(group)}`
-    : msg`The group ${fmt.group(group)} has no members`;
+/** Reports a client that fetches, and that uses the group id without joining. */
+export function checkManualAssignment(facts: Facts): Finding | undefined {
+  const consumer = facts.connections.findManualConsumer(facts.description.group);
+  if (consumer === undefined) return undefined;
 
-/** A client that fetches, and uses the group id without joining. */
-export function manualAssignment(facts: Facts): Finding | undefined {
-  const { own, fetched = [] } = facts.connections.manualConsumer(facts.description.group) ?? {};
-  if (own === undefined) return undefined;
-  const read = fmt.listOf(
-    fetched,
-    (at) => msg`${fmt.partition(at)} at offset ${at.fetch?.offset ?? 'unknown'}`,
-  );
-  const parts = msg`${describeEmpty(facts)}. The client ${fmt.client(own.clientId)} uses this group
-    id without joining, as a consumer with ${fmt.code('assign()')} does. It fetches ${read}, and
-    gets no records from other partitions.`;
-  return newFinding('self-assigned', false, parts);
+  const client = formatClient(consumer.coordinatorTrace.clientId);
+  const positions = formatList(consumer.fetchedPartitions, (partition) => {
+    invariant(partition.fetch !== null, 'a fetched partition has a fetch position');
+    return msg`${formatPartition(partition)} at offset ${partition.fetch.offset}`;
+  });
+  const parts = msg`${describeEmptyGroup(facts)}. The client ${client} uses this group id without
+    joining, as a consumer with ${formatCode('assign()')} does. It fetches ${positions}, and gets no
+    records from other partitions.`;
+  return { cause: 'self-assigned', isProblem: false, parts };
 }
 
-/** Clients accept any partition in `assign()`, and then wait for it without an error. */
-export function missingPartition({ connections, description }: Facts): Finding | undefined {
-  for (const trace of connections.all) {
-    const { namedGroup, missingPartition: missing, clientId } = trace;
-    if (namedGroup !== description.group || missing === null || !isOpen(trace)) continue;
-    const parts = msg`The client ${fmt.client(clientId)} requested its offset in
-      ${fmt.partition(missing)}, which does not exist: partitions are numbered from 0, so correct
-      the number in ${fmt.code('assign()')}, or add partitions.`;
-    return newFinding('missing-topic', true, parts);
+/** Reports a partition in `assign()` that does not exist. Clients wait for it without an error. */
+export function checkMissingPartition({ connections, description }: Facts): Finding | undefined {
+  for (const { namedGroup, missingPartition, clientId } of connections.traces.filter(isOpen)) {
+    if (namedGroup !== description.group || missingPartition === null) continue;
+    const parts = msg`The client ${formatClient(clientId)} requested its offset in
+      ${formatPartition(missingPartition)}, which does not exist: partitions are numbered from 0, so
+      correct the number in ${formatCode('assign()')}, or add partitions.`;
+    return { cause: 'missing-topic', isProblem: true, parts };
   }
   return undefined;
 }
 
-/** The fallback if no client of the group was rejected. */
-export async function noMembers(facts: Facts): Promise<Finding> {
-  const { client, description, commits, connections } = facts;
-  const { group } = description;
-  const exists = description.state !== 'Dead';
-  const [state, cause] = [describeEmpty(facts), exists ? 'no-members' : 'no-group'] as const;
-  const attempts = latestAttempts(facts);
-  const allowed = attempts.find(({ isAllowedNow }) => isAllowedNow);
-  if (allowed !== undefined) {
-    const who = msg`the client ${fmt.client(allowed.clientId)}`;
-    return newFinding(
-      cause,
-      true,
-      msg`${state}, but the ACLs now allow ${who} to join: restart
-      it.`,
-    );
+/** Reports an ACL, a topic, a fault or an address that keeps the group's clients from joining. */
+export async function checkJoinFailures(facts: Facts): Promise<Finding | undefined> {
+  for (const attempt of listLatestAttempts(facts)) {
+    const finding = await explainFailedAttempt(facts, attempt);
+    if (finding !== undefined) return finding;
   }
-  const hasJoined = attempts.some(({ memberId }) => memberId !== null);
-  const isWaiting = (trace: Trace) => isOpen(trace) || !exists;
-  const waiting =
-    hasJoined || (commits?.isByMember === false && commits.lastAgoMs !== null)
-      ? undefined
-      : attempts.find(isWaiting);
-  if (waiting !== undefined) {
-    // A tool, and a consumer that is about to use `assign()`, look the same.
-    const parts = msg`${state}. The client ${fmt.client(waiting.clientId)} looked up its
-      coordinator, but has not joined: if it is a consumer, check that it subscribes to a name or
-      pattern that matches a topic, and that it polls.`;
-    return newFinding(cause, false, parts);
+  return explainUnreachableAddress(facts, ({ group }) => group === facts.description.group);
+}
+
+/**
+ * Lists the group's newest connection and those that were open at the same time. Earlier ones do
+ * not count, because somebody may have corrected the client since.
+ */
+function listLatestAttempts({ connections, description }: Facts): Trace[] {
+  const traces = connections.listGroupTraces(description.group).filter(isRecent);
+  const newestAgeMs = Math.min(...traces.map(({ ageMs }) => ageMs));
+  return traces.filter((trace) => getLastSeenAgoMs(trace) <= newestAgeMs);
+}
+
+/** Looks for a failure on the connection, and then on concurrent ones of the same client. */
+async function explainFailedAttempt(facts: Facts, attempt: Trace): Promise<Finding | undefined> {
+  const { client, connections, description } = facts;
+  const clientTraces = connections
+    .listClientTraces(attempt)
+    .filter(({ group }) => group === null || group === description.group)
+    .filter((trace) => getLastSeenAgoMs(trace) <= attempt.ageMs);
+
+  function isRelevantTopic(topic: string, { denials }: Trace): boolean {
+    const { partitions } = attempt;
+    if (partitions.length > 0) return partitions.some((partition) => partition.topic === topic);
+    // A consumer that has no partitions yet can only have failed to look up a topic.
+    return denials.every(({ operation }) => operation === 'describe');
   }
-  const meant = exists
-    ? undefined
-    : (await listGroupsUnsorted(client)).find((other) => isTypo(group, other.group));
-  if (meant !== undefined) {
-    const remedy = 'check the group id here and in the consumer';
-    return newFinding(
-      cause,
-      true,
-      msg`${state}, but there is ${fmt.group(meant.group)}:
-      ${remedy}.`,
-    );
-  }
-  // A client that fails before it looks up its coordinator has never named its group.
-  const failed = attempts.length > 0 ? [] : await failuresWithoutGroup(facts, 'all');
-  // The listener is misconfigured: no client from that host has ever connected.
-  const advertisedAddresses = facts.advertisedAddresses.filter(
-    (to) => to.group === null && isRetrying(to),
+
+  return (
+    (await explainMissingAccess(client, [attempt])) ??
+    (await explainMissingAccess(client, clientTraces, isRelevantTopic)) ??
+    explainInjectedFault(clientTraces)
   );
-  const badAddress =
-    failed.length === 0 ? undefined : unreachable({ ...facts, advertisedAddresses });
-  // KafkaJS looks up its topics before its group, and gives up if that fails.
-  const denied = failed.find(({ cause }) => cause === 'missing-topic' || cause === 'missing-acl');
-  const first = exists ? undefined : (denied ?? badAddress);
-  if (first !== undefined) {
-    const link = 'and a client that may or may not be its consumer failed before it named a group';
-    return { ...first, parts: msg`${state}, ${link}. ${first.parts}` };
-  }
-  const lastActivity =
-    commits?.lastAgoMs != null && !commits.isByMember
-      ? msg` Its offsets were set by the client ${fmt.client(commits.lastClientId)}.`
-      : describeLastDeparture(facts);
-  const unknown = connections.whyIncomplete
-    ? ` (whether one was rejected is unknown: ${connections.whyIncomplete})`
-    : '';
-  const parts = msg`${state}: start a consumer with this group id, or check the address, login and
-    log of the one that should be running${unknown}.${lastActivity}${asHints(failed)}`;
-  return newFinding(cause, !exists, parts);
 }
 
-function describeLastDeparture(facts: Facts): Phrase {
-  const [last] = facts.departures;
-  if (last === undefined) return [];
-  const late =
-    last.isOpen && last.pollIntervalMs !== null && last.detail === null
-      ? msg`, but is still connected, which happens if it unsubscribes or does not poll within its
-        ${fmt.code('max.poll.interval.ms')} of ${last.pollIntervalMs}`
-      : '';
-  return msg` The client ${fmt.client(last.clientId)} left the group
-    ${fmt.ago(last.lastAgoMs)}${fmt.quoted(last.detail)}${late}.`;
-}
+/**
+ * Reports a record that the last member received, but did not commit. Records that arrived after
+ * its last Fetch do not count, because a scheduled job gets them next time.
+ */
+export async function checkLeftWithoutCommit(facts: Facts): Promise<Finding | undefined> {
+  if (isGroupMissing(facts)) return undefined;
+  const uncommittedFetch = await findUncommittedFetch(facts);
+  if (uncommittedFetch === undefined) return undefined;
+  const { partition, offset, trace, fetch } = uncommittedFetch;
 
-/** Records that arrived after the last Fetch do not count: a scheduled job gets them next time. */
-export async function leftWithoutCommit(facts: Facts): Promise<Finding | undefined> {
-  const { commits, description } = facts;
-  const found = description.state === 'Dead' ? undefined : await firstUncommittedFetch(facts);
-  if (found === undefined) return undefined;
-  const { at, offset, trace, fetch } = found;
   // A Fetch that is still waiting when its member leaves can return a record that nobody reads.
   const leftAgoMs = (facts.departures[0]?.lastAgoMs ?? 0) - facts.sinceConnectionsMs;
-  const outlivedMember = fetch.idleMs < leftAgoMs && leftAgoMs <= fetch.firstAgoMs;
-  if (outlivedMember && fetch.offset === offset && fetch.repeated === null) return undefined;
+  const hasOutlivedMember = fetch.idleMs < leftAgoMs && leftAgoMs <= fetch.firstAgoMs;
+  if (hasOutlivedMember && fetch.offset === offset && fetch.repeated === null) return undefined;
+
   // A tool may have rewound the group to records that the member had committed.
-  if (commits?.lastAgoMs != null && !commits.isByMember && commits.lastAgoMs <= fetch.idleMs)
-    return undefined;
-  const ages = await recordAges(facts, [at], () => offset);
-  const parts = msg`${describeEmpty(facts)}, and the last one left without committing
-    ${await describeRecord(facts, at, offset)}: look in the log of the client
-    ${fmt.client(trace.clientId)}, which last fetched ${fmt.ago(fetch.idleMs)}.
-    ${describeAge(ages.get(at))}${describeLastDeparture(facts)}`;
-  return newFinding('no-members', true, parts);
+  const externalCommit = findExternalCommit(facts);
+  if (externalCommit !== undefined && externalCommit.agoMs <= fetch.idleMs) return undefined;
+
+  const agesMs = await fetchRecordAgesMs(facts, [partition], () => offset);
+  const record = await describeRecord(facts, partition, offset);
+  const parts = joinSentences(
+    msg`${describeEmptyGroup(facts)}, and the last one left without committing ${record}: look in
+      the log of the client ${formatClient(trace.clientId)}, which last fetched
+      ${formatAgo(fetch.idleMs)}.`,
+    describeRecordAge(agesMs.get(partition)),
+    describeLastDeparture(facts),
+  );
+  return { cause: 'no-members', isProblem: true, parts };
+}
+
+/** Says as much as is known about a group in which no other check has found a problem. */
+export async function explainMissingMembers(facts: Facts): Promise<Finding> {
+  const attempts = listLatestAttempts(facts);
+  const finding =
+    checkNewlyAllowedClient(facts, attempts) ??
+    checkClientThatNeverJoined(facts, attempts) ??
+    (await checkMistypedGroup(facts));
+  if (finding !== undefined) return finding;
+  if (attempts.length > 0) return adviseToStartConsumer(facts, []);
+
+  // A client that fails before it looks up its coordinator has never named its group.
+  const clientFindings = await explainClientsWithoutGroup(facts, { includeBrokerLookups: true });
+  return checkEarlyFailure(facts, clientFindings) ?? adviseToStartConsumer(facts, clientFindings);
+}
+
+function checkNewlyAllowedClient(facts: Facts, attempts: readonly Trace[]): Finding | undefined {
+  const attempt = attempts.find(({ isAllowedNow }) => isAllowedNow);
+  if (attempt === undefined) return undefined;
+
+  const parts = msg`${describeEmptyGroup(facts)}, but the ACLs now allow the client
+    ${formatClient(attempt.clientId)} to join: restart it.`;
+  return { cause: getCause(facts), isProblem: true, parts };
+}
+
+function checkClientThatNeverJoined(facts: Facts, attempts: readonly Trace[]): Finding | undefined {
+  const hasJoined = attempts.some(({ memberId }) => memberId !== null);
+  if (hasJoined || findExternalCommit(facts) !== undefined) return undefined;
+  const attempt = isGroupMissing(facts) ? attempts[0] : attempts.find(isOpen);
+  if (attempt === undefined) return undefined;
+
+  const parts = msg`${describeEmptyGroup(facts)}. The client ${formatClient(attempt.clientId)}
+    looked up its coordinator, but has not joined: if it is a consumer, check that it subscribes to
+    a name or pattern that matches a topic, and that it polls.`;
+  // A tool, and a consumer that is about to use `assign()`, look the same.
+  return { cause: getCause(facts), isProblem: false, parts };
+}
+
+async function checkMistypedGroup(facts: Facts): Promise<Finding | undefined> {
+  if (!isGroupMissing(facts)) return undefined;
+  const groups = await listGroupsUnsorted(facts.client);
+  const similarGroup = groups.find(({ group }) => isTypo(facts.description.group, group));
+  if (similarGroup === undefined) return undefined;
+
+  const parts = msg`${describeEmptyGroup(facts)}, but there is ${formatGroup(similarGroup.group)}:
+    check the group id here and in the consumer.`;
+  return { cause: 'no-group', isProblem: true, parts };
+}
+
+/** Reports a client without a group whose failure would explain why the group does not exist. */
+function checkEarlyFailure(facts: Facts, clientFindings: readonly Finding[]): Finding | undefined {
+  if (!isGroupMissing(facts) || clientFindings.length === 0) return undefined;
+
+  // KafkaJS looks up its topics before its group, and gives up if that fails.
+  const finding =
+    clientFindings.find(({ cause }) => cause === 'missing-topic' || cause === 'missing-acl') ??
+    explainUnreachableAddress(
+      facts,
+      (address) => address.group === null && isAwaitingTopic(address),
+    );
+  if (finding === undefined) return undefined;
+
+  const parts = msg`${describeEmptyGroup(facts)}, and a client that may or may not be its consumer
+    failed before it named a group. ${finding.parts}`;
+  return { ...finding, parts };
+}
+
+function adviseToStartConsumer(facts: Facts, clientFindings: readonly Finding[]): Finding {
+  const { whyIncomplete } = facts.connections;
+  const caveat = whyIncomplete ? ` (whether one was rejected is unknown: ${whyIncomplete})` : '';
+  const externalCommit = findExternalCommit(facts);
+  const lastActivity = externalCommit
+    ? msg`Its offsets were set by the client ${formatClient(externalCommit.clientId)}.`
+    : describeLastDeparture(facts);
+
+  const parts = joinSentences(
+    msg`${describeEmptyGroup(facts)}: start a consumer with this group id, or check the address,
+      login and log of the one that should be running${caveat}.`,
+    lastActivity,
+    formatHints(clientFindings),
+  );
+  return { cause: getCause(facts), isProblem: isGroupMissing(facts), parts };
+}
+
+function describeLastDeparture({ departures }: Facts): Phrase | undefined {
+  const [departure] = departures;
+  if (departure === undefined) return undefined;
+
+  const { pollIntervalMs, detail } = departure;
+  const client = formatClient(departure.clientId);
+  const time = formatAgo(departure.lastAgoMs);
+  if (departure.isOpen && pollIntervalMs !== null && detail === null) {
+    return msg`The client ${client} left the group ${time}, but is still connected, which happens if
+      it unsubscribes or does not poll within its ${formatCode('max.poll.interval.ms')} of
+      ${pollIntervalMs}.`;
+  }
+  return msg`The client ${client} left the group ${time}${formatDetail(detail)}.`;
+}
+
+/** Returns the group's last commit if it came from a client that was no member, such as a tool. */
+function findExternalCommit({ commits }: Facts): { clientId: string; agoMs: number } | undefined {
+  if (commits === null || commits.lastAgoMs === null || commits.isByMember) return undefined;
+  return { clientId: commits.lastClientId, agoMs: commits.lastAgoMs };
+}
+
+function isGroupMissing({ description }: Facts): boolean {
+  return description.state === 'Dead';
+}
+
+function getCause(facts: Facts): Cause {
+  return isGroupMissing(facts) ? 'no-group' : 'no-members';
+}
+
+function describeEmptyGroup(facts: Facts): Phrase {
+  const { group } = facts.description;
+  if (isGroupMissing(facts)) return msg`There is no group ${formatCode(group)}`;
+  return msg`The group ${formatGroup(group)} has no members`;
 }

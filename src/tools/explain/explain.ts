@@ -1,23 +1,24 @@
 /**
- * Why does this consumer get nothing? The console, `ottla groups explain` and the timeouts of the
- * test helpers all get their diagnosis here. A check names a cause only if the facts prove it.
+ * Answers "Why does this consumer get nothing?" for the console, `ottla groups explain` and the
+ * timeouts of the test helpers. It collects the facts about a group, runs the checks on them, and
+ * renders their findings. A check names a cause only if the facts prove it.
  */
 import { OFFSETS_TOPIC } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { CONSUMER_PROTOCOL_TYPE } from '../../protocol/consumer-protocol';
-import { Errors } from '../../protocol/errors';
+import { ApiError, Errors } from '../../protocol/errors';
 import { type ClusterClient, isRequestError, orError } from '../admin/cluster-client';
 import { findGroup, type GroupDescription, listGroupsUnsorted } from '../admin/groups';
-import * as errors from './client-errors';
-import { leftWithoutCommit, manualAssignment, missingPartition, noMembers } from './empty-groups';
-import { collectClientFacts, collectFacts, type Facts, isOutdated } from './facts';
-import * as members from './members';
-import { describeState, observations } from './observations';
-import * as positions from './positions';
-import * as producers from './producers';
-import * as progress from './progress';
-import * as fmt from './sentence';
-import { type Finding, msg, newFinding } from './sentence';
+import { runChecks } from './checks';
+import { listGroupsWithFailures } from './client-errors';
+import { collectClientFacts } from './client-facts';
+import { explainClientsWithoutGroup } from './clients-without-group';
+import { collectFacts, hasGroupChanged } from './facts';
+import type { Finding } from './finding';
+import { describeIdleGroup } from './idle-groups';
+import { listObservations } from './observations';
+import { explainRejectedBatches } from './producers';
+import { formatCode, formatGroup, formatTopic, msg, render } from './sentence';
 
 interface Diagnosis extends Omit<Finding, 'parts'> {
   /** The evidence and the remedy, as one line without control characters. */
@@ -39,238 +40,172 @@ export interface Explanation extends PlainExplanation, Finding {
   readonly others: readonly (Diagnosis & Finding)[];
 }
 
-export const withoutParts = ({ parts, others, ...rest }: Explanation): PlainExplanation => ({
-  ...rest,
-  others: others.map(({ parts: _, ...other }) => other),
-});
-
-/** For a terminal. The facts are left out if a problem is proven, unless `hasFacts`. */
-export const formatLines = (main: PlainExplanation, hasFacts = !main.isProblem): string[] => [
-  ...[main, ...main.others].map(({ sentence }) => sentence),
-  ...(hasFacts ? main.facts.map((fact) => `  ${fact}`) : []),
-];
+interface ClusterExplanation {
+  readonly explanations: Explanation[];
+  /** How many groups were left out, because there are too many or a request has failed. */
+  readonly unchecked: number;
+}
 
 /** How many groups, and how many clients without one, `explainAll` checks. */
 const MAX_GROUPS = 50;
 const MAX_CLIENTS = 5;
-/** A group whose members change all the time still needs an explanation. */
+/** Retries are limited, because a group whose members keep changing still needs an explanation. */
 const MAX_RETRIES = 3;
 
 /** The members of other protocols, such as Connect, have assignments that only they can read. */
 const EXPLAINED_PROTOCOLS = [CONSUMER_PROTOCOL_TYPE, 'share', 'streams'];
-
-const shareGroups = (): typeof import('./share-groups') => require('./share-groups');
-const streamsGroups = (): typeof import('./streams-groups') => require('./streams-groups');
-
-type Check<Known = Facts> = (facts: Known) => Finding | undefined | Promise<Finding | undefined>;
-
-/**
- * In a chain, a later check can be a symptom of an earlier one. So it has only one result: its
- * first problem, or else its first finding.
- */
-const chain =
-  <Known>(...checks: Check<Known>[]): Check<Known> =>
-  async (facts) => {
-    let firstFinding: Finding | undefined;
-    for (const check of checks) {
-      const finding = await check(facts);
-      if (finding?.isProblem) return finding;
-      firstFinding ??= finding;
-    }
-    return firstFinding;
-  };
-
-const checkTopology: Check = (facts) =>
-  facts.description.type === 'streams' ? streamsGroups().explainTopology(facts) : undefined;
-
-const POSITION_CHECKS = chain(
-  positions.outOfRange,
-  positions.throttled,
-  positions.openTransaction,
-  positions.startsAtLatest,
-  positions.waitsForMinBytes,
-  progress.repeats,
-  members.unassigned,
-  positions.onlyAbortedRecords,
-);
-
-/** Positions are meaningful only while the assignment is stable. */
-const checkPositions: Check = async (facts) => {
-  const { type, state } = facts.description;
-  if (state !== 'Stable' || facts.error !== undefined) return undefined;
-  if (type !== 'share') return POSITION_CHECKS(facts);
-  return chain(...shareGroups().CHECKS)(await shareGroups().collectShareFacts(facts));
-};
-
-const checkBacklog: Check = (facts) =>
-  facts.description.type === 'share' ? shareGroups().shareBacklog(facts) : progress.backlog(facts);
-
-/** `no-members` already names the record, and a fault could delay the Fetch for its key. */
-const replacesBacklog = ({ cause, isProblem }: Finding): boolean =>
-  isProblem && (cause === 'no-members' || cause === 'injected-fault');
-
-/** Several of these checks can have a finding at once. The most important comes first. */
-const WITH_MEMBERS = [
-  members.duplicateInstanceId,
-  chain(members.differentSubscriptions, members.idleMembers),
-  chain(
-    checkTopology,
-    members.rejectedMember,
-    members.fault,
-    members.offlinePartition,
-    members.pollInterval,
-    members.sessionTimeout,
-    members.failedRequests,
-    members.disconnectedMember,
-    members.rebalance,
-    members.noSubscription,
-    checkPositions,
-  ),
-  producers.notReplicated,
-  chain(...producers.CHECKS),
-];
-const WITHOUT_MEMBERS = [
-  chain(
-    errors.explainJoinFailures,
-    members.duplicateInstanceId,
-    members.pollInterval,
-    members.sessionTimeout,
-    members.failedRequests,
-    checkTopology,
-    progress.repeats,
-    leftWithoutCommit,
-    missingPartition,
-    noMembers,
-  ),
-];
-/** Such a consumer may seek and commit as it likes, so its progress proves nothing. */
-const MANUAL_POSITION_CHECKS = chain(
-  positions.outOfRange,
-  positions.throttled,
-  positions.openTransaction,
-  positions.startsAtLatest,
-  positions.onlyAbortedRecords,
-);
-const MANUAL_ASSIGNMENT: Check[] = [
-  members.offlinePartition,
-  missingPartition,
-  (facts) => MANUAL_POSITION_CHECKS({ ...facts, all: facts.all.filter(({ read }) => read) }),
-  producers.notReplicated,
-  chain(...producers.CHECKS),
-];
 
 /**
  * Explains a group, even one that does not exist. It changes nothing in the cluster. Rejects with a
  * ChannelError or an ApiError if a broker does not respond, or rejects the request to describe the
  * group.
  */
-export const explainGroup = (client: ClusterClient, group: string): Promise<Explanation> =>
-  explainWithRetries(client, group, MAX_RETRIES);
+export function explainGroup(client: ClusterClient, group: string): Promise<Explanation> {
+  return explainWithRetries(client, group, MAX_RETRIES);
+}
 
+/** Starts over if it finds a problem in a group that changed while its facts were collected. */
 async function explainWithRetries(
   client: ClusterClient,
   group: string,
-  retries: number,
+  retriesLeft: number,
 ): Promise<Explanation> {
-  const description = (await orError(() => findGroup(client, group))) ?? missingGroup(group);
-  if (isRequestError(description)) {
-    const isOffline =
-      'code' in description && description.code === Errors.COORDINATOR_NOT_AVAILABLE;
-    if (!isOffline) throw description;
-    const parts = msg`The group ${fmt.group(group)} has no coordinator: start the brokers that host
-      its partition of ${fmt.topic(OFFSETS_TOPIC)}.`;
-    return explanation(group, newFinding('no-coordinator', true, parts));
+  const description = (await orError(() => findGroup(client, group))) ?? createDeadGroup(group);
+  if (description instanceof ApiError && description.code === Errors.COORDINATOR_NOT_AVAILABLE) {
+    return explainMissingCoordinator(group);
   }
+  if (isRequestError(description)) throw description;
+
   const hasMembers = description.members.length > 0;
   if (hasMembers && !EXPLAINED_PROTOCOLS.includes(description.protocol)) {
-    const parts = msg`The group ${fmt.group(group)} uses the protocol
-      ${fmt.code(description.protocol)}, and only consumer groups can be checked: see the logs of
-      its members.`;
-    return explanation(group, newFinding('unknown', false, parts));
+    return explainOtherProtocol(description);
   }
+
   const facts = await collectFacts(client, description);
-  const manual = hasMembers ? undefined : manualAssignment(facts);
-  const findings: Finding[] = [];
-  for (const check of hasMembers ? WITH_MEMBERS : manual ? MANUAL_ASSIGNMENT : WITHOUT_MEMBERS) {
-    const finding = await check(facts);
-    if (finding !== undefined) findings.push(finding);
+  const [mainFinding, ...otherFindings] = await runChecks(facts);
+  const hasProblem = mainFinding?.isProblem === true;
+  if (hasProblem && retriesLeft > 0) {
+    const hasChanged = await orError(() => hasGroupChanged(facts));
+    if (hasChanged === true) return explainWithRetries(client, group, retriesLeft - 1);
   }
-  if (manual !== undefined && findings.length === 0) findings.push(manual);
-  const backlog = findings.some(replacesBacklog) ? undefined : await checkBacklog(facts);
-  if (backlog !== undefined) findings.push(backlog);
-  const [first, ...others] = findings.sort((a, b) => rank(a) - rank(b));
-  if (first?.isProblem && retries > 0 && (await orError(() => isOutdated(facts))) === true) {
-    return explainWithRetries(client, group, retries - 1);
-  }
-  if (facts.error !== undefined && hasMembers && !first?.isProblem) throw facts.error;
-  const main = first ?? (await describeState(facts));
-  return explanation(group, main, others, observations(facts).map(fmt.render));
+  // Without offsets, the absence of a problem means nothing.
+  if (!hasProblem && hasMembers && facts.offsetsError !== undefined) throw facts.offsetsError;
+
+  return {
+    group,
+    ...addSentence(mainFinding ?? (await describeIdleGroup(facts))),
+    others: otherFindings.map(addSentence),
+    facts: listObservations(facts).map(render),
+  };
 }
 
-/** Members without partitions can be standbys, so every other finding is more important. */
-const rank = ({ isProblem, cause }: Finding): number =>
-  isProblem ? 0 : cause === 'idle-members' ? 2 : 1;
+/** Creates the description of a group that does not exist, which Kafka calls `Dead`. */
+function createDeadGroup(group: string): GroupDescription {
+  return {
+    group,
+    type: 'classic',
+    protocol: '',
+    state: 'Dead',
+    assignor: '',
+    members: [],
+    lastRebalance: null,
+  };
+}
+
+function explainMissingCoordinator(group: string): Explanation {
+  const parts = msg`The group ${formatGroup(group)} has no coordinator: start the brokers that host
+    its partition of ${formatTopic(OFFSETS_TOPIC)}.`;
+  return toExplanation(group, { cause: 'no-coordinator', isProblem: true, parts });
+}
+
+function explainOtherProtocol({ group, protocol }: GroupDescription): Explanation {
+  const parts = msg`The group ${formatGroup(group)} uses the protocol ${formatCode(protocol)}, and
+    only consumer groups can be checked: see the logs of its members.`;
+  return toExplanation(group, { cause: 'unknown', isProblem: false, parts });
+}
 
 /**
  * Explains the groups that have consumers or a problem, and the failing clients without a group.
- * `unchecked` counts the groups beyond the first 50, and those for which `explainGroup` has
- * rejected. `expected` are groups to explain even if they do not exist.
+ * It explains `expectedGroups` even if they do not exist.
  */
-export async function explainAll(client: ClusterClient, expected: readonly string[] = []) {
-  const clients = await collectClientFacts(client, { group: null, topics: [] });
-  const active = (await listGroupsUnsorted(client))
-    .filter(({ protocol, state }) => EXPLAINED_PROTOCOLS.includes(protocol) && state !== 'Empty')
-    .map(({ group }) => group);
-  const wanted = new Set([...expected, ...errors.groupsWithFailures(clients), ...active.sort()]);
-  const groups = [...new Set([...wanted, ...clients.usedGroups])];
-  const checked: Explanation[] = [];
+export async function explainAll(
+  client: ClusterClient,
+  expectedGroups: readonly string[] = [],
+): Promise<ClusterExplanation> {
+  const clientFacts = await collectClientFacts(client, { group: null, topics: [] });
+  const activeGroups = await listActiveGroups(client);
+  const failingGroups = listGroupsWithFailures(clientFacts);
+  const alwaysReported = new Set([...expectedGroups, ...failingGroups, ...activeGroups]);
+  const groups = [...new Set([...alwaysReported, ...clientFacts.usedGroups])];
+
+  const explanations: Explanation[] = [];
+  let checkedCount = 0;
   for (const group of groups.slice(0, MAX_GROUPS)) {
     await nextTurn(client.platform.clock);
-    const explained = await orError(() => explainGroup(client, group));
-    if (!isRequestError(explained)) checked.push(explained);
+    const explanation = await orError(() => explainGroup(client, group));
+    if (isRequestError(explanation)) continue;
+    checkedCount += 1;
+    if (alwaysReported.has(group) || !hasEndedNormally(explanation)) explanations.push(explanation);
   }
-  const unchecked = groups.length - checked.length;
-  const hasEnded = ({ cause, isProblem }: Finding) =>
-    cause === 'no-group' || (cause === 'no-members' && !isProblem);
-  const explanations = checked.filter((main) => wanted.has(main.group ?? '') || !hasEnded(main));
-  const withoutGroup = [
-    ...(await errors.failuresWithoutGroup(clients)),
-    ...producers.rejectedBatches(clients).filter(({ isProblem }) => isProblem),
+
+  const clientFindings = [
+    ...(await explainClientsWithoutGroup(clientFacts)),
+    ...explainRejectedBatches(clientFacts).filter(({ isProblem }) => isProblem),
   ];
-  for (const finding of withoutGroup.slice(0, MAX_CLIENTS)) {
-    // The sentence about a group, or about another connection of the client, may already cover it.
-    const reported = explanations.flatMap((main) => [main, ...main.others]);
-    if (!reported.some((other) => covers(other, finding)))
-      explanations.push(explanation(null, finding));
+  for (const finding of clientFindings.slice(0, MAX_CLIENTS)) {
+    if (!isCovered(finding, explanations)) explanations.push(toExplanation(null, finding));
   }
-  return { explanations, unchecked };
+  return { explanations, unchecked: groups.length - checkedCount };
 }
 
-const namesIn = ({ parts }: Finding): string[] =>
-  parts.flatMap((part) => (typeof part === 'string' || part.kind === 'client' ? [] : part.name));
+async function listActiveGroups(client: ClusterClient): Promise<string[]> {
+  const groups = await listGroupsUnsorted(client);
+  return groups
+    .filter(({ protocol, state }) => EXPLAINED_PROTOCOLS.includes(protocol) && state !== 'Empty')
+    .map(({ group }) => group)
+    .sort();
+}
 
-const covers = (reported: Finding, other: Finding): boolean =>
-  reported.cause === other.cause &&
-  namesIn(other).every((name) => namesIn(reported).includes(name));
+function hasEndedNormally({ cause, isProblem }: Finding): boolean {
+  return cause === 'no-group' || (cause === 'no-members' && !isProblem);
+}
 
-const diagnosis = (finding: Finding): Diagnosis & Finding => ({
-  ...finding,
-  sentence: fmt.render(finding.parts),
-});
+/** Whether a sentence about a group, or about another connection, has the same cause and names. */
+function isCovered(finding: Finding, explanations: readonly Explanation[]): boolean {
+  const names = listNamesExceptClients(finding);
+  return explanations
+    .flatMap((explanation) => [explanation, ...explanation.others])
+    .filter(({ cause }) => cause === finding.cause)
+    .map(listNamesExceptClients)
+    .some((reportedNames) => names.every((name) => reportedNames.includes(name)));
+}
 
-const explanation = (
-  group: string | null,
-  main: Finding,
-  others: readonly Finding[] = [],
-  facts: readonly string[] = [],
-): Explanation => ({ group, ...diagnosis(main), others: others.map(diagnosis), facts });
+function listNamesExceptClients({ parts }: Finding): string[] {
+  return parts
+    .filter((part) => typeof part !== 'string')
+    .filter(({ kind }) => kind !== 'client')
+    .map(({ name }) => name);
+}
 
-const missingGroup = (group: string): GroupDescription => ({
-  group,
-  type: 'classic',
-  protocol: '',
-  state: 'Dead',
-  assignor: '',
-  members: [],
-  lastRebalance: null,
-});
+function toExplanation(group: string | null, finding: Finding): Explanation {
+  return { group, ...addSentence(finding), others: [], facts: [] };
+}
+
+function addSentence(finding: Finding): Diagnosis & Finding {
+  return { ...finding, sentence: render(finding.parts) };
+}
+
+/** Removes the parts of all sentences, which only the console needs. */
+export function withoutParts({ parts, others, ...fields }: Explanation): PlainExplanation {
+  return { ...fields, others: others.map(({ parts: _, ...diagnosis }) => diagnosis) };
+}
+
+/** Formats an explanation for a terminal. By default, a proven problem comes without the facts. */
+export function formatLines(
+  explanation: PlainExplanation,
+  { includeFacts = !explanation.isProblem } = {},
+): string[] {
+  const sentences = [explanation, ...explanation.others].map(({ sentence }) => sentence);
+  if (!includeFacts) return sentences;
+  return [...sentences, ...explanation.facts.map((fact) => `  ${fact}`)];
+}

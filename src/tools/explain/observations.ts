@@ -1,146 +1,173 @@
-/** The observed facts. Every explanation lists them, even if no cause is proven. */
+/**
+ * Puts the facts about a group into sentences, without drawing conclusions. Every explanation lists
+ * them, so that a reader can find a cause that no check proves.
+ */
 import { errorName } from '../../protocol/errors';
-import type { Member } from '../admin/groups';
+import type { GroupDescription, Member } from '../admin/groups';
 import { topicsWithPartitions } from '../admin/partitions';
-import { asHints, failuresWithoutGroup } from './client-errors';
-import type { Facts, PartitionFacts } from './facts';
-import { describeGroup } from './members';
-import { lagOf } from './progress';
-import * as fmt from './sentence';
-import { ago, type Finding, msg, newFinding, type Phrase, pluralize } from './sentence';
+import type { Failure, Writes } from '../observer/reports/evidence';
+import type { Facts } from './facts';
+import { getLag, isEmpty, type PartitionFacts } from './partition-facts';
+import {
+  formatAgo,
+  formatClient,
+  formatCode,
+  formatDetail,
+  formatGroup,
+  formatList,
+  formatPartition,
+  formatTimes,
+  formatTopic,
+  joinSentences,
+  msg,
+  type Phrase,
+  pluralize,
+} from './sentence';
 
-const MAX_LINES = 5;
+const MAX_SENTENCES_PER_LIST = 5;
 
-const CHECKED =
-  'Checked: members, subscriptions, assignments, leaders, replication, transactions and offsets';
-const CHECKED_CLIENTS = ', and the logins, addresses, errors, fetches and commits of clients';
+/** Returns sentences about what was seen, and then about what could and could not be checked. */
+export function listObservations(facts: Facts): Phrase[] {
+  const { description, writes, topics, rejections } = facts;
+  const partitionsByLag = [...facts.partitions].sort((a, b) => getLag(b) - getLag(a));
+  const failures = facts.failures.filter(({ group }) => group !== null || topics.length > 0);
 
-/** One line for each of the first few items. */
-function lines<Item>(items: readonly Item[], noun: string, lineOf: (item: Item) => Phrase) {
-  const rest = items.length - MAX_LINES;
-  const more = rest > 0 ? [msg`Not shown: ${pluralize(rest, `more ${noun}`)}.`] : [];
-  return [...items.slice(0, MAX_LINES).map(lineOf), ...more];
-}
-
-function memberLine({ clientId, host, instanceId, subscribedTopics, assignment }: Member): Phrase {
-  const instance = instanceId === null ? '' : msg` with the instance id ${fmt.code(instanceId)}`;
-  const topics = fmt.listOf(subscribedTopics, fmt.topic);
-  const subscribes = topics.length > 0 ? msg` subscribes to ${topics} and` : '';
-  const has = assignment.length > 0 ? fmt.listOf(topicsWithPartitions(assignment), fmt.code) : '';
-  return msg`The member ${fmt.client(clientId)} at ${host}${instance}${subscribes} has
-    ${has || 'no partitions'}.`;
-}
-
-function partitionLine(at: PartitionFacts): Phrase {
-  const { start, stable, end, committed, read, member, areFetchesKnown } = at;
-  const range = start === end ? `is empty at offset ${end}` : `has offsets ${start} to ${end - 1}`;
-  const open = stable < end ? `, with an open transaction from ${stable}` : '';
-  const commit =
-    committed === undefined ? 'Nothing is committed' : `The group is at offset ${committed}`;
-  const unseen = areFetchesKnown
-    ? ', and its member does not fetch it'
-    : ', and its fetches are unknown';
-  const fetch = read
-    ? `, and its member last fetched ${ago(read.idleMs)}, at ${read.offset}`
-    : member && at.lag === null
-      ? unseen
-      : '';
-  return msg`The ${fmt.partition(at)} ${range}${open}. ${commit}${fetch}.`;
-}
-
-export function observations(facts: Facts): Phrase[] {
-  const { description, connections, commits, writes, timeline, topics } = facts;
-  const { group, type, state, members } = description;
-  const rebalance = timeline?.rebalances.at(-1);
-  const behindFirst = [...facts.all].sort((a, b) => lagOf(b) - lagOf(a));
-  const seen: (Phrase | false | null | undefined)[] = [
-    state !== 'Dead' &&
-      msg`The ${type} group ${fmt.group(group)} is ${state}, with
-        ${pluralize(members.length, 'member')}.`,
-    ...lines(members, 'member', memberLine),
-    timeline &&
-      rebalance &&
-      msg`It has rebalanced ${fmt.times(timeline.total)}, most recently
-        ${ago(connections.nowMs - rebalance.startMs)}${fmt.quoted(rebalance.reason)}.`,
-    ...lines(behindFirst, 'partition', partitionLine),
-    commits?.lastAgoMs != null &&
-      msg`The last commit came ${ago(commits.lastAgoMs)} from the client
-        ${fmt.client(commits.lastClientId)}${commits.isByMember ? '' : ' (not a member)'}.`,
-    ...lines([...writes.values()], 'topic', ({ topic, lastAgoMs, lastClientId }) => {
-      const other = topics.includes(topic) ? '' : ', which the group does not read,';
-      return msg`The topic ${fmt.topic(topic)}${other} got its last record ${ago(lastAgoMs)} from
-        the client ${fmt.client(lastClientId)}.`;
-    }),
-    ...lines(
-      facts.failures.filter((failure) => failure.group !== null || topics.length > 0),
-      'error',
-      ({ clientId, api, code, topic, count, lastAgoMs, hasRecovered }) =>
-        msg`The client ${fmt.client(clientId)} got ${errorName(code)} for
-          ${api}${topic === null ? '' : msg` in ${fmt.topic(topic)}`} ${fmt.times(count)}, most
-          recently ${ago(lastAgoMs)}${hasRecovered ? ', and has succeeded since' : ''}.`,
-    ),
-    ...lines(
-      facts.rejections,
+  const sentences = [
+    describeGroupState(description),
+    ...describeFirstFew(description.members, 'member', describeAssignment),
+    describeRebalances(facts),
+    ...describeFirstFew(partitionsByLag, 'partition', describePartition),
+    describeLastCommit(facts),
+    ...describeFirstFew([...writes.values()], 'topic', (write) => describeWrite(write, topics)),
+    ...describeFirstFew(failures, 'error', describeError),
+    ...describeFirstFew(
+      rejections,
       'rejection',
       ({ host, reason, lastAgoMs }) =>
-        msg`A client at ${host} was rejected ${ago(lastAgoMs)}${fmt.quoted(reason)}.`,
+        msg`A client at ${host} was rejected ${formatAgo(lastAgoMs)}${formatDetail(reason)}.`,
     ),
-    members.length > 0 &&
-      msg`${CHECKED}${connections.whyIncomplete === undefined ? CHECKED_CLIENTS : ''}.`,
-    connections.whyIncomplete !== undefined &&
-      msg`Not checked: client activity, because
-      ${connections.whyIncomplete}.`,
-    ...lines(
-      facts.changelogs,
-      'topic',
-      (topic) =>
-        msg`Not checked: the compacted topic ${fmt.topic(topic)}, which the group neither fetches
-          nor commits.`,
-    ),
-    facts.isPartial && msg`Not checked: some of its topics or partitions.`,
-    facts.error && msg`Not checked: offsets${fmt.quoted(facts.error.message)}.`,
+    describeCompletedChecks(facts),
+    ...describeSkippedChecks(facts),
   ];
-  return seen.filter((line): line is Phrase => Boolean(line));
+  return sentences.filter((sentence) => sentence !== undefined);
 }
 
-/** The state of a group with members, if it has neither a finding nor a backlog. */
-export async function describeState(facts: Facts): Promise<Finding> {
-  const { all, connections, description, writes } = facts;
-  const state = (cause: fmt.Cause, seen: Phrase) => {
-    const gap = connections.whyIncomplete
-      ? ` Client details are unavailable, because ${connections.whyIncomplete}.`
-      : '';
-    return newFinding(cause, false, msg`No cause was found. ${describeGroup(facts)} ${seen}${gap}`);
-  };
-  const topics = fmt.topicsOf(all);
-  if (facts.isPartial || all.length === 0) {
-    return state('unknown', msg`has partitions that could not be checked: check their lag.`);
+/** Returns a sentence for each of the first few items, and one that counts the others. */
+function describeFirstFew<Item>(
+  items: readonly Item[],
+  noun: string,
+  describeItem: (item: Item) => Phrase,
+): Phrase[] {
+  const sentences = items.slice(0, MAX_SENTENCES_PER_LIST).map(describeItem);
+  const omittedCount = items.length - sentences.length;
+  if (omittedCount > 0) sentences.push(msg`Not shown: ${pluralize(omittedCount, `more ${noun}`)}.`);
+  return sentences;
+}
+
+function describeGroupState({ group, type, state, members }: GroupDescription): Phrase | undefined {
+  if (state === 'Dead') return undefined;
+  const memberCount = pluralize(members.length, 'member');
+  return msg`The ${type} group ${formatGroup(group)} is ${state}, with ${memberCount}.`;
+}
+
+function describeAssignment(member: Member): Phrase {
+  const { clientId, host, instanceId, subscribedTopics, assignment } = member;
+  const client = msg`${formatClient(clientId)} at ${host}`;
+  const name =
+    instanceId === null ? client : msg`${client} with the instance id ${formatCode(instanceId)}`;
+  const partitions =
+    assignment.length === 0
+      ? 'no partitions'
+      : formatList(topicsWithPartitions(assignment), formatCode);
+
+  if (subscribedTopics.length === 0) return msg`The member ${name} has ${partitions}.`;
+  const topics = formatList(subscribedTopics, formatTopic);
+  return msg`The member ${name} subscribes to ${topics} and has ${partitions}.`;
+}
+
+function describeRebalances({ timeline, connections }: Facts): Phrase | undefined {
+  const rebalance = timeline?.rebalances.at(-1);
+  if (timeline === undefined || rebalance === undefined) return undefined;
+  return msg`It has rebalanced ${formatTimes(timeline.total)}, most recently
+    ${formatAgo(connections.nowMs - rebalance.startMs)}${formatDetail(rebalance.reason)}.`;
+}
+
+function describePartition(partition: PartitionFacts): Phrase {
+  return joinSentences(describeOffsets(partition), describePosition(partition));
+}
+
+function describeOffsets(partition: PartitionFacts): Phrase {
+  const { startOffset, stableOffset, highWatermark } = partition;
+  const name = formatPartition(partition);
+  const range = isEmpty(partition)
+    ? msg`The ${name} is empty at offset ${highWatermark}`
+    : msg`The ${name} has offsets ${startOffset} to ${highWatermark - 1}`;
+  if (stableOffset >= highWatermark) return msg`${range}.`;
+  return msg`${range}, with an open transaction from ${stableOffset}.`;
+}
+
+function describePosition(partition: PartitionFacts): Phrase {
+  const { committedOffset, fetch, member, shareLag, areFetchesKnown } = partition;
+  const commit =
+    committedOffset === undefined
+      ? 'Nothing is committed'
+      : `The group is at offset ${committedOffset}`;
+
+  if (fetch !== undefined) {
+    const time = formatAgo(fetch.idleMs);
+    return msg`${commit}, and its member last fetched ${time}, at ${fetch.offset}.`;
   }
-  const lastAgoMs = Math.min(
-    ...facts.topics.map((name) => writes.get(name)?.lastAgoMs ?? Infinity),
-  );
-  const newer = [...writes.values()].filter((other) => other.lastAgoMs < lastAgoMs);
-  const elsewhere = fmt.listOf(newer, ({ topic }) => fmt.topic(topic));
-  const failed = await failuresWithoutGroup(facts, 'certain', lastAgoMs);
-  const went = newer.length > 0 ? msg` Newer records went to ${elsewhere}.` : '';
-  const hints = msg`${went}${asHints(failed)}`;
-  const check = 'check that the producer runs, flushes, and uses the same topic and broker';
-  if (all.every(({ start, end }) => start === end)) {
-    const why = all.some(({ logEnd, end }) => (logEnd ?? end) > 0)
-      ? 'none can be read'
-      : 'nothing has been produced yet';
-    return state(
-      'empty-topic',
-      msg`is waiting for records in ${topics}, where ${why}: ${check}.${hints}`,
-    );
+  // The members of a share group have no fetch positions.
+  if (member === undefined || shareLag !== null) return msg`${commit}.`;
+  if (areFetchesKnown) return msg`${commit}, and its member does not fetch it.`;
+  return msg`${commit}, and its fetches are unknown.`;
+}
+
+function describeLastCommit({ commits }: Facts): Phrase | undefined {
+  if (commits === null || commits.lastAgoMs === null) return undefined;
+  const name = formatClient(commits.lastClientId);
+  const client = commits.isByMember ? name : msg`${name} (not a member)`;
+  return msg`The last commit came ${formatAgo(commits.lastAgoMs)} from the client ${client}.`;
+}
+
+function describeWrite(write: Writes, groupTopics: readonly string[]): Phrase {
+  const name = formatTopic(write.topic);
+  const isRead = groupTopics.includes(write.topic);
+  const topic = isRead ? name : msg`${name}, which the group does not read,`;
+  return msg`The topic ${topic} got its last record ${formatAgo(write.lastAgoMs)} from the client
+    ${formatClient(write.lastClientId)}.`;
+}
+
+function describeError(failure: Failure): Phrase {
+  const { clientId, api, code, topic, count, lastAgoMs, hasRecovered } = failure;
+  const request = topic === null ? api : msg`${api} in ${formatTopic(topic)}`;
+  const error = msg`The client ${formatClient(clientId)} got ${errorName(code)} for ${request}
+    ${formatTimes(count)}, most recently ${formatAgo(lastAgoMs)}`;
+  return hasRecovered ? msg`${error}, and has succeeded since.` : msg`${error}.`;
+}
+
+function describeCompletedChecks({ description, connections }: Facts): Phrase | undefined {
+  if (description.members.length === 0) return undefined;
+  const subjects =
+    'members, subscriptions, assignments, leaders, replication, transactions and offsets';
+  if (!connections.isComplete) return msg`Checked: ${subjects}.`;
+  return msg`Checked: ${subjects}, and the logins, addresses, errors, fetches and commits of
+    clients.`;
+}
+
+function describeSkippedChecks(facts: Facts): Phrase[] {
+  const { connections, changelogs, isPartial, offsetsError } = facts;
+  const sentences: Phrase[] = [];
+  if (connections.whyIncomplete !== undefined) {
+    sentences.push(msg`Not checked: client activity, because ${connections.whyIncomplete}.`);
   }
-  const hasResumed = all.every(({ read }) => read?.hasReceived === false)
-    ? msg` It resumed from its committed offsets, so it did not receive the older records,
-      regardless of ${fmt.code('auto.offset.reset')}.`
-    : '';
-  const { length } = description.members;
-  const shared = length > 1 ? ` Each record goes to only one of its ${length} members.` : '';
-  const seen = msg`is at the end of ${topics}: if a record is missing, ${check}, and that the
-    handler does not drop the record.${hasResumed}${shared}${hints}`;
-  return state('all-consumed', seen);
+  sentences.push(...describeFirstFew(changelogs, 'topic', describeSkippedChangelog));
+  if (isPartial) sentences.push(msg`Not checked: some of its topics or partitions.`);
+  if (offsetsError) sentences.push(msg`Not checked: offsets${formatDetail(offsetsError.message)}.`);
+  return sentences;
+}
+
+function describeSkippedChangelog(topic: string): Phrase {
+  return msg`Not checked: the compacted topic ${formatTopic(topic)}, which the group neither fetches
+    nor commits.`;
 }

@@ -1,168 +1,223 @@
-/** Checks of the positions that the members of a stable group have in their partitions. */
+/** The checks of where consumers are in their partitions, and of what holds them there. */
 import type { Offset } from '../../base/ids';
 import { transactionAt } from '../admin/transactions';
+import type { Facts } from './facts';
+import type { Finding } from './finding';
 import {
-  type Facts,
-  firstWithMessages,
-  hasMessages,
+  getOffsetAtAssignment,
+  getPosition,
+  hasReceivedRecords,
   isBehind,
-  MAX_READ_PARTITIONS,
+  isEmpty,
+  NO_COMMITTED_OFFSET,
   type PartitionFacts,
-} from './facts';
-import { describeGroup, describeMember } from './members';
-import * as fmt from './sentence';
-import { type Finding, msg, newFinding, type Phrase } from './sentence';
+} from './partition-facts';
+import { findPartitionWithMessages, hasMessages, MAX_READ_PARTITIONS } from './records';
+import {
+  describeGroup,
+  describeMember,
+  formatClient,
+  formatCode,
+  formatCommand,
+  formatDuration,
+  formatGroup,
+  formatPartition,
+  formatTopics,
+  formatTransaction,
+  msg,
+  type Named,
+} from './sentence';
 
-const positionOf = ({ read, committed }: PartitionFacts) => read?.offset ?? committed;
-const hasReceived = ({ read }: PartitionFacts) => read?.hasReceived === true;
-
-/** The committed offset that the member started with: -1 if there was none. Null if unknown. */
-export const offsetAtTakeover = ({ commit, member, committed }: PartitionFacts): Offset | null =>
-  commit !== undefined && commit.memberId === member?.memberId
-    ? commit.previousOffset
-    : (committed ?? -1);
-
-export function outOfRange(facts: Facts): Finding | undefined {
-  const { all } = facts;
-  for (const one of all) {
-    const { read, start, end, logEnd } = one;
-    const offset = read === undefined ? one.committed : read.outOfRangeOffset;
-    if (offset == null || (offset >= start && offset <= Math.max(end, logEnd ?? end))) continue;
-    const hasJumped = read !== undefined && read.offset !== offset;
-    if (hasJumped && offset < start && read.first <= start) {
-      const parts = msg`${describeGroup(facts)} missed offsets ${offset} to ${read.first - 1} of
-        ${fmt.partition(one)}, which were deleted before it read them: check
-        ${fmt.code('retention.ms')} and ${fmt.code('retention.bytes')}, and who deletes records.`;
-      return newFinding('deleted-records', !read.hasReceived, parts);
-    }
-    if (hasReceived(one) || (hasJumped && read.offset <= start)) continue;
-    const what = msg`${describeGroup(facts)} ${hasJumped ? 'jumped to the end from' : 'is at'}
-      offset ${offset}`;
-    const range = start === end ? `no records` : `only offsets ${start} to ${end - 1}`;
-    return newFinding(
-      'out-of-range',
-      true,
-      msg`${what}, which is out of range because ${fmt.partition(one)} has ${range}: stop its
-        consumers and run ${resetCommand(facts, one)}.`,
-    );
-  }
-  return undefined;
-}
-
-export const resetCommand = ({ description: { group } }: Facts, { topic }: PartitionFacts) =>
-  fmt.command('groups', 'reset', group, '--topic', topic, '--to', 'earliest', '--execute');
-
-export function throttled(facts: Facts): Finding | undefined {
-  const { all } = facts;
-  const one = all.find((each) => each.read?.connection.isThrottled && isBehind(each));
-  if (one?.read === undefined) return undefined;
-  const { clientId, principal } = one.read.connection;
-  return newFinding(
-    'throttled',
-    true,
-    msg`${describeGroup(facts)} is throttled by a quota: raise ${fmt.code('consumer_byte_rate')} or
-      ${fmt.code('request_percentage')} for the client ${fmt.client(clientId)} or for
-      ${fmt.code(principal)}.`,
-  );
-}
-
-export async function openTransaction(facts: Facts): Promise<Finding | undefined> {
-  const { all } = facts;
-  const open = all.filter((one) => one.stable < one.end).slice(0, MAX_READ_PARTITIONS);
-  for (const one of open) {
-    const position = positionOf(one) ?? one.start;
-    const isBlocked = one.areFetchesKnown
-      ? one.read?.connection.isReadCommitted && position >= one.stable
-      : position <= one.stable && !(await hasMessages(facts, one, position));
-    const level = fmt.code('read_committed');
-    const group = fmt.group(facts.description.group);
-    const who = one.areFetchesKnown
-      ? msg`The group ${group} reads with ${level} and`
-      : msg`If the group ${group} reads with ${level}, which the broker does not report, it`;
-    const finding = isBlocked ? await blockedByTransaction(facts, one, who) : undefined;
+/** Reports a position or a committed offset that its partition does not have. */
+export function checkOutOfRange(facts: Facts): Finding | undefined {
+  for (const partition of facts.partitions) {
+    const { fetch, committedOffset } = partition;
+    const offset = fetch === undefined ? committedOffset : fetch.outOfRangeOffset;
+    if (offset == null || isInRange(partition, offset)) continue;
+    const finding = explainInvalidOffset(facts, partition, offset);
     if (finding !== undefined) return finding;
   }
   return undefined;
 }
 
-/** Names the transaction at the last stable offset, if it is still open. `who` is the subject. */
-export async function blockedByTransaction(facts: Facts, one: PartitionFacts, who: Phrase) {
-  const held = await transactionAt(facts.client, one, one.stable);
-  if (held === undefined) return undefined;
-  const { transactionalId: id, producerId, startMs } = held;
-  const time =
-    startMs === undefined ? 'an unknown time' : fmt.duration(facts.connections.nowMs - startMs);
-  const which =
-    id === undefined
-      ? msg`an open transaction of the producer ${String(producerId)}`
-      : msg`the transaction ${fmt.transaction(id)}, which has been open for ${time}`;
-  const abort = id === undefined ? 'abort it' : msg`run ${fmt.command('txns', 'abort', id)}`;
-  return newFinding(
-    'open-transaction',
-    false,
-    msg`${who} is blocked in ${fmt.partition(one)} by ${which}: if this persists, commit it in its
-      producer, or ${abort}.`,
-  );
+function isInRange(partition: PartitionFacts, offset: Offset): boolean {
+  const { startOffset, highWatermark, logEndOffset = highWatermark } = partition;
+  return offset >= startOffset && offset <= Math.max(highWatermark, logEndOffset);
 }
 
-/** A client that never requested the committed offset cannot have reset for lack of one. */
-function hasSkipped(at: PartitionFacts): boolean {
-  const { read, start, commit } = at;
-  const hadNoOffset = commit !== undefined && offsetAtTakeover(at) === -1;
-  return (
-    read !== undefined &&
-    read.first > start &&
-    (read.isFromLatest || (read.isAtLatest && hadNoOffset))
-  );
+/** Returns undefined if the consumer has recovered from the invalid offset. */
+function explainInvalidOffset(
+  { description }: Facts,
+  partition: PartitionFacts,
+  offset: Offset,
+): Finding | undefined {
+  const { fetch, startOffset, highWatermark } = partition;
+  const hasReset = fetch !== undefined && fetch.offset !== offset;
+  if (hasReset && offset < startOffset && fetch.first <= startOffset) {
+    const parts = msg`${describeGroup(description)} missed offsets ${offset} to ${fetch.first - 1}
+      of ${formatPartition(partition)}, which were deleted before it read them: check
+      ${formatCode('retention.ms')} and ${formatCode('retention.bytes')}, and who deletes records.`;
+    return { cause: 'deleted-records', isProblem: !fetch.hasReceived, parts };
+  }
+  const hasResetToStart = hasReset && fetch.offset <= startOffset;
+  if (hasResetToStart || hasReceivedRecords(partition)) return undefined;
+
+  const verb = hasReset ? 'jumped to the end from' : 'is at';
+  const contents = isEmpty(partition)
+    ? 'no records'
+    : `only offsets ${startOffset} to ${highWatermark - 1}`;
+  const parts = msg`${describeGroup(description)} ${verb} offset ${offset}, which is out of range
+    because ${formatPartition(partition)} has ${contents}: stop its consumers and run
+    ${formatResetCommand(description.group, partition.topic)}.`;
+  return { cause: 'out-of-range', isProblem: true, parts };
 }
 
-export async function startsAtLatest(facts: Facts): Promise<Finding | undefined> {
-  const { all } = facts;
-  const skipping = all.filter(hasSkipped);
-  const [one] = skipping;
-  if (one === undefined) return undefined;
-  const began = msg`${describeGroup(facts)} started at the latest offset, so it skipped the records
-    that were already in ${fmt.topicsOf(skipping)}`;
-  const isReceiving = all.some(hasReceived);
-  const setting = msg`${fmt.code('auto.offset.reset=earliest')} (${fmt.code('fromBeginning: true')}
-    in KafkaJS)`;
-  // The setting has no effect once the group has committed.
-  const remedy = skipping.some(({ committed }) => committed !== undefined)
-    ? msg`stop its consumers and run ${resetCommand(facts, one)}, and give new groups ${setting}`
-    : msg`set ${setting} and restart it, or produce after it has joined`;
-  const link = isReceiving ? ', but it gets the newer ones: if it needs all records, ' : ': ';
-  return newFinding('starts-at-latest', !isReceiving, msg`${began}${link}${remedy}.`);
+/** Formats the command that moves a group to the start of a topic. */
+export function formatResetCommand(group: string, topic: string): Named {
+  return formatCommand('groups', 'reset', group, '--topic', topic, '--to', 'earliest', '--execute');
 }
 
-export function waitsForMinBytes(facts: Facts): Finding | undefined {
-  for (const at of facts.all) {
-    const waiting = at.read?.connection.waitingFetch;
-    if (!waiting || waiting.minBytes <= 1) continue;
-    const { minBytes, maxWaitMs } = waiting;
-    if (at.member === undefined || at.read?.idleMs !== 0 || !isBehind(at)) continue;
-    const parts = msg`${describeMember(facts, at.member)} has records waiting in
-      ${fmt.partition(at)}, but its Fetch lets the broker wait for up to ${maxWaitMs} ms, until
-      there are ${minBytes} bytes: if that is too long, lower ${fmt.code('fetch.min.bytes')} or
-      ${fmt.code('fetch.max.wait.ms')}.`;
-    return newFinding('fetch-min-bytes', false, parts);
+/** Reports a quota that delays the fetches of a consumer with unread records. */
+export function checkThrottling({ description, partitions }: Facts): Finding | undefined {
+  for (const { fetch } of partitions.filter(isBehind)) {
+    if (!fetch?.trace.isThrottled) continue;
+    const { clientId, principal } = fetch.trace;
+    const parts = msg`${describeGroup(description)} is throttled by a quota: raise
+      ${formatCode('consumer_byte_rate')} or ${formatCode('request_percentage')} for the client
+      ${formatClient(clientId)} or for ${formatCode(principal)}.`;
+    return { cause: 'throttled', isProblem: true, parts };
   }
   return undefined;
 }
 
-export async function onlyAbortedRecords(facts: Facts): Promise<Finding | undefined> {
-  const { all } = facts;
-  const firstOf = ({ read, end }: PartitionFacts) => read?.first ?? end;
+/** Reports an open transaction that hides records from a consumer with `read_committed`. */
+export async function checkOpenTransaction(facts: Facts): Promise<Finding | undefined> {
+  const unstablePartitions = facts.partitions
+    .filter(({ stableOffset, highWatermark }) => stableOffset < highWatermark)
+    .slice(0, MAX_READ_PARTITIONS);
+  for (const partition of unstablePartitions) {
+    if (!(await mayWaitAtStableOffset(facts, partition))) continue;
+    const isIsolationKnown = partition.areFetchesKnown;
+    const finding = await explainOpenTransaction(facts, partition, { isIsolationKnown });
+    if (finding !== undefined) return finding;
+  }
+  return undefined;
+}
+
+async function mayWaitAtStableOffset(facts: Facts, partition: PartitionFacts): Promise<boolean> {
+  const { fetch, stableOffset, areFetchesKnown } = partition;
+  const position = getPosition(partition);
+  if (areFetchesKnown) return fetch?.trace.isReadCommitted === true && position >= stableOffset;
+  // The committed offset can stay before markers and aborted records that the consumer has passed.
+  return position <= stableOffset && !(await hasMessages(facts, partition, position));
+}
+
+/**
+ * Names the transaction at the last stable offset, unless it has ended meanwhile.
+ * `isIsolationKnown` says whether the group is known to read with `read_committed`.
+ */
+export async function explainOpenTransaction(
+  { client, connections, description }: Facts,
+  partition: PartitionFacts,
+  { isIsolationKnown }: { readonly isIsolationKnown: boolean },
+): Promise<Finding | undefined> {
+  const transaction = await transactionAt(client, partition, partition.stableOffset);
+  if (transaction === undefined) return undefined;
+
+  const { transactionalId, producerId, startMs } = transaction;
+  let blocker = msg`an open transaction of the producer ${String(producerId)}`;
+  let remedy = msg`commit it in its producer, or abort it`;
+  if (transactionalId !== undefined) {
+    const duration =
+      startMs === undefined ? 'an unknown time' : formatDuration(connections.nowMs - startMs);
+    const abortCommand = formatCommand('txns', 'abort', transactionalId);
+    blocker = msg`the transaction ${formatTransaction(transactionalId)}, which has been open for
+      ${duration}`;
+    remedy = msg`commit it in its producer, or run ${abortCommand}`;
+  }
+
+  const level = formatCode('read_committed');
+  const parts = isIsolationKnown
+    ? msg`${describeGroup(description)} reads with ${level} and is blocked in
+      ${formatPartition(partition)} by ${blocker}: if this persists, ${remedy}.`
+    : msg`If the group ${formatGroup(description.group)} reads with ${level}, which the broker does
+      not report, it is blocked in ${formatPartition(partition)} by ${blocker}: if this persists,
+      ${remedy}.`;
+  return { cause: 'open-transaction', isProblem: false, parts };
+}
+
+/** Reports records that a new group has skipped because of `auto.offset.reset=latest`. */
+export function checkStartAtLatest({ description, partitions }: Facts): Finding | undefined {
+  const skippedPartitions = partitions.filter(hasSkippedToLatest);
+  const [firstPartition] = skippedPartitions;
+  if (firstPartition === undefined) return undefined;
+
+  const setting = msg`${formatCode('auto.offset.reset=earliest')}
+    (${formatCode('fromBeginning: true')} in KafkaJS)`;
+  const resetCommand = formatResetCommand(description.group, firstPartition.topic);
+  // The setting has no effect once the group has committed.
+  const remedy = skippedPartitions.some(({ committedOffset }) => committedOffset !== undefined)
+    ? msg`stop its consumers and run ${resetCommand}, and give new groups ${setting}`
+    : msg`set ${setting} and restart it, or produce after it has joined`;
+
+  const topics = formatTopics(skippedPartitions);
+  const isReceiving = partitions.some(hasReceivedRecords);
+  const parts = isReceiving
+    ? msg`${describeGroup(description)} started at the latest offset, so it skipped the records that
+      were already in ${topics}, but it gets the newer ones: if it needs all records, ${remedy}.`
+    : msg`${describeGroup(description)} started at the latest offset, so it skipped the records that
+      were already in ${topics}: ${remedy}.`;
+  return { cause: 'starts-at-latest', isProblem: !isReceiving, parts };
+}
+
+function hasSkippedToLatest(partition: PartitionFacts): boolean {
+  const { fetch, startOffset, lastCommit } = partition;
+  if (!fetch?.hasStartedAtLatest || fetch.first <= startOffset) return false;
+  if (fetch.hadNoOffset) return true;
+  // A client that never requested the committed offset cannot have reset for lack of one. The
+  // coordinator has no history for such a partition.
+  return lastCommit !== undefined && getOffsetAtAssignment(partition) === NO_COMMITTED_OFFSET;
+}
+
+/** Reports records that the broker holds back until they add up to `fetch.min.bytes`. */
+export function checkFetchMinBytes({ description, partitions }: Facts): Finding | undefined {
+  for (const partition of partitions.filter(isBehind)) {
+    const { member, fetch } = partition;
+    const isInWaitingFetch = fetch?.idleMs === 0;
+    if (member === undefined || !isInWaitingFetch || fetch.trace.waitingFetch === null) continue;
+    const { minBytes, maxWaitMs } = fetch.trace.waitingFetch;
+    if (minBytes <= 1) continue;
+
+    const parts = msg`${describeMember(member, description)} has records waiting in
+      ${formatPartition(partition)}, but its Fetch lets the broker wait for up to ${maxWaitMs} ms,
+      until there are ${minBytes} bytes: if that is too long, lower ${formatCode('fetch.min.bytes')}
+      or ${formatCode('fetch.max.wait.ms')}.`;
+    return { cause: 'fetch-min-bytes', isProblem: false, parts };
+  }
+  return undefined;
+}
+
+/** Reports a group with `read_committed` that has met only aborted records since it started. */
+export async function checkOnlyAbortedRecords(facts: Facts): Promise<Finding | undefined> {
+  const { description, partitions } = facts;
   // A single offset is the marker of a transaction that the group has read before.
-  const passed = all.filter((one) => one.end - firstOf(one) > 1);
-  const skipsAborted = (one: PartitionFacts) =>
-    one.read?.connection.isReadCommitted && one.stable === one.end;
-  if (passed.length === 0 || !passed.every(skipsAborted)) return undefined;
-  if (await firstWithMessages(facts, all, firstOf)) return undefined;
-  return newFinding(
-    'only-aborted',
-    true,
-    msg`${describeGroup(facts)} reads with ${fmt.code('read_committed')}, and has found only aborted
-      records and transaction markers in ${fmt.topicsOf(passed)}: find out why the producer does not
-      commit.`,
+  const readPartitions = partitions.filter(
+    (partition) => partition.highWatermark - getFirstFetchOffset(partition) > 1,
   );
+  const seesOnlyEndedTransactions = readPartitions.every(
+    ({ fetch, stableOffset, highWatermark }) =>
+      fetch?.trace.isReadCommitted && stableOffset === highWatermark,
+  );
+  if (readPartitions.length === 0 || !seesOnlyEndedTransactions) return undefined;
+  if (await findPartitionWithMessages(facts, partitions, getFirstFetchOffset)) return undefined;
+
+  const parts = msg`${describeGroup(description)} reads with ${formatCode('read_committed')}, and
+    has found only aborted records and transaction markers in ${formatTopics(readPartitions)}: find
+    out why the producer does not commit.`;
+  return { cause: 'only-aborted', isProblem: true, parts };
+}
+
+/** Returns the end of a partition that is not fetched, so that none of its records count. */
+function getFirstFetchOffset({ fetch, highWatermark }: PartitionFacts): Offset {
+  return fetch?.first ?? highWatermark;
 }

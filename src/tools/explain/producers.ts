@@ -1,23 +1,48 @@
-/** Checks for records that never reach the topics of a group, or cannot be read there. */
+/** The checks for records that never reach the topics of a group, or cannot be read there. */
 import { isTypo } from '../../base/closest';
 import { Errors } from '../../protocol/errors';
-import { isRequestError, orError } from '../admin/cluster-client';
-import { describeConfigs } from '../admin/configs';
-import type { Failure } from '../observer/reports/evidence';
-import * as errors from './client-errors';
-import { isOpen } from './connections';
-import { type ClientFacts, type Facts, firstWithMessages } from './facts';
-import { describeGroup } from './members';
-import { offsetAtTakeover } from './positions';
-import * as fmt from './sentence';
-import { type Finding, msg, newFinding } from './sentence';
+import type { ClusterClient } from '../admin/cluster-client';
+import type { Trace } from '../observer/reports/consumer-traces';
+import type { AdvertisedAddress, Failure } from '../observer/reports/evidence';
+import {
+  describeFailure,
+  explainUnreachableAddress,
+  isAwaitingTopic,
+  isPersistent,
+  WRITE_APIS,
+} from './client-errors';
+import { type ClientFacts, getLastWriteAgoMs } from './client-facts';
+import { isRecent } from './connections';
+import { type Facts, fetchSettings } from './facts';
+import type { Finding } from './finding';
+import { explainMissingAccess } from './missing-access';
+import {
+  getOffsetAtAssignment,
+  hasReceivedRecords,
+  isEmpty,
+  type PartitionFacts,
+} from './partition-facts';
+import { hasUnfinishedMessages } from './records';
+import {
+  describeGroup,
+  formatClient,
+  formatCode,
+  formatList,
+  formatPartition,
+  formatTopic,
+  formatTopics,
+  msg,
+  pluralize,
+} from './sentence';
 
-/** A rejected batch is reported for this long, even if later batches were accepted. */
+/** An invalid batch is reported for this long, even if later batches were accepted. */
 const LOST_BATCH_MS = 60_000;
+/** An error that has not recurred within this time counts as resolved. */
 const RECURRENCE_MS = 10_000;
+const MIN_ISR_SETTING = 'min.insync.replicas';
 
-/** The batch itself is invalid, so a retry does not help. */
-const BAD_BATCHES: readonly number[] = [
+/** With these errors, the batch itself is invalid, so a retry does not help. */
+const INVALID_BATCH_ERRORS: readonly number[] = [
   Errors.MESSAGE_TOO_LARGE,
   Errors.RECORD_LIST_TOO_LARGE,
   Errors.INVALID_RECORD,
@@ -25,104 +50,134 @@ const BAD_BATCHES: readonly number[] = [
   Errors.INVALID_TIMESTAMP,
 ];
 
-export async function notReplicated(facts: Facts): Promise<Finding | undefined> {
-  const at = facts.all.find(({ end, logEnd }) => logEnd !== undefined && end < logEnd);
-  if (at?.logEnd === undefined) return undefined;
-  const { topic, isr, replicas, end, logEnd, leader } = at;
-  const hidden = msg`${describeGroup(facts)} cannot read the last
-    ${fmt.pluralize(logEnd - end, 'record')} of ${fmt.partition(at)}`;
-  const name = 'min.insync.replicas';
-  const missing = replicas.filter((id) => !isr.includes(id));
-  const configs =
-    missing.length > 0
-      ? await orError(() => describeConfigs(facts.client, { type: 'topic', name: topic }))
-      : [];
-  const settings = isRequestError(configs) ? [] : configs;
-  const min = Number(settings.find((setting) => setting.name === name)?.value);
-  if (isr.length < min) {
-    const parts = msg`${hidden}, because it has ${fmt.pluralize(isr.length, 'in-sync replica')} and
-      ${fmt.code(name)} is ${min}: start the brokers that are out of sync
-      (${fmt.listOf(missing, String)}), or lower that setting.`;
-    return newFinding('under-min-isr', true, parts);
+/** Reports records that a leader has, but that are above the high watermark. */
+export async function checkReplication(facts: Facts): Promise<Finding | undefined> {
+  const { client, description, partitions } = facts;
+  const partition = partitions.find((candidate) => countUnreplicatedRecords(candidate) > 0);
+  if (partition === undefined) return undefined;
+
+  const { topic, isr, replicas, leader } = partition;
+  const count = pluralize(countUnreplicatedRecords(partition), 'record');
+  const records = msg`the last ${count} of ${formatPartition(partition)}`;
+  const laggingReplicas = replicas.filter((nodeId) => !isr.includes(nodeId));
+  const minIsr = laggingReplicas.length > 0 ? await fetchMinIsr(client, topic) : undefined;
+  if (minIsr !== undefined && isr.length < minIsr) {
+    const parts = msg`${describeGroup(description)} cannot read ${records}, because it has
+      ${pluralize(isr.length, 'in-sync replica')} and ${formatCode(MIN_ISR_SETTING)} is ${minIsr}:
+      start the brokers that are out of sync (${formatList(laggingReplicas, String)}), or lower that
+      setting.`;
+    return { cause: 'under-min-isr', isProblem: true, parts };
   }
-  const followers = isr.filter((id) => id !== leader);
-  const parts = msg`${hidden}, because not all in-sync replicas have them: if this persists, check
-    the followers (${fmt.listOf(followers, String)}).`;
-  return newFinding('not-replicated', false, parts);
+
+  const followers = isr.filter((nodeId) => nodeId !== leader);
+  const parts = msg`${describeGroup(description)} cannot read ${records}, because not all in-sync
+    replicas have them: if this persists, check the followers (${formatList(followers, String)}).`;
+  return { cause: 'not-replicated', isProblem: false, parts };
 }
 
-/** The records that the broker rejected and that no later success has made irrelevant. */
-export function rejectedBatches(facts: ClientFacts, isWanted = (_: Failure) => true): Finding[] {
-  const findings = facts.failures.flatMap((failure) => {
-    const { api, code, topic, clientId, lastAgoMs, hasRecovered, recurrences } = failure;
-    if (topic === null || !errors.WRITE_APIS.includes(api) || !isWanted(failure)) return [];
-    const write = facts.writes.get(topic);
-    const isFollowed = write !== undefined && write.lastAgoMs < lastAgoMs;
-    const isOver = hasRecovered || (!failure.isOpen && isFollowed);
-    const isBad = BAD_BATCHES.includes(code);
-    if (isOver ? !isBad || lastAgoMs > LOST_BATCH_MS : !isBad && !errors.isPersistent(failure))
-      return [];
-    const isOngoing = !isOver || (recurrences > 0 && lastAgoMs < RECURRENCE_MS);
-    const parts = msg`The broker rejected records from the client ${fmt.client(clientId)} for
-      ${fmt.topic(topic)}${isOver ? ', but has accepted others since' : ''}.
-      ${errors.describeError(failure)}`;
-    return newFinding('rejected-records', isOngoing, parts);
+function countUnreplicatedRecords({ logEndOffset, highWatermark }: PartitionFacts): number {
+  return logEndOffset === undefined ? 0 : logEndOffset - highWatermark;
+}
+
+async function fetchMinIsr(client: ClusterClient, topic: string): Promise<number | undefined> {
+  const settings = await fetchSettings(client, 'topic', topic);
+  const value = settings.get(MIN_ISR_SETTING);
+  return value ? Number(value) : undefined;
+}
+
+/** Reports records for one of the group's topics that a broker has rejected. */
+export function checkRejectedRecords(facts: Facts): Finding | undefined {
+  const failures = facts.failures
+    .filter(({ topic }) => topic !== null && facts.topics.includes(topic))
+    .filter((failure) => !isResolvedReplicaShortage(facts, failure));
+  return explainRejectedBatches(facts, failures)[0];
+}
+
+function isResolvedReplicaShortage({ partitionStates }: Facts, failure: Failure): boolean {
+  const { code, lastAgoMs } = failure;
+  if (code !== Errors.NOT_ENOUGH_REPLICAS || lastAgoMs <= RECURRENCE_MS) return false;
+  return partitionStates
+    .filter(({ topic }) => topic === failure.topic)
+    .every(({ isr, replicas }) => isr.length === replicas.length);
+}
+
+/** Explains the failed writes that no later success has made irrelevant. Problems come first. */
+export function explainRejectedBatches(facts: ClientFacts, failures = facts.failures): Finding[] {
+  return failures
+    .map((failure) => explainRejectedBatch(facts, failure))
+    .filter((finding) => finding !== undefined)
+    .sort((a, b) => Number(b.isProblem) - Number(a.isProblem));
+}
+
+function explainRejectedBatch(facts: ClientFacts, failure: Failure): Finding | undefined {
+  const { api, code, topic, clientId, lastAgoMs, recurrences } = failure;
+  if (topic === null || !WRITE_APIS.includes(api)) return undefined;
+
+  const isInvalidBatch = INVALID_BATCH_ERRORS.includes(code);
+  const hasLaterWrite = getLastWriteAgoMs(facts, [topic]) < lastAgoMs;
+  const hasRecovered = failure.hasRecovered || (!failure.isOpen && hasLaterWrite);
+  if (!hasRecovered) {
+    if (!isInvalidBatch && !isPersistent(failure)) return undefined;
+    const parts = msg`The broker rejected records from the client ${formatClient(clientId)} for
+      ${formatTopic(topic)}. ${describeFailure(failure)}`;
+    return { cause: 'rejected-records', isProblem: true, parts };
+  }
+
+  // A retry may have delivered other batches, but an invalid one is lost.
+  if (!isInvalidBatch || lastAgoMs > LOST_BATCH_MS) return undefined;
+  const isRecurring = recurrences > 0 && lastAgoMs < RECURRENCE_MS;
+  const parts = msg`The broker rejected records from the client ${formatClient(clientId)} for
+    ${formatTopic(topic)}, but has accepted others since. ${describeFailure(failure)}`;
+  return { cause: 'rejected-records', isProblem: isRecurring, parts };
+}
+
+/** Reports a group that has received nothing, because all records were deleted before it came. */
+export function checkDeletedRecords(facts: Facts): Finding | undefined {
+  const { description, partitions, writes } = facts;
+  if (!partitions.every(isEmpty) || partitions.some(hasReceivedRecords)) return undefined;
+  const partition = partitions
+    .filter(({ topic, fetch }) => writes.has(topic) && fetch !== undefined)
+    .find(hadUnreadRecords);
+  if (partition === undefined) return undefined;
+
+  const parts = msg`${describeGroup(description)} found ${formatPartition(partition)} empty, because
+    its records up to offset ${partition.highWatermark - 1} were deleted before it read them: check
+    ${formatCode('retention.ms')}, the timestamps that the producer sets, and who deletes records.`;
+  return { cause: 'deleted-records', isProblem: true, parts };
+}
+
+function hadUnreadRecords(partition: PartitionFacts): boolean {
+  const offset = getOffsetAtAssignment(partition);
+  return offset !== null && offset < partition.highWatermark && partition.highWatermark > 0;
+}
+
+/** Reports a client that fails before it sends records. Only its topic links it to the group. */
+export async function checkFailingProducer(facts: Facts): Promise<Finding | undefined> {
+  const { client, description, topics, partitions } = facts;
+  if (partitions.length === 0) return undefined;
+
+  const isGroupTopic = (name: string | null) =>
+    name !== null && topics.some((topic) => topic === name || isTypo(topic, name));
+  const isRelevantAddress = (address: AdvertisedAddress) =>
+    isAwaitingTopic(address) && isGroupTopic(address.topic);
+  const finding =
+    (await explainMissingAccess(client, listPossibleProducers(facts), isGroupTopic)) ??
+    explainUnreachableAddress(facts, isRelevantAddress);
+  if (finding === undefined) return undefined;
+  // This comes last because it fetches, and an injected fault can delay our own Fetch too.
+  if (await hasUnfinishedMessages(facts)) return undefined;
+
+  const parts = msg`${describeGroup(description)} is waiting for records in
+    ${formatTopics(partitions)}. ${finding.parts}`;
+  return { ...finding, parts };
+}
+
+/** Lists the connections that do not consume, and that opened or closed after the last write. */
+function listPossibleProducers(facts: Facts): Trace[] {
+  const lastWriteAgoMs = getLastWriteAgoMs(facts, facts.topics);
+  return facts.connections.traces.filter((trace) => {
+    const isConsumer = trace.group !== null || trace.partitions.length > 0;
+    const changedAgoMs = (trace.closedAgoMs ?? trace.ageMs) + facts.sinceConnectionsMs;
+    return !isConsumer && isRecent(trace) && changedAgoMs < lastWriteAgoMs;
   });
-  return findings.sort((a, b) => +b.isProblem - +a.isProblem);
 }
-
-function rejectedRecords(facts: Facts): Finding | undefined {
-  const isInSync = (topic: string | null) =>
-    facts.states.every((at) => at.topic !== topic || at.isr.length === at.replicas.length);
-  return rejectedBatches(
-    facts,
-    ({ topic, code, lastAgoMs }) =>
-      facts.topics.includes(topic ?? '') &&
-      !(code === Errors.NOT_ENOUGH_REPLICAS && isInSync(topic) && lastAgoMs > RECURRENCE_MS),
-  )[0];
-}
-
-function deletedRecords(facts: Facts): Finding | undefined {
-  const { all, writes } = facts;
-  if (!all.every(({ start, end, read }) => start === end && !read?.hasReceived)) return undefined;
-  const at = all.find((each) => {
-    const offset = offsetAtTakeover(each);
-    return (
-      writes.has(each.topic) && each.read && offset !== null && offset < each.end && each.end > 0
-    );
-  });
-  if (at === undefined) return undefined;
-  const parts = msg`${describeGroup(facts)} found ${fmt.partition(at)} empty, because its records up
-    to offset ${at.end - 1} were deleted before it read them: check ${fmt.code('retention.ms')}, the
-    timestamps that the producer sets, and who deletes records.`;
-  return newFinding('deleted-records', true, parts);
-}
-
-/** A client that fails before it sends records. Only its topic links it to the group. */
-async function failingClient(facts: Facts): Promise<Finding | undefined> {
-  const { client, topics, all, writes, connections } = facts;
-  if (all.length === 0) return undefined;
-  const lastAgoMs = Math.min(...topics.map((topic) => writes.get(topic)?.lastAgoMs ?? Infinity));
-  const matchesTopic = (name: string) =>
-    topics.some((topic) => topic === name || isTypo(topic, name));
-  const withoutGroup = connections.all.filter(
-    (trace) =>
-      trace.group === null &&
-      trace.partitions.length === 0 &&
-      errors.isRecent(trace) &&
-      (isOpen(trace) ? trace.ageMs : (trace.closedAgoMs ?? 0)) + facts.sinceConnectionsMs <
-        lastAgoMs,
-  );
-  const advertisedAddresses = facts.advertisedAddresses.filter(
-    (to) => errors.isRetrying(to) && matchesTopic(to.topic ?? ''),
-  );
-  const linked =
-    (await errors.missingAclOrTopic(client, withoutGroup, matchesTopic)) ??
-    errors.unreachable({ ...facts, advertisedAddresses });
-  // This comes last because it fetches, and a fault can delay the Fetch of a command too.
-  if (linked === undefined || (await firstWithMessages(facts))) return undefined;
-  const subject = msg`${describeGroup(facts)} is waiting for records in ${fmt.topicsOf(all)}`;
-  return { ...linked, parts: msg`${subject}. ${linked.parts}` };
-}
-
-export const CHECKS = [rejectedRecords, deletedRecords, failingClient];

@@ -1,96 +1,131 @@
-/** Groups that have uncommitted records. */
+/** The checks for a group that has uncommitted records: it is stuck, or it has a backlog. */
 import type { Offset } from '../../base/ids';
 import { isOpen } from './connections';
+import type { Facts } from './facts';
+import type { Finding } from './finding';
+import { getLag, getUnfinishedOffset, type PartitionFacts } from './partition-facts';
 import {
-  type Facts,
-  firstWithMessages,
+  describeRecord,
+  describeRecordAge,
+  fetchRecordAgesMs,
+  findPartitionWithMessages,
   hasMessages,
-  MAX_READ_PARTITIONS,
-  type PartitionFacts,
-  processedUpTo,
-} from './facts';
-import { describeGroup, memberName } from './members';
-import { describeAge, describeRecord, recordAges, uncommittedFetches } from './records';
-import * as fmt from './sentence';
-import { type Finding, msg, newFinding, type Phrase } from './sentence';
+  listUncommittedFetches,
+  selectUnfinished,
+} from './records';
+import {
+  describeGroup,
+  formatAgo,
+  formatClient,
+  formatCode,
+  formatMember,
+  joinSentences,
+  msg,
+  type Phrase,
+  pluralize,
+} from './sentence';
 
+/** A group is stuck once it has fetched the same uncommitted record this often. */
 const MIN_REPEATS = 3;
 
-const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+/** Reports a record that a member keeps rewinding to, or at which member after member starts. */
+export async function checkRepeatedRecord(facts: Facts): Promise<Finding | undefined> {
+  for (const partition of selectUnfinished(facts.partitions)) {
+    const offset = findRepeatedOffset(facts, partition);
+    if (offset === undefined || !(await hasMessages(facts, partition, offset))) continue;
 
-/** An upper bound, because it counts offsets. */
-export const lagOf = (at: PartitionFacts): number =>
-  at.lag ?? Math.max(0, at.end - processedUpTo(at));
-
-/** A member keeps rewinding to the same record, or one member after another starts there. */
-export async function repeats(facts: Facts): Promise<Finding | undefined> {
-  const repeatedOffset = (at: PartitionFacts): Offset | undefined => {
-    const offset = processedUpTo(at);
-    const repeated = at.read?.repeated;
-    if (repeated && repeated.offset >= offset && repeated.count >= MIN_REPEATS)
-      return repeated.offset;
-    const counts = uncommittedFetches(facts, at)
-      .filter(({ trace }) => !isOpen(trace))
-      .map(({ fetch }) =>
-        fetch.repeated?.offset === offset ? fetch.repeated.count : Number(fetch.first === offset),
-      );
-    return sum(counts) >= MIN_REPEATS ? offset : undefined;
-  };
-  const open = facts.all.filter((at) => processedUpTo(at) < at.stable);
-  for (const at of open.slice(0, MAX_READ_PARTITIONS)) {
-    const offset = repeatedOffset(at);
-    if (offset === undefined || !(await hasMessages(facts, at, offset))) continue;
-    const parts = msg`${describeGroup(facts)} has fetched ${await describeRecord(facts, at, offset)}
-      repeatedly, and has not committed it: check the consumer's log for an error about this record
-      or another in its batch, and fix the handler or skip the record.`;
-    return newFinding('stuck', true, parts);
+    const record = await describeRecord(facts, partition, offset);
+    const parts = msg`${describeGroup(facts.description)} has fetched ${record} repeatedly, and has
+      not committed it: check the consumer's log for an error about this record or another in its
+      batch, and fix the handler or skip the record.`;
+    return { cause: 'stuck', isProblem: true, parts };
   }
   return undefined;
 }
 
-/**
- * The oldest uncommitted record. That is never a problem in itself, because a handler that hangs
- * looks like one that is slow, is paused or commits rarely.
- */
-export async function backlog(
-  facts: Facts,
-  describeReader = (at: PartitionFacts) => describeLastFetch(facts, at),
-): Promise<Finding | undefined> {
-  const open = facts.all.filter((at) => lagOf(at) > 0);
-  const ages = await recordAges(facts, open);
-  const oldestFirst = [...ages].sort(([, a], [, b]) => b - a).map(([at]) => at);
-  const at = await firstWithMessages(facts, [...new Set([...oldestFirst, ...open])]);
-  if (at === undefined) return undefined;
-  const verb = facts.description.type === 'share' ? 'acknowledged' : 'committed';
-  const record = await describeRecord(facts, at, processedUpTo(at));
-  const lag = facts.isPartial
-    ? 'unknown'
-    : `up to ${fmt.pluralize(sum(open.map(lagOf)), 'record')}`;
-  const parts = msg`${describeGroup(facts)} has not ${verb} ${record}, and its lag is ${lag}.
-    ${describeAge(ages.get(at))} ${describeReader(at)}`;
-  return newFinding('backlog', false, parts);
+function findRepeatedOffset(facts: Facts, partition: PartitionFacts): Offset | undefined {
+  const offset = getUnfinishedOffset(partition);
+  const rewind = partition.fetch?.repeated;
+  if (rewind && rewind.offset >= offset && rewind.count >= MIN_REPEATS) return rewind.offset;
+
+  // A consumer that crashes at the record leaves a closed connection for each attempt.
+  let attempts = 0;
+  for (const { trace, fetch } of listUncommittedFetches(facts, partition)) {
+    if (isOpen(trace)) continue;
+    if (fetch.repeated?.offset === offset) attempts += fetch.repeated.count;
+    else if (fetch.first === offset) attempts += 1;
+  }
+  return attempts >= MIN_REPEATS ? offset : undefined;
 }
 
-function describeLastFetch(facts: Facts, at: PartitionFacts): Phrase {
-  const { description, connections, activeOrigins } = facts;
-  const { member, own, read, leader } = at;
-  const who = member
-    ? msg`member ${memberName(member, description)}`
-    : own && msg`client ${fmt.client(own.clientId)}`;
-  if (who === undefined) return msg`The group reports no member for this partition.`;
-  if (read !== undefined) {
-    return msg`The ${who} last fetched ${fmt.ago(read.idleMs)}, at offset ${read.offset}.`;
+/**
+ * Reports the oldest uncommitted record. That is never a problem in itself, because a handler that
+ * hangs looks like one that is slow, is paused or commits rarely. `describeReader` returns the
+ * sentence about the consumer that is responsible for the record.
+ */
+export async function checkBacklog(
+  facts: Facts,
+  describeReader = (partition: PartitionFacts) => describeLastFetch(facts, partition),
+): Promise<Finding | undefined> {
+  const { description } = facts;
+  const laggingPartitions = facts.partitions.filter((partition) => getLag(partition) > 0);
+  const agesMs = await fetchRecordAgesMs(facts, laggingPartitions);
+  const oldest = await findPartitionWithMessages(facts, sortOldestFirst(laggingPartitions, agesMs));
+  if (oldest === undefined) return undefined;
+
+  const verb = description.type === 'share' ? 'acknowledged' : 'committed';
+  const record = await describeRecord(facts, oldest, getUnfinishedOffset(oldest));
+  const totalLag = laggingPartitions.reduce((sum, partition) => sum + getLag(partition), 0);
+  const lag = facts.isPartial ? 'unknown' : `up to ${pluralize(totalLag, 'record')}`;
+  const parts = joinSentences(
+    msg`${describeGroup(description)} has not ${verb} ${record}, and its lag is ${lag}.`,
+    describeRecordAge(agesMs.get(oldest)),
+    describeReader(oldest),
+  );
+  return { cause: 'backlog', isProblem: false, parts };
+}
+
+/** Sorts partitions by the age of their first unfinished record. Unknown ages come last. */
+function sortOldestFirst(
+  partitions: readonly PartitionFacts[],
+  agesMs: ReadonlyMap<PartitionFacts, number>,
+): PartitionFacts[] {
+  const withAge = [...agesMs]
+    .sort(([, ageA], [, ageB]) => ageB - ageA)
+    .map(([partition]) => partition);
+  const withoutAge = partitions.filter((partition) => !agesMs.has(partition));
+  return [...withAge, ...withoutAge];
+}
+
+function describeLastFetch(facts: Facts, partition: PartitionFacts): Phrase {
+  const { coordinatorTrace, fetch, leader } = partition;
+  const reader = formatReader(facts, partition);
+  if (reader === undefined) return msg`The group reports no member for this partition.`;
+  if (fetch !== undefined) {
+    return msg`The ${reader} last fetched ${formatAgo(fetch.idleMs)}, at offset ${fetch.offset}.`;
   }
-  if (own === undefined || !at.areFetchesKnown) {
-    const why = connections.whyIncomplete ?? 'the broker cannot tell which fetches are its own';
-    return msg`When the ${who} last fetched is unknown, because ${why}.`;
+  if (coordinatorTrace === undefined || !partition.areFetchesKnown) {
+    const reason =
+      facts.connections.whyIncomplete ?? 'the broker cannot tell which fetches are its own';
+    return msg`When the ${reader} last fetched is unknown, because ${reason}.`;
   }
-  const unreached = activeOrigins.get(leader)?.every((origin) => !origin.endsWith(` ${own.host}`))
-    ? ` No request from its host has reached the leader, broker ${leader}.`
-    : '';
-  const unset =
-    at.committed === undefined
-      ? msg` The group has no offset there, so ${fmt.code('auto.offset.reset')} applies.`
-      : '';
-  return msg`The ${who} is not fetching this partition.${unreached}${unset}`;
+
+  const sentences = [msg`The ${reader} is not fetching this partition.`];
+  // An origin has the form `LISTENER host`.
+  const leaderOrigins = facts.activeOrigins.get(leader);
+  if (leaderOrigins?.every((origin) => !origin.endsWith(` ${coordinatorTrace.host}`))) {
+    sentences.push(msg`No request from its host has reached the leader, broker ${leader}.`);
+  }
+  if (partition.committedOffset === undefined) {
+    const setting = formatCode('auto.offset.reset');
+    sentences.push(msg`The group has no offset there, so ${setting} applies.`);
+  }
+  return joinSentences(...sentences);
+}
+
+function formatReader({ description }: Facts, partition: PartitionFacts): Phrase | undefined {
+  const { member, coordinatorTrace } = partition;
+  if (member !== undefined) return msg`member ${formatMember(member, description)}`;
+  if (coordinatorTrace !== undefined) return msg`client ${formatClient(coordinatorTrace.clientId)}`;
+  return undefined;
 }

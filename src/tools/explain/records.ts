@@ -1,4 +1,8 @@
-/** Finds and describes the records that a group has not committed. */
+/**
+ * Finds and describes the records that a group has not committed. Offsets alone cannot show that a
+ * record is waiting, because transaction markers and aborted records have offsets too. So these
+ * functions read the log, and call a record that an application would receive a "message".
+ */
 import { groupBy } from '../../base/group-by';
 import type { Offset } from '../../base/ids';
 import { Fetch } from '../../protocol/apis/fetch';
@@ -7,114 +11,224 @@ import { batchPositions } from '../../protocol/records/batches';
 import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
 import { readRecords } from '../../protocol/records/record';
 import { NO_BYTES } from '../../protocol/schema';
-import { isRequestError, orError } from '../admin/cluster-client';
+import { type ClusterClient, isRequestError, orError } from '../admin/cluster-client';
 import { inspect } from '../admin/inspect';
-import type { Trace } from '../observer/reports/consumer-traces';
-import { isOpen, isSameClient } from './connections';
+import { countMessages } from '../admin/unread-messages';
+import type { FetchTrace, Trace } from '../observer/reports/consumer-traces';
+import { getLastSeenAgoMs, isOpen, isSameClient } from './connections';
+import type { Facts } from './facts';
+import { getUnfinishedOffset, type PartitionFacts } from './partition-facts';
 import {
-  type Facts,
-  hasMessages,
-  MAX_READ_PARTITIONS,
-  type PartitionFacts,
-  processedUpTo,
-} from './facts';
-import * as fmt from './sentence';
-import { msg, type Phrase } from './sentence';
+  formatCode,
+  formatDuration,
+  formatPartition,
+  msg,
+  type Named,
+  type Phrase,
+} from './sentence';
 
+/** How many partitions one check may read from. */
+export const MAX_READ_PARTITIONS = 50;
+/** A longer range is assumed to have a message, and is not read. */
+const MAX_READ_OFFSETS = 1000;
+/** Only the first batch is needed, which a broker returns even if it exceeds this size. */
+const FETCH_BYTES = 1024;
 const MAX_KEY_BYTES = 60;
+/** A control character, or the replacement for bytes that are not UTF-8. */
+const BINARY_CHARACTER = /[\p{Cc}\uFFFD]/u;
 
-/** Names a record. Its key needs the ACL to read it, because this sends a normal Fetch. */
-export async function describeRecord({ client }: Facts, at: PartitionFacts, offset: Offset) {
-  const { topic, partition, leader } = at;
-  const partitions = [{ partition, fetchOffset: BigInt(offset), partitionMaxBytes: 1024 }];
-  const request = { maxWaitMs: 0, minBytes: 1, topics: [{ topic, partitions }] };
-  const response = await orError(() => client.toBroker(leader, Fetch, request));
-  const fetched = isRequestError(response) ? undefined : response.responses[0]?.partitions[0];
-  const bytes = fetched?.records ?? NO_BYTES;
-  const first = batchPositions(bytes).find((position) => !batch.isControl(bytes, position));
-  const named = (real: Offset, what: Phrase | string) =>
-    msg`the record at offset ${real} in ${fmt.partition(at)}${what}`;
-  if (first === undefined) return named(offset, '');
-  const real = Math.max(offset, batch.baseOffset(bytes, first));
-  const codec = batch.COMPRESSION_TYPES[batch.compressionId(bytes, first)];
-  // Decompressing a batch could delay other clients.
-  if (codec !== 'none') return named(real, ` (compressed with ${codec})`);
-  try {
-    for (const { offset: next, key } of readRecords(bytes, first)) {
-      if (next >= offset) return named(next, key === null ? '' : msg` (key ${formatKey(key)})`);
-    }
-  } catch (error) {
-    if (!(error instanceof CorruptRecordError)) throw error;
-    return named(real, ' (it is corrupt)');
-  }
-  return named(real, '');
+/** A connection has received the record at `offset`, and the group has not committed it. */
+interface UncommittedFetch {
+  readonly partition: PartitionFacts;
+  readonly offset: Offset;
+  readonly trace: Trace;
+  readonly fetch: FetchTrace;
 }
 
-function formatKey(key: Buffer) {
-  const start = key.subarray(0, MAX_KEY_BYTES);
-  const text = start.toString();
-  const isBinary = /[\p{Cc}\uFFFD]/u.test(key.length <= MAX_KEY_BYTES ? text : text.slice(0, -1));
-  const more = key.length > MAX_KEY_BYTES ? '…' : '';
-  return fmt.code(`${isBinary ? `0x${start.toString('hex')}` : text}${more}`);
+interface RecordSummary {
+  readonly offset: Offset;
+  /** The record's key, or why it is not shown. */
+  readonly detail?: Phrase;
 }
 
-/** The age of the record at `offsetOf` in each partition. Unknown ages are left out. */
-export async function recordAges(
+/** Whether there is a message from offset `from` to before `to`. True also if that is unknown. */
+export async function hasMessages(
   { client }: Facts,
-  all: readonly PartitionFacts[],
-  offsetOf = processedUpTo,
-) {
-  const ages = new Map<PartitionFacts, number>();
-  for (const [leader, led] of groupBy(all.slice(0, MAX_READ_PARTITIONS), (at) => at.leader)) {
-    const positions = led.map((at) => ({
-      topic: at.topic,
-      partition: at.partition,
-      offset: offsetOf(at),
-    }));
-    const result = await orError(() => inspect(client, leader, { kind: 'recordAges', positions }));
-    for (const [index, at] of led.entries()) {
-      const ageMs = isRequestError(result) ? undefined : result?.agesMs[index];
-      if (ageMs != null) ages.set(at, ageMs);
-    }
-  }
-  return ages;
+  partition: PartitionFacts,
+  from: Offset,
+  to: Offset = partition.stableOffset,
+): Promise<boolean> {
+  if (from >= to) return false;
+  if (to - from > MAX_READ_OFFSETS) return true;
+  const count = await orError(() => countMessages(client, partition, { from, to }, to));
+  return count !== 0;
 }
 
-export const describeAge = (ms: number | undefined): string =>
-  ms === undefined
-    ? 'How long the record has been waiting is unknown.'
-    : `By its timestamp, the record has been waiting for ${fmt.duration(ms)}.`;
+/** Finds the first partition that has, or may have, a message from `getOffset(partition)` on. */
+export async function findPartitionWithMessages(
+  facts: Facts,
+  partitions: readonly PartitionFacts[],
+  getOffset = getUnfinishedOffset,
+): Promise<PartitionFacts | undefined> {
+  const candidates = partitions.filter(
+    (partition) => getOffset(partition) < partition.stableOffset,
+  );
+  for (const partition of candidates.slice(0, MAX_READ_PARTITIONS)) {
+    if (await hasMessages(facts, partition, getOffset(partition))) return partition;
+  }
+  // A partition beyond the limit is not read, so it may have messages.
+  return candidates[MAX_READ_PARTITIONS];
+}
+
+/** Whether the group has, or may have, a message left to process. */
+export async function hasUnfinishedMessages(facts: Facts): Promise<boolean> {
+  return (await findPartitionWithMessages(facts, facts.partitions)) !== undefined;
+}
+
+/** Selects the partitions with unfinished offsets, but no more than one check may read. */
+export function selectUnfinished(partitions: readonly PartitionFacts[]): PartitionFacts[] {
+  return partitions
+    .filter((partition) => getUnfinishedOffset(partition) < partition.stableOffset)
+    .slice(0, MAX_READ_PARTITIONS);
+}
+
+/** Finds a message that a current or former member has received, but has not committed. */
+export async function findUncommittedFetch(
+  facts: Facts,
+  partitions = facts.partitions,
+): Promise<UncommittedFetch | undefined> {
+  for (const partition of selectUnfinished(partitions)) {
+    const [newest] = listUncommittedFetches(facts, partition);
+    if (newest === undefined) continue;
+    const endOffset = Math.min(newest.fetch.receivedUpTo, partition.stableOffset);
+    if (await hasMessages(facts, partition, newest.offset, endOffset)) return newest;
+  }
+  return undefined;
+}
 
 /**
- * The fetches of current and former members that reached the partition's first uncommitted record.
- * A Fetch names no group, so a connection counts only if it can belong to no other group.
+ * Lists the fetches of current and former members that reached the partition's first uncommitted
+ * offset. A Fetch names no group, so a connection counts only if it can belong to no other group.
  */
-export function uncommittedFetches({ connections, description }: Facts, at: PartitionFacts) {
-  const members = connections.all.filter(({ memberId }) => memberId !== null);
-  return connections.all.flatMap((trace) => {
-    const { fetch } = connections.partitionOf(trace, at) ?? {};
-    if (!fetch) return [];
-    const offset = Math.max(at.start, at.committed ?? fetch.first);
-    if (offset < fetch.first || offset >= fetch.receivedUpTo) return [];
-    const mayOwn = (member: Trace) =>
-      isSameClient(member, trace) &&
-      isOpen(member) === isOpen(trace) &&
-      member.ageMs >= fetch.firstAgoMs &&
-      (member.closedAgoMs === null || member.closedAgoMs <= fetch.firstAgoMs);
-    const owners = trace.memberId === null ? members.filter(mayOwn) : [trace];
-    const isOwn = owners.length > 0 && owners.every(({ group }) => group === description.group);
-    return isOwn ? { at, offset, trace, fetch } : [];
+export function listUncommittedFetches(
+  { connections, description }: Facts,
+  partition: PartitionFacts,
+): UncommittedFetch[] {
+  const memberTraces = connections.traces.filter(({ memberId }) => memberId !== null);
+  const fetches: UncommittedFetch[] = [];
+  for (const trace of connections.traces) {
+    const fetch = connections.findPartitionTrace(trace, partition)?.fetch;
+    if (!fetch) continue;
+    const offset = Math.max(partition.startOffset, partition.committedOffset ?? fetch.first);
+    if (offset < fetch.first || offset >= fetch.receivedUpTo) continue;
+
+    const owners = listPossibleOwners(trace, fetch, memberTraces);
+    if (owners.length > 0 && owners.every(({ group }) => group === description.group)) {
+      fetches.push({ partition, offset, trace, fetch });
+    }
+  }
+  return fetches;
+}
+
+/** Lists the members for which a connection may have fetched. */
+function listPossibleOwners(trace: Trace, fetch: FetchTrace, members: readonly Trace[]): Trace[] {
+  if (trace.memberId !== null) return [trace];
+  return members.filter((member) => {
+    const wasConnectedAtFirstFetch =
+      member.ageMs >= fetch.firstAgoMs && getLastSeenAgoMs(member) <= fetch.firstAgoMs;
+    return (
+      wasConnectedAtFirstFetch && isSameClient(member, trace) && isOpen(member) === isOpen(trace)
+    );
   });
 }
 
-/** The first of those fetches whose record is neither a transaction marker nor aborted. */
-export async function firstUncommittedFetch(facts: Facts, all = facts.all) {
-  const open = all.filter((at) => processedUpTo(at) < at.stable);
-  for (const at of open.slice(0, MAX_READ_PARTITIONS)) {
-    const [latest] = uncommittedFetches(facts, at);
-    if (latest === undefined) continue;
-    const end = Math.min(latest.fetch.receivedUpTo, at.stable);
-    if (await hasMessages(facts, at, latest.offset, end)) return latest;
+/**
+ * Names the first record at or after an offset, as in "the record at offset 1 in partition 0 of
+ * orders (key k1)". It sends a normal Fetch, so the key needs the ACL to read the topic.
+ */
+export async function describeRecord(
+  { client }: Facts,
+  partition: PartitionFacts,
+  fromOffset: Offset,
+): Promise<Phrase> {
+  const batches = await fetchBatches(client, partition, fromOffset);
+  const { offset, detail } = summarizeFirstRecord(batches, fromOffset);
+  const record = msg`the record at offset ${offset} in ${formatPartition(partition)}`;
+  return detail === undefined ? record : msg`${record} (${detail})`;
+}
+
+/** Returns no bytes if the Fetch fails, because a record can be named without its key. */
+async function fetchBatches(
+  client: ClusterClient,
+  { topic, partition, leader }: PartitionFacts,
+  offset: Offset,
+): Promise<Uint8Array> {
+  const partitions = [{ partition, fetchOffset: BigInt(offset), partitionMaxBytes: FETCH_BYTES }];
+  const request = { maxWaitMs: 0, minBytes: 1, topics: [{ topic, partitions }] };
+  const response = await orError(() => client.toBroker(leader, Fetch, request));
+  if (isRequestError(response)) return NO_BYTES;
+  return response.responses[0]?.partitions[0]?.records ?? NO_BYTES;
+}
+
+function summarizeFirstRecord(batches: Uint8Array, fromOffset: Offset): RecordSummary {
+  const position = batchPositions(batches).find((start) => !batch.isControl(batches, start));
+  if (position === undefined) return { offset: fromOffset };
+
+  const firstOffset = Math.max(fromOffset, batch.baseOffset(batches, position));
+  const codec = batch.COMPRESSION_TYPES[batch.compressionId(batches, position)];
+  // Decompressing a batch could delay other clients.
+  if (codec !== 'none') return { offset: firstOffset, detail: [`compressed with ${codec}`] };
+
+  try {
+    for (const { offset, key } of readRecords(batches, position)) {
+      if (offset < fromOffset) continue;
+      return key === null ? { offset } : { offset, detail: msg`key ${formatKey(key)}` };
+    }
+  } catch (error) {
+    if (!(error instanceof CorruptRecordError)) throw error;
+    return { offset: firstOffset, detail: msg`it is corrupt` };
   }
-  return undefined;
+  return { offset: firstOffset };
+}
+
+/** Formats the start of a key as text, or in hexadecimal if it is binary. */
+function formatKey(key: Buffer): Named {
+  const isTruncated = key.length > MAX_KEY_BYTES;
+  const prefix = key.subarray(0, MAX_KEY_BYTES);
+  const text = prefix.toString();
+  // The cut can split the last character, which does not make the key binary.
+  const isBinary = BINARY_CHARACTER.test(isTruncated ? text.slice(0, -1) : text);
+  const printable = isBinary ? `0x${prefix.toString('hex')}` : text;
+  return formatCode(isTruncated ? `${printable}…` : printable);
+}
+
+/** Fetches the age of the record at `getOffset(partition)`. It leaves out unknown ages. */
+export async function fetchRecordAgesMs(
+  { client }: Facts,
+  partitions: readonly PartitionFacts[],
+  getOffset = getUnfinishedOffset,
+): Promise<Map<PartitionFacts, number>> {
+  const agesMs = new Map<PartitionFacts, number>();
+  const byLeader = groupBy(partitions.slice(0, MAX_READ_PARTITIONS), ({ leader }) => leader);
+  for (const [leader, leaderPartitions] of byLeader) {
+    const positions = leaderPartitions.map((partition) => ({
+      topic: partition.topic,
+      partition: partition.partition,
+      offset: getOffset(partition),
+    }));
+    const report = await orError(() => inspect(client, leader, { kind: 'recordAges', positions }));
+    if (report === undefined || isRequestError(report)) continue;
+
+    for (const [index, partition] of leaderPartitions.entries()) {
+      const ageMs = report.agesMs[index];
+      if (ageMs != null) agesMs.set(partition, ageMs);
+    }
+  }
+  return agesMs;
+}
+
+/** Returns a sentence that says how long a record has been waiting. */
+export function describeRecordAge(ageMs: number | undefined): Phrase {
+  if (ageMs === undefined) return msg`How long the record has been waiting is unknown.`;
+  return msg`By its timestamp, the record has been waiting for ${formatDuration(ageMs)}.`;
 }

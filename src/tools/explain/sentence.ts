@@ -1,136 +1,159 @@
-/** A sentence in parts, so that the console can turn its names into links. */
+/**
+ * Builds the sentences of explanations. A sentence stays a list of text and names until it is
+ * rendered, so that the console can turn the names into links.
+ */
 import type { TopicPartition } from '../../base/ids';
 import { shellCommand } from '../../base/shell-command';
+import type { GroupDescription, Member } from '../admin/groups';
 
-/** docs/reference/diagnoses.md has the evidence for each. */
-export type Cause =
-  | 'unreachable-address'
-  | 'failed-login'
-  | 'failed-connection'
-  | 'missing-acl'
-  | 'missing-topic'
-  | 'no-coordinator'
-  | 'cannot-join'
-  | 'duplicate-instance-id'
-  | 'failed-requests'
-  | 'injected-fault'
-  | 'poll-interval'
-  | 'session-timeout'
-  | 'rebalance'
-  | 'member-gone'
-  | 'different-subscriptions'
-  | 'no-subscription'
-  | 'unassigned'
-  | 'idle-members'
-  | 'not-ready'
-  | 'rejected-records'
-  | 'under-min-isr'
-  | 'not-replicated'
-  | 'offline-partition'
-  | 'open-transaction'
-  | 'only-aborted'
-  | 'deleted-records'
-  | 'out-of-range'
-  | 'starts-at-latest'
-  | 'stuck'
-  | 'fetch-min-bytes'
-  | 'throttled'
-  | 'full-window'
-  | 'archived-records'
-  | 'no-group'
-  | 'no-members'
-  // These only name the state of a group.
-  | 'self-assigned'
-  | 'empty-topic'
-  | 'all-consumed'
-  | 'backlog'
-  | 'unknown';
-
-/** `code` is a setting, or another name that gets no link. */
+/** A name in a sentence. The kind `code` is for a setting, or another name that gets no link. */
 export interface Named {
   readonly kind: 'topic' | 'group' | 'client' | 'transaction' | 'command' | 'code';
   readonly name: string;
 }
 export type Part = string | Named;
+/** Any length of text, from a few words to several sentences. */
 export type Phrase = readonly Part[];
 
-export interface Finding {
-  readonly cause: Cause;
-  /** False if a healthy consumer can be in this state, for example during a rebalance. */
-  readonly isProblem: boolean;
-  readonly parts: Phrase;
-}
-
-const MAX_LISTED = 3;
+const MAX_LISTED_ITEMS = 3;
 const MAX_NAME_LENGTH = 400;
+const LINE_BREAK_AND_INDENT = /\n */g;
+const CONTROL_CHARACTERS = /\p{Cc}/gu;
+const FINAL_PERIOD = /\.$/;
 
-const named =
-  (kind: Named['kind']) =>
-  (name: string): Named => ({ kind, name });
-export const topic = named('topic');
-export const group = named('group');
-export const client = named('client');
-export const transaction = named('transaction');
-export const code = named('code');
+/**
+ * Builds a phrase from a tagged template, whose values can be other phrases. A line break counts as
+ * one space, so that long sentences can wrap in the source code.
+ */
+export function msg(texts: TemplateStringsArray, ...values: (Part | Phrase | number)[]): Phrase {
+  const parts: (Part | Phrase)[] = [];
+  for (const [index, text] of texts.entries()) {
+    parts.push(text.replace(LINE_BREAK_AND_INDENT, ' '));
+    const value = values[index] ?? '';
+    parts.push(typeof value === 'number' ? String(value) : value);
+  }
+  return parts.flat().filter((part) => part !== '');
+}
 
-/** A tag for templates. A line break counts as a space, and a value can be another phrase. */
-export const msg = (strings: TemplateStringsArray, ...values: (Part | Phrase | number)[]): Phrase =>
-  strings.flatMap((lines, at) => {
-    const text = lines.replace(/\n */g, ' ');
-    const value = values[at] ?? [];
-    return [text, typeof value === 'number' ? String(value) : value].flat().filter(Boolean);
+/** Joins sentences with spaces, and leaves out those that are undefined. */
+export function joinSentences(...sentences: (Phrase | undefined)[]): Phrase {
+  const parts: Part[] = [];
+  for (const sentence of sentences) {
+    if (sentence === undefined) continue;
+    if (parts.length > 0) parts.push(' ');
+    parts.push(...sentence);
+  }
+  return parts;
+}
+
+/**
+ * Turns a phrase into one line of text. Clients choose names freely, so this shortens long names
+ * and escapes control characters: a name must neither fill nor control a terminal.
+ */
+export function render(phrase: Phrase): string {
+  return phrase.map(renderPart).join('').replace(CONTROL_CHARACTERS, escapeCharacter);
+}
+
+function renderPart(part: Part): string {
+  if (typeof part === 'string') return part;
+  const { name } = part;
+  if (name === '') return '""';
+  return name.length > MAX_NAME_LENGTH ? `${name.slice(0, MAX_NAME_LENGTH)}…` : name;
+}
+
+function escapeCharacter(character: string): string {
+  return `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
+}
+
+// These functions mark a name with its kind.
+export const formatTopic = (name: string): Named => ({ kind: 'topic', name });
+export const formatGroup = (name: string): Named => ({ kind: 'group', name });
+export const formatClient = (name: string): Named => ({ kind: 'client', name });
+export const formatTransaction = (name: string): Named => ({ kind: 'transaction', name });
+export const formatCode = (name: string): Named => ({ kind: 'code', name });
+
+/** Formats a command of ottla so that it is safe to paste into a POSIX shell. */
+export function formatCommand(...args: string[]): Named {
+  return { kind: 'command', name: shellCommand(['ottla', ...args]) };
+}
+
+/** Lists the first few items and counts the others, as in "a, b, c and 2 more". */
+export function formatList<Item>(
+  items: readonly Item[],
+  formatItem: (item: Item) => Part | Phrase,
+): Phrase {
+  const entries = items.slice(0, MAX_LISTED_ITEMS).map(formatItem);
+  if (items.length > MAX_LISTED_ITEMS) entries.push(`${items.length - MAX_LISTED_ITEMS} more`);
+
+  return entries.flatMap((entry, index) => {
+    if (index === 0) return entry;
+    return index < entries.length - 1 ? msg`, ${entry}` : msg` and ${entry}`;
   });
-
-export const newFinding = (cause: Cause, isProblem: boolean, parts: Phrase): Finding => ({
-  cause,
-  isProblem,
-  parts,
-});
-
-/** Clients choose names freely, but a name must neither fill nor control a terminal. */
-export const render = (parts: Phrase): string =>
-  parts
-    .map((part) => {
-      if (typeof part === 'string') return part;
-      const { name } = part;
-      return name.length > MAX_NAME_LENGTH ? `${name.slice(0, MAX_NAME_LENGTH)}…` : name || '""';
-    })
-    .join('')
-    .replace(/\p{Cc}/gu, (one) => `\\x${one.charCodeAt(0).toString(16).padStart(2, '0')}`);
-
-/** For example `a, b, c and 2 more`. */
-export function listOf<Item>(items: readonly Item[], phraseOf: (item: Item) => Part | Phrase) {
-  const shown = items.slice(0, MAX_LISTED).map(phraseOf);
-  if (items.length > MAX_LISTED) shown.push(`${items.length - MAX_LISTED} more`);
-  return shown.flatMap(
-    (one, at) => msg`${at === 0 ? '' : at < shown.length - 1 ? ', ' : ' and '}${one}`,
-  );
 }
 
-export const partition = (one: TopicPartition): Phrase =>
-  msg`partition ${one.partition} of ${topic(one.topic)}`;
-
-export const topicsOf = (partitions: readonly TopicPartition[]): Phrase =>
-  listOf([...new Set(partitions.map((one) => one.topic))], topic);
-
-export const pluralize = (count: number, noun: string): string =>
-  `${count} ${noun}${count === 1 ? '' : 's'}`;
-
-export function duration(ms: number): string {
-  if (ms < 1000) return 'less than 1 s';
-  const minutes = Math.floor(ms / 60_000);
-  if (minutes < 2) return `${Math.floor(ms / 1000)} s`;
-  return minutes < 120 ? `${minutes} minutes` : `${Math.floor(minutes / 60)} hours`;
+/** Names a partition, as in "partition 0 of orders". */
+export function formatPartition({ topic, partition }: TopicPartition): Phrase {
+  return msg`partition ${partition} of ${formatTopic(topic)}`;
 }
 
-export const ago = (ms: number): string => `${duration(ms)} ago`;
+/** Lists the distinct topics of these partitions. */
+export function formatTopics(partitions: readonly TopicPartition[]): Phrase {
+  const topics = new Set(partitions.map(({ topic }) => topic));
+  return formatList([...topics], formatTopic);
+}
 
-export const times = (count: number): string => (count === 1 ? 'once' : `${count} times`);
+/** Names a group at the start of a sentence, as in "The share group billing". */
+export function describeGroup({ group, type }: GroupDescription): Phrase {
+  const noun = type === 'share' ? 'share group' : 'group';
+  return msg`The ${noun} ${formatGroup(group)}`;
+}
 
-/** A message from the broker or a client, in parentheses and without its final period. */
-export const quoted = (text: string | null): string =>
-  text ? ` (${text.replace(/\.$/, '')})` : '';
+/** Names a member by its client id, and adds its member id if the client id is not unique. */
+export function formatMember(
+  { clientId, memberId }: Pick<Member, 'clientId' | 'memberId'>,
+  { members }: GroupDescription,
+): Phrase {
+  const isShared = members.filter((member) => member.clientId === clientId).length > 1;
+  if (!isShared) return [formatClient(clientId)];
+  return msg`${formatClient(clientId)} (member ${formatCode(memberId)})`;
+}
 
-/** A command of ottla that is safe to paste into a POSIX shell. */
-export const command = (...args: string[]): Named =>
-  named('command')(shellCommand(['ottla', ...args]));
+/** Names a member at the start of a sentence, as in "The member shop of billing". */
+export function describeMember(member: Member, description: GroupDescription): Phrase {
+  return msg`The member ${formatMember(member, description)} of ${formatGroup(description.group)}`;
+}
+
+/** Counts things that have a regular plural, as in "2 records". */
+export function pluralize(count: number, noun: string): string {
+  return count === 1 ? `1 ${noun}` : `${count} ${noun}s`;
+}
+
+/** Rounds a duration down to seconds, or to minutes or hours if it has at least two of them. */
+export function formatDuration(durationMs: number): string {
+  const seconds = Math.floor(durationMs / 1000);
+  const minutes = Math.floor(seconds / 60);
+  const hours = Math.floor(minutes / 60);
+  if (hours >= 2) return `${hours} hours`;
+  if (minutes >= 2) return `${minutes} minutes`;
+  return seconds >= 1 ? `${seconds} s` : 'less than 1 s';
+}
+
+/** Says when something happened, as in "5 s ago". */
+export function formatAgo(agoMs: number): string {
+  return `${formatDuration(agoMs)} ago`;
+}
+
+/** Says how often something happened, as in "once" or "3 times". */
+export function formatTimes(count: number): string {
+  return count === 1 ? 'once' : `${count} times`;
+}
+
+/** Puts a broker's or client's message in parentheses, after a space. Returns '' without one. */
+export function formatDetail(message: string | null): string {
+  return message ? ` (${removeFinalPeriod(message)})` : '';
+}
+
+/** Prepares a message for use inside another sentence. */
+export function removeFinalPeriod(message: string): string {
+  return message.replace(FINAL_PERIOD, '');
+}

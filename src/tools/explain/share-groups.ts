@@ -1,140 +1,166 @@
-/** Checks of a share group: where it started, and which records are locked. */
-import { isRequestError, orError } from '../admin/cluster-client';
-import { describeConfigs } from '../admin/configs';
+/**
+ * The checks for share groups (KIP-932). Their members have no positions: they share partitions,
+ * and lock the records that they are processing.
+ */
+import { groupBy } from '../../base/group-by';
+import { SHARE_STATE_TOPIC } from '../../base/ids';
+import { partitionName } from '../admin/cluster-client';
 import { inspectAll } from '../admin/inspect';
 import { type ArchivedRecords, countLocked, type ShareLock } from '../observer/reports/inspection';
-import { type Facts, type PartitionFacts, processedUpTo } from './facts';
-import { describeGroup, memberName } from './members';
-import { blockedByTransaction, resetCommand } from './positions';
-import { backlog, lagOf } from './progress';
-import * as fmt from './sentence';
-import { type Finding, msg, newFinding, type Phrase } from './sentence';
+import { type Facts, fetchSettings } from './facts';
+import type { Finding } from './finding';
+import { getLag, getUnfinishedOffset, type PartitionFacts } from './partition-facts';
+import { explainOpenTransaction, formatResetCommand } from './positions';
+import { checkBacklog } from './progress';
+import {
+  describeGroup,
+  formatCode,
+  formatDuration,
+  formatMember,
+  formatPartition,
+  formatTopics,
+  msg,
+  type Phrase,
+  pluralize,
+} from './sentence';
 
 interface ShareFacts extends Facts {
-  /** Only ottla reports locks and archived records. */
-  readonly all: readonly (PartitionFacts & { readonly locks: readonly ShareLock[] })[];
+  /** By the name of the partition. Only ottla reports locks and archived records. */
+  readonly locks: ReadonlyMap<string, readonly ShareLock[]>;
+  /** The records that the group has given up on. */
   readonly archived: readonly ArchivedRecords[];
   /** The settings of the group. Empty if the user may not see them. */
   readonly settings: ReadonlyMap<string, string | null>;
 }
 
-/** The first member of a new group raises its epoch, and so does the first use of its topics. */
+/**
+ * The highest epoch after a group's first rebalance. The first member raises the epoch, and so does
+ * the first use of its topics.
+ */
 const MAX_FIRST_EPOCH = 3;
-const WINDOW = 'share.partition.max.record.locks';
-const RESET = 'share.auto.offset.reset';
 
-/** In the order of their importance. */
-export const CHECKS = [fullWindow, openTransaction, skipped, unassigned, archivedRecords];
+/** The checks for a stable share group, in the order of their importance. */
+export const SHARE_CHECKS = [
+  checkFullWindow,
+  checkOpenTransaction,
+  checkStartAtLatest,
+  checkUnassignedPartition,
+  checkArchivedRecords,
+];
 
+/** Adds the locks, the archived records and the settings of a share group to its facts. */
 export async function collectShareFacts(facts: Facts): Promise<ShareFacts> {
   const { client, description } = facts;
-  const { group } = description;
-  const { reports } = await inspectAll(client, { kind: 'recordLocks', groupId: group });
+  const { reports } = await inspectAll(client, { kind: 'recordLocks', groupId: description.group });
   const locks = reports.flatMap(({ report }) => report.locks);
-  const configs = await orError(() => describeConfigs(client, { type: 'group', name: group }));
-  const settings = isRequestError(configs) ? [] : configs;
   return {
     ...facts,
-    all: facts.all.map((at) => ({
-      ...at,
-      locks: locks.filter(
-        ({ topic, partition }) => partition === at.partition && topic === at.topic,
-      ),
-    })),
+    locks: groupBy(locks, partitionName),
     archived: reports.flatMap(({ report }) => report.archived),
-    settings: new Map(settings.map(({ name, value }) => [name, value])),
+    settings: await fetchSettings(client, 'group', description.group),
   };
 }
 
-function describeHolder({ description }: Facts, { memberId }: ShareLock): Phrase {
-  const member = description.members.find((one) => one.memberId === memberId);
-  return member
-    ? msg`the member ${memberName(member, description)}`
-    : msg`the former member ${fmt.code(memberId)}`;
-}
-
-/** The limit counts from the first unfinished record, so one record can block all others. */
-function fullWindow(facts: ShareFacts): Finding | undefined {
-  const at = facts.all.find(
-    ({ lag, locks }) => lag !== countLocked(locks) && locks.some(({ isBlocking }) => isBlocking),
-  );
-  const lock = at?.locks.find(({ isBlocking }) => isBlocking);
-  if (lock === undefined) return undefined;
-  return newFinding(
-    'full-window',
-    // A busy group often fills its window, but not with a record that has failed before.
-    lock.deliveryCount > 1,
-    msg`${describeGroup(facts)} gets no new records from ${fmt.partition(lock)}, because
-      ${describeHolder(facts, lock)} has not acknowledged offset ${lock.firstOffset}, and the group
-      is as far ahead of it as ${fmt.code(WINDOW)} allows: make the member accept, release or reject
-      the record, or raise that setting.`,
-  );
-}
-
-async function openTransaction(facts: ShareFacts): Promise<Finding | undefined> {
-  if (facts.settings.get('share.isolation.level') !== 'read_committed') return undefined;
-  const one = facts.all.find(
-    ({ stable, end, lag }) => stable < end && lag !== null && lag <= end - stable,
-  );
-  const who = msg`${describeGroup(facts)} reads with ${fmt.code('read_committed')} and`;
-  return one && blockedByTransaction(facts, one, who);
-}
-
-/** Nothing stores where a group started, so only brokers that ran since its creation know. */
-function skipped(facts: ShareFacts): Finding | undefined {
-  const { description, connections, settings, all } = facts;
-  const { group } = description;
-  const skipping = all.filter(({ start, committed, end }) => start < (committed ?? end));
-  const [one] = skipping;
-  const hasReceived = connections.all.some((trace) => trace.group === group && trace.hasAcquired);
-  if (one === undefined || hasReceived || all.some(({ lag }) => lag)) return undefined;
-  if (settings.get(RESET) !== 'latest' || facts.archived.length > 0) return undefined;
-  const [first] = facts.timeline?.rebalances ?? [];
-  const isNew = first?.result != null && first.result.epoch <= MAX_FIRST_EPOCH;
-  if (!isNew || connections.whyIncomplete !== undefined) return undefined;
-  return newFinding(
-    'starts-at-latest',
-    true,
-    msg`${describeGroup(facts)} started at the latest offset, so it skipped the records that were
-      already in ${fmt.topicsOf(skipping)}: stop its consumers and run ${resetCommand(facts, one)},
-      and give new groups the group setting ${fmt.code(`${RESET}=earliest`)}.`,
-  );
-}
-
-function unassigned(facts: ShareFacts): Finding | undefined {
-  const one = facts.all.find(({ member }) => member === undefined);
-  if (one === undefined) return undefined;
-  return newFinding(
-    'unassigned',
-    false,
-    msg`${describeGroup(facts)} has not assigned ${fmt.partition(one)} to a member yet: if this
-      persists, check that the brokers can create and write the topic
-      ${fmt.code('__share_group_state')}.`,
-  );
-}
-
-function archivedRecords(facts: ShareFacts): Finding | undefined {
-  const [failed] = facts.archived;
-  if (failed === undefined || facts.all.some((at) => lagOf(at) > 0)) return undefined;
-  const count = facts.archived.reduce((sum, one) => sum + one.count, 0);
-  return newFinding(
-    'archived-records',
-    false,
-    msg`${describeGroup(facts)} is at the end of ${fmt.topicsOf(facts.all)}, but it gave up on
-      ${fmt.pluralize(count, 'record')}, including offset ${failed.lastOffset} in
-      ${fmt.partition(failed)}: check why its members reject records, or why records reach the
-      delivery limit.`,
-  );
-}
-
-/** Members share their partitions, so the lock on a record says more than their fetches. */
-export async function shareBacklog(known: Facts): Promise<Finding | undefined> {
-  const facts = await collectShareFacts(known);
-  return backlog(facts, (at) => {
-    const locks = facts.all.find((each) => each === at)?.locks;
-    const lock = locks?.find(({ firstOffset }) => firstOffset <= processedUpTo(at));
+/** Reports the oldest unacknowledged record, and the member that holds its lock. */
+export async function checkShareBacklog(groupFacts: Facts): Promise<Finding | undefined> {
+  const facts = await collectShareFacts(groupFacts);
+  return checkBacklog(facts, (partition) => {
+    const offset = getUnfinishedOffset(partition);
+    const lock = listLocks(facts, partition).find(({ firstOffset }) => firstOffset <= offset);
     if (lock === undefined) return msg`No member is known to hold it.`;
-    return msg`It has been held by ${describeHolder(facts, lock)} for ${fmt.duration(lock.heldMs)},
+    return msg`It has been held by ${formatHolder(facts, lock)} for ${formatDuration(lock.heldMs)},
       in delivery attempt ${lock.deliveryCount}.`;
   });
+}
+
+/** The limit on locks counts from the first unfinished record, so one can block all others. */
+function checkFullWindow(facts: ShareFacts): Finding | undefined {
+  for (const partition of facts.partitions) {
+    const locks = listLocks(facts, partition);
+    const lock = locks.find(({ isBlocking }) => isBlocking);
+    const areAllRecordsDelivered = partition.shareLag === countLocked(locks);
+    if (lock === undefined || areAllRecordsDelivered) continue;
+
+    const parts = msg`${describeGroup(facts.description)} gets no new records from
+      ${formatPartition(partition)}, because ${formatHolder(facts, lock)} has not acknowledged
+      offset ${lock.firstOffset}, and the group is as far ahead of it as
+      ${formatCode('share.partition.max.record.locks')} allows: make the member accept, release or
+      reject the record, or raise that setting.`;
+    // A busy group often fills its window, but not with a record that has failed before.
+    return { cause: 'full-window', isProblem: lock.deliveryCount > 1, parts };
+  }
+  return undefined;
+}
+
+async function checkOpenTransaction(facts: ShareFacts): Promise<Finding | undefined> {
+  if (facts.settings.get('share.isolation.level') !== 'read_committed') return undefined;
+  const partition = facts.partitions.find(({ stableOffset, highWatermark, shareLag }) => {
+    const unstableCount = highWatermark - stableOffset;
+    return unstableCount > 0 && shareLag !== null && shareLag <= unstableCount;
+  });
+  if (partition === undefined) return undefined;
+  return explainOpenTransaction(facts, partition, { isIsolationKnown: true });
+}
+
+function checkStartAtLatest(facts: ShareFacts): Finding | undefined {
+  const { description, settings, partitions } = facts;
+  if (settings.get('share.auto.offset.reset') !== 'latest') return undefined;
+  const hasLag = partitions.some(({ shareLag }) => shareLag);
+  if (hasLag || !hasNeverReceivedRecords(facts)) return undefined;
+
+  const skippedPartitions = partitions.filter(
+    ({ startOffset, committedOffset, highWatermark }) =>
+      startOffset < (committedOffset ?? highWatermark),
+  );
+  const [firstPartition] = skippedPartitions;
+  if (firstPartition === undefined) return undefined;
+
+  const parts = msg`${describeGroup(description)} started at the latest offset, so it skipped the
+    records that were already in ${formatTopics(skippedPartitions)}: stop its consumers and run
+    ${formatResetCommand(description.group, firstPartition.topic)}, and give new groups the group
+    setting ${formatCode('share.auto.offset.reset=earliest')}.`;
+  return { cause: 'starts-at-latest', isProblem: true, parts };
+}
+
+/** Nothing stores where a group started, so only brokers that ran since its creation can tell. */
+function hasNeverReceivedRecords(facts: ShareFacts): boolean {
+  const { description, connections, timeline, archived } = facts;
+  const firstKnownEpoch = timeline?.rebalances[0]?.result?.epoch ?? Infinity;
+  const isHistoryComplete = firstKnownEpoch <= MAX_FIRST_EPOCH && connections.isComplete;
+  const traces = connections.listGroupTraces(description.group);
+  return isHistoryComplete && archived.length === 0 && !traces.some((trace) => trace.hasAcquired);
+}
+
+function checkUnassignedPartition({ description, partitions }: ShareFacts): Finding | undefined {
+  const partition = partitions.find(({ member }) => member === undefined);
+  if (partition === undefined) return undefined;
+
+  const parts = msg`${describeGroup(description)} has not assigned ${formatPartition(partition)} to
+    a member yet: if this persists, check that the brokers can create and write the topic
+    ${formatCode(SHARE_STATE_TOPIC)}.`;
+  return { cause: 'unassigned', isProblem: false, parts };
+}
+
+function checkArchivedRecords(facts: ShareFacts): Finding | undefined {
+  const { description, partitions, archived } = facts;
+  const [example] = archived;
+  const hasLag = partitions.some((partition) => getLag(partition) > 0);
+  if (example === undefined || hasLag) return undefined;
+
+  const archivedCount = archived.reduce((sum, { count }) => sum + count, 0);
+  const parts = msg`${describeGroup(description)} is at the end of ${formatTopics(partitions)}, but
+    it gave up on ${pluralize(archivedCount, 'record')}, including offset ${example.lastOffset} in
+    ${formatPartition(example)}: check why its members reject records, or why records reach the
+    delivery limit.`;
+  return { cause: 'archived-records', isProblem: false, parts };
+}
+
+function listLocks({ locks }: ShareFacts, partition: PartitionFacts): readonly ShareLock[] {
+  return locks.get(partitionName(partition)) ?? [];
+}
+
+function formatHolder({ description }: Facts, lock: ShareLock): Phrase {
+  const member = description.members.find(({ memberId }) => memberId === lock.memberId);
+  if (member === undefined) return msg`the former member ${formatCode(lock.memberId)}`;
+  return msg`the member ${formatMember(member, description)}`;
 }

@@ -1,11 +1,9 @@
-/** Explains why the members of a streams group get no tasks (KIP-1071). */
+/** The checks that explain why the members of a streams group get no tasks (KIP-1071). */
 import { Errors } from '../../protocol/errors';
-import { missingTopic } from './client-errors';
-import type { Facts } from './facts';
-import * as fmt from './sentence';
-import { type Finding, msg, newFinding } from './sentence';
-
-const MAX_TOPICS = 200;
+import { type Facts, listTopicsWithError, MAX_TOPICS } from './facts';
+import type { Finding } from './finding';
+import { suggestTopicRemedy } from './missing-access';
+import { formatCode, formatGroup, msg, removeFinalPeriod } from './sentence';
 
 // The codes of statuses in StreamsGroupHeartbeat.
 const INCORRECTLY_PARTITIONED_TOPICS = 2;
@@ -13,8 +11,8 @@ const MISSING_INTERNAL_TOPICS = 3;
 const SHUTDOWN_APPLICATION = 4;
 const ASSIGNMENT_DELAYED = 5;
 
-/** Missing source topics have a check of their own. The other statuses do not block tasks. */
-const STATUSES: Readonly<Record<number, { isProblem: boolean; remedy: string }>> = {
+/** The statuses that block tasks, except missing source topics, which have their own check. */
+const BLOCKING_STATUSES: Readonly<Record<number, { isProblem: boolean; remedy: string }>> = {
   [INCORRECTLY_PARTITIONED_TOPICS]: {
     isProblem: true,
     remedy:
@@ -36,30 +34,54 @@ const STATUSES: Readonly<Record<number, { isProblem: boolean; remedy: string }>>
   },
 };
 
-/** Also for a group without members, because an application exits if a source topic is missing. */
-export async function explainTopology(facts: Facts): Promise<Finding | undefined> {
-  const { client, connections } = facts;
-  const { group, state, topology } = facts.description;
-  const subject = msg`The streams group ${fmt.group(group)}`;
-  const sources = new Set(topology?.subtopologies.flatMap((one) => one.sources));
-  const { topics } = await client.metadata([...sources].slice(0, MAX_TOPICS));
-  const missing = topics.find(({ errorCode }) => errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION);
-  if (missing?.name) return missingTopic(client, msg`${subject} reads from`, missing.name);
-  // Open connections come first, and then the newest. A status of an earlier run may be outdated.
-  const latest = connections.all.find((one) => one.group === group && one.memberId !== null);
-  for (const { code, detail } of state === 'Stable' ? [] : (latest?.statuses ?? [])) {
-    const { isProblem = false, remedy } = STATUSES[code] ?? {};
-    if (remedy === undefined || (state === 'Empty' && code !== INCORRECTLY_PARTITIONED_TOPICS))
-      continue;
-    const status = detail.replace(/\.$/, '');
-    const has = state === 'Empty' ? 'exited without' : 'has no';
-    return newFinding('not-ready', isProblem, msg`${subject} ${has} tasks (${status}): ${remedy}.`);
+/**
+ * Reports why the topology of a streams group cannot run. This also applies to a group without
+ * members, because an application exits if a source topic is missing.
+ */
+export async function checkTopology(facts: Facts): Promise<Finding | undefined> {
+  return (await checkSourceTopics(facts)) ?? checkStatuses(facts) ?? checkNotReady(facts);
+}
+
+async function checkSourceTopics({ client, description }: Facts): Promise<Finding | undefined> {
+  const { group, topology } = description;
+  const sourceTopics = new Set(topology?.subtopologies.flatMap(({ sources }) => sources));
+  const metadata = await client.metadata([...sourceTopics].slice(0, MAX_TOPICS));
+  const [missingTopic] = listTopicsWithError(metadata, [Errors.UNKNOWN_TOPIC_OR_PARTITION]);
+  if (missingTopic === undefined) return undefined;
+
+  const remedy = await suggestTopicRemedy(client, missingTopic);
+  const parts = msg`The streams group ${formatGroup(group)} reads from the topic
+    ${formatCode(missingTopic)}, which does not exist: ${remedy}.`;
+  return { cause: 'missing-topic', isProblem: true, parts };
+}
+
+/** Reports a blocking status that the coordinator has sent to a member. */
+function checkStatuses({ connections, description }: Facts): Finding | undefined {
+  const { group, state } = description;
+  if (state === 'Stable') return undefined;
+
+  // Only the newest member counts, because a status of an earlier run may be outdated.
+  const newestMember = connections.listGroupTraces(group).find(({ memberId }) => memberId !== null);
+  const hasExited = state === 'Empty';
+  for (const { code, detail } of newestMember?.statuses ?? []) {
+    const status = BLOCKING_STATUSES[code];
+    if (status === undefined || (hasExited && code !== INCORRECTLY_PARTITIONED_TOPICS)) continue;
+
+    const { isProblem, remedy } = status;
+    const reason = removeFinalPeriod(detail);
+    const parts = hasExited
+      ? msg`The streams group ${formatGroup(group)} exited without tasks (${reason}): ${remedy}.`
+      : msg`The streams group ${formatGroup(group)} has no tasks (${reason}): ${remedy}.`;
+    return { cause: 'not-ready', isProblem, parts };
   }
-  if (state !== 'NotReady') return undefined;
-  return newFinding(
-    'not-ready',
-    true,
-    msg`${subject} has no tasks, because its topics are not ready: an internal topic may be missing,
-      or the partition counts may not match. See the application's log for the reason.`,
-  );
+  return undefined;
+}
+
+/** Falls back on the state of the group, because only ottla reports the statuses of members. */
+function checkNotReady({ description }: Facts): Finding | undefined {
+  if (description.state !== 'NotReady') return undefined;
+  const parts = msg`The streams group ${formatGroup(description.group)} has no tasks, because its
+    topics are not ready: an internal topic may be missing, or the partition counts may not match.
+    See the application's log for the reason.`;
+  return { cause: 'not-ready', isProblem: true, parts };
 }

@@ -1,18 +1,36 @@
-/** Chooses the explanations that the error of a wait shows. */
+/** Chooses the explanations that a test helper adds to its error when a wait times out. */
 import type { PlainExplanation } from './explain';
-import type { Cause } from './sentence';
+import type { Cause } from './finding';
 
-const NOT_SHOWN: readonly Cause[] = ['self-assigned', 'empty-topic', 'all-consumed', 'unknown'];
+/** These causes only name an unremarkable state, which would not help to find the mistake. */
+const UNREMARKABLE_CAUSES: readonly Cause[] = [
+  'self-assigned',
+  'empty-topic',
+  'all-consumed',
+  'unknown',
+];
 
-const findingsOf = (main: PlainExplanation) => [main, ...main.others];
-
-/** The sentences about at most `count` groups. Problems come first, then uncommitted records. */
-export function summarize(all: readonly PlainExplanation[], count: number): string[] {
-  const ordered = new Set([
-    ...all.filter(({ isProblem }) => isProblem),
-    ...all.filter((main) => findingsOf(main).some(({ cause }) => cause === 'backlog')),
-    ...all.filter(({ cause }) => !NOT_SHOWN.includes(cause)),
+/**
+ * Returns all sentences of at most `maxExplanations` explanations. Problems come first, then groups
+ * with uncommitted records, and then other findings.
+ */
+export function summarize(
+  explanations: readonly PlainExplanation[],
+  maxExplanations: number,
+): string[] {
+  const byImportance = new Set([
+    ...explanations.filter(({ isProblem }) => isProblem),
+    ...explanations.filter(hasBacklog),
+    ...explanations.filter(({ cause }) => !UNREMARKABLE_CAUSES.includes(cause)),
   ]);
-  const findings = [...ordered].slice(0, count).flatMap(findingsOf);
+  const findings = [...byImportance].slice(0, maxExplanations).flatMap(listFindings);
   return findings.map(({ sentence }) => sentence);
+}
+
+function hasBacklog(explanation: PlainExplanation): boolean {
+  return listFindings(explanation).some(({ cause }) => cause === 'backlog');
+}
+
+function listFindings(explanation: PlainExplanation) {
+  return [explanation, ...explanation.others];
 }

@@ -5,10 +5,10 @@ import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
 import { JoinGroup } from '../../../src/protocol/apis/join-group';
 import { OffsetFetch } from '../../../src/protocol/apis/offset-fetch';
 import type { ClusterClient } from '../../../src/tools/admin/cluster-client';
+import { checkUnassignedPartition } from '../../../src/tools/explain/assignment';
 import { Connections, isOpen } from '../../../src/tools/explain/connections';
 import { explainGroup } from '../../../src/tools/explain/explain';
 import type { Facts } from '../../../src/tools/explain/facts';
-import { unassigned } from '../../../src/tools/explain/members';
 import { Observer } from '../../../src/tools/observer/observer';
 import { eventually } from '../../support/eventually';
 import { type RawClient, startFixture } from './raw-fixture';
@@ -293,7 +293,7 @@ test('a client that could not join is named, even if the brokers respond slowly'
   let isClosed = false;
   const slowly = jest.spyOn(Connections, 'query').mockImplementation(async (...args) => {
     const connections = await query(...args);
-    isClosed = !connections.all.some(isOpen);
+    isClosed = !connections.traces.some(isOpen);
     fixture.advance(100);
     return connections;
   });
@@ -332,8 +332,11 @@ test('a member whose client still looks up the coordinator is not reported as go
 test('a partition without a member is not blamed on old metadata if subscriptions differ', () => {
   const withMembers = (...topics: string[]) => {
     const members = topics.map((topic) => ({ clientId: topic, subscribedTopics: [topic] }));
-    const all = [{ topic: 'orders', partition: 0, start: 0, end: 1 }];
-    return unassigned({ description: { group: 'billing', members }, all } as unknown as Facts);
+    const partitions = [{ topic: 'orders', partition: 0, startOffset: 0, highWatermark: 1 }];
+    return checkUnassignedPartition({
+      description: { group: 'billing', members },
+      partitions,
+    } as unknown as Facts);
   };
   expect(withMembers('orders', 'orders')?.cause).toBe('unassigned');
   expect(withMembers('orders', 'payments')).toBeUndefined();

@@ -6,7 +6,7 @@ import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
 import { Errors } from '../../../src/protocol/errors';
 import { alterConfigs } from '../../../src/tools/admin/configs';
 import type { Facts } from '../../../src/tools/explain/facts';
-import { notReplicated } from '../../../src/tools/explain/producers';
+import { checkReplication } from '../../../src/tools/explain/producers';
 import { eventually } from '../../support/eventually';
 import { GroupClient } from '../console/groups-support';
 import { RawClient, startFixture } from './raw-fixture';
@@ -268,11 +268,11 @@ test('records that are acknowledged below min.insync.replicas are named', async 
 });
 
 test('records that a follower lacks are a fact, unless the end of the log is unknown', async () => {
-  const at = { topic: 'orders', partition: 0, leader: 1, isr: [1, 2], replicas: [1, 2], end: 0 };
+  const at = { topic: 'orders', partition: 0, leader: 1, isr: [1, 2], replicas: [1, 2] };
   const findingWith = (logEnd: number | undefined) =>
-    notReplicated({
+    checkReplication({
       description: { group: 'billing' },
-      all: [{ ...at, logEnd }],
+      partitions: [{ ...at, highWatermark: 0, logEndOffset: logEnd }],
     } as unknown as Facts);
   expect(await findingWith(3)).toMatchObject({ cause: 'not-replicated', isProblem: false });
   expect(await findingWith(undefined)).toBeUndefined();

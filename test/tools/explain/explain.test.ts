@@ -8,7 +8,13 @@ import { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { inspectAll } from '../../../src/tools/admin/inspect';
 import { networkTransport } from '../../../src/tools/admin/transport';
 import { explainGroup } from '../../../src/tools/explain/explain';
-import { command, group, listOf, msg, render } from '../../../src/tools/explain/sentence';
+import {
+  formatCommand,
+  formatGroup,
+  formatList,
+  msg,
+  render,
+} from '../../../src/tools/explain/sentence';
 import { eventually } from '../../support/eventually';
 
 test.each([
@@ -27,10 +33,10 @@ test.each([
 });
 
 test('a hostile name can neither control a terminal, nor fill it, nor add a command', () => {
-  expect(render(msg`a ${group('\x1b[2J\n')} b`)).toBe('a \\x1b[2J\\x0a b');
-  expect(render([group('g'.repeat(30_000))]).length).toBeLessThan(500);
-  expect(command('abort', "x'; rm -r $HOME").name).toBe("ottla abort 'x'\\''; rm -r $HOME'");
-  expect(render(listOf([...'abcde'], group))).toBe('a, b, c and 2 more');
+  expect(render(msg`a ${formatGroup('\x1b[2J\n')} b`)).toBe('a \\x1b[2J\\x0a b');
+  expect(render([formatGroup('g'.repeat(30_000))]).length).toBeLessThan(500);
+  expect(formatCommand('abort', "x'; rm -r $HOME").name).toBe("ottla abort 'x'\\''; rm -r $HOME'");
+  expect(render(formatList([...'abcde'], formatGroup))).toBe('a, b, c and 2 more');
 });
 
 function clientOf({ port }: { readonly port: number }, clientId: string) {

@@ -1,0 +1,180 @@
+/**
+ * Finds the connection on which a member fetches a partition. A Fetch names no group, so each
+ * connection of the same client is a candidate, and consumers of several groups can look like one
+ * client. `fetch-senders.ts` has the rules that tell them apart, and this file applies them to
+ * traces.
+ */
+import type { Offset, TopicPartition } from '../../base/ids';
+import type { FetchTrace, PartitionTrace, Trace } from '../observer/reports/consumer-traces';
+import {
+  groupsOfSender,
+  hasSender,
+  type Owner,
+  type Sender,
+} from '../observer/reports/fetch-senders';
+import { type Connections, isOpen, isSameClient } from './connections';
+
+/** The reports of two brokers are not from the same moment, so their ages can differ this much. */
+const SKEW_MS = 50;
+
+interface ConnectionFetch extends FetchTrace {
+  /** The connection that fetches. */
+  readonly trace: Trace;
+}
+
+/** How a member reads one partition. */
+export interface MemberFetch extends ConnectionFetch {
+  /** Whether it started at the offset that its request for the latest offset returned. */
+  readonly hasStartedAtLatest: boolean;
+  /** Whether the coordinator had told it that the group has no committed offset. */
+  readonly hadNoOffset: boolean;
+  /** Whether the connection may belong to another consumer with the same client id. */
+  readonly isAmbiguous: boolean;
+}
+
+/** What one connection has done with the partition in question. */
+interface PartitionUse extends PartitionTrace {
+  readonly trace: Trace;
+}
+
+/** The member to which one group has assigned the partition in question. */
+interface TracedOwner extends Owner {
+  /** A member requests its offset when it gets the partition. Infinity if that was not seen. */
+  readonly offsetRequestedAgoMs: number;
+  readonly senders: Sender[];
+}
+
+interface TracedSender extends Sender {
+  readonly fetch: ConnectionFetch;
+}
+
+/** The fetches of one member, or of one consumer that uses `assign()`. */
+export class MemberFetches {
+  readonly #clientTraces: readonly Trace[];
+
+  constructor(
+    private readonly connections: Connections,
+    private readonly coordinatorTrace: Trace,
+  ) {
+    this.#clientTraces = connections.listClientTraces(coordinatorTrace);
+  }
+
+  /**
+   * Finds how the member fetches a partition, if any open connection may do so for it. If there are
+   * several, it prefers one that has received records exactly if the group `hasCommitted` there.
+   */
+  find(
+    partition: TopicPartition,
+    { hasCommitted }: { readonly hasCommitted: boolean },
+  ): MemberFetch | undefined {
+    const uses = this.#listUses(partition);
+    const coordinatorUse = uses.find(({ trace }) => trace === this.coordinatorTrace);
+    const owner = createOwner(this.coordinatorTrace, coordinatorUse);
+    const owners = [owner, ...this.#listOtherOwners(partition)];
+    const senders = attributeFetches(listOpenFetches(uses), owners);
+
+    const candidates = selectCandidates(senders, owner).map((sender) => sender.fetch);
+    const fetch =
+      candidates.find(({ hasReceived }) => hasReceived === hasCommitted) ?? candidates[0];
+    if (fetch === undefined) return undefined;
+
+    const areCandidatesAlike = candidates.every((candidate) => isEquivalent(candidate, fetch));
+    return {
+      ...fetch,
+      hasStartedAtLatest: uses.some(({ latest }) => latest === fetch.first),
+      hadNoOffset: coordinatorUse?.hadNoOffset || hadPredecessorNoOffset(uses, fetch.first),
+      isAmbiguous: !hasSender(owner, owners) || !areCandidatesAlike,
+    };
+  }
+
+  #listUses(partition: TopicPartition): PartitionUse[] {
+    const uses: PartitionUse[] = [];
+    for (const trace of this.#clientTraces) {
+      const use = this.connections.findPartitionTrace(trace, partition);
+      if (use !== undefined) uses.push({ ...use, trace });
+    }
+    return uses;
+  }
+
+  /** Lists, for each other group, the newest member of this client that looked up the partition. */
+  #listOtherOwners(partition: TopicPartition): Iterable<TracedOwner> {
+    const { connections, coordinatorTrace } = this;
+    const ownersByGroup = new Map<string | null, TracedOwner>();
+    for (const trace of connections.memberTraces) {
+      if (trace.group === coordinatorTrace.group) continue;
+      if (!isOpen(trace) || !isSameClient(trace, coordinatorTrace)) continue;
+
+      const use = connections.findPartitionTrace(trace, partition);
+      if (use === undefined) continue;
+      const hasLookedUp = use.offsetRequestedAgoMs !== null || use.lookedUp !== null;
+      if (hasLookedUp) ownersByGroup.set(trace.group, createOwner(trace, use));
+    }
+    return ownersByGroup.values();
+  }
+}
+
+function createOwner({ group }: Trace, use: PartitionTrace | undefined): TracedOwner {
+  return {
+    group: group ?? '',
+    offsetRequestedAgoMs: use?.offsetRequestedAgoMs ?? Infinity,
+    lookedUp: use?.lookedUp ?? null,
+    committed: null,
+    senders: [],
+  };
+}
+
+/** Lists the fetches of open connections, in the order in which they started. */
+function listOpenFetches(uses: readonly PartitionUse[]): ConnectionFetch[] {
+  const fetches: ConnectionFetch[] = [];
+  for (const { fetch, trace } of uses) {
+    if (fetch !== null && isOpen(trace)) fetches.push({ ...fetch, trace });
+  }
+  return fetches.sort((a, b) => b.firstAgoMs - a.firstAgoMs);
+}
+
+/** Decides which groups each fetch may belong to, and adds it to the `senders` of their owners. */
+function attributeFetches(
+  fetches: readonly ConnectionFetch[],
+  owners: readonly TracedOwner[],
+): TracedSender[] {
+  const senders: TracedSender[] = [];
+  for (const fetch of fetches) {
+    // A member requests its offset before it fetches.
+    const earlierOwners = owners.filter(
+      ({ offsetRequestedAgoMs }) => fetch.firstAgoMs <= offsetRequestedAgoMs + SKEW_MS,
+    );
+    const sender = { fetch, groups: groupsOfSender(fetch.first, earlierOwners) };
+    senders.push(sender);
+    for (const owner of earlierOwners) {
+      if (sender.groups.includes(owner.group)) owner.senders.push(sender);
+    }
+  }
+  return senders;
+}
+
+function selectCandidates(senders: readonly TracedSender[], owner: TracedOwner): TracedSender[] {
+  if (owner.senders.length > 0) return senders.filter(({ groups }) => groups.includes(owner.group));
+  // A member that has reconnected to its coordinator keeps fetching on an older connection, which
+  // is attributed to no group.
+  return senders.filter(({ groups }) => groups.length === 0);
+}
+
+function isEquivalent(a: ConnectionFetch, b: ConnectionFetch): boolean {
+  return (
+    a.first === b.first &&
+    a.offset === b.offset &&
+    a.trace.isReadCommitted === b.trace.isReadCommitted
+  );
+}
+
+/**
+ * Whether an earlier run of the client found no committed offset, and started at `firstOffset` too.
+ * It may have committed that offset without reading anything.
+ */
+function hadPredecessorNoOffset(uses: readonly PartitionUse[], firstOffset: Offset): boolean {
+  const hasStartedThere = uses.some(
+    ({ trace, fetch }) => !isOpen(trace) && fetch?.first === firstOffset,
+  );
+  const hasReadBefore = uses.some(({ fetch }) => fetch !== null && fetch.first < firstOffset);
+  return hasStartedThere && !hasReadBefore && uses.some(({ hadNoOffset }) => hadNoOffset);
+}
