@@ -56,7 +56,12 @@ export class RegistryTarget {
   async #ask(request: string, text: string) {
     const [method = '', path = '', query] = request.split(/[ ?]/);
     try {
-      const pieces = await this.#api.handle(method, path, new URLSearchParams(query), text);
+      const pieces = await this.#api.handle({
+        method,
+        path,
+        query: new URLSearchParams(query),
+        body: text,
+      });
       let body = '';
       for await (const piece of typeof pieces === 'string' ? [pieces] : pieces) body += piece;
       return { status: 200, body };

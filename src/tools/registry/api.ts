@@ -1,4 +1,7 @@
-/** Finds the route of a request, limits concurrent requests, and turns results into JSON. */
+/**
+ * Runs the requests of one registry, from the port or from within the process. It gives each
+ * handler what it needs, limits the memory of pending requests, and turns errors into HttpErrors.
+ */
 import { deferred } from '../../base/deferred';
 import { SCHEMAS_TOPIC } from '../../base/ids';
 import { Mutex } from '../../base/mutex';
@@ -9,168 +12,170 @@ import type { ClusterClient } from '../admin/cluster-client';
 import { HttpError } from '../http/types';
 import { SchemaError } from '../schemas/formats/format';
 import { SchemaWorker } from '../schemas/schema-worker';
-import { registryError, withoutDetails } from './errors';
-import { memoryOf } from './memory';
+import type { Call } from './call';
+import { planReset } from './deletions';
+import { RegistryError, redactError } from './errors';
+import { estimateBytes } from './memory';
 import { Registrations } from './registrations';
-import { bodyOf } from './requests';
-import { responseOf } from './responses';
-import { ROUTES } from './routes';
-import { type Reserve, Schemas } from './schemas';
+import { parseBody } from './requests';
+import { encodeResponse, isList, type ResponseBody } from './responses';
+import { findRoute } from './routes';
+import { type ReserveMemory, Schemas } from './schemas';
 import { Store } from './store';
-import { deleteAll } from './subjects';
 
 /** The memory charged for a request, apart from its body and its printed schema. */
 const REQUEST_BYTES = 32 * 1024;
 const MAX_TOTAL_BYTES = 2000 * REQUEST_BYTES;
 
+/** Where a registry stores its state, and its defaults. */
 export interface ApiOptions {
   readonly platform: Pick<Platform, 'clock' | 'random' | 'offload' | 'log'>;
-  /** Called with each request until it returns. It may throw an HttpError. The caller closes it. */
+  /**
+   * Returns the Kafka client, which the registry never closes. It may throw an HttpError, and is
+   * then called again for the next request.
+   */
   readonly client: () => ClusterClient;
   /** `_schemas` by default. */
   readonly topic?: string | undefined;
   /** One of `COMPATIBILITY_LEVELS`, for subjects without a config. BACKWARD by default. */
   readonly compatibility?: string | undefined;
-  /** `ottla.registry.max.bytes` */
+  /** How much memory the stored schemas may take. This is `ottla.registry.max.bytes`. */
   readonly maxBytes?: number | undefined;
 }
 
-const TABLE = Object.entries(ROUTES).map(([route, handle]) => {
-  const [method = '', path = ''] = route.split(' ');
-  const pattern = path
-    .replace(/\/$/, '')
-    .replace(/:(\w+)/g, '(?<$1>[^/]+)')
-    .replace('/*', '(?:/.*)?');
-  return { method, pattern: new RegExp(`^${pattern}/?$`), handle };
-});
+interface ApiRequest {
+  readonly method: string;
+  readonly path: string;
+  readonly query: URLSearchParams;
+  readonly body: string;
+}
 
 /** Who has sent a request. */
-export interface Caller extends Requester {
-  /** If not, the responses to its changes show nothing that the registry has stored. */
+interface Caller extends Requester {
+  /** If this is false, the responses to its changes show nothing that the registry has stored. */
   readonly mayRead: boolean;
 }
 
-const OWN_PROCESS: Caller = { client: 'ottla', mayRead: true };
+const IN_PROCESS_CALLER: Caller = { client: 'ottla', mayRead: true };
 
-interface Request {
+interface PendingRequest {
   readonly client: string;
-  bytes: number;
+  readonly reject: (error: unknown) => void;
+  reservedBytes: number;
 }
 
+/** Confluent's REST API without an HTTP server. Its methods reject with an HttpError. */
 export class Api {
   #store: Store | undefined;
-  readonly #shared = { registrations: new Registrations(), lists: new Mutex() };
-  /** The pending requests, keyed by the function that rejects each. */
-  readonly #requests = new Map<(error: unknown) => void, Request>();
+  readonly #registrations = new Registrations();
+  readonly #listMutex = new Mutex();
+  readonly #pendingRequests = new Set<PendingRequest>();
 
   constructor(private readonly options: ApiOptions) {}
 
-  /** Resolves with the body of a response with status 200. Rejects with an HttpError. */
-  async handle(
-    method: string,
-    path: string,
-    query: URLSearchParams,
-    text: string,
-    caller?: Caller,
-  ) {
-    const result = await this.call(method, path, query, text, caller);
-    const { clock } = this.options.platform;
+  /** Runs a request, and resolves with the body of a response with status 200. */
+  async handle(request: ApiRequest, caller?: Caller): Promise<ResponseBody> {
+    const result = await this.call(request, caller);
     // With `format`, the schema is a new string that only this response holds. The HTTP server
     // counts that memory only if it gets the whole body at once.
-    if (!query.has('format') || isList(result)) return responseOf(clock, result);
-    return typeof result === 'string' ? result : JSON.stringify(result);
+    if (request.query.has('format') && !isList(result)) {
+      return typeof result === 'string' ? result : JSON.stringify(result);
+    }
+    return encodeResponse(this.options.platform.clock, result);
   }
 
-  /** Like `handle`, but it resolves with the data of the response. A list can be any iterable. */
-  async call(
-    method: string,
-    path: string,
-    query: URLSearchParams,
-    text: string,
-    caller = OWN_PROCESS,
-  ) {
-    const { handle, params } = routeOf(method, path);
+  /** Runs a request, and resolves with the data of the response. A list can be any iterable. */
+  async call(request: ApiRequest, caller = IN_PROCESS_CALLER): Promise<unknown> {
+    const { method, path, query } = request;
+    const { handler, params } = findRoute(method, path);
     const { platform, compatibility = 'BACKWARD' } = this.options;
     const { clock } = platform;
-    const { mayRead } = caller;
     const hasBody = method === 'PUT' || (method === 'POST' && path !== '/');
-    const work = new SchemaWorker(platform.offload, caller);
-    return this.#run(caller, async (store, reserve) => {
-      const body = hasBody ? await inTurns(clock, bodyOf(text)) : {};
-      if (hasBody) reserve(body);
-      const schemas = new Schemas(clock, work, compatibility, reserve);
-      const call = { ...this.#shared, clock, store, schemas, params, query, body, mayRead };
-      return store.confirmingAbsence(async () => handle(call));
-    }).catch((error: unknown) => Promise.reject(mayRead ? error : withoutDetails(error)));
+    const worker = new SchemaWorker(platform.offload, caller);
+
+    try {
+      return await this.#run(caller, async (store, reserveMemory) => {
+        const body = hasBody ? await inTurns(clock, parseBody(request.body)) : {};
+        if (hasBody) reserveMemory(body);
+        const call: Call = {
+          clock,
+          store,
+          schemas: new Schemas(clock, worker, compatibility, reserveMemory),
+          registrations: this.#registrations,
+          listMutex: this.#listMutex,
+          params,
+          query,
+          body,
+          mayRead: caller.mayRead,
+        };
+        return store.runAndConfirmNotFound(async () => handler(call));
+      });
+    } catch (error) {
+      throw caller.mayRead ? error : redactError(error);
+    }
   }
 
+  /** Removes all subjects, configs and modes. Ids stay readable. */
   deleteSubjects(): Promise<void> {
     const { clock } = this.options.platform;
-    return this.#run(OWN_PROCESS, (store) =>
-      store.write((state) => inTurns(clock, deleteAll(state))),
+    return this.#run(IN_PROCESS_CALLER, (store) =>
+      store.write((state) => inTurns(clock, planReset(state))),
     );
   }
 
-  /** The clock of a node that has stopped may never wake the requests that wait. */
+  /** Rejects all pending requests, because the clock of a stopped node may never wake them. */
   close(): void {
-    if (this.#store !== undefined) this.#store.isClosed = true;
+    this.#store?.close();
     const error = new HttpError(503, 'The schema registry has stopped.');
-    for (const fail of this.#requests.keys()) fail(error);
+    for (const request of this.#pendingRequests) request.reject(error);
   }
 
-  async #run<Result>(caller: Caller, work: (store: Store, reserve: Reserve) => Promise<Result>) {
+  /** Runs a task as a pending request, which has a share of the memory and which `close` ends. */
+  async #run<Result>(
+    caller: Caller,
+    task: (store: Store, reserveMemory: ReserveMemory) => Promise<Result>,
+  ): Promise<Result> {
     const { platform, client, topic = SCHEMAS_TOPIC, maxBytes } = this.options;
     this.#store ??= new Store(platform, client(), topic, maxBytes);
+
     const { promise, resolve, reject } = deferred<Result>();
-    const request = { client: caller.client, bytes: 0 };
-    this.#requests.set(reject, request);
+    const request = { client: caller.client, reject, reservedBytes: 0 };
+    const reserveMemory: ReserveMemory = (value) => this.#reserve(request, estimateBytes(value));
+    this.#pendingRequests.add(request);
     try {
       this.#reserve(request, REQUEST_BYTES);
-      work(this.#store, (value) => this.#reserve(request, memoryOf(value))).then(resolve, reject);
+      task(this.#store, reserveMemory).then(resolve, reject);
       return await promise;
     } catch (error) {
-      if (caller.signal?.aborted && error === caller.signal.reason) {
-        throw new HttpError(400, 'The client has disconnected.');
-      }
-      if (error instanceof WorkerLostError) {
-        throw new HttpError(503, `The schema registry cannot parse schemas: ${error.message}.`);
-      }
-      if (!(error instanceof SchemaError)) throw error;
-      throw registryError('invalidSchema', `Invalid schema: ${error.message}`);
+      throw translateError(error, caller);
     } finally {
-      this.#requests.delete(reject);
+      this.#pendingRequests.delete(request);
     }
   }
 
-  /** A client's requests count twice, so it gets at most half of what other clients leave. */
-  #reserve(request: Request, addedBytes: number): void {
-    request.bytes += addedBytes;
-    let total = 0;
-    for (const { client, bytes } of this.#requests.values()) {
-      total += client === request.client ? 2 * bytes : bytes;
+  #reserve(request: PendingRequest, addedBytes: number): void {
+    request.reservedBytes += addedBytes;
+    let totalBytes = 0;
+    for (const { client, reservedBytes } of this.#pendingRequests) {
+      // A client's own requests count twice, so it gets at most half of what other clients leave.
+      totalBytes += client === request.client ? 2 * reservedBytes : reservedBytes;
     }
-    if (total <= MAX_TOTAL_BYTES) return;
-    throw new HttpError(429, 'Too many requests are pending. Send fewer at once.');
+    if (totalBytes > MAX_TOTAL_BYTES) {
+      throw new HttpError(429, 'Too many requests are pending. Send fewer at once.');
+    }
   }
 }
 
-const isList = (result: unknown) => typeof result === 'object' && Symbol.iterator in Object(result);
-
-function routeOf(method: string, path: string) {
-  const routes = TABLE.filter(({ pattern }) => pattern.test(path));
-  const route = routes.find((route) => route.method === method || route.method === '*');
-  if (routes.length === 0) throw new HttpError(404, `The schema registry has no ${path}.`);
-  if (route === undefined) {
-    const allow = routes.map((route) => route.method).join(', ');
-    throw new HttpError(405, `This path accepts only ${allow}.`, { allow });
+/** Turns the errors of the schema worker into HttpErrors, and returns others as they are. */
+function translateError(error: unknown, { signal }: Caller): unknown {
+  if (signal?.aborted && error === signal.reason) {
+    return new HttpError(400, 'The client has disconnected.');
   }
-  try {
-    const parts = Object.entries(route.pattern.exec(path)?.groups ?? {});
-    const params = Object.fromEntries(
-      parts.map(([name, text]) => [name, decodeURIComponent(text)]),
-    );
-    return { handle: route.handle, params };
-  } catch {
-    throw new HttpError(400, 'The path is not valid. Write a percent sign as %25.');
+  if (error instanceof WorkerLostError) {
+    return new HttpError(503, `The schema registry cannot parse schemas: ${error.message}.`);
   }
+  if (error instanceof SchemaError) {
+    return new RegistryError('invalidSchema', `Invalid schema: ${error.message}`);
+  }
+  return error;
 }

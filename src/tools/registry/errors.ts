@@ -1,4 +1,4 @@
-/** The error codes of Confluent's REST API. */
+/** The errors of Confluent's REST API. Clients tell them apart by `error_code` in the body. */
 import { HttpError } from '../http/types';
 
 const CODES = {
@@ -24,22 +24,46 @@ const CODES = {
   timedOut: 50002,
 };
 
-/** The HTTP status is the first three digits of the code. */
-export function registryError(kind: keyof typeof CODES, message: string): HttpError {
-  const code = CODES[kind];
-  return new HttpError(Math.floor(code / 100), message, {}, { error_code: code });
+/** An error with one of Confluent's codes, whose first three digits are the HTTP status. */
+export class RegistryError extends HttpError {
+  constructor(
+    readonly kind: keyof typeof CODES,
+    message: string,
+  ) {
+    super(Math.floor(CODES[kind] / 100), message, {}, { error_code: CODES[kind] });
+  }
 }
 
-export const unsupported = (what: string): HttpError =>
-  registryError('notPermitted', `ottla's schema registry does not support ${what}.`);
+/** The request needs a feature of Confluent's registry that ottla lacks. */
+export class UnsupportedError extends RegistryError {
+  constructor(feature: string) {
+    super('notPermitted', `ottla's schema registry does not support ${feature}.`);
+  }
+}
 
-/** For a client that may not read. An error message can quote schemas and name subjects. */
-export function withoutDetails(error: unknown): unknown {
-  if (!(error instanceof HttpError) || error.status >= 500) return error;
-  const { error_code: code } = error.fields as { readonly error_code?: number };
-  const kind = Object.entries(CODES).find(([, known]) => known === code)?.[0];
-  if (kind === undefined) return error;
-  const reason = kind.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
-  const message = `The change was rejected: ${reason}. Details need Read on the topic _schemas.`;
-  return new HttpError(error.status, message, {}, error.fields);
+/** The subject has no version, config or mode that the request could apply to. */
+export class UnknownSubjectError extends RegistryError {
+  constructor(subject: string) {
+    super('unknownSubject', `Subject '${subject}' not found.`);
+  }
+}
+
+/** The subject does not have the requested version. */
+export class UnknownVersionError extends RegistryError {
+  constructor(subject: string, version: number) {
+    super('unknownVersion', `Version ${version} not found in the subject '${subject}'.`);
+  }
+}
+
+/**
+ * Replaces the message of an error for a client that may write but not read, because a message can
+ * quote stored schemas and name subjects.
+ */
+export function redactError(error: unknown): unknown {
+  if (!(error instanceof RegistryError) || error.status >= 500) return error;
+  const kindInWords = error.kind.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+  return new RegistryError(
+    error.kind,
+    `The change was rejected: ${kindInWords}. Details need Read on the topic _schemas.`,
+  );
 }

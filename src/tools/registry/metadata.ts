@@ -1,8 +1,12 @@
-/** The metadata of a schema, with the rules of Confluent's registry. */
+/**
+ * Parses and compares the metadata that a client can attach to a schema. As in Confluent's
+ * registry, the same text with other metadata is another schema, with an id of its own.
+ */
+import { isJsonObject } from './json';
 
 /** Empty parts are left out, and arrays are sorted sets. `{}` is not the same as no metadata. */
 export interface Metadata {
-  /** By the path of a field. */
+  /** The tags of fields, by the path of the field. */
   readonly tags?: Readonly<Record<string, readonly string[]>>;
   readonly properties?: Readonly<Record<string, string>>;
   /** Property names. Confluent's registry encrypts their values only if a secret is configured. */
@@ -10,75 +14,96 @@ export interface Metadata {
 }
 
 /** The registry sets this property to the number of the version. */
-const VERSION = 'confluent:version';
+const VERSION_PROPERTY = 'confluent:version';
 
-type Fail = (problem: string) => Error;
+/**
+ * Parses the field `metadata` of a request or a record. Returns undefined if it is absent, and
+ * throws the result of `createError` if it is malformed.
+ */
+export function parseMetadata(
+  json: unknown,
+  createError: (problem: string) => Error,
+): Metadata | undefined {
+  if (json === undefined || json === null) return undefined;
+  if (!isJsonObject(json)) throw createError("'metadata' must be an object");
 
-/** Reads the field of a request or a record. Throws the result of `fail` if it is malformed. */
-export function metadataOf(json: unknown, fail: Fail): Metadata | undefined {
-  function entries(value: unknown, path: string): [string, unknown][] {
-    if (typeof value === 'object' && !Array.isArray(value)) return sortedEntries({ ...value });
-    throw fail(`'${path}' must be an object`);
+  const tags = parseMap(json.tags ?? {}, 'metadata.tags', parseSet);
+  const properties = parseMap(json.properties ?? {}, 'metadata.properties', parseString);
+  const sensitive = parseSet(json.sensitive ?? [], 'metadata.sensitive');
+  return {
+    ...(tags.size > 0 && { tags: Object.fromEntries(tags) }),
+    ...(properties.size > 0 && { properties: Object.fromEntries(properties) }),
+    ...(sensitive.length > 0 && { sensitive }),
+  };
+
+  function parseMap<Item>(
+    value: unknown,
+    path: string,
+    parseItem: (item: unknown, path: string) => Item,
+  ): Map<string, Item> {
+    if (!isJsonObject(value)) throw createError(`'${path}' must be an object`);
+    return new Map(sortEntries(value).map(([name, item]) => [name, parseItem(item, path)]));
   }
-  function string(value: unknown, path: string): string {
+
+  function parseSet(value: unknown, path: string): string[] {
+    if (!Array.isArray(value)) throw createError(`'${path}' needs an array of strings`);
+    const items = new Set(value.map((item) => parseString(item, path)));
+    return [...items].sort();
+  }
+
+  function parseString(value: unknown, path: string): string {
     // JSON.parse has already rounded a larger number.
     const isExact = typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER;
     if (typeof value === 'string' || typeof value === 'boolean' || isExact) return String(value);
-    throw fail(`the values in '${path}' must be strings`);
+    throw createError(`the values in '${path}' must be strings`);
   }
-  function set(value: unknown, path: string): string[] {
-    if (Array.isArray(value)) return [...new Set(value.map((item) => string(item, path)))].sort();
-    throw fail(`'${path}' needs an array of strings`);
-  }
-
-  if (json === undefined || json === null) return undefined;
-  const fields = Object.fromEntries(entries(json, 'metadata'));
-  const tags = entries(fields.tags ?? {}, 'metadata.tags').map(
-    ([path, names]) => [path, set(names, 'metadata.tags')] as const,
-  );
-  const properties = entries(fields.properties ?? {}, 'metadata.properties').map(
-    ([name, value]) => [name, string(value, 'metadata.properties')] as const,
-  );
-  const sensitive = set(fields.sensitive ?? [], 'metadata.sensitive');
-  return {
-    ...(tags.length > 0 && { tags: Object.fromEntries(tags) }),
-    ...(properties.length > 0 && { properties: Object.fromEntries(properties) }),
-    ...(sensitive.length > 0 && { sensitive }),
-  };
 }
 
-/** All names and values, in the order in which the GUID has them. */
-export const stringsOf = ({ tags = {}, properties = {}, sensitive = [] }: Metadata): string[] =>
-  [sortedEntries(tags), sortedEntries(properties), sensitive].flat(3);
-
-export const versionPropertyOf = (metadata: Metadata | undefined): string | undefined =>
-  metadata?.properties?.[VERSION];
-
-export const withVersionProperty = (metadata: Metadata | undefined, version: number): Metadata => ({
-  ...metadata,
-  properties: { ...metadata?.properties, [VERSION]: String(version) },
-});
-
-/** Equal for metadata that differs only in `confluent:version`, or in being absent or empty. */
-export function comparisonKeyOf({
-  tags = {},
-  properties = {},
-  sensitive = [],
-}: Metadata = {}): string {
-  const others = sortedEntries(properties).filter(([name]) => name !== VERSION);
-  return JSON.stringify([sortedEntries(tags), others, sensitive]);
+/** Lists all names and values, in the order in which they are hashed for a schema's GUID. */
+export function listMetadataStrings(metadata: Metadata): string[] {
+  const { tags = {}, properties = {}, sensitive = [] } = metadata;
+  const tagStrings = sortEntries(tags).flatMap(([path, names]) => [path, ...names]);
+  return [...tagStrings, ...sortEntries(properties).flat(), ...sensitive];
 }
 
-/** Compares what `comparisonKeyOf` ignores. Either side may lack `confluent:version`. */
-export function matchesVersion(
-  wanted: Metadata | undefined,
+/** Returns the property `confluent:version`, if the metadata has it. */
+export function getVersionProperty(metadata: Metadata | undefined): string | undefined {
+  return metadata?.properties?.[VERSION_PROPERTY];
+}
+
+/** Returns a copy of the metadata in which `confluent:version` has this value. */
+export function addVersionProperty(metadata: Metadata | undefined, version: number): Metadata {
+  const properties = { ...metadata?.properties, [VERSION_PROPERTY]: String(version) };
+  return { ...metadata, properties };
+}
+
+/**
+ * Returns a string that is equal for metadata that differs only in `confluent:version`, or in being
+ * absent or empty. `matchesVersionProperty` compares those two aspects.
+ */
+export function toComparisonKey(metadata: Metadata = {}): string {
+  const { tags = {}, properties = {}, sensitive = [] } = metadata;
+  const otherProperties = sortEntries(properties).filter(([name]) => name !== VERSION_PROPERTY);
+  return JSON.stringify([sortEntries(tags), otherProperties, sensitive]);
+}
+
+/** Whether requested metadata fits a stored version in what `toComparisonKey` ignores. */
+export function matchesVersionProperty(
+  requested: Metadata | undefined,
   stored: { readonly metadata?: Metadata | undefined; readonly version: number },
 ): boolean {
-  const [requested, kept] = [versionPropertyOf(wanted), versionPropertyOf(stored.metadata)];
-  if (requested !== undefined) return requested === (kept ?? String(stored.version));
-  return kept !== undefined || (wanted === undefined) === (stored.metadata === undefined);
+  const requestedProperty = getVersionProperty(requested);
+  const storedProperty = getVersionProperty(stored.metadata);
+  if (requestedProperty !== undefined) {
+    return requestedProperty === (storedProperty ?? String(stored.version));
+  }
+  if (storedProperty !== undefined) return true;
+
+  // Without the property on either side, absent metadata matches only absent metadata.
+  return requested === undefined ? stored.metadata === undefined : stored.metadata !== undefined;
 }
 
 /** JavaScript lists keys such as "10" first, so an object cannot keep its keys sorted. */
-const sortedEntries = <Value>(object: Readonly<Record<string, Value>>): [string, Value][] =>
-  Object.entries(object).sort(([a], [b]) => (a < b ? -1 : 1));
+function sortEntries<Value>(object: Readonly<Record<string, Value>>): [string, Value][] {
+  return Object.entries(object).sort(([nameA], [nameB]) => (nameA < nameB ? -1 : 1));
+}

@@ -1,32 +1,41 @@
-/** Opens the port of a schema registry. Everything else loads with the first request. */
+/**
+ * Opens the HTTP port of a schema registry, and checks the login and the headers of each request.
+ * The rest of the registry loads with the first request, so that a broker starts quickly.
+ */
 import { hostAndPort, isWildcardAddress } from '../../settings/listeners';
 import { type HostRules, requireKnownHost } from '../http/guards';
 import { startHttpServer } from '../http/server';
 import {
-  type Guard,
   type Handler,
   HttpError,
+  type Mount,
   type RequestHead,
   type RequestHeaders,
 } from '../http/types';
 import type { Send } from '../schemas/client';
-import type * as Lazy from './api';
+import type { Api, ApiOptions } from './api';
 
 const MAX_BODY_BYTES = 2 * 1024 * 1024;
-const MEDIA_TYPES = [
-  'application/vnd.schemaregistry.v1+json',
+const DEFAULT_MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json';
+/** The media types of responses, in the order of preference. */
+const RESPONSE_TYPES = [
+  DEFAULT_MEDIA_TYPE,
   'application/vnd.schemaregistry+json',
   'application/json',
 ];
-/** The POST requests that change nothing. */
-const READ_ONLY_POSTS = /^\/(compatibility\/.*|subjects\/[^/]+\/?)?$/;
+const REQUEST_TYPES = [...RESPONSE_TYPES, 'application/octet-stream', '*/*'];
+/** A POST changes nothing at `/`, `/compatibility/…` and `/subjects/NAME`, which is a lookup. */
+const READ_ONLY_POST_PATHS = /^\/(compatibility\/.*|subjects\/[^/]+\/?)?$/;
+/** The first byte of the byte order mark of UTF-16LE. It never occurs in UTF-8. */
+const UTF_16LE_MARK = 0xff;
 
-export interface RegistryOptions extends Lazy.ApiOptions {
+/** Where a registry listens, and whom it admits. */
+export interface RegistryOptions extends ApiOptions {
   /** The empty string stands for all interfaces. */
   readonly host: string;
   /** 0 chooses a free port. */
   readonly port: number;
-  /** By default, it accepts no public host name. */
+  /** The allowed values of the Host header. By default, no public host name is allowed. */
   readonly hosts?: HostRules;
   /** Runs before a body is read from the port. Rejects with an HttpError to deny the request. */
   readonly authorize?: (request: RequestHead, access: 'read' | 'write') => Promise<Login>;
@@ -34,83 +43,48 @@ export interface RegistryOptions extends Lazy.ApiOptions {
 
 /** A client that `authorize` has admitted. */
 export interface Login {
-  /** `ANONYMOUS` without logins. */
+  /** This is `ANONYMOUS` if the registry has no logins. */
   readonly user: string;
+  /** False for a client that may only make changes. */
   readonly mayRead: boolean;
 }
 
 const ANONYMOUS_LOGIN: Login = { user: 'ANONYMOUS', mayRead: true };
 
+/** A running registry. */
 export interface RegistryPort {
   /** For example `http://127.0.0.1:8081`. */
   readonly url: string;
-  /** Within this process, and without `authorize`. */
+  /** Runs a request within this process, and without `authorize`. */
   readonly send: Send;
   /** Removes all subjects, configs and modes. Ids stay readable. Rejects with an HttpError. */
   deleteSubjects(): Promise<void>;
+  /** Fails the pending requests, and closes the port. */
   close(): Promise<void>;
 }
 
-/** Rejects with Node's error if it cannot listen. */
+/** Starts a registry. Rejects with Node's error if it cannot listen. */
 export async function openRegistry(options: RegistryOptions): Promise<RegistryPort> {
-  const { platform, host, authorize } = options;
-  let api: Lazy.Api | undefined;
+  const { platform, host, port } = options;
+  let api: Api | undefined;
   let isClosed = false;
 
-  function load(): Lazy.Api {
+  function loadApi(): Api {
     if (isClosed) throw new HttpError(503, 'The schema registry has stopped.');
-    api ??= new (require('./api') as typeof Lazy).Api(options);
+    if (api === undefined) {
+      const apiModule: typeof import('./api') = require('./api');
+      api = new apiModule.Api(options);
+    }
     return api;
   }
 
-  async function accept(request: RequestHead, method: string, path: string): Promise<Handler> {
-    const { query, headers, clientHost, signal } = request;
-    const reads = method === 'GET' || (method === 'POST' && READ_ONLY_POSTS.test(path));
-    const { user, mayRead } =
-      (await authorize?.(request, reads ? 'read' : 'write')) ?? ANONYMOUS_LOGIN;
-    const caller = { client: `${user} ${clientHost}`, signal, mayRead };
-    const type = acceptedType(headers);
-    if (type === undefined) throw new HttpError(406, `Accept ${MEDIA_TYPES.join(' or ')}.`);
-    if (method === 'POST' || method === 'PUT') checkContentType(headers);
-    return {
-      maxBodyBytes: MAX_BODY_BYTES,
-      client: caller.client,
-      async handle({ body }) {
-        const result = await load().handle(method, path, query, textOf(body), caller);
-        return { status: 200, headers: { 'content-type': type }, body: result };
-      },
-    };
-  }
-
-  const send: Send = async (method, url, body = '') => {
-    const [path = ''] = url.split('?', 1);
-    try {
-      if (body.length > MAX_BODY_BYTES) {
-        throw new HttpError(413, `The body is too large. Send at most ${MAX_BODY_BYTES} bytes.`);
-      }
-      const query = new URLSearchParams(url.slice(path.length));
-      return { value: await load().call(method, path, query, body) };
-    } catch (error) {
-      if (error instanceof HttpError) return errorResponse(error, {});
-      throw error;
-    }
-  };
-
-  const mount = {
-    prefix: '',
-    guards: [rejectWebPages, requireKnownHost(options.hosts ?? {})],
-    routes: [],
-    accept,
-    headers: { 'x-content-type-options': 'nosniff' },
-    errorResponse,
-  };
-  const { log } = platform;
-  const server = await startHttpServer({ host, port: options.port, mounts: [mount], log });
-  const name = isWildcardAddress(host) ? 'localhost' : host;
+  const mounts = [createMount(options, loadApi)];
+  const server = await startHttpServer({ host, port, mounts, log: platform.log });
+  const urlHost = isWildcardAddress(host) ? 'localhost' : host;
   return {
-    url: `http://${hostAndPort({ host: name, port: server.port })}`,
-    send,
-    deleteSubjects: async () => load().deleteSubjects(),
+    url: `http://${hostAndPort({ host: urlHost, port: server.port })}`,
+    send: createInProcessSender(loadApi),
+    deleteSubjects: async () => loadApi().deleteSubjects(),
     close() {
       isClosed = true;
       api?.close();
@@ -119,40 +93,100 @@ export async function openRegistry(options: RegistryOptions): Promise<RegistryPo
   };
 }
 
+function createMount({ authorize, hosts = {} }: RegistryOptions, loadApi: () => Api): Mount {
+  async function accept(head: RequestHead, method: string, path: string): Promise<Handler> {
+    const { query, headers, clientHost, signal } = head;
+    const isRead = method === 'GET' || (method === 'POST' && READ_ONLY_POST_PATHS.test(path));
+    const login = (await authorize?.(head, isRead ? 'read' : 'write')) ?? ANONYMOUS_LOGIN;
+    const caller = { client: `${login.user} ${clientHost}`, signal, mayRead: login.mayRead };
+
+    const mediaType = chooseResponseType(headers);
+    if (mediaType === undefined) throw new HttpError(406, `Accept ${RESPONSE_TYPES.join(' or ')}.`);
+    if (method === 'POST' || method === 'PUT') checkContentType(headers);
+
+    return {
+      maxBodyBytes: MAX_BODY_BYTES,
+      client: caller.client,
+      async handle({ body }) {
+        const request = { method, path, query, body: decodeBody(body) };
+        const responseBody = await loadApi().handle(request, caller);
+        return { status: 200, headers: { 'content-type': mediaType }, body: responseBody };
+      },
+    };
+  }
+
+  return {
+    prefix: '',
+    guards: [rejectWebPages, requireKnownHost(hosts)],
+    routes: [],
+    accept,
+    headers: { 'x-content-type-options': 'nosniff' },
+    errorResponse: toErrorResponse,
+  };
+}
+
+function createInProcessSender(loadApi: () => Api): Send {
+  return async (method, url, body = '') => {
+    const [path = ''] = url.split('?', 1);
+    const query = new URLSearchParams(url.slice(path.length));
+    try {
+      if (body.length > MAX_BODY_BYTES) {
+        throw new HttpError(413, `The body is too large. Send at most ${MAX_BODY_BYTES} bytes.`);
+      }
+      return { value: await loadApi().call({ method, path, query, body }) };
+    } catch (error) {
+      if (error instanceof HttpError) return toErrorResponse(error, {});
+      throw error;
+    }
+  };
+}
+
 /** A page that uses DNS rebinding sends neither header with a GET, so the host is checked too. */
-const rejectWebPages: Guard = ({ origin, 'sec-fetch-site': site = 'none' }) => {
+function rejectWebPages({ origin, 'sec-fetch-site': site = 'none' }: RequestHeaders): void {
   if (origin !== undefined || site !== 'none') {
     throw new HttpError(403, 'Web pages may not use the schema registry. Send no Origin header.');
   }
-};
+}
 
 /** Windows tools start a file with a byte order mark, and Confluent's registry follows it. */
-const textOf = (body: Buffer): string =>
-  new TextDecoder(body[0] === 0xff ? 'utf-16le' : 'utf-8').decode(body);
+function decodeBody(body: Buffer): string {
+  const encoding = body[0] === UTF_16LE_MARK ? 'utf-16le' : 'utf-8';
+  return new TextDecoder(encoding).decode(body);
+}
 
-const typesIn = (header: RequestHeaders[string]): string[] =>
-  String(header || '*/*')
-    .split(',')
-    .map((type) => type.split(';', 1).join().trim().toLowerCase());
+/** Returns undefined if the client accepts none of the registry's media types. */
+function chooseResponseType({ accept }: RequestHeaders): string | undefined {
+  const acceptedTypes = parseMediaTypes(accept);
+  const exactMatch = RESPONSE_TYPES.find((type) => acceptedTypes.includes(type));
+  if (exactMatch !== undefined) return exactMatch;
 
-function acceptedType({ accept }: RequestHeaders): string | undefined {
-  const accepted = typesIn(accept);
-  const takesAny = accepted.some((type) => type.startsWith('*') || type === 'application/*');
-  return (
-    MEDIA_TYPES.find((type) => accepted.includes(type)) ?? (takesAny ? MEDIA_TYPES[0] : undefined)
-  );
+  const acceptsAny = acceptedTypes.some((type) => type.startsWith('*') || type === 'application/*');
+  return acceptsAny ? DEFAULT_MEDIA_TYPE : undefined;
 }
 
 function checkContentType(headers: RequestHeaders): void {
-  const [type = ''] = typesIn(headers['content-type']);
-  if ([...MEDIA_TYPES, 'application/octet-stream', '*/*'].includes(type)) return;
-  throw new HttpError(415, `Send the header 'Content-Type: ${MEDIA_TYPES[0]}'.`);
+  const [type = ''] = parseMediaTypes(headers['content-type']);
+  if (!REQUEST_TYPES.includes(type)) {
+    throw new HttpError(415, `Send the header 'Content-Type: ${DEFAULT_MEDIA_TYPE}'.`);
+  }
 }
 
-function errorResponse({ status, message, headers, fields }: HttpError, request: RequestHeaders) {
+/** Lists the types in a header without their parameters. A missing header stands for any type. */
+function parseMediaTypes(header: RequestHeaders[string]): string[] {
+  const entries = String(header || '*/*').split(',');
+  return entries.map((entry) => {
+    const [type = ''] = entry.split(';', 1);
+    return type.trim().toLowerCase();
+  });
+}
+
+/** An error that has none of Confluent's codes gets its HTTP status as `error_code`. */
+function toErrorResponse(error: HttpError, requestHeaders: RequestHeaders) {
+  const { status, message, headers, fields } = error;
+  const mediaType = chooseResponseType(requestHeaders) ?? 'application/json';
   return {
     status,
-    headers: { 'content-type': acceptedType(request) ?? 'application/json', ...headers },
+    headers: { 'content-type': mediaType, ...headers },
     body: JSON.stringify({ error_code: status, ...fields, message }),
   };
 }

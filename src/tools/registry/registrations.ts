@@ -1,59 +1,80 @@
 /**
- * Registers schemas. Writes are serialized, and a compatibility check can take many seconds. So the
- * check runs before the write, and is retried if its inputs change meanwhile.
+ * Runs registrations optimistically. Writes are serialized, and a compatibility check can take many
+ * seconds. So the check runs before the write, and is repeated if its inputs change meanwhile.
  */
 import { Mutex } from '../../base/mutex';
-import type { SchemaRequest } from './requests';
-import { add, type Schemas } from './schemas';
-import type { NewVersion, State } from './state';
+import type { NewVersion } from './model';
+import { planNewVersion, planRegistration, type Registration } from './new-versions';
+import type { State } from './state';
 import type { Store } from './store';
-import { modeOf } from './subjects';
+import { resolveConfig, resolveMode } from './subjects';
 
+/** Coordinates the concurrent registrations of one registry. */
 export class Registrations {
-  /** By subject. Retries run one at a time, or N concurrent registrations would need N² checks. */
-  readonly #retries = new Map<string, Mutex>();
+  /** A subject's retries run one at a time, or N concurrent registrations would need N² checks. */
+  readonly #retryMutexes = new Map<string, Mutex>();
 
-  /** Resolves with the new version, or the one that has this schema. Rejects as `schemas` does. */
-  async register(store: Store, schemas: Schemas, subject: string, request: SchemaRequest) {
-    const attempt = () => this.#attempt(store, schemas, subject, request);
-    return (await attempt()) ?? this.#retry(subject, attempt);
-  }
+  /**
+   * Registers a schema. Resolves with its new version, or with the one that already has it. Rejects
+   * with an HttpError or a SchemaError.
+   */
+  async register(store: Store, registration: Registration): Promise<NewVersion> {
+    const version = await tryRegister(store, registration);
+    if (version !== undefined) return version;
 
-  /** Resolves with undefined if the inputs of the decision changed before it was written. */
-  async #attempt(store: Store, schemas: Schemas, subject: string, request: SchemaRequest) {
-    const state = await store.current();
-    const before = inputsOf(state, subject, request);
-    const { changes, result } = await schemas.register(state, subject, request);
-    if (changes.length === 0) return result;
-    return store.write<NewVersion | undefined>((current) => {
-      const now = inputsOf(current, subject, request);
-      const isSame = now.length === before.length && now.every((item, at) => item === before[at]);
-      // The id depends on all other subjects, so it is chosen again.
-      return isSame ? add(current, subject, result, request) : { changes: [], result: undefined };
-    });
-  }
-
-  #retry(subject: string, attempt: () => Promise<NewVersion | undefined>) {
-    const untilDone = async (): Promise<NewVersion> => (await attempt()) ?? untilDone();
-    const mutex = this.#retries.get(subject) ?? new Mutex();
-    this.#retries.set(subject, mutex);
-    return mutex.run(untilDone).finally(() => {
-      if (!mutex.isLocked) this.#retries.delete(subject);
-    });
+    const { subject } = registration;
+    const mutex = this.#retryMutexes.get(subject) ?? new Mutex();
+    this.#retryMutexes.set(subject, mutex);
+    try {
+      return await mutex.run(() => retryUntilRegistered(store, registration));
+    } finally {
+      if (!mutex.isLocked) this.#retryMutexes.delete(subject);
+    }
   }
 }
 
-/** What `Schemas.register` reads to check a schema. After a change, at least one item differs. */
-function inputsOf(state: State, subject: string, { references }: SchemaRequest): unknown[] {
-  const referenced = references.map((reference) =>
-    state.find(reference.subject, reference.version),
-  );
+async function retryUntilRegistered(store: Store, registration: Registration): Promise<NewVersion> {
+  for (;;) {
+    const version = await tryRegister(store, registration);
+    if (version !== undefined) return version;
+  }
+}
+
+/** Resolves with undefined if the inputs of the check changed before the version was written. */
+async function tryRegister(
+  store: Store,
+  registration: Registration,
+): Promise<NewVersion | undefined> {
+  const state = await store.read();
+  const checkedInputs = listCheckInputs(state, registration);
+  const plan = await planRegistration(state, registration);
+  if (plan.changes.length === 0) return plan.result;
+
+  return store.write<NewVersion | undefined>((currentState) => {
+    const currentInputs = listCheckInputs(currentState, registration);
+    if (!hasSameItems(checkedInputs, currentInputs)) return { changes: [], result: undefined };
+    // The id depends on all other subjects, so it is chosen again.
+    return planNewVersion(currentState, registration, plan.result);
+  });
+}
+
+/**
+ * Lists what `planRegistration` reads to check a schema. A change replaces at least one of these
+ * items, so they can be compared by identity. Only `deleted` changes in place.
+ */
+function listCheckInputs(state: State, { subject, request }: Registration): unknown[] {
+  const referencedVersions = request.references.map((reference) => state.find(reference));
   return [
     state,
-    modeOf(state, subject),
-    state.configs.get(subject) ?? state.configs.get(null),
+    resolveMode(state, subject),
+    resolveConfig(state, subject),
     state.subjects.get(subject)?.at(-1),
-    ...state.versions(subject),
-    ...referenced.flatMap((stored) => [stored, stored?.deleted]),
+    ...state.listVersions(subject),
+    ...referencedVersions,
+    ...referencedVersions.map((version) => version?.deleted),
   ];
+}
+
+function hasSameItems(a: readonly unknown[], b: readonly unknown[]): boolean {
+  return a.length === b.length && a.every((item, index) => item === b[index]);
 }

@@ -1,6 +1,8 @@
-/** The decisions that need parsed schemas: are two the same, and may one follow the other? */
+/**
+ * Answers the questions that need parsed schemas: whether two are equivalent, and whether one may
+ * follow another. This file resolves their references, and a worker process parses them.
+ */
 import { createHash } from 'node:crypto';
-import { isDeepStrictEqual } from 'node:util';
 import { nextTurn } from '../../base/next-turn';
 import type { StepClock } from '../../base/steps';
 import {
@@ -11,313 +13,262 @@ import {
 } from '../schemas/formats/format';
 import { type Reference, sourceOf } from '../schemas/references';
 import type { SchemaWorker } from '../schemas/schema-worker';
-import { registryError } from './errors';
-import {
-  comparisonKeyOf,
-  matchesVersion,
-  versionPropertyOf,
-  withVersionProperty,
-} from './metadata';
-import { rejectUnsupported, type SchemaRequest, unsupportedIn } from './requests';
+import { matchesVersionProperty, toComparisonKey } from './metadata';
 import {
   type Content,
-  guidOf,
-  MAX_NUMBER,
-  type NewVersion,
-  type State,
-  targetOf,
-  tombstoneOf,
+  computeGuid,
+  hasSameReferences,
+  hasSameSource,
+  isIdentical,
   type Version,
-  versionChange,
-} from './state';
-import type { Decision } from './store';
-import { checkCapacity, checkWritable, configOf, modeOf } from './subjects';
+} from './model';
+import { hasSchemaText, type SchemaRequest } from './requests';
+import type { State } from './state';
+import { resolveConfig } from './subjects';
+import { hasUnsupportedField } from './unsupported';
 
+// How many items are handled before the event loop gets a turn.
 const VERSIONS_PER_TURN = 200;
 const REFERENCES_PER_TURN = 50;
+/** How much of an old schema a message about an incompatibility quotes. */
 const MAX_QUOTED_LENGTH = 10_000;
-const [NEW, OLD] = ['the new schema', 'the old schema'];
 
-/** The schema of a request. One whose text the subject already has is not parsed. */
-type Parsed = Content & Partial<Pick<SchemaIdentity, 'identity' | 'validationError'>>;
+// What the messages call the reader and the writer in each direction of a comparison.
+const FORWARD_ROLES = { reader: 'the old schema', writer: 'the new schema' };
+const BACKWARD_ROLES = { reader: 'the new schema', writer: 'the old schema' };
 
-/** The results of `#keyOf`, so that each version is parsed once. */
-const keys = new WeakMap<Version, string | undefined>();
+/** The schema of a request. It has the parser's results unless the subject already has its text. */
+export type Candidate = Content & Partial<Pick<SchemaIdentity, 'identity' | 'validationError'>>;
 
 /**
  * Counts the memory of a JSON value until the request ends, because a small request can parse or
  * print to a hundred times its size. Throws an HttpError with status 429 if there is too much.
  */
-export type Reserve = (value: unknown) => void;
+export type ReserveMemory = (value: unknown) => void;
 
-/** For one request. All methods reject with an HttpError or a SchemaError. */
+/** All requests share the fingerprints of stored versions, so that each is parsed only once. */
+const fingerprints = new WeakMap<Version, string | undefined>();
+
+/** Parses and compares schemas for one request. It rejects with an HttpError or a SchemaError. */
 export class Schemas {
   constructor(
     private readonly clock: StepClock,
-    private readonly work: SchemaWorker,
+    private readonly worker: SchemaWorker,
+    /** The compatibility level of subjects for which no config sets one. */
     readonly defaultLevel: string,
-    private readonly reserve: Reserve,
+    private readonly reserveMemory: ReserveMemory,
   ) {}
 
+  /** Returns the text of a schema in another form, for example with its references resolved. */
   async print(state: State, content: Content, form: Form): Promise<string> {
-    return this.work.print(await this.#sourceOf(state, content), form);
+    return this.worker.print(await this.#loadSource(state, content), form);
   }
 
-  /** The schema of a request as the registry would keep it. */
-  async contentOf(state: State, subject: string, request: SchemaRequest): Promise<Parsed> {
+  /** Converts the schema of a request to the text and references that the registry would store. */
+  async toCandidate(state: State, subject: string, request: SchemaRequest): Promise<Candidate> {
+    if (!hasSchemaText(request)) throw new SchemaError('The schema is empty.');
+
     const { schemaType, metadata, schema } = request;
-    if (schema.trim() === '') throw new SchemaError('The schema is empty.');
-    const normalizes = request.normalize || configOf(state, subject).normalize === true;
-    let references = request.references.map((reference) => ({
+    const shouldNormalize = request.normalize || resolveConfig(state, subject).normalize === true;
+    // A reference to the latest version must not move when its subject gets a new one.
+    const pinnedReferences = request.references.map((reference) => ({
       ...reference,
-      version: referenced(state, reference).version,
+      version: resolveReference(state, reference).version,
     }));
-    if (normalizes) {
-      const distinct = new Map(references.map((item) => [JSON.stringify(item), item]));
-      references = [...distinct.values()].sort(bySubjectAndVersion);
-    }
+    const references = shouldNormalize ? normalizeReferences(pinnedReferences) : pinnedReferences;
     const content = { schemaType, references, metadata, schema };
-    // Serializers must find their schema, even if only an older registry would have accepted it.
-    if (!normalizes && state.versions(subject).some((old) => hasText(old, content))) return content;
-    const source = await this.#sourceOf(state, request);
-    const { text, ...rest } = await this.work.identify(
-      source,
-      normalizes ? 'normalized' : 'stored',
-    );
-    this.reserve(text);
-    return { ...content, schema: text, ...rest };
+    if (!shouldNormalize) {
+      // Serializers must find their schema, even if only an older registry would have accepted it.
+      const isStored = state.listVersions(subject).some((stored) => hasSameSource(stored, content));
+      if (isStored) return content;
+    }
+
+    const source = await this.#loadSource(state, request);
+    const form = shouldNormalize ? 'normalized' : 'stored';
+    const { text, ...parserResults } = await this.worker.identify(source, form);
+    this.reserveMemory(text);
+    return { ...content, schema: text, ...parserResults };
   }
 
-  /** Without metadata, it also finds a version with the metadata that it would inherit. */
-  async lookUp(state: State, subject: string, versions: readonly Version[], content: Parsed) {
-    const found = await this.#match(state, versions, content);
-    const metadata = state.find(subject, -1)?.metadata;
-    if (found !== undefined || content.metadata !== undefined || metadata === undefined)
-      return found;
-    return this.#match(state, versions, { ...content, metadata });
+  /** Like `findMatch`, but a schema without metadata also matches with what it would inherit. */
+  async lookUp(
+    state: State,
+    subject: string,
+    versions: readonly Version[],
+    candidate: Candidate,
+  ): Promise<Version | undefined> {
+    const match = await this.findMatch(state, versions, candidate);
+    if (match !== undefined || candidate.metadata !== undefined) return match;
+
+    const metadata = state.findLatest(subject)?.metadata;
+    if (metadata === undefined) return undefined;
+    return this.findMatch(state, versions, { ...candidate, metadata });
   }
 
-  /** Why the schema may not follow `versions`, in the shape that Confluent's tools print. */
-  async problems(state: State, subject: string, content: Parsed, versions: readonly Version[]) {
-    if (content.validationError !== undefined) throw new SchemaError(content.validationError);
-    const level = configOf(state, subject).compatibilityLevel ?? this.defaultLevel;
-    const source = await this.#sourceOf(state, content);
-    for (const reference of content.references) {
-      if (referenced(state, reference).deleted) throw badReference(reference, 'is deleted');
-    }
-    if (level === 'NONE') return [];
-    for (const old of versions.slice(level.endsWith('_TRANSITIVE') ? 0 : -1).reverse()) {
-      const messages = await this.#sourceOf(state, old)
-        .then((oldSource) => this.#compare(level, source, oldSource))
-        .catch((error: unknown) => {
-          throw error instanceof SchemaError ? notComparable(old, error) : error;
-        });
-      if (messages.length === 0) continue;
-      const rest = old.schema.length > MAX_QUOTED_LENGTH ? '…' : '';
-      return [
-        ...messages,
-        `{oldSchemaVersion: ${old.version}}`,
-        `{oldSchema: '${old.schema.slice(0, MAX_QUOTED_LENGTH)}${rest}'}`,
-        `{compatibility: '${level}'}`,
-      ];
-    }
-    return [];
-  }
-
-  async register(state: State, subject: string, request: SchemaRequest) {
-    const live = state.versions(subject);
-    const latest = live.at(-1);
-    const isImport = modeOf(state, subject) === 'IMPORT';
-    // Without a schema string, a request means the latest schema.
-    const repeats = request.schema.trim() === '' && latest !== undefined && !isImport;
-    const { schemaType, references, schema } = repeats ? latest : request;
-    const sent = await this.contentOf(state, subject, {
-      ...request,
-      schemaType,
-      references,
-      schema,
-    });
-    const candidates = (request.version === -1 ? live.slice(-1) : live).filter(({ id, version }) =>
-      request.version > 0
-        ? request.version === version && request.id === id
-        : request.id === -1 || request.id === id,
-    );
-    const existing = repeats ? undefined : await this.#match(state, candidates, sent);
-    if (existing !== undefined) return { changes: [], result: existing };
-
-    checkWritable(state, subject);
-    if (isImport !== request.id >= 0) {
-      const rule = isImport ? 'is in IMPORT mode, so send an id' : 'takes ids only in IMPORT mode';
-      throw registryError('notPermitted', `The subject '${subject}' ${rule}.`);
-    }
-    // In Confluent's registry, the new version would inherit these.
-    rejectUnsupported(configOf(state, subject), `the config of '${subject}'`);
-    rejectUnsupported(latest ?? {}, `the latest version of '${subject}'`);
-    if (isImport) return add(state, subject, sent, request);
-
-    const content = { ...sent, metadata: metadataFor(state, subject, request) };
-    if (request.version === 0) {
-      const id = findIdentical(state, content)?.id;
-      const versions = live.filter((stored) => id === undefined || stored.id === id);
-      const inherited = await this.#match(state, versions, content);
-      if (inherited !== undefined) return { changes: [], result: inherited };
-    }
-    const problems = await this.problems(state, subject, content, live);
-    if (problems.length === 0) return add(state, subject, content, request);
-    const problem = `The schema is incompatible with an earlier schema of the subject '${subject}'`;
-    throw registryError('incompatible', `${problem}, details: [${problems.join(', ')}]`);
-  }
-
-  /** The last of `versions` that has this text and metadata, or else the last equivalent one. */
-  async #match(state: State, versions: readonly Version[], content: Parsed) {
-    const guid = guidOf(content);
+  /** Finds the last of `versions` with this text and metadata, or else the last equivalent one. */
+  async findMatch(
+    state: State,
+    versions: readonly Version[],
+    candidate: Candidate,
+  ): Promise<Version | undefined> {
+    if (versions.length === 0) return undefined;
     const newestFirst = [...versions].reverse();
-    const same = newestFirst.find((stored) => isSame(stored, content, guid));
-    if (same !== undefined || versions.length === 0) return same;
-    const key = await this.#keyOf(state, content);
-    if (key === undefined) return undefined;
-    for (const [at, stored] of newestFirst.entries()) {
-      if (at % VERSIONS_PER_TURN === VERSIONS_PER_TURN - 1) await nextTurn(this.clock);
-      if (stored.schemaType !== content.schemaType || unsupportedIn(stored)) continue;
-      // Avro's serializers send a schema with the types of its references in it.
-      if (content.references.length > 0 && !hasReferences(stored, content)) continue;
-      if (!matchesVersion(content.metadata, stored)) continue;
-      if (!keys.has(stored)) keys.set(stored, await this.#keyOf(state, stored));
-      if (keys.get(stored) === key) return stored;
+    const guid = computeGuid(candidate);
+    const identicalVersion = newestFirst.find((stored) => isIdentical(stored, candidate, guid));
+    if (identicalVersion !== undefined) return identicalVersion;
+
+    const fingerprint = await this.#computeFingerprint(state, candidate);
+    if (fingerprint === undefined) return undefined;
+    for (const [index, stored] of newestFirst.entries()) {
+      if ((index + 1) % VERSIONS_PER_TURN === 0) await nextTurn(this.clock);
+      if (!mayBeEquivalent(stored, candidate)) continue;
+      if (!fingerprints.has(stored)) {
+        fingerprints.set(stored, await this.#computeFingerprint(state, stored));
+      }
+      if (fingerprints.get(stored) === fingerprint) return stored;
     }
     return undefined;
   }
 
-  async #compare(level: string, added: SchemaSource, old: SchemaSource): Promise<string[]> {
-    if (added.type !== old.type) {
-      return [`The schema type is different: ${NEW} is ${added.type}, and ${OLD} ${old.type}.`];
+  /**
+   * Says why a schema may not follow `versions` at the subject's compatibility level, in the shape
+   * that Confluent's tools print. Returns no messages if it may.
+   */
+  async findIncompatibilities(
+    state: State,
+    subject: string,
+    candidate: Candidate,
+    versions: readonly Version[],
+  ): Promise<string[]> {
+    if (candidate.validationError !== undefined) throw new SchemaError(candidate.validationError);
+    const level = resolveConfig(state, subject).compatibilityLevel ?? this.defaultLevel;
+    const source = await this.#loadSource(state, candidate);
+    checkReferencesAreLive(state, candidate);
+    if (level === 'NONE') return [];
+
+    const oldVersions = level.endsWith('_TRANSITIVE') ? [...versions] : versions.slice(-1);
+    for (const oldVersion of oldVersions.reverse()) {
+      const messages = await this.#compareWithVersion(state, level, source, oldVersion);
+      if (messages.length > 0) return [...messages, ...describeComparison(oldVersion, level)];
     }
-    const { work } = this;
-    const forward = level.startsWith('BACKWARD')
+    return [];
+  }
+
+  async #compareWithVersion(
+    state: State,
+    level: string,
+    newSource: SchemaSource,
+    oldVersion: Version,
+  ): Promise<string[]> {
+    try {
+      return await this.#compare(level, newSource, await this.#loadSource(state, oldVersion));
+    } catch (error) {
+      if (!(error instanceof SchemaError)) throw error;
+      // Anybody who may write to the topic can store a schema that is not valid.
+      const { subject, version } = oldVersion;
+      throw new SchemaError(
+        `The schema cannot be compared with version ${version} of '${subject}'. ${error.message} ` +
+          'Delete that version, or set the compatibility of the subject to NONE.',
+      );
+    }
+  }
+
+  async #compare(
+    level: string,
+    newSource: SchemaSource,
+    oldSource: SchemaSource,
+  ): Promise<string[]> {
+    if (newSource.type !== oldSource.type) {
+      return [
+        `The schema type is different: the new schema is ${newSource.type}, and the old schema ` +
+          `${oldSource.type}.`,
+      ];
+    }
+
+    // The FULL levels check both directions.
+    const forwardProblems = level.startsWith('BACKWARD')
       ? []
-      : await work.problemsReading(old, added, { reader: OLD, writer: NEW });
-    const backward = level.startsWith('FORWARD')
+      : await this.worker.problemsReading(oldSource, newSource, FORWARD_ROLES);
+    const backwardProblems = level.startsWith('FORWARD')
       ? []
-      : await work.problemsReading(added, old, { reader: NEW, writer: OLD });
-    return [...forward, ...backward].map(
+      : await this.worker.problemsReading(newSource, oldSource, BACKWARD_ROLES);
+    return [...forwardProblems, ...backwardProblems].map(
       ({ errorType, path, reason }) =>
         `{errorType:'${errorType}', description:'${reason}', additionalInfo:'${path}'}`,
     );
   }
 
-  /** Equal for equivalent schemas. Undefined for one that only another registry accepts. */
-  async #keyOf(state: State, content: Parsed): Promise<string | undefined> {
+  /** Computes a hash that is equal for equivalent schemas, or undefined for an invalid schema. */
+  async #computeFingerprint(state: State, candidate: Candidate): Promise<string | undefined> {
+    const identity = candidate.identity ?? (await this.#tryIdentify(state, candidate));
+    if (identity === undefined) return undefined;
+    const metadataKey = toComparisonKey(candidate.metadata);
+    return createHash('sha256').update(identity).update(metadataKey).digest('base64');
+  }
+
+  async #tryIdentify(state: State, content: Content): Promise<string | undefined> {
     try {
-      const identity =
-        content.identity ??
-        (await this.work.identify(await this.#sourceOf(state, content), 'stored')).identity;
-      return createHash('sha256')
-        .update(identity)
-        .update(comparisonKeyOf(content.metadata))
-        .digest('base64');
+      const source = await this.#loadSource(state, content);
+      return (await this.worker.identify(source, 'stored')).identity;
     } catch (error) {
+      // Another registry may have stored a schema that ottla does not accept.
       if (error instanceof SchemaError) return undefined;
       throw error;
     }
   }
 
-  #sourceOf(state: State, content: Content): Promise<SchemaSource> {
-    let count = 0;
+  /** Collects the texts of a schema and of all that it refers to, which the worker needs. */
+  #loadSource(state: State, content: Content): Promise<SchemaSource> {
+    let referenceCount = 0;
     return sourceOf(content, async (reference) => {
-      if (++count % REFERENCES_PER_TURN === 0) await nextTurn(this.clock);
-      return referenced(state, reference);
+      referenceCount += 1;
+      if (referenceCount % REFERENCES_PER_TURN === 0) await nextTurn(this.clock);
+      return resolveReference(state, reference);
     });
   }
 }
 
-const nextVersion = (state: State, subject: string): number =>
-  (state.subjects.get(subject)?.at(-1)?.version ?? 0) + 1;
-
-/** A new version inherits metadata. It gets `confluent:version` if the request names a version. */
-function metadataFor(state: State, subject: string, request: SchemaRequest) {
-  const metadata = request.metadata ?? state.find(subject, -1)?.metadata;
-  if (request.version === 0 && versionPropertyOf(metadata) === undefined) return metadata;
-  return withVersionProperty(metadata, nextVersion(state, subject));
+/** Compares everything that needs no parser. */
+function mayBeEquivalent(stored: Version, candidate: Content): boolean {
+  if (stored.schemaType !== candidate.schemaType || hasUnsupportedField(stored)) return false;
+  // Avro's serializers send no references, but a schema with the referenced types in it.
+  if (candidate.references.length > 0 && !hasSameReferences(stored, candidate)) return false;
+  return matchesVersionProperty(candidate.metadata, stored);
 }
 
-/** A version of any subject whose id this schema would get. */
-function findIdentical(state: State, content: Content): Version | undefined {
-  const guid = guidOf(content);
-  return [...(state.byGuid.get(guid) ?? [])].find((old) => isSame(old, content, guid));
+function describeComparison({ version, schema }: Version, level: string): string[] {
+  const isTooLong = schema.length > MAX_QUOTED_LENGTH;
+  const quote = isTooLong ? `${schema.slice(0, MAX_QUOTED_LENGTH)}…` : schema;
+  return [
+    `{oldSchemaVersion: ${version}}`,
+    `{oldSchema: '${quote}'}`,
+    `{compatibility: '${level}'}`,
+  ];
 }
 
-/** Chooses the version and the id of a schema that has passed all checks. */
-export function add(
-  state: State,
-  subject: string,
-  content: Content,
-  request: SchemaRequest,
-): Decision<NewVersion> {
-  const all = state.versions(subject, true);
-  const next = nextVersion(state, subject);
-  const version = request.version > 0 ? request.version : next;
-  const isImport = request.id >= 0;
-  if (version !== next && !isImport) {
-    throw new SchemaError(`The next version of '${subject}' is ${next}, not ${version}.`);
-  }
-  const id = isImport ? request.id : (findIdentical(state, content)?.id ?? state.maxId + 1);
-  const owner = state.byId.first(id);
-  if (owner !== undefined && !isSame(owner, content, guidOf(content))) {
-    throw registryError('notPermitted', `The id ${id} belongs to another schema.`);
-  }
-  // An import replaces a version, as in Confluent's registry. That must not change other schemas.
-  const former = state.find(subject, version);
-  if (former !== undefined && former.id !== id && isReferenced(state, former)) {
-    throw registryError('referenced', `Other schemas refer to version ${version} of '${subject}'.`);
-  }
-  if (Math.max(id, version) > MAX_NUMBER) {
-    throw registryError('notPermitted', 'The registry has run out of ids or version numbers.');
-  }
-  checkCapacity(state);
-  const { schemaType, references, metadata, schema } = content;
-  const result = { subject, version, id, schemaType, references, metadata, schema };
-  // A schema that is registered again replaces its soft-deleted version.
-  const replaced = all.filter(
-    (old) => old.deleted && old.id === id && old.version < version && !isReferenced(state, old),
-  );
-  return { changes: [versionChange(result, false), ...replaced.map(tombstoneOf)], result };
-}
-
-const isReferenced = (state: State, stored: Version) => state.referrers.has(targetOf(stored));
-
-const hasReferences = (stored: Version, { references }: Content): boolean =>
-  stored.references.length === references.length &&
-  references.every(({ name, subject, version }, at) => {
-    const other = stored.references[at];
-    return other?.name === name && other.subject === subject && other.version === version;
+/** Removes duplicates, and sorts by subject and version. */
+function normalizeReferences(references: readonly Reference[]): Reference[] {
+  const byJson = new Map(references.map((reference) => [JSON.stringify(reference), reference]));
+  return [...byJson.values()].sort((a, b) => {
+    if (a.subject === b.subject) return a.version - b.version;
+    return a.subject < b.subject ? -1 : 1;
   });
-
-const hasText = (stored: Version, content: Content): boolean =>
-  stored.schemaType === content.schemaType &&
-  stored.schema === content.schema &&
-  hasReferences(stored, content);
-
-const isSame = (stored: Version, content: Content, guid: string): boolean =>
-  stored.guid === guid &&
-  hasText(stored, content) &&
-  isDeepStrictEqual(stored.metadata, content.metadata) &&
-  !unsupportedIn(stored);
-
-const bySubjectAndVersion = (a: Reference, b: Reference): number =>
-  a.subject === b.subject ? a.version - b.version : a.subject < b.subject ? -1 : 1;
-
-function referenced(state: State, reference: Reference): Version {
-  const found = state.find(reference.subject, reference.version);
-  if (found === undefined) throw badReference(reference, 'does not exist');
-  return found;
 }
 
-/** Anybody who may write to the topic can store a schema that is not valid. */
-const notComparable = ({ subject, version }: Version, { message }: SchemaError) =>
-  new SchemaError(
-    `The schema cannot be compared with version ${version} of '${subject}'. ${message} ` +
-      'Delete that version, or set the compatibility of the subject to NONE.',
-  );
+function resolveReference(state: State, reference: Reference): Version {
+  const target = state.find(reference);
+  if (target !== undefined) return target;
+  throw new SchemaError(`The reference ${formatReference(reference)} does not exist.`);
+}
 
-const badReference = ({ name, subject, version }: Reference, problem: string) =>
-  new SchemaError(`The reference '${name}' to version ${version} of '${subject}' ${problem}.`);
+function checkReferencesAreLive(state: State, { references }: Content): void {
+  for (const reference of references) {
+    if (resolveReference(state, reference).deleted) {
+      throw new SchemaError(`The reference ${formatReference(reference)} is deleted.`);
+    }
+  }
+}
+
+function formatReference({ name, subject, version }: Reference): string {
+  return `'${name}' to version ${version} of '${subject}'`;
+}

@@ -1,21 +1,20 @@
 /**
  * Reads and writes `_schemas` as a client of any Kafka. Any number of registries can write, because
- * each append is a compare-and-swap: docs/decisions/schema-registry.md.
+ * each append is a compare-and-swap: writers that have read the same log use the same producer id
+ * and sequence, so the partition accepts only the first of their batches. See
+ * docs/decisions/schema-registry.md.
  */
 import type { Offset } from '../../base/ids';
 import { Mutex } from '../../base/mutex';
-import { inTurns, type Steps } from '../../base/steps';
-import { errorMessage } from '../../base/system-error';
+import { inTurns } from '../../base/steps';
 import { clientWallMs, type Platform } from '../../platform/platform';
 import { Fetch } from '../../protocol/apis/fetch';
 import { Produce } from '../../protocol/apis/produce';
 import { ApiError, Errors } from '../../protocol/errors';
 import * as batch from '../../protocol/records/batch';
 import { batchPositions } from '../../protocol/records/batches';
-import { buildBatch } from '../../protocol/records/builder';
 import { prepareZstd } from '../../protocol/records/compression/zstd';
-import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
-import { type BatchRecord, readRecords } from '../../protocol/records/record';
+import { NO_BYTES } from '../../protocol/schema';
 import {
   type ClusterClient,
   checked,
@@ -23,91 +22,51 @@ import {
   isTemporary,
   orError,
 } from '../admin/cluster-client';
-import { listGroupsUnsorted } from '../admin/groups';
-import { offsetRanges } from '../admin/partitions';
 import { HttpError } from '../http/types';
-import { registryError } from './errors';
-import { isTooComplex } from './requests';
+import { type Change, encodeBatch, type Plan, takeFirstBatch } from './changes';
+import { RegistryError } from './errors';
+import { MAX_RECORD_BYTES, Replay } from './replay';
+import { State } from './state';
 import {
-  BadRecordError,
-  type Change,
-  isNumber,
-  RegistryFullError,
-  State,
-  type Writer,
-} from './state';
-import { checkTopic, createTopic, findLeader, NO_TOPIC } from './topic';
+  checkNoOtherOwner,
+  createTopic,
+  ensureUsableTopic,
+  fetchOffsetRange,
+  findLeader,
+  type Leadership,
+  NO_TOPIC,
+} from './topic';
 
-/** Brokers count their producer ids from 0, and never get this far. */
-const FIRST_PRODUCER_ID = 2 ** 52;
-/**
- * Each batch ends with this key. Other registries ignore its value. The space keeps their own NOOP
- * records from replacing it when the log is compacted.
- */
-const RECEIPT_KEY = '{"keytype":"NOOP", "magic":0}';
-/** A decision that exceeds these limits is written in several batches. */
-const MAX_KEYS_LENGTH = 32 * 1024;
-const MAX_VALUES_LENGTH = 256 * 1024;
 const MAX_FETCH_BYTES = 256 * 1024;
-/** The event loop parses a key or a value at once, and decompresses a batch at once. */
-const MAX_RECORD_BYTES = 4 * 1024 * 1024;
-const MAX_BATCH_BYTES = 32 * 1024 * 1024;
-/** Ten times what librdkafka sends by default. Skipping a million one by one takes seconds. */
-const MAX_BATCH_RECORDS = 100_000;
-/** gzip's highest ratio is 1,032. With zstd, 1 MiB could delay each startup by minutes. */
-const MAX_COMPRESSION_RATIO = 1100;
-const SEARCH_STEP_BYTES = 64 * 1024;
-/** The leader and one follower, so that the crash of another follower delays no read. */
+const RECEIPT_BYTES = 8;
+/** The leader and one follower confirm a read, so that the crash of another delays nothing. */
 const READ_CONFIRMATIONS = 2;
+const ALL_CONFIRMATIONS = Infinity;
 /** How long the loser of a write race waits for the winner's batch to be replicated. */
 const WINNER_WAIT_MS = 500;
-const WRITE_TIMEOUT_MS = 100;
-const LOST_ERRORS: readonly number[] = [
+/** How long `readOrUseCache` waits for the leader. */
+const QUICK_READ_TIMEOUT_MS = 100;
+/** With these errors, the partition already has a batch for this turn. */
+const LOST_RACE_ERRORS: readonly number[] = [
   Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
   Errors.DUPLICATE_SEQUENCE_NUMBER,
 ];
 const SIZE_ERRORS: readonly number[] = [Errors.MESSAGE_TOO_LARGE, Errors.RECORD_LIST_TOO_LARGE];
 
-export interface Decision<Result> {
-  readonly changes: readonly Change[];
-  readonly result: Result;
-}
+/** The point in the log at which changes were planned. They may be appended only there. */
+type WriteBase = Readonly<Pick<Replay, 'state' | 'turn' | 'topicId'>>;
 
-/** What has been read of the topic. */
-interface Replay {
-  readonly topicId: string | undefined;
-  readonly start: Offset;
-  readonly state: State;
-  offset: Offset;
-  /** The end of the last batch that a registry of ottla wrote. It names the next producer id. */
-  turn: Offset;
-  /** Whether compaction has removed records before they were read. */
-  hasGaps: boolean;
-  /** Whether another product has written to the topic. */
-  isShared: boolean;
-}
-
-const newReplay = (topicId: string | undefined, old: State, start = 0): Replay => ({
-  topicId,
-  start,
-  state: new State(old.maxId, old.maxBytes),
-  offset: start,
-  turn: start,
-  hasGaps: false,
-  isShared: false,
-});
-
-/** All methods reject with an HttpError. */
+/** Keeps the state of a registry in step with its topic. Its methods reject with an HttpError. */
 export class Store {
   #replay: Replay;
   #leadership = NO_TOPIC;
-  readonly #reads = new Mutex();
+  readonly #readMutex = new Mutex();
   /** The read that has not started yet. Concurrent callers share it. */
   #nextRead: Promise<void> | undefined;
-  readonly #writes = new Mutex();
-  /** The receipt of the batch in flight, and whether the replay has accepted that batch. */
-  #pending = { receipt: '', isWritten: false };
-  isClosed = false;
+  readonly #writeMutex = new Mutex();
+  /** The latest batch that this store has sent, and whether the replay has applied it. */
+  #sentBatch: { readonly receipt: string; isApplied: boolean } | undefined;
+  #isClosed = false;
 
   constructor(
     private readonly platform: Pick<Platform, 'clock' | 'random' | 'log'>,
@@ -115,121 +74,155 @@ export class Store {
     private readonly topic: string,
     maxBytes?: number,
   ) {
-    this.#replay = newReplay(undefined, new State(0, maxBytes));
+    const onReceipt = (receipt: string, isApplied: boolean): void => {
+      if (this.#sentBatch?.receipt === receipt) this.#sentBatch.isApplied = isApplied;
+    };
+    this.#replay = new Replay({ topic, log: platform.log, onReceipt }, new State(0, maxBytes));
   }
 
-  /** The cached state, which may lack recent writes of other registries. */
-  get known(): State {
+  /** The state as of the latest read, which may lack recent writes of other registries. */
+  get cachedState(): State {
     return this.#replay.state;
   }
 
-  /** The state with all that any registry had acknowledged before this call. */
-  async current(): Promise<State> {
+  /** Returns the state with all that any registry had acknowledged before this call. */
+  async read(): Promise<State> {
     await this.#retry(() => this.#catchUp());
-    return this.known;
+    return this.cachedState;
   }
 
-  /** Like `current` if the leader responds promptly. Otherwise it is `known`. Never rejects. */
-  recent(): Promise<State> {
+  /** Like `read`, but returns the cached state if the leader fails or is slow. Never rejects. */
+  readOrUseCache(): Promise<State> {
     return new Promise((resolve) => {
-      const timer = this.platform.clock.setTimer(WRITE_TIMEOUT_MS, () => resolve(this.known));
+      const finish = () => resolve(this.cachedState);
+      const timer = this.platform.clock.setTimer(QUICK_READ_TIMEOUT_MS, finish);
       void Promise.allSettled([this.#catchUp()]).then(() => {
         timer.cancel();
-        resolve(this.known);
+        finish();
       });
     });
   }
 
   /**
-   * Runs `request`. Clients take a 404 as final, so all running replicas must confirm the leader
-   * first. If that is a new one, `request` runs again.
+   * Runs a request. Clients take a 404 as final, so before this rejects with one, all running
+   * replicas must confirm the leader. If they name a new leader, the request runs again.
    */
-  async confirmingAbsence<Result>(request: () => Promise<Result>): Promise<Result> {
-    const before = this.#leadership;
+  async runAndConfirmNotFound<Result>(runRequest: () => Promise<Result>): Promise<Result> {
+    const { topicId, leaderEpoch } = this.#leadership;
     try {
-      return await request();
+      return await runRequest();
     } catch (error) {
       if (!(error instanceof HttpError) || error.status !== 404) throw error;
-      const now = await this.#retry(() => findLeader(this.client, this.topic, Infinity));
-      if (now.topicId === before.topicId && now.leaderEpoch === before.leaderEpoch) throw error;
-      return request();
+      const leadership = await this.#retry(() =>
+        findLeader(this.client, this.topic, ALL_CONFIRMATIONS),
+      );
+      if (leadership.topicId === topicId && leadership.leaderEpoch === leaderEpoch) throw error;
+      return runRequest();
     }
   }
 
-  async clusterId(): Promise<string | null> {
-    return (await this.#retry(() => this.client.metadata([]))).clusterId;
-  }
-
-  /** Calls `decide` again if another registry writes first, or if not all changes fit a batch. */
-  write<Result>(decide: (state: State) => Promise<Decision<Result>> | Decision<Result>) {
-    const { clock } = this.platform;
-    let deadlineMs = clock.monotonicMs() + this.client.timeoutMs;
-    return this.#writes.run(async () => {
-      let firstDecision: Decision<Result> | undefined;
-      while (clock.monotonicMs() < deadlineMs) {
-        await this.current();
-        const { state, turn, topicId } = this.#replay;
-        const decision = await decide(state);
-        const changes = firstBatchOf(decision.changes);
-        if (changes.length > 0 && this.#replay.isShared) await this.#checkOwner();
-        if (changes.length > 0 && topicId === undefined) await this.#retry(() => this.#create());
-        else if (changes.length === 0 || (await this.#append(changes, state, turn))) {
-          firstDecision ??= decision;
-          if (changes.length === decision.changes.length) return firstDecision.result;
-          deadlineMs = clock.monotonicMs() + this.client.timeoutMs;
-        }
-      }
-      throw registryError('timedOut', `Other requests kept ${this.topic} busy. Try again.`);
-    });
+  /** Fetches the id of the Kafka cluster that has the topic. */
+  async fetchClusterId(): Promise<string | null> {
+    const metadata = await this.#retry(() => this.client.metadata([]));
+    return metadata.clusterId;
   }
 
   /**
-   * Confluent's registry and Karapace elect their only writer in a group of the protocol `sr`.
-   * They ignore our compare-and-swap, so they could give an id of ours to another schema.
+   * Appends the changes that `createPlan` derives from the current state. It plans again if another
+   * registry writes first, and after each batch if the changes need several. Resolves with the
+   * result of the first plan that was written, because later plans see only what was left over.
    */
-  async #checkOwner(): Promise<void> {
-    const groups = await this.#retry(() => listGroupsUnsorted(this.client));
-    const owner = groups.find(
-      ({ protocol, state }) => protocol === 'sr' && !/Empty|Dead/.test(state),
-    );
-    if (owner === undefined) return;
-    const problem = `Another schema registry owns ${this.topic} (its group is ${owner.group})`;
-    throw registryError('notPermitted', `${problem}. Send changes to that registry, or stop it.`);
+  write<Result>(
+    createPlan: (state: State) => Promise<Plan<Result>> | Plan<Result>,
+  ): Promise<Result> {
+    const { clock } = this.platform;
+    let deadlineMs = clock.monotonicMs() + this.client.timeoutMs;
+    return this.#writeMutex.run(async () => {
+      let firstWrittenPlan: Plan<Result> | undefined;
+      while (clock.monotonicMs() < deadlineMs) {
+        await this.read();
+        const { state, turn, topicId } = this.#replay;
+        const plan = await createPlan(state);
+        const changes = takeFirstBatch(plan.changes);
+        const isWritten = await this.#tryWrite(changes, { state, turn, topicId });
+        if (!isWritten) continue;
+
+        firstWrittenPlan ??= plan;
+        if (changes.length === plan.changes.length) return firstWrittenPlan.result;
+        deadlineMs = clock.monotonicMs() + this.client.timeoutMs;
+      }
+      throw new RegistryError('timedOut', `Other requests kept ${this.topic} busy. Try again.`);
+    });
   }
 
-  /** False if the batch was not written, because the log has changed since `turn`. */
-  async #append(changes: readonly Change[], state: State, turn: Offset): Promise<boolean> {
+  /** Makes reads and writes fail at their next attempt. It does not close the client. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  /** Returns false if the changes were not written, and must be planned again. */
+  async #tryWrite(changes: readonly Change[], base: WriteBase): Promise<boolean> {
+    if (changes.length === 0) return true;
+    if (this.#replay.hasOtherWriters) {
+      await this.#retry(() => checkNoOtherOwner(this.client, this.topic));
+    }
+    if (base.topicId === undefined) {
+      await this.#retry(() => this.#createTopic());
+      return false;
+    }
+    return this.#tryAppend(changes, base);
+  }
+
+  /** Returns false if the batch was not written, because the log has moved on from `base`. */
+  async #tryAppend(changes: readonly Change[], base: WriteBase): Promise<boolean> {
     const { clock, random } = this.platform;
-    const pending = { receipt: random.bytes(8).toString('hex'), isWritten: false };
-    this.#pending = pending;
-    const ids = changes.map(({ value }) => (value as { id?: number } | null)?.id ?? 0);
-    const value = { receipt: pending.receipt, maxId: Math.max(state.maxId, ...ids) };
-    const timestamp = clientWallMs(clock);
-    const records = buildBatch(
-      [...changes, { key: RECEIPT_KEY, value }].map(({ key, value }) => ({
-        key,
-        value: value && JSON.stringify(value),
-        timestamp,
-      })),
-      { producerId: FIRST_PRODUCER_ID + turn, producerEpoch: 0, baseSequence: 0 },
-    );
-    // The replay would skip it, even if the topic accepts it.
-    if (records.length > MAX_RECORD_BYTES) throw tooLarge(records, '');
-    const isOpen = () => this.known === state && this.#replay.turn === turn;
-    if (!isOpen()) return false;
-    // After a failure, the same batch is sent again. Only the log shows whose batch was appended.
-    await this.#retry(async () => {
-      const sent = isOpen() && (await orError(() => this.#produce(records)));
-      if (sent instanceof ApiError && LOST_ERRORS.includes(sent.code)) {
-        await this.#fetch(this.#replay.offset, WINNER_WAIT_MS);
-      } else if (isRequestError(sent) && !isTemporary(sent)) throw sent;
-      await this.#catchUp();
-      if (!isOpen()) return;
-      throw isTemporary(sent) ? sent : new ApiError(Errors.REQUEST_TIMED_OUT, 'it is not readable');
+    const receipt = random.bytes(RECEIPT_BYTES).toString('hex');
+    const records = encodeBatch(changes, {
+      turn: base.turn,
+      receipt,
+      maxId: base.state.maxId,
+      timestamp: clientWallMs(clock),
     });
-    if (pending.isWritten || this.known === state) return pending.isWritten;
-    const problem = `${this.topic} was compacted or replaced during the change`;
-    throw registryError('storeFailed', `${problem}, so it may or may not be stored. Try again.`);
+    // The replay would skip it, even if the topic accepts it.
+    if (records.length > MAX_RECORD_BYTES) {
+      throw new RegistryError(
+        'tooLarge',
+        `The schema is too large (${records.length} bytes). Split it with references.`,
+      );
+    }
+    if (!this.#isStillAt(base)) return false;
+
+    const sentBatch = { receipt, isApplied: false };
+    this.#sentBatch = sentBatch;
+    await this.#retry(() => this.#produceAndReadBack(records, base));
+    if (sentBatch.isApplied) return true;
+    if (this.cachedState === base.state) return false;
+    throw new RegistryError(
+      'storeFailed',
+      `${this.topic} was compacted or replaced during the change, so it may or may not be ` +
+        'stored. Try again.',
+    );
+  }
+
+  /**
+   * Sends a batch, and then reads the log, because only the log shows whose batch was appended.
+   * Rejects with a retriable error if nobody's was. The same batch must then be sent again.
+   */
+  async #produceAndReadBack(records: Buffer, base: WriteBase): Promise<void> {
+    const error = this.#isStillAt(base) ? await orError(() => this.#produce(records)) : undefined;
+    if (error instanceof ApiError && LOST_RACE_ERRORS.includes(error.code)) {
+      await this.#fetch(this.#replay.offset, WINNER_WAIT_MS);
+    } else if (isRequestError(error) && !isTemporary(error)) {
+      throw error;
+    }
+
+    await this.#catchUp();
+    if (!this.#isStillAt(base)) return;
+    throw isTemporary(error) ? error : new ApiError(Errors.REQUEST_TIMED_OUT, 'it is not readable');
+  }
+
+  #isStillAt({ state, turn }: WriteBase): boolean {
+    return this.#replay.state === state && this.#replay.turn === turn;
   }
 
   async #produce(records: Buffer): Promise<void> {
@@ -237,187 +230,120 @@ export class Store {
     const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }];
     const request = { acks: -1, timeoutMs: client.timeoutMs, topicData };
     const { responses } = await client.toBroker(this.#leadership.leader, Produce, request);
+
     const result = responses[0]?.partitionResponses[0];
-    if (SIZE_ERRORS.includes(result?.errorCode ?? 0)) {
-      throw tooLarge(records, `, or raise max.message.bytes of the topic ${topic}`);
+    if (result !== undefined && SIZE_ERRORS.includes(result.errorCode)) {
+      throw new RegistryError(
+        'tooLarge',
+        `The schema is too large (${records.length} bytes). Split it with references, or raise ` +
+          `max.message.bytes of the topic ${topic}.`,
+      );
     }
     checked(result, `topic ${topic}`);
   }
 
-  async #create(): Promise<void> {
+  async #createTopic(): Promise<void> {
     await createTopic(this.client, this.topic);
     await this.#catchUp();
-    if (this.#replay.topicId !== undefined) return;
-    throw new ApiError(Errors.UNKNOWN_TOPIC_OR_PARTITION, 'the new topic is not visible');
+    if (this.#replay.topicId === undefined) {
+      throw new ApiError(Errors.UNKNOWN_TOPIC_OR_PARTITION, 'the new topic is not visible');
+    }
   }
 
+  /** Waits for a read that starts after this call. A running one could miss the latest writes. */
   #catchUp(): Promise<void> {
-    this.#nextRead ??= this.#reads.run(() => {
+    this.#nextRead ??= this.#readMutex.run(() => {
       this.#nextRead = undefined;
-      return this.#read();
+      return this.#readToEnd();
     });
     return this.#nextRead;
   }
 
-  async #read(): Promise<void> {
+  async #readToEnd(): Promise<void> {
     const { client, topic } = this;
-    const old = this.#replay;
-    const found = await findLeader(client, topic, READ_CONFIRMATIONS);
-    const { topicId, leader, leaderEpoch } = found;
-    const isSame = topicId === old.topicId;
-    if (topicId === this.#leadership.topicId && leaderEpoch < this.#leadership.leaderEpoch) {
+    const replay = this.#replay;
+    const leadership = await this.#refreshLeadership();
+    const isSameTopic = leadership.topicId === replay.topicId;
+    if (leadership.topicId === undefined) {
+      if (!isSameTopic) this.#replay = replay.createSuccessor();
+      return;
+    }
+    if (!isSameTopic || leadership.partitionCount !== 1) {
+      await ensureUsableTopic(client, topic, this.platform.log);
+    }
+
+    const { start, end } = await fetchOffsetRange(client, topic, leadership);
+    const isSameLog = isSameTopic && replay.startOffset === start && replay.offset <= end;
+    if (isSameLog && !replay.hasGaps) {
+      await this.#advanceReplay(replay, end);
+      if (!replay.hasGaps) return;
+    }
+
+    // The log was replaced or truncated, or compaction may have removed a tombstone in a gap. A
+    // replay from the start needs no such tombstone, so its own gaps do no harm.
+    const newReplay = replay.createSuccessor(leadership.topicId, start);
+    await this.#advanceReplay(newReplay, end);
+    newReplay.hasGaps = false;
+    this.#replay = newReplay;
+  }
+
+  async #refreshLeadership(): Promise<Leadership> {
+    const leadership = await findLeader(this.client, this.topic, READ_CONFIRMATIONS);
+    const isSameTopic = leadership.topicId === this.#leadership.topicId;
+    if (isSameTopic && leadership.leaderEpoch < this.#leadership.leaderEpoch) {
       throw new ApiError(Errors.FENCED_LEADER_EPOCH, 'a broker has outdated metadata');
     }
-    this.#leadership = found;
-    if (topicId === undefined) {
-      if (!isSame) this.#replay = newReplay(undefined, old.state);
-      return;
-    }
-    if (!isSame || found.partitions !== 1) await checkTopic(client, topic, this.platform.log);
-    // Unlike Fetch, this waits until a new leader knows all that its predecessor acknowledged.
-    const partition = { topic, partition: 0, leader, currentLeaderEpoch: leaderEpoch };
-    const [{ start = 0, end = 0 } = {}] = (await offsetRanges(client, [partition])).values();
-    if (isSame && old.start === start && old.offset <= end && !old.hasGaps) {
-      await this.#readTo(end, old);
-      if (!old.hasGaps) return;
-    }
-    // Compaction may have removed a tombstone in the gap, so replay from the start.
-    const replay = newReplay(topicId, old.state, start);
-    await this.#readTo(end, replay);
-    this.#replay = { ...replay, hasGaps: false };
+    this.#leadership = leadership;
+    return leadership;
   }
 
-  async #readTo(end: Offset, replay: Replay): Promise<void> {
-    while (replay.offset < end) {
-      const { records, highWatermark } = await this.#fetch(replay.offset, 0);
-      const positions = records === null ? [] : batchPositions(records);
-      if (records !== null && positions.length > 0) {
-        const isZstd = (at: number) => batch.compression(records, at) === 'zstd';
-        if (positions.some(isZstd)) await prepareZstd();
-        await inTurns(this.platform.clock, this.#replayBatches(replay, records, positions));
-      } else if (highWatermark >= end) {
+  async #advanceReplay(replay: Replay, endOffset: Offset): Promise<void> {
+    while (replay.offset < endOffset) {
+      const { records, highWatermark } = await this.#fetch(replay.offset);
+      const bytes = records ?? NO_BYTES;
+      const positions = batchPositions(bytes);
+      if (positions.length > 0) {
+        const hasZstd = positions.some((position) => batch.compression(bytes, position) === 'zstd');
+        if (hasZstd) await prepareZstd();
+        await inTurns(this.platform.clock, replay.applyBatches(bytes, positions));
+      } else if (highWatermark >= endOffset) {
+        // Compaction has removed all remaining records.
         replay.hasGaps = true;
-        replay.offset = end;
-      } else throw new ApiError(Errors.OFFSET_NOT_AVAILABLE, 'the leader is behind');
+        replay.offset = endOffset;
+      } else {
+        throw new ApiError(Errors.OFFSET_NOT_AVAILABLE, 'the leader is behind');
+      }
     }
   }
 
-  async #fetch(offset: Offset, maxWaitMs: number) {
+  async #fetch(offset: Offset, maxWaitMs = 0) {
     const { client, topic } = this;
-    const from = { partition: 0, fetchOffset: BigInt(offset), partitionMaxBytes: MAX_FETCH_BYTES };
-    const topics = [{ topic, partitions: [from] }];
+    const partitions = [
+      { partition: 0, fetchOffset: BigInt(offset), partitionMaxBytes: MAX_FETCH_BYTES },
+    ];
+    const topics = [{ topic, partitions }];
     const request = { maxWaitMs, minBytes: 1, maxBytes: MAX_FETCH_BYTES, topics };
     const response = await client.toBroker(this.#leadership.leader, Fetch, request);
+
     const result = checked(response, `topic ${topic}`).responses[0]?.partitions[0];
-    if (result?.errorCode !== Errors.OFFSET_OUT_OF_RANGE) return checked(result, `topic ${topic}`);
-    throw new ApiError(Errors.OFFSET_NOT_AVAILABLE, 'the log has changed while it was read');
-  }
-
-  *#replayBatches(replay: Replay, bytes: Uint8Array, positions: readonly number[]): Steps {
-    for (const at of positions) {
-      const end = batch.lastOffset(bytes, at) + 1;
-      if (batch.recordCount(bytes, at) < end - replay.offset) replay.hasGaps = true;
-      const writer = batch.producerId(bytes, at) >= FIRST_PRODUCER_ID ? 'registry' : 'other';
-      const limit = Math.min(MAX_BATCH_BYTES, MAX_COMPRESSION_RATIO * batch.sizeInBytes(bytes, at));
-      let isIntact = true;
-      const skip = (offset: Offset, error: unknown): void => {
-        const kinds = [BadRecordError, SyntaxError, CorruptRecordError];
-        if (!kinds.some((kind) => error instanceof kind)) throw error;
-        isIntact = false;
-        const fields = { topic: this.topic, offset, reason: errorMessage(error) };
-        const kind = error instanceof RegistryFullError ? 'full' : 'bad';
-        this.platform.log.warnOncePerMinute('the schema registry skips a record', fields, kind);
-      };
-      try {
-        if (batch.recordCount(bytes, at) > MAX_BATCH_RECORDS) {
-          throw new BadRecordError(`its batch has more than ${MAX_BATCH_RECORDS} records`);
-        }
-        const records = batch.isControl(bytes, at) ? [] : readRecords(bytes, at, limit);
-        for (const record of records) {
-          try {
-            yield* this.#replayRecord(replay.state, record, writer, isIntact);
-          } catch (error) {
-            skip(record.offset, error);
-            if (record.value !== null) yield* reserveIds(replay.state, record.value);
-          }
-          yield;
-        }
-      } catch (error) {
-        skip(replay.offset, error);
-      }
-      replay.offset = end;
-      if (writer === 'registry') replay.turn = end;
-      else replay.isShared = true;
+    if (result?.errorCode === Errors.OFFSET_OUT_OF_RANGE) {
+      // This error is retriable, and the next attempt looks up the new range of offsets.
+      throw new ApiError(Errors.OFFSET_NOT_AVAILABLE, 'the log has changed while it was read');
     }
+    return checked(result, `topic ${topic}`);
   }
 
-  /** `isIntact` says that the records before it in its batch were accepted. */
-  *#replayRecord(state: State, record: BatchRecord, writer: Writer, isIntact: boolean): Steps {
-    const key = yield* fieldsOf(record.key);
-    // Karapace writes an empty value instead of null.
-    const value = record.value?.length ? yield* fieldsOf(record.value) : null;
-    if (key.keytype === 'NOOP') {
-      if (isNumber(value?.maxId)) state.maxId = Math.max(state.maxId, value.maxId);
-      if (value?.receipt === this.#pending.receipt) this.#pending.isWritten = isIntact;
-      return;
-    }
-    // Redpanda's writers put the offset that they expect into the key. This writer lost the race.
-    if (value !== null && (key.seq ?? record.offset) !== record.offset) return;
-    yield* state.replay(key, value, record.timestamp, writer);
-  }
-
+  /** Retries until the client's timeout, and turns Kafka's errors into those of the REST API. */
   async #retry<Result>(attempt: () => Promise<Result>): Promise<Result> {
     try {
       return await this.client.retry(() => {
-        if (this.isClosed) throw registryError('storeFailed', 'The schema registry has stopped.');
-        return attempt();
+        if (!this.#isClosed) return attempt();
+        throw new RegistryError('storeFailed', 'The schema registry has stopped.');
       });
     } catch (error) {
       if (!isRequestError(error)) throw error;
       const message = `The schema registry cannot use the topic ${this.topic}: ${error.message}.`;
-      throw registryError(isTemporary(error) ? 'timedOut' : 'storeFailed', message);
+      throw new RegistryError(isTemporary(error) ? 'timedOut' : 'storeFailed', message);
     }
   }
-}
-
-/** Returns at least one change. Tombstones can follow a schema of any size. */
-function firstBatchOf(changes: readonly Change[]): readonly Change[] {
-  let [keys, values] = [0, 0];
-  const end = changes.findIndex(({ key, value }, at) => {
-    keys += key.length;
-    if (value !== null) values += JSON.stringify(value).length;
-    return at > 0 && (keys > MAX_KEYS_LENGTH || (value !== null && values > MAX_VALUES_LENGTH));
-  });
-  return end === -1 ? changes : changes.slice(0, end);
-}
-
-function tooLarge({ length }: Buffer, otherFix: string) {
-  const fix = `Split it with references${otherFix}`;
-  return registryError('tooLarge', `The schema is too large (${length} bytes). ${fix}.`);
-}
-
-/**
- * The registry that wrote a skipped record may have given out its id. This finds the id without
- * parsing. The text of a schema does not match, because its quotes are escaped.
- */
-function* reserveIds(state: State, value: Buffer): Steps {
-  for (let at = 0; at < value.length; at += SEARCH_STEP_BYTES) {
-    // The chunks overlap, so that no id is split.
-    const text = value.toString('latin1', at, at + SEARCH_STEP_BYTES + 100);
-    for (const [, id] of text.matchAll(/"id"\s*:\s*(\d+)\D/g)) {
-      if (isNumber(Number(id))) state.maxId = Math.max(state.maxId, Number(id));
-    }
-    yield;
-  }
-}
-
-function* fieldsOf(bytes: Buffer | null): Steps<Record<string, unknown>> {
-  if (bytes !== null && bytes.length > MAX_RECORD_BYTES) {
-    throw new BadRecordError(`more than ${MAX_RECORD_BYTES} bytes`);
-  }
-  const text = String(bytes);
-  if (yield* isTooComplex(text)) throw new BadRecordError('too many values');
-  const fields = JSON.parse(text);
-  if (typeof fields === 'object' && fields !== null) return fields;
-  throw new BadRecordError('expected a JSON object');
 }

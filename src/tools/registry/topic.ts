@@ -1,86 +1,146 @@
-/** Creates and checks the topic of a registry, and finds its leader. */
-import { type NodeId, SCHEMAS_REPLICAS } from '../../base/ids';
+/** Creates and checks the topic in which a registry stores its state, and finds its leader. */
+import { type NodeId, type Offset, SCHEMAS_REPLICAS } from '../../base/ids';
 import type { Logger } from '../../platform/platform';
 import { DescribeCluster } from '../../protocol/apis/describe-cluster';
 import { Metadata } from '../../protocol/apis/metadata';
 import { ApiError, Errors } from '../../protocol/errors';
 import { type ClusterClient, type ClusterMetadata, checked } from '../admin/cluster-client';
 import { alterConfigs, describeConfigs } from '../admin/configs';
+import { listGroupsUnsorted } from '../admin/groups';
 import { offsetRanges, partitionsOf } from '../admin/partitions';
 import { createTopics } from '../admin/topics';
-import { registryError } from './errors';
+import { RegistryError } from './errors';
 
-const COMPACTED = new Map([['cleanup.policy', 'compact']]);
+const COMPACTION_SETTINGS = new Map([['cleanup.policy', 'compact']]);
+/** The first version of DescribeCluster that can list brokers that are down (KIP-1073). */
+const FENCED_BROKERS_VERSION = 2;
+/** Confluent's registry and Karapace elect their only writer in a group with this protocol. */
+const ELECTION_PROTOCOL = 'sr';
 
 /** The leader of partition 0, which is the only one that a registry uses. */
 export interface Leadership {
   /** Undefined if the topic does not exist. */
   readonly topicId: string | undefined;
-  readonly partitions: number;
+  readonly partitionCount: number;
+  /** -1 if there is no leader. */
   readonly leader: NodeId;
   readonly leaderEpoch: number;
-  readonly replicas?: readonly NodeId[] | undefined;
+  /** Undefined if the partition does not exist. */
+  readonly replicas?: readonly NodeId[];
 }
 
+/** The leadership of a topic that does not exist. */
 export const NO_TOPIC: Leadership = {
   topicId: undefined,
-  partitions: 0,
+  partitionCount: 0,
   leader: -1,
   leaderEpoch: -1,
 };
 
+/** Creates the topic with one compacted partition, unless it exists. */
 export async function createTopic(client: ClusterClient, topic: string): Promise<void> {
   // A broker that is down counts too. Otherwise the topic would always have too few replicas.
-  const request = (version: number) => ({
+  const response = await client.toAny(DescribeCluster, (version: number) => ({
     includeClusterAuthorizedOperations: false,
-    includeFencedBrokers: version >= 2,
-  });
-  const { brokers } = checked(await client.toAny(DescribeCluster, request), 'the cluster');
+    includeFencedBrokers: version >= FENCED_BROKERS_VERSION,
+  }));
+  const { brokers } = checked(response, 'the cluster');
   const replicationFactor = Math.min(SCHEMAS_REPLICAS, brokers.length);
   await createTopics(client, [
-    { topic, partitions: 1, replicationFactor, settings: COMPACTED, ifNotExists: true },
+    { topic, partitions: 1, replicationFactor, settings: COMPACTION_SETTINGS, ifNotExists: true },
   ]);
 }
 
 /**
- * A client may have auto-created the topic with the broker's defaults. This turns compaction on if
- * the topic is empty. Otherwise it rejects with an HttpError, because the records could be those
- * of an application, which compaction would destroy.
+ * Checks that the topic is compacted and uses only its first partition, because a client may have
+ * auto-created it with the broker's defaults. This turns compaction on if the topic is empty.
+ * Otherwise it rejects with a RegistryError, because the records could be those of an application,
+ * which compaction would destroy.
  */
-export async function checkTopic(client: ClusterClient, topic: string, log: Logger): Promise<void> {
-  const resource = { type: 'topic', name: topic } as const;
-  const configs = await describeConfigs(client, resource);
+export async function ensureUsableTopic(
+  client: ClusterClient,
+  topic: string,
+  log: Logger,
+): Promise<void> {
+  const configs = await describeConfigs(client, { type: 'topic', name: topic });
   const policy = configs.find(({ name }) => name === 'cleanup.policy')?.value;
   const partitions = await partitionsOf(client, topic);
   if (partitions.length === 1 && policy === 'compact') return;
-  const ranges = [...(await offsetRanges(client, partitions)).values()];
-  const used = ranges.filter(({ start, end }) => start < end);
-  if (used.some(({ partition }) => partition !== 0)) {
-    const problem = `The topic ${topic} has records in partitions other than the first`;
-    throw registryError(
+
+  const ranges = await offsetRanges(client, partitions);
+  const usedRanges = [...ranges.values()].filter(({ start, end }) => start < end);
+  if (usedRanges.some(({ partition }) => partition !== 0)) {
+    throw new RegistryError(
       'storeFailed',
-      `${problem}. The registry needs one partition. Delete the topic.`,
+      `The topic ${topic} has records in partitions other than the first. ` +
+        'The registry needs one partition. Delete the topic.',
     );
   }
   if (policy === 'compact') return;
-  const problem = `The topic ${topic} has cleanup.policy=${policy}, which would delete schemas`;
-  const notCompacted = registryError(
+
+  if (usedRanges.length === 0) {
+    const isCompacted = await tryEnableCompaction(client, topic, log);
+    if (isCompacted) return;
+  }
+  throw new RegistryError(
     'storeFailed',
-    `${problem}. Set cleanup.policy=compact on it.`,
+    `The topic ${topic} has cleanup.policy=${policy}, which would delete schemas. ` +
+      'Set cleanup.policy=compact on it.',
   );
-  if (used.length > 0) throw notCompacted;
-  await alterConfigs(client, resource, COMPACTED).catch((error: unknown) => {
-    const isDenied = error instanceof ApiError && error.code === Errors.TOPIC_AUTHORIZATION_FAILED;
-    throw isDenied ? notCompacted : error;
-  });
+}
+
+/** Returns false if the ACLs do not let the registry change the settings of the topic. */
+async function tryEnableCompaction(
+  client: ClusterClient,
+  topic: string,
+  log: Logger,
+): Promise<boolean> {
+  try {
+    await alterConfigs(client, { type: 'topic', name: topic }, COMPACTION_SETTINGS);
+  } catch (error) {
+    if (error instanceof ApiError && error.code === Errors.TOPIC_AUTHORIZATION_FAILED) return false;
+    throw error;
+  }
   log.warn('the schema registry has set cleanup.policy=compact on its empty topic', { topic });
+  return true;
 }
 
 /**
- * A broker that was frozen or cut off can still act as the leader while its successor accepts
- * records. That successor is a replica, so this queries the running replicas until `confirmations`
- * of them, or all, know no newer leader. Without the topic, it queries all brokers. Rejects with a
- * retriable error if too few confirm.
+ * Rejects with a RegistryError while Confluent's registry or Karapace is running. They ignore our
+ * compare-and-swap, so they could give an id of ours to another schema.
+ */
+export async function checkNoOtherOwner(client: ClusterClient, topic: string): Promise<void> {
+  const groups = await listGroupsUnsorted(client);
+  const owner = groups
+    .filter(({ protocol }) => protocol === ELECTION_PROTOCOL)
+    .find(({ state }) => state !== 'Empty' && state !== 'Dead');
+  if (owner === undefined) return;
+  throw new RegistryError(
+    'notPermitted',
+    `Another schema registry owns ${topic} (its group is ${owner.group}). ` +
+      'Send changes to that registry, or stop it.',
+  );
+}
+
+/**
+ * Fetches the start and the end of the log. Unlike Fetch, ListOffsets waits until a new leader
+ * knows all that its predecessor has acknowledged.
+ */
+export async function fetchOffsetRange(
+  client: ClusterClient,
+  topic: string,
+  { leader, leaderEpoch }: Leadership,
+): Promise<{ start: Offset; end: Offset }> {
+  const partition = { topic, partition: 0, leader, currentLeaderEpoch: leaderEpoch };
+  const [range] = (await offsetRanges(client, [partition])).values();
+  return range ?? { start: 0, end: 0 };
+}
+
+/**
+ * Finds the leader, and has other brokers confirm it. A broker that was frozen or cut off can still
+ * act as the leader while its successor accepts records. That successor is a replica, so this
+ * queries the running replicas until `confirmations` of them, or all, know no newer leader. Without
+ * the topic, it queries all brokers. Rejects with a retriable error if too few confirm.
  */
 export async function findLeader(
   client: ClusterClient,
@@ -88,30 +148,49 @@ export async function findLeader(
   confirmations: number,
 ): Promise<Leadership> {
   const metadata = await client.metadata([topic]);
-  const found = leadershipIn(metadata, topic);
-  const brokers = metadata.brokers.filter(({ nodeId }) => found.replicas?.includes(nodeId) ?? true);
-  if (brokers.length <= 1) return found;
+  const leadership = toLeadership(metadata, topic);
+  const brokers = metadata.brokers.filter(
+    ({ nodeId }) => leadership.replicas === undefined || leadership.replicas.includes(nodeId),
+  );
+  if (brokers.length <= 1) return leadership;
+
   const request = { topics: [{ name: topic }], allowAutoTopicCreation: false };
-  let missing = Math.min(confirmations, brokers.length);
+  const attempts = brokers.map(async ({ nodeId }) => {
+    const response = await client.toBroker(nodeId, Metadata, request);
+    const { topicId, leaderEpoch } = toLeadership(response, topic);
+    if (topicId !== leadership.topicId || leaderEpoch > leadership.leaderEpoch) {
+      throw new ApiError(Errors.FENCED_LEADER_EPOCH, 'a broker has outdated metadata');
+    }
+  });
+  await waitForSuccesses(attempts, Math.min(confirmations, brokers.length));
+  return leadership;
+}
+
+/** Resolves as soon as enough attempts have succeeded. It rejects only after all have ended. */
+function waitForSuccesses(attempts: readonly Promise<void>[], minCount: number): Promise<void> {
   return new Promise((resolve, reject) => {
-    const results = brokers.map(async ({ nodeId }) => {
-      const other = leadershipIn(await client.toBroker(nodeId, Metadata, request), topic);
-      if (other.topicId !== found.topicId || other.leaderEpoch > found.leaderEpoch) {
-        throw new ApiError(Errors.FENCED_LEADER_EPOCH, 'a broker has outdated metadata');
-      }
-      if (--missing === 0) resolve(found);
+    let successCount = 0;
+    const countedAttempts = attempts.map(async (attempt) => {
+      await attempt;
+      successCount += 1;
+      if (successCount === minCount) resolve();
     });
-    // Ignore a single failure, because other brokers may still confirm.
-    Promise.allSettled(results)
-      .then(() => Promise.all(results))
-      .catch(reject);
+    void Promise.allSettled(countedAttempts).then((outcomes) => {
+      const failure = outcomes.find((outcome) => outcome.status === 'rejected');
+      if (successCount < minCount) reject(failure?.reason);
+    });
   });
 }
 
-function leadershipIn({ topics: [found] }: ClusterMetadata, topic: string): Leadership {
-  if (found?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION) return NO_TOPIC;
-  const { topicId, partitions } = checked(found, `topic ${topic}`);
-  const first = partitions.find(({ partitionIndex }) => partitionIndex === 0);
-  const { leaderId: leader = -1, leaderEpoch = -1, replicaNodes: replicas } = first ?? {};
-  return { topicId, partitions: partitions.length, leader, leaderEpoch, replicas };
+function toLeadership(metadata: ClusterMetadata, topic: string): Leadership {
+  const [topicMetadata] = metadata.topics;
+  if (topicMetadata?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION) return NO_TOPIC;
+
+  const { topicId, partitions } = checked(topicMetadata, `topic ${topic}`);
+  const partitionCount = partitions.length;
+  const partition = partitions.find(({ partitionIndex }) => partitionIndex === 0);
+  if (partition === undefined) return { ...NO_TOPIC, topicId, partitionCount };
+
+  const { leaderId, leaderEpoch = NO_TOPIC.leaderEpoch, replicaNodes } = partition;
+  return { topicId, partitionCount, leader: leaderId, leaderEpoch, replicas: replicaNodes };
 }

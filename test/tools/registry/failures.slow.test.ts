@@ -25,7 +25,12 @@ function registryOf(cluster: BrokerCluster, firstNode = 1) {
     const [method = '', path = '', query] = request.split(/[ ?]/);
     try {
       const text = JSON.stringify(body) ?? '';
-      const pieces = await api.handle(method, path, new URLSearchParams(query), text);
+      const pieces = await api.handle({
+        method,
+        path,
+        query: new URLSearchParams(query),
+        body: text,
+      });
       let json = '';
       for await (const piece of typeof pieces === 'string' ? [pieces] : pieces) json += piece;
       return JSON.parse(json);

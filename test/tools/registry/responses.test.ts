@@ -1,13 +1,13 @@
 /** How a result becomes the body of a response. */
 import { nodeClock } from '../../../src/platform/clock/node-clock';
-import { responseOf } from '../../../src/tools/registry/responses';
+import { encodeResponse } from '../../../src/tools/registry/responses';
 
 const LONG = `"${'😀'.repeat(50_000)}`;
 
 test('a short result is one string, as JSON.stringify writes it', () => {
   const result = { a: [1, null, {}, []], missing: undefined, 'b"': true };
-  expect(responseOf(nodeClock(), result)).toBe(JSON.stringify(result));
-  expect(responseOf(nodeClock(), '')).toBe('');
+  expect(encodeResponse(nodeClock(), result)).toBe(JSON.stringify(result));
+  expect(encodeResponse(nodeClock(), '')).toBe('');
 });
 
 test.each([
@@ -16,7 +16,7 @@ test.each([
   ['a name in a list', [{ metadata: { [LONG]: 1 } }, 2]],
 ])('%s is sent in small chunks, with every character', async (_, result) => {
   const pieces: Buffer[] = [];
-  const body = responseOf(nodeClock(), result) as AsyncIterable<string>;
+  const body = encodeResponse(nodeClock(), result) as AsyncIterable<string>;
   for await (const piece of body) pieces.push(Buffer.from(piece));
   expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(70_000);
   const expected = typeof result === 'string' ? result : JSON.stringify(result);

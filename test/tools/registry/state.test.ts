@@ -1,20 +1,21 @@
 /** What the state of a registry costs in work and in memory. */
 import { nodeClock } from '../../../src/platform/clock/node-clock';
+import type { Version } from '../../../src/tools/registry/model';
 import { Schemas } from '../../../src/tools/registry/schemas';
-import { State, type Version } from '../../../src/tools/registry/state';
+import { State } from '../../../src/tools/registry/state';
 import type { SchemaWorker } from '../../../src/tools/schemas/schema-worker';
 
 test.each(['DELETE_SUBJECT', 'CLEAR_SUBJECT'])('a repeated %s visits few versions', (keytype) => {
   const state = new State(0);
   const replay = (key: object, value: Record<string, unknown>) =>
-    Array.from(state.replay({ subject: 's', ...key }, value, 0));
+    Array.from(state.apply({ subject: 's', ...key }, value, 0));
   const put = (version: number, deleted: boolean) =>
     replay({ keytype: 'SCHEMA', version }, { id: 1, schema: '"int"', deleted });
   for (let version = 1; version <= 1000; version++) put(version, version <= 500);
   replay({ keytype }, { version: 500 });
 
   let reads = 0;
-  for (const stored of state.versions('s', true)) {
+  for (const stored of state.listVersions('s', { includeDeleted: true })) {
     for (const [name, value] of Object.entries(stored)) {
       const get = () => {
         reads++;
@@ -26,8 +27,10 @@ test.each(['DELETE_SUBJECT', 'CLEAR_SUBJECT'])('a repeated %s visits few version
   put(1, keytype === 'CLEAR_SUBJECT');
   replay({ keytype }, { version: 500 });
   expect(reads).toBeLessThan(100);
-  expect(state.versions('s')).toHaveLength(500);
-  expect(state.versions('s', true)).toHaveLength(keytype === 'CLEAR_SUBJECT' ? 500 : 1000);
+  expect(state.listVersions('s')).toHaveLength(500);
+  expect(state.listVersions('s', { includeDeleted: true })).toHaveLength(
+    keytype === 'CLEAR_SUBJECT' ? 500 : 1000,
+  );
 });
 
 const keyOf = (version: number) => ({ keytype: 'SCHEMA', subject: 's', version });
@@ -35,9 +38,9 @@ const keyOf = (version: number) => ({ keytype: 'SCHEMA', subject: 's', version }
 test('the names of references count for the limit on memory, until they are removed', () => {
   const state = new State(0);
   const references = [{ name: 'n'.repeat(1000), subject: 't', version: 1 }];
-  Array.from(state.replay(keyOf(1), { id: 1, schema: '"int"', references }, 0));
+  Array.from(state.apply(keyOf(1), { id: 1, schema: '"int"', references }, 0));
   expect(state.sizeInBytes).toBeGreaterThan(1000);
-  Array.from(state.replay(keyOf(1), null, 0));
+  Array.from(state.apply(keyOf(1), null, 0));
   expect(state.sizeInBytes).toBe(0);
 });
 
@@ -51,23 +54,23 @@ test.each([
   ['a config', { keytype: 'CONFIG', subject: 's' }, { [LONG]: 1 }],
 ])('%s counts for the limit on memory, until it is removed', (_, key, value) => {
   const state = new State(0);
-  Array.from(state.replay(key, value, 0));
+  Array.from(state.apply(key, value, 0));
   expect(state.sizeInBytes).toBeGreaterThan(100_000);
-  Array.from(state.replay(key, null, 0));
+  Array.from(state.apply(key, null, 0));
   expect(state.sizeInBytes).toBe(0);
 });
 
 test('a schema counts once for all its versions', () => {
   const state = new State(0);
-  for (const at of [1, 2, 3]) Array.from(state.replay(keyOf(at), { id: 1, schema: LONG }, 0));
-  Array.from(state.replay(keyOf(1), null, 0));
+  for (const at of [1, 2, 3]) Array.from(state.apply(keyOf(at), { id: 1, schema: LONG }, 0));
+  Array.from(state.apply(keyOf(1), null, 0));
   expect(Math.round(state.sizeInBytes / LONG.length)).toBe(1);
 });
 
 test('a lookup ends at the newest version that has the schema', async () => {
   const state = new State(0);
-  for (const at of [1, 2]) Array.from(state.replay(keyOf(at), { id: 1, schema: '"int"' }, 0));
-  const [older, newer] = state.versions('s') as [Version, Version];
+  for (const at of [1, 2]) Array.from(state.apply(keyOf(at), { id: 1, schema: '"int"' }, 0));
+  const [older, newer] = state.listVersions('s') as [Version, Version];
   const get = jest.fn();
   Object.defineProperty(older, 'guid', { get });
   const schemas = new Schemas(nodeClock(), {} as SchemaWorker, 'NONE', () => {});

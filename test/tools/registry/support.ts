@@ -7,7 +7,7 @@ import { inlineOffload } from '../../../src/platform/workers/inline-offload';
 import { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { networkTransport } from '../../../src/tools/admin/transport';
 import { openRegistry, type RegistryOptions } from '../../../src/tools/registry/port';
-import { responseOf } from '../../../src/tools/registry/responses';
+import { encodeResponse } from '../../../src/tools/registry/responses';
 import type { Send } from '../../../src/tools/schemas/client';
 
 /** A record with these fields of type int. `name=0` has a default. */
@@ -37,7 +37,7 @@ const asText =
   async (...request: Parameters<Send>) => {
     const response = await send(...request);
     if (!('value' in response)) return response;
-    const pieces = responseOf(real.clock, response.value);
+    const pieces = encodeResponse(real.clock, response.value);
     return { status: 200, body: typeof pieces === 'string' ? pieces : await text(pieces) };
   };
 

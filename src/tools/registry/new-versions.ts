@@ -1,0 +1,183 @@
+/**
+ * The rules of Confluent's registry for a registration: whether the subject already has the schema,
+ * whether it may get it, and which metadata, version number and id the new version gets.
+ */
+import { SchemaError } from '../schemas/formats/format';
+import { createTombstone, createVersionChange, type Plan } from './changes';
+import { RegistryError } from './errors';
+import { addVersionProperty, getVersionProperty, type Metadata } from './metadata';
+import {
+  type Content,
+  computeGuid,
+  isIdentical,
+  LATEST_VERSION,
+  MAX_INT32,
+  type NewVersion,
+  type Version,
+} from './model';
+import { hasSchemaText, NO_ID, NO_VERSION, type SchemaRequest } from './requests';
+import type { Candidate, Schemas } from './schemas';
+import type { State } from './state';
+import { checkCapacity, checkWritable, resolveConfig, resolveMode } from './subjects';
+import { rejectUnsupportedFields } from './unsupported';
+
+/** A request to add a schema to a subject. */
+export interface Registration {
+  readonly subject: string;
+  readonly request: SchemaRequest;
+  readonly schemas: Schemas;
+}
+
+/**
+ * Plans a registration. The plan has no changes if the subject already has the schema. Rejects with
+ * an HttpError or a SchemaError if the schema is invalid, incompatible or not permitted.
+ */
+export async function planRegistration(
+  state: State,
+  registration: Registration,
+): Promise<Plan<NewVersion>> {
+  const { subject, request, schemas } = registration;
+  const liveVersions = state.listVersions(subject);
+  const latestVersion = liveVersions.at(-1);
+  const isImport = resolveMode(state, subject) === 'IMPORT';
+
+  // A request without a schema means the latest one, for example to give it new metadata.
+  const reusesLatest = !hasSchemaText(request) && latestVersion !== undefined && !isImport;
+  const { schemaType, references, schema } = reusesLatest ? latestVersion : request;
+  const completeRequest = { ...request, schemaType, references, schema };
+  const candidate = await schemas.toCandidate(state, subject, completeRequest);
+  if (!reusesLatest) {
+    const match = await schemas.findMatch(state, selectRequested(liveVersions, request), candidate);
+    if (match !== undefined) return { changes: [], result: match };
+  }
+
+  checkWritable(state, subject);
+  if (isImport && request.id === NO_ID) {
+    const message = `The subject '${subject}' is in IMPORT mode, so send an id.`;
+    throw new RegistryError('notPermitted', message);
+  }
+  if (!isImport && request.id !== NO_ID) {
+    const message = `The subject '${subject}' takes ids only in IMPORT mode.`;
+    throw new RegistryError('notPermitted', message);
+  }
+  // In Confluent's registry, the new version would inherit these fields.
+  rejectUnsupportedFields(resolveConfig(state, subject), `the config of '${subject}'`);
+  rejectUnsupportedFields(latestVersion ?? {}, `the latest version of '${subject}'`);
+
+  if (isImport) return planNewVersion(state, registration, candidate);
+  const metadata = chooseMetadata(state, registration);
+  return planCompatibleVersion(state, registration, { ...candidate, metadata }, liveVersions);
+}
+
+/** Selects the versions that agree with the id and the version number of a request. */
+function selectRequested(versions: readonly Version[], request: SchemaRequest): readonly Version[] {
+  if (hasVersionNumber(request)) {
+    return versions.filter(({ id, version }) => version === request.version && id === request.id);
+  }
+  const candidates = request.version === LATEST_VERSION ? versions.slice(-1) : versions;
+  return request.id === NO_ID ? candidates : candidates.filter(({ id }) => id === request.id);
+}
+
+/** A new version inherits metadata. It gets `confluent:version` if the request names a version. */
+function chooseMetadata(state: State, { subject, request }: Registration): Metadata | undefined {
+  const metadata = request.metadata ?? state.findLatest(subject)?.metadata;
+  if (request.version === NO_VERSION && getVersionProperty(metadata) === undefined) return metadata;
+  return addVersionProperty(metadata, state.getHighestVersionNumber(subject) + 1);
+}
+
+async function planCompatibleVersion(
+  state: State,
+  registration: Registration,
+  candidate: Candidate,
+  liveVersions: readonly Version[],
+): Promise<Plan<NewVersion>> {
+  const { subject, request, schemas } = registration;
+  // With its inherited metadata, the schema may match a version that it did not match before.
+  if (request.version === NO_VERSION) {
+    const existingId = findExistingId(state, candidate);
+    const versions = liveVersions.filter(({ id }) => existingId === undefined || id === existingId);
+    const match = await schemas.findMatch(state, versions, candidate);
+    if (match !== undefined) return { changes: [], result: match };
+  }
+
+  const problems = await schemas.findIncompatibilities(state, subject, candidate, liveVersions);
+  if (problems.length > 0) {
+    throw new RegistryError(
+      'incompatible',
+      `The schema is incompatible with an earlier schema of the subject '${subject}', ` +
+        `details: [${problems.join(', ')}]`,
+    );
+  }
+  return planNewVersion(state, registration, candidate);
+}
+
+/**
+ * Chooses the version number and the id of a schema that has passed all other checks. Throws a
+ * RegistryError or a SchemaError if the requested ones are not available, or the registry is full.
+ */
+export function planNewVersion(
+  state: State,
+  registration: Registration,
+  content: Content,
+): Plan<NewVersion> {
+  const { subject, request } = registration;
+  const version = chooseVersionNumber(state, registration);
+  const id = chooseId(state, request, content);
+
+  // An import replaces a version, as in Confluent's registry. That must not change other schemas.
+  const oldVersion = state.find({ subject, version });
+  if (oldVersion !== undefined && oldVersion.id !== id && isReferenced(state, oldVersion)) {
+    const message = `Other schemas refer to version ${version} of '${subject}'.`;
+    throw new RegistryError('referenced', message);
+  }
+  if (id > MAX_INT32 || version > MAX_INT32) {
+    throw new RegistryError('notPermitted', 'The registry has run out of ids or version numbers.');
+  }
+  checkCapacity(state);
+
+  const { schemaType, references, metadata, schema } = content;
+  const newVersion = { subject, version, id, schemaType, references, metadata, schema };
+  // A schema that is registered again replaces its soft-deleted version.
+  const tombstones = state
+    .listVersions(subject, { includeDeleted: true })
+    .filter((stored) => stored.deleted && stored.id === id && stored.version < version)
+    .filter((stored) => !isReferenced(state, stored))
+    .map(createTombstone);
+  return { changes: [createVersionChange(newVersion), ...tombstones], result: newVersion };
+}
+
+function chooseVersionNumber(state: State, { subject, request }: Registration): number {
+  const nextNumber = state.getHighestVersionNumber(subject) + 1;
+  if (!hasVersionNumber(request)) return nextNumber;
+
+  const { id, version } = request;
+  const isImport = id !== NO_ID;
+  if (isImport || version === nextNumber) return version;
+  throw new SchemaError(`The next version of '${subject}' is ${nextNumber}, not ${version}.`);
+}
+
+function chooseId(state: State, request: SchemaRequest, content: Content): number {
+  let { id } = request;
+  if (id === NO_ID) id = findExistingId(state, content) ?? state.maxId + 1;
+
+  const owner = state.byId.getFirst(id);
+  if (owner !== undefined && !isIdentical(owner, content, computeGuid(content))) {
+    throw new RegistryError('notPermitted', `The id ${id} belongs to another schema.`);
+  }
+  return id;
+}
+
+/** Finds the id that this content already has in any subject. */
+function findExistingId(state: State, content: Content): number | undefined {
+  const guid = computeGuid(content);
+  const versions = state.byGuid.get(guid) ?? [];
+  return [...versions].find((stored) => isIdentical(stored, content, guid))?.id;
+}
+
+function hasVersionNumber({ version }: SchemaRequest): boolean {
+  return version !== NO_VERSION && version !== LATEST_VERSION;
+}
+
+function isReferenced(state: State, version: Version): boolean {
+  return state.getReferrers(version).size > 0;
+}

@@ -1,0 +1,49 @@
+/**
+ * Detects the features of Confluent's registry that ottla lacks, in requests and in what another
+ * registry has stored. Ignoring them would silently drop a rule or an encryption, so they fail.
+ */
+import { UnsupportedError } from './errors';
+
+/** The fields of schemas and configs that ottla does not support, with their features. */
+const UNSUPPORTED_FIELDS = {
+  defaultMetadata: 'metadata in configs',
+  overrideMetadata: 'metadata in configs',
+  ruleSet: 'rules and encryption',
+  defaultRuleSet: 'rules and encryption',
+  overrideRuleSet: 'rules and encryption',
+  aliasForDeks: 'rules and encryption',
+  schemaTagsToAdd: 'tags',
+  schemaTagsToRemove: 'tags',
+  propagateSchemaTags: 'tags',
+  alias: 'aliases',
+  compatibilityGroup: 'compatibility groups',
+  validateFields: 'reserved fields',
+};
+
+/** Serializers send null, `{}` or `{"domainRules":[]}` for nothing, which has this many levels. */
+const MAX_EMPTY_DEPTH = 2;
+
+/** Whether a request, a version or a config uses a feature that ottla lacks. */
+export function hasUnsupportedField(fields: object): boolean {
+  return findUnsupportedField(fields) !== undefined;
+}
+
+/** Throws an UnsupportedError for such a feature. `owner` names the object, as in "the request". */
+export function rejectUnsupportedFields(fields: object, owner: string): void {
+  const field = findUnsupportedField(fields);
+  if (field === undefined) return;
+  throw new UnsupportedError(`${field.feature}, but ${owner} has '${field.name}'`);
+}
+
+function findUnsupportedField(fields: object): { name: string; feature: string } | undefined {
+  for (const [name, feature] of Object.entries(UNSUPPORTED_FIELDS)) {
+    if (!isEmpty(Reflect.get(fields, name))) return { name, feature };
+  }
+  return undefined;
+}
+
+function isEmpty(value: unknown, depth = 0): boolean {
+  if (!value) return true;
+  if (typeof value !== 'object' || depth >= MAX_EMPTY_DEPTH) return false;
+  return Object.values(value).every((child) => child !== '' && isEmpty(child, depth + 1));
+}
