@@ -61,7 +61,7 @@ class ScenariosTest {
     @MethodSource("scenarios")
     void theHelpersDoWhatTheScenarioSays(Scenario scenario) throws Exception {
         for (Step step : scenario.steps) {
-            var with = new HashMap<>(step.with == null ? Map.of() : step.with);
+            var with = new LinkedHashMap<>(step.with == null ? Map.of() : step.with);
             if (step.fails == null) {
                 var result = GSON.toJsonTree(call(step.call, with));
                 if (step.returns != null) assertTrue(matches(step.returns, result), step + " has returned " + result);
@@ -80,7 +80,6 @@ class ScenariosTest {
     private Object call(String method, Map<String, Object> with) throws Exception {
         Duration timeout = with.containsKey("timeout") ? millis(with.remove("timeout")) : Duration.ofMinutes(1);
         Ottla kafka = broker.withTimeout(timeout);
-        Integer node = method.matches("kill|restart|pause|resume") ? number(with.remove("node")) : null;
         switch (method) {
             case "produce":
                 var messages = ((List<?>) with.remove("messages"))
@@ -92,15 +91,6 @@ class ScenariosTest {
                 return kafka.registerSchema(text(with, "subject"), type, text(with, "schema"));
             case "messages", "waitForMessages", "expectMessages":
                 return read(kafka, method, with);
-            case "groups":
-                return kafka.groups();
-            case "waitForGroup":
-                String group = text(with, "group");
-                return with.isEmpty()
-                        ? kafka.waitForGroup(group)
-                        : kafka.waitForGroup(group, number(with.remove("members")));
-            case "explain":
-                return kafka.explain(text(with, "group"));
             case "requests":
                 return kafka.requests(set(new Requests(), with));
             case "inject":
@@ -108,31 +98,24 @@ class ScenariosTest {
                 return Map.of("id", fault.id());
             case "faultHits":
                 return fault.hits();
-            case "faults":
-                return kafka.faults();
             case "waitForHeld":
                 int count = number(with.remove("count"));
                 return hold.waitForRequests(count, timeout);
-            case "rebalance":
-                return kafka.rebalance(text(with, "group"));
             case "checkGuarantee":
                 assertEquals("at-least-once", text(with, "guarantee"));
                 var guarantee = Guarantee.atLeastOnce(text(with, "group")).outputs(texts(with, "outputs"));
                 String input = text(with, "input");
                 return kafka.checkGuarantee(guarantee, n -> kafka.produce(input, NewMessage.of(n)));
-            case "moveLeader":
-                return kafka.moveLeader(text(with, "topic"), number(with.remove("partition")));
             case "moveCoordinator":
                 return kafka.moveCoordinator(set(Coordinator.ofGroup(text(with, "group")), with));
             case "snapshot":
                 return snapshot = kafka.snapshot();
             default:
-                act(kafka, method, with, node);
-                return null;
+                return act(kafka, method, with);
         }
     }
 
-    private void act(Ottla kafka, String method, Map<String, Object> with, Integer node) throws Exception {
+    private Object act(Ottla kafka, String method, Map<String, Object> with) throws Exception {
         switch (method) {
             case "createTopics" -> {
                 for (Object topic : (List<?>) with.remove("topics")) {
@@ -161,7 +144,6 @@ class ScenariosTest {
                 if (Boolean.TRUE.equals(with.remove("drop"))) hold.drop();
                 else hold.release();
             }
-            case "redeliver" -> kafka.redeliver(text(with, "group"));
             case "consumer" ->
                 consume(
                         text(with, "topic"),
@@ -176,15 +158,40 @@ class ScenariosTest {
                 }
             }
             default -> {
-                try {
-                    if (node == null) Ottla.class.getDeclaredMethod(method).invoke(kafka);
-                    else Ottla.class.getMethod(method, int.class).invoke(kafka, node);
-                } catch (InvocationTargetException wrapper) {
-                    if (wrapper.getCause() instanceof Error error) throw error;
-                    throw (Exception) wrapper.getCause();
-                }
+                return callByName(kafka, method, with);
             }
         }
+        return null;
+    }
+
+    /** Calls a helper with plain parameters. The scenario lists the arguments in their order. */
+    private static Object callByName(Ottla kafka, String name, Map<String, Object> with) throws Exception {
+        var values = new ArrayList<>(with.values());
+        with.clear();
+        var overloads = Stream.of(Ottla.class.getDeclaredMethods())
+                .filter(method -> method.getName().equals(name) && method.getParameterCount() == values.size())
+                .toList();
+        assertEquals(1, overloads.size(), "The runner needs exactly one method " + name + " for " + values);
+
+        var helper = overloads.get(0);
+        Object[] arguments = new Object[values.size()];
+        Arrays.setAll(arguments, index -> toArgument(helper.getParameterTypes()[index], values.get(index)));
+        try {
+            return helper.invoke(kafka, arguments);
+        } catch (InvocationTargetException wrapper) {
+            if (wrapper.getCause() instanceof Error error) throw error;
+            throw (Exception) wrapper.getCause();
+        }
+    }
+
+    private static Object toArgument(Class<?> type, Object value) {
+        return switch (type.getSimpleName()) {
+            case "int" -> number(value);
+            case "String[]" -> ((List<?>) value).toArray(String[]::new);
+            case "Duration" -> millis(value);
+            case "Instant" -> Instant.ofEpochMilli((Long) value);
+            default -> content(value);
+        };
     }
 
     private void consume(String topic, String group, String output, boolean commits) {
@@ -295,13 +302,7 @@ class ScenariosTest {
                     .findFirst()
                     .orElseThrow();
             Object[] arguments = Stream.of(method.getParameterTypes())
-                    .map(type -> switch (type.getSimpleName()) {
-                        case "int" -> number(value);
-                        case "String[]" -> ((List<?>) value).toArray(String[]::new);
-                        case "Duration" -> millis(value);
-                        case "Instant" -> Instant.ofEpochMilli((Long) value);
-                        default -> content(value);
-                    })
+                    .map(type -> toArgument(type, value))
                     .toArray();
             try {
                 options = (T) method.invoke(options, arguments);
