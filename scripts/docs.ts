@@ -1,8 +1,10 @@
-/** `npm run docs` writes the reference documents in docs/ that are generated from the code. */
+/** `npm run docs` writes the documents and the sources that are generated from the code. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { generateControlApi } from './control-api/generate';
 import { generatedDocs } from './generated-docs';
-import { OPENAPI_FILE, openApi } from './openapi';
 
-for (const [file, text] of generatedDocs()) writeFileSync(join(__dirname, '../docs', file), text);
-writeFileSync(OPENAPI_FILE, `${JSON.stringify(openApi(), null, 2)}\n`);
+const ROOT = join(__dirname, '..');
+
+for (const [file, text] of generatedDocs()) writeFileSync(join(ROOT, 'docs', file), text);
+for (const [path, text] of generateControlApi()) writeFileSync(join(ROOT, path), text);

@@ -1,4 +1,7 @@
-/** What the helpers need from the nodes that they work on. `embed` implements it. */
+/**
+ * What the test helpers need from the nodes that they work on. `embed/` implements these
+ * interfaces, so that the helpers do not depend on how nodes are started.
+ */
 import type { TestableNode } from '../broker/testable-node';
 import type { MetadataImage } from '../metadata/image/image';
 import type { Topic } from '../metadata/image/topics';
@@ -11,50 +14,62 @@ import type { BrokerTime } from './state/broker-time';
 import type { Traffic } from './traffic/traffic';
 import type { ClusterNode } from './types';
 
-/** A single broker is a cluster of one. */
+/** The nodes in this process, and the state that they share. A single broker is a cluster too. */
 export interface TestCluster {
   /** The real platform, which no kill, pause or `advanceTime` affects. */
   readonly platform: Platform;
-  /** Undefined if the data is on disk. */
+  /** Counts the bytes that the nodes store in memory. Undefined if the data is on disk. */
   readonly memory: MemoryAccount | undefined;
+  /** Intercepts the requests of clients, for the journal and for faults. */
   readonly traffic: Traffic;
+  /** The time of the brokers, which `advanceTime` moves. */
   readonly time: BrokerTime;
+  /** Keeps connected clients working through a reset. */
   readonly clients: LiveClients;
+  /** The topics that a reset could not delete, because a consumer was still reading them. */
   readonly leftoverTopics: LeftoverTopics;
   /** The metadata at startup, with the topics of the option `topics`. */
   readonly initialMetadata: SavedMetadata;
+  /** All nodes, whether they are running or not. */
   readonly nodes: readonly TestNode[];
   /** The brokers that are neither stopped nor paused. */
   readonly running: readonly TestableNode[];
-  /** The same for all nodes, including those that are only controllers. */
+  /** The Raft state of each running node, including those that are only controllers. */
   readonly runningQuorums: readonly TestableNode['quorum'][];
+  /** Whether `stop` has been called. */
   readonly isStopped: boolean;
   /** Whether a node is stopped, paused or disconnected from another node. */
   readonly hasOutage: boolean;
-  /** The link with the token. Undefined if the console is off. */
+  /** The link to the web console, with its token. Undefined if the console is off. */
   readonly consoleUrl: string | undefined;
-  /** Undefined without a schema registry. */
+  /** The URL of the schema registry, if there is one. */
   readonly registryUrl: string | undefined;
-  /** Undefined if the registry is an external one, or if there is none. */
+  /** The cluster's own schema registry. Undefined if it uses an external one, or none. */
   readonly ownRegistry: { deleteSubjects(): Promise<void> } | undefined;
-  /** The methods of the control port, for the console. Undefined without that port. */
+  /** Calls a method of the control port, for the console. That port sets it when it opens. */
   controls: ((method: string, args: object) => Promise<unknown>) | undefined;
-  /** What a node's `restart()` awaits once it accepts clients. Undefined without the helpers. */
+  /** What a node's `restart()` awaits once it accepts clients. The helpers of a cluster set it. */
   afterRestart: ((nodeId: number) => Promise<void>) | undefined;
-  /** The cluster's own schema registry, in process, or else that of `ottla.registry.url`. */
+  /**
+   * Returns a function that sends requests to the cluster's own schema registry, or else to that of
+   * `ottla.registry.url`. Returns undefined if there is neither.
+   */
   registry(): Send | undefined;
-  /** Throws if the cluster has no such node. */
+  /** Returns the node with this id, and throws if there is none. */
   node(nodeId: number): TestNode;
   /** Restarts, resumes and reconnects all nodes that need it. */
   repair(): Promise<void>;
+  /** Stops all nodes for good. */
   stop(): Promise<void>;
 }
 
+/** A node with access to its internals. */
 export interface TestNode extends ClusterNode {
-  /** Undefined while the node is stopped. Each restart creates a new one. */
+  /** The running instance, or undefined while the node is stopped. A restart creates a new one. */
   readonly broker: TestableNode | undefined;
 }
 
+/** The metadata to which a reset or a restore returns. */
 export interface SavedMetadata {
   readonly image: MetadataImage;
   /** The topics to restore. The image can have others. */

@@ -1,38 +1,19 @@
 /**
- * The methods that only handles, presets and commands call. A broker object keeps them under a
- * symbol, so that users do not see them. The control port serves them like all others.
+ * Hides the methods that only ottla itself calls: the handles of faults, the presets for test
+ * runners, and commands. A broker object keeps them under a symbol, so that editors do not offer
+ * them to users. The control port serves them like all others.
  */
 import type { DeliveryCalls } from './delivery/types';
 import type { HelperCalls } from './helpers/types';
 
-/** Uses `Symbol.for`, because the library and the presets each have a copy of this module. */
+/** The key is a global symbol, because the library and the presets each copy this module. */
 export const PLUMBING = Symbol.for('ottla.plumbing');
 
+/** The internal methods. */
 export type Plumbing = HelperCalls & DeliveryCalls;
 
+/** The part of a broker object that holds the internal methods. */
 export interface WithPlumbing {
-  /** Not part of the API. */
+  /** Not part of the public API. */
   readonly [PLUMBING]: Plumbing;
-}
-
-const IS_PLUMBING: Record<keyof Plumbing, true> = {
-  faultHits: true,
-  checkFaults: true,
-  startTest: true,
-  prepareAssertion: true,
-  waitForHeld: true,
-  release: true,
-  startCheck: true,
-  continueCheck: true,
-  checkRedelivered: true,
-};
-
-/** A broker object before `hidePlumbing`, with the internal methods at its top level. */
-export type FlatBroker<Broker> = Omit<Broker, typeof PLUMBING> & Plumbing;
-
-export function hidePlumbing<Broker extends WithPlumbing>(all: FlatBroker<Broker>): Broker {
-  const entries = Object.entries(all).filter(([name]) => name in IS_PLUMBING);
-  const broker = { ...all, [PLUMBING]: Object.fromEntries(entries) };
-  for (const [name] of entries) Reflect.deleteProperty(broker, name);
-  return broker as unknown as Broker;
 }

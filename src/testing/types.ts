@@ -1,11 +1,12 @@
-/** The public types that `embed` shares with the helpers. */
+/** The public types for topics, credentials and nodes, which all kinds of test brokers share. */
 
 /** A topic to create. */
 export interface TopicOptions {
+  /** The name of the topic. */
   readonly topic: string;
-  /** By default, the broker setting `num.partitions`. */
+  /** The number of partitions. By default, the broker setting `num.partitions`. */
   readonly partitions?: number;
-  /** By default, the broker setting `default.replication.factor`. */
+  /** The number of replicas. By default, the broker setting `default.replication.factor`. */
   readonly replicationFactor?: number;
   /** Kafka's topic settings: `{ 'cleanup.policy': 'compact' }`. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
@@ -21,10 +22,18 @@ export interface ClientSecurity {
   readonly ca: string | undefined;
   /** Options of KafkaJS for the first user: `new Kafka({ brokers, ...security.kafkajs })`. */
   readonly kafkajs: {
-    readonly ssl?: { readonly ca: string };
+    /** The TLS options, if the broker uses TLS. */
+    readonly ssl?: {
+      /** The certificate to trust, in PEM format. */
+      readonly ca: string;
+    };
+    /** The credentials, if the broker has users. */
     readonly sasl?: {
+      /** The SASL mechanism. */
       readonly mechanism: 'plain';
+      /** The name of the first user. */
       readonly username: string;
+      /** The password of that user. */
       readonly password: string;
     };
   };
@@ -32,10 +41,16 @@ export interface ClientSecurity {
 
 /** One broker of a cluster, with methods that simulate failures. */
 export interface ClusterNode {
+  /** The node's `node.id`. */
   readonly nodeId: number;
+  /** The host to which clients connect. */
   readonly host: string;
+  /** The port to which clients connect. */
   readonly port: number;
-  /** Has `/metrics`, `/livez` and `/readyz`. Undefined without `console` or `ottla.http.port`. */
+  /**
+   * The base URL of `/metrics`, `/livez` and `/readyz`. Undefined without the option `console` or
+   * the setting `ottla.http.port`.
+   */
   readonly httpUrl: string | undefined;
   /** The node's own schema registry. It also responds while the node is stopped. */
   readonly registryUrl: string | undefined;
@@ -65,4 +80,39 @@ export interface ClusterNode {
   partition(...from: readonly number[]): void;
   /** Reconnects the node to all other nodes. */
   heal(): void;
+}
+
+/** The methods of a broker or cluster in another process that manage its topics and nodes. */
+export interface BrokerControls {
+  /**
+   * Creates topics. A string like `orders:6` includes the number of partitions.
+   *
+   * @example
+   * await broker.createTopics(['refunds:6', { topic: 'audit', settings: { 'retention.ms': -1 } }]);
+   */
+  createTopics(topics: readonly (string | TopicOptions)[]): Promise<void>;
+  /**
+   * Kills a node, like SIGKILL. Its data stays.
+   *
+   * @param node The id of the node. A single broker does not need it.
+   */
+  kill(node?: number): Promise<void>;
+  /**
+   * Starts a node again with the same port and data. In a healthy cluster, it waits for its ISRs.
+   *
+   * @param node The id of the node. A single broker does not need it.
+   */
+  restart(node?: number): Promise<void>;
+  /**
+   * Pauses a node, like SIGSTOP.
+   *
+   * @param node The id of the node. A single broker does not need it.
+   */
+  pause(node?: number): Promise<void>;
+  /**
+   * Resumes a paused node.
+   *
+   * @param node The id of the node. A single broker does not need it.
+   */
+  resume(node?: number): Promise<void>;
 }

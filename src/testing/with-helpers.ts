@@ -1,6 +1,6 @@
 /**
- * Adds the test helpers, the control port and `stop` to what `startBroker` and `startCluster`
- * return. Each part is loaded when it is first used.
+ * Completes the object that `startBroker` and `startCluster` return: adds the test helpers, the
+ * control port, the environment variables and `stop`.
  */
 import { invariant } from '../base/invariant';
 import { keepProcessAlive } from '../platform/clock/keep-alive';
@@ -8,25 +8,25 @@ import { printWarning } from '../platform/process/host-process';
 import type { TestCluster } from './cluster';
 import type { ControlAddress, ControlPort } from './control/server';
 import type { DeliveryHelpers } from './delivery/types';
-import { timeoutFromEnv } from './helpers/arguments';
-import { faultHandle, holdHandle } from './helpers/fault-handle';
-import type { LocalHelpers } from './helpers/local-helpers';
-import { HELPER_METHODS } from './helpers/methods';
+import { readTimeoutVariable } from './helpers/arguments';
+import type { HelperSettings } from './helpers/local-helpers';
 import type { TestHelpers } from './helpers/types';
+import { LazyHelpers } from './lazy-helpers';
 import type { BrokerOptions } from './options/types';
-import { type FlatBroker, hidePlumbing, type WithPlumbing } from './plumbing';
+import type { WithPlumbing } from './plumbing';
 import type { StateHelpers } from './state/types';
 import type { DuplicateOptions } from './traffic/duplicates';
 import type { ClientSecurity } from './types';
 import { STRICT_WAIT_TIMEOUT_MS, WAIT_TIMEOUT_MS } from './wait-timeout';
 
-/** Brokers for tests keep a journal for the helper `requests()`. */
+/** The entry in the default settings of a test broker that turns on the helper `requests()`. */
 export const JOURNAL_SIZE = ['ottla.request.journal.size', '10000'] as const;
 
-/** The other options of the helpers reach them as settings of the broker. */
+/** The options that the helpers read directly. The others reach them as settings of the broker. */
 export type HelperOptions = Pick<BrokerOptions, 'waitTimeout' | 'control' | 'seed' | 'dataDir'> &
   DuplicateOptions;
 
+/** The helpers, addresses and lifetime of a broker or cluster that the test has started. */
 export interface WithHelpers
   extends TestHelpers,
     StateHelpers,
@@ -43,8 +43,9 @@ export interface WithHelpers
    * nodes are killed or restarted.
    */
   readonly registryUrl: string | undefined;
-  /** For `connectBroker()`; undefined without the option `control`. */
+  /** The URL for `connectBroker()`; undefined without the option `control`. */
   readonly controlUrl: string | undefined;
+  /** The token for `connectBroker()`; undefined without the option `control`. */
   readonly controlToken: string | undefined;
   /** The default `timeout` of the helpers, in milliseconds. */
   readonly waitTimeout: number;
@@ -61,136 +62,140 @@ export interface WithHelpers
   stop(): Promise<void>;
 }
 
-/** Mutates and returns `broker`. If it rejects, the cluster is stopped. */
-export async function withHelpers<
-  Broker extends { readonly bootstrapServers: string; readonly security: ClientSecurity },
->(
+interface ClientAccess {
+  readonly bootstrapServers: string;
+  readonly security: ClientSecurity;
+}
+
+/** What has been started so far, and must be stopped. */
+interface Resources {
+  readonly cluster: TestCluster;
+  helpers?: LazyHelpers;
+  port?: ControlPort;
+}
+
+/** Adds the members of `WithHelpers` to `broker`, and returns it. A failure stops the cluster. */
+export async function withHelpers<Broker extends ClientAccess>(
   cluster: TestCluster,
-  { control, seed = 0, dataDir, ...options }: HelperOptions,
+  options: HelperOptions,
   broker: Broker,
   controlAddress?: ControlAddress,
 ): Promise<Broker & WithHelpers> {
-  // A test may stop all nodes before it calls its first helper.
-  const first = cluster.running[0] ?? cluster.nodes[0]?.broker;
-  invariant(first !== undefined, 'the cluster has started');
-  const { settings } = first.services;
-  // The helpers must not keep `settings`, whose listeners refer to the first node after a kill.
-  const idleDefaults = {
-    groups: settings.get('ottla.idle.groups') ?? undefined,
-    ignoreGroups: settings.get('ottla.idle.ignore.groups'),
-    ignoreTopics: settings.get('ottla.idle.ignore.topics'),
-    quietPeriodMs: settings.get('ottla.reset.quiet.period.ms'),
-  };
-  let local: LocalHelpers | undefined;
-  const load = (): LocalHelpers => {
-    if (local !== undefined) return local;
-    const loaded: typeof import('./helpers/local-helpers') = require('./helpers/local-helpers');
-    local = new loaded.LocalHelpers(cluster, seed, waitTimeout, idleDefaults, options);
-    return local;
-  };
-  cluster.traffic.onReset = () => local?.onReset();
-  if (cluster.nodes.length > 1) {
-    cluster.afterRestart = (nodeId) => keepProcessAlive(() => load().waitForIsrs(nodeId));
-  }
-  const forward =
-    (name: string) =>
-    (...values: unknown[]) =>
-      keepProcessAlive((): Promise<unknown> => {
-        const target = name in load() ? load() : load().delivery;
-        return Reflect.apply(Reflect.get(target, name), target, values);
-      });
-  const forwarded = Object.fromEntries(
-    Object.keys(HELPER_METHODS).map((name): [string, unknown] => [name, forward(name)]),
-  ) as Pick<FlatBroker<WithHelpers>, keyof typeof HELPER_METHODS>;
-
-  let state: StateHelpers | undefined;
-  const loadState = (): StateHelpers => {
-    const {
-      ClusterState,
-    }: typeof import('./state/cluster-state') = require('./state/cluster-state');
-    state ??= new ClusterState(cluster, load().idle);
-    return state;
-  };
-
-  let port: ControlPort | undefined;
-  let stopped: Promise<void> | undefined;
+  const resources: Resources = { cluster };
+  let stopping: Promise<void> | undefined;
   const stop = (): Promise<void> => {
-    stopped ??= keepProcessAlive(async () => {
-      local?.onStop();
-      if (cluster.traffic.connections.size > 0) {
-        await local?.removeFaults();
-        await disconnectClients(cluster, dataDir === undefined);
-      }
-      await Promise.all([cluster.stop(), port?.close()]);
-      // This frees the snapshots.
-      state = undefined;
-    });
-    return stopped;
+    stopping ??= keepProcessAlive(() => stopAll(resources, options));
+    return stopping;
   };
-  let waitTimeout = settings.get('ottla.strict') ? STRICT_WAIT_TIMEOUT_MS : WAIT_TIMEOUT_MS;
+
   try {
-    waitTimeout = options.waitTimeout ?? timeoutFromEnv() ?? waitTimeout;
-    if (options.duplicate !== undefined) load();
-    if (control === true) {
+    resources.helpers = attachHelpers(cluster, options);
+    if (options.control === true) {
       const { openControlPort }: typeof import('./control/server') = require('./control/server');
-      port = await openControlPort(cluster, broker, controlAddress);
+      resources.port = await openControlPort(cluster, broker, controlAddress);
     }
   } catch (error) {
     await stop();
     throw error;
   }
-  const { registryUrl } = cluster;
-  const added: FlatBroker<WithHelpers> = {
-    ...forwarded,
-    inject: (fault) => faultHandle(load().inject(fault), added),
-    hold: (filter) => holdHandle(load().hold(filter), added),
-    checkFaults: async (id) => local?.checkFaults(id),
-    checkGuarantee(check) {
-      const steps: typeof import('./delivery/check-steps') = require('./delivery/check-steps');
-      return steps.checkGuarantee(added, check);
-    },
-    reset: (options) => loadState().reset(options),
-    snapshot: () => loadState().snapshot(),
-    restore: (snapshot) => loadState().restore(snapshot),
-    advanceTime: (duration, options) => loadState().advanceTime(duration, options),
+
+  const { helpers, port } = resources;
+  return Object.assign(broker, helpers.createBrokerMethods(), {
     consoleUrl: cluster.consoleUrl,
-    registryUrl,
+    registryUrl: cluster.registryUrl,
     controlUrl: port?.url,
     controlToken: port?.token,
-    waitTimeout,
-    env: {
-      KAFKA_BOOTSTRAP_SERVERS: broker.bootstrapServers,
-      KAFKA_BROKERS: broker.bootstrapServers,
-      ...listSecurityVariables(broker.security),
-      ...(registryUrl !== undefined && { SCHEMA_REGISTRY_URL: registryUrl }),
-      ...(port !== undefined && { OTTLA_URL: port.url, OTTLA_TOKEN: port.token }),
-    },
+    waitTimeout: helpers.settings.waitTimeoutMs,
+    env: listVariables(broker, resources),
     stop,
     [Symbol.asyncDispose]: stop,
-  };
-  return Object.assign(broker, hidePlumbing<WithHelpers>(added));
+  });
 }
 
-function listSecurityVariables({ kafkajs: { sasl, ssl } }: ClientSecurity): Record<string, string> {
-  if (sasl === undefined) return ssl === undefined ? {} : { KAFKA_SECURITY_PROTOCOL: 'SSL' };
+function attachHelpers(cluster: TestCluster, options: HelperOptions): LazyHelpers {
+  const helpers = new LazyHelpers(cluster, readHelperSettings(cluster, options));
+  cluster.traffic.onReset = () => helpers.loaded?.onReset();
+  if (cluster.nodes.length > 1) {
+    cluster.afterRestart = (nodeId) => keepProcessAlive(() => helpers.load().waitForIsrs(nodeId));
+  }
+  // This option must take effect even if the test never calls a helper.
+  if (options.duplicate !== undefined) helpers.load();
+  return helpers;
+}
+
+/**
+ * Copies the settings now, because a test may stop all nodes before it calls its first helper.
+ * Keeping the node's settings object instead would keep that node in memory after a kill.
+ */
+function readHelperSettings(cluster: TestCluster, options: HelperOptions): HelperSettings {
+  const node = cluster.running[0] ?? cluster.nodes[0]?.broker;
+  invariant(node !== undefined, 'the cluster has started');
+  const { settings } = node.services;
+  const defaultTimeoutMs = settings.get('ottla.strict') ? STRICT_WAIT_TIMEOUT_MS : WAIT_TIMEOUT_MS;
   return {
-    KAFKA_SECURITY_PROTOCOL: ssl === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL',
-    KAFKA_SASL_MECHANISM: 'PLAIN',
-    KAFKA_SASL_USERNAME: sasl.username,
-    KAFKA_SASL_PASSWORD: sasl.password,
+    seed: options.seed ?? 0,
+    waitTimeoutMs: options.waitTimeout ?? readTimeoutVariable() ?? defaultTimeoutMs,
+    idleDefaults: {
+      groups: settings.get('ottla.idle.groups') ?? undefined,
+      ignoreGroups: settings.get('ottla.idle.ignore.groups'),
+      ignoreTopics: settings.get('ottla.idle.ignore.topics'),
+      quietPeriodMs: settings.get('ottla.reset.quiet.period.ms'),
+    },
+    duplicateOptions: { ...options },
   };
 }
 
-async function disconnectClients(cluster: TestCluster, isInMemory: boolean): Promise<void> {
+function listVariables(
+  { bootstrapServers, security }: ClientAccess,
+  { cluster, port }: Resources,
+): Record<string, string> {
+  const env: Record<string, string> = {
+    KAFKA_BOOTSTRAP_SERVERS: bootstrapServers,
+    KAFKA_BROKERS: bootstrapServers,
+  };
+
+  const { sasl, ssl } = security.kafkajs;
+  if (sasl !== undefined) {
+    env.KAFKA_SECURITY_PROTOCOL = ssl === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL';
+    env.KAFKA_SASL_MECHANISM = 'PLAIN';
+    env.KAFKA_SASL_USERNAME = sasl.username;
+    env.KAFKA_SASL_PASSWORD = sasl.password;
+  } else if (ssl !== undefined) {
+    env.KAFKA_SECURITY_PROTOCOL = 'SSL';
+  }
+
+  if (cluster.registryUrl !== undefined) env.SCHEMA_REGISTRY_URL = cluster.registryUrl;
+  if (port !== undefined) {
+    env.OTTLA_URL = port.url;
+    env.OTTLA_TOKEN = port.token;
+  }
+  return env;
+}
+
+async function stopAll(
+  { cluster, helpers, port }: Resources,
+  options: HelperOptions,
+): Promise<void> {
+  helpers?.loaded?.onStop();
+  if (cluster.traffic.connections.size > 0) {
+    await helpers?.loaded?.removeFaults();
+    await disconnectClients(cluster, options);
+  }
+  await Promise.all([cluster.stop(), port?.close()]);
+  helpers?.releaseSnapshots();
+}
+
+async function disconnectClients(cluster: TestCluster, { dataDir }: HelperOptions): Promise<void> {
   const { traffic, platform, nodes } = cluster;
   const {
     describeConnectedClients,
     stopKafkaJsConsumers,
   }: typeof import('./traffic/shutdown') = require('./traffic/shutdown');
   for (const node of nodes) node.resume();
-  const line = await describeConnectedClients(traffic, platform.clock);
-  if (line === undefined) return;
-  printWarning(line);
+
+  const warning = await describeConnectedClients(traffic, platform.clock);
+  if (warning === undefined) return;
+  printWarning(warning);
   // With a data directory, the test may start the broker again, and its consumers should continue.
-  if (isInMemory) await stopKafkaJsConsumers(traffic, platform.clock);
+  if (dataDir === undefined) await stopKafkaJsConsumers(traffic, platform.clock);
 }

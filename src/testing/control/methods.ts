@@ -1,38 +1,55 @@
-/** The methods of the control port. docs/reference/control-api.md describes them. */
-import { HELPER_METHODS, OPTIONS } from '../helpers/methods';
-import type { ControlApi, Info } from './api';
-
-export { OPTIONS };
-
-/** The names of each method's arguments. A request has them as fields of one JSON object. */
-export const METHODS = {
-  info: [],
-  createTopics: ['topics'],
-  ...HELPER_METHODS,
-  reset: [OPTIONS],
-  snapshot: [],
-  restore: ['snapshot'],
-  advanceTime: ['duration', OPTIONS],
-  kill: ['node'],
-  restart: ['node'],
-  pause: ['node'],
-  resume: ['node'],
-} satisfies Record<keyof ControlApi, string[]>;
-
-export type MethodName = keyof typeof METHODS;
-
-/** The status of a response if the method has rejected. */
-export const STATUS = { invalidArgument: 400, failed: 409, timedOut: 504 } as const;
+/**
+ * The conventions that the control port and its clients share. A call is `POST /<method>`, with
+ * the arguments as the fields of one JSON object. docs/reference/control-api.md has the details.
+ */
+import { ArgumentError } from '../../base/argument-error';
+import type { MethodName } from '../declarations';
+import { METHODS } from '../method-table';
+import type { Info } from './api';
 
 /** Incremented only for breaking changes. New methods and fields do not change it. */
 export const API_VERSION = 1;
 
-const INFO =
-  'brokers bootstrapServers clusterId security env consoleUrl registryUrl waitTimeout'.split(' ');
+/** The HTTP status for each way in which a method can reject. */
+export const STATUS = { invalidArgument: 400, failed: 409, timedOut: 504 } as const;
 
-/** The result of `info`. `broker` is what `startBroker` or `startCluster` returns. */
+/** The parsed body of a request. */
+export type Fields = Record<string | symbol, unknown>;
+
+/** A client's error for `STATUS.failed`: the broker cannot do that in its current state. */
+export class RemoteError extends Error {}
+
+const BROKER_INFO_FIELDS: readonly (keyof Info)[] = [
+  'brokers',
+  'bootstrapServers',
+  'clusterId',
+  'security',
+  'env',
+  'consoleUrl',
+  'registryUrl',
+  'waitTimeout',
+];
+
+/**
+ * Turns the fields of a request into the arguments of its method. The fields that name no
+ * parameter become the options. Throws ArgumentError if the method has no options to take them.
+ */
+export function toArguments(method: MethodName, fields: Fields): unknown[] {
+  const { parameters, hasOptions } = METHODS[method];
+  const args = parameters.map((name) => fields[name]);
+  const options = { ...fields };
+  for (const name of parameters) delete options[name];
+  if (hasOptions) return [...args, options];
+
+  const [unknownField] = Object.keys(options);
+  if (unknownField === undefined) return args;
+  const validFields = parameters.join(', ') || 'no arguments';
+  throw new ArgumentError(`${method}: '${unknownField}' is unknown. It takes ${validFields}.`);
+}
+
+/** Builds the result of `/info` from what `startBroker` or `startCluster` has returned. */
 export function infoOf(broker: object): Info {
-  const { version } = require('../../../package.json') as { readonly version: string };
-  const fields = INFO.map((field) => [field, Reflect.get(broker, field)]);
-  return { apiVersion: API_VERSION, version, ...Object.fromEntries(fields) };
+  const { version }: { version: string } = require('../../../package.json');
+  const entries = BROKER_INFO_FIELDS.map((field) => [field, Reflect.get(broker, field)]);
+  return { apiVersion: API_VERSION, version, ...Object.fromEntries(entries) };
 }

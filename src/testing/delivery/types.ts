@@ -10,6 +10,14 @@ export interface DeliveryHelpers {
    * discards its commits, so the service may have stopped afterwards. Resolves only if the
    * guarantee has held. Otherwise the error has a timeline, and starts with "<group> loses
    * messages", "<group> repeats messages" or "The check of <group> is inconclusive".
+   *
+   * @example
+   * await broker.checkGuarantee({
+   *   group: 'billing',
+   *   outputs: ['invoices'],
+   *   guarantee: 'at-least-once',
+   *   produce: (n) => broker.produce('orders', [{ key: 'alice', value: { id: n } }]),
+   * });
    */
   checkGuarantee(check: GuaranteeCheck): Promise<GuaranteeReport>;
   /**
@@ -34,16 +42,25 @@ export interface DeliveryHelpers {
 
 /** What `checkGuarantee`, holds and presets call. `plumbing.ts` hides it from users. */
 export interface DeliveryCalls {
-  /** The part of `checkFaults` that rejects if `redeliver` has redelivered nothing. */
+  /** Rejects if `redeliver` has redelivered nothing to this group, or to any of its groups. */
   checkRedelivered(group?: string): Promise<void>;
   /** Starts a check, and runs it until it first needs one of the user's functions. */
   startCheck(options: CheckRequest): Promise<CheckStep>;
-  /** Reports the result of that function, and runs the check until its next step. */
+  /**
+   * Reports that the action is done, and runs the check until its next step. Rejects with the
+   * verdict unless the guarantee has held.
+   */
   continueCheck(id: number, options?: CheckReply): Promise<CheckStep>;
-  /** Implements `waitForRequests` of the hold with this id. */
+  /** Waits until a hold has hit `count` requests, by default one, and returns all of them. */
   waitForHeld(id: number, count?: number, options?: WaitOptions): Promise<JournalEntry[]>;
-  /** Implements `release` and `drop` of the hold with this id. */
-  release(id: number, options?: { readonly drop?: boolean }): Promise<void>;
+  /** Ends a hold, so that its requests proceed or are dropped. */
+  release(
+    id: number,
+    options?: {
+      /** Closes the connections of the held requests, as if those had never arrived. */
+      readonly drop?: boolean;
+    },
+  ): Promise<void>;
 }
 
 export interface GuaranteeOptions {
@@ -94,8 +111,11 @@ export interface Sink {
 export type Undo = () => unknown;
 
 export interface CheckRequest extends GuaranteeOptions {
-  /** The client has a sink. `canFail` says whether it supports the action `fail`. */
-  readonly sink?: { readonly canFail: boolean };
+  /** Present if the client has a sink. */
+  readonly sink?: {
+    /** Whether the client supports the action `fail`. */
+    readonly canFail: boolean;
+  };
 }
 
 export interface CheckReply {
@@ -108,6 +128,7 @@ export interface CheckReply {
 export interface GuaranteeReport {
   /** A short description of what was tested and how the service behaved. */
   readonly summary: string;
+  /** How long the check took. */
   readonly durationMs: number;
 }
 
@@ -116,6 +137,7 @@ export type CheckAction = 'produce' | 'count' | 'block' | 'fail' | 'undo';
 
 /** A check pauses whenever it needs one of the user's functions. It has `action` or `report`. */
 export interface CheckStep {
+  /** Identifies the check for `continueCheck`. */
   readonly id: number;
   /** Perform it, and then call `continueCheck`. */
   readonly action?: CheckAction;
@@ -135,6 +157,7 @@ export interface HoldFilter extends RequestFilter {
 }
 
 export interface Hold {
+  /** Identifies the hold in `faults()` and for `removeFaults()`. */
   readonly id: number;
   /** Waits until `count` requests have been held, by default one, and returns all of them. */
   waitForRequests(count?: number, options?: WaitOptions): Promise<JournalEntry[]>;

@@ -13,9 +13,11 @@ export interface Running extends WithHelpers {
   readonly bootstrapServers: string;
   /** What clients need to connect. */
   readonly security: ClientSecurity;
+  /** The id that clients see in the cluster's metadata. */
   readonly clusterId: string;
   /** Rejects if a node stops because of a bug, or a full or broken disk. Never resolves. */
   readonly failed: Promise<never>;
+  /** Creates topics. A string like `orders:6` includes the number of partitions. */
   createTopics(topics: readonly (string | TopicOptions)[]): Promise<void>;
 }
 

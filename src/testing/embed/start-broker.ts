@@ -23,7 +23,9 @@ import { planTopics } from './topics';
 
 /** A running broker. */
 export interface RunningBroker extends Running {
+  /** The host to which clients connect. */
   readonly host: string;
+  /** The port to which clients connect. */
   readonly port: number;
   /** Has `/metrics`, `/livez` and `/readyz`. Undefined without `console` or `ottla.http.port`. */
   readonly httpUrl: string | undefined;

@@ -28,6 +28,7 @@ import { planTopics } from './topics';
 
 /** A running cluster. */
 export interface RunningCluster extends Running {
+  /** All nodes, whether they are running or not. */
   readonly nodes: readonly ClusterNode[];
   /** The node with this id. */
   node(nodeId: number): ClusterNode;

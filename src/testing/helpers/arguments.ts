@@ -1,48 +1,33 @@
-/** Validates options and helper arguments, which can also come from untyped callers. */
-import { inspect } from 'node:util';
+/**
+ * Validates options and the arguments of helpers. The types are not enough, because calls also
+ * come from JavaScript and, through the control port, from other languages.
+ */
+import { type InspectOptions, inspect } from 'node:util';
 import { ArgumentError } from '../../base/argument-error';
-import { closest, editDistance } from '../../base/closest';
+import { closest } from '../../base/closest';
 import { OperatorError } from '../../base/operator-error';
 import { environmentVariable } from '../../platform/process/host-process';
+import { suggestOption } from './suggest-option';
 
-/** Returns what the value must be, or undefined if it is valid. */
+/** Returns undefined for a valid value, and otherwise what it must be, such as `an object`. */
 export type Rule = (value: unknown) => string | undefined;
 
-export const rule =
-  (expected: string, isValid: (value: unknown) => boolean): Rule =>
-  (value) =>
-    isValid(value) ? undefined : expected;
+/** A rule for each option, and no others. `true` leaves the check to the code that uses it. */
+export type OptionNames<Options> = Readonly<Record<keyof Options, Rule | true>>;
 
-/** False for arrays, and for a Map, a RegExp or a promise, which would look like `{}`. */
-export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  Object.prototype.toString.call(value) === '[object Object]';
-
-export const isArrayOf = (itemRule: Rule, value: unknown): value is unknown[] =>
-  Array.isArray(value) && Array.from(value).every((item) => itemRule(item) === undefined);
-
-export const integer = (least: number, unit = ''): Rule =>
-  rule(
-    `an integer of at least ${least}${unit}`,
-    (value) => Number.isSafeInteger(value) && (value as number) >= least,
-  );
-
-/** For a number that Kafka keeps in 32 bits. A larger one would wrap around. */
-export const int32 =
-  (least: number): Rule =>
-  (value) =>
-    integer(least)(value) ?? (Number(value) < 2 ** 31 ? undefined : 'less than 2^31');
-
-/** `String` would throw for an object with a field `toString`. */
-const textOf = (value: unknown): string => (typeof value === 'string' ? value : inspect(value));
-
-export const oneOf =
-  (names: readonly string[], kind = `one of ${names.join(', ')}`): Rule =>
-  (value) =>
-    names.includes(value as string)
-      ? undefined
-      : `${kind} (the closest is '${closest(textOf(value).slice(0, 100), names)}')`;
+/** Limits the cost of the search for a similar name. */
+const MAX_COMPARED_LENGTH = 100;
+const ONE_SHORT_LINE: InspectOptions = {
+  depth: 1,
+  maxArrayLength: 3,
+  maxStringLength: 60,
+  breakLength: Infinity,
+};
 
 export const OBJECT = rule('an object', isObject);
+export const BOOLEAN = rule('true or false', (value) => typeof value === 'boolean');
+export const DEFINED = rule('omitted or have a value', (value) => value !== undefined);
+export const MILLISECONDS = integer(0, ' (milliseconds)');
 export const NAME = rule(
   'a non-empty string',
   (value) => typeof value === 'string' && value !== '',
@@ -51,93 +36,8 @@ export const NAMES = rule(
   'a non-empty array of strings',
   (value) => isArrayOf(NAME, value) && value.length > 0,
 );
-export const BOOLEAN = rule('true or false', (value) => typeof value === 'boolean');
-export const MILLISECONDS = integer(0, ' (milliseconds)');
-export const WAIT_OPTIONS = { timeout: MILLISECONDS };
-const isNameList = (value: unknown) => isArrayOf(NAME, value);
-const PATTERNS = rule("an array like ['audit', 'probe-*']", isNameList);
-export const IDLE_OPTIONS = {
-  groups: rule("an array like ['billing']", isNameList),
-  ignoreGroups: PATTERNS,
-  ignoreTopics: PATTERNS,
-  ...WAIT_OPTIONS,
-};
-
-/** The environment variable OTTLA_WAIT_TIMEOUT, if it is set. */
-export function timeoutFromEnv(): number | undefined {
-  const text = environmentVariable('OTTLA_WAIT_TIMEOUT');
-  if (!text) return undefined;
-  if (/^\d{1,15}$/.test(text)) return Number(text);
-  throw new OperatorError(`OTTLA_WAIT_TIMEOUT must be milliseconds, like 10000, not '${text}'.`);
-}
-
-/** Throws a TypeError unless the value follows the rule. */
-export function check(method: string, name: string, value: unknown, valid: Rule): void {
-  const expected = valid(value);
-  if (expected === undefined) return;
-  const limits = { depth: 1, maxArrayLength: 3, maxStringLength: 60, breakLength: Infinity };
-  throw new ArgumentError(`${method}: ${name} must be ${expected}, not ${inspect(value, limits)}.`);
-}
-
-/** Checks each field of an object that is not undefined. Throws for a field without a rule. */
-export function checkFields(
-  method: string,
-  name: string,
-  fields: unknown,
-  rules: Readonly<Record<string, Rule | true>>,
-): void {
-  check(method, name, fields, OBJECT);
-  for (const [field, value] of Object.entries(fields as object)) {
-    const valid = Object.hasOwn(rules, field) ? rules[field] : undefined;
-    if (valid === undefined) {
-      const known = Object.keys(rules);
-      const meant = suggestion(field.slice(0, 100), known);
-      throw new ArgumentError(
-        `${method}: '${field}' is unknown in ${name}. ` +
-          `${meant ? `Did you mean ${meant}? ` : ''}Valid fields: ${known.join(', ')}.`,
-      );
-    }
-    if (value !== undefined && valid !== true) check(method, `${name}.${field}`, value, valid);
-  }
-}
-
-/** A rule for each option, and no others. `true` leaves the check to the code that uses it. */
-export type OptionNames<Options> = Readonly<Record<keyof Options, Rule | true>>;
-
-/** Option names of other libraries, and their equivalents here. */
-const SYNONYMS: readonly (readonly [RegExp, string])[] = [
-  [/conf|propert|^set$|^env/i, 'settings'],
-  [/dir|folder|path|^data/i, 'dataDir'],
-  [/^(brokers|size|count)$/, 'nodes'],
-  [/^(id|brokerId)$/, 'nodeId'],
-  [/^(log|debug|verbose)/, 'logLevel'],
-  [/^ssl$/, 'tls'],
-  [/sasl|auth/i, 'users'],
-  [/^name$/, 'topic'],
-  [/timeout/i, 'waitTimeout'],
-];
-
-function suggestion(name: string, known: readonly string[]): string | undefined {
-  const hasSettings = known.includes('settings');
-  if (hasSettings && name.includes('.')) return `settings: { '${name}': … }`;
-  const synonym = SYNONYMS.find(([words, field]) => words.test(name) && known.includes(field));
-  if (synonym !== undefined) return `'${synonym[1]}'`;
-  if (hasSettings) {
-    if (name === 'brokers') return 'startCluster({ nodes })';
-    if (/replica/i.test(name)) return "the broker setting 'default.replication.factor'";
-    if (/partitions/i.test(name) && known.includes('topics')) {
-      return 'topics: [{ topic, partitions }]';
-    }
-  }
-  const meant = closest(name, known);
-  const [typed, other] = [name.toLowerCase(), meant.toLowerCase()];
-  const isHalfRight = 2 * editDistance(typed, other) <= Math.max(typed.length, other.length);
-  return isHalfRight || other.startsWith(typed) ? `'${meant}'` : undefined;
-}
-
-export const DEFINED = rule('omitted or have a value', (value) => value !== undefined);
-
-const PLAIN = rule(
+const NAME_PATTERNS = rule("an array like ['audit', 'probe-*']", (value) => isArrayOf(NAME, value));
+const SERIALIZABLE = rule(
   'a string, a finite number, true, false, an array or an object',
   (value) =>
     ['string', 'boolean', 'bigint', 'undefined'].includes(typeof value) ||
@@ -146,19 +46,119 @@ const PLAIN = rule(
     isObject(value),
 );
 
+/** The rules for the fields of `WaitOptions`. */
+export const WAIT_OPTIONS = { timeout: MILLISECONDS };
+
+/** The rules for the fields of `IdleOptions`. */
+export const IDLE_OPTIONS = {
+  groups: rule("an array like ['billing']", (value) => isArrayOf(NAME, value)),
+  ignoreGroups: NAME_PATTERNS,
+  ignoreTopics: NAME_PATTERNS,
+  ...WAIT_OPTIONS,
+};
+
+/** Validates the argument `name` of `method`. Throws an ArgumentError that shows the value. */
+export function check(method: string, name: string, value: unknown, valueRule: Rule): void {
+  const expected = valueRule(value);
+  if (expected === undefined) return;
+  const actual = inspect(value, ONE_SHORT_LINE);
+  throw new ArgumentError(`${method}: ${name} must be ${expected}, not ${actual}.`);
+}
+
+/** Validates each field of an object that is not undefined, and rejects fields without a rule. */
+export function checkFields(
+  method: string,
+  name: string,
+  fields: unknown,
+  rules: Readonly<Record<string, Rule | true>>,
+): void {
+  check(method, name, fields, OBJECT);
+  for (const [field, value] of Object.entries(fields as object)) {
+    const fieldRule = Object.hasOwn(rules, field) ? rules[field] : undefined;
+    if (fieldRule === undefined) {
+      const advice = describeValidFields(field, Object.keys(rules));
+      throw new ArgumentError(`${method}: '${field}' is unknown in ${name}. ${advice}`);
+    }
+    if (value !== undefined && fieldRule !== true) {
+      check(method, `${name}.${field}`, value, fieldRule);
+    }
+  }
+}
+
+function describeValidFields(unknownField: string, validFields: readonly string[]): string {
+  const list = `Valid fields: ${validFields.join(', ')}.`;
+  const suggestion = suggestOption(unknownField.slice(0, MAX_COMPARED_LENGTH), validFields);
+  return suggestion === undefined ? list : `Did you mean ${suggestion}? ${list}`;
+}
+
+/** Creates a rule from a predicate. `expected` completes the sentence "The value must be". */
+export function rule(expected: string, accepts: (value: unknown) => boolean): Rule {
+  return (value) => (accepts(value) ? undefined : expected);
+}
+
+/** Creates a rule for safe integers. `suffix` can add the unit to the error. */
+export function integer(min: number, suffix = ''): Rule {
+  return rule(
+    `an integer of at least ${min}${suffix}`,
+    (value) => Number.isSafeInteger(value) && Number(value) >= min,
+  );
+}
+
+/** Creates a rule for an integer that Kafka keeps in 32 bits. A larger one would wrap around. */
+export function int32(min: number, suffix = ''): Rule {
+  const checkInteger = integer(min, suffix);
+  const checkSize = rule('less than 2^31', (value) => Number(value) < 2 ** 31);
+  return (value) => checkInteger(value) ?? checkSize(value);
+}
+
+/** Creates a rule for a choice of strings. Pass `expected` if they are too many to list. */
+export function oneOf(names: readonly string[], expected = `one of ${names.join(', ')}`): Rule {
+  return (value) => {
+    if (typeof value === 'string' && names.includes(value)) return undefined;
+    // `String` would throw for an object with a field `toString`.
+    const text = typeof value === 'string' ? value : inspect(value);
+    return `${expected} (the closest is '${closest(text.slice(0, MAX_COMPARED_LENGTH), names)}')`;
+  };
+}
+
+/** Whether the value follows the rule. */
+export function isValid(value: unknown, valueRule: Rule): boolean {
+  return valueRule(value) === undefined;
+}
+
+/** Whether the value is an object with fields, and not an array, a Map, a RegExp or a promise. */
+export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return Object.prototype.toString.call(value) === '[object Object]';
+}
+
+/** Whether the value is an array whose items follow the rule. A hole counts as undefined. */
+export function isArrayOf(itemRule: Rule, value: unknown): value is unknown[] {
+  return Array.isArray(value) && Array.from(value).every((item) => isValid(item, itemRule));
+}
+
+/** Reads the milliseconds in OTTLA_WAIT_TIMEOUT, if set. Throws OperatorError for other text. */
+export function readTimeoutVariable(): number | undefined {
+  const text = environmentVariable('OTTLA_WAIT_TIMEOUT');
+  if (!text) return undefined;
+  // Up to 15 digits are always a safe integer.
+  if (/^\d{1,15}$/.test(text)) return Number(text);
+  throw new OperatorError(`OTTLA_WAIT_TIMEOUT must be milliseconds, like 10000, not '${text}'.`);
+}
+
 /**
- * For arguments that go to another process. JSON drops a function, and turns NaN into null, which
- * counts as missing. The other process would then accept a filter that matches everything.
+ * Serializes arguments for another process, and throws ArgumentError for those that JSON would
+ * lose. It drops a function, and turns NaN into null, which counts as missing. The other process
+ * would then accept a filter that matches everything.
  */
 export function toJson(method: string, fields: object): string {
-  checkSurvivesJson(method, fields);
+  checkSerializable(method, fields);
   // Only a setting can be a bigint, and each setting can also be a string.
   return JSON.stringify(fields, (_, value) => (typeof value === 'bigint' ? String(value) : value));
 }
 
-function checkSurvivesJson(method: string, fields: object): void {
+function checkSerializable(method: string, fields: object): void {
   for (const [name, value] of Object.entries(fields)) {
-    check(method, name, value, PLAIN);
-    if (typeof value === 'object') checkSurvivesJson(method, value);
+    check(method, name, value, SERIALIZABLE);
+    if (typeof value === 'object') checkSerializable(method, value);
   }
 }

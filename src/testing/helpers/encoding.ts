@@ -1,7 +1,11 @@
-/** Checks the arguments of `produce` and `registerSchema`, and encodes messages and schemas. */
+/**
+ * Validates the arguments of `produce` and `registerSchema`, and serializes messages and schemas.
+ * JSON silently turns a promise, a Map or a Set into `{}`, and NaN into null. A test would then
+ * send something else than it meant, so all functions throw ArgumentError for such values.
+ */
 import { types } from 'node:util';
 import { ArgumentError } from '../../base/argument-error';
-import { PARTS, type Part } from '../../tools/schemas/frame';
+import { PARTS } from '../../tools/schemas/frame';
 import type { SchemaChoices } from '../../tools/schemas/messages';
 import {
   check,
@@ -14,23 +18,22 @@ import {
   rule,
   WAIT_OPTIONS,
 } from './arguments';
+import { type EncodedMessage, mapContents } from './contents';
 import { RawJson, stringifyExactly } from './exact-json';
-import { type EncodedMessage, mapContents } from './messages';
+import { mapValues } from './map-values';
 import type { NewMessage, Payload, ProduceOptions } from './types';
-import { applyToJson } from './where';
+import { applyToJson } from './where/patterns';
 
+/** A value that is nested more deeply counts as a cycle. */
 const MAX_DEPTH = 500;
 
-/** JSON would turn a promise, a Map or a Set into `{}`, and NaN into null. */
-const PAYLOAD = rule(
-  'a string, a Buffer, null or a JSON value',
-  (value) =>
-    ['string', 'boolean'].includes(typeof value) ||
-    Number.isFinite(value) ||
-    (typeof value === 'object' &&
-      ![types.isPromise, types.isMap, types.isSet, types.isRegExp].some((is) => is(value))),
+const PAYLOAD = rule('a string, a Buffer, null or a JSON value', isPayload);
+const JSON_VALUE = rule('a JSON value', (value) =>
+  types.isDate(value) ? !Number.isNaN(value.getTime()) : isPayload(value),
 );
-const NEW_MESSAGE = {
+const MESSAGES = rule("an array like [{ value: 'a' }]", Array.isArray);
+const MESSAGE = rule("an object like { value: 'a' }", isObject);
+const MESSAGE_FIELDS = {
   key: PAYLOAD,
   value: PAYLOAD,
   headers: OBJECT,
@@ -38,94 +41,126 @@ const NEW_MESSAGE = {
   timestamp: MILLISECONDS,
 };
 
+const SCHEMA = rule('a string or an object', (value) => isObject(value) || Array.isArray(value));
 const SCHEMA_CHOICE = rule(
   'true, or an object like { subject, version, message }',
   (value) => typeof value === 'boolean' || isObject(value),
 );
+const SCHEMA_CHOICE_FIELDS = { subject: NAME, version: integer(1), message: NAME };
+const PRODUCE_OPTIONS = { schema: SCHEMA_CHOICE, keySchema: SCHEMA_CHOICE, ...WAIT_OPTIONS };
 
-/** Checks the other arguments of `produce`, and returns the schemas that its options select. */
-export function schemaChoices(topic: string, options: ProduceOptions): SchemaChoices {
+/** Validates the topic and the options of `produce`, and returns the schemas that they select. */
+export function parseSchemaChoices(topic: string, options: ProduceOptions): SchemaChoices {
   check('produce', 'topic', topic, NAME);
-  const rules = { schema: SCHEMA_CHOICE, keySchema: SCHEMA_CHOICE, ...WAIT_OPTIONS };
-  checkFields('produce', 'options', options, rules);
-  const choice = (name: 'schema' | 'keySchema', part: Part) => {
-    const given = options[name] === true ? {} : options[name];
-    if (!given) return undefined;
-    checkFields('produce', name, given, { subject: NAME, version: integer(1), message: NAME });
-    return { ...given, subject: given.subject ?? `${topic}-${part}` };
+  checkFields('produce', 'options', options, PRODUCE_OPTIONS);
+
+  const parseChoice = (option: 'schema' | 'keySchema', defaultSubject: string) => {
+    const choice = options[option];
+    if (!choice) return undefined;
+    if (choice === true) return { subject: defaultSubject };
+    checkFields('produce', option, choice, SCHEMA_CHOICE_FIELDS);
+    return { ...choice, subject: choice.subject ?? defaultSubject };
   };
-  return { key: choice('keySchema', 'key'), value: choice('schema', 'value') };
+  return {
+    key: parseChoice('keySchema', `${topic}-key`),
+    value: parseChoice('schema', `${topic}-value`),
+  };
 }
 
-/** Checks the messages for `produce`. A part that will be encoded with a schema becomes JSON. */
+/** Turns the contents into bytes. A key or value with a schema becomes JSON, for its encoder. */
 export function encodeMessages(
   messages: readonly NewMessage[],
   choices: SchemaChoices,
 ): EncodedMessage[] {
-  check('produce', 'messages', messages, rule("an array like [{ value: 'a' }]", Array.isArray));
-  return Array.from(messages, (message, index) => {
-    const name = `messages[${index}]`;
-    check('produce', name, message, rule("an object like { value: 'a' }", isObject));
-    const plain = { ...message };
-    for (const part of PARTS) {
-      if (choices[part] === undefined || (message[part] ?? null) === null) continue;
-      plain[part] = stringifyExactly(forSchema('produce', `${name}.${part}`, message[part]));
-    }
-    checkFields('produce', name, plain, NEW_MESSAGE);
-    check('produce', `${name}.value`, plain.value, PAYLOAD);
-    const contents = mapContents<Payload, Buffer>(plain, (content) => {
-      check('produce', `each header of ${name}`, content, PAYLOAD);
-      if (typeof content === 'string') return Buffer.from(content);
-      if (types.isAnyArrayBuffer(content)) return Buffer.from(content);
-      if (types.isUint8Array(content)) return Buffer.from(content);
-      return Buffer.from(payloadJson(name, content));
-    });
-    return { ...message, ...contents };
-  });
+  check('produce', 'messages', messages, MESSAGES);
+  // Unlike `map`, `Array.from` also visits the holes of a sparse array.
+  return Array.from(messages, (message, index) =>
+    encodeMessage(`messages[${index}]`, message, choices),
+  );
 }
 
-const NESTED_PAYLOAD = rule('a JSON value', (value) =>
-  types.isDate(value) ? !Number.isNaN(value.getTime()) : PAYLOAD(value) === undefined,
-);
+/** Returns the text of a schema. It also takes a Buffer, which is what `readFileSync` returns. */
+export function stringifySchema(schema: unknown): string {
+  if (typeof schema === 'string' || Buffer.isBuffer(schema)) return String(schema);
+  check('registerSchema', 'schema', schema, SCHEMA);
+  return stringifyExactly(toRegistryValue('registerSchema', 'schema', schema));
+}
 
-/** Like `JSON.stringify`, but throws for a part that would become `{}` or null by mistake. */
-function payloadJson(name: string, content: Payload): string {
-  return JSON.stringify(content, function (this: Record<string, unknown>, field, value: unknown) {
-    const isLeftOut = value === undefined || typeof value === 'function';
-    if (isLeftOut && field !== '' && !Array.isArray(this)) return undefined;
+function encodeMessage(path: string, message: NewMessage, choices: SchemaChoices): EncodedMessage {
+  check('produce', path, message, MESSAGE);
+  const fields = { ...message };
+  for (const part of PARTS) {
+    const payload = message[part];
+    if (choices[part] === undefined || payload === undefined || payload === null) continue;
+    fields[part] = stringifyExactly(toRegistryValue('produce', `${path}.${part}`, payload));
+  }
+
+  checkFields('produce', path, fields, MESSAGE_FIELDS);
+  // `checkFields` accepts a missing field, but the value is required.
+  check('produce', `${path}.value`, fields.value, PAYLOAD);
+  const contents = mapContents<Payload, Buffer>(fields, (payload) => encodePayload(path, payload));
+  return { ...message, ...contents };
+}
+
+function encodePayload(path: string, payload: Payload): Buffer {
+  // The key and the value have passed this check already, so only a header can fail it.
+  check('produce', `each header of ${path}`, payload, PAYLOAD);
+  if (types.isAnyArrayBuffer(payload)) return Buffer.from(payload);
+  if (typeof payload === 'string' || types.isUint8Array(payload)) return Buffer.from(payload);
+  return Buffer.from(stringifyPayload(path, payload));
+}
+
+function stringifyPayload(path: string, payload: Payload): string {
+  return JSON.stringify(payload, function (this: Record<string, unknown>, key, value: unknown) {
+    const isRoot = key === '';
+    const isProperty = !isRoot && !Array.isArray(this);
+    if (isProperty && (value === undefined || typeof value === 'function')) return undefined;
+
     // `value` is the result of `toJSON`, which is null for an invalid Date.
-    const part = value === null && types.isDate(this[field]) ? this[field] : value;
-    check('produce', field === '' ? name : `'${field}' in ${name}`, part, NESTED_PAYLOAD);
+    const isInvalidDate = value === null && types.isDate(this[key]);
+    const name = isRoot ? path : `'${key}' in ${path}`;
+    check('produce', name, isInvalidDate ? this[key] : value, JSON_VALUE);
     return value;
   });
 }
 
-/** A value for `stringifyExactly`, with bytes and times as the registry's formats take them. */
-function forSchema(method: string, path: string, given: unknown, depth = 0): unknown {
+/** Prepares a value for `stringifyExactly`, with bytes and times as the registry takes them. */
+function toRegistryValue(
+  method: 'produce' | 'registerSchema',
+  path: string,
+  input: unknown,
+  depth = 0,
+): unknown {
   if (depth > MAX_DEPTH) throw new ArgumentError(`${method}: a value contains itself.`);
-  if (given instanceof RawJson || typeof given === 'bigint') return given;
-  if (types.isUint8Array(given)) return { $base64: Buffer.from(given).toString('base64') };
-  check(method, path, given, NESTED_PAYLOAD);
-  const value = applyToJson(given);
+  if (input instanceof RawJson || typeof input === 'bigint') return input;
+  if (types.isUint8Array(input)) return { $base64: Buffer.from(input).toString('base64') };
+  check(method, path, input, JSON_VALUE);
+
+  const value = applyToJson(input);
   // JSON has 2^60 as 1152921504606847000, which is a different 64-bit number.
-  const size = typeof value === 'number' ? Math.abs(value) : 0;
-  if (method === 'produce' && size >= 2 ** 53 && size < 2 ** 64) return BigInt(value as number);
-  const inner = (step: string, part: unknown) => forSchema(method, path + step, part, depth + 1);
-  if (Array.isArray(value)) return Array.from(value, (item, at) => inner(`[${at}]`, item));
+  if (method === 'produce' && typeof value === 'number' && isUnsafeInt64(value)) {
+    return BigInt(value);
+  }
   if (typeof value !== 'object' || value === null) return value;
-  const fields = Object.entries(value).filter(([, field]) => field !== undefined);
-  return Object.fromEntries(fields.map(([name, field]) => [name, inner(`.${name}`, field)]));
+  if (Array.isArray(value)) {
+    return Array.from(value, (item, index) =>
+      toRegistryValue(method, `${path}[${index}]`, item, depth + 1),
+    );
+  }
+  return mapValues({ ...value }, (field, name) =>
+    field === undefined ? undefined : toRegistryValue(method, `${path}.${name}`, field, depth + 1),
+  );
 }
 
-/** For `registerSchema`. A Buffer is what `readFileSync` returns. */
-export function stringifySchema(schema: unknown): string {
-  if (typeof schema === 'string' || Buffer.isBuffer(schema)) return String(schema);
-  const isJson = isObject(schema) || Array.isArray(schema);
-  check(
-    'registerSchema',
-    'schema',
-    schema,
-    rule('a string or an object', () => isJson),
-  );
-  return stringifyExactly(forSchema('registerSchema', 'schema', schema));
+function isUnsafeInt64(value: number): boolean {
+  return Math.abs(value) > Number.MAX_SAFE_INTEGER && Math.abs(value) < 2 ** 64;
+}
+
+function isPayload(value: unknown): boolean {
+  if (typeof value !== 'object') {
+    return typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value);
+  }
+  const becomesEmptyObject =
+    types.isPromise(value) || types.isMap(value) || types.isSet(value) || types.isRegExp(value);
+  return !becomesEmptyObject;
 }

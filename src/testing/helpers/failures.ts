@@ -6,7 +6,7 @@ import { ApiError, Errors } from '../../protocol/errors';
 import { NotFoundError } from '../../tools/admin/cluster-client';
 
 /** With these errors, the broker rejects the input regardless of its state. */
-const INVALID_INPUT: readonly number[] = [
+const INVALID_INPUT_CODES: readonly number[] = [
   Errors.INVALID_TOPIC_EXCEPTION,
   Errors.INVALID_CONFIG,
   Errors.INVALID_PARTITIONS,
@@ -16,16 +16,19 @@ const INVALID_INPUT: readonly number[] = [
   Errors.MESSAGE_TOO_LARGE,
 ];
 
+/** Whether the caller's input is at fault, according to a helper or to the broker behind it. */
 export function isInvalidArgument(error: unknown): boolean {
   if (error instanceof OperatorError) return isInvalidArgument(error.cause);
-  return error instanceof ApiError
-    ? INVALID_INPUT.includes(error.code)
-    : error instanceof ArgumentError;
+  if (error instanceof ApiError) return INVALID_INPUT_CODES.includes(error.code);
+  return error instanceof ArgumentError;
 }
 
-/** The cluster rejected the operation, or cannot perform it in its current state. */
-export const isClusterFailure = (error: unknown): error is Error =>
-  error instanceof OperatorError ||
-  error instanceof ApiError ||
-  error instanceof ChannelError ||
-  error instanceof NotFoundError;
+/** Whether the cluster has rejected the operation, or cannot perform it in its current state. */
+export function isClusterFailure(error: unknown): error is Error {
+  return (
+    error instanceof OperatorError ||
+    error instanceof ApiError ||
+    error instanceof ChannelError ||
+    error instanceof NotFoundError
+  );
+}

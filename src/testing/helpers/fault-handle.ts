@@ -1,36 +1,46 @@
-/** What `inject` and `hold` return. */
+/**
+ * Creates the handles that `inject` and `hold` return. A handle only passes the id of its fault to
+ * other helpers, so it works for a broker in this process and in another.
+ */
 import type { Hold } from '../delivery/types';
 import type { Plumbing } from '../plumbing';
-import type { TestHelpers } from './types';
+import type { FaultHandle, FaultId, TestHelpers } from './types';
 
 type Helpers = Plumbing & Pick<TestHelpers, 'removeFaults'>;
 
-/** A preset sets this global, so that it can check a test's faults on any broker. */
-export const afterTest = (run: () => unknown): void =>
-  Reflect.get(globalThis, Symbol.for('ottla.checkAfterTest'))?.(run);
+/** The presets for test runners set this global, so that they can check faults on any broker. */
+const AFTER_TEST_HOOK = Symbol.for('ottla.checkAfterTest');
 
-/** The promise has the methods too, so that they work with and without `await`. */
-export function faultHandle(
-  injected: Promise<{ readonly id: number }>,
+/**
+ * Creates the handle of a fault, and checks after the test that the fault has hit a request.
+ * The promise has the handle's methods too, so that they work with and without `await`.
+ */
+export function createFaultHandle(
+  injection: Promise<FaultId>,
   helpers: Helpers,
-): ReturnType<TestHelpers['inject']> {
-  const remove = async (): Promise<void> => helpers.removeFaults((await handle).id);
-  const hits = async (): Promise<number> => helpers.faultHits((await handle).id);
-  const handle = injected.then(({ id }) => ({ id, remove, hits }));
+): Promise<FaultHandle> & Omit<FaultHandle, 'id'> {
+  const methods: Omit<FaultHandle, 'id'> = {
+    remove: () => handle.then(({ id }) => helpers.removeFaults(id)),
+    hits: () => handle.then(({ id }) => helpers.faultHits(id)),
+  };
+  const handle = injection.then(({ id }) => ({ id, ...methods }));
+
   afterTest(() =>
-    injected.then(
+    injection.then(
       ({ id }) => helpers.checkFaults(id),
+      // The test has received this error through the handle, and there is no fault to check.
       () => undefined,
     ),
   );
-  return Object.assign(handle, { remove, hits });
+  return Object.assign(handle, methods);
 }
 
-export async function holdHandle(
-  held: Promise<{ readonly id: number }>,
+/** Creates the handle of a hold. After the test, the hold is checked like a fault, and ends. */
+export async function createHoldHandle(
+  injection: Promise<FaultId>,
   helpers: Helpers,
 ): Promise<Hold> {
-  const { id } = await faultHandle(held, helpers);
+  const { id } = await createFaultHandle(injection, helpers);
   // If the test fails before its release(), its clients could not even stop.
   afterTest(() => helpers.removeFaults(id));
   return {
@@ -39,4 +49,10 @@ export async function holdHandle(
     release: () => helpers.release(id),
     drop: () => helpers.release(id, { drop: true }),
   };
+}
+
+/** Runs `callback` when the current test ends. Does nothing without a preset. */
+export function afterTest(callback: () => unknown): void {
+  const register = Reflect.get(globalThis, AFTER_TEST_HOOK);
+  register?.(callback);
 }

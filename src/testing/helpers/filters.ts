@@ -1,36 +1,44 @@
-/** Checks filters, faults and waits, for a broker in this process or in another. */
+/**
+ * Validates the arguments that select requests or groups: those of `requests`, `inject`, `hold`
+ * and `waitForIdle`. All functions throw ArgumentError.
+ */
+import { ArgumentError } from '../../base/argument-error';
 import { APIS } from '../../protocol/apis';
 import { Errors } from '../../protocol/errors';
+import { NAME_FIELDS } from '../../tools/observer/request-names';
 import {
   BOOLEAN,
   check,
   checkFields,
   DEFINED,
   IDLE_OPTIONS,
+  int32,
   integer,
   isObject,
+  isValid,
   MILLISECONDS,
   NAME,
   NAMES,
+  type OptionNames,
   oneOf,
   rule,
 } from './arguments';
 import type { Fault, RequestFilter, WaitForIdleOptions } from './types';
 
+const API_NAMES = APIS.map(({ name }) => name);
+const ERROR_NAMES = Object.keys(Errors).filter((name) => name !== 'NONE');
 const TRUE = rule('true', (value) => value === true);
-const FILTER = {
-  api: oneOf(
-    APIS.map(({ name }) => name),
-    'the name of a Kafka API',
-  ),
+
+const FILTER_FIELDS: OptionNames<RequestFilter> = {
+  api: oneOf(API_NAMES, 'the name of a Kafka API'),
   topic: NAME,
   group: NAME,
   transactionalId: NAME,
   clientId: rule('a string', (value) => typeof value === 'string'),
   node: integer(0),
 };
-const FAULT = {
-  ...FILTER,
+const FAULT_FIELDS: OptionNames<Fault> = {
+  ...FILTER_FIELDS,
   nth: integer(1),
   times: integer(1),
   probability: rule(
@@ -39,50 +47,78 @@ const FAULT = {
   ),
   seed: integer(0),
   optional: BOOLEAN,
-  error: oneOf(
-    Object.keys(Errors).filter((name) => name !== 'NONE'),
-    'the name of a Kafka error',
-  ),
+  error: oneOf(ERROR_NAMES, 'the name of a Kafka error'),
   latency: MILLISECONDS,
-  throttle: (value: unknown) =>
-    MILLISECONDS(value) ?? (Number(value) < 2 ** 31 ? undefined : 'less than 2^31'),
+  throttle: int32(0, ' (milliseconds)'),
   loseResponse: TRUE,
   truncateResponse: TRUE,
   resetConnection: TRUE,
   staleMetadata: TRUE,
   hold: TRUE,
   duplicate: TRUE,
-} satisfies Record<keyof Fault, unknown>;
-
-const { nth, times, optional } = FAULT;
-const RULES = { requests: FILTER, inject: FAULT, hold: { ...FILTER, nth, times, optional } };
-
-/** Checks the argument of `requests`, `inject` or `hold`. */
-export function checkFilter(method: keyof typeof RULES, filter: RequestFilter): void {
-  checkFields(method, method === 'inject' ? 'fault' : 'filter', filter, RULES[method]);
-  // `{ topic: TOPICS.mistyped }` would match the requests of all topics.
-  for (const [name, value] of Object.entries(filter)) {
-    if (name in FILTER) check(method, name, value, DEFINED);
-  }
-}
-
-/** The fault `duplicate` hits the records of a topic, so nothing that selects requests applies. */
-export function checkDuplicate(fault: Fault): void {
-  const rules = { duplicate: TRUE, topic: NAME, api: oneOf(['Produce']), optional };
-  checkFields('inject with duplicate', 'fault', fault, rules);
-  check('inject with duplicate', 'fault.topic', fault.topic, NAME);
-}
+};
+const FIELDS_BY_METHOD = {
+  requests: FILTER_FIELDS,
+  inject: FAULT_FIELDS,
+  hold: { ...FILTER_FIELDS, nth: integer(1), times: integer(1), optional: BOOLEAN },
+};
+const DUPLICATE_FIELDS = {
+  duplicate: TRUE,
+  topic: NAME,
+  api: oneOf(['Produce']),
+  optional: BOOLEAN,
+};
 
 const GROUPS = rule(
   "a name or an array of names, like ['billing']",
-  (value) => NAMES([value].flat()) === undefined,
+  (value) => isValid(value, NAME) || isValid(value, NAMES),
 );
 
-/** The arguments of `waitForIdle` as one object. The groups may come before the options. */
-export function waitForIdleOptions(args: readonly unknown[]): WaitForIdleOptions {
-  const hasGroups = args.length > 1 || (args.length === 1 && !isObject(args[0]));
-  const [groups, options = {}] = hasGroups ? args : [undefined, ...args];
-  if (hasGroups) check('waitForIdle', 'groups', groups, GROUPS);
+/** Validates the argument of `requests`, `inject` or `hold`. */
+export function checkFilter(method: keyof typeof FIELDS_BY_METHOD, filter: RequestFilter): void {
+  const argumentName = method === 'inject' ? 'fault' : 'filter';
+  checkFields(method, argumentName, filter, FIELDS_BY_METHOD[method]);
+  // `{ topic: TOPICS.mistyped }` would match the requests of all topics.
+  for (const [name, value] of Object.entries(filter)) {
+    if (name in FILTER_FIELDS) check(method, name, value, DEFINED);
+  }
+  checkCanMatch(method, filter);
+}
+
+/** A filter that can never match would let a test pass without testing anything. */
+function checkCanMatch(method: string, filter: RequestFilter): void {
+  const api = APIS.find(({ name }) => name === filter.api);
+  if (api === undefined) return;
+
+  for (const name of ['topic', 'group', 'transactionalId'] as const) {
+    if (filter[name] === undefined) continue;
+    if (NAME_FIELDS[name].some((field) => field in api.request.shape)) continue;
+    throw new ArgumentError(
+      `${method}: ${api.name} requests contain no ${name}. Use the option clientId instead.`,
+    );
+  }
+}
+
+/** Validates the fault `duplicate`. It hits the records of a topic, and takes no other filter. */
+export function checkDuplicate(fault: Fault): void {
+  checkFields('inject with duplicate', 'fault', fault, DUPLICATE_FIELDS);
+  check('inject with duplicate', 'fault.topic', fault.topic, NAME);
+}
+
+/** Turns both `waitForIdle(options?)` and `waitForIdle(groups, options?)` into valid options. */
+export function parseWaitForIdleArguments(args: readonly unknown[]): WaitForIdleOptions {
+  if (args.length === 0) return {};
+  if (args.length === 1 && isObject(args[0])) return parseIdleOptions(args[0]);
+
+  const [groups, options = {}] = args;
+  check('waitForIdle', 'groups', groups, GROUPS);
+  return {
+    ...parseIdleOptions(options),
+    groups: Array.isArray(groups) ? [...groups] : [String(groups)],
+  };
+}
+
+function parseIdleOptions(options: unknown): WaitForIdleOptions {
   checkFields('waitForIdle', 'options', options, { ...IDLE_OPTIONS, allowNoInput: BOOLEAN });
-  return { ...(options as object), ...(hasGroups && { groups: [groups].flat() as string[] }) };
+  return options as WaitForIdleOptions;
 }

@@ -24,86 +24,106 @@ import type { Group, GroupMember } from './types';
 /** What the coordinator knows about a group. */
 type StoredGroup = Pick<ReadingGroup, 'description' | 'coordinator' | 'offsets'>;
 
-/** A broker still lists the groups of a type that has been disabled, but does not describe them. */
-function noneIfDisabled(error: unknown): StoredGroup[] {
-  if (error instanceof ApiError && error.code === Errors.UNSUPPORTED_VERSION) return [];
-  throw error;
-}
+/** Kafka's id for a node that is not known. */
+const UNKNOWN_NODE = -1;
 
-/** Whether the group has to finish the records of open and aborted transactions too. */
-export function readsAborted(image: MetadataImage, groupId: string, type: string | undefined) {
-  const isolation = image.configOf({ type: 'group', name: groupId }).get('share.isolation.level');
-  return type === 'share' && isolation !== 'read_committed';
-}
-
-/** Throws NotReadyError while a coordinator or a leader is not available. */
+/** Reads groups from their coordinators, and adds their progress from the partitions' leaders. */
 export class GroupReader {
   constructor(
     private readonly nodes: Nodes,
     private readonly reads: GroupReads,
   ) {}
 
-  /** All groups, or only the one with this id if it exists. */
+  /**
+   * Describes all groups, sorted by id, or only the one with `onlyId` if it exists. Throws
+   * NotReadyError while a coordinator or a leader is not available.
+   */
   describe(onlyId?: string): Promise<Group[]> {
     const { nodes } = this;
     return nodes.attempt(async (client) => {
-      // FindCoordinator would create this topic.
+      // Without this topic there is no group, and a search for a coordinator would create it.
       if (nodes.image.topicByName(OFFSETS_TOPIC) === undefined) return [];
+
       await waitForMarkers(nodes, client);
-      const stored = await (onlyId === undefined
-        ? this.#readAll(client)
-        : readGroup(client, onlyId));
+      const storedGroups =
+        onlyId === undefined ? await this.#readAll(client) : await readGroup(client, onlyId);
       // A transaction may just have committed these offsets. Its messages must be visible too.
       await waitForMarkers(nodes, client);
-      return sortedBy(await this.#addProgress(client, stored), ({ groupId }) => groupId);
+
+      const groups = await this.#addProgress(client, storedGroups);
+      return sortedBy(groups, ({ groupId }) => groupId);
     });
   }
 
   async #readAll(client: ClusterClient): Promise<StoredGroup[]> {
     const { nodes } = this;
-    // A list silently leaves out the groups that have no coordinator.
+    // This throws if a coordinator is missing, whose groups the list would silently omit.
     const leaders = nodes.leaders(OFFSETS_TOPIC);
-    const service = nodes.newest.groups;
-    const listed = (await listGroupsUnsorted(client)).map(({ group, type }) => ({
+    const groupService = nodes.newest.groups;
+    const findCoordinator = (groupId: string): NodeId => {
+      const partition = groupService.partitionFor(groupId);
+      if (partition === undefined) return UNKNOWN_NODE;
+      return leaders[partition]?.registration?.leader ?? UNKNOWN_NODE;
+    };
+
+    const listings = await listGroupsUnsorted(client);
+    const locatedGroups = listings.map(({ group, type }) => ({
       groupId: group,
       type: type as GroupType,
-      coordinator: leaders[service.partitionFor(group) ?? -1]?.registration?.leader ?? -1,
+      coordinator: findCoordinator(group),
     }));
-    const stored: StoredGroup[] = [];
-    for (const { coordinator, type, groups } of batchesOf(listed, (group) => group.type)) {
+
+    const storedGroups: StoredGroup[] = [];
+    for (const { coordinator, type, groups } of batchesOf(locatedGroups, (group) => group.type)) {
       const groupIds = groups.map(({ groupId }) => groupId);
-      stored.push(...(await readBatch(client, coordinator, type, groupIds)));
+      storedGroups.push(...(await readBatch(client, coordinator, type, groupIds)));
       await nextTurn(nodes.clock);
     }
-    return stored;
+    return storedGroups;
   }
 
-  async #addProgress(client: ClusterClient, stored: readonly StoredGroup[]): Promise<Group[]> {
+  async #addProgress(
+    client: ClusterClient,
+    storedGroups: readonly StoredGroup[],
+  ): Promise<Group[]> {
     const { image, clock } = this.nodes;
-    const reading = await eachInTurns(clock, stored, ({ description, coordinator, offsets }) => ({
-      description,
-      coordinator,
-      offsets,
-      starts: this.reads.of(description.group, image),
-      readsAborted: readsAborted(image, description.group, description.type),
-    }));
+    const readingGroups = await eachInTurns(clock, storedGroups, (storedGroup): ReadingGroup => {
+      const { group: groupId, type } = storedGroup.description;
+      return {
+        ...storedGroup,
+        starts: this.reads.of(groupId, image),
+        readsAborted: readsAborted(image, groupId, type),
+      };
+    });
+
     const groups: Group[] = [];
-    for (const { description, ...progress } of await unreadOfGroups(client, reading)) {
-      const partitions = progress.partitions.map(({ committed, end, ...rest }) => ({
-        ...rest,
+    for (const { description, ...progress } of await unreadOfGroups(client, readingGroups)) {
+      const { group: groupId, type, state } = description;
+      const members = description.members.map(toGroupMember);
+      const partitions = progress.partitions.map(({ committed, end, ...lag }) => ({
+        ...lag,
         committedOffset: committed,
         endOffset: end,
       }));
-      const { group: groupId, type, state, members } = description;
-      const failures = type === 'share' && { archived: await countArchived(client, groupId) };
-      const figures = { ...progress, ...failures, partitions };
-      groups.push({ groupId, type, state, members: members.map(memberOf), ...figures });
+      let group: Group = { groupId, type, state, members, ...progress, partitions };
+      if (type === 'share') group = { ...group, archived: await countArchived(client, groupId) };
+      groups.push(group);
     }
     return groups;
   }
 }
 
-/** Empty if the group does not exist. */
+/** Whether the group has to finish the records of open and aborted transactions too. */
+export function readsAborted(
+  image: MetadataImage,
+  groupId: string,
+  type: string | undefined,
+): boolean {
+  const isolation = image.configOf({ type: 'group', name: groupId }).get('share.isolation.level');
+  return type === 'share' && isolation !== 'read_committed';
+}
+
+/** Reads one group of any type. The result is empty if the group does not exist. */
 async function readGroup(client: ClusterClient, groupId: string): Promise<StoredGroup[]> {
   const description = await describeAnyGroup(client, groupId);
   if (description === undefined) return [];
@@ -112,6 +132,7 @@ async function readGroup(client: ClusterClient, groupId: string): Promise<Stored
   return [{ description, coordinator, offsets: [...offsets.values()] }];
 }
 
+/** Reads groups that have the same coordinator and type, in shared requests. */
 async function readBatch(
   client: ClusterClient,
   coordinator: NodeId,
@@ -123,20 +144,32 @@ async function readBatch(
     groupIds,
   );
   const offsets = await offsetsOfGroups(client, coordinator, type, groupIds);
-  const stored: StoredGroup[] = [];
+
+  const storedGroups: StoredGroup[] = [];
   for (const groupId of groupIds) {
-    const described = descriptions.find(({ description }) => description.group === groupId);
-    const committed = offsets.find((result) => result.groupId === groupId);
-    if (described?.errorCode === Errors.NONE && committed?.errorCode === Errors.NONE) {
-      stored.push({ description: described.description, coordinator, offsets: committed.offsets });
+    const groupResult = descriptions.find(({ description }) => description.group === groupId);
+    const offsetResult = offsets.find((result) => result.groupId === groupId);
+    if (groupResult?.errorCode === Errors.NONE && offsetResult?.errorCode === Errors.NONE) {
+      storedGroups.push({
+        description: groupResult.description,
+        coordinator,
+        offsets: offsetResult.offsets,
+      });
     } else {
       // Since it was listed, the group may have been deleted, moved or converted to another type.
-      stored.push(...(await readGroup(client, groupId).catch(noneIfDisabled)));
+      storedGroups.push(...(await readGroup(client, groupId).catch(skipDisabledType)));
     }
   }
-  return stored;
+  return storedGroups;
 }
 
+/** A broker still lists the groups of a type that has been disabled, but does not describe them. */
+function skipDisabledType(error: unknown): StoredGroup[] {
+  if (error instanceof ApiError && error.code === Errors.UNSUPPORTED_VERSION) return [];
+  throw error;
+}
+
+/** Counts the records that a share group has rejected, or that have reached the delivery limit. */
 async function countArchived(client: ClusterClient, groupId: string): Promise<number> {
   const { reports } = await inspectAll(client, { kind: 'recordLocks', groupId });
   return reports
@@ -144,7 +177,7 @@ async function countArchived(client: ClusterClient, groupId: string): Promise<nu
     .reduce((sum, { count }) => sum + count, 0);
 }
 
-function memberOf({ memberId, clientId, assignment }: Member): GroupMember {
+function toGroupMember({ memberId, clientId, assignment }: Member): GroupMember {
   const topics = byTopic([...assignment].sort(byPartition), ({ partition }) => partition);
   const entries = topics.map(({ name, partitions }) => [name, partitions]);
   return { memberId, clientId, assignment: Object.fromEntries(entries) };

@@ -1,5 +1,7 @@
-/** How helpers reach the running nodes. */
-
+/**
+ * Gives the helpers access to the running nodes: to their metadata and partitions directly, and to
+ * Kafka's APIs through connections within the process. A test can stop any node at any time.
+ */
 import { SCHEMAS_TOPIC } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
@@ -15,14 +17,18 @@ import type { Transport } from '../../tools/admin/transport';
 import type { TestCluster } from '../cluster';
 import { formatList, NotReadyError } from './wait';
 
-/** A node that is killed or paused never responds. Then the next attempt uses another node. */
+/** A node that is killed or paused never responds. After this time, a wait tries another one. */
 export const RESPONSE_TIMEOUT_MS = 400;
 
+/** For a client, a negative id is a bootstrap server. Local connections need no address. */
+const BOOTSTRAP_NODE = { id: -1, host: '', port: 0 };
+
+/** A topic, a partition or an offset does not exist. Waits continue, but `messages()` fails. */
 export class MissingTopicError extends NotReadyError {}
 
-/** All methods throw NotReadyError while what they need is not available. */
+/** A live view of a cluster. Its members throw NotReadyError while they lack what they need. */
 export class Nodes {
-  /** The real clock. */
+  /** The real clock, which `advanceTime` does not move. */
   readonly clock: Clock;
 
   constructor(private readonly cluster: TestCluster) {
@@ -33,58 +39,70 @@ export class Nodes {
     return this.cluster.nodes.length === 1;
   }
 
+  /** The brokers that are neither stopped nor paused. There is at least one. */
   get running(): Services[] {
     if (this.cluster.isStopped) throw new OperatorError('The broker has been stopped with stop().');
-    const running = this.cluster.running.map(({ services }) => services);
-    if (running.length === 0)
+    const brokers = this.cluster.running.map(({ services }) => services);
+    if (brokers.length === 0) {
       throw new NotReadyError('no broker is running; call restart() or resume()');
-    return running;
+    }
+    return brokers;
   }
 
-  /** The node with the newest metadata. A disconnected node has older metadata. */
+  /** The broker with the newest metadata. A disconnected one has older metadata. */
   get newest(): Services {
-    return this.running.reduce((best, node) =>
-      node.image().offset > best.image().offset ? node : best,
+    return this.running.reduce((newest, node) =>
+      node.image().offset > newest.image().offset ? node : newest,
     );
   }
 
+  /** The newest metadata. */
   get image(): MetadataImage {
     return this.newest.image();
   }
 
-  topic(name: string): Topic {
+  /** Returns the broker with this id, unless it is stopped or paused. */
+  findRunning(nodeId: number | undefined): Services | undefined {
+    return this.running.find((node) => node.nodeId === nodeId);
+  }
+
+  /** Returns a topic's metadata, or throws a MissingTopicError that lists the existing topics. */
+  getTopic(topicName: string): Topic {
     const { image } = this;
-    const topic = image.topicByName(name);
+    const topic = image.topicByName(topicName);
     if (topic !== undefined) return topic;
-    const names = [...image.topics()]
-      .map((one) => one.name)
-      .filter((one) => !/^__/.test(one) && one !== SCHEMAS_TOPIC);
-    const others = formatList(names.sort()) || 'none';
-    throw new MissingTopicError(`topic ${name} does not exist (topics: ${others})`);
+
+    const userTopics = [...image.topics()]
+      .map(({ name }) => name)
+      .filter((name) => !hasInternalPrefix(name) && name !== SCHEMAS_TOPIC);
+    const list = formatList(userTopics.sort()) || 'none';
+    throw new MissingTopicError(`topic ${topicName} does not exist (topics: ${list})`);
   }
 
-  /** The leader's replica. A new leader counts only when it knows the high watermark (KIP-207). */
+  /** Returns the leader's replica, once that knows the high watermark (KIP-207). */
   readable(topic: string, index: number): Partition {
-    const leaderId = this.topic(topic).partitions.get(index)?.leader;
-    const partition = this.running
-      .find(({ nodeId }) => nodeId === leaderId)
-      ?.replicas.get(topic, index);
-    if (partition?.isLeader !== true)
+    const leaderId = this.getTopic(topic).partitions.get(index)?.leader;
+    const partition = this.findRunning(leaderId)?.replicas.get(topic, index);
+    if (partition?.isLeader !== true) {
       throw new NotReadyError(`${topic}-${index} has no running leader`);
-    if (partition.highWatermark >= (partition.leaderState?.epochStartOffset ?? 0)) return partition;
-    throw new NotReadyError(`the new leader of ${topic}-${index} is waiting for its followers`);
+    }
+    if (partition.highWatermark < (partition.leaderState?.epochStartOffset ?? 0)) {
+      throw new NotReadyError(`the new leader of ${topic}-${index} is waiting for its followers`);
+    }
+    return partition;
   }
 
-  /** `readable` for all partitions of a topic. */
+  /** Returns the leader's replica of each partition of a topic, in order. */
   leaders(topic: string): Partition[] {
-    const { length } = this.topic(topic).partitions;
+    const { length } = this.getTopic(topic).partitions;
     return Array.from({ length }, (_, index) => this.readable(topic, index));
   }
 
-  /** The names of the node's partitions whose ISR lacks it, in the metadata of any broker. */
+  /** Lists the names of the node's partitions whose ISR lacks it, in the metadata of any broker. */
   findOutOfSyncReplicas(nodeId: number): string[] {
     const names = new Set<string>();
-    for (const { name, partitions } of this.running.flatMap((node) => [...node.image().topics()])) {
+    const topics = this.running.flatMap((node) => [...node.image().topics()]);
+    for (const { name, partitions } of topics) {
       for (let index = 0; index < partitions.length; index++) {
         const partition = partitions.get(index);
         if (partition?.replicas.includes(nodeId) && !partition.isr.includes(nodeId)) {
@@ -94,46 +112,52 @@ export class Nodes {
     }
     // The user's topics come first, because an error shows only a few names.
     return [...names].sort(
-      (left, right) => Number(left.startsWith('__')) - Number(right.startsWith('__')),
+      (left, right) => Number(hasInternalPrefix(left)) - Number(hasInternalPrefix(right)),
     );
   }
 
-  /** A client for the functions of `admin`. Its `retry` tries again for `timeoutMs`. */
-  client(timeoutMs: number): ClusterClient {
-    const find = (id: number): Services => {
-      try {
-        const node = id < 0 ? this.newest : this.running.find(({ nodeId }) => nodeId === id);
-        if (node === undefined) throw new NotReadyError(`node ${id} is not running`);
-        return node;
-      } catch (error) {
-        throw error instanceof NotReadyError
-          ? new ChannelError('unreachable', error.message)
-          : error;
-      }
-    };
+  /** Runs `work` with a client that never retries. Temporary errors become NotReadyError. */
+  async attempt<Result>(work: (client: ClusterClient) => Promise<Result>): Promise<Result> {
+    try {
+      return await work(this.createClient(0));
+    } catch (error) {
+      const canRecover = isTemporary(error) || error instanceof NotFoundError;
+      throw canRecover ? new NotReadyError(errorMessage(error)) : error;
+    }
+  }
+
+  /** Creates a client for the functions in `tools/admin`, which retries for `timeoutMs`. */
+  createClient(timeoutMs: number): ClusterClient {
     const options: LocalOptions = {
       clock: this.clock,
       clientId: 'ottla',
       isConsole: false,
-      // A Produce request cannot be repeated.
+      // A Produce request cannot be repeated, so it gets the whole time.
       timeoutMs: ({ name }) => (name === 'Produce' ? timeoutMs : RESPONSE_TIMEOUT_MS),
       pending: new Set(),
     };
     const transport: Transport = {
-      bootstrap: [{ id: -1, host: '', port: 0 }],
-      connect: async ({ id }) => localConnection(find(id), options),
+      bootstrap: [BOOTSTRAP_NODE],
+      connect: async ({ id }) => localConnection(this.#resolveNode(id), options),
       close: () => undefined,
     };
     return new ClusterClient(this.cluster.platform, transport, timeoutMs);
   }
 
-  /** Runs `work` once, and throws NotReadyError if it can succeed later. */
-  async attempt<T>(work: (client: ClusterClient) => Promise<T>): Promise<T> {
+  /** Reports an unavailable node with a ChannelError, as a client expects from its transport. */
+  #resolveNode(nodeId: number): Services {
+    let node: Services | undefined;
     try {
-      return await work(this.client(0));
+      node = nodeId < 0 ? this.newest : this.findRunning(nodeId);
     } catch (error) {
-      const mayRecover = isTemporary(error) || error instanceof NotFoundError;
-      throw mayRecover ? new NotReadyError(errorMessage(error)) : error;
+      throw error instanceof NotReadyError ? new ChannelError('unreachable', error.message) : error;
     }
+    if (node === undefined) throw new ChannelError('unreachable', `node ${nodeId} is not running`);
+    return node;
   }
+}
+
+/** Whether a name starts like those of Kafka's internal topics, such as `__consumer_offsets`. */
+export function hasInternalPrefix(name: string): boolean {
+  return name.startsWith('__');
 }

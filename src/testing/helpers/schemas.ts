@@ -1,4 +1,4 @@
-/** The helpers' side of the schema registry, for the nodes in this process. */
+/** Connects the helpers to the schema registry: they register schemas, and encode and decode. */
 import { ArgumentError } from '../../base/argument-error';
 import { OperatorError } from '../../base/operator-error';
 import type { Platform } from '../../platform/platform';
@@ -13,65 +13,93 @@ import { SCHEMA_TYPES } from '../../tools/schemas/formats/format';
 import type { SchemaChoices } from '../../tools/schemas/messages';
 import { RecordCodec } from '../../tools/schemas/records';
 import { check, checkFields, integer, NAME, oneOf, rule } from './arguments';
+import type { EncodedMessage } from './contents';
 import { stringifySchema } from './encoding';
-import type { EncodedMessage } from './messages';
-import type { SchemaOptions } from './types';
+import type { SchemaOptions, SchemaVersion } from './types';
 
-/** A short timeout is meant for missing messages, not for the registry. */
+/** A test that sets a shorter timeout means it for missing messages, not for the registry. */
 const MIN_TIMEOUT_MS = 3000;
 /** The first schema creates a topic, and `registerSchema` has no timeout option. */
 const REGISTER_TIMEOUT_MS = 30_000;
+/** The `error_code` with which a registry rejects a schema that it cannot parse. */
 const INVALID_SCHEMA = 42201;
-const OPTIONS = {
+
+const SCHEMA_OPTIONS = {
   type: oneOf(SCHEMA_TYPES),
   references: rule('an array like [{ name, subject }]', Array.isArray),
 };
 
+/** The helpers' client of a registry, which is the broker's own or an external one. */
 export class Schemas {
-  /** For reading. */
+  /** Decodes the messages that the helpers read. */
   readonly codec: RecordCodec;
 
   constructor(
     private readonly platform: Platform,
     private readonly send: Send,
-    waitTimeout: number,
+    waitTimeoutMs: number,
   ) {
-    this.codec = new RecordCodec(this.#client(waitTimeout), platform.offload);
+    this.codec = this.#createCodec(waitTimeoutMs);
   }
 
-  #client(timeoutMs: number): RegistryClient {
+  /** Replaces the JSON of each key or value that has a schema with its encoded form. */
+  async encode(
+    choices: SchemaChoices,
+    messages: EncodedMessage[],
+    timeoutMs: number,
+  ): Promise<EncodedMessage[]> {
+    const formatPath = (index: number, part: string) => `produce: messages[${index}].${part}`;
+    return await encodeWithSchemas(this.#createCodec(timeoutMs), choices, messages, formatPath);
+  }
+
+  /**
+   * Implements the helper `registerSchema`. Throws ArgumentError for an invalid schema, and
+   * OperatorError if the registry refuses it for another reason.
+   */
+  async register(
+    subject: string,
+    source: string | object,
+    options: SchemaOptions,
+  ): Promise<SchemaVersion> {
+    check('registerSchema', 'subject', subject, NAME);
+    checkSchemaOptions(options);
+    const schema = stringifySchema(source);
+
+    const client = this.#createClient(REGISTER_TIMEOUT_MS);
+    try {
+      const references = await client.pinned(options.references ?? []);
+      return await client.register(subject, { schema, schemaType: options.type, references });
+    } catch (error) {
+      throw error instanceof RegistryError ? toHelperError(error, subject, options) : error;
+    }
+  }
+
+  #createCodec(timeoutMs: number): RecordCodec {
+    return new RecordCodec(this.#createClient(timeoutMs), this.platform.offload);
+  }
+
+  #createClient(timeoutMs: number): RegistryClient {
     const limitMs = Math.max(timeoutMs, MIN_TIMEOUT_MS);
     return new RegistryClient(withSendTimeout(this.send, this.platform.clock, limitMs));
   }
+}
 
-  async encode(choices: SchemaChoices, messages: EncodedMessage[], timeoutMs: number) {
-    const codec = new RecordCodec(this.#client(timeoutMs), this.platform.offload);
-    const nameOf = (index: number, part: string) => `produce: messages[${index}].${part}`;
-    return await encodeWithSchemas(codec, choices, messages, nameOf);
+function checkSchemaOptions(options: SchemaOptions): void {
+  const method = 'registerSchema';
+  checkFields(method, 'options', options, SCHEMA_OPTIONS);
+  const { references = [] } = options;
+  for (const [index, reference] of references.entries()) {
+    const path = `references[${index}]`;
+    checkFields(method, path, reference, { name: true, subject: true, version: integer(1) });
+    // These two are required, and `checkFields` accepts a missing field.
+    check(method, `${path}.name`, reference.name, NAME);
+    check(method, `${path}.subject`, reference.subject, NAME);
   }
+}
 
-  async register(subject: string, given: string | object, options: SchemaOptions) {
-    const method = 'registerSchema';
-    check(method, 'subject', subject, NAME);
-    checkFields(method, 'options', options, OPTIONS);
-    const { type: schemaType, references = [] } = options;
-    for (const [index, reference] of references.entries()) {
-      const name = `references[${index}]`;
-      checkFields(method, name, reference, { name: true, subject: true, version: integer(1) });
-      check(method, `${name}.name`, reference.name, NAME);
-      check(method, `${name}.subject`, reference.subject, NAME);
-    }
-    const schema = stringifySchema(given);
-    const client = this.#client(REGISTER_TIMEOUT_MS);
-    try {
-      const body = { schema, schemaType, references: await client.pinned(references) };
-      return await client.register(subject, body);
-    } catch (error) {
-      if (!(error instanceof RegistryError)) throw error;
-      const problem = `${method}('${subject}'): ${error.message}`;
-      if (error.code !== INVALID_SCHEMA) throw new OperatorError(problem);
-      const hint = schemaType === undefined ? ' Without the option type, it must be Avro.' : '';
-      throw new ArgumentError(problem + hint);
-    }
-  }
+function toHelperError(error: RegistryError, subject: string, { type }: SchemaOptions): Error {
+  const message = `registerSchema('${subject}'): ${error.message}`;
+  if (error.code !== INVALID_SCHEMA) return new OperatorError(message);
+  if (type !== undefined) return new ArgumentError(message);
+  return new ArgumentError(`${message} Without the option type, it must be Avro.`);
 }

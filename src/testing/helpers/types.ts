@@ -1,11 +1,12 @@
 /**
- * The test helpers that `startBroker()`, `startCluster()` and `connectBroker()` share.
- * docs/reference/test-helpers.md explains them with examples.
+ * Declares the test helpers that `startBroker()`, `startCluster()` and `connectBroker()` share.
+ * The control API takes its methods, field names and descriptions from here, so run `npm run docs`
+ * after a change. docs/reference/test-helpers.md is the longer explanation for users.
  */
 import type { ApiName, KafkaErrorName } from '../../protocol/names';
 import type { PlainExplanation as Explanation } from '../../tools/explain/explain';
 
-export type { ApiName, KafkaErrorName };
+export type { ApiName, Explanation, KafkaErrorName };
 
 /**
  * The helpers bypass authentication and ACLs. Injected faults do not affect them, and they do not
@@ -15,6 +16,9 @@ export interface TestHelpers {
   /**
    * Writes messages with `acks=all`, and returns the position of each one. Creates a missing topic
    * unless `auto.create.topics.enable` is false.
+   *
+   * @example
+   * await broker.produce('orders', [{ key: 'alice', value: { id: 1, cents: 250 } }]);
    */
   produce(
     topic: string,
@@ -24,29 +28,43 @@ export interface TestHelpers {
   /**
    * Registers a schema, or returns the existing one. Avro and JSON Schema can also be objects.
    * Rejects with the field and the reason if it is not compatible with the subject.
+   *
+   * @example
+   * const fields = [{ name: 'id', type: 'long' }];
+   * await broker.registerSchema('payments-value', { type: 'record', name: 'Payment', fields });
+   * await broker.produce('payments', [{ value: { id: 1 } }], { schema: true });
    */
   registerSchema(
     subject: string,
     schema: string | object,
     options?: SchemaOptions,
-  ): Promise<{ id: number; version: number }>;
-  /** The messages of a topic, sorted by partition and offset. Rejects if it does not exist. */
+  ): Promise<SchemaVersion>;
+  /**
+   * Returns the messages that a topic has now, sorted by partition and offset. Rejects if the topic
+   * does not exist.
+   *
+   * @example
+   * const orders = await broker.messages('orders', { as: 'json', where: { key: 'alice' } });
+   */
   messages<As extends Decoding = 'buffer'>(
     topic: string,
     options?: MessagesOptions<As>,
   ): Promise<Message<As>[]>;
-  /** The same with a type for the values, which is not checked: `messages<Order>(…)`. */
+  /** Returns the messages of a topic with typed values. The type is not checked. */
   messages<Value>(topic: string, options: JsonOptions<Value>): Promise<Message<'json', Value>[]>;
   /**
    * Waits until the topic has at least `count` matching messages, and returns all of them. `count`
    * is at least 1. On a timeout, the error shows the closest matches.
+   *
+   * @example
+   * const [invoice] = await broker.waitForMessages('invoices', 1, { as: 'json' });
    */
   waitForMessages<As extends Decoding = 'buffer'>(
     topic: string,
     count: number,
     options?: MessagesOptions<As>,
   ): Promise<Message<As>[]>;
-  /** The same with a type for the values, which is not checked: `waitForMessages<Order>(…)`. */
+  /** Waits for at least `count` matching messages with typed values. The type is not checked. */
   waitForMessages<Value>(
     topic: string,
     count: number,
@@ -56,28 +74,37 @@ export interface TestHelpers {
    * Waits for exactly `count` matching messages, which can be 0, and returns them. Rejects if more
    * arrive before `during` has passed and the services are idle (see `waitForIdle`), if they do not
    * become idle, or if the topic does not exist.
+   *
+   * @example
+   * await broker.expectMessages('invoices', 0, { where: { key: 'mallory' } });
    */
   expectMessages<As extends Decoding = 'buffer'>(
     topic: string,
     count: number,
     options?: ExpectOptions<As>,
   ): Promise<Message<As>[]>;
-  /** All groups with their members and lag, sorted by id. */
+  /** Returns all groups with their members and lag, sorted by id. */
   groups(options?: WaitOptions): Promise<Group[]>;
-  /** Waits until the group is stable and has exactly `members` members; by default at least one. */
-  waitForGroup(
-    group: string,
-    options?: WaitOptions & { readonly members?: number },
-  ): Promise<Group>;
+  /**
+   * Waits until the group is stable and has exactly `members` members; by default at least one.
+   *
+   * @example
+   * await broker.waitForGroup('billing', { members: 1 });
+   */
+  waitForGroup(group: string, options?: WaitForGroupOptions): Promise<Group>;
   /**
    * Waits until every running group has committed all records of its topics, and no transaction or
    * write is in flight. Call it before you check an effect outside Kafka, such as a database row.
    * Rejects with a TimeoutError that names the group and the record, or if the test has produced
    * only to topics that no such group reads. If the broker has the option `groups`, it waits for
    * exactly those groups.
+   *
+   * @example
+   * await broker.produce('orders', [{ value: { id: 1 } }]);
+   * await broker.waitForIdle();
    */
   waitForIdle(options?: WaitForIdleOptions): Promise<void>;
-  /** The same for exactly these groups. It also waits for one that is not running yet. */
+  /** Waits until exactly these groups are idle, including those that are not running yet. */
   waitForIdle(
     groups: string | readonly string[],
     options?: Omit<WaitForIdleOptions, 'groups'>,
@@ -88,45 +115,70 @@ export interface TestHelpers {
    */
   explain(group?: string, options?: WaitOptions): Promise<Explanation[]>;
   /**
-   * The requests of clients, oldest first. Rejects if one that matches is no longer among the
-   * latest `ottla.request.journal.size` requests. Of the empty fetches, heartbeats and unchanged
-   * commits that an idle client repeats, it has only the latest.
+   * Returns the requests of clients, oldest first. Rejects if one that matches is no longer among
+   * the latest `ottla.request.journal.size` requests. Of the empty fetches, heartbeats and
+   * unchanged commits that an idle client repeats, it has only the latest.
+   *
+   * @example
+   * const commits = await broker.requests({ api: 'OffsetCommit', group: 'billing' });
    */
   requests(filter?: RequestFilter): Promise<JournalEntry[]>;
-  /** Makes matching requests of clients fail, until the fault is removed or used up. */
+  /**
+   * Makes matching requests of clients fail, until the fault is removed or used up. A fault needs
+   * exactly one effect.
+   *
+   * @example
+   * await broker.inject({ api: 'Produce', error: 'NOT_ENOUGH_REPLICAS', times: 2 });
+   */
   inject(fault: Fault): Promise<FaultHandle> & Omit<FaultHandle, 'id'>;
   /** Removes the fault with this id, or all faults. */
   removeFaults(id?: number): Promise<void>;
-  /** The history of fault hits, oldest first: `console.table(await broker.faults())`. */
+  /**
+   * Returns the history of fault hits, oldest first.
+   *
+   * @example
+   * console.table(await broker.faults());
+   */
   faults(): Promise<FaultEvent[]>;
   /**
    * Makes another in-sync replica the leader, and returns its node id. A single broker stays the
-   * leader, but each open connection gets NOT_LEADER_OR_FOLLOWER once for the topic.
+   * leader, but each open connection gets NOT_LEADER_OR_FOLLOWER once for the topic. The default
+   * partition is 0.
    */
   moveLeader(topic: string, partition?: number, options?: MoveOptions): Promise<number>;
-  /** The same for a coordinator. The error on a single broker is NOT_COORDINATOR. */
-  moveCoordinator(
-    of: ({ readonly group: string } | { readonly transactionalId: string }) & MoveOptions,
-  ): Promise<number>;
+  /**
+   * Moves the coordinator of either a group or a transactional id, and returns its node id. A
+   * single broker stays the coordinator, but each open connection gets NOT_COORDINATOR once.
+   *
+   * @example
+   * await broker.moveCoordinator({ group: 'billing' });
+   */
+  moveCoordinator(options: (GroupKey | TransactionKey) & MoveOptions): Promise<number>;
 }
 
-/** What handles, presets and commands call. `plumbing.ts` hides it from users. */
+/** The methods that only ottla itself calls. `plumbing.ts` hides them from users. */
 export interface HelperCalls {
-  /** The same as `hits()` of the handle with this id. */
+  /** Returns how many requests a fault has hit. */
   faultHits(id: number): Promise<number>;
   /**
    * Rejects if the fault with this id, or any fault, has hit no request and is not optional. It
    * reports a fault once, and removes it.
    */
   checkFaults(id?: number): Promise<void>;
-  /** Makes `waitForIdle` ignore what earlier tests produced. `reset()` does that too. */
+  /**
+   * Marks the start of a test, so that `waitForIdle` ignores what earlier tests produced, as after
+   * a reset. A reset that deletes only new topics keeps those that exist now.
+   */
   startTest(): Promise<void>;
-  /** The wait for idle of `expectMessages`. Its errors start with `call`. */
+  /**
+   * Waits for idle as `expectMessages` does, for a client that filters messages itself. Its errors
+   * start with `call`.
+   */
   prepareAssertion(call: string, options?: IdleOptions): Promise<void>;
 }
 
 export interface WaitOptions {
-  /** Milliseconds of real time; `waitTimeout` by default. The error describes the last state. */
+  /** How long to wait, in milliseconds of real time. By default the broker's `waitTimeout`. */
   readonly timeout?: number;
 }
 
@@ -136,29 +188,51 @@ export interface ProduceOptions extends WaitOptions {
    * bigints, Dates and Buffers. If one is invalid, nothing is written. Null is still a tombstone.
    */
   readonly schema?: boolean | SchemaChoice;
-  /** The same for the keys. */
+  /** Encodes the keys with a schema, as `schema` does for the values. */
   readonly keySchema?: boolean | SchemaChoice;
 }
 
+/** Selects a registered schema. */
 export interface SchemaChoice {
-  /** By default `<topic>-value` or `<topic>-key`. */
+  /** The subject in the registry. By default `<topic>-value` or `<topic>-key`. */
   readonly subject?: string;
-  /** By default the latest. */
+  /** The version within the subject. By default the latest. */
   readonly version?: number;
   /** The Protobuf message type. By default the first in the file. */
   readonly message?: string;
 }
 
 export interface SchemaOptions {
-  /** `AVRO` by default. */
+  /** The format of the schema. `AVRO` by default. */
   readonly type?: 'AVRO' | 'PROTOBUF' | 'JSON';
-  /**
-   * `name` is the full name of a type (Avro), an import path (Protobuf) or a `$ref` (JSON Schema).
-   * `version` is the latest by default.
-   */
-  readonly references?: readonly { name: string; subject: string; version?: number }[];
+  /** The registered schemas that this one uses. */
+  readonly references?: readonly SchemaReference[];
 }
 
+/** A registered schema that another one uses. */
+interface SchemaReference {
+  /** The full name of a type (Avro), an import path (Protobuf) or a `$ref` (JSON Schema). */
+  name: string;
+  /** The subject under which it is registered. */
+  subject: string;
+  /** Its version in that subject. By default the latest. */
+  version?: number;
+}
+
+/** Identifies a registered schema. */
+export interface SchemaVersion {
+  /** The id that encoded messages contain. */
+  id: number;
+  /** The version within the subject. */
+  version: number;
+}
+
+export interface WaitForGroupOptions extends WaitOptions {
+  /** The exact number of members. By default at least one; 0 waits until all have left. */
+  readonly members?: number;
+}
+
+/** Selects the groups and topics that must be idle. */
 export interface IdleOptions extends WaitOptions {
   /**
    * Waits for exactly these groups, even if they are not running. `[]` turns the wait off. By
@@ -167,7 +241,7 @@ export interface IdleOptions extends WaitOptions {
   readonly groups?: readonly string[] | undefined;
   /** Groups not to wait for, besides those of the broker's option. `*` matches any characters. */
   readonly ignoreGroups?: readonly string[] | undefined;
-  /** The same for topics. */
+  /** Topics not to wait for, besides those of the broker's option. `*` matches any characters. */
   readonly ignoreTopics?: readonly string[] | undefined;
 }
 
@@ -177,27 +251,48 @@ export interface WaitForIdleOptions extends IdleOptions {
 }
 
 export interface MoveOptions extends WaitOptions {
-  /** The node id. By default, the next in-sync replica. */
+  /** The id of the node that takes over. By default, the next in-sync replica. */
   readonly to?: number;
 }
+
+interface GroupKey {
+  /** The group whose coordinator moves. */
+  readonly group: string;
+}
+
+interface TransactionKey {
+  /** The transactional id whose coordinator moves. */
+  readonly transactionalId: string;
+}
+
+/** Exactly one of `group` and `transactionalId` is required. */
+export type MoveCoordinatorOptions = Partial<GroupKey & TransactionKey> & MoveOptions;
 
 /** Bytes are written unchanged, strings as UTF-8, and everything else except null as JSON. */
 export type Payload = Uint8Array | string | number | bigint | boolean | object | null;
 
+/** A message for `produce`. */
 export interface NewMessage {
+  /** The key, which is encoded like the value. By default there is none. */
   readonly key?: Payload | undefined;
-  /** Null is a tombstone. */
+  /** Bytes, a string, or anything else as JSON. Null is a tombstone. */
   readonly value: Payload;
-  /** As in KafkaJS, an array repeats the header for each of its items. */
+  /** The headers by name. As in KafkaJS, an array repeats the header for each of its items. */
   readonly headers?: Readonly<Record<string, Payload>> | undefined;
-  /** By default, the one Kafka's Java client chooses for the key; without a key, round-robin. */
+  /**
+   * The partition to write to. By default, the one Kafka's Java client chooses for the key; without
+   * a key, round-robin.
+   */
   readonly partition?: number | undefined;
   /** Milliseconds since 1970. By default, the time of the broker. */
   readonly timestamp?: number | undefined;
 }
 
+/** Where a message is in its topic. */
 export interface MessagePosition {
+  /** The index of the partition, from 0. */
   readonly partition: number;
+  /** The offset within the partition. */
   readonly offset: number;
 }
 
@@ -209,11 +304,14 @@ export type Decoding = 'buffer' | 'string' | 'json' | 'base64';
 
 type Decoded<As extends Decoding> = (As extends 'buffer' ? Buffer : string) | null;
 
+/** This is `any`, as for `JSON.parse`, so that a test can read fields without a cast. */
 type AnyJson = ReturnType<typeof JSON.parse>;
 
-/** `Value` is the type of the parsed value with `as: 'json'`. A tombstone has the value null. */
+/** A message of a topic. `Value` is the type of the parsed value with `as: 'json'`. */
 export interface Message<As extends Decoding = 'buffer', Value = AnyJson> extends MessagePosition {
+  /** The key in the form that the option `as` selects, or null if there is none. */
   readonly key: As extends 'json' ? AnyJson : Decoded<As>;
+  /** The value in the form that the option `as` selects, or null for a tombstone. */
   readonly value: As extends 'json' ? Value : Decoded<As>;
   /** As in KafkaJS, a header that the message has several times is an array of its values. */
   readonly headers: Readonly<Record<string, Decoded<As> | Decoded<As>[]>>;
@@ -229,11 +327,15 @@ export interface Message<As extends Decoding = 'buffer', Value = AnyJson> extend
  */
 export type MessagePattern = { readonly [field in keyof Message]?: unknown };
 
-type JsonOptions<Value> = MessagesOptions<'json', Value> & { readonly as: 'json' };
+type JsonOptions<Value> = MessagesOptions<'json', Value> & {
+  /** Parses the values, and decodes those that have a schema id. */
+  readonly as: 'json';
+};
 
+/** Selects messages, and the form in which they are returned. */
 export interface MessagesOptions<As extends Decoding = Decoding, Value = AnyJson>
   extends WaitOptions {
-  /** `buffer` by default. */
+  /** How keys, values and headers are returned. `buffer` by default. */
   readonly as?: As;
   /** `read_committed`, the default, leaves out open and aborted transactions. */
   readonly isolation?: 'read_committed' | 'read_uncommitted';
@@ -250,12 +352,15 @@ export interface ExpectOptions<As extends Decoding = Decoding>
   readonly during?: number;
 }
 
+/** A group with its members and its progress. */
 export interface Group {
+  /** The `group.id` of its clients. */
   readonly groupId: string;
   /** `classic`, `consumer` for the protocol of KIP-848, `share` or `streams`. */
   readonly type: string;
   /** Kafka's name, for example `Stable`, `PreparingRebalance` or `Empty`. */
   readonly state: string;
+  /** The clients that are in the group now. */
   readonly members: GroupMember[];
   /**
    * The lag as Kafka defines it and as `ottla groups describe` shows it: the sum of the known lags,
@@ -267,7 +372,7 @@ export interface Group {
    * Null if one of them is unknown, if there are none, or during a rebalance.
    */
   readonly unread: number | null;
-  /** The sum over its partitions. */
+  /** The messages that it skipped without receiving them: the sum for all `partitions`. */
   readonly skipped: number;
   /**
    * Only for a share group: the records that were rejected or reached the delivery limit. A node's
@@ -282,16 +387,21 @@ export interface Group {
 }
 
 export interface GroupMember {
+  /** Identifies the member within its group. */
   readonly memberId: string;
+  /** The `client.id` of the consumer. */
   readonly clientId: string;
   /** The partitions by topic: `{ orders: [0, 2] }`. */
   readonly assignment: Record<string, number[]>;
 }
 
+/** The progress of a group in one partition. */
 export interface PartitionLag {
+  /** The name of the topic. */
   readonly topic: string;
+  /** The index of the partition, from 0. */
   readonly partition: number;
-  /** For a share group, the first offset that is not finished. */
+  /** Null without a commit. For a share group, the first offset that is not finished. */
   readonly committedOffset: number | null;
   /** The high watermark. */
   readonly endOffset: number;
@@ -314,11 +424,15 @@ export interface PartitionLag {
 
 /** A request matches if it meets all given conditions. */
 export interface RequestFilter {
+  /** Kafka's name of the request, such as `Produce`. */
   readonly api?: ApiName;
+  /** A topic that the request names. */
   readonly topic?: string;
-  /** Fetch requests do not name a group. */
+  /** A group that the request names. Fetch requests name none. */
   readonly group?: string;
+  /** The transactional id that the request names. */
   readonly transactionalId?: string;
+  /** The `client.id` of the sender. */
   readonly clientId?: string;
   /** The id of the broker that received the request. */
   readonly node?: number;
@@ -328,12 +442,19 @@ export interface RequestFilter {
 export interface JournalEntry {
   /** When it arrived, in milliseconds since 1970. */
   readonly timestamp: number;
+  /** The id of the broker that received it. */
   readonly node: number;
+  /** Kafka's name of the request, such as `Produce`. */
   readonly api: ApiName;
+  /** The version of the API that the client used. */
   readonly version: number;
+  /** The `client.id` of the sender. */
   readonly clientId: string;
+  /** The topics that it names. */
   readonly topics: readonly string[];
+  /** The groups that it names. */
   readonly groups: readonly string[];
+  /** The transactional id that it names, or null. */
   readonly transactionalId: string | null;
   /** The first error in the response. Null if there is none, or no response yet. */
   readonly error: KafkaErrorName | null;
@@ -349,12 +470,13 @@ export interface Fault extends RequestFilter, FaultEffects {
   readonly times?: number;
   /** The fraction of the matching requests that fail, from 0 to 1. The seed decides which. */
   readonly probability?: number;
-  /** By default, it is derived from the broker's `seed` option. */
+  /** The seed for `probability`. By default, it is derived from the broker's `seed` option. */
   readonly seed?: number;
   /** Lets the test pass even if the fault never hits a request. */
   readonly optional?: boolean;
 }
 
+/** What a fault can do to a request. */
 export interface FaultEffects {
   /** The request has no effect, and gets this error. Needs `api`. */
   readonly error?: Exclude<KafkaErrorName, 'NONE'>;
@@ -379,14 +501,20 @@ export interface FaultEffects {
   readonly duplicate?: true;
 }
 
+/** Identifies an injected fault or a hold. */
+export type FaultId = Pick<FaultHandle, 'id'>;
+
+/** Controls a fault that `inject` has added. */
 export interface FaultHandle {
+  /** Identifies the fault in `faults()` and for `removeFaults()`. */
   readonly id: number;
-  /** How many requests the fault has hit so far. */
+  /** Returns how many requests the fault has hit so far. */
   hits(): Promise<number>;
   /** Ends the fault, and sends the responses that it delays. Idempotent. */
   remove(): Promise<void>;
 }
 
+/** One hit of a fault, or one move of a leader or coordinator. */
 export interface FaultEvent {
   /** Milliseconds since 1970. */
   readonly timestamp: number;
@@ -395,5 +523,3 @@ export interface FaultEvent {
   /** For example `error NOT_LEADER_OR_FOLLOWER: Produce #2 (orders) from shop on node 1`. */
   readonly description: string;
 }
-
-export type { Explanation };

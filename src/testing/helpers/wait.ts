@@ -1,26 +1,29 @@
-/** Retries an attempt until it succeeds, and reports the last state on a timeout. */
+/** The polling loop behind the helpers' waits, and the parts of their timeout errors. */
 import type { Clock } from '../../platform/platform';
-import type { Group } from './types';
+import type { FaultEvent, Group, PartitionLag } from './types';
 
-const MAX_LISTED = 5;
+const MAX_LISTED_ITEMS = 5;
 const MAX_POLL_INTERVAL_MS = 100;
 /** A wait polls less often as it gets longer, which delays its end by at most this fraction. */
-const BACKOFF = 0.05;
+const BACKOFF_FRACTION = 0.05;
 
 /** A later attempt may succeed. The message describes the current state, in lower case. */
 export class NotReadyError extends Error {}
 
+/** A wait has given up. The message names the call, and describes the last state. */
 export class TimeoutError extends Error {
   override readonly name = 'TimeoutError';
 }
 
+/** How long to wait, and what to say after a timeout. */
 export interface Wait {
+  /** Milliseconds, like the helpers' option of this name. With 0, there is one attempt. */
   readonly timeout: number;
-  /** The real clock. */
+  /** The real clock, which `advanceTime` does not move. */
   readonly clock: Clock;
-  /** For example `waitForIdle('billing')`. */
+  /** The call as the error shows it, for example `waitForIdle('billing')`. */
   readonly call: string;
-  /** More details for the error. */
+  /** Collects more facts for the error. */
   readonly explain?: () => Promise<readonly string[]>;
 }
 
@@ -28,67 +31,101 @@ export interface Wait {
  * Calls `attempt` until it does not throw NotReadyError; `isLast` tells it that the timeout has
  * expired. Polls, because that keeps working when leaders move and nodes restart.
  */
-export async function waitFor<T>(
+export async function waitFor<Result>(
   wait: Wait,
-  attempt: (isLast: boolean) => T | Promise<T>,
-): Promise<T> {
+  attempt: (isLast: boolean) => Result | Promise<Result>,
+): Promise<Result> {
   const { clock, explain, timeout } = wait;
   const startMs = clock.monotonicMs();
   const startWallMs = clock.wallMs();
   for (;;) {
+    const attemptStartMs = clock.monotonicMs();
     // The monotonic clock leaves out times when the process was blocked. Test runners do not.
-    const attemptMs = clock.monotonicMs();
-    const isLast = Math.max(attemptMs - startMs, clock.wallMs() - startWallMs) >= timeout;
+    const elapsedMs = Math.max(attemptStartMs - startMs, clock.wallMs() - startWallMs);
+    const isLast = elapsedMs >= timeout;
     try {
       return await attempt(isLast);
     } catch (error) {
       if (!(error instanceof NotReadyError)) throw error;
-      if (isLast) throw timedOut(wait, [error.message, ...((await explain?.()) ?? [])]);
+      if (isLast) throw createTimeoutError(wait, error.message, await explain?.());
     }
-    // Sleep at least as long as the attempt took, so that clients in this process can also work.
+
+    // Sleep longer than the attempt took, so that clients in this process can also work.
     const nowMs = clock.monotonicMs();
-    const intervalMs = Math.max(nowMs - attemptMs + 1, BACKOFF * (nowMs - startMs));
+    const intervalMs = Math.max(nowMs - attemptStartMs + 1, BACKOFF_FRACTION * (nowMs - startMs));
     await clock.sleep(Math.min(intervalMs, MAX_POLL_INTERVAL_MS));
   }
 }
 
-/** A fact that starts with a line break is a sentence, and goes on its own line. */
-export function timedOut({ call, timeout }: Wait, facts: readonly string[]) {
-  const text = facts.reduce((all, fact, at) => {
-    if (fact.startsWith('\n')) return all + fact;
-    return `${all}${facts[at - 1]?.startsWith('\n') ? '\n' : '; '}${fact}`;
-  });
-  return new TimeoutError(`${call} timed out after ${timeout} ms: ${text}`);
+/** Builds the error of a wait. Semicolons separate the facts, except those from `onOwnLine`. */
+export function createTimeoutError(
+  { call, timeout }: Wait,
+  lastState: string,
+  facts: readonly string[] = [],
+): TimeoutError {
+  let message = `${call} timed out after ${timeout} ms: ${lastState}`;
+  let previousFact = lastState;
+  for (const fact of facts) {
+    if (!isOnOwnLine(fact)) message += isOnOwnLine(previousFact) ? '\n' : '; ';
+    message += fact;
+    previousFact = fact;
+  }
+  return new TimeoutError(message);
 }
 
-export const pluralize = (count: number, noun: string): string =>
-  `${count} ${noun}${count === 1 ? '' : 's'}`;
-
-export function formatList(items: readonly string[], separator = ', '): string {
-  const more = items.length > MAX_LISTED ? ` and ${items.length - MAX_LISTED} more` : '';
-  return `${items.slice(0, MAX_LISTED).join(separator)}${more}`;
+/** Marks a fact as a whole sentence, which gets its own line in a timeout error. */
+export function onOwnLine(sentence: string): string {
+  return `\n${sentence}`;
 }
 
-/** For example `group billing has 1 member, state Stable, unread 2 (orders-0: 2)`. */
-export function groupSummary({
-  groupId,
-  members,
-  state,
-  unread,
-  skipped,
-  partitions,
-}: Group): string {
-  const behind = formatList(
-    partitions
-      .filter((one) => one.unread !== 0)
-      .map((one) => `${one.topic}-${one.partition}: ${one.unread ?? one.unknownReason}`),
-  );
-  const size = pluralize(members.length, 'member');
-  const rest = `unread ${unread ?? 'unknown'}${behind && ` (${behind})`}`;
-  const summary = `group ${groupId} has ${size}, state ${state}, ${rest}`;
+function isOnOwnLine(fact: string): boolean {
+  return fact.startsWith('\n');
+}
+
+/** A handler for `catch` that lets an explanation omit a list which cannot be read right now. */
+export function noneIfUnavailable(error: unknown): never[] {
+  if (error instanceof NotReadyError || error instanceof TimeoutError) return [];
+  throw error;
+}
+
+/** Returns one fact that lists the hits of injected faults, or none if there are no hits. */
+export function describeFaults(events: readonly FaultEvent[]): string[] {
+  if (events.length === 0) return [];
+  const descriptions = events.map(({ description }) => description);
+  return [onOwnLine(`injected faults:\n  ${formatList(descriptions, '\n  ')}`)];
+}
+
+/** Returns, for example, `group billing has 1 member, state Stable, unread 2 (orders-0: 2)`. */
+export function groupSummary(group: Group): string {
+  const { groupId, state, skipped, partitions } = group;
+  const members = pluralize(group.members.length, 'member');
+  const summary = `group ${groupId} has ${members}, state ${state}, unread ${formatUnread(group)}`;
   if (skipped === 0) return summary;
-  const where = formatList(
-    partitions.filter((one) => one.skipped > 0).map((one) => `${one.topic}-${one.partition}`),
-  );
-  return `${summary}, and has skipped ${pluralize(skipped, 'message')} of ${where}`;
+
+  const names = partitions.filter((lag) => lag.skipped > 0).map(formatPartition);
+  return `${summary}, and has skipped ${pluralize(skipped, 'message')} of ${formatList(names)}`;
+}
+
+function formatUnread({ unread, partitions }: Group): string {
+  const total = String(unread ?? 'unknown');
+  const details = partitions
+    .filter((lag) => lag.unread !== 0)
+    .map((lag) => `${formatPartition(lag)}: ${lag.unread ?? lag.unknownReason}`);
+  return details.length === 0 ? total : `${total} (${formatList(details)})`;
+}
+
+function formatPartition({ topic, partition }: PartitionLag): string {
+  return `${topic}-${partition}`;
+}
+
+/** Formats a count with a regular noun: `1 member`, `2 members`. */
+export function pluralize(count: number, noun: string): string {
+  return count === 1 ? `1 ${noun}` : `${count} ${noun}s`;
+}
+
+/** Joins the first few items, and says how many more there are. */
+export function formatList(items: readonly string[], separator = ', '): string {
+  const list = items.slice(0, MAX_LISTED_ITEMS).join(separator);
+  const omittedCount = items.length - MAX_LISTED_ITEMS;
+  return omittedCount > 0 ? `${list} and ${omittedCount} more` : list;
 }

@@ -14,6 +14,7 @@ import type { ReadyLine } from '../control/api';
 const COMMAND = join(__dirname, '../../ottla.js');
 
 export interface TestRun {
+  /** The name of the test runner. */
   readonly runner: 'jest' | 'vitest' | 'node:test';
   /** It is the same in all workers of one run. */
   readonly id: string;

@@ -11,7 +11,10 @@ import type {
 type Decoding = NonNullable<MessagesOptions['as']>;
 type Where<As extends Decoding> = MessagePattern | ((message: Message<As>) => unknown);
 type JsonWhere<Value> = MessagePattern | ((message: Message<'json', Value>) => unknown);
-type JsonOptions = MatcherOptions<'json'> & { readonly as: 'json' };
+type JsonOptions = MatcherOptions<'json'> & {
+  /** Parses the values, and decodes those that have a schema id. */
+  readonly as: 'json';
+};
 
 export interface MatcherOptions<As extends Decoding = Decoding>
   extends Omit<ExpectOptions<As>, 'where'> {

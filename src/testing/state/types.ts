@@ -52,6 +52,7 @@ export interface ResetOptions {
 
 /** Can be passed as JSON. Only the broker or cluster that created it can restore it. */
 export interface Snapshot {
+  /** Identifies the saved state, which stays in the broker. */
   readonly id: string;
 }
 

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import { connectBroker, type RunningBroker, startBroker } from '../../../src';
-import { METHODS, OPTIONS } from '../../../src/testing/control/methods';
+import { METHODS } from '../../../src/testing/method-table';
 
 let broker: RunningBroker;
 
@@ -106,17 +106,16 @@ test('no method counts a wrong argument or a stopped node as a bug', async () =>
     ...{ duration: 1, snapshot: await own.snapshot(), id: 1, subject: 's', call: 'f()' },
   };
   const fieldsOf = (names: string[]) => Object.fromEntries(names.map((one) => [one, valid[one]]));
-  for (const [name, names] of Object.entries<string[]>(METHODS)) {
-    for (const field of names) {
+  for (const [name, { parameters: names }] of Object.entries(METHODS)) {
+    for (const field of [...names, 'unknownField']) {
       for (const wrong of [-1.5, [[]], { a: {} }, true]) {
         expect(await call(name, { ...fieldsOf(names), [field]: wrong })).toMatch(/^400/);
       }
     }
   }
-  for (const [name, names] of Object.entries<string[]>(METHODS)) {
+  for (const [name, { parameters: names, hasTimeout }] of Object.entries(METHODS)) {
     await own.kill();
-    const waits = /^(produce|messages|groups|wait|move|exp|prepare|rebalance|redeliver)/.test(name);
-    const fields = { ...fieldsOf(names), ...(waits && { timeout: 0 }) };
+    const fields = { ...fieldsOf(names), ...(hasTimeout && { timeout: 0 }) };
     expect(await call(name, fields)).not.toMatch(/^500/);
   }
   await own.stop();
@@ -217,9 +216,9 @@ test('the reference has each method with its arguments', () => {
     join(__dirname, '../../../docs/reference/control-api.md'),
     'utf8',
   ).split('\n');
-  for (const [name, fields] of Object.entries(METHODS)) {
+  for (const [name, { parameters }] of Object.entries(METHODS)) {
     const row = lines.find((line) => line.split('|')[1]?.includes(`\`/${name}\``));
-    for (const field of [name, ...fields]) if (field !== OPTIONS) expect(row).toContain(field);
+    for (const field of [name, ...parameters]) expect(row).toContain(field);
   }
 });
 

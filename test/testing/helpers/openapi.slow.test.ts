@@ -1,15 +1,19 @@
 import { readFileSync } from 'node:fs';
-import { OPENAPI_FILE, openApi } from '../../../scripts/openapi';
+import { join } from 'node:path';
+import { generateControlApi } from '../../../scripts/control-api/generate';
 import { startBroker } from '../../../src';
-import { METHODS, type MethodName } from '../../../src/testing/control/methods';
+import { METHOD_NAMES } from '../../../src/testing/declarations';
+import { METHODS } from '../../../src/testing/method-table';
+import { ROOT } from '../../support/root';
 
-const described = JSON.parse(readFileSync(OPENAPI_FILE, 'utf8'));
+const readProjectFile = (path: string) => readFileSync(join(ROOT, path), 'utf8');
+const described = JSON.parse(readProjectFile('docs/reference/control-api.openapi.json'));
 
-test('the OpenAPI description is current; otherwise run npm run docs', () => {
-  expect(described).toEqual(openApi());
+test.each([...generateControlApi()])('%s is current; otherwise run npm run docs', (path, text) => {
+  expect(readProjectFile(path)).toBe(text);
 });
 
-test.each(Object.keys(METHODS) as MethodName[])(
+test.each(METHOD_NAMES)(
   '/%s knows exactly the arguments that the description has',
   async (name) => {
     await using broker = await startBroker({ control: true, registry: true, waitTimeout: 0 });
@@ -30,8 +34,8 @@ test.each(Object.keys(METHODS) as MethodName[])(
     const onlyOfPort = { produce: ['as'], messages: ['decoded'] }[
       name.replace(/.*Messages/, 'messages')
     ];
-    const known = [...METHODS[name], ...list.split(', '), ...(onlyOfPort ?? [])];
-    expect(new Set(known.filter((word) => !['...', 'no arguments'].includes(word)))).toEqual(
+    const known = [...METHODS[name].parameters, ...list.split(', '), ...(onlyOfPort ?? [])];
+    expect(new Set(known.filter((word) => word !== 'no arguments'))).toEqual(
       new Set(Object.keys(properties)),
     );
   },

@@ -4,7 +4,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Consumer, Kafka, logLevel, type Producer } from 'kafkajs';
 import { connectBroker, type RemoteBroker, type RunningBroker, startBroker } from '../../../src';
-import { METHODS, type MethodName, OPTIONS } from '../../../src/testing/control/methods';
+import { toArguments } from '../../../src/testing/control/methods';
+import { callMethod, METHOD_NAMES, type MethodName } from '../../../src/testing/declarations';
 import type { GuaranteeOptions, Hold } from '../../../src/testing/delivery/types';
 import { isObject } from '../../../src/testing/helpers/arguments';
 import { parseWithBigInts } from '../../../src/testing/helpers/exact-json';
@@ -68,7 +69,7 @@ test.each(scenarios)('$name', async ({ steps }) => {
 test('the scenarios use every helper', () => {
   const used = scenarios.flatMap(({ steps }) => steps.map(({ call }) => call as string));
   if (used.includes('checkGuarantee')) used.push('startCheck', 'continueCheck');
-  const unused = Object.keys(METHODS).filter((name) => !used.includes(name));
+  const unused = METHOD_NAMES.filter((name) => !used.includes(name));
   // The packages call these on their own, so their own tests cover them.
   expect(unused.sort()).toEqual(['checkRedelivered', 'info', 'prepareAssertion']);
 });
@@ -111,12 +112,7 @@ async function perform({ call, with: given = {} }: Step): Promise<unknown> {
     case 'restore':
       return await broker.restore(results.get('snapshot') as { id: string });
   }
-  const names: readonly string[] = METHODS[call];
-  const options = Object.entries(fields).filter(([name]) => !names.includes(name));
-  const values = names.map((name) =>
-    name === OPTIONS ? Object.fromEntries(options) : fields[name],
-  );
-  return await Reflect.apply(Reflect.get({ ...broker, ...broker[PLUMBING] }, call), broker, values);
+  return await callMethod({ ...broker, ...broker[PLUMBING] }, call, toArguments(call, fields));
 }
 
 const kindOf = ({ name }: Error) =>

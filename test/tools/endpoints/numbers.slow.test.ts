@@ -1,7 +1,7 @@
 /** No number in a request to the control port or to the console may count as a bug of ottla. */
 import { Kafka, logLevel } from 'kafkajs';
 import { type RunningBroker, startBroker } from '../../../src';
-import { METHODS, OPTIONS } from '../../../src/testing/control/methods';
+import { METHODS } from '../../../src/testing/method-table';
 import { tokenIn } from '../../../src/tools/console/link';
 import { bearer, sendRequest } from './requests';
 
@@ -139,8 +139,8 @@ async function bugsIn(base: string, token: string, templates: string[]) {
 test('the control port accepts or rejects each number', async () => {
   const [url, token] = [String(broker.controlUrl), String(broker.controlToken)];
   const bugs = await bugsIn(url, token, CONTROLS);
-  const direct = Object.entries(METHODS).flatMap(([method, fields]) =>
-    fields.filter((field) => field !== OPTIONS).map((field) => `${method} {"${field}":#}`),
+  const direct = Object.entries(METHODS).flatMap(([method, { parameters }]) =>
+    parameters.map((field) => `${method} {"${field}":#}`),
   );
   expect([...bugs, ...(await bugsIn(url, token, direct))]).toEqual([]);
 });

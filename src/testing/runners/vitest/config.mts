@@ -22,7 +22,12 @@ interface UserConfig {
  * A plugin that gives each test file a broker, and puts its address into `process.env` before the
  * application is loaded.
  */
-export function ottla(options: RunnerOptions = {}): { name: string; config(user: object): object } {
+export function ottla(options: RunnerOptions = {}): {
+  /** The name of the plugin. */
+  name: string;
+  /** Vite's hook, which returns the settings that the plugin adds to those of the user. */
+  config(user: object): object;
+} {
   const test = {
     // Otherwise the projects of Vitest 5 miss these settings, even with `extends: true`.
     sharedViteServer: false,

@@ -19,11 +19,16 @@ declare module 'vitest' {
   }
 }
 
+interface Fixtures {
+  /** The broker of this test, with its helpers. */
+  broker: RemoteBroker;
+}
+
 /**
  * Vitest's `test` with the fixture `broker`. It is the broker of the plugin in
  * `ottla/vitest/config`. Without the plugin, the first test starts one with default options.
  */
-export const test: TestAPI<{ broker: RemoteBroker }> = base.extend<{ broker: RemoteBroker }>({
+export const test: TestAPI<Fixtures> = base.extend<Fixtures>({
   // biome-ignore lint/correctness/noEmptyPattern: Vitest finds a fixture's dependencies here.
   broker: async ({}, use) => {
     await use(currentBroker() ?? (await startWithoutPlugin()));

@@ -1,0 +1,110 @@
+/**
+ * The helper `expectMessages`. To show that no further message comes, it watches the topic for a
+ * while, waits until the services are idle, and then counts once more.
+ */
+import { OperatorError } from '../../base/operator-error';
+import { check, checkFields, IDLE_OPTIONS, integer, isValid, rule } from './arguments';
+import { formatMessageLine } from './format';
+import { MESSAGES_OPTIONS, type MessageSource } from './messages';
+import type { Decoding, ExpectOptions, IdleOptions, Message, MessagesOptions } from './types';
+import { TimeoutError } from './wait';
+import { waitForMessages } from './wait-for-messages';
+
+const METHOD = 'expectMessages';
+const MAX_SHOWN_MESSAGES = 5;
+const DEFAULT_DURING_MS = 500;
+/** A smaller value is probably meant as seconds, and so short that the test would always pass. */
+const MIN_DURING_MS = 10;
+
+const EXPECT_OPTIONS = {
+  ...MESSAGES_OPTIONS,
+  ...IDLE_OPTIONS,
+  during: rule(
+    `in milliseconds: 0, or at least ${MIN_DURING_MS}`,
+    (value) => value === 0 || isValid(value, integer(MIN_DURING_MS)),
+  ),
+};
+
+type Matches = Message<Decoding>[];
+
+interface Expectation {
+  readonly source: MessageSource;
+  readonly topic: string;
+  readonly count: number;
+  readonly filter: MessagesOptions;
+  /** The call as errors show it. */
+  readonly call: string;
+}
+
+class WrongCountError extends OperatorError {
+  override readonly name = 'WrongCountError';
+}
+
+/**
+ * Returns the matching messages if there are exactly `count`. Rejects with TimeoutError if too few
+ * arrive or a service stays busy, and with WrongCountError if the final count differs.
+ */
+export async function expectMessages(
+  source: MessageSource,
+  topic: string,
+  count: number,
+  options: ExpectOptions = {},
+): Promise<Matches> {
+  check(METHOD, 'count', count, integer(0));
+  checkFields(METHOD, 'options', options, EXPECT_OPTIONS);
+  const { during = DEFAULT_DURING_MS, groups, ignoreGroups, ignoreTopics, ...filter } = options;
+  const { timeout = source.waitTimeout } = options;
+  const expectation = { source, topic, count, filter, call: `${METHOD}('${topic}', ${count})` };
+
+  if (count > 0) {
+    await waitForMessages(source, topic, count, filter, { method: METHOD, namedGroups: groups });
+  }
+  let matches = await watchForExcess(expectation, during);
+  matches ??= await readWhenIdle(expectation, { groups, ignoreGroups, ignoreTopics, timeout });
+  if (matches.length === count) return matches;
+
+  const heading = `Expected ${count} matching messages, but found ${matches.length}:`;
+  const lines = matches
+    .slice(0, MAX_SHOWN_MESSAGES)
+    .map((match) => formatMessageLine(topic, match));
+  throw new WrongCountError([heading, ...lines].join('\n'));
+}
+
+/** Returns all matches as soon as there are too many, or undefined after `durationMs`. */
+async function watchForExcess(
+  { source, topic, count, filter }: Expectation,
+  durationMs: number,
+): Promise<Matches | undefined> {
+  const options = { ...filter, timeout: durationMs };
+  const errorOptions = { method: METHOD, explainsTimeout: false };
+  try {
+    return await waitForMessages(source, topic, count + 1, options, errorOptions);
+  } catch (error) {
+    if (error instanceof TimeoutError) return undefined;
+    throw error;
+  }
+}
+
+async function readWhenIdle(expectation: Expectation, idleOptions: IdleOptions): Promise<Matches> {
+  try {
+    await expectation.source.prepareAssertion(expectation.call, idleOptions);
+  } catch (error) {
+    if (!(error instanceof TimeoutError)) throw error;
+    // An unexpected message says more than a group that is still busy.
+    const matches = await watchForExcess(expectation, 0);
+    if (matches === undefined) throw error;
+    return matches;
+  }
+  return await readMatches(expectation);
+}
+
+/** Unlike `watchForExcess`, this rejects if the topic is mistyped or the broker is down. */
+async function readMatches({ source, topic, filter, call }: Expectation): Promise<Matches> {
+  try {
+    return await source.messages(topic, filter);
+  } catch (error) {
+    if (!(error instanceof TimeoutError)) throw error;
+    // The error must name the helper that the test has called.
+    throw new TimeoutError(error.message.replace(`messages('${topic}')`, () => call));
+  }
+}

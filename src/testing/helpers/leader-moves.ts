@@ -1,0 +1,176 @@
+/**
+ * The work behind the helpers `moveLeader` and `moveCoordinator`. In a cluster, they elect another
+ * replica, as an operator would. On a single broker nothing can move, so its clients only get the
+ * error that a move causes.
+ */
+import { OperatorError } from '../../base/operator-error';
+import { withResponseTimeout } from '../../client/channel';
+import { Errors } from '../../protocol/errors';
+import { coordinatorTopic } from '../../server/handlers/topics/auto-topic-creation';
+import { electLeader } from '../../tools/admin/partitions';
+import type { TestCluster } from '../cluster';
+import type { Faults } from '../traffic/faults';
+import { type Nodes, RESPONSE_TIMEOUT_MS } from './nodes';
+import type { MoveOptions } from './types';
+import { NotReadyError, type Wait, waitFor } from './wait';
+
+// These are the requests in which a client notices that a leader or a coordinator has moved.
+const LEADER_APIS = ['Produce', 'Fetch', 'ListOffsets', 'ShareFetch', 'ShareAcknowledge'];
+const TRANSACTION_APIS = ['InitProducerId', 'AddPartitionsToTxn', 'AddOffsetsToTxn', 'EndTxn'];
+const GROUP_APIS = [
+  'JoinGroup',
+  'SyncGroup',
+  'Heartbeat',
+  'ConsumerGroupHeartbeat',
+  'ShareGroupHeartbeat',
+  'StreamsGroupHeartbeat',
+  'OffsetCommit',
+  'TxnOffsetCommit',
+];
+
+type Move = Wait & MoveOptions;
+type CoordinatorType = 'group' | 'transaction';
+
+interface Replicas {
+  readonly leader: number;
+  readonly replicas: readonly number[];
+  readonly isr: readonly number[];
+}
+
+/** Moves leaders. Each method resolves with the id of the new one, once it serves the partition. */
+export class LeaderMoves {
+  constructor(
+    private readonly cluster: TestCluster,
+    private readonly nodes: Nodes,
+    private readonly faults: Faults,
+  ) {}
+
+  async moveLeader(topic: string, partition: number, move: Move): Promise<number> {
+    const nodeId = await this.#elect(topic, partition, move);
+    this.#recordEvent(`moved the leader of ${topic}-${partition} to node ${nodeId}`);
+    if (this.nodes.isSingle) {
+      this.faults.addForOpenConnections({ topic, error: 'NOT_LEADER_OR_FOLLOWER' }, LEADER_APIS);
+      await this.#releaseRecordLocks(topic);
+    }
+    return nodeId;
+  }
+
+  async moveGroupCoordinator(group: string, move: Move): Promise<number> {
+    const nodeId = await this.#moveCoordinator('group', group, move);
+    if (this.nodes.isSingle) {
+      // If OffsetFetch fails, librdkafka may never read. So only a strict broker fails it.
+      const isLenient = this.nodes.newest.settings.isLenient('move-spares-offset-fetch');
+      const apis = isLenient ? GROUP_APIS : [...GROUP_APIS, 'OffsetFetch'];
+      this.faults.addForOpenConnections({ group, error: 'NOT_COORDINATOR' }, apis);
+    }
+    return nodeId;
+  }
+
+  async moveTransactionCoordinator(transactionalId: string, move: Move): Promise<number> {
+    const nodeId = await this.#moveCoordinator('transaction', transactionalId, move);
+    if (this.nodes.isSingle) {
+      this.faults.addForOpenConnections(
+        { transactionalId, error: 'NOT_COORDINATOR' },
+        TRANSACTION_APIS,
+      );
+    }
+    return nodeId;
+  }
+
+  /** A coordinator is the leader of the internal partition to which its key belongs. */
+  async #moveCoordinator(type: CoordinatorType, key: string, move: Move): Promise<number> {
+    const { topic, partition } = await waitFor(move, () => this.#locateCoordinator(type, key));
+    const nodeId = await this.#elect(topic, partition, move);
+    this.#recordEvent(`moved the coordinator of ${key} to node ${nodeId}`);
+    return nodeId;
+  }
+
+  /** Finds the internal partition of a key, and creates its topic if no client has done so. */
+  async #locateCoordinator(
+    type: CoordinatorType,
+    key: string,
+  ): Promise<{ topic: string; partition: number }> {
+    const { newest: node, clock } = this.nodes;
+    const coordinator = type === 'group' ? node.groups : node.transactions.coordinator;
+    const topic = coordinator.topic.name;
+    await this.nodes.attempt(() => {
+      const creation = coordinatorTopic(topic, node);
+      return withResponseTimeout(clock, 'the controller', creation, RESPONSE_TIMEOUT_MS);
+    });
+
+    const partition = coordinator.partitionFor(key);
+    if (partition === undefined) throw new NotReadyError(`topic ${topic} could not be created`);
+    return { topic, partition };
+  }
+
+  #elect(topic: string, partition: number, move: Move): Promise<number> {
+    const { nodes } = this;
+    const name = `${topic}-${partition}`;
+    // The choice must last across attempts, or the next one would move the leader again.
+    let chosenId = move.to;
+
+    return waitFor(move, async () => {
+      const state = this.#getReplicas(topic, partition, move);
+      const { leader, replicas } = state;
+      chosenId ??= this.#chooseTarget(state);
+      const targetId = chosenId;
+      if (targetId === undefined) {
+        throw new NotReadyError(`${name} has no other running in-sync replica`);
+      }
+      if (!replicas.includes(targetId)) {
+        throw new OperatorError(
+          `${move.call}: ${name} has replicas only on nodes ${replicas.join(', ')}.`,
+        );
+      }
+      if (!this.#canLead(targetId, state)) {
+        throw new NotReadyError(`node ${targetId} is not a running in-sync replica of ${name}`);
+      }
+
+      if (leader !== targetId) {
+        await nodes.attempt((client) =>
+          electLeader(client, { topic, partition, replicas }, targetId),
+        );
+      }
+      if (nodes.readable(topic, partition).leaderId === targetId) return targetId;
+      throw new NotReadyError(`node ${targetId} does not lead ${name} yet`);
+    });
+  }
+
+  /** Returns a partition's replicas. Throws OperatorError if its leader can never move. */
+  #getReplicas(topic: string, partition: number, { call }: Move): Replicas {
+    const state = this.nodes.getTopic(topic).partitions.get(partition);
+    if (state === undefined) {
+      throw new OperatorError(`${call}: there is no partition ${topic}-${partition}.`);
+    }
+    if (!this.nodes.isSingle && state.replicas.length === 1) {
+      throw new OperatorError(
+        `${call}: ${topic}-${partition} has only one replica. Use a higher replication factor.`,
+      );
+    }
+    return state;
+  }
+
+  #chooseTarget(state: Replicas): number | undefined {
+    if (this.nodes.isSingle) return state.replicas[0];
+    return state.replicas.find((nodeId) => nodeId !== state.leader && this.#canLead(nodeId, state));
+  }
+
+  #canLead(nodeId: number, { isr }: Replicas): boolean {
+    return isr.includes(nodeId) && this.nodes.findRunning(nodeId) !== undefined;
+  }
+
+  /** The simulated error also fails share acknowledgements, whose records would stay locked. */
+  async #releaseRecordLocks(topic: string): Promise<void> {
+    await this.cluster.clients.endShareFetches();
+    for (const { brokerRole } of this.cluster.running) {
+      for (const sharePartition of brokerRole.loadedShare?.leader.partitions ?? []) {
+        if (sharePartition.partition.topic === topic) sharePartition.close(Errors.NONE);
+      }
+    }
+  }
+
+  /** Adds the move to the history that the helper `faults` returns. */
+  #recordEvent(description: string): void {
+    this.faults.record({ timestamp: this.nodes.newest.clock.wallMs(), id: null, description });
+  }
+}

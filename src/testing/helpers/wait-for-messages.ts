@@ -1,0 +1,167 @@
+/** The helper `waitForMessages`, and the explanation that it gives when it times out. */
+import { ArgumentError } from '../../base/argument-error';
+import { inTurns, mapping, type Steps } from '../../base/steps';
+import { summarize } from '../../tools/explain/summary';
+import { check, integer } from './arguments';
+import type { ReadMessage } from './decoded';
+import { formatPosition } from './format';
+import {
+  checkMessagesOptions,
+  filterMessages,
+  type MessageSource,
+  toReadOptions,
+} from './messages';
+import { TopicReader, type TopicUpdate } from './topic-reader';
+import type { Decoding, Group, Message, MessagesOptions } from './types';
+import {
+  describeFaults,
+  formatList,
+  groupSummary,
+  NotReadyError,
+  noneIfUnavailable,
+  onOwnLine,
+  pluralize,
+  waitFor,
+} from './wait';
+import { describeClosestMessages } from './where/closest-messages';
+import { diagnoseFilter, findUndecodable } from './where/mistakes';
+
+const MAX_SHOWN_EXPLANATIONS = 5;
+
+/** Lets `expectMessages`, which builds on this wait, adjust the errors. */
+interface ErrorOptions {
+  /** The helper that the errors name. */
+  readonly method?: string;
+  /** False saves the work of explaining a timeout that the caller expects. */
+  readonly explainsTimeout?: boolean;
+  /** The option `groups` of the call. `explain()` already covers that of the broker. */
+  readonly namedGroups?: readonly string[] | undefined;
+}
+
+/** Polls until at least `count` messages match, and returns them. Rejects with TimeoutError. */
+export async function waitForMessages(
+  source: MessageSource,
+  topic: string,
+  count: number,
+  options: MessagesOptions = {},
+  { method = 'waitForMessages', explainsTimeout = true, namedGroups = [] }: ErrorOptions = {},
+): Promise<Message<Decoding>[]> {
+  if (count === 0) {
+    throw new ArgumentError(
+      'waitForMessages: a count of 0 is always reached. ' +
+        'To show that nothing was sent, call expectMessages().',
+    );
+  }
+  check(method, 'count', count, integer(1));
+  checkMessagesOptions(method, topic, options);
+
+  const collector = new MessageCollector(source, topic, count, options);
+  const wait = {
+    call: `${method}('${topic}', ${count})`,
+    timeout: options.timeout ?? source.waitTimeout,
+    clock: source.clock,
+    explain: async () => (explainsTimeout ? collector.explainTimeout(namedGroups) : []),
+  };
+  return await waitFor(wait, () => collector.poll());
+}
+
+/** Holds what one wait has read and matched so far. */
+class MessageCollector {
+  readonly #reader: TopicReader;
+  #messages: ReadMessage[] = [];
+  #matches: Message<Decoding>[] = [];
+
+  constructor(
+    private readonly source: MessageSource,
+    private readonly topic: string,
+    private readonly count: number,
+    private readonly options: MessagesOptions,
+  ) {
+    this.#reader = new TopicReader(source, topic, toReadOptions(options));
+  }
+
+  /** Reads the new messages, and returns all matches. Throws NotReadyError if they are too few. */
+  async poll(): Promise<Message<Decoding>[]> {
+    const { messages, hasRestarted } = await this.#readNew();
+    if (hasRestarted) {
+      this.#messages = [];
+      this.#matches = [];
+    }
+    if (messages.length > 0) {
+      const matches = await this.#run(filterMessages(this.topic, messages, this.options));
+      this.#messages = this.#messages.concat(messages);
+      this.#matches = this.#matches.concat(matches);
+    }
+
+    if (this.#matches.length < this.count) throw new NotReadyError(this.#describeProgress());
+    return this.#matches.sort((left, right) => left.partition - right.partition);
+  }
+
+  /** Lists the facts that may explain why messages are missing. */
+  async explainTimeout(namedGroups: readonly string[]): Promise<string[]> {
+    const { source, topic, options } = this;
+    const [hiddenMessages, groups, explanations] = await Promise.all([
+      this.#reader.peekUncommitted().catch(noneIfUnavailable),
+      source.groups({ timeout: 0 }).catch(noneIfUnavailable),
+      source.explain(undefined, { timeout: 0 }).catch(noneIfUnavailable),
+    ]);
+    const mismatches = await this.#run(this.#findMismatches());
+
+    const facts = describeGroups(groups, namedGroups);
+    if (hiddenMessages.length > 0) {
+      facts.push(`${hiddenMessages.length} more in or behind an open or aborted transaction`);
+    }
+    facts.push(...(await this.#run(this.#describeFilterProblems(mismatches))));
+    facts.push(...summarize(explanations, MAX_SHOWN_EXPLANATIONS).map(onOwnLine));
+    facts.push(...describeFaults(await source.faults()));
+    if (mismatches.length > 0) {
+      facts.push(await this.#run(describeClosestMessages(topic, mismatches, options)));
+    }
+    return facts;
+  }
+
+  async #readNew(): Promise<TopicUpdate> {
+    try {
+      return await this.#reader.readNew();
+    } catch (error) {
+      if (!(error instanceof NotReadyError)) throw error;
+      throw new NotReadyError(`${this.#describeProgress()}; ${error.message}`);
+    }
+  }
+
+  #describeProgress(): string {
+    return `${this.#matches.length} of ${pluralize(this.count, 'message')}`;
+  }
+
+  *#findMismatches(): Steps<ReadMessage[]> {
+    const positions = yield* mapping(this.#matches, (match) => formatPosition(this.topic, match));
+    const matchedPositions = new Set(positions);
+    const mismatches: ReadMessage[] = [];
+    for (const message of this.#messages) {
+      if (!matchedPositions.has(formatPosition(this.topic, message))) mismatches.push(message);
+      yield;
+    }
+    return mismatches;
+  }
+
+  *#describeFilterProblems(mismatches: readonly ReadMessage[]): Steps<readonly string[]> {
+    // One match proves that the filter works.
+    const evidence = this.#matches.length > 0 ? [] : mismatches;
+    const { mistake, warnings } = yield* diagnoseFilter(this.topic, evidence, this.options);
+    const undecodable = yield* findUndecodable(this.topic, mismatches, this.options);
+    const problem = undecodable ?? mistake;
+    return problem === undefined ? warnings : [problem, ...warnings];
+  }
+
+  #run<Result>(steps: Steps<Result>): Promise<Result> {
+    return inTurns(this.source.clock, steps);
+  }
+}
+
+function describeGroups(groups: readonly Group[], namedGroups: readonly string[]): string[] {
+  const facts = namedGroups
+    .filter((name) => !groups.some(({ groupId }) => groupId === name))
+    .map((name) => `group ${name} was not found`);
+  if (groups.length > 0) facts.push(formatList(groups.map(groupSummary), '; '));
+  return facts;
+}

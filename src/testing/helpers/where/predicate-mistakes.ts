@@ -1,0 +1,132 @@
+/**
+ * Finds mistakes in a function that a test passes as the option `where`. A function cannot be
+ * inspected, so the search calls it with proxies that record which fields it reads.
+ */
+import { finding, mapping } from '../../../base/steps';
+import { PARTS, type Part } from '../../../tools/schemas/frame';
+import { problemIn } from '../../../tools/schemas/messages';
+import { isObject } from '../arguments';
+import { decodeMessage } from '../decode-message';
+import { describeDecodeFailure } from '../format';
+import type { Decoding, Message } from '../types';
+import {
+  hasTextKeys,
+  type MistakeSearch,
+  type SearchContext,
+  suggestDecoding,
+  tryGuess,
+  warnOfTypo,
+} from './search';
+
+type Predicate = (message: Message<Decoding>) => unknown;
+
+/** The fields that a predicate has read, by paths like `value.total`. */
+interface FieldReads {
+  /** The fields that at least one message has. */
+  readonly present: Set<string>;
+  /** The fields that at least one message lacks, with the names that it has at that level. */
+  readonly missing: Map<string, { readonly name: string; readonly siblings: string[] }>;
+}
+
+/** Searches for the reason why a predicate has accepted none of the messages. */
+export function* findPredicateMistake(predicate: Predicate, context: SearchContext): MistakeSearch {
+  const { topic, messages, decoding, warn } = context;
+  const reads: FieldReads = { present: new Set(), missing: new Map() };
+  const results = yield* mapping(messages, (message) =>
+    predicate(recordReads(decodeMessage(topic, message, decoding), reads)),
+  );
+
+  const decodeFailure = findDecodeFailure(predicate, reads, context);
+  if (decodeFailure !== undefined) return decodeFailure;
+
+  const isAlwaysUndefined = results.every((result) => result === undefined);
+  const unknownTopLevelField = [...reads.missing.keys()].find((path) => !path.includes('.'));
+  if (isAlwaysUndefined && unknownTopLevelField !== undefined) {
+    return `a message has no field '${unknownTopLevelField}'`;
+  }
+  for (const [path, { name, siblings }] of reads.missing) {
+    if (!reads.present.has(path)) warnOfTypo(path, name, siblings, warn);
+  }
+
+  if (decoding !== undefined && !isAlwaysUndefined) return undefined;
+  return yield* findMatchingDecoding(predicate, context);
+}
+
+/** Wraps an object in a proxy that adds each read, also of nested objects, to `reads`. */
+function recordReads<Fields extends object>(
+  fields: Fields,
+  reads: FieldReads,
+  pathPrefix = '',
+): Fields {
+  return new Proxy(fields, {
+    get(_target, key) {
+      const name = String(key);
+      const path = pathPrefix + name;
+      if (key in fields) reads.present.add(path);
+      else reads.missing.set(path, { name, siblings: Object.keys(fields) });
+
+      const value = Reflect.get(fields, key);
+      return isObject(value) ? recordReads(value, reads, `${path}.`) : value;
+    },
+  });
+}
+
+/** Describes a key or a value whose fields the predicate needs, but which cannot be decoded. */
+function findDecodeFailure(
+  predicate: Predicate,
+  reads: FieldReads,
+  { topic, messages, decoding }: SearchContext,
+): string | undefined {
+  for (const part of PARTS) {
+    const message = messages.find((candidate) => problemIn(candidate, part) !== undefined);
+    const problem = message && problemIn(message, part);
+    if (message === undefined || problem === undefined) continue;
+    if (part === 'key' && hasTextKeys(messages)) continue;
+
+    const needsFields =
+      decoding === 'json' ? reads.present.has(part) : readsFields(predicate, message, part);
+    if (needsFields) return `the ${describeDecodeFailure(topic, message, part, problem)}`;
+  }
+  return undefined;
+}
+
+/** Whether the predicate reads a property of the part that neither a Buffer nor a string has. */
+function readsFields(predicate: Predicate, message: Message, part: Part): boolean {
+  let hasReadField = false;
+  const handler: ProxyHandler<object> = {
+    get(_target, key) {
+      if (typeof key === 'string' && !isBufferOrStringProperty(key)) hasReadField = true;
+    },
+  };
+  tryGuess(() => predicate({ ...message, [part]: new Proxy({}, handler) }));
+  return hasReadField;
+}
+
+function isBufferOrStringProperty(name: string): boolean {
+  const isIndex = /^\d/.test(name);
+  return isIndex || name in Buffer.prototype || name in String.prototype;
+}
+
+/** Tries the predicate with other values of the option `as`. */
+function* findMatchingDecoding(
+  predicate: Predicate,
+  { topic, messages, decoding }: SearchContext,
+): MistakeSearch {
+  const appliedDefault = decoding === undefined ? 'buffer' : undefined;
+  for (const alternative of ['string', 'json'] as const) {
+    const match = yield* finding(messages, (message) =>
+      tryGuess(() => predicate(removeToString(decodeMessage(topic, message, alternative)))),
+    );
+    if (match !== undefined) return suggestDecoding(alternative, appliedDefault);
+  }
+  return undefined;
+}
+
+/** Makes a predicate throw if it stringifies a parsed value, because it is not meant for JSON. */
+function removeToString(message: Message<Decoding>): Message<Decoding> {
+  const { value } = message;
+  if (isObject(value) || Array.isArray(value)) {
+    Object.defineProperty(value, 'toString', { value: undefined });
+  }
+  return message;
+}

@@ -1,0 +1,89 @@
+/**
+ * Creates the helper methods of a broker in this process. Many tests use few helpers or none, so
+ * the code behind a method is loaded on its first call, and does not slow down the broker's start.
+ */
+import { keepProcessAlive } from '../platform/clock/keep-alive';
+import type { TestCluster } from './cluster';
+import { callMethod, createMethods, type Dispatch } from './declarations';
+import type { DeliveryHelpers } from './delivery/types';
+import { createFaultHandle, createHoldHandle } from './helpers/fault-handle';
+import type { HelperSettings, LocalHelpers } from './helpers/local-helpers';
+import type { TestHelpers } from './helpers/types';
+import { PLUMBING, type Plumbing, type WithPlumbing } from './plumbing';
+import type { StateHelpers } from './state/types';
+
+/** Owns the implementations of a cluster's helpers, and creates each one when it is needed. */
+export class LazyHelpers {
+  #local: LocalHelpers | undefined;
+  #state: StateHelpers | undefined;
+
+  constructor(
+    private readonly cluster: TestCluster,
+    readonly settings: HelperSettings,
+  ) {}
+
+  /** The main implementation, or undefined if nothing has needed it so far. */
+  get loaded(): LocalHelpers | undefined {
+    return this.#local;
+  }
+
+  /** Returns the main implementation, and creates it on the first call. */
+  load(): LocalHelpers {
+    if (this.#local === undefined) {
+      const {
+        LocalHelpers,
+      }: typeof import('./helpers/local-helpers') = require('./helpers/local-helpers');
+      this.#local = new LocalHelpers(this.cluster, this.settings);
+    }
+    return this.#local;
+  }
+
+  /** Creates the methods that a test calls on the broker object. */
+  createBrokerMethods(): TestHelpers & StateHelpers & DeliveryHelpers & WithPlumbing {
+    // An embedded broker does not keep its process alive, but a pending call must.
+    const callLocal: Dispatch = (method, args) =>
+      keepProcessAlive(() => callMethod(this.load(), method, args));
+    const callDelivery: Dispatch = (method, args) =>
+      keepProcessAlive(() => callMethod(this.load().delivery, method, args));
+    const callState: Dispatch = (method, args) => callMethod(this.#loadState(), method, args);
+
+    const testHelpers = createMethods('TestHelpers', callLocal);
+    const plumbing: Plumbing = {
+      ...createMethods('HelperCalls', callLocal),
+      ...createMethods('DeliveryCalls', callDelivery),
+      // The presets call this after each test. If nothing is loaded, there is no fault to check.
+      checkFaults: async (id) => this.#local?.checkFaults(id),
+    };
+    const handleMethods = { ...testHelpers, ...plumbing };
+
+    return {
+      ...testHelpers,
+      ...createMethods('DeliveryHelpers', callDelivery),
+      ...createMethods('StateHelpers', callState),
+      inject: (fault) => createFaultHandle(this.load().inject(fault), handleMethods),
+      hold: (filter) => createHoldHandle(this.load().hold(filter), handleMethods),
+      checkGuarantee(check) {
+        const {
+          checkGuarantee,
+        }: typeof import('./delivery/check-steps') = require('./delivery/check-steps');
+        return checkGuarantee(plumbing, check);
+      },
+      [PLUMBING]: plumbing,
+    };
+  }
+
+  /** Frees the memory of the snapshots, even if the test still refers to the broker object. */
+  releaseSnapshots(): void {
+    this.#state = undefined;
+  }
+
+  #loadState(): StateHelpers {
+    if (this.#state === undefined) {
+      const {
+        ClusterState,
+      }: typeof import('./state/cluster-state') = require('./state/cluster-state');
+      this.#state = new ClusterState(this.cluster, this.load().idle);
+    }
+    return this.#state;
+  }
+}
