@@ -1,5 +1,5 @@
 import { reasonsIn } from '../../src/base/incompatibility-reasons';
-import { messagesOf, pathIn } from '../../web/views/messages/protobuf';
+import { listMessages, readMessagePath } from '../../web/views/messages/produce/protobuf';
 import { difference, linesOf } from '../../web/views/schemas/text';
 
 test('a schema in JSON gets one line for each field, and keeps its digits', () => {
@@ -62,11 +62,11 @@ test('the messages of a Protobuf schema have the indexes that records have for t
     message A { map<string, int32> m = 1; oneof o { int32 message = 2; } enum E { X = 0; }
       message B {} }
     message C {}`;
-  expect(messagesOf(schema)).toEqual([
+  expect(listMessages(schema)).toEqual([
     { name: 'a.b.A', path: [0] },
     { name: 'a.b.A.B', path: [0, 0] },
     { name: 'a.b.C', path: [1] },
   ]);
-  expect(pathIn(Uint8Array.of(0, 8, 1))).toEqual([0]);
-  expect(pathIn(Uint8Array.of(4, 2, 0x80, 1, 8))).toEqual([1, 64]);
+  expect(readMessagePath(Uint8Array.of(0, 8, 1))).toEqual([0]);
+  expect(readMessagePath(Uint8Array.of(4, 2, 0x80, 1, 8))).toEqual([1, 64]);
 });

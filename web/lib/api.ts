@@ -1,11 +1,14 @@
-/** Calls the endpoints of src/tools/console. Views mostly use the hooks in `hooks.ts` instead. */
+/**
+ * The HTTP client for the endpoints in src/tools/console. Each `path` is the part of the URL after
+ * `/api`. Components mostly read through the hooks in `hooks.ts`, which add polling and retries.
+ */
 import { signal } from '@preact/signals';
 import type { Action, Read, Stream } from '../../src/tools/console/endpoint';
 import type { Failure } from '../../src/tools/console/failures';
-import { type Params, queryOf } from './route';
-import { isRejected, token } from './token';
+import { formatQuery, type Params } from './route';
+import { isTokenRejected, token } from './token';
 
-/** The type of a server value after JSON serialization. */
+/** The type of a server value after JSON serialization, which turns bigints into strings. */
 export type Json<T> = T extends bigint
   ? string
   : T extends number | string
@@ -22,95 +25,149 @@ export type ResponseOf<Endpoint> =
       ? Json<Data>
       : never;
 
+/** The `status` of a RequestError if the server did not respond. */
+export const NO_RESPONSE = 0;
+const OK = 200;
+const UNAUTHORIZED = 401;
+
+/** A request failed. The message is meant for the user. */
 export class RequestError extends Error {
   constructor(
     message: string,
-    /** The HTTP status, or 0 if the server did not respond. */
+    /** The HTTP status, or `NO_RESPONSE`. */
     readonly status: number,
     /** Kafka's name for the error, if it has one. */
     readonly kafkaError?: string,
   ) {
     super(message);
   }
+
+  /** Wraps a failure that the server reported in a response body, by default with status 200. */
+  static fromFailure(failure: Failure, status = OK): RequestError {
+    return new RequestError(failure.error, status, failure.kafkaError);
+  }
 }
 
 /** Whether the last request got no response. */
 export const isOffline = signal(false);
 
-/** Runs a step that uses the network, and gives its failure a readable message. */
-async function overNetwork<T>(step: Promise<T>, abort?: AbortSignal | null): Promise<T> {
-  try {
-    return await step;
-  } catch (error) {
-    if (abort?.aborted && abort.reason?.name !== 'TimeoutError') throw error;
-    isOffline.value = true;
-    throw new RequestError('The server is not responding. Check that it is running.', 0);
-  }
-}
-
-/** Sends a request with the token. Rejects with a RequestError unless it succeeds. */
-async function request(path: string, query: Params, init: RequestInit): Promise<Response> {
-  const sent = token.value;
-  const headers = { authorization: `Bearer ${sent}`, ...init.headers };
-  // The URL is relative, so that the console works behind a proxy with a prefix.
-  const url = `api${path}${queryOf(query)}`;
-  const response = await overNetwork(fetch(url, { ...init, headers }), init.signal);
-  isOffline.value = false;
-  if (response.ok) return response;
-  if (response.status === 401 && sent === token.value) isRejected.value = true;
-  // A proxy may respond in another format.
-  const { error, kafkaError }: Failure = response.headers.get('content-type')?.includes('json')
-    ? await overNetwork(response.json(), init.signal)
-    : { error: `The server responded with status ${response.status}.` };
-  throw new RequestError(error, response.status, kafkaError);
-}
-
-/** `path` is the part after `/api`. A stream that ends gives an array of its lines. */
-export async function get<T>(path: string, query: Params = {}, abort?: AbortSignal): Promise<T> {
-  const response = await request(path, query, { signal: abort ?? null });
-  const isStream = response.headers.get('content-type')?.includes('ndjson');
-  if (!isStream) return overNetwork(response.json(), abort);
-  const all: unknown[][] = [];
-  for await (const some of linesOf(response, abort)) all.push(some);
-  return all.flat() as T;
-}
-
-/** Counts the actions of this tab. After each, all reads are repeated. */
+/** Counts the successful POST requests of this tab. `useRead` reloads its data after each. */
 export const actionCount = signal(0);
 
-export async function post<T = unknown>(path: string, body: object): Promise<T> {
-  const headers = { 'content-type': 'application/json' };
-  const response = await request(path, {}, { method: 'POST', headers, body: JSON.stringify(body) });
-  actionCount.value++;
-  return overNetwork(response.json());
+/**
+ * Fetches the response of an endpoint. For a stream, it waits for the end and returns an array of
+ * the lines. Rejects with a RequestError if the request fails.
+ */
+export async function get<T>(
+  path: string,
+  query: Params = {},
+  abortSignal?: AbortSignal,
+): Promise<T> {
+  const response = await sendRequest(path, query, { signal: abortSignal ?? null });
+  const isStream = response.headers.get('content-type')?.includes('ndjson');
+  if (!isStream) return detectOffline(response.json(), abortSignal);
+
+  const chunks: unknown[][] = [];
+  for await (const lines of parseLines(response, abortSignal)) chunks.push(lines);
+  return chunks.flat() as T;
 }
 
-/** Yields the lines of a stream in the chunks in which they arrive. */
-export async function* lines<T>(
+/** Runs an action on the server and returns its result. Rejects with a RequestError if it fails. */
+export async function post<T = unknown>(path: string, body: object): Promise<T> {
+  const init = {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify(body),
+  };
+  const response = await sendRequest(path, {}, init);
+  actionCount.value++;
+  return detectOffline(response.json());
+}
+
+/**
+ * Yields the parsed lines of a stream in the chunks in which they arrive. Throws a RequestError if
+ * the stream fails, after yielding all lines before the failure.
+ */
+export async function* streamLines<Line>(
   path: string,
   query: Params,
-  abort: AbortSignal,
-): AsyncGenerator<T[]> {
-  yield* linesOf<T>(await request(path, query, { signal: abort }), abort);
+  abortSignal: AbortSignal,
+): AsyncGenerator<Line[]> {
+  const response = await sendRequest(path, query, { signal: abortSignal });
+  yield* parseLines<Line>(response, abortSignal);
 }
 
-async function* linesOf<T>({ body }: Response, abort?: AbortSignal): AsyncGenerator<T[]> {
-  if (body === null) return;
-  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = '';
-  for (;;) {
-    const { done, value } = await overNetwork(reader.read(), abort);
-    if (done) return;
-    const strings = value.split('\n');
-    strings[0] = rest + strings[0];
-    rest = strings.pop() ?? '';
-    const parsed = strings.filter((text) => text !== '').map((text) => JSON.parse(text));
-    // The status is sent before the first line, so a later failure arrives as the last line.
-    const failure = isFailure(parsed.at(-1)) ? (parsed.pop() as Failure) : undefined;
-    if (parsed.length > 0) yield parsed;
-    if (failure) throw new RequestError(failure.error, 200, failure.kafkaError);
+/** Sends a request with the token. Rejects with a RequestError unless the status is 2xx. */
+async function sendRequest(path: string, query: Params, init: RequestInit): Promise<Response> {
+  const sentToken = token.value;
+  const headers = { authorization: `Bearer ${sentToken}`, ...init.headers };
+  // The URL is relative, so that the console works behind a proxy with a path prefix.
+  const url = `api${path}${formatQuery(query)}`;
+  const response = await detectOffline(fetch(url, { ...init, headers }), init.signal);
+  isOffline.value = false;
+  if (response.ok) return response;
+
+  // A late response must not invalidate a token that has been set in the meantime.
+  const { status } = response;
+  if (status === UNAUTHORIZED && sentToken === token.value) isTokenRejected.value = true;
+
+  // The console reports errors in JSON, but a proxy may use another format.
+  const isJson = response.headers.get('content-type')?.includes('json');
+  if (!isJson) throw new RequestError(`The server responded with status ${status}.`, status);
+  const failure: Failure = await detectOffline(response.json(), init.signal);
+  throw RequestError.fromFailure(failure, status);
+}
+
+/**
+ * Awaits a network operation. If it fails or times out, sets `isOffline` and throws a RequestError.
+ * If the caller cancelled it, rethrows the original error.
+ */
+async function detectOffline<T>(
+  operation: Promise<T>,
+  abortSignal?: AbortSignal | null,
+): Promise<T> {
+  try {
+    return await operation;
+  } catch (error) {
+    const isCancelled = abortSignal?.aborted && abortSignal.reason?.name !== 'TimeoutError';
+    if (isCancelled) throw error;
+    isOffline.value = true;
+    throw new RequestError('The server is not responding. Check that it is running.', NO_RESPONSE);
   }
 }
 
-const isFailure = (line: object | undefined): boolean =>
-  /^error(,kafkaError)?$/.test(Object.keys(line ?? {}).join());
+async function* parseLines<Line>(
+  { body }: Response,
+  abortSignal?: AbortSignal,
+): AsyncGenerator<Line[]> {
+  if (body === null) return;
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  let partialLine = '';
+  while (true) {
+    const { done, value: chunk } = await detectOffline(reader.read(), abortSignal);
+    if (done) return;
+
+    const lastNewline = chunk.lastIndexOf('\n');
+    if (lastNewline < 0) {
+      partialLine += chunk;
+      continue;
+    }
+    const texts = (partialLine + chunk.slice(0, lastNewline)).split('\n');
+    partialLine = chunk.slice(lastNewline + 1);
+    const lines = texts.filter((text) => text !== '').map((text) => JSON.parse(text));
+
+    // The server sends the status before the first line, so a later failure is the last line.
+    const lastLine: unknown = lines.at(-1);
+    if (isFailure(lastLine)) {
+      if (lines.length > 1) yield lines.slice(0, -1);
+      throw RequestError.fromFailure(lastLine);
+    }
+    if (lines.length > 0) yield lines;
+  }
+}
+
+/** Compares all keys, because a regular line can have a field `error` among others. */
+function isFailure(line: unknown): line is Failure {
+  const keys = Object.keys(line ?? {}).join();
+  return keys === 'error' || keys === 'error,kafkaError';
+}

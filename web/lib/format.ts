@@ -3,65 +3,100 @@ import { INVISIBLE } from '../../src/base/shell-command';
 
 export { shellCommand } from '../../src/base/shell-command';
 
-/** Exact, also for the decimal strings that stand for 64-bit numbers: `1,204`. */
-export const formatNumber = (value: number | string): string =>
-  (typeof value === 'string' ? BigInt(value) : value).toLocaleString('en-US');
+const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'];
 
-/** For example `1 partition` or `1,204 records`. */
-export const plural = (count: number, one: string, many = `${one}s`): string =>
-  `${formatNumber(count)} ${count === 1 ? one : many}`;
-
-/** One decimal place for small numbers, and none for large ones. */
-export const formatRounded = (value: number): string =>
-  value > 0 && value < 0.05
-    ? '<0.1'
-    : value.toLocaleString('en-US', { maximumFractionDigits: Math.abs(value) < 100 ? 1 : 0 });
-
-export function formatBytes(bytes: number): string {
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'];
-  const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  return `${formatRounded(bytes / 1024 ** power)} ${units[power]}`;
-}
-
+/** The units above a millisecond, largest first. */
 const TIME_UNITS = [
-  [86_400_000, 'd'],
-  [3_600_000, 'h'],
-  [60_000, 'min'],
-  [1000, 's'],
-] as const;
+  { symbol: 'd', lengthMs: 86_400_000 },
+  { symbol: 'h', lengthMs: 3_600_000 },
+  { symbol: 'min', lengthMs: 60_000 },
+  { symbol: 's', lengthMs: 1000 },
+];
 
-export function formatDuration(ms: number): string {
-  const [size, unit] = TIME_UNITS.find(([size]) => Math.abs(ms) >= size) ?? [1, 'ms'];
-  return `${formatRounded(ms / size)} ${unit}`;
+/** Adds thousands separators: `1,204`. A string is a 64-bit integer, which stays exact. */
+export function formatNumber(value: number | string): string {
+  const number = typeof value === 'string' ? BigInt(value) : value;
+  return number.toLocaleString('en-US');
 }
 
-const pad = (value: number, digits = 2): string => String(value).padStart(digits, '0');
-
-/** The browser's zone at that time, for example `UTC+1` or `UTC+5:30`. */
-export function zoneAt(ms: number): string {
-  const east = -new Date(ms).getTimezoneOffset();
-  if (east === 0) return 'UTC';
-  const minutes = Math.abs(east) % 60;
-  const hours = Math.floor(Math.abs(east) / 60);
-  return `UTC${east > 0 ? '+' : '-'}${hours}${minutes === 0 ? '' : `:${pad(minutes)}`}`;
+/** Formats a count with its noun, for example `1 partition` or `1,204 records`. */
+export function plural(
+  count: number,
+  singularNoun: string,
+  pluralNoun = `${singularNoun}s`,
+): string {
+  const noun = count === 1 ? singularNoun : pluralNoun;
+  return `${formatNumber(count)} ${noun}`;
 }
 
-/** The parts of a local time. Undefined if no date can hold it: clients choose timestamps. */
-export function timeParts(ms: number) {
-  const at = new Date(ms);
-  if (Number.isNaN(at.getTime())) return undefined;
-  const clock = [at.getHours(), at.getMinutes(), at.getSeconds()].map((part) => pad(part));
+/** Rounds to one decimal place below 100, and to an integer from there on. */
+export function formatRounded(value: number): string {
+  // A low rate would round to 0, and look like no activity at all.
+  if (value > 0 && value < 0.05) return '<0.1';
+  const maximumFractionDigits = Math.abs(value) < 100 ? 1 : 0;
+  return value.toLocaleString('en-US', { maximumFractionDigits });
+}
+
+/** Formats a size in the largest binary unit that fits, for example `1.5 KiB`. */
+export function formatBytes(bytes: number): string {
+  let exponent = 0;
+  while (exponent < BYTE_UNITS.length - 1 && bytes >= 1024 ** (exponent + 1)) exponent++;
+  return `${formatRounded(bytes / 1024 ** exponent)} ${BYTE_UNITS[exponent]}`;
+}
+
+/** Formats a duration in the largest unit that fits, for example `2.5 min`. */
+export function formatDuration(durationMs: number): string {
+  const unit = TIME_UNITS.find(({ lengthMs }) => Math.abs(durationMs) >= lengthMs);
+  if (unit === undefined) return `${formatRounded(durationMs)} ms`;
+  return `${formatRounded(durationMs / unit.lengthMs)} ${unit.symbol}`;
+}
+
+/** Formats the offset of the browser's time zone at a given time: `UTC+1` or `UTC+5:30`. */
+export function zoneAt(timestampMs: number): string {
+  const minutesEast = -new Date(timestampMs).getTimezoneOffset();
+  if (minutesEast === 0) return 'UTC';
+
+  const sign = minutesEast > 0 ? '+' : '-';
+  const hours = Math.floor(Math.abs(minutesEast) / 60);
+  const minutes = Math.abs(minutesEast) % 60;
+  return minutes === 0 ? `UTC${sign}${hours}` : `UTC${sign}${hours}:${pad(minutes)}`;
+}
+
+/** A local time, for example `2026-01-31`, `14:05:09.250` and `UTC+1`. */
+interface TimeParts {
+  readonly date: string;
+  readonly time: string;
+  readonly zone: string;
+}
+
+/**
+ * Formats a timestamp in the browser's time zone. Returns undefined if it is outside the range of
+ * `Date`, which can happen because clients choose the timestamps of their records.
+ */
+export function timeParts(timestampMs: number): TimeParts | undefined {
+  const date = new Date(timestampMs);
+  if (Number.isNaN(date.getTime())) return undefined;
+
+  const clock = `${pad(date.getHours())}:${pad(date.getMinutes())}:${pad(date.getSeconds())}`;
   return {
-    date: `${at.getFullYear()}-${pad(at.getMonth() + 1)}-${pad(at.getDate())}`,
-    time: `${clock.join(':')}.${pad(at.getMilliseconds(), 3)}`,
-    zone: zoneAt(ms),
+    date: `${date.getFullYear()}-${pad(date.getMonth() + 1)}-${pad(date.getDate())}`,
+    time: `${clock}.${pad(date.getMilliseconds(), 3)}`,
+    zone: zoneAt(timestampMs),
   };
 }
 
-/** Writes invisible characters as escapes, so that one name cannot pose as another. */
-export const visible = (text: string, { keepLines = false } = {}): string =>
-  text.replace(INVISIBLE, (character) => {
+/**
+ * Writes invisible characters as escapes, so that two different names cannot look the same because
+ * of them. With `keepLines`, line feeds and tabs stay as they are.
+ */
+export function visible(text: string, { keepLines = false } = {}): string {
+  return text.replace(INVISIBLE, (character) => {
     if (character === '\n') return keepLines ? character : '\\n';
     if (character === '\t') return keepLines ? character : '\\t';
     return `\\u{${character.codePointAt(0)?.toString(16)}}`;
   });
+}
+
+function pad(value: number, digits = 2): string {
+  return String(value).padStart(digits, '0');
+}

@@ -1,155 +1,186 @@
-/** Connects components to endpoints: reads that repeat, streams that reconnect, and actions. */
-import { signal } from '@preact/signals';
-import { useEffect, useRef, useState } from 'preact/hooks';
-import { actionCount, get, lines, RequestError } from './api';
-import { type Params, queryOf } from './route';
+/**
+ * Connects components to endpoints: reads that poll, streams that reconnect, and actions. Reads and
+ * streams pause in a hidden tab, because all tabs of a browser share six connections to a server.
+ */
+import { useEffect, useState } from 'preact/hooks';
+import { asError } from '../../src/base/system-error';
+import { actionCount, get, NO_RESPONSE, RequestError, streamLines } from './api';
+import { formatQuery, type Params } from './route';
+import { useLatest } from './use-latest';
+import { isTabVisible } from './window';
 
-const RETRY_MS = 1000;
-/** A server that is frozen keeps its connections open, so only a time limit reveals it. */
+/** The interval for `useRead` that turns polling off. */
+export const NO_POLLING = 0;
+const DEFAULT_POLL_INTERVAL_MS = 2000;
+const RETRY_DELAY_MS = 1000;
+/** A frozen server keeps its connections open, so only a timeout detects it. */
 const READ_TIMEOUT_MS = 45_000;
 
-/** A hidden tab sends no requests: browsers allow only six connections to a server for all tabs. */
-const isVisible = signal(!document.hidden);
-document.addEventListener('visibilitychange', () => {
-  isVisible.value = !document.hidden;
-});
+/** State with the URL that it belongs to, so that a hook can ignore it after the URL changes. */
+type WithUrl<State> = State & { readonly url: string };
 
-/** In pixels. A component that reads it renders again when it changes. */
-export const windowWidth = signal(innerWidth);
-addEventListener('resize', () => {
-  windowWidth.value = innerWidth;
-});
-
-/** Always holds the value of the last render, for code that outlives a render. */
-function useLatest<T>(value: T): { readonly current: T } {
-  const latest = useRef(value);
-  latest.current = value;
-  return latest;
-}
-
+/** The result of `useRead`. Both fields are undefined while the first request is pending. */
 export interface Read<T> {
-  /** Undefined until the first response for this path and query. It stays if a later read fails. */
+  /** The last response for this path and query. It survives later failures, except a 404. */
   readonly data: T | undefined;
-  /** Why the last read failed. If there is also `data`, it is stale. */
+  /** Why the last request failed. If there is also `data`, it is stale. */
   readonly error: Error | undefined;
 }
 
 /**
- * Reads an endpoint now, after every action, and `everyMs` after each response (never for 0).
- * Reads nothing while `path` is undefined.
+ * Reads an endpoint now, after every action, and `intervalMs` after each response. Reads nothing
+ * while `path` is undefined.
  */
-export function useRead<T>(path: string | undefined, query: Params = {}, everyMs = 2000): Read<T> {
-  const key = `${path}${queryOf(query)}`;
-  const [state, setState] = useState<Read<T> & { key: string }>();
+export function useRead<T>(
+  path: string | undefined,
+  query: Params = {},
+  intervalMs = DEFAULT_POLL_INTERVAL_MS,
+): Read<T> {
+  const url = `${path}${formatQuery(query)}`;
+  const [state, setState] = useState<WithUrl<Read<T>>>();
+
+  const reportFailure = (error: Error) =>
+    setState((previous) => {
+      const keepsData = previous?.url === url && !isNotFoundError(error);
+      return { url, data: keepsData ? previous.data : undefined, error };
+    });
+
   useEffect(() => {
-    if (path === undefined || !isVisible.value) return undefined;
-    const stop = new AbortController();
-    let timer: number | undefined;
-    const read = async () => {
-      let waitMs = everyMs;
+    if (path === undefined || !isTabVisible.value) return undefined;
+    return startRepeating(async (stopSignal) => {
       try {
-        const abort = AbortSignal.any([stop.signal, AbortSignal.timeout(READ_TIMEOUT_MS)]);
-        setState({ key, data: await get<T>(path, query, abort), error: undefined });
+        const abortSignal = AbortSignal.any([stopSignal, AbortSignal.timeout(READ_TIMEOUT_MS)]);
+        const data = await get<T>(path, query, abortSignal);
+        setState({ url, data, error: undefined });
       } catch (error) {
-        if (stop.signal.aborted) return;
-        // Drop the data if the resource no longer exists.
-        const isGone = error instanceof RequestError && error.status === 404;
-        setState((old) => {
-          const data = old?.key === key && !isGone ? old.data : undefined;
-          return { key, data, error: error as Error };
-        });
-        if (isNetworkError(error)) waitMs = RETRY_MS;
+        if (stopSignal.aborted) return undefined;
+        reportFailure(asError(error));
+        if (isNetworkError(error)) return RETRY_DELAY_MS;
       }
-      if (waitMs > 0 && !stop.signal.aborted) timer = window.setTimeout(read, waitMs);
-    };
-    void read();
-    return () => {
-      stop.abort();
-      clearTimeout(timer);
-    };
-  }, [key, everyMs, isVisible.value, actionCount.value]);
-  return state?.key === key ? state : { data: undefined, error: undefined };
+      return intervalMs === NO_POLLING ? undefined : intervalMs;
+    });
+  }, [url, intervalMs, isTabVisible.value, actionCount.value]);
+
+  return state?.url === url ? state : { data: undefined, error: undefined };
 }
 
-export interface StreamHandlers<T> {
-  /** Runs before each connection. It may return more of the query, such as where to continue. */
-  readonly onConnect?: () => Params | undefined;
-  readonly onLines: (lines: T[]) => void;
+/** How the last connection of a stream ended. */
+interface StreamOutcome {
+  /** True if the stream is complete, or has failed in a way that a retry cannot fix. */
+  readonly isFinal: boolean;
+  readonly error?: Error;
+}
+
+interface StreamHandle {
+  /** Why the last connection failed. It is cleared when lines arrive again. */
+  readonly error: Error | undefined;
+  /** Connects again after the stream has ended. */
+  readonly restart: () => void;
 }
 
 /**
- * Reads a stream while the tab is visible and `path` is defined. Connects again if the server did
- * not respond, and when the tab becomes visible. Use at most one stream in a view.
+ * Passes the lines of a stream to `onLines` while `path` is defined. Connects again after a network
+ * or server error, and when the tab becomes visible. Use at most one stream in a view.
  */
-export function useStream<T>(path: string | undefined, query: Params, handlers: StreamHandlers<T>) {
-  const key = `${path}${queryOf(query)}`;
-  const latest = useLatest(handlers);
-  const [state, setState] = useState<{ key: string; isDone: boolean; error?: Error }>();
-  const isDone = state?.key === key && state.isDone;
+export function useStream<Line>(
+  path: string | undefined,
+  query: Params,
+  onLines: (lines: Line[]) => void,
+): StreamHandle {
+  const url = `${path}${formatQuery(query)}`;
+  const latestOnLines = useLatest(onLines);
+  const [lastOutcome, setOutcome] = useState<WithUrl<StreamOutcome>>();
+  const outcome = lastOutcome?.url === url ? lastOutcome : undefined;
+  const hasEnded = outcome?.isFinal ?? false;
+
   useEffect(() => {
-    if (path === undefined || !isVisible.value || isDone) return undefined;
-    const stop = new AbortController();
-    let timer: number | undefined;
-    const connect = async () => {
+    if (path === undefined || !isTabVisible.value || hasEnded) return undefined;
+    setOutcome(undefined);
+    return startRepeating(async (stopSignal) => {
       try {
-        const all = { ...query, ...latest.current.onConnect?.() };
-        for await (const some of lines<T>(path, all, stop.signal)) {
-          if (stop.signal.aborted) return;
-          setState(undefined);
-          latest.current.onLines(some);
+        for await (const lines of streamLines<Line>(path, query, stopSignal)) {
+          if (stopSignal.aborted) return undefined;
+          setOutcome(undefined);
+          latestOnLines.current(lines);
         }
-        setState({ key, isDone: true });
+        setOutcome({ url, isFinal: true });
+        return undefined;
       } catch (error) {
-        if (stop.signal.aborted) return;
-        const isRetriable = isNetworkError(error) || (error as RequestError).status >= 500;
-        setState({ key, isDone: !isRetriable, error: error as Error });
-        if (isRetriable) timer = window.setTimeout(connect, RETRY_MS);
+        if (stopSignal.aborted) return undefined;
+        const isRetriable = isNetworkError(error) || isServerError(error);
+        setOutcome({ url, isFinal: !isRetriable, error: asError(error) });
+        return isRetriable ? RETRY_DELAY_MS : undefined;
       }
-    };
-    setState(undefined);
-    void connect();
-    return () => {
-      stop.abort();
-      clearTimeout(timer);
-    };
-  }, [key, isVisible.value, isDone]);
-  const error = state?.key === key ? state.error : undefined;
-  return { isDone, error, restart: () => setState(undefined) };
+    });
+  }, [url, isTabVisible.value, hasEnded]);
+
+  return { error: outcome?.error, restart: () => setOutcome(undefined) };
 }
 
-export const isNetworkError = (error: unknown): boolean =>
-  error instanceof RequestError && error.status === 0;
+interface ActionHandle<Args extends unknown[]> {
+  /** Runs the action unless it is already running. It never rejects, but sets `error`. */
+  readonly run: (...args: Args) => Promise<void>;
+  readonly clearError: () => void;
+  readonly isBusy: boolean;
+  readonly error: Error | undefined;
+}
 
-/** Wraps an action with the busy and error state that a button needs. `run` never rejects. */
-export function useAction<Args extends unknown[]>(action: (...args: Args) => unknown) {
-  const [state, setState] = useState<{ isBusy: boolean; error?: Error }>({ isBusy: false });
+/** Wraps an action with the busy and error state that a button needs. */
+export function useAction<Args extends unknown[]>(
+  action: (...args: Args) => unknown,
+): ActionHandle<Args> {
+  const [isBusy, setBusy] = useState(false);
+  const [error, setError] = useState<Error>();
+  const clearError = () => setError(undefined);
+
   const run = async (...args: Args): Promise<void> => {
-    if (state.isBusy) return;
-    setState({ isBusy: true });
+    if (isBusy) return;
+    setBusy(true);
+    clearError();
     try {
       await action(...args);
-      setState({ isBusy: false });
-    } catch (error) {
-      setState({ isBusy: false, error: error as Error });
+    } catch (thrown) {
+      setError(asError(thrown));
+    } finally {
+      setBusy(false);
     }
   };
-  const clearError = () => setState((old) => (old.error ? { isBusy: false } : old));
-  return { run, clearError, isBusy: state.isBusy, error: state.error };
+
+  return { run, clearError, isBusy, error };
 }
 
-/** Calls `handler` when the user presses `key`. Characters do not count while the user types. */
-export function useKey(key: string, handler: (() => void) | undefined): void {
-  const latest = useLatest(handler);
-  useEffect(() => {
-    const listener = (event: KeyboardEvent) => {
-      if (event.key !== key || event.defaultPrevented || latest.current === undefined) return;
-      if (event.ctrlKey || event.metaKey || event.altKey) return;
-      const field = 'input:not([type=checkbox], [type=radio]), textarea, select';
-      if (key.length === 1 && (event.target as Element).matches(field)) return;
-      event.preventDefault();
-      latest.current();
-    };
-    addEventListener('keydown', listener);
-    return () => removeEventListener('keydown', listener);
-  }, [key]);
+/** Tells whether a request failed because the server did not respond. */
+export function isNetworkError(error: unknown): boolean {
+  return error instanceof RequestError && error.status === NO_RESPONSE;
+}
+
+function isNotFoundError(error: unknown): boolean {
+  return error instanceof RequestError && error.status === 404;
+}
+
+function isServerError(error: unknown): boolean {
+  return error instanceof RequestError && error.status >= 500;
+}
+
+/**
+ * Runs `task` now, and again after the milliseconds that it returns, until it returns undefined.
+ * Returns a function that aborts the current run and cancels the next one.
+ */
+function startRepeating(
+  task: (stopSignal: AbortSignal) => Promise<number | undefined>,
+): () => void {
+  const controller = new AbortController();
+  let timer: number | undefined;
+
+  const run = async () => {
+    const delayMs = await task(controller.signal);
+    if (delayMs === undefined || controller.signal.aborted) return;
+    timer = window.setTimeout(run, delayMs);
+  };
+  void run();
+
+  return () => {
+    controller.abort();
+    clearTimeout(timer);
+  };
 }

@@ -1,14 +1,15 @@
-/** Reads the schema registry. The responses are those of Confluent's API. */
+/** Reads the schema registry through the console's server. Responses follow Confluent's API. */
 import type { Resource } from '../../src/tools/console/schemas';
 import type { Version } from '../../src/tools/schemas/client';
 import type { SchemaType } from '../../src/tools/schemas/formats/format';
 import { get } from './api';
-import { useRead } from './hooks';
+import { type Read, useRead } from './hooks';
 import { info } from './info';
-import { href, type Params } from './route';
+import type { Params } from './route';
 
 export type { Version };
 
+/** The response for each resource of the registry. */
 interface Responses extends Record<Resource, unknown> {
   subjects: string[];
   versions: number[];
@@ -16,31 +17,41 @@ interface Responses extends Record<Resource, unknown> {
   config: { compatibilityLevel?: string };
 }
 
-export const TYPE_TITLES = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' };
+const READ_PATH = '/schemas/read';
 
-export const typeOf = ({ schemaType }: Version): SchemaType => schemaType ?? 'AVRO';
-
-/** The registry can be a remote one with a rate limit, so this polls rarely. */
+/** The polling interval. It is long, because a remote registry can have a rate limit. */
 export const REGISTRY_MS = 10_000;
 
-/** Reads nothing without a registry, or while `query` is false. */
-export const useRegistry = <Name extends Resource>(resource: Name, query: Params | false = {}) =>
-  useRead<Responses[Name]>(
-    query && info().hasRegistry ? '/schemas/read' : undefined,
-    { resource, ...query },
-    REGISTRY_MS,
-  );
+/** The display name of each schema type. */
+export const TYPE_TITLES = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' };
 
-export const getRegistry = <Name extends Resource>(
+/** Polls a resource. Reads nothing if the console has no registry, or while `query` is false. */
+export function useRegistry<Name extends Resource>(
+  resource: Name,
+  query: Params | false = {},
+): Read<Responses[Name]> {
+  const isEnabled = query !== false && info().hasRegistry;
+  return useRead(isEnabled ? READ_PATH : undefined, { resource, ...query }, REGISTRY_MS);
+}
+
+/** Fetches a resource once. Rejects with a RequestError if that fails. */
+export function getRegistry<Name extends Resource>(
   resource: Name,
   query: Params,
-  abort?: AbortSignal,
-) => get<Responses[Name]>('/schemas/read', { resource, ...query }, abort);
+  abortSignal?: AbortSignal,
+): Promise<Responses[Name]> {
+  return get(READ_PATH, { resource, ...query }, abortSignal);
+}
 
-export const schemaHref = (subject: string, version?: number): string =>
-  href('schemas', { subject, version });
+/** Returns the type of a schema. Confluent's API may omit it for Avro. */
+export function typeOf({ schemaType }: Version): SchemaType {
+  return schemaType ?? 'AVRO';
+}
 
-/** Serializers call a subject `TOPIC-key`, `TOPIC-value`, or `TOPIC-` and the name of a record. */
+/**
+ * Guesses the topic of a subject, which serializers name `TOPIC-key`, `TOPIC-value` or
+ * `TOPIC-full.RecordName`. Returns undefined for any other name.
+ */
 export function topicOf(subject: string): string | undefined {
-  return /^(.+)-[\w.]+$/.exec(subject)?.[1];
+  return /^(?<topic>.+)-[\w.]+$/.exec(subject)?.groups?.topic;
 }

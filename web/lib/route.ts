@@ -1,20 +1,62 @@
-/** The state of the page is in the fragment of its URL: `#/topics?topic=orders`. */
+/**
+ * The router. The page keeps its state in the fragment of the URL, as in `#/topics?topic=orders`,
+ * so that links, the Back button and a reload all restore it.
+ */
 import { signal } from '@preact/signals';
-import { setToken, tokenIn } from './token';
+import { parseTokenLink, setToken } from './token';
 
-/** Entries that are undefined, null or false are left out. */
+/** Query parameters. Entries that are undefined, null or false do not appear in the URL. */
 export type Params = Readonly<Record<string, string | number | boolean | null | undefined>>;
 
-const FIRST_VIEW = 'messages';
+interface NavigationOptions {
+  /** Replaces the current history entry instead of adding one. Use this while the user types. */
+  readonly replace?: boolean;
+}
 
-export const route = signal({ view: FIRST_VIEW, params: new URLSearchParams() });
+const DEFAULT_VIEW = 'messages';
+const FRAGMENT = /^#\/(?<view>[^?]*)\??(?<query>.*)/;
 
-/** A parameter of the URL. A component that calls this renders again when the URL changes. */
-export const param = (name: string): string | undefined =>
-  route.value.params.get(name) ?? undefined;
+/** The current view and its parameters. Each navigation stores a new object. */
+export const route = signal({ view: DEFAULT_VIEW, params: new URLSearchParams() });
 
-/** For example `?topic=orders`, or the empty string. */
-export function queryOf(params: Params): string {
+/** Keeps `route` in sync with the address bar. Call it once, before the first render. */
+export function followLocation(): void {
+  readLocation();
+  addEventListener('hashchange', readLocation);
+}
+
+/** Returns a parameter of the URL. A component that calls this re-renders when the URL changes. */
+export function param(name: string): string | undefined {
+  return route.value.params.get(name) ?? undefined;
+}
+
+/** Changes some parameters of the current view. An undefined value removes its parameter. */
+export function setParams(changes: Params, options?: NavigationOptions): void {
+  go(hrefWith(changes), options);
+}
+
+/** Navigates to a fragment such as `#/topics`, unless the page is already there. */
+export function go(link: string, { replace = false }: NavigationOptions = {}): void {
+  if (link === location.hash) return;
+  if (replace) history.replaceState(null, '', link);
+  else history.pushState(null, '', link);
+  // The History API fires no `hashchange` event.
+  readLocation();
+}
+
+/** Builds the link to a view. */
+export function href(view: string, params: Params = {}): string {
+  return `#/${view}${formatQuery(params)}`;
+}
+
+/** Builds the link to the current view with some parameters changed. */
+export function hrefWith(changes: Params): string {
+  const { view, params } = route.value;
+  return href(view, { ...Object.fromEntries(params), ...changes });
+}
+
+/** Formats a query string such as `?topic=orders`. It is empty if no parameter has a value. */
+export function formatQuery(params: Params): string {
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(params)) {
     if (value !== undefined && value !== null && value !== false) query.set(name, String(value));
@@ -22,34 +64,14 @@ export function queryOf(params: Params): string {
   return query.size === 0 ? '' : `?${query}`;
 }
 
-export const href = (view: string, params: Params = {}): string => `#/${view}${queryOf(params)}`;
-
-/** The link to the current view with some parameters changed. */
-export const hrefWith = (changes: Params): string =>
-  href(route.value.view, { ...Object.fromEntries(route.value.params), ...changes });
-
-/** With `replace`, the step gets no entry in the history. Use that for typing. */
-export function go(link: string, { replace = false } = {}): void {
-  if (link === location.hash) return;
-  history[replace ? 'replaceState' : 'pushState'](null, '', link);
-  readLocation();
-}
-
-export const setParams = (changes: Params, options?: { replace?: boolean }): void =>
-  go(hrefWith(changes), options);
-
 function readLocation(): void {
-  const given = tokenIn(location.hash);
-  if (given !== undefined) {
-    setToken(given);
-    // The token leaves the address bar and the history. The tab stays where it was.
+  const token = parseTokenLink(location.hash);
+  if (token !== undefined) {
+    setToken(token);
+    // Remove the token from the address bar and the history, and stay in the current view.
     history.replaceState(null, '', hrefWith({}));
   }
-  const [, view, query] = location.hash.match(/^#\/([^?]*)\??(.*)/) ?? [];
-  route.value = { view: view || FIRST_VIEW, params: new URLSearchParams(query) };
-}
 
-export function followLocation(): void {
-  readLocation();
-  addEventListener('hashchange', readLocation);
+  const { view, query } = FRAGMENT.exec(location.hash)?.groups ?? {};
+  route.value = { view: view || DEFAULT_VIEW, params: new URLSearchParams(query) };
 }

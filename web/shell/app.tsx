@@ -1,64 +1,52 @@
-/** What surrounds every view: the navigation, and the state of the connection. */
+/** The root component. It surrounds the current view with the navigation and global notices. */
 import './shell.css';
-import type { ComponentType } from 'preact';
-import { useEffect, useErrorBoundary, useState } from 'preact/hooks';
+import { useEffect } from 'preact/hooks';
 import { isOffline } from '../lib/api';
 import { useRead } from '../lib/hooks';
 import { type Info, latestInfo } from '../lib/info';
+import { isEventInside } from '../lib/keyboard';
 import { href, route } from '../lib/route';
 import { hasUsableToken, token } from '../lib/token';
-import { Announcements, Badge, Button, CopyButton, Empty, ErrorBox, Loading } from '../ui';
-import { Name, Time } from '../ui/values';
+import { Announcements, Badge, CopyButton, Empty, ErrorBox, Loading, Name, Time } from '../ui';
+import { LazyView } from './lazy-view';
 import { Problems } from './problems';
 import { TokenPage } from './token-page';
-import { VIEWS, type View } from './views';
+import { listAvailableViews, type View } from './views';
 
-export const App = () => (hasUsableToken() ? <Console key={token.value} /> : <TokenPage />);
+/** Shows the console, or asks for a token. A new token resets the state of all components. */
+export function App() {
+  return hasUsableToken() ? <Console key={token.value} /> : <TokenPage />;
+}
 
 function Console() {
-  const { data: info, error } = useRead<Info>('/info');
-  latestInfo.value = info;
-  const views = VIEWS.filter(({ isOffered }) => !isOffered || (info && isOffered(info)));
-  const view = views.find(({ name }) => name === route.value.view);
+  const { data: serverInfo, error } = useRead<Info>('/info');
+  // The children read this signal while they render, so an effect would set it too late.
+  latestInfo.value = serverInfo;
+
+  const views = listAvailableViews(serverInfo);
+  const currentView = views.find(({ name }) => name === route.value.view);
+
   useEffect(() => {
-    document.title = view ? `${view.title} · ottla` : 'ottla';
-  }, [view]);
+    document.title = currentView ? `${currentView.title} · ottla` : 'ottla';
+  }, [currentView]);
+
   useEffect(() => {
-    addEventListener('keydown', enterList);
-    return () => removeEventListener('keydown', enterList);
+    addEventListener('keydown', focusListOnArrowDown);
+    return () => removeEventListener('keydown', focusListOnArrowDown);
   }, []);
+
   return (
     <>
-      <header class="top">
-        <span class="brand">
-          <img src="icon.svg" alt="" width={18} height={18} />
-          ottla
-        </span>
-        <nav aria-label="Views">
-          {views.map((one) => (
-            <a key={one.name} href={href(one.name)} aria-current={one === view && 'page'}>
-              {one.title}
-            </a>
-          ))}
-        </nav>
-        {info?.isReadOnly && <Badge>Read-only</Badge>}
-        {info && (
-          <span class="address">
-            <Name text={info.bootstrapServers} />
-            <CopyButton text={info.bootstrapServers} label="Copy the bootstrap address" />
-          </span>
-        )}
-      </header>
+      <TopBar views={views} currentView={currentView} serverInfo={serverInfo} />
       <main class={isOffline.value ? 'is-old' : undefined}>
-        {!info && (error ? <ErrorBox error={error} /> : <Loading />)}
-        {info && (view ? <LazyView key={view.name} view={view} /> : <NoSuchView />)}
-        {/* Notices come and go by themselves. Above the view, they would move its rows. */}
-        {info && <Problems />}
-        {isOffline.value && info && (
-          <p class="offline" role="alert">
-            <strong>Disconnected.</strong> This data is stale: it is from{' '}
-            <Time ms={info.nowMs} isShort />. The page reconnects automatically.
-          </p>
+        {!serverInfo && (error ? <ErrorBox error={error} /> : <Loading />)}
+        {serverInfo && (
+          <>
+            {currentView ? <LazyView key={currentView.name} view={currentView} /> : <NotFound />}
+            {/* Notices can appear at any time. Above the view, they would shift its rows. */}
+            <Problems />
+            {isOffline.value && <OfflineBanner lastResponseMs={serverInfo.nowMs} />}
+          </>
         )}
         <Announcements />
       </main>
@@ -66,44 +54,66 @@ function Console() {
   );
 }
 
-/** The Down key focuses the list, unless the focus is already somewhere in the view. */
-function enterList(event: KeyboardEvent): void {
-  if (event.key !== 'ArrowDown' || (event.target as Element).closest('main')) return;
+/** Lets the Down key focus the main list, unless the focus is already somewhere in the view. */
+function focusListOnArrowDown(event: KeyboardEvent): void {
+  if (event.key !== 'ArrowDown' || isEventInside(event, 'main')) return;
   const list = document.querySelector<HTMLElement>('.table.fills table');
   if (list === null) return;
   event.preventDefault();
   list.focus();
 }
 
-function LazyView({ view }: { view: View }) {
-  const [loaded, setLoaded] = useState<{ default: ComponentType }>();
-  const [loadError, setLoadError] = useState<Error>();
-  // The URL may be what broke the view, so another URL gets a new attempt.
-  const [renderError, tryAgain] = useErrorBoundary((error) => reportError(error));
-  useEffect(() => renderError && tryAgain(), [route.value]);
-  useEffect(() => void view.load().then(setLoaded, setLoadError), []);
-  // A browser remembers that a module failed to load, until the page loads again.
-  const [wasOffline] = useState(isOffline.value);
-  useEffect(() => {
-    if (loadError && wasOffline && !isOffline.value) location.reload();
-  }, [loadError, isOffline.value]);
-  const error = loadError ?? renderError;
-  if (error === undefined) return loaded ? <loaded.default /> : <Loading />;
+interface TopBarProps {
+  views: readonly View[];
+  /** Undefined if the URL names none of `views`. */
+  currentView: View | undefined;
+  /** Undefined until the server has responded. */
+  serverInfo: Info | undefined;
+}
+
+function TopBar({ views, currentView, serverInfo }: TopBarProps) {
   return (
-    <Empty title="This view could not be shown">
-      <ErrorBox error={error} />
-      <Button onClick={() => location.reload()}>Reload</Button>
-    </Empty>
+    <header class="top">
+      <span class="brand">
+        <img src="icon.svg" alt="" width={18} height={18} />
+        ottla
+      </span>
+      <nav aria-label="Views">
+        {views.map((view) => (
+          <a key={view.name} href={href(view.name)} aria-current={view === currentView && 'page'}>
+            {view.title}
+          </a>
+        ))}
+      </nav>
+      {serverInfo?.isReadOnly && <Badge>Read-only</Badge>}
+      {serverInfo && (
+        <span class="address">
+          <Name text={serverInfo.bootstrapServers} />
+          <CopyButton text={serverInfo.bootstrapServers} label="Copy the bootstrap address" />
+        </span>
+      )}
+    </header>
   );
 }
 
-const NoSuchView = () => (
-  <>
-    <h1 class="unseen">Not found</h1>
-    <Empty title="This console has no such view">
-      <p>
-        Go to the <a href={href('messages')}>latest messages</a>.
-      </p>
-    </Empty>
-  </>
-);
+function OfflineBanner({ lastResponseMs }: { lastResponseMs: number }) {
+  return (
+    <p class="offline" role="alert">
+      <strong>Disconnected.</strong> This data is stale: it is from{' '}
+      <Time ms={lastResponseMs} isShort />. The page reconnects automatically.
+    </p>
+  );
+}
+
+function NotFound() {
+  return (
+    <>
+      <h1 class="unseen">Not found</h1>
+      <Empty title="This console has no such view">
+        <p>
+          Go to the <a href={href('messages')}>latest messages</a>.
+        </p>
+      </Empty>
+    </>
+  );
+}

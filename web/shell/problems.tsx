@@ -1,4 +1,4 @@
-/** A notice below every view that leads to the consumers that have a problem. */
+/** The notice below every view that lists the clients for which the server suspects a problem. */
 import { useState } from 'preact/hooks';
 import type { problems } from '../../src/tools/console/explain';
 import type { ResponseOf } from '../lib/api';
@@ -8,33 +8,39 @@ import { info } from '../lib/info';
 import { param, route } from '../lib/route';
 import { Button, GroupLink, Sentence } from '../ui';
 
+type ProblemReport = ResponseOf<typeof problems>;
+type Problem = ProblemReport['problems'][number];
+
+const IN_BROKER_POLL_INTERVAL_MS = 3000;
+/** Each poll causes many Kafka requests, which go over the network to an external cluster. */
+const EXTERNAL_POLL_INTERVAL_MS = 30_000;
+
+/** Polls for problems, and shows those that the user has not dismissed. */
 export function Problems() {
-  // A search sends many requests, which go over the network to an external cluster.
-  const everyMs = info().isInBroker ? 3000 : 30_000;
-  const { data, error } = useRead<ResponseOf<typeof problems>>('/groups/problems', {}, everyMs);
-  const [isOpen, setOpen] = useState(false);
-  const [dismissed, setDismissed] = useState<readonly string[]>([]);
-  // The views show why the cluster does not respond, and the open group has its own explanation.
-  if (data === undefined || error !== undefined) return null;
+  const intervalMs = info().isInBroker ? IN_BROKER_POLL_INTERVAL_MS : EXTERNAL_POLL_INTERVAL_MS;
+  const { data: report, error } = useRead<ProblemReport>('/groups/problems', {}, intervalMs);
+  const [isExpanded, setExpanded] = useState(false);
+  const [dismissedKeys, setDismissedKeys] = useState<readonly string[]>([]);
+  // If the cluster does not respond, the view already says so.
+  if (report === undefined || error !== undefined) return null;
+
+  // The detail pane of a group explains that group's problem itself.
   const openGroup = route.value.view === 'groups' ? param('group') : undefined;
-  const keyOf = (one: (typeof data.problems)[number]) =>
-    `${one.cause} ${one.group ?? one.sentence}`;
-  const all = data.problems.filter(
-    (one) => one.group !== openGroup && !dismissed.includes(keyOf(one)),
+  const activeProblems = report.problems.filter(
+    (problem) => problem.group !== openGroup && !dismissedKeys.includes(getProblemKey(problem)),
   );
-  if (all.length === 0) return null;
-  const others = openGroup !== undefined;
-  const shown = isOpen ? all : all.slice(0, others ? 0 : 1);
-  const other = others ? 'other ' : '';
-  // A client that has named no group can also be a producer or a tool.
-  const who = all.some(({ group }) => group === null) ? 'client' : 'consumer';
+  if (activeProblems.length === 0) return null;
+
+  const countWhenCollapsed = openGroup === undefined ? 1 : 0;
+  const listedProblems = isExpanded ? activeProblems : activeProblems.slice(0, countWhenCollapsed);
+  const canToggle = isExpanded || activeProblems.length > countWhenCollapsed;
   return (
     <section class="problems" aria-label="Clients with a problem">
       <div class="row">
-        <strong>{`${plural(all.length, other + who)} may have a problem`}</strong>
-        {(isOpen || all.length > shown.length) && (
-          <Button kind="quiet" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-            {isOpen ? 'Show less' : 'Show all'}
+        <strong>{formatHeadline(activeProblems, openGroup)}</strong>
+        {canToggle && (
+          <Button kind="quiet" aria-expanded={isExpanded} onClick={() => setExpanded(!isExpanded)}>
+            {isExpanded ? 'Show less' : 'Show all'}
           </Button>
         )}
         <span class="spacer" />
@@ -43,24 +49,16 @@ export function Problems() {
           icon="close"
           aria-label="Hide this notice"
           title="Hide this notice"
-          onClick={() => setDismissed(data.problems.map(keyOf))}
+          onClick={() => setDismissedKeys(report.problems.map(getProblemKey))}
         />
       </div>
-      {shown.length > 0 && (
+      {listedProblems.length > 0 && (
         <ul>
-          {shown.map((one) => (
-            <li key={keyOf(one)} class="sentence">
-              <Sentence parts={one.parts} />
-              {one.group !== null && !one.parts.some(isGroup) && (
-                <>
-                  {' '}
-                  Group: <GroupLink group={one.group} />
-                </>
-              )}
-            </li>
+          {listedProblems.map((problem) => (
+            <ProblemItem key={getProblemKey(problem)} problem={problem} />
           ))}
-          {isOpen && data.unchecked > 0 && (
-            <li>Not checked: {plural(data.unchecked, 'group')}. Open a group to check it.</li>
+          {isExpanded && report.unchecked > 0 && (
+            <li>Not checked: {plural(report.unchecked, 'group')}. Open a group to check it.</li>
           )}
         </ul>
       )}
@@ -68,5 +66,30 @@ export function Problems() {
   );
 }
 
-const isGroup = (part: string | { kind: string }) =>
-  typeof part !== 'string' && part.kind === 'group';
+function ProblemItem({ problem }: { problem: Problem }) {
+  const { parts, group } = problem;
+  const mentionsGroup = parts.some((part) => typeof part !== 'string' && part.kind === 'group');
+  return (
+    <li class="sentence">
+      <Sentence parts={parts} />
+      {group !== null && !mentionsGroup && (
+        <>
+          {' '}
+          Group: <GroupLink group={group} />
+        </>
+      )}
+    </li>
+  );
+}
+
+/** Identifies a problem across polls. */
+function getProblemKey({ cause, group, sentence }: Problem): string {
+  return `${cause} ${group ?? sentence}`;
+}
+
+function formatHeadline(activeProblems: readonly Problem[], openGroup: string | undefined): string {
+  // A client without a group can also be a producer or a tool.
+  const noun = activeProblems.some(({ group }) => group === null) ? 'client' : 'consumer';
+  const qualifiedNoun = openGroup === undefined ? noun : `other ${noun}`;
+  return `${plural(activeProblems.length, qualifiedNoun)} may have a problem`;
+}

@@ -1,10 +1,17 @@
 /** Asks for the token if the tab has none, or if the server has rejected it. */
 import { useState } from 'preact/hooks';
-import { setToken, token, tokenIn } from '../lib/token';
+import { parseTokenLink, setToken, token } from '../lib/token';
 import { Form, Notice, TextField } from '../ui';
 
+/** A form that accepts either the token or the whole link that ottla prints. */
 export function TokenPage() {
   const [text, setText] = useState('');
+
+  const submitToken = () => {
+    const linkOrToken = text.trim();
+    setToken(parseTokenLink(linkOrToken) ?? linkOrToken);
+  };
+
   return (
     <main class="token-page">
       <img src="icon.svg" alt="" width={32} height={32} />
@@ -19,10 +26,7 @@ export function TokenPage() {
         ottla prints a link with the token when it starts. In a test, the link is{' '}
         <code>broker.consoleUrl</code>. Open that link, or paste it here.
       </p>
-      <Form
-        submit="Open the console"
-        onSubmit={() => setToken(tokenIn(text.trim()) ?? text.trim())}
-      >
+      <Form submit="Open the console" onSubmit={submitToken}>
         <TextField label="Link or token" value={text} onInput={setText} isRequired />
       </Form>
     </main>

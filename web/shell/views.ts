@@ -2,15 +2,21 @@
 import type { ComponentType } from 'preact';
 import type { Info } from '../lib/info';
 
-export interface View {
-  /** The first part of the route. */
-  readonly name: string;
-  readonly title: string;
-  readonly load: () => Promise<{ default: ComponentType }>;
-  readonly isOffered?: (info: Info) => boolean;
+/** The exports of `views/NAME/index.tsx`. */
+export interface ViewModule {
+  readonly default: ComponentType;
 }
 
-export const VIEWS: readonly View[] = [
+export interface View {
+  /** The name in the URL, as in `#/topics`. */
+  readonly name: string;
+  readonly title: string;
+  readonly load: () => Promise<ViewModule>;
+  /** Tells whether a server supports the view. By default, every server does. */
+  readonly isAvailable?: (info: Info) => boolean;
+}
+
+const VIEWS: readonly View[] = [
   { name: 'messages', title: 'Messages', load: () => import('../views/messages') },
   { name: 'topics', title: 'Topics', load: () => import('../views/topics') },
   { name: 'schemas', title: 'Schemas', load: () => import('../views/schemas') },
@@ -19,13 +25,21 @@ export const VIEWS: readonly View[] = [
     name: 'clients',
     title: 'Clients',
     load: () => import('../views/clients'),
-    isOffered: (info) => info.isInBroker,
+    isAvailable: (info) => info.isInBroker,
   },
   { name: 'cluster', title: 'Cluster', load: () => import('../views/cluster') },
   {
     name: 'controls',
     title: 'Controls',
     load: () => import('../views/controls'),
-    isOffered: (info) => info.hasControls,
+    isAvailable: (info) => info.hasControls,
   },
 ];
+
+/** Lists the views that the server supports. Without `info`, it lists those of every server. */
+export function listAvailableViews(info: Info | undefined): View[] {
+  return VIEWS.filter(({ isAvailable }) => {
+    if (isAvailable === undefined) return true;
+    return info !== undefined && isAvailable(info);
+  });
+}

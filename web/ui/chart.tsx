@@ -1,93 +1,156 @@
-/** Small charts of one value over time. Their scale always starts at 0. */
+/** Small line charts of one value over time. Their vertical axis always starts at 0. */
 import { useState } from 'preact/hooks';
 import { formatRounded, timeParts } from '../lib/format';
 
-/** A time in milliseconds, and the value then. An unknown value leaves a gap. */
-export type Point = readonly [ms: number, value: number | null];
+/** A sample, in the compact form in which the server sends it. A null value leaves a gap. */
+export type Point = readonly [timeMs: number, value: number | null];
 
-/** Draws into a square of 100 units, which the styles stretch. */
-function Plot({ points, top }: { points: readonly Point[]; top: number }) {
-  const runs: [number, number][][] = [[]];
-  for (const [ms, value] of points) {
-    if (value === null) runs.push([]);
-    else runs.at(-1)?.push([100 * shareOf(points, ms), 100 - (100 * value) / top]);
-  }
-  const drawn = runs.filter((run) => run.length > 0);
-  const line = drawn.map((run) => `M${run.join('L')}h0`);
-  const area = drawn.map((run) => `M${run.join('L')}V100H${run[0]?.[0]}z`);
-  return (
-    <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">
-      <path class="plot-area" d={area.join('')} />
-      <path class="plot-line" d={line.join('')} />
-    </svg>
-  );
-}
-
-/** Where a time lies between the first point (0) and the last (1). */
-function shareOf(points: readonly Point[], ms: number): number {
-  const [from = 0, to = 0] = [points[0]?.[0], points.at(-1)?.[0]];
-  return to === from ? 1 : (ms - from) / (to - from);
-}
-
-const highest = (points: readonly Point[]): number =>
-  points.reduce((most, [, value]) => Math.max(most, value ?? 0), 0);
-
-/** A trend that fits into a row, beside the current number. A flat line at 0 would be noise. */
-export const Sparkline = ({ points = [] }: { points: readonly Point[] | undefined }) =>
-  points.length > 1 && highest(points) > 0 ? (
-    <span class="sparkline">
-      <Plot points={points} top={highest(points)} />
-    </span>
-  ) : null;
+/** The width and height of the SVG coordinate system, which the styles stretch to fit. */
+const PLOT_SIZE = 100;
 
 interface ChartProps {
+  /** The name of the value, for example `Unread`. */
   label: string;
-  /** Sorted by time. */
+  /** The samples, oldest first. */
   points: readonly Point[];
-  format?: (value: number) => string;
 }
 
-export function Chart({ label, points, format = formatRounded }: ChartProps) {
-  const [pointer, setPointer] = useState<number>();
-  const most = highest(points);
-  const step = 10 ** Math.floor(Math.log10(Math.max(1, most)));
-  const top = Math.max(1, Math.ceil(most / step) * step);
-  const pointed =
-    pointer === undefined ? undefined : points.find(([ms]) => shareOf(points, ms) >= pointer);
-  const value = (pointed ?? points.at(-1))?.[1] ?? null;
-  const clock = (point: Point | undefined) => {
-    const parts = point && timeParts(point[0]);
-    return parts && `${parts.time.slice(0, 8)} ${parts.zone}`;
-  };
+/** A chart with axes. Its caption shows the value under the pointer, or else the latest value. */
+export function Chart({ label, points }: ChartProps) {
+  const [pointerFraction, setPointerFraction] = useState<number>();
+  const samples = toSamples(points);
+  const maxValue = findMaxValue(samples);
+  const axisMax = roundUpForAxis(maxValue);
+  const hoveredSample =
+    pointerFraction === undefined
+      ? undefined
+      : samples.find(({ timeFraction }) => timeFraction >= pointerFraction);
+  const captionValue = (hoveredSample ?? samples.at(-1))?.value ?? null;
+
   return (
     <figure class="chart">
       <figcaption>
         <span class="muted">{label}</span>
-        <strong class="number">{value === null ? 'unknown' : format(value)}</strong>
-        {pointed && <span class="muted">at {clock(pointed)}</span>}
+        <strong class="number">
+          {captionValue === null ? 'unknown' : formatRounded(captionValue)}
+        </strong>
+        {hoveredSample && <span class="muted">at {formatSampleTime(hoveredSample)}</span>}
       </figcaption>
       <div class="chart-scale">
-        <span>{format(top)}</span>
+        <span>{formatRounded(axisMax)}</span>
         <span>0</span>
       </div>
       <div
         class="chart-plot"
         role="img"
-        aria-label={`${label} over time, at most ${format(most)}`}
+        aria-label={`${label} over time, at most ${formatRounded(maxValue)}`}
         onPointerMove={({ clientX, currentTarget }) => {
           const { left, width } = currentTarget.getBoundingClientRect();
-          setPointer((clientX - left) / width);
+          setPointerFraction((clientX - left) / width);
         }}
-        onPointerLeave={() => setPointer(undefined)}
+        onPointerLeave={() => setPointerFraction(undefined)}
       >
-        <Plot points={points} top={top} />
-        {points.length < 2 && <small>The chart grows over the next minutes.</small>}
-        {pointed && <i style={{ left: `${100 * shareOf(points, pointed[0])}%` }} />}
+        <Plot samples={samples} axisMax={axisMax} />
+        {samples.length < 2 && <small>The chart grows over the next minutes.</small>}
+        {hoveredSample && <i style={{ left: `${100 * hoveredSample.timeFraction}%` }} />}
       </div>
       <div class="chart-times">
-        <span>{clock(points[0])}</span>
-        <span>{clock(points.at(-1))}</span>
+        <span>{formatSampleTime(samples[0])}</span>
+        <span>{formatSampleTime(samples.at(-1))}</span>
       </div>
     </figure>
   );
+}
+
+/** A trend that fits into a table row. It omits a flat line at 0, which would only be noise. */
+export function Sparkline({ points = [] }: { points: readonly Point[] | undefined }) {
+  const samples = toSamples(points);
+  const maxValue = findMaxValue(samples);
+  if (samples.length < 2 || maxValue === 0) return null;
+  return (
+    <span class="sparkline">
+      <Plot samples={samples} axisMax={maxValue} />
+    </span>
+  );
+}
+
+interface Sample {
+  readonly timeMs: number;
+  /** The position on the time axis, from 0 for the first sample to 1 for the last. */
+  readonly timeFraction: number;
+  readonly value: number | null;
+}
+
+function toSamples(points: readonly Point[]): Sample[] {
+  const timesMs = points.map(([timeMs]) => timeMs);
+  const startMs = Math.min(...timesMs);
+  const spanMs = Math.max(...timesMs) - startMs;
+  return points.map(([timeMs, value]) => {
+    const timeFraction = spanMs === 0 ? 1 : (timeMs - startMs) / spanMs;
+    return { timeMs, timeFraction, value };
+  });
+}
+
+interface PlotProps {
+  samples: readonly Sample[];
+  /** The value at the top edge. */
+  axisMax: number;
+}
+
+/** Draws a line, and fills the area below it, for each run of samples between gaps. */
+function Plot({ samples, axisMax }: PlotProps) {
+  let linePath = '';
+  let areaPath = '';
+  for (const run of projectRuns(samples, axisMax)) {
+    const [start] = run;
+    if (start === undefined) continue;
+    const polyline = run.map(({ x, y }) => `${x},${y}`).join('L');
+    // The empty segment `h0` makes a single sample visible as a dot.
+    linePath += `M${polyline}h0`;
+    areaPath += `M${polyline}V${PLOT_SIZE}H${start.x}z`;
+  }
+
+  return (
+    <svg viewBox={`0 0 ${PLOT_SIZE} ${PLOT_SIZE}`} preserveAspectRatio="none" aria-hidden="true">
+      <path class="plot-area" d={areaPath} />
+      <path class="plot-line" d={linePath} />
+    </svg>
+  );
+}
+
+interface Coordinates {
+  readonly x: number;
+  readonly y: number;
+}
+
+/** Converts samples to SVG coordinates. Each gap starts a new run, so a run can be empty. */
+function projectRuns(samples: readonly Sample[], axisMax: number): Coordinates[][] {
+  let run: Coordinates[] = [];
+  const runs = [run];
+  for (const { timeFraction, value } of samples) {
+    if (value === null) {
+      run = [];
+      runs.push(run);
+    } else {
+      run.push({ x: PLOT_SIZE * timeFraction, y: PLOT_SIZE - (PLOT_SIZE * value) / axisMax });
+    }
+  }
+  return runs;
+}
+
+function findMaxValue(samples: readonly Sample[]): number {
+  return samples.reduce((max, { value }) => Math.max(max, value ?? 0), 0);
+}
+
+/** Rounds up to one significant digit, and to at least 1. For example, 342 becomes 400. */
+function roundUpForAxis(value: number): number {
+  if (value <= 1) return 1;
+  const magnitude = 10 ** Math.floor(Math.log10(value));
+  return Math.ceil(value / magnitude) * magnitude;
+}
+
+function formatSampleTime(sample: Sample | undefined): string | undefined {
+  const parts = sample && timeParts(sample.timeMs);
+  if (parts === undefined) return undefined;
+  return `${parts.time.slice(0, 'hh:mm:ss'.length)} ${parts.zone}`;
 }

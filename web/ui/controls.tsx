@@ -1,11 +1,11 @@
-/** Buttons, the search box, and other controls outside of forms. */
+/** The basic controls: icons, buttons, the search box, checkboxes and drop-down lists. */
 import type { ButtonHTMLAttributes, ComponentChildren } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
-import { shellCommand } from '../lib/format';
-import { useKey } from '../lib/hooks';
+import { useRef } from 'preact/hooks';
 import { info } from '../lib/info';
+import { useShortcut } from '../lib/keyboard';
 
-const ICONS = {
+/** SVG path data on a grid of 16 by 16 units. */
+const ICON_PATHS = {
   check: 'M3 8.5l3.5 3.5L13 4.5',
   chevron: 'M4 6l4 4 4-4',
   close: 'M4 4l8 8M12 4l-8 8',
@@ -19,168 +19,158 @@ const ICONS = {
   terminal: 'M3 4.5L6.5 8 3 11.5M8.5 12H13',
   up: 'M8 13V3M4 7l4-4 4 4',
 };
-type IconName = keyof typeof ICONS;
 
-export const Icon = ({ name }: { name: IconName }) => (
-  <svg class="icon" viewBox="0 0 16 16" aria-hidden="true">
-    <path d={ICONS[name]} />
-  </svg>
-);
+export type IconName = keyof typeof ICON_PATHS;
+
+/** A decorative icon in the colour of the text. Screen readers skip it. */
+export function Icon({ name }: { name: IconName }) {
+  return (
+    <svg class="icon" viewBox="0 0 16 16" aria-hidden="true">
+      <path d={ICON_PATHS[name]} />
+    </svg>
+  );
+}
 
 type ButtonProps = ButtonHTMLAttributes<HTMLButtonElement> & {
+  /** `primary` and `danger` are filled, and `quiet` has no border. The default is outlined. */
   kind?: 'primary' | 'danger' | 'quiet' | undefined;
   /** A button with only an icon needs an `aria-label`. */
   icon?: IconName;
 };
 
-export const Button = ({ kind, icon, children, ...rest }: ButtonProps) => (
-  <button type="button" class={`button ${kind ?? ''}`} {...rest}>
-    {icon && <Icon name={icon} />}
-    {children}
-  </button>
-);
-
-/** Shows its children unless the console is read-only. Put every action inside one. */
-export const IfWritable = ({ children }: { children: ComponentChildren }) =>
-  info().isReadOnly ? null : children;
-
-async function copy(text: string): Promise<void> {
-  if (isSecureContext) return navigator.clipboard.writeText(text);
-  // A page from another machine has no clipboard object without TLS.
-  const fill = (event: ClipboardEvent) => {
-    event.clipboardData?.setData('text/plain', text);
-    event.preventDefault();
-  };
-  document.addEventListener('copy', fill, { once: true });
-  if (!document.execCommand('copy')) throw new Error('the browser did not allow copying');
-}
-
-interface CopyProps {
-  text: string;
-  /** For example `Copy the address`. */
-  label: string;
-  /** Shows the label next to the icon. */
-  hasText?: boolean;
-  icon?: IconName;
-}
-
-export function CopyButton({ text, label, hasText, icon = 'copy' }: CopyProps) {
-  const [result, setResult] = useState<'Copied' | 'Could not copy'>();
-  useEffect(() => {
-    const timer = result && setTimeout(() => setResult(undefined), 1500);
-    return () => clearTimeout(timer);
-  }, [result]);
-  const onClick = () =>
-    copy(text).then(
-      () => setResult('Copied'),
-      () => setResult('Could not copy'),
-    );
-  const shown = result === undefined ? icon : result === 'Copied' ? 'check' : 'close';
+/** A styled button. Unlike the HTML element, it submits a form only with `type="submit"`. */
+export function Button({ kind, icon, children, ...attributes }: ButtonProps) {
   return (
-    <Button kind="quiet" icon={shown} aria-label={label} title={label} onClick={onClick}>
-      {hasText && label}
-      <span class="unseen" aria-live="polite">
-        {result}
-      </span>
-    </Button>
+    <button type="button" class={`button ${kind ?? ''}`} {...attributes}>
+      {icon && <Icon name={icon} />}
+      {children}
+    </button>
   );
 }
 
-/** Without an address, a command of ottla would act on whatever runs on localhost:9092. */
-export const withBootstrapServers = (command: string): string =>
-  `${command} ${shellCommand(['-b', info().bootstrapServers])}`;
-
-/** The command line for the arguments after `ottla`, with the address of this cluster. */
-export const ottlaCommand = (args: readonly (string | number)[]): string =>
-  withBootstrapServers(shellCommand(['ottla', ...args]));
-
-export const CopyCommand = ({ command }: { command: string }) => (
-  <CopyButton text={command} label="Copy as command" icon="terminal" hasText />
-);
-
-/** Lines to copy, such as a command. */
-export const Code = ({ text, label = 'Copy' }: { text: string; label?: string }) => (
-  <div class="code">
-    <pre>{text}</pre>
-    <CopyButton text={text} label={label} />
-  </div>
-);
+/** Shows its children unless the console is read-only. Put every action inside one. */
+export function IfWritable({ children }: { children: ComponentChildren }) {
+  return info().isReadOnly ? null : children;
+}
 
 interface SearchProps {
+  /** The placeholder, which is also the accessible name. */
   label: string;
   value: string;
   onInput: (value: string) => void;
   onEnter?: () => void;
 }
 
-/** The `/` key focuses the page's first search box, and the Down key moves on to the list. */
+/**
+ * A search box. The `/` key focuses the first one on the page, Escape clears it, and the Down key
+ * moves on to the table that it filters.
+ */
 export function Search({ label, value, onInput, onEnter }: SearchProps) {
-  const input = useRef<HTMLInputElement>(null);
-  useKey('/', () => {
-    const all = [...document.querySelectorAll<HTMLInputElement>('.search input')];
-    all.find((one) => one.offsetParent !== null)?.select();
-  });
-  const onKeyDown = (event: KeyboardEvent) => {
-    if (event.key === 'Enter') onEnter?.();
-    else if (event.key === 'Escape' && value !== '') onInput('');
-    else if (event.key !== 'ArrowDown') return;
-    else
-      input.current
-        ?.closest('.section, .detail, .page')
-        ?.querySelector<HTMLElement>('table')
-        ?.focus();
-    event.preventDefault();
+  const inputRef = useRef<HTMLInputElement>(null);
+  useShortcut('/', selectFirstSearchBox);
+
+  const handleKeyDown = (event: KeyboardEvent) => {
+    if (event.key === 'Enter') {
+      event.preventDefault();
+      onEnter?.();
+    } else if (event.key === 'Escape' && value !== '') {
+      event.preventDefault();
+      onInput('');
+    } else if (event.key === 'ArrowDown') {
+      event.preventDefault();
+      const container = inputRef.current?.closest('.section, .detail, .page');
+      container?.querySelector('table')?.focus();
+    }
   };
+
   return (
     <div class="search">
       <Icon name="search" />
       <input
-        ref={input}
+        ref={inputRef}
         type="search"
         aria-label={label}
         placeholder={label}
         spellcheck={false}
         value={value}
         onInput={(event) => onInput(event.currentTarget.value)}
-        onKeyDown={onKeyDown}
+        onKeyDown={handleKeyDown}
       />
       <kbd>/</kbd>
     </div>
   );
 }
 
-export function Checkbox(props: { label: string; value: boolean; onChange(on: boolean): void }) {
+function selectFirstSearchBox(): void {
+  const inputs = [...document.querySelectorAll<HTMLInputElement>('.search input')];
+  const firstVisibleInput = inputs.find((input) => input.offsetParent !== null);
+  firstVisibleInput?.select();
+}
+
+interface CheckboxProps {
+  label: string;
+  value: boolean;
+  onChange: (isChecked: boolean) => void;
+}
+
+/** A checkbox with its label on the right. */
+export function Checkbox({ label, value, onChange }: CheckboxProps) {
   return (
     <label class="checkbox">
       <input
         type="checkbox"
-        checked={props.value}
-        onChange={(event) => props.onChange(event.currentTarget.checked)}
+        checked={value}
+        onChange={(event) => onChange(event.currentTarget.checked)}
       />
-      {props.label}
+      {label}
     </label>
   );
 }
 
-interface SelectProps<T extends string> {
-  /** Not needed inside a `Field`. */
+interface SelectProps<Value extends string> {
+  /** The accessible name. A surrounding `Field` already provides one. */
   label?: string;
-  value: T;
-  /** The text for each value. */
-  options: Readonly<Record<T, string>>;
-  onChange: (value: T) => void;
+  value: Value;
+  /** The values to offer, each with its text. */
+  options: Readonly<Partial<Record<Value, string>>>;
+  onChange: (value: Value) => void;
 }
 
-export const Select = <T extends string>({ label, value, options, onChange }: SelectProps<T>) => (
-  <select
-    aria-label={label}
-    value={value}
-    onChange={(event) => onChange(event.currentTarget.value as T)}
-  >
-    {Object.entries<string>(options).map(([one, text]) => (
-      <option key={one} value={one}>
-        {text}
-      </option>
-    ))}
-  </select>
-);
+/** A drop-down list. */
+export function Select<Value extends string>({
+  label,
+  value,
+  options,
+  onChange,
+}: SelectProps<Value>) {
+  return (
+    <select
+      aria-label={label}
+      value={value}
+      onChange={(event) => onChange(event.currentTarget.value as Value)}
+    >
+      {Object.entries<string | undefined>(options).map(([optionValue, text]) => (
+        <option key={optionValue} value={optionValue}>
+          {text}
+        </option>
+      ))}
+    </select>
+  );
+}
+
+interface SuggestionsProps {
+  /** The `list` attribute of the input. */
+  id: string;
+  values: readonly string[];
+}
+
+/** The values that the browser suggests while the user types into an input. */
+export function Suggestions({ id, values }: SuggestionsProps) {
+  return (
+    <datalist id={id}>
+      {values.map((value) => (
+        <option key={value} value={value} />
+      ))}
+    </datalist>
+  );
+}

@@ -6,69 +6,113 @@ import { visible } from '../lib/format';
 import { isNetworkError, type Read } from '../lib/hooks';
 import type { Tone } from './values';
 
-export const Notice = ({ tone, children }: { tone?: Tone; children: ComponentChildren }) => (
-  <div class={`notice ${tone ?? 'neutral'}`} role={tone === 'danger' ? 'alert' : undefined}>
-    {children}
-  </div>
-);
+// Messages can quote very long names that a client has chosen.
+const MAX_ERROR_LENGTH = 2000;
+const MAX_ANNOUNCEMENT_LENGTH = 400;
 
-/** Kafka's name for the error, and the server's message. Shows nothing without an error. */
+const ANNOUNCEMENT_DURATION_MS = 6000;
+
+interface NoticeProps {
+  /** With `danger`, screen readers read the notice out as soon as it appears. */
+  tone?: Tone;
+  children: ComponentChildren;
+}
+
+/** A message in a coloured box. */
+export function Notice({ tone = 'neutral', children }: NoticeProps) {
+  return (
+    <div class={`notice ${tone}`} role={tone === 'danger' ? 'alert' : undefined}>
+      {children}
+    </div>
+  );
+}
+
+/** Shows the message of an error, below Kafka's name for it. Shows nothing without an error. */
 export function ErrorBox({ error }: { error: Error | undefined }) {
   if (error === undefined) return null;
-  const name = error instanceof RequestError ? error.kafkaError : undefined;
+
+  const kafkaError = error instanceof RequestError ? error.kafkaError : undefined;
+  // The server's message may repeat the name in parentheses.
+  const message = kafkaError ? error.message.replace(` (${kafkaError})`, '') : error.message;
+  const nameClass = kafkaError ? 'error-name mono' : 'error-name';
   return (
     <Notice tone="danger">
-      <strong class={name ? 'error-name mono' : 'error-name'}>{name ?? 'Error'}</strong>{' '}
-      {visible(error.message.replace(` (${name})`, '').slice(0, 2000))}
+      <strong class={nameClass}>{kafkaError ?? 'Error'}</strong>{' '}
+      {visible(message.slice(0, MAX_ERROR_LENGTH))}
     </Notice>
   );
 }
 
-/** The children say what to do. */
-export const Empty = ({ title, children }: { title: string; children?: ComponentChildren }) => (
-  <div class="empty">
-    <h2>{title}</h2>
-    {children}
-  </div>
-);
+/** Warns that the data on the screen could not be refreshed. */
+export function StaleNotice({ reason }: { reason: string }) {
+  return (
+    <Notice tone="warning">
+      <strong>This data is stale.</strong> {visible(reason)}
+    </Notice>
+  );
+}
 
-export const Loading = () => (
-  <p class="loading" role="status">
-    Loading…
-  </p>
-);
+interface EmptyProps {
+  title: string;
+  /** What the user can do next. */
+  children?: ComponentChildren;
+}
 
-/** Shows the data of a read once it is there. After a failure it stays, marked as stale. */
-export function Loaded<T>(props: { read: Read<T>; children: (data: T) => ComponentChildren }) {
-  const { data, error } = props.read;
+/** The placeholder for a list or pane that has nothing to show. */
+export function Empty({ title, children }: EmptyProps) {
+  return (
+    <div class="empty">
+      <h2>{title}</h2>
+      {children}
+    </div>
+  );
+}
+
+/** The placeholder for pending data. The styles delay it, so that it does not flicker. */
+export function Loading() {
+  return (
+    <p class="loading" role="status">
+      Loading…
+    </p>
+  );
+}
+
+interface LoadedProps<T> {
+  /** The result of `useRead`. */
+  read: Read<T>;
+  children: (data: T) => ComponentChildren;
+}
+
+/** Renders data once it has arrived. If a refresh fails, the data stays, marked as stale. */
+export function Loaded<T>({ read, children: renderData }: LoadedProps<T>) {
+  const { data, error } = read;
   if (data === undefined) return error ? <ErrorBox error={error} /> : <Loading />;
   return (
     <>
-      {/* The shell has one banner for a server that does not answer. */}
-      {error && !isNetworkError(error) && (
-        <Notice tone="warning">
-          <strong>This data is stale.</strong> {visible(error.message)}
-        </Notice>
-      )}
-      {props.children(data)}
+      {/* The shell shows a single banner for all network errors. */}
+      {error && !isNetworkError(error) && <StaleNotice reason={error.message} />}
+      {renderData(data)}
     </>
   );
 }
 
 const announcement = signal('');
-let timer: number | undefined;
+let announcementTimer: number | undefined;
 
-/** Confirms for a few seconds that an action has worked. */
+/** Confirms for a few seconds that an action has worked. It replaces any earlier announcement. */
 export function announce(sentence: string): void {
-  announcement.value = visible(sentence.slice(0, 400));
-  clearTimeout(timer);
-  timer = window.setTimeout(() => {
+  announcement.value = visible(sentence.slice(0, MAX_ANNOUNCEMENT_LENGTH));
+  clearTimeout(announcementTimer);
+  announcementTimer = window.setTimeout(() => {
     announcement.value = '';
-  }, 6000);
+  }, ANNOUNCEMENT_DURATION_MS);
 }
 
-export const Announcements = () => (
-  <div class="announcements" role="status">
-    {announcement.value && <p>{announcement.value}</p>}
-  </div>
-);
+/** The live region in which the text of `announce` appears. The shell renders it once. */
+export function Announcements() {
+  return (
+    <div class="announcements" role="status">
+      {announcement.value && <p>{announcement.value}</p>}
+    </div>
+  );
+}

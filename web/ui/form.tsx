@@ -1,67 +1,83 @@
-/** Forms. They appear in the page, not in pop-ups. */
+/** Forms and their labelled fields. Forms appear inside the page, never in pop-ups. */
 import type { ComponentChildren } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { useAction } from '../lib/hooks';
-import { Button, CopyCommand } from './controls';
+import { createEscapeHandler, saveFocus } from '../lib/keyboard';
+import { Button } from './controls';
+import { CopyCommand } from './copy';
 import { ErrorBox, Notice } from './feedback';
 
+/** This omits the submit button, so that pressing Enter twice cannot delete anything. */
+const INITIAL_FOCUS_SELECTOR = 'input, select, textarea, [name=cancel]';
+
 interface FormProps {
-  /** The text of the button, for example `Create topic`. It also names the form. */
+  /** The text of the submit button, for example `Create topic`. It also names the form. */
   submit: string;
-  /** If it throws or rejects, the form shows the error. */
+  /** Runs the action. If it throws or rejects, the form shows the error. */
   onSubmit: () => unknown;
-  /** With this, the form takes the focus, and Escape closes it. */
+  /** Adds a Cancel button. The form then takes the focus when it opens, and Escape cancels it. */
   onCancel?: () => void;
   /** What will happen, for example `Moves 3 partitions back by 1,204 records.` */
   effect?: ComponentChildren;
-  /** The action cannot be undone. Such a form needs an `effect`. */
+  /** Marks an action that cannot be undone. Such a form needs an `effect`. */
   isDestructive?: boolean;
+  /** Disables the submit button. */
   isDisabled?: boolean;
-  /** The command line that does the same. */
+  /** The equivalent command line, which the user can copy. */
   command?: string | undefined;
   children?: ComponentChildren;
 }
 
-export function Form(props: FormProps) {
-  const { submit, onCancel, effect, isDestructive, command } = props;
-  const action = useAction(props.onSubmit);
-  const form = useRef<HTMLFormElement>(null);
+/** A form for one action. Below the fields, it shows the effect, any error and the buttons. */
+export function Form({
+  submit,
+  onSubmit,
+  onCancel,
+  effect,
+  isDestructive,
+  isDisabled,
+  command,
+  children,
+}: FormProps) {
+  const action = useAction(onSubmit);
+  const formRef = useRef<HTMLFormElement>(null);
+
   useLayoutEffect(() => {
     if (onCancel === undefined) return undefined;
-    const opener = document.activeElement as HTMLElement | null;
-    // Never the button that submits: a second Enter must not delete anything.
-    form.current?.querySelector<HTMLElement>('input, select, textarea, [name=cancel]')?.focus();
-    form.current?.scrollIntoView({ block: 'nearest' });
-    return () => opener?.focus();
+    const restoreFocus = saveFocus();
+    formRef.current?.querySelector<HTMLElement>(INITIAL_FOCUS_SELECTOR)?.focus();
+    formRef.current?.scrollIntoView({ block: 'nearest' });
+    return restoreFocus;
   }, []);
-  // The error pushes the buttons down, maybe out of sight.
+
+  // An error pushes the buttons down, possibly out of sight.
   useLayoutEffect(() => {
-    if (action.error) form.current?.lastElementChild?.scrollIntoView({ block: 'nearest' });
+    const buttonRow = formRef.current?.lastElementChild;
+    if (action.error) buttonRow?.scrollIntoView({ block: 'nearest' });
   }, [action.error]);
+
+  const handleSubmit = (event: Event) => {
+    event.preventDefault();
+    void action.run();
+  };
+
   return (
     <form
-      ref={form}
+      ref={formRef}
       class="form"
       aria-label={submit}
-      onSubmit={(event) => {
-        event.preventDefault();
-        void action.run();
-      }}
+      onSubmit={handleSubmit}
       onInput={action.clearError}
-      onKeyDown={(event) => {
-        if (event.key !== 'Escape' || onCancel === undefined) return;
-        event.preventDefault();
-        onCancel();
-      }}
+      onKeyDown={onCancel && createEscapeHandler(onCancel)}
     >
-      {props.children}
+      {children}
       {effect && <Notice tone={isDestructive ? 'warning' : 'neutral'}>{effect}</Notice>}
       <ErrorBox error={action.error} />
       <div class="row">
         <Button
           type="submit"
           kind={isDestructive ? 'danger' : 'primary'}
-          disabled={props.isDisabled}
+          disabled={isDisabled}
           aria-busy={action.isBusy}
         >
           {submit}
@@ -78,47 +94,71 @@ export function Form(props: FormProps) {
   );
 }
 
+interface FieldProps {
+  label: string;
+  children: ComponentChildren;
+}
+
 /** Gives a label to the control inside it. */
-export const Field = ({ label, children }: { label: string; children: ComponentChildren }) => (
-  // biome-ignore lint/a11y/noLabelWithoutControl: the control is the child
-  <label class="field">
-    <span>{label}</span>
-    {children}
-  </label>
-);
+export function Field({ label, children }: FieldProps) {
+  return (
+    // biome-ignore lint/a11y/noLabelWithoutControl: the control is the child
+    <label class="field">
+      <span>{label}</span>
+      {children}
+    </label>
+  );
+}
 
 interface TextFieldProps {
   label: string;
   value: string;
   onInput: (value: string) => void;
+  /** An explanation below the input. */
   hint?: ComponentChildren;
-  placeholder?: string;
+  placeholder?: string | undefined;
   isRequired?: boolean;
-  /** Accepts only integers, with this minimum. */
+  /** Makes the field accept only integers, with this minimum. */
   min?: number;
-  /** Makes it a text area with that many lines. */
-  rows?: number;
+  /** Makes the field a text area with this many lines. */
+  rows?: number | undefined;
 }
 
-export function TextField({ label, hint, min, rows, ...props }: TextFieldProps) {
+/** A labelled input for a line of text, several lines, or an integer. */
+export function TextField({
+  label,
+  value,
+  onInput,
+  hint,
+  placeholder,
+  isRequired,
+  min,
+  rows,
+}: TextFieldProps) {
   const id = useId();
-  const common = {
+  const hintId = `${id}-hint`;
+  const attributes = {
     id,
-    value: props.value,
-    placeholder: props.placeholder,
-    required: props.isRequired,
+    value,
+    placeholder,
+    required: isRequired,
     spellcheck: false,
     autocomplete: 'off',
-    'aria-describedby': hint ? `${id}-hint` : undefined,
-    onInput: (event: Event) => props.onInput((event.target as HTMLInputElement).value),
+    'aria-describedby': hint ? hintId : undefined,
+    onInput: (event: { currentTarget: { value: string } }) => onInput(event.currentTarget.value),
   };
-  const input =
-    min === undefined ? <input {...common} /> : <input type="number" min={min} {...common} />;
+
+  const renderControl = () => {
+    if (rows !== undefined) return <textarea rows={rows} {...attributes} />;
+    if (min !== undefined) return <input type="number" min={min} {...attributes} />;
+    return <input {...attributes} />;
+  };
+
   return (
     <div class="field">
       <label for={id}>{label}</label>
-      {rows === undefined ? input : <textarea rows={rows} {...common} />}
-      {hint && <small id={`${id}-hint`}>{hint}</small>}
+      {renderControl()}
+      {hint && <small id={hintId}>{hint}</small>}
     </div>
   );
 }

@@ -1,9 +1,9 @@
-/** The frame of a view: a toolbar, a list, and the detail beside it. */
-import { signal } from '@preact/signals';
-import type { ComponentChildren } from 'preact';
+/** The structure of a view: a toolbar, a list, a detail pane beside it, and their sections. */
+import type { ComponentChildren, RefObject } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { useKey, windowWidth } from '../lib/hooks';
+import { useShortcut } from '../lib/keyboard';
 import { Button } from './controls';
+import { Divider, getDetailWidthPx } from './divider';
 
 interface PageProps {
   title: string;
@@ -13,117 +13,52 @@ interface PageProps {
   detail?: ComponentChildren;
   /** A line below the list, for example `12 topics`. */
   footer?: ComponentChildren;
+  /** The list. */
   children: ComponentChildren;
 }
 
-export const Page = ({ title, toolbar, detail, footer, children }: PageProps) => (
-  <div class={detail ? 'page has-detail' : 'page'}>
-    <div class="toolbar">
-      <h1>{title}</h1>
-      {toolbar}
-    </div>
-    <div class="panes">
-      <div class="list">
-        <div class="list-body">{children}</div>
-        {footer && <div class="list-footer">{footer}</div>}
-      </div>
-      {detail && <Divider />}
-      {detail}
-    </div>
-  </div>
-);
-
-const SHARE_KEY = 'ottla-detail-share';
-/** In pixels. A narrower window shows the detail in place of the list, as the styles say. */
-const TWO_PANES_WIDTH = 861;
-const MIN_PANE_WIDTH = 340;
-const KEY_STEP = 32;
-
-/** The part of the window that the user has given to the detail, or 0. */
-const chosenShare = signal(Number(localStorage.getItem(SHARE_KEY)) || 0);
-
-/** In pixels. A component that calls this renders again when it changes. */
-export function detailWidth(): number {
-  const all = windowWidth.value;
-  if (all < TWO_PANES_WIDTH) return all;
-  const wanted = chosenShare.value * all || Math.min(920, Math.max(480, 0.52 * all));
-  return Math.round(Math.min(all - MIN_PANE_WIDTH, Math.max(MIN_PANE_WIDTH, wanted)));
-}
-
-/** Without a width, it goes back to the default. */
-function setDetailWidth(width?: number): void {
-  chosenShare.value = width === undefined ? 0 : Math.max(1, width) / windowWidth.value;
-  localStorage.setItem(SHARE_KEY, String(chosenShare.value));
-}
-
-function Divider() {
-  const percentOf = (width: number) => Math.round((100 * width) / windowWidth.value);
-  const onKeyDown = (event: KeyboardEvent) => {
-    const steps = {
-      ArrowLeft: KEY_STEP,
-      ArrowRight: -KEY_STEP,
-      Home: innerWidth,
-      End: -innerWidth,
-    };
-    const step = { ...steps, Enter: 0 }[event.key];
-    if (step === undefined) return;
-    event.preventDefault();
-    setDetailWidth(step === 0 ? undefined : detailWidth() + step);
-  };
+/** The outermost component of a view. */
+export function Page({ title, toolbar, detail, footer, children }: PageProps) {
   return (
-    // biome-ignore lint/a11y/useSemanticElements: a line that moves has no element
-    <div
-      class="divider"
-      role="separator"
-      tabIndex={0}
-      aria-label="Width of the list"
-      aria-orientation="vertical"
-      aria-valuenow={100 - percentOf(detailWidth())}
-      aria-valuemin={percentOf(MIN_PANE_WIDTH)}
-      aria-valuemax={100 - percentOf(MIN_PANE_WIDTH)}
-      title="Drag to resize. A double click resets."
-      onKeyDown={onKeyDown}
-      onDblClick={() => setDetailWidth()}
-      onPointerDown={(event) => {
-        // Otherwise the drag would select text.
-        event.preventDefault();
-        event.currentTarget.setPointerCapture(event.pointerId);
-      }}
-      onPointerMove={({ currentTarget, pointerId, clientX }) => {
-        if (currentTarget.hasPointerCapture(pointerId)) setDetailWidth(innerWidth - clientX);
-      }}
-    />
+    <div class={detail ? 'page has-detail' : 'page'}>
+      <div class="toolbar">
+        <h1>{title}</h1>
+        {toolbar}
+      </div>
+      <div class="panes">
+        <div class="list">
+          <div class="list-body">{children}</div>
+          {footer && <div class="list-footer">{footer}</div>}
+        </div>
+        {detail && <Divider />}
+        {detail}
+      </div>
+    </div>
   );
 }
 
 interface DetailProps {
-  /** What screen readers call the pane, for example `Topic`. */
+  /** The accessible name of the pane, for example `Topic`. */
   label: string;
   title: ComponentChildren;
+  /** Buttons next to the title. */
   actions?: ComponentChildren;
-  /** Escape also calls it. */
+  /** Runs when the user clicks the close button or presses Escape. */
   onClose: () => void;
   children: ComponentChildren;
 }
 
+/** The pane beside the list, which shows the selected item or a form. */
 export function Detail({ label, title, actions, onClose, children }: DetailProps) {
-  const pane = useRef<HTMLElement>(null);
-  useKey('Escape', onClose);
-  useLayoutEffect(() => {
-    const own = pane.current;
-    const list = own?.parentElement?.querySelector<HTMLElement>('.list');
-    // The focus must not stay in a list that is hidden, nor vanish with this pane.
-    if (list?.offsetParent === null && !own?.contains(document.activeElement)) own?.focus();
-    return () =>
-      queueMicrotask(() => {
-        if (document.activeElement === document.body) list?.querySelector('table')?.focus();
-      });
-  }, []);
+  const paneRef = useRef<HTMLElement>(null);
+  useShortcut('Escape', onClose);
+  usePaneFocus(paneRef);
+
   return (
     <section
-      ref={pane}
+      ref={paneRef}
       class="detail"
-      style={{ flexBasis: `${detailWidth()}px` }}
+      style={{ flexBasis: `${getDetailWidthPx()}px` }}
       aria-label={label}
       tabIndex={-1}
     >
@@ -138,7 +73,7 @@ export function Detail({ label, title, actions, onClose, children }: DetailProps
           onClick={onClose}
         />
       </div>
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users need to scroll it */}
       <div class="detail-body" tabIndex={0}>
         {children}
       </div>
@@ -146,58 +81,89 @@ export function Detail({ label, title, actions, onClose, children }: DetailProps
   );
 }
 
+/** Moves the focus into a pane that hides the list, and back to the list when the pane closes. */
+function usePaneFocus(paneRef: RefObject<HTMLElement | null>): void {
+  useLayoutEffect(() => {
+    const pane = paneRef.current;
+    const list = pane?.parentElement?.querySelector<HTMLElement>('.list');
+    const isListHidden = list?.offsetParent === null;
+    if (isListHidden && !pane?.contains(document.activeElement)) pane?.focus();
+
+    const recoverLostFocus = () => {
+      if (document.activeElement === document.body) list?.querySelector('table')?.focus();
+    };
+    // During the cleanup, the pane is still in the document and may still have the focus.
+    return () => queueMicrotask(recoverLostFocus);
+  }, []);
+}
+
 interface SectionProps {
   title: string;
+  /** Controls at the right end of the heading. */
   actions?: ComponentChildren;
   children: ComponentChildren;
 }
 
-export const Section = ({ title, actions, children }: SectionProps) => (
-  <section class="section">
-    <div class="row">
-      <h2>{title}</h2>
-      <span class="spacer" />
-      {actions}
-    </div>
-    {children}
-  </section>
-);
+/** A part of a list or pane with its own heading. */
+export function Section({ title, actions, children }: SectionProps) {
+  return (
+    <section class="section">
+      <div class="row">
+        <h2>{title}</h2>
+        <span class="spacer" />
+        {actions}
+      </div>
+      {children}
+    </section>
+  );
+}
 
-/** Values with their labels, side by side. Leaves out those that are undefined or false. */
-export const Facts = ({ facts }: { facts: Readonly<Record<string, ComponentChildren>> }) => (
-  <dl class="facts">
-    {Object.entries(facts)
-      .filter(([, value]) => value !== undefined && value !== false)
-      .map(([label, value]) => (
+/** Shows values side by side, labelled with their keys. Omits those that are undefined or false. */
+export function Facts({ facts }: { facts: Readonly<Record<string, ComponentChildren>> }) {
+  const entries = Object.entries(facts).filter(
+    ([, value]) => value !== undefined && value !== false,
+  );
+  return (
+    <dl class="facts">
+      {entries.map(([label, value]) => (
         <div key={label}>
           <dt>{label}</dt>
           <dd>{value}</dd>
         </div>
       ))}
-  </dl>
-);
-
-interface TabsProps<T extends string> {
-  label: string;
-  /** The title of each tab. */
-  tabs: Readonly<Partial<Record<T, ComponentChildren>>>;
-  value: T;
-  onChange: (tab: T) => void;
+    </dl>
+  );
 }
 
-/** Only the row of titles. The caller shows the content of `value` below it. */
-export function Tabs<T extends string>({ label, tabs, value, onChange }: TabsProps<T>) {
-  const names = Object.keys(tabs) as T[];
-  const onKeyDown = (event: KeyboardEvent) => {
-    const step = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
-    if (step === undefined) return;
+interface TabsProps<Tab extends string> {
+  /** The accessible name of the tab list. */
+  label: string;
+  /** The title of each tab. */
+  tabs: Readonly<Partial<Record<Tab, ComponentChildren>>>;
+  /** The selected tab. */
+  value: Tab;
+  onChange: (tab: Tab) => void;
+}
+
+/** A row of tabs, through which the arrow keys cycle. The caller shows the content below it. */
+export function Tabs<Tab extends string>({ label, tabs, value, onChange }: TabsProps<Tab>) {
+  const listRef = useRef<HTMLDivElement>(null);
+  const names = Object.keys(tabs) as Tab[];
+
+  const moveSelection = (step: number) => {
     const index = (names.indexOf(value) + step + names.length) % names.length;
-    const next = (event.currentTarget as HTMLElement).children[index] as HTMLElement;
-    next.focus();
-    next.click();
+    const button = listRef.current?.querySelectorAll('button')[index];
+    button?.focus();
+    button?.click();
   };
+
+  const handleKeyDown = ({ key }: KeyboardEvent) => {
+    if (key === 'ArrowLeft') moveSelection(-1);
+    if (key === 'ArrowRight') moveSelection(1);
+  };
+
   return (
-    <div class="tabs" role="tablist" aria-label={label} onKeyDown={onKeyDown}>
+    <div ref={listRef} class="tabs" role="tablist" aria-label={label} onKeyDown={handleKeyDown}>
       {names.map((name) => (
         <button
           key={name}

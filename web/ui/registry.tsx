@@ -1,33 +1,41 @@
 /** Components about the schema registry that several views share. */
 import { info } from '../lib/info';
-import { schemaHref } from '../lib/registry';
-import { Code, ottlaCommand } from './controls';
-import { NameLink } from './values';
+import { href } from '../lib/route';
+import { ottlaCommand } from './command';
+import { Code } from './copy';
+import { NameLink } from './names';
 
-export const SubjectLink = ({
-  subject,
-  version,
-}: {
+interface SubjectLinkProps {
   subject: string;
+  /** The version to open. The default is the latest. */
   version?: number | undefined;
-}) => <NameLink text={subject} to={schemaHref(subject, version)} />;
+}
 
-export const HowToConnect = () =>
-  info().isInBroker ? (
-    <>
-      <p>Start ottla with its own registry:</p>
-      <Code text="npx ottla start --registry-port 8081" label="Copy the command" />
-      <p>
-        In a test, use <code>startBroker({'{ registry: true }'})</code>. For a registry that runs
-        elsewhere, set <code>ottla.registry.url</code>.
-      </p>
-    </>
-  ) : (
+/** Links to a subject in the Schemas view. */
+export function SubjectLink({ subject, version }: SubjectLinkProps) {
+  return <NameLink text={subject} to={href('schemas', { subject, version })} />;
+}
+
+/** Explains how to add a registry, which differs for a broker's console and a standalone one. */
+export function HowToConnect() {
+  if (info().isInBroker) {
+    return (
+      <>
+        <p>Start ottla with its own registry:</p>
+        <Code text="npx ottla start --registry-port 8081" label="Copy the command" />
+        <p>
+          In a test, use <code>startBroker({'{ registry: true }'})</code>. For a registry that runs
+          elsewhere, set <code>ottla.registry.url</code>.
+        </p>
+      </>
+    );
+  }
+
+  const command = ottlaCommand(['console', '--registry-url', 'URL']);
+  return (
     <>
       <p>Start the console with the address of your registry:</p>
-      <Code
-        text={`npx ${ottlaCommand(['console', '--registry-url', 'URL'])}`}
-        label="Copy the command"
-      />
+      <Code text={`npx ${command}`} label="Copy the command" />
     </>
   );
+}

@@ -1,35 +1,53 @@
-/** The answer to "Why does this consumer get nothing?", with its names as links. */
+/**
+ * Shows the server's answer to "Why does this consumer get nothing?". The answer arrives as a list
+ * of plain strings and names, so that topics, groups and clients can become links.
+ */
 import type { Part } from '../../src/tools/explain/sentence';
 import { visible } from '../lib/format';
-import { ClientLink, GroupLink, TopicLink } from './values';
+import { ClientLink, GroupLink, TopicLink } from './names';
 
-const PUNCTUATION = /^[,.:;)]/;
+const LEADING_PUNCTUATION = /^[,.:;)]/;
+const LINKED_KINDS = ['topic', 'group', 'client'];
+const MAX_QUOTED_LENGTH = 1000;
 
-export const Sentence = ({ parts }: { parts: readonly Part[] }) => (
-  <>
-    {parts.map((part, at) => {
-      if (typeof part === 'string') {
-        return visible(isLink(parts[at - 1]) ? part.replace(PUNCTUATION, '') : part);
-      }
-      if (!isLink(part)) return shown(part);
-      // A line may break after a link, and the next one would then start with a comma.
-      const next = parts[at + 1];
-      return (
-        <span key={at} class="unbroken">
-          {shown(part)}
-          {typeof next === 'string' && next.match(PUNCTUATION)?.[0]}
-        </span>
-      );
-    })}
-  </>
-);
+/**
+ * Renders the parts of a sentence. Browsers may break a line after a link, so punctuation that
+ * follows a link moves into a non-breaking span with it.
+ */
+export function Sentence({ parts }: { parts: readonly Part[] }) {
+  const nodes = parts.map((part, index) => {
+    if (typeof part === 'string') {
+      const followsLink = isLink(parts[index - 1]);
+      return visible(followsLink ? part.replace(LEADING_PUNCTUATION, '') : part);
+    }
+    if (!isLink(part)) return <NamedPart key={index} part={part} />;
+    return (
+      <span key={index} class="unbroken">
+        <NamedPart part={part} />
+        {getLeadingPunctuation(parts[index + 1])}
+      </span>
+    );
+  });
+  return <>{nodes}</>;
+}
 
-const isLink = (part: Part | undefined): boolean =>
-  typeof part === 'object' && ['topic', 'group', 'client'].includes(part.kind);
+function NamedPart({ part }: { part: Exclude<Part, string> }) {
+  switch (part.kind) {
+    case 'topic':
+      return <TopicLink topic={part.name} />;
+    case 'group':
+      return <GroupLink group={part.name} />;
+    case 'client':
+      return <ClientLink clientId={part.name} />;
+    default:
+      return <code class="quoted">{visible(part.name.slice(0, MAX_QUOTED_LENGTH))}</code>;
+  }
+}
 
-function shown(part: Exclude<Part, string>) {
-  if (part.kind === 'topic') return <TopicLink topic={part.name} />;
-  if (part.kind === 'group') return <GroupLink group={part.name} />;
-  if (part.kind === 'client') return <ClientLink clientId={part.name} />;
-  return <code class="quoted">{visible(part.name.slice(0, 1000))}</code>;
+function isLink(part: Part | undefined): boolean {
+  return typeof part === 'object' && LINKED_KINDS.includes(part.kind);
+}
+
+function getLeadingPunctuation(part: Part | undefined): string | undefined {
+  return typeof part === 'string' ? part.match(LEADING_PUNCTUATION)?.[0] : undefined;
 }

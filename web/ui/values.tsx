@@ -1,136 +1,132 @@
-/** Shows single values: names, numbers, times and states. */
+/** Shows single values in the same way in all views: numbers, sizes, times and states. */
 import type { ComponentChildren } from 'preact';
 import type { Count } from '../../src/tools/admin/lag';
-import { formatBytes, formatDuration, formatNumber, timeParts, visible } from '../lib/format';
+import { formatBytes, formatDuration, formatNumber, timeParts } from '../lib/format';
 import { info } from '../lib/info';
-import { href } from '../lib/route';
 
-/** No screen shows more of a name. An id can have 32,767 characters. */
-const MAX_NAME = 300;
-const SHORT_NAME = 16;
-const TAIL = 8;
+/** A number from the server. A string is a 64-bit integer. Null and undefined mean unknown. */
+type NumericValue = number | string | null | undefined;
 
-function shown(text: string): string {
-  const half = MAX_NAME / 2;
-  return visible(text.length > MAX_NAME ? `${text.slice(0, half)}…${text.slice(-half)}` : text);
+const SECOND_MS = 1000;
+/** The page polls the broker's clock, so a recent event can seem to lie slightly in the future. */
+const CLOCK_TOLERANCE_MS = 5000;
+
+const UPPER_BOUND_EXPLANATION =
+  'A long backlog is estimated from offsets, which include markers and compaction gaps. ' +
+  'A partition without a commit counts from its start.';
+
+interface UnknownProps {
+  /** A tooltip that explains why the value is unknown. */
+  why?: string | undefined;
 }
 
-/** An untrusted string on one line. If too long, it loses its middle: names differ at the end. */
-export function Name({ text }: { text: string }) {
-  if (text === '') return <span class="muted">(empty)</span>;
-  const whole = shown(text);
-  const characters = [...whole];
-  const tail = characters.length > SHORT_NAME ? characters.splice(-TAIL).join('') : '';
+/** Stands for an unknown value, which is not the same as 0. */
+export function Unknown({ why }: UnknownProps) {
   return (
-    <span class="name" title={whole}>
-      <span>{characters.join('')}</span>
-      {tail && <span class="name-tail">{tail}</span>}
+    <span class="muted" title={why}>
+      unknown
     </span>
   );
 }
 
-/** A name as a link. The label keeps screen readers from reading it in two parts. */
-export const NameLink = ({ text, to }: { text: string; to: string }) => (
-  <a class="name-link" href={to} aria-label={text === '' ? undefined : shown(text)}>
-    <Name text={text} />
-  </a>
-);
-
-export const TopicLink = ({ topic }: { topic: string }) => (
-  <NameLink text={topic} to={href('topics', { topic })} />
-);
-
-export const GroupLink = ({ group }: { group: string }) => (
-  <NameLink text={group} to={href('groups', { group })} />
-);
-
-/** Only ottla has a page for clients. */
-export const ClientLink = ({ clientId }: { clientId: string }) =>
-  info().isInBroker ? (
-    <NameLink text={clientId} to={href('clients', { clientId })} />
-  ) : (
-    <Name text={clientId} />
-  );
-
-/** Stands for an unknown value, which is not the same as 0. */
-export const Unknown = ({ why }: { why?: string | undefined }) => (
-  <span class="muted" title={why}>
-    unknown
-  </span>
-);
-
 /** Stands for a value that does not exist, such as the lag of a topic that nobody reads. */
-export const None = () => (
-  <span class="muted" role="img" aria-label="none">
-    –
-  </span>
-);
+export function None() {
+  return (
+    <span class="muted" role="img" aria-label="none">
+      –
+    </span>
+  );
+}
 
-type Maybe<T> = T | null | undefined;
+/** Shows a number with thousands separators. */
+export function Num({ value }: { value: NumericValue }) {
+  if (value == null) return <Unknown />;
+  return <span class="number">{formatNumber(value)}</span>;
+}
 
-/** A string is a 64-bit number, which stays exact. */
-export const Num = ({ value }: { value: Maybe<number | string> }) =>
-  value == null ? <Unknown /> : <span class="number">{formatNumber(value)}</span>;
+interface AmountProps extends UnknownProps {
+  value: Count | null | undefined;
+}
 
-/** A number of records. One that is only an upper bound says so. */
-export function Amount({ value, why }: { value: Maybe<Count>; why?: string }) {
+/** Shows a number of records, with "up to" if it is only an upper bound. */
+export function Amount({ value, why }: AmountProps) {
   if (value == null) return <Unknown why={why} />;
   if (value.isExact) return <Num value={value.count} />;
   return (
-    <span title={WHY_AT_MOST}>
+    <span title={UPPER_BOUND_EXPLANATION}>
       <span class="muted">up to </span>
       <Num value={value.count} />
     </span>
   );
 }
 
-const WHY_AT_MOST =
-  'A long backlog is estimated from offsets, which include markers and compaction gaps. ' +
-  'A partition without a commit counts from its start.';
-
-export const Bytes = ({ value }: { value: Maybe<number | string> }) =>
-  value == null ? (
-    <Unknown />
-  ) : (
+/** Shows a rounded size, with the exact number of bytes in its tooltip. */
+export function Bytes({ value }: { value: NumericValue }) {
+  if (value == null) return <Unknown />;
+  return (
     <span class="number" title={`${formatNumber(value)} bytes`}>
       {formatBytes(Number(value))}
     </span>
   );
+}
 
-/** With milliseconds and the zone. `isShort` leaves out the date if it is the broker's today. */
-export function Time({ ms, isShort }: { ms: Maybe<number | string>; isShort?: boolean }) {
+interface TimeProps {
+  /** Milliseconds since the Unix epoch. */
+  ms: NumericValue;
+  /** Omits the date if it is today by the broker's clock. */
+  isShort?: boolean;
+}
+
+/** Shows a local time with milliseconds and the zone, or the raw number if it is no valid date. */
+export function Time({ ms, isShort }: TimeProps) {
   if (ms == null) return <Unknown />;
   const parts = timeParts(Number(ms));
   if (parts === undefined) return <span class="number">{ms} ms</span>;
-  const isToday = isShort && parts.date === timeParts(info().nowMs)?.date;
-  const iso = new Date(Number(ms)).toISOString();
+
+  const omitsDate = isShort && parts.date === timeParts(info().nowMs)?.date;
+  const localTime = omitsDate ? parts.time : `${parts.date} ${parts.time}`;
+  const isoTime = new Date(Number(ms)).toISOString();
   return (
-    <time class="number" dateTime={iso} title={iso}>
-      {isToday ? parts.time : `${parts.date} ${parts.time}`} <span class="muted">{parts.zone}</span>
+    <time class="number" dateTime={isoTime} title={isoTime}>
+      {localTime} <span class="muted">{parts.zone}</span>
     </time>
   );
 }
 
-/** How long ago something happened, by the broker's clock. */
+/** Shows how long ago the timestamp `ms` was, by the broker's clock. */
 export function Age({ ms }: { ms: number }) {
-  const age = info().nowMs - ms;
-  const rounded = formatDuration(Math.round(Math.abs(age) / 1000) * 1000);
-  // The page learns the broker's time only every few seconds.
-  const text = age < -5000 ? `in ${rounded}` : age < 1000 ? 'just now' : `${rounded} ago`;
+  const parts = timeParts(ms);
+  const exactTime = parts ? `${parts.date} ${parts.time} ${parts.zone}` : '';
   return (
-    <span class="number" title={Object.values(timeParts(ms) ?? {}).join(' ')}>
-      {text}
+    <span class="number" title={exactTime}>
+      {formatAge(info().nowMs - ms)}
     </span>
   );
 }
 
-/** `warning` and `danger` only indicate problems. */
+function formatAge(ageMs: number): string {
+  const wholeSeconds = Math.round(Math.abs(ageMs) / SECOND_MS);
+  const duration = formatDuration(wholeSeconds * SECOND_MS);
+  if (ageMs < -CLOCK_TOLERANCE_MS) return `in ${duration}`;
+  if (ageMs < SECOND_MS) return 'just now';
+  return `${duration} ago`;
+}
+
+/** The colour of a badge or notice. Use `warning` and `danger` only for problems. */
 export type Tone = 'neutral' | 'accent' | 'warning' | 'danger';
 
-export function Badge(props: { tone?: Tone; title?: string; children: ComponentChildren }) {
+interface BadgeProps {
+  tone?: Tone;
+  /** A tooltip. */
+  title?: string;
+  children: ComponentChildren;
+}
+
+/** A short label on a coloured background, such as the state of a group. */
+export function Badge({ tone = 'neutral', title, children }: BadgeProps) {
   return (
-    <span class={`badge ${props.tone ?? 'neutral'}`} title={props.title}>
-      {props.children}
+    <span class={`badge ${tone}`} title={title}>
+      {children}
     </span>
   );
 }

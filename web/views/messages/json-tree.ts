@@ -1,4 +1,8 @@
-/** The tokens of a JSON document, and their nesting. */
+/**
+ * Parses JSON for display. Unlike `JSON.parse`, it keeps the digits of numbers and duplicate keys.
+ * The result is a flat list of tokens, one for each line, and indexes that describe their nesting.
+ */
+import { invariant } from '../../../src/base/invariant';
 import {
   isClosing,
   isOpening,
@@ -8,45 +12,73 @@ import {
   NotJsonError,
 } from '../../../src/base/json-tokens';
 
-export type JsonTree = ReturnType<typeof treeOf>;
-
-/** If the text stops being JSON, the tree has the tokens up to there, and is not `isComplete`. */
-export function treeOf(source: string) {
-  const tokens: JsonToken[] = [];
-  /** By index: the bracket that a token is in, and the one that closes an opening bracket. */
-  const parents: number[] = [];
-  const closers = new Map<number, { index: number; members: number }>();
-  const open: { index: number; members: number }[] = [];
-  let isComplete = true;
-  try {
-    for (const token of jsonTokens(source)) {
-      const index = tokens.push(token) - 1;
-      const closed = isClosing(token) ? open.pop() : undefined;
-      const parent = open.at(-1);
-      parents.push(parent?.index ?? -1);
-      if (closed) closers.set(closed.index, { index, members: closed.members });
-      else if (parent) parent.members += 1;
-      if (isOpening(token)) open.push({ index, members: 0 });
-    }
-  } catch (error) {
-    if (!(error instanceof NotJsonError)) throw error;
-    isComplete = false;
-  }
-  /** It stands for any item of an array: an item seldom has the same index in other records. */
-  const pathOf = (index: number): JsonPath => {
-    const { key, step = null, depth = 0 } = tokens[index] ?? {};
-    return depth === 0 ? [] : [...pathOf(parents[index] ?? -1), key === undefined ? null : step];
-  };
-  return { tokens, closers, isComplete, pathOf };
+/** A bracket of an object or array. */
+interface Bracket {
+  /** The index of its token. */
+  readonly index: number;
+  /** The number of keys or items in the object or array. */
+  memberCount: number;
 }
 
-/** The indexes of the first `count` tokens that are not inside a folded bracket. */
-export function unfolded(tree: JsonTree, isFolded: (index: number) => boolean, count: number) {
-  const indexes: number[] = [];
-  let index = 0;
-  for (; index < tree.tokens.length && indexes.length < count; index++) {
-    indexes.push(index);
-    if (isFolded(index)) index = tree.closers.get(index)?.index ?? index;
+export interface JsonTree {
+  readonly tokens: readonly JsonToken[];
+  /** For each token, the index of the opening bracket around it. The root has none. */
+  readonly parentIndexes: readonly (number | undefined)[];
+  /** Maps the index of each opening bracket to its closing bracket. */
+  readonly closers: ReadonlyMap<number, Readonly<Bracket>>;
+  /** False if the source is not valid JSON. The tree then has the tokens before the error. */
+  readonly isComplete: boolean;
+}
+
+/** Parses as much of `source` as is valid JSON. */
+export function treeOf(source: string): JsonTree {
+  const { tokens, isComplete } = readTokens(source);
+  const parentIndexes: (number | undefined)[] = [];
+  const closers = new Map<number, Bracket>();
+  const openBrackets: Bracket[] = [];
+
+  for (const [index, token] of tokens.entries()) {
+    const innermost = openBrackets.at(-1);
+    if (isClosing(token)) {
+      invariant(innermost !== undefined, 'the tokenizer only closes brackets that are open');
+      closers.set(innermost.index, { index, memberCount: innermost.memberCount });
+      openBrackets.pop();
+    } else if (innermost !== undefined) {
+      innermost.memberCount += 1;
+    }
+    parentIndexes.push(openBrackets.at(-1)?.index);
+    if (isOpening(token)) openBrackets.push({ index, memberCount: 0 });
   }
-  return { indexes, hasMore: index < tree.tokens.length };
+  return { tokens, parentIndexes, closers, isComplete };
+}
+
+/** Returns the token at an index that came from the same tree. */
+export function getToken(tree: JsonTree, index: number): JsonToken {
+  const token = tree.tokens[index];
+  invariant(token !== undefined, 'the index belongs to a token of this tree');
+  return token;
+}
+
+/**
+ * Returns the path from the root to a token, for use in filters and columns. Array indexes become
+ * wildcards (null), because an item seldom has the same index in other records.
+ */
+export function getFieldPath(tree: JsonTree, index: number): JsonPath {
+  const parentIndex = tree.parentIndexes[index];
+  if (parentIndex === undefined) return [];
+
+  const { key, step } = getToken(tree, index);
+  const isObjectMember = key !== undefined && step !== undefined;
+  return [...getFieldPath(tree, parentIndex), isObjectMember ? step : null];
+}
+
+function readTokens(source: string): Pick<JsonTree, 'tokens' | 'isComplete'> {
+  const tokens: JsonToken[] = [];
+  try {
+    for (const token of jsonTokens(source)) tokens.push(token);
+    return { tokens, isComplete: true };
+  } catch (error) {
+    if (!(error instanceof NotJsonError)) throw error;
+    return { tokens, isComplete: false };
+  }
 }

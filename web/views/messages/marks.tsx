@@ -1,31 +1,59 @@
-/** Highlights what the search and the filters have found. The server says where that is. */
+/** Highlights the matches of the search and the filters. The server reports their positions. */
 import type { ComponentChildren } from 'preact';
 import { visible } from '../../lib/format';
 
-/** Sorted ranges of characters, each with an exclusive end. */
-export type Marks = readonly (readonly number[])[];
+/** A range of characters or bytes to highlight. Lists of marks are sorted by `start`. */
+export interface Mark {
+  readonly start: number;
+  /** The end is exclusive. */
+  readonly end: number;
+}
 
-interface MarkedProps {
+/** In hexadecimal text, each byte takes two digits and a space. */
+export const HEX_CHARACTERS_PER_BYTE = 3;
+
+interface MarkedTextProps {
   text: string;
-  marks: Marks | undefined;
-  /** The offset of `text` in the full string to which the marks refer. */
-  at?: number;
+  marks: readonly Mark[];
+  /** Where `text` starts in the full string to which the marks refer. */
+  offset?: number;
+  /** Shows line feeds and tabs as they are, instead of as escapes. */
   keepLines?: boolean;
 }
 
-export function Marked({ text, marks = [], at = 0, keepLines = false }: MarkedProps) {
-  const shown = (from: number, to?: number) => visible(text.slice(from, to), { keepLines });
-  const parts: ComponentChildren[] = [];
-  let done = 0;
-  for (const [from = 0, to = 0] of marks) {
-    if (to <= at || from >= at + text.length) continue;
-    const start = Math.max(0, from - at);
-    parts.push(shown(done, start), <mark>{shown(start, to - at)}</mark>);
-    done = to - at;
+/** Shows untrusted text with its marks highlighted. */
+export function MarkedText({ text, marks, offset = 0, keepLines = false }: MarkedTextProps) {
+  const formatRange = (start: number, end: number) =>
+    visible(text.slice(start, end), { keepLines });
+  const nodes: ComponentChildren[] = [];
+  let position = 0;
+  for (const { start, end } of sliceMarks(marks, offset, text.length)) {
+    nodes.push(formatRange(position, start), <mark>{formatRange(start, end)}</mark>);
+    position = end;
   }
-  return <>{[...parts, shown(done)]}</>;
+  nodes.push(formatRange(position, text.length));
+  return <>{nodes}</>;
 }
 
-/** Moves marks of bytes to their digits, where each byte has two of them and a space. */
-export const inHex = (marks: Marks = []): Marks =>
-  marks.map(([from = 0, to = 0]) => [3 * from, 3 * to - 1]);
+/** Converts the pairs in which the server sends marks. */
+export function parseMarks(pairs: readonly (readonly [start: number, end: number])[] = []): Mark[] {
+  return pairs.map(([start, end]) => ({ start, end }));
+}
+
+/** Returns the parts of the marks that fall into a slice, relative to the start of that slice. */
+export function sliceMarks(marks: readonly Mark[], offset: number, length: number): Mark[] {
+  return marks
+    .filter(({ start, end }) => end > offset && start < offset + length)
+    .map(({ start, end }) => ({
+      start: Math.max(0, start - offset),
+      end: Math.min(length, end - offset),
+    }));
+}
+
+/** Converts marks of bytes to marks in their hexadecimal text, without the trailing space. */
+export function toHexMarks(byteMarks: readonly Mark[]): Mark[] {
+  return byteMarks.map(({ start, end }) => ({
+    start: HEX_CHARACTERS_PER_BYTE * start,
+    end: HEX_CHARACTERS_PER_BYTE * end - 1,
+  }));
+}

@@ -1,42 +1,125 @@
-/** The parameters of the URL that say which records the list shows, and how it reads them. */
+/**
+ * Reads and writes the URL parameters of the Messages view:
+ *
+ * - `topic`, `partition`, `internal`, `search` and `where` select records.
+ * - `columns` and `formats` say how to show them.
+ * - `from` or `before` is the cursor of a page, such as `earliest` or `offset:12`. Without either,
+ *   the list is live. `order=oldest` keeps the oldest record at the top while paging.
+ * - `record` and `tab` select the open record, and `pane` opens a form in its place.
+ */
 import { type Field, fieldText, MAX_COLUMNS } from '../../../src/base/record-filter';
 import { type Params, param, setParams } from '../../lib/route';
 
-type ListName = 'where' | 'columns' | 'formats';
+/** The parameters that hold a list, with one item in each line. */
+export type ListParam = 'where' | 'columns' | 'formats';
 
-export const LIVE = { before: undefined, from: undefined, order: undefined };
+/** The parameter changes that return to the live list. */
+export const LIVE_POSITION = { before: undefined, from: undefined, order: undefined };
 
-export const paramsOf = (...names: string[]): Params =>
-  Object.fromEntries(names.map((name) => [name, param(name)]));
+/** Matches the cursors that the buttons Older and Newer set. */
+const PAGING_CURSOR = /^(offsets|row):/;
+/** Matches the cursors that the user chooses in order to read forward. */
+const SEEK_CURSOR = /^(earliest|offset:|time:)/;
 
-export const isSearch = (): boolean => (param('search') ?? param('where')) !== undefined;
-
-/** The cursor of a page is valid only for its original filter. What the user chose stays. */
-export const withoutPage = (): Params =>
-  /^(offsets|row):/.test(param('before') ?? param('from') ?? '') ? LIVE : {};
-
-export const listOf = (name: ListName): string[] => param(name)?.split('\n').filter(Boolean) ?? [];
-
-export function setList(name: ListName, items: readonly string[], more: Params = {}): void {
-  const page = name === 'where' ? withoutPage() : {};
-  setParams({ ...page, ...more, [name]: [...new Set(items)].join('\n') || undefined });
+/** Returns the current values of some parameters, to pass them on to the server. */
+export function pickParams(...names: string[]): Params {
+  return Object.fromEntries(names.map((name) => [name, param(name)]));
 }
 
-export const addColumn = (field: Field): void =>
-  setList('columns', [...listOf('columns'), fieldText(field)].slice(-MAX_COLUMNS));
-
-const choiceStart = (topic: string, field: Field) => `${topic}:${fieldText(field)}=`;
-
-/** For all records of the topic. Without a format, the console decides again. */
-export function setFormat(topic: string, field: Field, format: string | undefined): void {
-  const start = choiceStart(topic, field);
-  const others = listOf('formats').filter((choice) => !choice.startsWith(start));
-  setList('formats', format === undefined ? others : [...others, start + format]);
+/** Tells whether a search text or a filter on a field is active. */
+export function isSearchActive(): boolean {
+  return param('search') !== undefined || param('where') !== undefined;
 }
 
-export function chosenFormat(topic: string, field: Field): string | undefined {
-  const start = choiceStart(topic, field);
-  return listOf('formats')
-    .find((choice) => choice.startsWith(start))
-    ?.slice(start.length);
+/** Returns the topic of the filter, unless it ends with the `*` that marks a prefix. */
+export function getLiteralTopic(): string | undefined {
+  const topic = param('topic');
+  return topic?.endsWith('*') ? undefined : topic;
+}
+
+/** Removes the `*` with which a topic filter can end. */
+export function stripWildcard(topicFilter: string): string {
+  return topicFilter.replace(/\*$/, '');
+}
+
+/** Returns the cursor of the current page, or undefined for the live list. */
+export function getCursor(): string | undefined {
+  return param('from') ?? param('before');
+}
+
+/** Tells whether the list follows new records as they arrive. */
+export function isLive(): boolean {
+  return getCursor() === undefined;
+}
+
+/** Tells whether the list is reversed. After a seek, that puts the requested record at the top. */
+export function isOldestFirst(): boolean {
+  return param('order') === 'oldest' || SEEK_CURSOR.test(param('from') ?? '');
+}
+
+/** Goes to an adjacent page and keeps the order. Without a cursor, it goes to the live list. */
+export function turnPage(direction: 'before' | 'from', cursor: string | null | undefined): void {
+  const order = cursor && isOldestFirst() ? 'oldest' : undefined;
+  setParams({ ...LIVE_POSITION, [direction]: cursor, order });
+}
+
+/**
+ * Extends a change of the filter so that it also drops a paging cursor, which is valid only for its
+ * original filter. A position that the user has chosen stays.
+ */
+export function withPagingReset(changes: Params): Params {
+  const isPaging = PAGING_CURSOR.test(getCursor() ?? '');
+  return isPaging ? { ...LIVE_POSITION, ...changes } : changes;
+}
+
+/** Returns the items of a list parameter. */
+export function getList(name: ListParam): string[] {
+  return param(name)?.split('\n').filter(Boolean) ?? [];
+}
+
+/** Replaces a list parameter, without duplicates. `otherChanges` share its history entry. */
+export function setList(
+  name: ListParam,
+  items: readonly string[],
+  otherChanges: Params = {},
+): void {
+  const text = [...new Set(items)].join('\n');
+  const changes = { ...otherChanges, [name]: text || undefined };
+  setParams(name === 'where' ? withPagingReset(changes) : changes);
+}
+
+/** Adds a column for a field. If there are then too many, it drops the oldest. */
+export function addColumn(field: Field): void {
+  const columns = [...getList('columns'), fieldText(field)];
+  setList('columns', columns.slice(-MAX_COLUMNS));
+}
+
+/** Returns the format that the user has chosen for a field of a topic, if any. */
+export function getChosenFormat(topic: string, field: Field): string | undefined {
+  const prefix = buildFormatPrefix(topic, field);
+  const choice = getList('formats').find((item) => item.startsWith(prefix));
+  return choice?.slice(prefix.length);
+}
+
+/** Chooses the format of a field in all records of a topic. Undefined restores auto-detection. */
+export function setChosenFormat(topic: string, field: Field, format: string | undefined): void {
+  const prefix = buildFormatPrefix(topic, field);
+  const choices = getList('formats').filter((item) => !item.startsWith(prefix));
+  if (format !== undefined) choices.push(prefix + format);
+  setList('formats', choices);
+}
+
+/** Builds the part before the format in an item of `formats`, such as `orders:key=long`. */
+function buildFormatPrefix(topic: string, field: Field): string {
+  return `${topic}:${fieldText(field)}=`;
+}
+
+/** Opens a form, and closes any open record. */
+export function openPane(pane: 'export' | 'import' | 'produce'): void {
+  setParams({ pane, record: undefined });
+}
+
+/** Closes the form. If it was opened from a record, that record appears again. */
+export function closePane(): void {
+  setParams({ pane: undefined });
 }

@@ -1,0 +1,49 @@
+/** Loads the code of a view on demand, and keeps its errors from breaking the rest of the page. */
+import { useEffect, useErrorBoundary, useState } from 'preact/hooks';
+import { isOffline } from '../lib/api';
+import { route } from '../lib/route';
+import { Button, Empty, ErrorBox, Loading } from '../ui';
+import type { View, ViewModule } from './views';
+
+/** Shows a view once it has loaded. It loads only on mount, so give each view its own `key`. */
+export function LazyView({ view }: { view: View }) {
+  const renderError = useRenderError();
+  const { Component, loadError } = useViewComponent(view);
+
+  const error = loadError ?? renderError;
+  if (error !== undefined) {
+    return (
+      <Empty title="This view could not be shown">
+        <ErrorBox error={error} />
+        <Button onClick={() => location.reload()}>Reload</Button>
+      </Empty>
+    );
+  }
+  return Component ? <Component /> : <Loading />;
+}
+
+/** Returns what a child threw while rendering. The URL may be the cause, so a new URL clears it. */
+function useRenderError(): Error | undefined {
+  const [error, resetError] = useErrorBoundary((thrown) => reportError(thrown));
+  useEffect(() => {
+    if (error) resetError();
+  }, [route.value]);
+  return error;
+}
+
+function useViewComponent(view: View) {
+  const [viewModule, setViewModule] = useState<ViewModule>();
+  const [loadError, setLoadError] = useState<Error>();
+  const [wasOfflineOnMount] = useState(isOffline.value);
+
+  useEffect(() => {
+    view.load().then(setViewModule, setLoadError);
+  }, []);
+
+  // Browsers cache a failed import, so only a reload can retry it when the server is back.
+  useEffect(() => {
+    if (loadError && wasOfflineOnMount && !isOffline.value) location.reload();
+  }, [loadError, isOffline.value]);
+
+  return { Component: viewModule?.default, loadError };
+}

@@ -1,0 +1,93 @@
+/**
+ * Orders the rows of a `Table`. A URL parameter holds the order: the title of a column, with a
+ * leading minus sign for descending order.
+ */
+import { useMemo, useRef } from 'preact/hooks';
+import { param, route, setParams } from '../../lib/route';
+import type { Column, SortKey } from './columns';
+
+interface SortOrder {
+  readonly columnTitle: string;
+  readonly direction: 'ascending' | 'descending';
+}
+
+const collator = new Intl.Collator('en', { numeric: true });
+
+/** Reads the order from the URL. Returns undefined if the user has not chosen one. */
+export function getSortOrder(sortParam: string | undefined): SortOrder | undefined {
+  const text = sortParam && param(sortParam);
+  if (text === undefined) return undefined;
+  if (text.startsWith('-')) return { columnTitle: text.slice(1), direction: 'descending' };
+  return { columnTitle: text, direction: 'ascending' };
+}
+
+/** Sorts by a column, or reverses the order if the table is already sorted by it. */
+export function toggleSortOrder<Row>(sortParam: string, { title, isNumber }: Column<Row>): void {
+  const order = getSortOrder(sortParam);
+  const sortsDescending = order?.columnTitle === title ? order.direction === 'ascending' : isNumber;
+  setParams({ [sortParam]: sortsDescending ? `-${title}` : title }, { replace: true });
+}
+
+interface SortOptions<Row> {
+  readonly columns: readonly Column<Row>[];
+  readonly order: SortOrder | undefined;
+  readonly getKey: (row: Row) => string;
+  /** Keeps refreshed rows in their current positions. Actions of the user still reorder them. */
+  readonly isFrozen: boolean;
+}
+
+/** Returns the rows in the order in which the table shows them. */
+export function useSortedRows<Row>(
+  rows: readonly Row[],
+  { columns, order, getKey, isFrozen }: SortOptions<Row>,
+): readonly Row[] {
+  const lastRender = useRef({ rows, route: route.value });
+
+  const orderedRows = useMemo(() => {
+    const sortedRows = order ? sortRows(rows, columns, order) : rows;
+    if (!isFrozen) return sortedRows;
+
+    const previousRows = lastRender.current.rows;
+    const hasNavigated = lastRender.current.route !== route.value;
+    // The response to a search can arrive long after the URL has changed.
+    const isSearchResult =
+      rows.length !== previousRows.length && document.activeElement?.matches('.search input');
+    if (hasNavigated || isSearchResult) return sortedRows;
+    return restoreOrder(sortedRows, previousRows, getKey);
+  }, [rows, order?.columnTitle, order?.direction, isFrozen]);
+
+  lastRender.current = { rows: orderedRows, route: route.value };
+  return orderedRows;
+}
+
+function sortRows<Row>(
+  rows: readonly Row[],
+  columns: readonly Column<Row>[],
+  order: SortOrder,
+): readonly Row[] {
+  const sortBy = columns.find(({ title }) => title === order.columnTitle)?.sortBy;
+  if (sortBy === undefined) return rows;
+  return rows.toSorted((left, right) => compareKeys(sortBy(left), sortBy(right), order));
+}
+
+function compareKeys(left: SortKey, right: SortKey, { direction }: SortOrder): number {
+  // Null comes last in both directions.
+  if (left === right) return 0;
+  if (left === null) return 1;
+  if (right === null) return -1;
+
+  const difference =
+    typeof left === 'string' ? collator.compare(left, String(right)) : left - Number(right);
+  return direction === 'ascending' ? difference : -difference;
+}
+
+/** Puts `rows` into the order of `previousRows`. New rows come last. */
+function restoreOrder<Row>(
+  rows: readonly Row[],
+  previousRows: readonly Row[],
+  getKey: (row: Row) => string,
+): Row[] {
+  const indexByKey = new Map(previousRows.map((row, index) => [getKey(row), index]));
+  const getPreviousIndex = (row: Row) => indexByKey.get(getKey(row)) ?? previousRows.length;
+  return rows.toSorted((left, right) => getPreviousIndex(left) - getPreviousIndex(right));
+}

@@ -1,0 +1,79 @@
+/**
+ * Writes the lines of a file to a topic, one batch after the other. An import is not atomic, so it
+ * always reports how far it got. The user can then continue without duplicates.
+ */
+import { RequestError } from '../../../lib/api';
+import { formatNumber, plural } from '../../../lib/format';
+import { isNetworkError } from '../../../lib/hooks';
+import { type ProduceOptions, type ProduceResult, produceLines } from '../target';
+
+/** Sends the batches of one import, and counts what has been written. */
+export class Importer {
+  readonly #options: ProduceOptions;
+  readonly #onProgress: (status: string) => void;
+  #writtenRecords = 0;
+  #completedLines = 0;
+
+  constructor(options: ProduceOptions, onProgress: (status: string) => void) {
+    this.#options = options;
+    this.#onProgress = onProgress;
+  }
+
+  /** A sentence that says how many records have been written so far. */
+  get summary(): string {
+    return `Wrote ${plural(this.#writtenRecords, 'record')} to ${this.#options.topic}.`;
+  }
+
+  /** Writes the next lines and reports the progress. Throws unless all of them were written. */
+  async writeBatch(lines: readonly string[]): Promise<void> {
+    const { written, invalid, failure } = await this.#send(lines);
+    for (const { messages } of written) this.#writtenRecords += messages;
+    if (failure) {
+      this.#reportPartialWrite(lines, written);
+      throw RequestError.fromFailure(failure);
+    }
+
+    // `invalid.line` is an index into the batch, and so the number of valid lines before it.
+    this.#completedLines += invalid?.line ?? lines.length;
+    this.#reportCompletedLines();
+    if (invalid) {
+      const lineNumber = formatNumber(this.#completedLines + 1);
+      throw new Error(`Line ${lineNumber} is invalid: ${invalid.why}.`);
+    }
+  }
+
+  async #send(lines: readonly string[]): Promise<ProduceResult> {
+    try {
+      return await produceLines(lines, this.#options);
+    } catch (error) {
+      // Possibly only the response was lost.
+      if (isNetworkError(error)) {
+        const range = this.#formatLineRange(lines);
+        this.#onProgress(`${this.summary} The server may also have written lines ${range}.`);
+      }
+      throw error;
+    }
+  }
+
+  #reportCompletedLines(): void {
+    const records = plural(this.#writtenRecords, 'record');
+    const lines = plural(this.#completedLines, 'line');
+    this.#onProgress(`Wrote ${records} to ${this.#options.topic}, from the first ${lines}.`);
+  }
+
+  #reportPartialWrite(lines: readonly string[], written: ProduceResult['written']): void {
+    const range = this.#formatLineRange(lines);
+    const counts = written.map(
+      ({ messages, partition }) => `the first ${formatNumber(messages)} of partition ${partition}`,
+    );
+    const countList = counts.length > 0 ? counts.join(', ') : 'none';
+    this.#onProgress(`${this.summary} Of lines ${range}, that includes ${countList}.`);
+  }
+
+  /** Formats the line numbers of the current batch, for example `1,001 to 2,000`. */
+  #formatLineRange(lines: readonly string[]): string {
+    const firstLine = formatNumber(this.#completedLines + 1);
+    const lastLine = formatNumber(this.#completedLines + lines.length);
+    return `${firstLine} to ${lastLine}`;
+  }
+}

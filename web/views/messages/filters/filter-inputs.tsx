@@ -1,0 +1,154 @@
+/** The inputs in the toolbar that choose which records the list shows. They write to the URL. */
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
+import { timeParts, zoneAt } from '../../../lib/format';
+import { info } from '../../../lib/info';
+import { type Params, param, setParams } from '../../../lib/route';
+import { Search, Select } from '../../../ui';
+import { getCursor, LIVE_POSITION, withPagingReset } from '../query';
+import { TopicInput } from '../topic-input';
+
+const DEBOUNCE_MS = 250;
+/** The server rejects a longer search text. */
+const MAX_SEARCH_LENGTH = 200;
+/** Matches the offsets and timestamps that the server accepts in a cursor. */
+const CURSOR_NUMBER = /^\d{1,15}$/;
+/** "From time" initially goes back one hour. */
+const DEFAULT_LOOKBACK_MS = 3_600_000;
+
+/** The positions that the user can choose, by the kind of their cursor. */
+const POSITION_TITLES = {
+  live: 'Live',
+  latest: 'Newest',
+  earliest: 'Oldest',
+  offset: 'From offset',
+  time: 'From time',
+};
+
+/** Shows the inputs for the search text, the topic, the partition and the position. */
+export function FilterInputs() {
+  const search = useDebouncedInput(param('search') ?? '', (text) =>
+    withPagingReset({ search: text || undefined }),
+  );
+  const topic = useDebouncedInput(param('topic') ?? '', (text) =>
+    withPagingReset({ topic: text || undefined, partition: undefined }),
+  );
+  const partition = useDebouncedInput(param('partition') ?? '', (text) =>
+    withPagingReset({ partition: text || undefined }),
+  );
+
+  return (
+    <>
+      <Search
+        label="Search keys, values, headers"
+        value={search.value}
+        onInput={(text) => search.onInput(text.slice(0, MAX_SEARCH_LENGTH))}
+      />
+      <TopicInput isFilter {...topic} />
+      {param('topic') && (
+        <NumberInput label="Filter by partition" placeholder="Partition" {...partition} />
+      )}
+      <PositionInputs />
+    </>
+  );
+}
+
+function PositionInputs() {
+  // A cursor is a kind with an optional argument, such as `earliest` or `offset:12`.
+  const [kind = 'live', urlArgument = ''] = getCursor()?.split(':') ?? [];
+  const argument = useDebouncedInput(urlArgument, (text) =>
+    CURSOR_NUMBER.test(text) ? { from: `${kind}:${text}` } : {},
+  );
+  // The buttons Older and Newer set cursors of other kinds.
+  const isPaging = !Object.hasOwn(POSITION_TITLES, kind);
+
+  return (
+    <>
+      <Select<string>
+        label="Position"
+        value={isPaging ? 'page' : kind}
+        options={isPaging ? { ...POSITION_TITLES, page: 'Other page' } : POSITION_TITLES}
+        onChange={(newKind) => setParams({ ...LIVE_POSITION, ...buildInitialCursor(newKind) })}
+      />
+      {kind === 'offset' && <NumberInput label="Offset" {...argument} />}
+      {kind === 'time' && <TimeInput {...argument} />}
+    </>
+  );
+}
+
+function buildInitialCursor(kind: string): Params {
+  switch (kind) {
+    case 'latest':
+      return { before: 'latest' };
+    case 'earliest':
+      return { from: 'earliest' };
+    case 'offset':
+      return { from: 'offset:0' };
+    case 'time':
+      return { from: `time:${info().nowMs - DEFAULT_LOOKBACK_MS}` };
+    default:
+      return {};
+  }
+}
+
+interface InputProps {
+  value: string;
+  onInput: (text: string) => void;
+}
+
+interface NumberInputProps extends InputProps {
+  /** The accessible name. */
+  label: string;
+  placeholder?: string;
+}
+
+function NumberInput({ label, placeholder, value, onInput }: NumberInputProps) {
+  return (
+    <input
+      class="number-input"
+      type="number"
+      min={0}
+      aria-label={label}
+      placeholder={placeholder}
+      value={value}
+      onInput={(event) => onInput(event.currentTarget.value)}
+    />
+  );
+}
+
+/** Edits milliseconds since the Unix epoch as a local date and time. */
+function TimeInput({ value, onInput }: InputProps) {
+  const localTime = timeParts(Number(value));
+  return (
+    <span class="cell">
+      <input
+        type="datetime-local"
+        step="0.001"
+        aria-label="Time"
+        value={localTime && `${localTime.date}T${localTime.time}`}
+        onChange={({ currentTarget }) => {
+          // An incomplete input gives NaN, which also fails the comparison.
+          const timestampMs = new Date(currentTarget.value).getTime();
+          if (timestampMs >= 0) onInput(String(timestampMs));
+        }}
+      />
+      <span class="muted">{zoneAt(Number(value))}</span>
+    </span>
+  );
+}
+
+/** Binds an input to a value in the URL. When the user pauses, it applies `toChanges(text)`. */
+function useDebouncedInput(urlValue: string, toChanges: (text: string) => Params): InputProps {
+  const [text, setText] = useState(urlValue);
+  // A plain effect runs later, and would overwrite what the user types in the meantime.
+  useLayoutEffect(() => setText(urlValue), [urlValue]);
+
+  useEffect(() => {
+    if (text === urlValue) return undefined;
+    // Starting a filter adds a history entry, but refining it does not.
+    const replace = urlValue !== '';
+    const timer = setTimeout(() => setParams(toChanges(text), { replace }), DEBOUNCE_MS);
+    return () => clearTimeout(timer);
+  }, [text, urlValue]);
+
+  return { value: text, onInput: setText };
+}

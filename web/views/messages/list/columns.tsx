@@ -1,0 +1,158 @@
+/**
+ * The columns of the record list. Each is only as wide as its content needs, so that the value gets
+ * as much space as possible. If space is short, the partition and offset disappear before the key.
+ */
+import { clamp } from '../../../lib/clamp';
+import { formatNumber, visible } from '../../../lib/format';
+import { info } from '../../../lib/info';
+import { windowWidthPx } from '../../../lib/window';
+import { type Column, getDetailWidthPx, None, Num, TopicLink } from '../../../ui';
+import { NO_TIMESTAMP, RecordTime } from '../labels';
+import { getList } from '../query';
+import type { Row } from '../types';
+import { getRowSchema, KeyCell, SchemaCell, ValueCell } from './cells';
+
+/** The width of a character in the monospace font. */
+const CHARACTER_WIDTH_PX = 7.3;
+const CELL_PADDING_PX = 24;
+/** Widths grow in steps of this many characters, so that new rows seldom shift the columns. */
+const WIDTH_STEP_CHARACTERS = 4;
+/** A column of text can grow to this fraction of the list, or to this width if that is more. */
+const TEXT_COLUMN_LIMIT = { fraction: 0.2, widthPx: 120 };
+/** Raises the limit for keys of internal topics, where the key is the most informative part. */
+const DECODED_KEY_LIMIT_FACTOR = 2.5;
+/** The room for a badge and the first few bytes in hexadecimal. */
+const BINARY_KEY_CHARACTERS = 24;
+const VERSION_BADGE_CHARACTERS = 4;
+
+const PARTITION_COLUMN: Column<Row> = {
+  title: 'Partition',
+  width: 72,
+  isNumber: true,
+  isMinor: true,
+  cell: (row) => <Num value={row.partition} />,
+};
+
+const VALUE_COLUMN: Column<Row> = {
+  title: 'Value',
+  minWidth: 200,
+  cell: (row) => <ValueCell row={row} />,
+};
+
+export interface ColumnOptions {
+  /** False if the list is limited to one topic, which makes that column redundant. */
+  readonly showsTopic: boolean;
+  /** Whether a pane beside the list takes part of the window. */
+  readonly hasPane: boolean;
+}
+
+/** Builds the columns for the current rows, including those that the user has added for fields. */
+export function buildColumns(
+  rows: readonly Row[],
+  { showsTopic, hasPane }: ColumnOptions,
+): (Column<Row> | false)[] {
+  const listWidthPx = windowWidthPx.value - (hasPane ? getDetailWidthPx() : 0);
+  const maxPx = Math.max(
+    TEXT_COLUMN_LIMIT.widthPx,
+    Math.round(TEXT_COLUMN_LIMIT.fraction * listWidthPx),
+  );
+  const hasDecodedKeys = rows.some(({ key }) => key?.isDecoded && !key.schema);
+  const maxKeyPx = hasDecodedKeys && !hasPane ? DECODED_KEY_LIMIT_FACTOR * maxPx : maxPx;
+  const showsSchema = !hasPane && rows.some((row) => getRowSchema(row) !== undefined);
+
+  return [
+    showsTopic && buildTopicColumn(rows, maxPx),
+    buildTimeColumn(rows),
+    PARTITION_COLUMN,
+    buildOffsetColumn(rows),
+    buildKeyColumn(rows, maxKeyPx),
+    showsSchema && buildSchemaColumn(rows, maxPx),
+    ...buildFieldColumns(rows, maxPx),
+    VALUE_COLUMN,
+  ];
+}
+
+function buildTopicColumn(rows: readonly Row[], maxPx: number): Column<Row> {
+  const lengths = rows.map(({ topic }) => topic.length);
+  return {
+    title: 'Topic',
+    width: fitWidth(lengths, { minPx: 96, maxPx }),
+    cell: (row) => <TopicLink topic={row.topic} />,
+  };
+}
+
+function buildTimeColumn(rows: readonly Row[]): Column<Row> {
+  const today = new Date(info().nowMs).toDateString();
+  const showsDates = rows.some(
+    ({ timestamp }) =>
+      timestamp !== NO_TIMESTAMP && new Date(Number(timestamp)).toDateString() !== today,
+  );
+  return {
+    title: 'Time',
+    width: showsDates ? 245 : 150,
+    isOptional: true,
+    cell: (row) => <RecordTime row={row} isShort />,
+  };
+}
+
+function buildOffsetColumn(rows: readonly Row[]): Column<Row> {
+  const lengths = rows.map(({ offset }) => formatNumber(offset).length);
+  return {
+    title: 'Offset',
+    width: fitWidth(lengths, { minPx: 64, maxPx: 230 }),
+    isNumber: true,
+    isMinor: true,
+    cell: (row) => <Num value={row.offset} />,
+  };
+}
+
+function buildKeyColumn(rows: readonly Row[], maxPx: number): Column<Row> {
+  const lengths = rows.map(({ key }) => {
+    if (key === null) return 0;
+    return key.encoding === 'bytes' || key.decodeError ? BINARY_KEY_CHARACTERS : key.text.length;
+  });
+  return {
+    title: 'Key',
+    width: fitWidth(lengths, { minPx: 80, maxPx }),
+    isOptional: true,
+    cell: (row) => <KeyCell row={row} />,
+  };
+}
+
+function buildSchemaColumn(rows: readonly Row[], maxPx: number): Column<Row> {
+  const subjects = rows.map((row) => getRowSchema(row)?.subject ?? '');
+  const lengths = subjects.map((subject) => subject.length + VERSION_BADGE_CHARACTERS);
+  return {
+    title: 'Schema',
+    width: fitWidth(lengths, { minPx: 96, maxPx }),
+    isOptional: true,
+    cell: (row) => <SchemaCell row={row} />,
+  };
+}
+
+function buildFieldColumns(rows: readonly Row[], maxPx: number): Column<Row>[] {
+  return getList('columns').map((field, index) => {
+    const shortName = field.replace(/^value\./, '');
+    // Titles must be unique. The space keeps a field named `Key` apart from the built-in column.
+    const title = `${visible(shortName)} `;
+    const lengths = rows.map((row) => row.fields?.[index]?.length ?? 0);
+    return {
+      title,
+      width: fitWidth([title.length, ...lengths], { minPx: 64, maxPx }),
+      cell(row) {
+        const text = row.fields?.[index];
+        return text ? <span class="preview">{visible(text)}</span> : <None />;
+      },
+    };
+  });
+}
+
+/** Returns the pixels that the longest of the texts needs, within the limits. */
+function fitWidth(
+  textLengths: readonly number[],
+  limits: { minPx: number; maxPx: number },
+): number {
+  const steps = Math.ceil(Math.max(0, ...textLengths) / WIDTH_STEP_CHARACTERS);
+  const textWidthPx = Math.ceil(steps * WIDTH_STEP_CHARACTERS * CHARACTER_WIDTH_PX);
+  return clamp(textWidthPx + CELL_PADDING_PX, limits.minPx, limits.maxPx);
+}

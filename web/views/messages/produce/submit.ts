@@ -1,0 +1,120 @@
+/** Turns the content of the produce form into a request, or into the equivalent command line. */
+import { invariant } from '../../../../src/base/invariant';
+import { errorMessage } from '../../../../src/base/system-error';
+import type { encodeJson } from '../../../../src/tools/console/schemas';
+import { post, RequestError, type ResponseOf } from '../../../lib/api';
+import { shellCommand } from '../../../lib/format';
+import { announce, ottlaCommand } from '../../../ui';
+import { getSchemaHeaderName } from '../schema-prefix';
+import { produceLines, type Target } from '../target';
+import {
+  type Draft,
+  formatRecordLine,
+  type HeaderDraft,
+  needsSchemaEncoding,
+  type RecordDraft,
+} from './draft';
+import { fetchMessageSelection, type SchemaChoice } from './schema-choice';
+import type { PayloadEditor } from './use-payload-editor';
+
+interface FormContent {
+  readonly target: Target;
+  /** The text of the input. If it is empty, the key chooses the partition. */
+  readonly partition: string;
+  readonly keyEditor: PayloadEditor;
+  readonly valueEditor: PayloadEditor;
+  readonly headers: readonly HeaderDraft[];
+}
+
+const SCHEMA_FLAGS = {
+  key: { subject: '--key-subject', message: '--key-message' },
+  value: { subject: '--subject', message: '--message' },
+};
+
+/** Writes the record and announces its offset. Rejects with an error for the form to show. */
+export async function produceRecord(form: FormContent): Promise<void> {
+  const key = await encodeWithSchema(form.keyEditor);
+  const value = await encodeWithSchema(form.valueEditor);
+  const line = formatRecordLine({ ...toRecordDraft(form), key, value });
+
+  const options = { ...form.target, keepsPartitions: true };
+  const { written, invalid, failure } = await produceLines([line], options);
+  if (failure) throw RequestError.fromFailure(failure);
+  if (invalid) throw new Error(`The record was not written: ${invalid.why}.`);
+
+  const [result] = written;
+  invariant(result !== undefined, 'the server writes a valid line or reports a failure');
+  announce(
+    `Wrote offset ${result.firstOffset} of ${options.topic}, partition ${result.partition}.`,
+  );
+}
+
+/** Builds a shell command that writes the same record. Returns undefined if there is none. */
+export function buildProduceCommand(form: FormContent): string | undefined {
+  const schemaEditors = listEditorsToEncode(form);
+  // Without the name of the message, the command would use the first one of the schema.
+  if (schemaEditors.some(({ message }) => message.isUnresolved)) return undefined;
+
+  const args = ['produce', form.target.topic, '--input', 'json'];
+  if (form.partition !== '') args.push('-p', form.partition);
+  args.push(...schemaEditors.flatMap(buildSchemaFlags));
+  try {
+    const line = formatRecordLine(toRecordDraft(form));
+    return `${shellCommand(['printf', '%s', line])} | ${ottlaCommand(args)}`;
+  } catch {
+    // Drafts are often invalid while the user types. Submitting the form says what is wrong.
+    return undefined;
+  }
+}
+
+function toRecordDraft(form: FormContent): RecordDraft {
+  // A newly encoded payload starts with its schema id, which a copied header would override.
+  const obsoleteHeaders = listEditorsToEncode(form).map(({ source }) =>
+    getSchemaHeaderName(source),
+  );
+  return {
+    key: form.keyEditor.draft,
+    value: form.valueEditor.draft,
+    headers: form.headers.filter(({ name }) => !obsoleteHeaders.includes(name)),
+    partition: form.partition,
+  };
+}
+
+function listEditorsToEncode({ keyEditor, valueEditor }: FormContent): PayloadEditor[] {
+  return [keyEditor, valueEditor].filter(({ draft }) => needsSchemaEncoding(draft));
+}
+
+/** Has the server encode a draft that needs a schema. Returns any other draft as it is. */
+async function encodeWithSchema(editor: PayloadEditor): Promise<Draft> {
+  const { source, draft } = editor;
+  if (!needsSchemaEncoding(draft)) return draft;
+
+  const choice = getChoice(editor);
+  // The user can submit the form before the schema has loaded.
+  const message = editor.message.isUnresolved
+    ? await fetchMessageSelection(choice)
+    : editor.message;
+  if (message.isUnresolved) throw new Error(`Choose the message of the ${source}.`);
+
+  const { subject, version } = choice;
+  const body = { subject, version, message: message.name, json: draft.text };
+  try {
+    const { base64 } = await post<ResponseOf<typeof encodeJson>>('/schemas/encode', body);
+    return { format: 'base64', text: base64 };
+  } catch (cause) {
+    throw new Error(`The ${source} cannot be encoded. ${errorMessage(cause)}`, { cause });
+  }
+}
+
+function buildSchemaFlags(editor: PayloadEditor): string[] {
+  const flags = SCHEMA_FLAGS[editor.source];
+  const { subject, version } = getChoice(editor);
+  const args = [flags.subject, version === undefined ? subject : `${subject}:${version}`];
+  if (editor.message.name !== undefined) args.push(flags.message, editor.message.name);
+  return args;
+}
+
+function getChoice({ choice }: PayloadEditor): SchemaChoice {
+  invariant(choice !== undefined, 'an editor with the format "schema" has a choice of schema');
+  return choice;
+}

@@ -1,0 +1,132 @@
+/**
+ * Shows the content of a key, value or header as JSON, text or a hex dump. Rendering megabytes at
+ * once would freeze the browser, so it starts with the first pages and offers "Show more".
+ */
+import { useState } from 'preact/hooks';
+import { visible } from '../../../lib/format';
+import { Notice } from '../../../ui';
+import { MarkedText } from '../marks';
+import { HexDump } from './hex-dump';
+import { JsonViewer } from './json-viewer';
+import type { ParsedPayload, PayloadProps } from './payload';
+import { SHOW_MORE_FACTOR, ShowMoreButton } from './payload-controls';
+
+const JSON_LINES_PER_PAGE = 400;
+const CHARACTERS_PER_PAGE = 100_000;
+const BYTES_PER_PAGE = 4096;
+/** To reach the first match of a search, the viewer starts with up to this many pages. */
+const MAX_INITIAL_PAGES = 4;
+/** A match beyond those pages gets an excerpt with this much text on each side of its start. */
+const EXCERPT_CONTEXT_CHARACTERS = 100;
+
+/** Shows a payload, below notices about a failed decoding or a match that is out of sight. */
+export function PayloadViewer({ record, field, payload }: PayloadProps) {
+  const [requestedPages, setRequestedPages] = useState(1);
+  const matchPage = findPageOfFirstMatch(payload);
+  const initialPages = matchPage <= MAX_INITIAL_PAGES ? matchPage : 1;
+  const pageCount = Math.max(requestedPages, initialPages);
+
+  return (
+    <>
+      <DecodeErrorNotice record={record} payload={payload} />
+      {matchPage > pageCount && <DistantMatchNotice payload={payload} />}
+      <Pages
+        field={field}
+        payload={payload}
+        pageCount={pageCount}
+        onShowMore={() => setRequestedPages(SHOW_MORE_FACTOR * pageCount)}
+      />
+    </>
+  );
+}
+
+interface PagesProps extends Omit<PayloadProps, 'record'> {
+  /** How many pages to render, from the start. */
+  pageCount: number;
+  onShowMore: () => void;
+}
+
+function Pages({ field, payload, pageCount, onShowMore }: PagesProps) {
+  const { bytes, text, jsonTree, marks } = payload;
+  if (payload.isBinary) {
+    const maxBytes = pageCount * BYTES_PER_PAGE;
+    return (
+      <>
+        <HexDump bytes={bytes.subarray(0, maxBytes)} marks={marks} />
+        {bytes.length > maxBytes && <ShowMoreButton onClick={onShowMore} />}
+      </>
+    );
+  }
+
+  const maxCharacters = pageCount * CHARACTERS_PER_PAGE;
+  if (jsonTree) {
+    return (
+      <JsonViewer
+        json={{ source: text, tree: jsonTree, marks, field, maxTokenLength: maxCharacters }}
+        maxLines={pageCount * JSON_LINES_PER_PAGE}
+        onShowMore={onShowMore}
+      />
+    );
+  }
+  return (
+    <>
+      <pre class="content">
+        <MarkedText text={text.slice(0, maxCharacters)} marks={marks} keepLines />
+      </pre>
+      {text.length > maxCharacters && <ShowMoreButton onClick={onShowMore} />}
+    </>
+  );
+}
+
+function DecodeErrorNotice({ record, payload }: Omit<PayloadProps, 'field'>) {
+  const { decodeError, schema, format = 'bytes' } = payload;
+  if (!decodeError) return null;
+  if (schema === undefined) {
+    return (
+      <Notice tone="warning">
+        This does not fit the format {record.formats[format]}: {visible(decodeError)}.
+      </Notice>
+    );
+  }
+
+  // If the schema is unknown, the first bytes may only look like a schema id by chance.
+  const isSchemaUnknown = schema.type === undefined;
+  return (
+    <Notice tone="warning">
+      This cannot be decoded. {visible(decodeError)}
+      {isSchemaUnknown && ' If it has no schema, choose its format above.'}
+    </Notice>
+  );
+}
+
+function DistantMatchNotice({ payload }: { payload: ParsedPayload }) {
+  if (payload.isBinary) return <Notice>The first match comes after what is shown below.</Notice>;
+
+  const matchStart = getFirstMatchStart(payload);
+  const excerptStart = Math.max(0, matchStart - EXCERPT_CONTEXT_CHARACTERS);
+  const excerpt = payload.text.slice(excerptStart, matchStart + EXCERPT_CONTEXT_CHARACTERS);
+  return (
+    <Notice>
+      The first match comes after what is shown below:
+      <pre>
+        …<MarkedText text={excerpt} marks={payload.marks} offset={excerptStart} />…
+      </pre>
+    </Notice>
+  );
+}
+
+/** Returns the number of the page with the first match, counting from 1. */
+function findPageOfFirstMatch(payload: ParsedPayload): number {
+  const matchStart = getFirstMatchStart(payload);
+  if (payload.jsonTree) {
+    const lineIndex = payload.jsonTree.tokens.findLastIndex((token) => token.at <= matchStart);
+    return Math.floor(Math.max(0, lineIndex) / JSON_LINES_PER_PAGE) + 1;
+  }
+  const pageSize = payload.isBinary ? BYTES_PER_PAGE : CHARACTERS_PER_PAGE;
+  return Math.floor(matchStart / pageSize) + 1;
+}
+
+/** Returns where the first match starts, or 0 if nothing matches. */
+function getFirstMatchStart({ marks }: ParsedPayload): number {
+  return marks[0]?.start ?? 0;
+}
