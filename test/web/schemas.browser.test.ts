@@ -142,7 +142,7 @@ describeInBrowser('the console with a schema registry', () => {
       const [row] = (await pageOf(broker.consoleUrl, { topic })).rows;
       return [row?.key?.text, row?.value?.text];
     };
-    expect(await produceTo('orders')).toEqual(['"text"', '{"id":1,"state":"OPEN"}']);
+    expect(await produceTo('orders')).toEqual(['"text"', '{"id":1,"state":"OPEN","note":null}']);
     await expectAccessible(page);
     await screenshots(page, 'schemas-sample');
     await field(page, "Version of the value's schema").selectOption('1');
