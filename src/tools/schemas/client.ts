@@ -1,5 +1,7 @@
-/** A client of Confluent's REST API. It works with ottla's registry and with any other. */
-
+/**
+ * A client of Confluent's schema registry API. The console, the commands and the test helpers use
+ * only this client, so they work with ottla's registry and with any other.
+ */
 import { reasonsIn } from '../../base/incompatibility-reasons';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
@@ -9,63 +11,74 @@ import type { Clock, Network } from '../../platform/platform';
 import { SCHEMA_TYPES, SchemaError, type SchemaSource } from './formats/format';
 import { type Reference, type SchemaBody, sourceOf } from './references';
 
-const LIMITS = { maxBytes: 16 * 1024 * 1024, timeoutMs: 30_000 };
+const RESPONSE_LIMITS = { maxBytes: 16 * 1024 * 1024, timeoutMs: 30_000 };
 const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json';
-/** By error code. A subject or an id that does not exist has a longer code than these. */
-const HINTS = new Map([
-  [401, ' Put the login into the URL of the registry, as in http://user:password@host:8081.'],
-  [404, ' Check the URL of the registry.'],
-  [405, ' Check the URL of the registry.'],
+const HEADERS = { accept: `${MEDIA_TYPE}, application/json`, 'content-type': MEDIA_TYPE };
+
+const OK = 200;
+const BAD_GATEWAY = 502;
+/** Confluent's error code for an invalid schema. */
+const INVALID_SCHEMA = 42201;
+/** An unknown subject or id has a code with five digits, so a plain 404 means a wrong URL. */
+const HINTS_BY_CODE = new Map([
+  [401, 'Put the login into the URL of the registry, as in http://user:password@host:8081.'],
+  [404, 'Check the URL of the registry.'],
+  [405, 'Check the URL of the registry.'],
 ]);
+
+/** Matches the trailing slashes, the query and the fragment of a URL. */
+const URL_SUFFIX = /\/*([?#].*)?$/;
+/** Matches `summary, details: [{errorType:…}, {oldSchema:…}]`, the form of an incompatibility. */
+const MESSAGE_WITH_DETAILS = /^(?<summary>.*?), details: \[(?<details>.*)\]$/s;
+const DETAIL_SEPARATOR = /, (?=\{[a-zA-Z]+:)/;
+
+type HttpMethod = 'GET' | 'POST' | 'PUT' | 'DELETE';
+
+interface HttpResponse {
+  readonly status: number;
+  readonly body: string;
+}
+
+/**
+ * A success of a registry in this process. Callers must not change `value`, which is the registry's
+ * own object. With a JSON string instead, each caller would hold its own copy of a large schema.
+ */
+interface LocalResponse {
+  readonly value: unknown;
+}
 
 /**
  * Sends one request. `path` starts with a slash, and `body` is JSON. Rejects with an OperatorError
- * if there is no response. A registry in this process reports a success with its own `value`, which
- * callers must not change. With a JSON string, each would hold its own copy of a large schema.
+ * if there is no response.
  */
 export type Send = (
-  method: 'GET' | 'POST' | 'PUT' | 'DELETE',
+  method: HttpMethod,
   path: string,
   body?: string,
-) => Promise<{ readonly status: number; readonly body: string } | { readonly value: unknown }>;
+) => Promise<HttpResponse | LocalResponse>;
+
+/** One version of a subject, as the registry responds with it. */
+export interface Version extends SchemaBody {
+  readonly subject: string;
+  readonly version: number;
+  readonly id: number;
+  /** Confluent's `tags`, `properties` and `sensitive`. */
+  readonly metadata?: object | undefined;
+}
+
+/** The schema of an id. Older registries do not name its subject and its version. */
+export interface KnownSchema {
+  readonly subject: string | undefined;
+  readonly version: number | undefined;
+  readonly source: SchemaSource;
+}
+
+interface UnpinnedReference extends Omit<Reference, 'version'> {
+  readonly version?: number | undefined;
+}
 
 /** A request to the registry failed, or the registry is unreachable. */
 export class RegistryFailure extends OperatorError {}
-
-/** A user and a password in `url` are sent with HTTP Basic. Throws an OperatorError. */
-export function httpSend(network: Pick<Network, 'download'>, url: string): Send {
-  const parsed = URL.canParse(url) ? new URL(url) : undefined;
-  if (parsed === undefined || !/^https?:$/.test(parsed.protocol)) {
-    throw new OperatorError('The URL of a schema registry must be like http://localhost:8081.');
-  }
-  // Otherwise a part of the password would count as the host, and appear in messages.
-  if (`${parsed.pathname}${parsed.search}${parsed.hash}`.includes('@')) {
-    throw new OperatorError('Escape /, ? and # in the password of the schema registry: %2F for /.');
-  }
-  const base = parsed.href.replace(/\/*([?#].*)?$/, '');
-  const headers = { accept: `${MEDIA_TYPE}, application/json`, 'content-type': MEDIA_TYPE };
-  return async (method, path, body = '') => {
-    try {
-      const request = { method, headers, body };
-      const response = await network.download(base + path, { ...LIMITS, request });
-      return { status: 200, body: response.toString() };
-    } catch (cause) {
-      if (cause instanceof StatusError) return { status: cause.status, body: `${cause.body}` };
-      const problem = `Cannot reach the schema registry at ${parsed.origin}`;
-      throw new RegistryFailure(`${problem}: ${errorMessage(cause)}.`, { cause });
-    }
-  };
-}
-
-/** The same as `send`, but it gives up after `timeoutMs`. */
-export const withSendTimeout =
-  (send: Send, clock: Clock, timeoutMs: number): Send =>
-  (...request) =>
-    withResponseTimeout(clock, 'The schema registry', send(...request), timeoutMs).catch(
-      (error: unknown) => {
-        throw error instanceof ChannelError ? new RegistryFailure(`${error.message}.`) : error;
-      },
-    );
 
 /** The registry rejected a request. `code` is its `error_code`, or else the HTTP status. */
 export class RegistryError extends RegistryFailure {
@@ -79,104 +92,172 @@ export class RegistryError extends RegistryFailure {
   }
 }
 
-export interface Version extends SchemaBody {
-  readonly subject: string;
-  readonly version: number;
-  readonly id: number;
-  /** Confluent's `tags`, `properties` and `sensitive`. */
-  readonly metadata?: object | undefined;
-}
-
-/** A Buffer round trip replaces lone surrogates, for which `encodeURIComponent` throws. */
-export const subjectPath = (subject: string): string =>
-  `/subjects/${encodeURIComponent(Buffer.from(subject).toString())}`;
-
-/** All methods reject with a RegistryError, or another OperatorError if there is no response. */
+/**
+ * Reads and registers schemas. All methods reject with a RegistryError if the registry refuses, and
+ * with another OperatorError if it does not respond.
+ */
 export class RegistryClient {
   constructor(private readonly send: Send) {}
 
-  async request<Result>(method: Parameters<Send>[0], path: string, body?: object): Promise<Result> {
+  /** Sends any request, and returns the parsed response. It does not check the result's type. */
+  async request<Result>(method: HttpMethod, path: string, body?: object): Promise<Result> {
     const response = await this.send(method, path, body && JSON.stringify(body));
-    if ('value' in response) return response.value as Result;
-    const { status } = response;
-    let answer: { error_code?: number; message?: string } | null;
-    try {
-      answer = JSON.parse(response.body);
-    } catch {
-      const problem = `The schema registry responded with status ${status}, but not with JSON`;
-      throw new RegistryError(status, `${problem}. Check its URL, the user and the password.`);
-    }
-    if (status === 200) return answer as Result;
-    const message = answer?.message ?? `The schema registry responded with status ${status}.`;
-    const code = answer?.error_code ?? status;
-    throw new RegistryError(code, inSentences(`${message}`) + (HINTS.get(code) ?? ''));
+    const result = 'value' in response ? response.value : parseResponse(response);
+    return result as Result;
   }
 
   /**
-   * `id` is a number or a GUID. Of several subjects with this schema, the registry prefers
-   * `subject`. Older registries do not return the subject and the version.
+   * Fetches the schema with a numeric id or a GUID, and its references. If several subjects have
+   * the schema, the registry prefers `subject`.
    */
-  async schemaOf(id: number | string, subject?: string) {
-    const hint = subject === undefined ? '' : `?subject=${encodeURIComponent(subject)}`;
-    const path = `/schemas/${typeof id === 'number' ? 'ids' : 'guids'}/${id}${hint}`;
-    const found = await this.request<SchemaBody & Partial<Version>>('GET', path);
-    const source = await this.sourceOf(found);
-    return { subject: found.subject, version: found.version, source };
+  async schemaOf(id: number | string, subject?: string): Promise<KnownSchema> {
+    const path = typeof id === 'number' ? `/schemas/ids/${id}` : `/schemas/guids/${id}`;
+    const query = subject === undefined ? '' : `?subject=${encodeURIComponent(subject)}`;
+    const body = await this.request<SchemaBody & Partial<Version>>('GET', path + query);
+    const source = await this.sourceOf(body);
+    return { subject: body.subject, version: body.version, source };
   }
 
+  /** Fetches one version of a subject, without the schemas that it refers to. */
   version(subject: string, version: number | 'latest'): Promise<Version> {
     return this.request('GET', `${subjectPath(subject)}/versions/${version}`);
   }
 
-  async register(subject: string, body: SchemaBody, normalize = false) {
-    const [path, query] = [subjectPath(subject), normalize ? '?normalize=true' : ''];
-    const added = await this.request<Partial<Version>>('POST', `${path}/versions${query}`, body);
-    // Older registries respond only with the id.
-    const found = added.version ? added : await this.request<Version>('POST', path + query, body);
-    const { id, version } = found;
+  /** Registers a schema. If the subject already has it, this returns the existing version. */
+  async register(
+    subject: string,
+    body: SchemaBody,
+    normalize = false,
+  ): Promise<{ id: number; version: number }> {
+    const path = subjectPath(subject);
+    const query = normalize ? '?normalize=true' : '';
+    let registered = await this.request<Partial<Version>>('POST', `${path}/versions${query}`, body);
+    // Older registries respond only with the id, so a lookup has to find the version.
+    if (!registered.version) registered = await this.request<Version>('POST', path + query, body);
+
+    const { id, version } = registered;
     if (id !== undefined && version !== undefined) return { id, version };
-    throw new RegistryError(502, 'The schema registry sent no id. Check its URL.');
+    throw new RegistryError(BAD_GATEWAY, 'The schema registry sent no id. Check its URL.');
   }
 
-  /** Gives each reference without a version the latest one. */
-  pinned(references: readonly (Omit<Reference, 'version'> & { version?: number | undefined })[]) {
+  /** Checks that the references exist, and gives each one without a version the latest. */
+  pinned(references: readonly UnpinnedReference[]): Promise<Reference[]> {
     return Promise.all(
-      references.map(async ({ name, subject, version }): Promise<Reference> => {
-        return {
-          name,
-          subject,
-          version: (await this.version(subject, version ?? 'latest')).version,
-        };
+      references.map(async ({ name, subject, version }) => {
+        const target = await this.version(subject, version ?? 'latest');
+        return { name, subject, version: target.version };
       }),
     );
   }
 
-  /** Fetches the references. */
+  /** Completes a schema by fetching all schemas that it refers to. */
   async sourceOf(body: SchemaBody): Promise<SchemaSource> {
-    const find = async ({ subject, version }: Reference) => {
-      // Records outlive the subjects of their schemas.
-      const path = `${subjectPath(subject)}/versions/${version}?deleted=true`;
-      return checked(await this.request<SchemaBody>('GET', path));
-    };
-    return sourceOf(checked(body), find).catch((error: unknown) => {
-      throw error instanceof SchemaError ? new RegistryError(42201, error.message) : error;
-    });
+    checkSchemaBody(body);
+    try {
+      return await sourceOf(body, (reference) => this.#fetchReference(reference));
+    } catch (error) {
+      throw error instanceof SchemaError ? new RegistryError(INVALID_SCHEMA, error.message) : error;
+    }
+  }
+
+  async #fetchReference({ subject, version }: Reference): Promise<SchemaBody> {
+    // Records outlive the subjects of their schemas, so deleted versions count too.
+    const path = `${subjectPath(subject)}/versions/${version}?deleted=true`;
+    const body = await this.request<SchemaBody>('GET', path);
+    checkSchemaBody(body);
+    return body;
   }
 }
 
-/** The error for an incompatible schema ends with a list that has the whole old schema in it. */
-function inSentences(message: string): string {
-  const [, problem, details] = /^(.*?), details: \[(.*)\]$/s.exec(message) ?? [];
-  if (details === undefined) return message;
-  return [`${problem}.`, ...reasonsIn(details.split(/, (?=\{[a-zA-Z]+:)/))].join(' ');
+/** Returns the path of a subject in the API, such as `/subjects/orders-value`. */
+export function subjectPath(subject: string): string {
+  // The round trip replaces lone surrogates, for which `encodeURIComponent` throws.
+  const wellFormedSubject = Buffer.from(subject).toString();
+  return `/subjects/${encodeURIComponent(wellFormedSubject)}`;
 }
 
-function checked(body: SchemaBody): SchemaBody {
+/**
+ * Creates a `Send` for the registry at `url`. It sends a user and a password in the URL with HTTP
+ * Basic. Throws an OperatorError if the URL is invalid.
+ */
+export function httpSend(network: Pick<Network, 'download'>, url: string): Send {
+  const { href, origin } = parseRegistryUrl(url);
+  const baseUrl = href.replace(URL_SUFFIX, '');
+  return async (method, path, body = '') => {
+    try {
+      const request = { method, headers: HEADERS, body };
+      const response = await network.download(baseUrl + path, { ...RESPONSE_LIMITS, request });
+      return { status: OK, body: response.toString() };
+    } catch (cause) {
+      if (cause instanceof StatusError) return { status: cause.status, body: String(cause.body) };
+      const message = `Cannot reach the schema registry at ${origin}: ${errorMessage(cause)}.`;
+      throw new RegistryFailure(message, { cause });
+    }
+  };
+}
+
+/** Wraps `send`, so that a request rejects with a RegistryFailure after `timeoutMs`. */
+export function withSendTimeout(send: Send, clock: Clock, timeoutMs: number): Send {
+  return async (...request) => {
+    try {
+      return await withResponseTimeout(clock, 'The schema registry', send(...request), timeoutMs);
+    } catch (error) {
+      throw error instanceof ChannelError ? new RegistryFailure(`${error.message}.`) : error;
+    }
+  };
+}
+
+function parseRegistryUrl(text: string): URL {
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (url?.protocol !== 'http:' && url?.protocol !== 'https:') {
+    throw new OperatorError('The URL of a schema registry must be like http://localhost:8081.');
+  }
+  // Without escapes, a part of the password would count as the host, and appear in messages.
+  if (`${url.pathname}${url.search}${url.hash}`.includes('@')) {
+    throw new OperatorError('Escape /, ? and # in the password of the schema registry: %2F for /.');
+  }
+  return url;
+}
+
+/** Returns the JSON of a successful response. Throws a RegistryError for any other response. */
+function parseResponse({ status, body }: HttpResponse): unknown {
+  let json: { error_code?: number; message?: unknown } | null;
+  try {
+    json = JSON.parse(body);
+  } catch {
+    throw new RegistryError(
+      status,
+      `The schema registry responded with status ${status}, but not with JSON. ` +
+        'Check its URL, the user and the password.',
+    );
+  }
+  if (status === OK) return json;
+
+  const code = json?.error_code ?? status;
+  const rawMessage = json?.message ?? `The schema registry responded with status ${status}.`;
+  const message = simplifyMessage(String(rawMessage));
+  const hint = HINTS_BY_CODE.get(code);
+  throw new RegistryError(code, hint === undefined ? message : `${message} ${hint}`);
+}
+
+/** Reduces the details of an incompatibility, which quote the whole old schema, to the reasons. */
+function simplifyMessage(message: string): string {
+  const { summary, details } = MESSAGE_WITH_DETAILS.exec(message)?.groups ?? {};
+  if (details === undefined) return message;
+  return [`${summary}.`, ...reasonsIn(details.split(DETAIL_SEPARATOR))].join(' ');
+}
+
+/** A wrong URL can lead to a server that responds with any JSON, so the type proves nothing. */
+function checkSchemaBody(body: SchemaBody | null): void {
+  const references = body?.references ?? [];
   const isSchema =
     typeof body?.schema === 'string' &&
     SCHEMA_TYPES.includes(body.schemaType ?? 'AVRO') &&
-    Array.isArray(body.references ?? []) &&
-    (body.references ?? []).every((reference) => typeof reference?.subject === 'string');
-  if (isSchema) return body;
-  throw new RegistryError(502, 'The schema registry sent no Avro, Protobuf or JSON schema.');
+    Array.isArray(references) &&
+    references.every((reference) => typeof reference?.subject === 'string');
+  if (isSchema) return;
+  throw new RegistryError(
+    BAD_GATEWAY,
+    'The schema registry sent no Avro, Protobuf or JSON schema.',
+  );
 }

@@ -1,53 +1,75 @@
-/** Confluent's wire format: the schema id in front of a payload, or in a header. */
+/**
+ * Confluent's wire format, which ties a key or a value to its schema. A magic byte is followed by
+ * the schema's 4-byte id or 16-byte GUID. That prefix precedes the payload, or is in a header.
+ */
 import { formatUuid } from '../../base/format-uuid';
 
-const ID_PREFIX_BYTES = 5;
-const GUID_PREFIX_BYTES = 17;
+const ID_MAGIC = 0;
+const GUID_MAGIC = 1;
+const MAGIC_BYTES = 1;
+const ID_PREFIX_BYTES = MAGIC_BYTES + 4;
+const GUID_PREFIX_BYTES = MAGIC_BYTES + 16;
 
+/** The parts of a record that can have a schema. */
 export const PARTS = ['key', 'value'] as const;
 export type Part = (typeof PARTS)[number];
 
-/** With this header, the bytes of the part have no prefix. */
-export const schemaHeaderOf = (part: Part): string => `__${part}_schema_id`;
+/** The numeric id of a schema, or its GUID. */
+export type SchemaId = number | string;
 
+/** A key or a value, split into the id of its schema and the bytes that the schema describes. */
 export interface Frame {
-  /** The id of the schema, or its GUID. */
-  readonly id: number | string;
-  /** What a format decodes. */
+  readonly id: SchemaId;
   readonly payload: Buffer;
 }
 
+interface Header {
+  readonly key: string;
+  readonly value: Buffer | null;
+}
+
 /**
- * Undefined if the key or value has no schema id. A result can be a false positive, because the
- * Long 7 also starts with a zero byte. Only successful decoding confirms it.
+ * Finds the schema id of a key or a value. Returns undefined if it has none. A result can be a
+ * false positive, because a binary number may also start with a zero byte. Only decoding tells.
  */
 export function framed(
   bytes: Buffer | null,
-  headers: readonly { readonly key: string; readonly value: Buffer | null }[],
+  headers: readonly Header[],
   part: Part,
 ): Frame | undefined {
   if (bytes === null) return undefined;
-  const header = headers.filter(({ key }) => key === schemaHeaderOf(part)).at(-1)?.value;
-  if (!header) return readId(bytes);
+  const headerName = schemaHeaderOf(part);
+  const headerValue = headers.filter(({ key }) => key === headerName).at(-1)?.value;
   // Serializers write a GUID only into a header.
-  const frame = readId(header) ?? readGuid(header);
-  // The header also has the path to the message of Protobuf.
-  return frame && { id: frame.id, payload: Buffer.concat([frame.payload, bytes]) };
+  if (!headerValue) return readIdPrefix(bytes);
+
+  const prefix = readIdPrefix(headerValue) ?? readGuidPrefix(headerValue);
+  if (prefix === undefined) return undefined;
+  // For Protobuf, the rest of the header has the message indexes, with which a payload starts.
+  return { id: prefix.id, payload: Buffer.concat([prefix.payload, bytes]) };
 }
 
-function readId(bytes: Buffer): Frame | undefined {
-  const id = bytes[0] === 0 && bytes.length >= ID_PREFIX_BYTES ? bytes.readInt32BE(1) : 0;
+/** Returns a copy of the payload with the prefix for a schema id. */
+export function withSchemaId(id: number, payload: Uint8Array): Buffer {
+  const prefix = Buffer.alloc(ID_PREFIX_BYTES);
+  prefix.writeUInt8(ID_MAGIC);
+  prefix.writeInt32BE(id, MAGIC_BYTES);
+  return Buffer.concat([prefix, payload]);
+}
+
+/** Returns the name of the header that can hold the prefix of a key or a value. */
+export function schemaHeaderOf(part: Part): string {
+  return `__${part}_schema_id`;
+}
+
+function readIdPrefix(bytes: Buffer): Frame | undefined {
+  if (bytes[0] !== ID_MAGIC || bytes.length < ID_PREFIX_BYTES) return undefined;
+  const id = bytes.readInt32BE(MAGIC_BYTES);
   return id > 0 ? { id, payload: bytes.subarray(ID_PREFIX_BYTES) } : undefined;
 }
 
-function readGuid(bytes: Buffer): Frame | undefined {
-  if (bytes[0] !== 1 || bytes.length < GUID_PREFIX_BYTES) return undefined;
-  const id = formatUuid(bytes.subarray(1, GUID_PREFIX_BYTES));
+function readGuidPrefix(bytes: Buffer): Frame | undefined {
+  if (bytes[0] !== GUID_MAGIC || bytes.length < GUID_PREFIX_BYTES) return undefined;
+  const id = formatUuid(bytes.subarray(MAGIC_BYTES, GUID_PREFIX_BYTES));
   return { id, payload: bytes.subarray(GUID_PREFIX_BYTES) };
-}
-
-export function withSchemaId(id: number, payload: Uint8Array): Buffer {
-  const bytes = Buffer.concat([Buffer.alloc(ID_PREFIX_BYTES), payload]);
-  bytes.writeInt32BE(id, 1);
-  return bytes;
 }

@@ -1,61 +1,89 @@
 /**
- * Decodes the keys and values of messages, for the test helpers and the commands. A broker without
- * a registry also uses it, to say that it lacks one. So of this module it loads only `frame.ts`.
+ * Decodes the keys and values of messages with their schemas, for the test helpers and the
+ * commands. They also use it without a registry, to explain that a record needs one. So at run
+ * time, it must import nothing from this directory but `frame.ts`.
  */
-import { eachInTurns, flatMapping, inTurns, type StepClock } from '../../base/steps';
+import { invariant } from '../../base/invariant';
+import { eachInTurns, type StepClock } from '../../base/steps';
 import type { NewMessage } from '../admin/messages';
 import type { Decoded } from './formats/jobs';
-import { framed, type Part } from './frame';
+import { type Frame, framed, type Part } from './frame';
 import type { RecordCodec, SchemaChoice } from './records';
 
-/** Only a part that seems to have a schema id is in it. */
+/** Keys come last, because binary ones can exhaust the codec's limit on unknown ids. */
+const DECODING_ORDER = ['value', 'key'] as const;
+const CLOSING_BRACE = '}'.charCodeAt(0);
+
+/** The results of decoding a message. It has only the parts that seem to have a schema id. */
 export type DecodedParts = { [part in Part]?: Decoded };
+/** The schemas with which to encode keys and values. A part without one stays as it is. */
 export type SchemaChoices = { readonly [part in Part]?: SchemaChoice | undefined };
 
-type Contents = Pick<NewMessage, Part | 'headers'>;
+type MessageContents = Pick<NewMessage, Part | 'headers'>;
 
-/** Undefined if the part has no schema, or cannot be decoded. */
-export function jsonIn(
-  { decoded }: { readonly decoded?: DecodedParts },
-  part: Part,
-): string | undefined {
-  const found = decoded?.[part];
-  return found !== undefined && 'json' in found ? found.json : undefined;
+interface WithDecodedParts {
+  readonly decoded?: DecodedParts;
 }
 
-/** Why the part cannot be decoded, if it seems to have a schema id. */
-export function problemIn({ decoded }: { readonly decoded?: DecodedParts }, part: Part) {
-  const found = decoded?.[part];
-  return found !== undefined && 'problem' in found ? found.problem : undefined;
+interface MessageFrame<Message> extends Frame {
+  readonly message: Message;
+  readonly messageIndex: number;
 }
 
-/** Adds `decoded` to the messages with a schema id. Without a codec, pass the reason for that. */
-export async function decodeWithSchemas<Message extends Contents>(
+/**
+ * Returns the messages, with the field `decoded` added to those that have a schema id. Without a
+ * registry, pass a sentence that says so in place of the codec. It becomes each part's problem.
+ */
+export async function decodeWithSchemas<Message extends MessageContents>(
   clock: StepClock,
-  codec: RecordCodec | string,
+  codecOrProblem: RecordCodec | string,
   messages: readonly Message[],
-): Promise<(Message & { decoded?: DecodedParts })[]> {
-  const all: (Message & { decoded?: DecodedParts })[] = [...messages];
-  // Keys come last, because binary ones can exhaust the codec's limit on unknown ids.
-  for (const part of ['value', 'key'] as const) {
-    const framing = flatMapping(all.entries(), ([index, message]) => {
-      const frame = framed(message[part], message.headers, part);
-      return frame === undefined ? [] : [{ ...frame, index, message }];
-    });
-    const frames = await inTurns(clock, framing);
+): Promise<(Message & WithDecodedParts)[]> {
+  const decodedMessages: (Message & WithDecodedParts)[] = [...messages];
+  for (const part of DECODING_ORDER) {
+    const frames = await collectFrames(clock, decodedMessages, part);
     const results =
-      typeof codec === 'string'
-        ? frames.map(() => ({ problem: codec }))
-        : await codec.decode(frames);
-    await eachInTurns(clock, frames.entries(), ([at, { index, message }]) => {
-      const result = results[at] as Decoded;
-      if ('problem' in result && isJsonObject(message[part])) return;
-      all[index] = { ...message, decoded: { ...message.decoded, [part]: result } };
+      typeof codecOrProblem === 'string'
+        ? frames.map(() => ({ problem: codecOrProblem }))
+        : await codecOrProblem.decode(frames);
+
+    await eachInTurns(clock, frames.entries(), ([frameIndex, { message, messageIndex }]) => {
+      const result = results[frameIndex];
+      invariant(result !== undefined, 'the codec has a result for each frame');
+      // With the id in a header, the data of a JSON Schema is plain JSON, and needs no registry.
+      if ('problem' in result && looksLikeJsonObject(message[part])) return;
+      const decoded = { ...message.decoded, [part]: result };
+      decodedMessages[messageIndex] = { ...message, decoded };
     });
   }
-  return all;
+  return decodedMessages;
 }
 
-/** With the id in a header, the data of a JSON Schema is plain JSON, and needs no registry. */
-const isJsonObject = (bytes: Buffer | null): boolean =>
-  bytes !== null && bytes.toString('latin1', 0, 2) === '{"' && bytes.at(-1) === 0x7d;
+/** Returns the JSON of a part, or undefined if it has no schema or could not be decoded. */
+export function jsonIn({ decoded }: WithDecodedParts, part: Part): string | undefined {
+  const result = decoded?.[part];
+  return result !== undefined && 'json' in result ? result.json : undefined;
+}
+
+/** Returns why a part could not be decoded, although it seems to have a schema id. */
+export function problemIn({ decoded }: WithDecodedParts, part: Part): string | undefined {
+  const result = decoded?.[part];
+  return result !== undefined && 'problem' in result ? result.problem : undefined;
+}
+
+async function collectFrames<Message extends MessageContents>(
+  clock: StepClock,
+  messages: readonly Message[],
+  part: Part,
+): Promise<MessageFrame<Message>[]> {
+  const frames: MessageFrame<Message>[] = [];
+  await eachInTurns(clock, messages.entries(), ([messageIndex, message]) => {
+    const frame = framed(message[part], message.headers, part);
+    if (frame !== undefined) frames.push({ ...frame, message, messageIndex });
+  });
+  return frames;
+}
+
+function looksLikeJsonObject(bytes: Buffer | null): boolean {
+  return bytes?.toString('latin1', 0, 2) === '{"' && bytes.at(-1) === CLOSING_BRACE;
+}

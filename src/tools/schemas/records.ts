@@ -1,154 +1,201 @@
-/** Decodes and encodes keys and values with the schemas of a registry. */
-import { addTo } from '../../base/group-by';
+/**
+ * Converts keys and values between JSON and Confluent's wire format. It fetches their schemas from
+ * a registry, and leaves the conversion itself to a worker process.
+ */
+
+import { groupBy } from '../../base/group-by';
+import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
 import type { ValueType } from '../../base/value-types';
 import type { Offload } from '../../platform/platform';
 import { maxRecordMemoryBytes } from '../../platform/process/memory-limit';
-import { type RegistryClient, RegistryError } from './client';
-import { SchemaError, type SchemaSource, sourceLength } from './formats/format';
-import type { Decoded } from './formats/jobs';
-import { type Frame, withSchemaId } from './frame';
+import { type KnownSchema, type RegistryClient, RegistryError } from './client';
+import { measureSource, SchemaError, type SchemaSource } from './formats/format';
+import type { Decoded, Sample } from './formats/jobs';
+import { type Frame, type SchemaId, withSchemaId } from './frame';
 import { SchemaWorker } from './schema-worker';
+
+export type { KnownSchema };
 
 /** Binary keys that only look as if they had an id can name any number of unknown schemas. */
 const MAX_UNKNOWN_IDS = 100;
+/** Limits the characters of all cached schemas. */
 const MAX_CACHED_LENGTH = 16 * 1024 * 1024;
-/** A few bytes can decode to megabytes. So the JSON of one call is limited by its payloads. */
-const MAX_GROWTH = 100;
-const MAX_EXTRA_LENGTH = 64 * 1024 * 1024;
-const TOO_LONG = { problem: 'The records decode to too much JSON. Read fewer of them at once.' };
-const UNKNOWN_SCHEMA = 40403;
+/** A few bytes can decode to megabytes, so the JSON of one call has a budget in characters. */
+const BASE_JSON_BUDGET = 64 * 1024 * 1024;
+const JSON_BUDGET_PER_BYTE = 100;
+/** Confluent's error code for an unknown schema id. */
+const SCHEMA_NOT_FOUND = 40403;
 
-export interface KnownSchema {
-  readonly subject: string | undefined;
-  readonly version: number | undefined;
-  readonly source: SchemaSource;
-}
-
-/** Why there is no schema for an id. */
+/** Says why there is no schema for an id. */
 export interface NoSchema {
   readonly problem: string;
 }
 
-export function noSchema(id: Frame['id'], error: OperatorError): NoSchema {
-  const isUnknown = error instanceof RegistryError && error.code === UNKNOWN_SCHEMA;
-  return { problem: isUnknown ? `The registry has no schema with the id ${id}.` : error.message };
-}
-
+/** Selects the schema with which to encode. */
 export interface SchemaChoice {
   readonly subject: string;
-  /** By default the latest. */
+  /** The default is the latest version. */
   readonly version?: number | 'latest' | undefined;
-  /** A message of Protobuf. By default the first in the file. */
+  /** The name of a Protobuf message. The default is the first one in the file. */
   readonly message?: string | undefined;
 }
 
-/**
- * Each job of the worker returns its own copy of a schema's types, and a search would look at each
- * copy. The returned function replaces later copies with the first one.
- */
-function typeSharer(): (type: ValueType) => ValueType {
-  const byRow: ValueType[] = [];
-  let table: ValueType['table'] | undefined;
-  return ({ table: copy, row }) => {
-    table ??= copy;
-    byRow[row] ??= { table, row };
-    return byRow[row];
-  };
+/** What all schemas share during one call of `decode`. */
+interface DecodeProgress {
+  remainingJsonLength: number;
+  /** Once this is set, it is the result of all remaining records. */
+  abortResult?: Decoded;
 }
 
-/** Caches schemas, because only an import can change the meaning of an id. */
+/** Decodes and encodes records. It caches schemas, as only an import changes what an id means. */
 export class RecordCodec {
-  readonly #work: SchemaWorker;
-  readonly #schemas = new Map<Frame['id'], KnownSchema>();
+  readonly #worker: SchemaWorker;
+  readonly #cache = new Map<SchemaId, KnownSchema>();
   #cachedLength = 0;
 
   constructor(
     private readonly client: RegistryClient,
     offload: Offload,
   ) {
-    this.#work = new SchemaWorker(offload);
+    this.#worker = new SchemaWorker(offload);
   }
 
-  forget(): void {
-    this.#schemas.clear();
-    this.#cachedLength = 0;
-  }
+  /** Returns a result for each frame, in their order. A failure of the registry is a result too. */
+  async decode(frames: readonly Frame[]): Promise<Decoded[]> {
+    const indexedFrames = frames.map(({ id, payload }, index) => ({ id, payload, index }));
+    const framesById = groupBy(indexedFrames, ({ id }) => id);
+    const schemas = await this.#lookUpSchemas(framesById.keys());
 
-  /** Has an entry for each id. It does not reject if the registry fails. */
-  async #schemasOf(ids: Iterable<Frame['id']>): Promise<Map<Frame['id'], KnownSchema | NoSchema>> {
-    const found = new Map<Frame['id'], KnownSchema | NoSchema>();
-    let unknownCount = 0;
-    let stop: NoSchema | undefined;
-    for (const id of new Set(ids)) {
-      try {
-        found.set(id, this.#schemas.get(id) ?? stop ?? (await this.#fetch(id)));
-      } catch (error) {
-        if (!(error instanceof OperatorError)) throw error;
-        found.set(id, noSchema(id, error));
-        if (!(error instanceof RegistryError)) stop = { problem: error.message };
-        else if (++unknownCount === MAX_UNKNOWN_IDS) {
-          stop = { problem: `ottla gave up after ${MAX_UNKNOWN_IDS} ids without a schema.` };
-        }
+    const results = new Array<Decoded>(frames.length);
+    const progress: DecodeProgress = { remainingJsonLength: computeJsonBudget(frames) };
+    for (const [id, group] of framesById) {
+      const schema = schemas.get(id);
+      invariant(schema !== undefined, 'the lookup has an entry for each id');
+      if ('problem' in schema) {
+        for (const { index } of group) results[index] = schema;
+        continue;
       }
-    }
-    return found;
-  }
 
-  async #fetch(id: Frame['id']): Promise<KnownSchema> {
-    const schema = await this.client.schemaOf(id);
-    const length = sourceLength(schema.source);
-    if (this.#cachedLength + length > MAX_CACHED_LENGTH) this.forget();
-    this.#cachedLength += length;
-    this.#schemas.set(id, schema);
-    return schema;
-  }
-
-  /** Has a result for each frame, in their order. It does not reject if the registry fails. */
-  async decode(frames: readonly Frame[]): Promise<(Decoded | NoSchema)[]> {
-    const byId = new Map<Frame['id'], { index: number; payload: Buffer }[]>();
-    for (const [index, { id, payload }] of frames.entries()) addTo(byId, id, { index, payload });
-    const results = new Array<Decoded | NoSchema>(frames.length);
-    const size = frames.reduce((sum, { payload }) => sum + payload.length, 0);
-    let room = Math.min(MAX_GROWTH * size + MAX_EXTRA_LENGTH, maxRecordMemoryBytes());
-    let stop: NoSchema | undefined;
-    for (const [id, schema] of await this.#schemasOf(byId.keys())) {
-      const members = byId.get(id) ?? [];
-      const payloads = members.map(({ payload }) => payload);
-      const decoded: Decoded[] = [];
-      const shared = typeSharer();
-      while ('source' in schema && stop === undefined && decoded.length < payloads.length) {
-        try {
-          for (const result of await this.#work.decode(schema.source, payloads, decoded.length)) {
-            decoded.push('type' in result ? { ...result, type: shared(result.type) } : result);
-            if ('json' in result) room -= result.json.length;
-          }
-          if (room < 0) stop = TOO_LONG;
-        } catch (error) {
-          if (!(error instanceof SchemaError)) throw error;
-          stop = { problem: `ottla gave up at the records with the id ${id}. ${error.message}` };
-        }
+      const payloads = group.map(({ payload }) => payload);
+      const groupResults = await this.#decodePayloads(id, schema.source, payloads, progress);
+      for (const [position, { index }] of group.entries()) {
+        const result = groupResults[position] ?? progress.abortResult;
+        invariant(result !== undefined, 'decoding skips a payload only after it has been aborted');
+        results[index] = result;
       }
-      const rest = 'source' in schema ? (stop as NoSchema) : schema;
-      for (const [at, { index }] of members.entries()) results[index] = decoded[at] ?? rest;
     }
     return results;
   }
 
   /**
-   * `strings` are JSON. The results start with the id of the schema. Rejects with an
-   * InvalidValueError, a SchemaError, or an OperatorError if the registry does not send the schema.
+   * Encodes JSON values, each with the id of the schema in front. Rejects with an InvalidValueError
+   * or a SchemaError, or with an OperatorError if the registry does not send the schema.
    */
-  async encode(choice: SchemaChoice, strings: readonly string[]): Promise<Buffer[]> {
-    const found = await this.client.version(choice.subject, choice.version ?? 'latest');
-    const source = await this.client.sourceOf(found);
-    const payloads = await this.#work.encode(source, strings, choice.message);
-    return payloads.map((payload) => withSchemaId(found.id, payload));
+  async encode(choice: SchemaChoice, jsonTexts: readonly string[]): Promise<Buffer[]> {
+    const { id, source } = await this.#fetchChoice(choice);
+    const payloads = await this.#worker.encode(source, jsonTexts, choice.message);
+    return payloads.map((payload) => withSchemaId(id, payload));
   }
 
-  /** JSON that `encode` takes, unless there is a `problem`. Rejects if there is no valid schema. */
-  async sample(choice: SchemaChoice) {
-    const found = await this.client.version(choice.subject, choice.version ?? 'latest');
-    return this.#work.sample(await this.client.sourceOf(found), choice.message);
+  /** Creates a value for a user to edit. Rejects if the schema is missing or invalid. */
+  async sample(choice: SchemaChoice): Promise<Sample> {
+    const { source } = await this.#fetchChoice(choice);
+    return this.#worker.sample(source, choice.message);
   }
+
+  /** Empties the cache. Call it when ids may have changed their meaning. */
+  forget(): void {
+    this.#cache.clear();
+    this.#cachedLength = 0;
+  }
+
+  /** Decodes the payloads of one schema in order, until they end or `progress` is aborted. */
+  async #decodePayloads(
+    id: SchemaId,
+    source: SchemaSource,
+    payloads: readonly Buffer[],
+    progress: DecodeProgress,
+  ): Promise<Decoded[]> {
+    const results: Decoded[] = [];
+    const internType = createTypeInterner();
+    try {
+      while (results.length < payloads.length && progress.abortResult === undefined) {
+        for (const result of await this.#worker.decode(source, payloads, results.length)) {
+          results.push('type' in result ? { ...result, type: internType(result.type) } : result);
+          if ('json' in result) progress.remainingJsonLength -= result.json.length;
+        }
+        if (progress.remainingJsonLength < 0) {
+          const problem = 'The records decode to too much JSON. Read fewer of them at once.';
+          progress.abortResult = { problem };
+        }
+      }
+    } catch (error) {
+      if (!(error instanceof SchemaError)) throw error;
+      const problem = `ottla gave up at the records with the id ${id}. ${error.message}`;
+      progress.abortResult = { problem };
+    }
+    return results;
+  }
+
+  /** Looks up each id. It stops fetching if the registry is unreachable or lacks too many ids. */
+  async #lookUpSchemas(ids: Iterable<SchemaId>): Promise<Map<SchemaId, KnownSchema | NoSchema>> {
+    const schemas = new Map<SchemaId, KnownSchema | NoSchema>();
+    let unknownCount = 0;
+    let abortResult: NoSchema | undefined;
+    for (const id of ids) {
+      try {
+        schemas.set(id, this.#cache.get(id) ?? abortResult ?? (await this.#fetchAndCache(id)));
+      } catch (error) {
+        if (!(error instanceof OperatorError)) throw error;
+        schemas.set(id, noSchema(id, error));
+        if (error instanceof RegistryError) unknownCount += 1;
+        else abortResult = { problem: error.message };
+      }
+      if (unknownCount === MAX_UNKNOWN_IDS) {
+        abortResult ??= { problem: `ottla gave up after ${MAX_UNKNOWN_IDS} ids without a schema.` };
+      }
+    }
+    return schemas;
+  }
+
+  async #fetchAndCache(id: SchemaId): Promise<KnownSchema> {
+    const schema = await this.client.schemaOf(id);
+    const length = measureSource(schema.source);
+    if (this.#cachedLength + length > MAX_CACHED_LENGTH) this.forget();
+    this.#cachedLength += length;
+    this.#cache.set(id, schema);
+    return schema;
+  }
+
+  async #fetchChoice(choice: SchemaChoice): Promise<{ id: number; source: SchemaSource }> {
+    const version = await this.client.version(choice.subject, choice.version ?? 'latest');
+    const source = await this.client.sourceOf(version);
+    return { id: version.id, source };
+  }
+}
+
+/** Turns the error of a request for a schema id into the problem of the records with that id. */
+export function noSchema(id: SchemaId, error: OperatorError): NoSchema {
+  const isUnknown = error instanceof RegistryError && error.code === SCHEMA_NOT_FOUND;
+  return { problem: isUnknown ? `The registry has no schema with the id ${id}.` : error.message };
+}
+
+function computeJsonBudget(frames: readonly Frame[]): number {
+  const payloadBytes = frames.reduce((sum, { payload }) => sum + payload.length, 0);
+  return Math.min(BASE_JSON_BUDGET + JSON_BUDGET_PER_BYTE * payloadBytes, maxRecordMemoryBytes());
+}
+
+/**
+ * Returns a function that replaces later copies of a schema's types with the first one. Each job of
+ * the worker returns its own copy, and a search would otherwise examine all of them.
+ */
+function createTypeInterner(): (type: ValueType) => ValueType {
+  const typesByRow: ValueType[] = [];
+  let firstTable: ValueType['table'] | undefined;
+  return ({ table, row }) => {
+    firstTable ??= table;
+    typesByRow[row] ??= { table: firstTable, row };
+    return typesByRow[row];
+  };
 }

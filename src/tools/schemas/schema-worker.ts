@@ -1,41 +1,57 @@
-/** Parses, compares and applies schemas in a worker process. */
+/**
+ * Parses, compares and applies schemas in a worker process, because a schema can need any amount of
+ * time and memory. `SchemaWorker` sends the jobs of `formats/jobs.ts`, and `schemaTask` runs them.
+ */
 import type { Offload, OffloadTask, Requester } from '../../platform/platform';
 import { WorkerCrashError, WorkerTimeoutError } from '../../platform/workers/worker-lost-error';
 import {
   DataError,
   type Form,
+  type Incompatibility,
+  measureSource,
   type Roles,
   SchemaError,
+  type SchemaIdentity,
   type SchemaSource,
-  sourceLength,
 } from './formats/format';
-import type * as Work from './formats/jobs';
+import type * as Jobs from './formats/jobs';
 
-type Jobs = typeof Work.JOBS;
+/** These two limit the records of one job, because the event loop has to copy them. */
+const MAX_BATCH_LENGTH = 1024 * 1024;
+const MAX_BATCH_ITEMS = 1000;
+/** A schema with more characters would use up its time slice, and delay others for nothing. */
+const MAX_SMALL_SCHEMA_LENGTH = 256 * 1024;
 
-/** Limits the input of one job, because the event loop has to copy it. */
-const MAX_JOB_LENGTH = 1024 * 1024;
-const MAX_JOB_ITEMS = 1000;
-/** A larger schema would use up its time slice, and so delay others for nothing. */
-const MAX_SMALL_LENGTH = 256 * 1024;
+type JobName = keyof typeof Jobs.JOBS;
+type JobInput<Name extends JobName> = Parameters<(typeof Jobs.JOBS)[Name]>;
+type JobOutput<Name extends JobName> = ReturnType<(typeof Jobs.JOBS)[Name]>;
 
-export const schemaTask: OffloadTask<
-  { readonly job: keyof Jobs; readonly input: unknown[] },
-  { readonly output: unknown } | { readonly invalid: string }
-> = {
+interface JobRequest {
+  readonly job: JobName;
+  /** The arguments of the job. The first one is always a schema. */
+  readonly input: JobInput<JobName>;
+}
+
+/** A SchemaError travels as its message, because an error loses its class between processes. */
+type JobReply = { readonly output: unknown } | { readonly schemaError: string };
+
+/** The task that a worker process runs for each call of a `SchemaWorker`. */
+export const schemaTask: OffloadTask<JobRequest, JobReply> = {
   name: 'schema',
-  isLarge({ job, input }) {
-    // Records come in many jobs, which need the cache of the process for small tasks.
+
+  isLarge({ job, input: [source] }) {
+    // Records come in many jobs, and only the process for small tasks caches their schema.
     if (job === 'decode' || job === 'encode') return false;
-    return sourceLength(input[0] as SchemaSource) > MAX_SMALL_LENGTH;
+    return measureSource(source) > MAX_SMALL_SCHEMA_LENGTH;
   },
+
   work({ job, input }) {
-    const { JOBS, withTimeLimit }: typeof Work = require('./formats/jobs');
+    // The parent process imports this file too, but does not need the formats.
+    const { JOBS, withTimeLimit }: typeof Jobs = require('./formats/jobs');
     try {
       return { output: withTimeLimit(() => Reflect.apply(JOBS[job], undefined, input)) };
     } catch (error) {
-      // An error loses its class on the way to another process.
-      if (error instanceof SchemaError) return { invalid: error.message };
+      if (error instanceof SchemaError) return { schemaError: error.message };
       throw error;
     }
   },
@@ -51,70 +67,100 @@ export class InvalidValueError extends DataError {
   }
 }
 
-/** All methods reject with a SchemaError if a schema is invalid or too complex. */
+/** Runs jobs for one requester. They reject with a SchemaError for an invalid or costly schema. */
 export class SchemaWorker {
   constructor(
     private readonly offload: Offload,
     private readonly requester: Requester = { client: 'records' },
   ) {}
 
+  /** Returns the text of a schema in the given form. */
   print(source: SchemaSource, form: Form): Promise<string> {
     return this.#run('print', source, form);
   }
 
-  identify(source: SchemaSource, form: Form) {
+  /** Returns what the registry needs to store a schema or to look it up. */
+  identify(source: SchemaSource, form: Form): Promise<SchemaIdentity> {
     return this.#run('identify', source, form);
   }
 
-  /** Both schemas must have the same format. */
-  problemsReading(reader: SchemaSource, writer: SchemaSource, roles: Roles) {
+  /** Lists why `reader` cannot read all data of `writer`. Both must have the same format. */
+  problemsReading(
+    reader: SchemaSource,
+    writer: SchemaSource,
+    roles: Roles,
+  ): Promise<Incompatibility[]> {
     return this.#run('problemsReading', reader, writer, roles);
   }
 
-  /** Has results for some payloads from `start` on, at least for one. */
-  decode(source: SchemaSource, payloads: readonly Buffer[], start: number) {
-    // Without a copy, each job would take along the whole batch that a payload is part of.
-    const copies = nextJob(payloads, start).map((payload) => new Uint8Array(payload));
+  /** Decodes as many payloads from `startIndex` on as fit into one job, and at least one. */
+  decode(
+    source: SchemaSource,
+    payloads: readonly Buffer[],
+    startIndex: number,
+  ): Promise<Jobs.Decoded[]> {
+    // Without a copy, each job would take along the whole buffer that a payload is a view of.
+    const copies = takeBatch(payloads, startIndex).map((payload) => new Uint8Array(payload));
     return this.#run('decode', source, copies);
   }
 
-  sample(source: SchemaSource, message?: string) {
-    return this.#run('sample', source, message);
-  }
-
-  /** `strings` are JSON. Also rejects with an InvalidValueError. */
-  async encode(source: SchemaSource, strings: readonly string[], message?: string) {
+  /** Encodes JSON values. Rejects with an InvalidValueError for the first that does not fit. */
+  async encode(
+    source: SchemaSource,
+    jsonTexts: readonly string[],
+    messageName?: string,
+  ): Promise<Uint8Array[]> {
     const results: Uint8Array[] = [];
-    while (results.length < strings.length) {
-      const job = nextJob(strings, results.length);
-      const { payloads, problem } = await this.#run('encode', source, job, message);
+    while (results.length < jsonTexts.length) {
+      const batch = takeBatch(jsonTexts, results.length);
+      const { payloads, problem } = await this.#run('encode', source, batch, messageName);
       results.push(...payloads);
       if (problem !== undefined) throw new InvalidValueError(results.length, problem);
     }
     return results;
   }
 
-  async #run<Job extends keyof Jobs>(job: Job, ...input: Parameters<Jobs[Job]>) {
-    const running = this.offload.run(schemaTask, { job, input }, this.requester);
-    const result = await running.catch((error: unknown) => {
-      const { type } = input[0];
-      const hint = type === 'JSON' ? ' A pattern in it may be the cause.' : '';
-      if (error instanceof WorkerTimeoutError) {
-        return { invalid: `The schema is too complex: ${error.message}.${hint}` };
-      }
-      if (!(error instanceof WorkerCrashError)) throw error;
-      return { invalid: `The schema is too complex: it needs too much memory.${hint}` };
-    });
-    if ('invalid' in result) throw new SchemaError(result.invalid);
-    return result.output as ReturnType<Jobs[Job]>;
+  /** Creates a value with the required fields of a schema, or of one of its Protobuf messages. */
+  sample(source: SchemaSource, messageName?: string): Promise<Jobs.Sample> {
+    return this.#run('sample', source, messageName);
+  }
+
+  async #run<Name extends JobName>(job: Name, ...input: JobInput<Name>): Promise<JobOutput<Name>> {
+    let reply: JobReply;
+    try {
+      reply = await this.offload.run(schemaTask, { job, input }, this.requester);
+    } catch (error) {
+      const [source] = input;
+      throw translateWorkerError(error, source);
+    }
+    if ('schemaError' in reply) throw new SchemaError(reply.schemaError);
+    return reply.output as JobOutput<Name>;
   }
 }
 
-function nextJob<Item extends { length: number }>(items: readonly Item[], start: number): Item[] {
-  let length = 0;
-  return items.slice(start, start + MAX_JOB_ITEMS).filter((item) => {
-    const fits = length <= MAX_JOB_LENGTH;
-    length += item.length;
-    return fits;
-  });
+/** Returns a SchemaError if the schema has exhausted its worker, and otherwise the same error. */
+function translateWorkerError(error: unknown, source: SchemaSource): unknown {
+  const hint = source.type === 'JSON' ? ' A pattern in it may be the cause.' : '';
+  if (error instanceof WorkerTimeoutError) {
+    return new SchemaError(`The schema is too complex: ${error.message}.${hint}`);
+  }
+  if (error instanceof WorkerCrashError) {
+    return new SchemaError(`The schema is too complex: it needs too much memory.${hint}`);
+  }
+  return error;
+}
+
+/** Takes the items for one job. The last one may exceed the limit, so a huge item gets a job. */
+function takeBatch<Item extends { length: number }>(
+  items: readonly Item[],
+  startIndex: number,
+): Item[] {
+  const batch: Item[] = [];
+  let totalLength = 0;
+  for (const item of items.slice(startIndex, startIndex + MAX_BATCH_ITEMS)) {
+    batch.push(item);
+    totalLength += item.length;
+    if (totalLength > MAX_BATCH_LENGTH) break;
+  }
+  return batch;
 }

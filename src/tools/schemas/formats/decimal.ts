@@ -1,82 +1,121 @@
-/** Exact decimal numbers, for what a double would round. */
+/**
+ * Exact decimal numbers, for the decimal types of Avro and Protobuf and for the bounds of a JSON
+ * Schema. A double would round them.
+ */
 import { type Json, JsonNumber } from './json';
 
-/** The number is `unscaled` × 10^-`scale`, as in Java's BigDecimal. */
+/** The number `unscaled` × 10^-`scale`, as in Java's BigDecimal. */
 export interface Decimal {
   readonly unscaled: bigint;
   readonly scale: number;
 }
 
-/** Turning more digits into bytes, or back, would take more than linear time. */
+/** Limits decimals in records, because converting digits to bytes takes more than linear time. */
 export const MAX_DIGITS = 2000;
+/** A text may have `MAX_DIGITS` on either side of the point. */
+const MAX_TEXT_LENGTH = 2 * MAX_DIGITS;
+/** Java's BigDecimal prints smaller numbers with an exponent. */
+const MIN_PLAIN_EXPONENT = -6;
 
-/** The digits of the exponent are limited, because 1e999999999 would fill the memory. */
-const DECIMAL = /^(-?\d+)(?:\.(\d+))?(?:[eE]([+-]?\d{1,4}))?$/;
+/** The exponent has at most four digits, because 1e999999999 would fill the memory. */
+const DECIMAL_SYNTAX = /^(-?\d+)(?:\.(\d+))?(?:[eE]([+-]?\d{1,4}))?$/;
 
-/** Reads a number in the syntax of JSON. Undefined for any other string. */
+/** Parses a number in the syntax of JSON. Returns undefined for other text or a huge exponent. */
 export function parseDecimal(text: string): Decimal | undefined {
-  const [, whole, fraction = '', exponent = '0'] = DECIMAL.exec(text) ?? [];
+  const [, whole, fraction = '', exponent = '0'] = DECIMAL_SYNTAX.exec(text) ?? [];
   if (whole === undefined) return undefined;
   return { unscaled: BigInt(whole + fraction), scale: fraction.length - Number(exponent) };
 }
 
-/** The unscaled value at another scale. Undefined if digits would get lost. */
-export function atScale({ unscaled, scale }: Decimal, wanted: number): bigint | undefined {
-  const factor = 10n ** BigInt(Math.abs(wanted - scale));
-  if (wanted >= scale) return unscaled * factor;
-  return unscaled % factor === 0n ? unscaled / factor : undefined;
+/** Converts an integer, such as a length, to a decimal with the scale 0. */
+export function fromInteger(integer: number): Decimal {
+  return { unscaled: BigInt(integer), scale: 0 };
 }
 
-/** Of a number, or of a string with one. */
+/** Reads a JSON number, or a string with one. Returns undefined for other or overlong values. */
 export function decimalOf(value: Json): Decimal | undefined {
   const text = value instanceof JsonNumber ? value.text : value;
-  return typeof text === 'string' && text.length <= 2 * MAX_DIGITS ? parseDecimal(text) : undefined;
+  if (typeof text !== 'string' || text.length > MAX_TEXT_LENGTH) return undefined;
+  return parseDecimal(text);
 }
 
-/** Undefined if the value is not a number, or if the scale would cut digits off. */
+/** Reads a value as a multiple of 10^-`scale`. Returns undefined if it is not such a number. */
 export function unscaledOf(value: Json, scale: number): bigint | undefined {
-  const decimal = scale > MAX_DIGITS ? undefined : decimalOf(value);
+  if (scale > MAX_DIGITS) return undefined;
+  const decimal = decimalOf(value);
   return decimal && atScale(decimal, scale);
 }
 
-/** Both as integers of the same unit, so that they can be compared and divided. */
-export function aligned(a: Decimal, b: Decimal): [bigint, bigint] {
-  const factor = 10n ** BigInt(Math.abs(a.scale - b.scale));
-  return a.scale < b.scale ? [a.unscaled * factor, b.unscaled] : [a.unscaled, b.unscaled * factor];
+/** Returns the unscaled value at another scale, or undefined if that would lose digits. */
+export function atScale(decimal: Decimal, newScale: number): bigint | undefined {
+  if (newScale >= decimal.scale) return scaleUp(decimal, newScale);
+  const divisor = 10n ** BigInt(decimal.scale - newScale);
+  return decimal.unscaled % divisor === 0n ? decimal.unscaled / divisor : undefined;
 }
 
-export const digitsOf = (unscaled: bigint): string => String(unscaled).replace('-', '');
-
-/** Without an exponent. The scale must not be negative. */
-function plainText({ unscaled, scale }: Decimal): string {
-  if (scale === 0) return String(unscaled);
-  const digits = digitsOf(unscaled).padStart(scale + 1, '0');
-  return `${unscaled < 0n ? '-' : ''}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+/** Returns -1, 0 or 1 if `left` is less than, equal to or greater than `right`. */
+export function compareDecimals(left: Decimal, right: Decimal): number {
+  const scale = Math.max(left.scale, right.scale);
+  const difference = scaleUp(left, scale) - scaleUp(right, scale);
+  return Math.sign(Number(difference));
 }
 
-/** As Java's BigDecimal prints it: 12.50, 0.000001, 1E-7, 1.2E+3. */
-export function printDecimal({ unscaled, scale }: Decimal): string {
-  const afterFirst = digitsOf(unscaled).length - 1;
-  const exponent = afterFirst - scale;
-  if (scale >= 0 && exponent >= -6) return plainText({ unscaled, scale });
-  return `${plainText({ unscaled, scale: afterFirst })}E${exponent > 0 ? '+' : ''}${exponent}`;
-}
-
+/** Whether `value` is an integer times `divisor`. Only zero is a multiple of zero. */
 export function isMultiple(value: Decimal, divisor: Decimal): boolean {
-  const [a, b] = aligned(value, divisor);
-  return b === 0n ? a === 0n : a % b === 0n;
+  if (divisor.unscaled === 0n) return value.unscaled === 0n;
+  const scale = Math.max(value.scale, divisor.scale);
+  return scaleUp(value, scale) % scaleUp(divisor, scale) === 0n;
 }
 
-/** `bytes` are the unscaled value in two's complement, with the highest byte first. */
+/** Prints a number as Java's BigDecimal does: 12.50, 0.000001, 1E-7, 1.2E+3. */
+export function printDecimal({ unscaled, scale }: Decimal): string {
+  const mantissaScale = digitsOf(unscaled).length - 1;
+  const exponent = mantissaScale - scale;
+  if (scale >= 0 && exponent >= MIN_PLAIN_EXPONENT) return printPlain({ unscaled, scale });
+
+  const mantissa = printPlain({ unscaled, scale: mantissaScale });
+  return exponent > 0 ? `${mantissa}E+${exponent}` : `${mantissa}E${exponent}`;
+}
+
+/** Prints an integer without its sign. */
+export function digitsOf(unscaled: bigint): string {
+  return String(unscaled).replace('-', '');
+}
+
+/**
+ * Prints the decimal whose unscaled value is `bytes`, in big-endian two's complement. Returns
+ * undefined if there are no bytes, or too many digits.
+ */
 export function formatDecimalBytes(bytes: Buffer, scale: number): string | undefined {
-  if (bytes.length === 0 || 2 * bytes.length + Math.abs(scale) > MAX_DIGITS) return undefined;
-  const unscaled = BigInt.asIntN(8 * bytes.length, BigInt(`0x${bytes.toString('hex')}`));
-  return scale < 0 ? `${unscaled}E+${-scale}` : plainText({ unscaled, scale });
+  const estimatedDigits = 2 * bytes.length + Math.abs(scale);
+  if (bytes.length === 0 || estimatedDigits > MAX_DIGITS) return undefined;
+
+  const unsigned = BigInt(`0x${bytes.toString('hex')}`);
+  const unscaled = BigInt.asIntN(8 * bytes.length, unsigned);
+  return scale < 0 ? `${unscaled}E+${-scale}` : printPlain({ unscaled, scale });
 }
 
-export function bytesOfDecimal(unscaled: bigint, size?: number): Buffer {
-  const bits = (unscaled < 0n ? ~unscaled : unscaled).toString(2).length + 1;
-  const length = size ?? Math.ceil(bits / 8);
-  const hex = BigInt.asUintN(8 * length, unscaled).toString(16);
-  return Buffer.from(hex.padStart(2 * length, '0'), 'hex');
+/** Encodes an integer in big-endian two's complement, by default with as few bytes as possible. */
+export function bytesOfDecimal(unscaled: bigint, byteCount = countBytes(unscaled)): Buffer {
+  const hex = BigInt.asUintN(8 * byteCount, unscaled).toString(16);
+  return Buffer.from(hex.padStart(2 * byteCount, '0'), 'hex');
+}
+
+function countBytes(integer: bigint): number {
+  const magnitude = integer < 0n ? ~integer : integer;
+  const bitsWithSign = magnitude.toString(2).length + 1;
+  return Math.ceil(bitsWithSign / 8);
+}
+
+/** Returns the unscaled value at a scale that is at least the decimal's own. */
+function scaleUp({ unscaled, scale }: Decimal, newScale: number): bigint {
+  return unscaled * 10n ** BigInt(newScale - scale);
+}
+
+/** Prints a number without an exponent. Its scale must not be negative. */
+function printPlain({ unscaled, scale }: Decimal): string {
+  if (scale === 0) return String(unscaled);
+  const sign = unscaled < 0n ? '-' : '';
+  const digits = digitsOf(unscaled).padStart(scale + 1, '0');
+  return `${sign}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
 }

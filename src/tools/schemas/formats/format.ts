@@ -1,82 +1,98 @@
-/** The one interface of Avro, Protobuf and JSON Schema. `jobs.ts` is its only caller. */
+/**
+ * The interface that Avro, Protobuf and JSON Schema implement, with their shared errors and limits.
+ * Each format exports a function that parses a `SchemaSource` into a `Schema`. `jobs.ts` calls it.
+ */
 import type { ValueType } from '../../../base/value-types';
 import type { Json } from './json';
 
+/** The formats, by their names in the registry's API. */
 export const SCHEMA_TYPES = ['AVRO', 'JSON', 'PROTOBUF'] as const;
 export type SchemaType = (typeof SCHEMA_TYPES)[number];
 
-const MAX_NAME_LENGTH = 1024;
-/** A few bytes of Avro can stand for any number of items, so `decode` must limit its result. */
+/** Limits the characters of a decoded record. A few bytes of Avro can mean any number of items. */
 export const MAX_DECODED_LENGTH = 16 * 1024 * 1024;
+/** The most incompatibilities that the comparison of two schemas reports. */
+export const MAX_INCOMPATIBILITIES = 100;
+const MAX_NAME_LENGTH = 1024;
+const QUOTED_NAME_LENGTH = 40;
 
-/** A schema with everything that it refers to, as plain data. */
-export interface SchemaSource {
-  readonly type: SchemaType;
-  /** For Protobuf also a `FileDescriptorProto` in base64. */
-  readonly text: string;
+/** A parsed schema. Its methods throw a SchemaError if they find that it is invalid. */
+export interface Schema {
+  /** Returns the text of the schema in the given form. */
+  print(form: Form): string;
   /**
-   * Also the references of references. Each name occurs once, after the names that it refers to.
-   * A name is that of a type (Avro), an import path (Protobuf) or a `$ref` (JSON Schema).
+   * Returns what the registry needs to store the schema or to look it up. It also throws a
+   * SchemaError if ottla can read the schema, but Confluent's registry cannot.
    */
-  readonly references: readonly { readonly name: string; readonly text: string }[];
+  identify(form: Form): SchemaIdentity;
+  /** Lists why this schema cannot read all data of `writer`, which has the same format. */
+  problemsReading(writer: this, roles: Roles): Incompatibility[];
+  /**
+   * Converts a payload to the JSON that docs/guides/schema-registry.md describes. The payload is
+   * what follows the schema id, so for Protobuf it starts with the message indexes. Throws a
+   * DataError if the bytes do not fit.
+   */
+  decode(payload: Buffer): string;
+  /** Returns the type of a payload that `decode` accepts. All results share one table. */
+  typeOf(payload: Buffer): ValueType;
+  /**
+   * Converts JSON to a payload. `messageName` selects a Protobuf message, by default the first.
+   * Throws a DataError that names the field if the value does not fit.
+   */
+  encode(value: Json, messageName?: string): Buffer;
+  /**
+   * Creates a value that has the required fields, with plain values. Returns undefined if the value
+   * would have to contain itself, and throws a DataError if it would be too large.
+   */
+  sample(messageName?: string): Json | undefined;
 }
 
-/** In characters, with all references. */
-export const sourceLength = ({ text, references }: SchemaSource): number =>
-  references.reduce((sum, reference) => sum + reference.text.length, text.length);
+/** A schema with everything that it refers to, as plain data for another process. */
+export interface SchemaSource {
+  readonly type: SchemaType;
+  /** The schema. For Protobuf, it can also be a `FileDescriptorProto` in base64. */
+  readonly text: string;
+  /** The direct and indirect references. Each occurs once, after those that it refers to. */
+  readonly references: readonly NamedSchema[];
+}
+
+/** A schema that another one refers to. */
+export interface NamedSchema {
+  /** The name of a type (Avro), an import path (Protobuf) or a `$ref` (JSON Schema). */
+  readonly name: string;
+  readonly text: string;
+}
 
 /**
- * `stored` and `normalized` are the strings that Confluent's registry keeps. The others are values
- * of its parameter `format`. A format that does not have a form prints `stored`.
+ * A way to print a schema. `stored` and `normalized` are the texts that Confluent's registry keeps.
+ * The others are values of its parameter `format`. A format that lacks a form prints `stored`.
  */
 export type Form = 'stored' | 'normalized' | 'serialized' | 'resolved' | 'ignore_extensions';
 
-/** What messages call the two schemas, for example `the new schema` and `the old schema`. */
+/** What messages call two compared schemas, for example `the new schema` and `the old schema`. */
 export interface Roles {
   readonly reader: string;
   readonly writer: string;
 }
 
+/** One reason why a schema cannot read the data of another. */
 export interface Incompatibility {
   /** Confluent's name for this kind of change, for example `TYPE_MISMATCH`. Tools look for it. */
   readonly errorType: string;
-  /** Where it is in the schema, as Confluent's registry writes that: `/fields/1`, `#/Order/2`. */
+  /** The location in the schema, as Confluent's registry writes it: `/fields/1`, `#/Order/2`. */
   readonly path: string;
   /** A sentence that names the field and says what is wrong. */
   readonly reason: string;
 }
 
-/** What a lookup needs to know about a schema. */
+/** What the registry needs to store a schema or to look it up. */
 export interface SchemaIdentity {
-  /** In the requested form. */
+  /** The schema in the requested form. */
   readonly text: string;
-  /** Equal for the schemas that a lookup treats as the same. */
+  /** A string that is equal for all schemas that a lookup treats as the same. */
   readonly identity: string;
-  /** Why it cannot be a new schema. A lookup and an import accept it. */
+  /** Why the schema cannot be registered as a new one. A lookup and an import still accept it. */
   readonly validationError?: string | undefined;
-}
-
-/** Each format exports a function `(source: SchemaSource) => Schema`. It throws a SchemaError. */
-export interface Schema {
-  print(form: Form): string;
-  /** Also throws a SchemaError if ottla can read the schema, but Confluent's registry cannot. */
-  identify(form: Form): SchemaIdentity;
-  /** Why this schema cannot read all data of `writer`, which has the same format. */
-  problemsReading(writer: this, roles: Roles): Incompatibility[];
-  /**
-   * Returns JSON, as docs/guides/schema-registry.md describes it. `payload` is what follows the id
-   * of the schema, so for Protobuf it starts with the path to the message. Throws a DataError.
-   */
-  decode(payload: Buffer): string;
-  /** The type of a payload that `decode` accepts. All results have the same table. */
-  typeOf(payload: Buffer): ValueType;
-  /**
-   * The inverse of `decode`. `message` names a message of Protobuf, by default the first one.
-   * Throws a DataError that names the field.
-   */
-  encode(value: Json, message?: string): Buffer;
-  /** A small value for `encode`. Undefined if there is no finite one. Throws a DataError. */
-  sample(message?: string): Json | undefined;
 }
 
 /** The schema is not valid. The message is a sentence that says where and why. */
@@ -89,8 +105,22 @@ export class DataError extends Error {
   override readonly name = 'DataError';
 }
 
-/** Each name inside a namespace or a URI repeats it, so a long one could fill the memory. */
+/** Counts the characters of a schema and all its references. */
+export function measureSource({ text, references }: SchemaSource): number {
+  return references.reduce((sum, reference) => sum + reference.text.length, text.length);
+}
+
+/**
+ * Returns a full name or a URI, or throws a SchemaError if it is too long. All names inside a
+ * namespace repeat it, so a long one could fill the memory.
+ */
 export function checkNameLength(name: string): string {
   if (name.length <= MAX_NAME_LENGTH) return name;
-  throw new SchemaError(`The name ${name.slice(0, 40)}… has over ${MAX_NAME_LENGTH} characters.`);
+  const quotedName = abbreviate(name, QUOTED_NAME_LENGTH);
+  throw new SchemaError(`The name ${quotedName} has over ${MAX_NAME_LENGTH} characters.`);
+}
+
+/** Cuts untrusted text for a message after `maxLength` characters, and marks the cut. */
+export function abbreviate(text: string, maxLength: number): string {
+  return text.length > maxLength ? `${text.slice(0, maxLength)}…` : text;
 }

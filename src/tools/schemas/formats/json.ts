@@ -1,7 +1,8 @@
 /**
- * JSON as a tree that loses nothing. `JSON.parse` would round 9223372036854775807, turn `1.0` into
- * `1`, and move keys such as `"1"` to the front.
+ * JSON as a tree that loses nothing, for schemas and for the values of records. `JSON.parse` would
+ * round 9223372036854775807, turn `1.0` into `1`, and move keys such as `"1"` to the front.
  */
+import { invariant } from '../../../base/invariant';
 import {
   isClosing,
   isOpening,
@@ -10,57 +11,85 @@ import {
   unquoted,
 } from '../../../base/json-tokens';
 
-/** No schema and no record is nested more deeply, so that no format runs out of stack. */
+/** Limits the nesting of schemas and records, so that no format runs out of stack. */
 export const MAX_DEPTH = 200;
 
+/** A number, exactly as it was written. */
 export class JsonNumber {
   constructor(readonly text: string) {}
 }
 
 export type JsonObject = Map<string, Json>;
 export type Json = null | boolean | string | JsonNumber | Json[] | JsonObject;
+type Container = Json[] | JsonObject;
 
-export const isObject = (value: Json | undefined): value is JsonObject =>
-  typeof value === 'object' && value !== null && 'size' in value;
-
-const WORDS = new Map([
-  ['true', true],
-  ['false', false],
-  ['null', null],
-]);
-
-/** Of a repeated key, the last value counts. Throws a NotJsonError. */
-export function parseJson(source: string): Json {
-  const root: Json[] = [];
-  const open: (Json[] | JsonObject)[] = [root];
-  for (const token of jsonTokens(source)) {
+/**
+ * Parses JSON. If an object repeats a key, the last value counts. Throws a NotJsonError if the text
+ * is invalid or nested too deeply.
+ */
+export function parseJson(text: string): Json {
+  // This array receives the root, so that every value has a parent.
+  const topLevel: Json[] = [];
+  const openContainers: Container[] = [topLevel];
+  for (const token of jsonTokens(text)) {
     if (isClosing(token)) {
-      open.pop();
+      openContainers.pop();
       continue;
     }
-    const parent = open.at(-1) ?? root;
-    const child = isOpening(token) ? (token.text === '{' ? new Map() : []) : undefined;
-    const value = child ?? scalarOf(token.text);
-    if (Array.isArray(parent)) parent.push(value);
-    else parent.set(token.step ?? '', value);
-    if (child !== undefined && open.push(child) > MAX_DEPTH) {
+
+    const parent = openContainers.at(-1);
+    invariant(parent !== undefined, 'the tokenizer closes only containers that it has opened');
+    if (!isOpening(token)) {
+      addChild(parent, token.step, parseScalar(token.text));
+      continue;
+    }
+
+    if (openContainers.length >= MAX_DEPTH) {
       throw new NotJsonError(`expected at most ${MAX_DEPTH} levels at character ${token.at + 1}`);
     }
+    const container: Container = token.text === '{' ? new Map() : [];
+    addChild(parent, token.step, container);
+    openContainers.push(container);
   }
-  return root[0] ?? null;
+
+  const [root] = topLevel;
+  invariant(root !== undefined, 'the tokenizer rejects a text without a value');
+  return root;
 }
 
-function scalarOf(text: string): Json {
-  if (text.startsWith('"')) return unquoted(text);
-  const word = WORDS.get(text);
-  return word === undefined ? new JsonNumber(text) : word;
-}
-
-/** Without white space. */
+/** Prints JSON without white space. */
 export function printJson(value: Json): string {
   if (value instanceof JsonNumber) return value.text;
   if (Array.isArray(value)) return `[${value.map(printJson).join()}]`;
   if (!isObject(value)) return JSON.stringify(value);
   const members = Array.from(value, ([key, child]) => `${JSON.stringify(key)}:${printJson(child)}`);
   return `{${members.join()}}`;
+}
+
+/** Whether a value is a JSON object, which among these types is the only one with a `size`. */
+export function isObject(value: Json | undefined): value is JsonObject {
+  return typeof value === 'object' && value !== null && 'size' in value;
+}
+
+/** Returns the string at `key`, or undefined if `json` is not an object with such a string. */
+export function getString(json: Json, key: string): string | undefined {
+  const value = isObject(json) ? json.get(key) : undefined;
+  return typeof value === 'string' ? value : undefined;
+}
+
+function addChild(parent: Container, key: string | undefined, child: Json): void {
+  if (Array.isArray(parent)) {
+    parent.push(child);
+  } else {
+    invariant(key !== undefined, 'each value in an object has a key');
+    parent.set(key, child);
+  }
+}
+
+function parseScalar(text: string): Json {
+  if (text.startsWith('"')) return unquoted(text);
+  if (text === 'true') return true;
+  if (text === 'false') return false;
+  if (text === 'null') return null;
+  return new JsonNumber(text);
 }

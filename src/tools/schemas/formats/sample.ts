@@ -1,40 +1,35 @@
-/** Shared limits for generating a sample value, which a user edits before producing it. */
+/**
+ * The plain values and the limits that the sample generators of all formats share. A sample is the
+ * value with which the console's form for producing starts.
+ */
 import { DataError } from './format';
 import { type Json, JsonNumber } from './json';
 
 export const SAMPLE_STRING = 'text';
 export const SAMPLE_NUMBER = new JsonNumber('1');
 
-/** Beyond these, a sample has only what the schema requires. */
-const READABLE_SIZE = 300;
-const READABLE_DEPTH = 16;
-/** If each type requires another one twice, the size doubles with each level. */
+/** A small schema can have a huge sample, for example if each type requires the next one twice. */
 const MAX_SIZE = 20_000;
 
 /** Keeps one sample finite and small. */
 export class SampleLimits {
-  readonly #open = new Set<unknown>();
+  readonly #enclosingTypes = new Set<object>();
   #size = 0;
 
-  /** Whether to include optional fields and the items of collections. */
-  get includesOptional(): boolean {
-    return this.#size < READABLE_SIZE && this.#open.size < READABLE_DEPTH;
+  /** Counts values or bytes before they are created. Throws a DataError if there are too many. */
+  count(size: number): void {
+    this.#size += size;
+    if (this.#size > MAX_SIZE) throw new DataError('A sample of this schema would be too large.');
   }
 
-  /** Counts values, characters or bytes before they are created. Throws a DataError. */
-  count(size: number): number {
-    this.#size += Math.max(size, 0);
-    if (this.#size <= MAX_SIZE) return size;
-    throw new DataError('A sample of this schema would be too large.');
-  }
-
-  /** Undefined for a type inside itself. The caller then leaves the value out, if it may. */
-  inside(type: unknown, sample: () => Json | undefined): Json | undefined {
+  /** Calls `createValue` for a type, or returns undefined if that type is nested in itself. */
+  inside(type: object, createValue: () => Json | undefined): Json | undefined {
     this.count(1);
-    if (this.#open.has(type)) return undefined;
-    this.#open.add(type);
-    const value = sample();
-    this.#open.delete(type);
+    if (this.#enclosingTypes.has(type)) return undefined;
+
+    this.#enclosingTypes.add(type);
+    const value = createValue();
+    this.#enclosingTypes.delete(type);
     return value;
   }
 }

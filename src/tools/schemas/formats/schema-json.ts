@@ -1,34 +1,44 @@
-/** Reads and prints the schemas that are JSON: those of Avro and JSON Schema. */
+/** Parses and prints the schemas that are written in JSON: those of Avro and JSON Schema. */
 import { NotJsonError } from '../../../base/json-tokens';
 import { SchemaError } from './format';
 import { isObject, type Json, JsonNumber, parseJson, printJson } from './json';
 
-/** `what` starts the sentence of the SchemaError. */
-export function parseSchemaJson(text: string, what = 'The schema'): Json {
+/** Matches a Unicode escape. It also matches `\\`, so that a `u` after that starts no escape. */
+const UNICODE_ESCAPE = /\\u(\w{4})|\\\\/g;
+
+/** Parses a schema. Throws a SchemaError that starts with `subject` if the text is not JSON. */
+export function parseSchemaJson(text: string, subject = 'The schema'): Json {
   try {
     return parseJson(text);
   } catch (error) {
     if (!(error instanceof NotJsonError)) throw error;
-    throw new SchemaError(`${what} is not JSON: ${error.message}.`);
+    throw new SchemaError(`${subject} is not JSON: ${error.message}.`);
   }
 }
 
-/** Java writes the hex digits of an escape as capitals, and the GUID depends on them. */
-export const printSchemaJson = (json: Json): string =>
-  printJson(json).replace(/\\u(\w{4})|\\\\/g, (found, hex?: string) =>
-    hex === undefined ? found : `\\u${hex.toUpperCase()}`,
+/** Prints a schema with capital hex digits in escapes, as Java does. Its GUID depends on that. */
+export function printSchemaJson(json: Json): string {
+  return printJson(json).replace(UNICODE_ESCAPE, (match, hexDigits?: string) =>
+    hexDigits === undefined ? match : `\\u${hexDigits.toUpperCase()}`,
   );
+}
 
-export const membersOf = (
-  object: ReadonlyMap<string, Json>,
-  isSorted: boolean,
-): [string, Json][] => (isSorted ? [...object].sort(([a], [b]) => (a < b ? -1 : 1)) : [...object]);
-
-/** A copy with other values for its numbers, and perhaps with sorted keys. */
-export function mapNumbers(json: Json, number: (old: JsonNumber) => Json, isSorted: boolean): Json {
-  const copy = (child: Json) => mapNumbers(child, number, isSorted);
-  if (json instanceof JsonNumber) return number(json);
-  if (Array.isArray(json)) return json.map(copy);
+/** Returns a deep copy in which `convert` has replaced each number. It can also sort all keys. */
+export function mapNumbers(
+  json: Json,
+  convert: (number: JsonNumber) => Json,
+  sortKeys: boolean,
+): Json {
+  if (json instanceof JsonNumber) return convert(json);
+  if (Array.isArray(json)) return json.map((item) => mapNumbers(item, convert, sortKeys));
   if (!isObject(json)) return json;
-  return new Map(membersOf(json, isSorted).map(([key, child]) => [key, copy(child)]));
+
+  const members = membersOf(json, sortKeys);
+  return new Map(members.map(([key, value]) => [key, mapNumbers(value, convert, sortKeys)]));
+}
+
+export function membersOf(object: ReadonlyMap<string, Json>, sortKeys: boolean): [string, Json][] {
+  const members = [...object];
+  if (sortKeys) members.sort(([leftKey], [rightKey]) => (leftKey < rightKey ? -1 : 1));
+  return members;
 }

@@ -1,85 +1,131 @@
-/** JSON encodings of bytes, floats and times for Avro and Protobuf, and field paths for errors. */
+/**
+ * What the formats share to convert a field: the JSON forms of bytes, floats and times, and the
+ * errors for a field whose JSON does not fit.
+ */
 import { compareNumbers } from '../../../base/json-tokens';
 import { wallMs } from '../../../base/times';
 import { toDate } from '../../../platform/clock/to-date';
-import { DataError } from './format';
+import { abbreviate, DataError } from './format';
 import { isObject, type Json, JsonNumber, printJson } from './json';
 
+/** Matches base64 in the standard or the URL-safe alphabet. */
 const BASE64 = /^[\w+/-]*={0,2}$/;
-const TIME =
+/** With the flag `u`, a valid pair is one code point, so this matches only half of a pair. */
+const LONE_SURROGATE = /\p{Surrogate}/u;
+const NON_FINITE_NAMES: readonly Json[] = ['NaN', 'Infinity', '-Infinity'];
+const EXPONENT = /e.*/i;
+/** Matches a number from its first to its last digit that is not zero. */
+const SIGNIFICANT_DIGITS = /[1-9](?:[\d.]*[1-9])?/;
+/** The most digits that `toPrecision` supports. */
+const MAX_PRECISION = 100;
+
+/** Captures an ISO 8601 time up to the minute, and then its optional second, fraction and zone. */
+const ISO_TIME =
   /^((?:\d{4}|[+-]\d{6})-\d\d-\d\dT\d\d:\d\d)(?:(:\d\d)(?:\.(\d+))?)?(Z|[+-]\d\d:\d\d)?$/;
-/** The range of a Date. */
+/** A Date can be this far from 1970. */
 const MAX_TIME_MS = 8.64e15;
-const MAX_SHOWN_LENGTH = 60;
-const MAX_LISTED = 10;
 
-/** A string could be mistaken for text. The control API writes bytes in the same way. */
-export const bytesAsJson = (bytes: Uint8Array): Json =>
-  new Map([['$base64', Buffer.from(bytes).toString('base64')]]);
+const MAX_QUOTED_LENGTH = 60;
+const MAX_LIST_ITEMS = 10;
 
-/** The inverse of `bytesAsJson`. Undefined for any other value. */
+interface ParsedTime {
+  /** The whole seconds since 1970. A time without a zone counts as UTC. */
+  readonly seconds: number;
+  /** The rest of the second, such as `0.25`. */
+  readonly fraction: string;
+  /** `Z`, an offset such as `+01:00`, or an empty string. */
+  readonly zone: string;
+}
+
+/** Writes bytes as `{"$base64": …}`, like the control API. A bare string would look like text. */
+export function bytesAsJson(bytes: Uint8Array): Json {
+  return new Map([['$base64', Buffer.from(bytes).toString('base64')]]);
+}
+
+/** Reads `{"$base64": …}`. Returns undefined for any other value. */
 export function bytesOfJson(value: Json): Buffer | undefined {
   const text = isObject(value) && value.size === 1 ? value.get('$base64') : undefined;
   return typeof text === 'string' && BASE64.test(text) ? Buffer.from(text, 'base64') : undefined;
 }
 
-/** Undefined if the string has a lone surrogate, for which UTF-8 has no bytes. */
-export const utf8Of = (text: string): Buffer | undefined =>
-  /\p{Surrogate}/u.test(text) ? undefined : Buffer.from(text);
+/** Encodes a string. Returns undefined if it has a lone surrogate, which UTF-8 cannot express. */
+export function utf8Of(text: string): Buffer | undefined {
+  return LONE_SURROGATE.test(text) ? undefined : Buffer.from(text);
+}
 
-/** Readers take a long run of digits for a 64-bit integer, so large numbers get an exponent. */
+/** Writes a float as a number, or as a string if it is NaN or infinite. */
 export function floatAsJson(number: number): Json {
   if (!Number.isFinite(number)) return String(number);
   if (Object.is(number, -0)) return new JsonNumber('-0');
-  return new JsonNumber(Math.abs(number) < 2 ** 53 ? String(number) : number.toExponential());
+  // Readers take a long run of digits for a 64-bit integer, so large numbers get an exponent.
+  const isLarge = Math.abs(number) > Number.MAX_SAFE_INTEGER;
+  return new JsonNumber(isLarge ? number.toExponential() : String(number));
 }
 
-/** The inverse of `floatAsJson`. A float has the digits of 0.1, but not those of 16777217. */
+/**
+ * Reads a float or a double. Returns undefined for any other value, and if storing the number would
+ * change one of its digits. For example, a float keeps those of 0.1, but not those of 16777217.
+ */
 export function floatOfJson(value: Json, kind: 'float' | 'double'): number | undefined {
-  if (value === 'NaN' || value === 'Infinity' || value === '-Infinity') return Number(value);
+  if (NON_FINITE_NAMES.includes(value)) return Number(value);
   if (!(value instanceof JsonNumber)) return undefined;
+
   const { text } = value;
   const stored = kind === 'float' ? Math.fround(Number(text)) : Number(text);
-  const digits = /[1-9](?:[\d.]*[1-9])?/.exec(text.replace(/e.*/i, ''))?.[0].replace('.', '');
-  const rounded = stored.toPrecision(Math.min(digits?.length ?? 1, 100));
-  const isExact = compareNumbers(rounded, text) === 0 || compareNumbers(`${stored}`, text) === 0;
+  const rounded = stored.toPrecision(Math.min(countSignificantDigits(text), MAX_PRECISION));
+  const isExact = compareNumbers(rounded, text) === 0 || compareNumbers(String(stored), text) === 0;
   return isExact ? stored : undefined;
 }
 
-/** Like `2026-12-27T10:00:00`, in UTC. Undefined outside the range of a Date. */
+/** Zero counts as one digit. */
+function countSignificantDigits(number: string): number {
+  const mantissa = number.replace(EXPONENT, '');
+  const digits = SIGNIFICANT_DIGITS.exec(mantissa)?.[0] ?? '0';
+  return digits.replace('.', '').length;
+}
+
+/** Formats seconds since 1970 as `2026-12-27T10:00:00` in UTC, if a Date can hold them. */
 export function isoTime(seconds: number): string | undefined {
-  const ms = seconds * 1000;
-  return Math.abs(ms) <= MAX_TIME_MS ? toDate(wallMs(ms)).toISOString().slice(0, -5) : undefined;
+  const timeMs = seconds * 1000;
+  if (Number.isNaN(timeMs) || Math.abs(timeMs) > MAX_TIME_MS) return undefined;
+  return toDate(wallMs(timeMs)).toISOString().slice(0, -'.000Z'.length);
 }
 
-/** Reads ISO 8601. `fraction` is like `0.25`. Without a zone, `seconds` count as if it were UTC. */
-export function timeOfJson(value: Json) {
-  const [, start, end = ':00', digits = '0', zone = ''] =
-    (typeof value === 'string' && TIME.exec(value)) || [];
-  const local = `${start}${end}`;
-  const seconds = Date.parse(local + (zone || 'Z')) / 1000;
+/** Reads a string in ISO 8601. Returns undefined for any other value, or an impossible date. */
+export function timeOfJson(value: Json): ParsedTime | undefined {
+  const match = typeof value === 'string' ? ISO_TIME.exec(value) : null;
+  if (match === null) return undefined;
+
+  const [, upToMinute, second = ':00', fractionDigits = '0', zone = ''] = match;
+  const localTime = `${upToMinute}${second}`;
+  const seconds = Date.parse(localTime + (zone || 'Z')) / 1000;
   // Date.parse takes February 30 for a day in March.
-  if (Number.isNaN(seconds) || isoTime(Date.parse(`${local}Z`) / 1000) !== local) return undefined;
-  return { seconds, fraction: `0.${digits}`, zone };
+  const isRealDate = isoTime(Date.parse(`${localTime}Z`) / 1000) === localTime;
+  if (Number.isNaN(seconds) || !isRealDate) return undefined;
+  return { seconds, fraction: `0.${fractionDigits}`, zone };
 }
 
-/** A path is like `items[0].price`. It is empty for the whole value. */
+/** Appends a field's name or an index to a path such as `items[0].price`. The root's is empty. */
 export function pathTo(path: string, step: string | number): string {
   if (typeof step === 'number') return `${path}[${step}]`;
   return path === '' ? step : `${path}.${step}`;
 }
 
-/** The subject of an error message. */
-export const fieldAt = (path: string): string => (path === '' ? 'The value' : `The field ${path}`);
+/** Names the field at `path`, as the subject of a sentence. */
+export function fieldAt(path: string): string {
+  return path === '' ? 'The value' : `The field ${path}`;
+}
 
-export const listed = (words: readonly string[], between = ', '): string =>
-  words.slice(0, MAX_LISTED).join(between) + (words.length > MAX_LISTED ? ' …' : '');
+/** Joins the first few items for a message, and marks it if there are more. */
+export function listed(items: readonly string[], separator = ', '): string {
+  const list = items.slice(0, MAX_LIST_ITEMS).join(separator);
+  return items.length > MAX_LIST_ITEMS ? `${list} …` : list;
+}
 
-/** `expected` is like `a string`. */
+/** Creates the error for a wrong or missing value. `expected` is a phrase such as `a string`. */
 export function mismatch(path: string, expected: string, value: Json | undefined): DataError {
-  const subject = fieldAt(path);
-  if (value === undefined) return new DataError(`${subject} is missing. It must be ${expected}.`);
-  const text = printJson(value);
-  const shown = text.length > MAX_SHOWN_LENGTH ? `${text.slice(0, MAX_SHOWN_LENGTH)}…` : text;
-  return new DataError(`${subject} must be ${expected}, but is ${shown}.`);
+  const field = fieldAt(path);
+  if (value === undefined) return new DataError(`${field} is missing. It must be ${expected}.`);
+  const quotedValue = abbreviate(printJson(value), MAX_QUOTED_LENGTH);
+  return new DataError(`${field} must be ${expected}, but is ${quotedValue}.`);
 }

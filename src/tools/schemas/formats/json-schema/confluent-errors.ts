@@ -1,48 +1,76 @@
-/** Values of keywords that have a clear meaning, but that Confluent's registry rejects. */
+/**
+ * Finds the keywords of a JSON Schema that have a clear meaning, but that Confluent's registry
+ * rejects. ottla refuses to register them too, so that a test does not pass with a schema that
+ * fails in production. Each function returns a message, or undefined if it finds nothing.
+ */
 import { parseDecimal } from '../decimal';
 import { isObject, type Json, JsonNumber, type JsonObject } from '../json';
 import type { Documents } from './documents';
-import { isUri, notUri } from './uri';
+import { type Draft, getIdKeyword, isModernDraft } from './drafts';
+import { describeInvalidUri, isUri } from './uri';
 
-const COUNT = /^(max|min)(Length|Items|Properties)$/;
+const COUNT_KEYWORD = /^(max|min)(Length|Items|Properties)$/;
+const MIN_INT32 = -(2 ** 31);
+const MAX_INT32 = 2 ** 31 - 1;
 
-/** The error message for the first such keyword of a schema. It does not look into subschemas. */
-export function keywordError(json: JsonObject, draft: number, path: string): string | undefined {
-  const id = json.get(draft === 4 ? 'id' : '$id');
-  if (typeof id === 'string' && !isUri(id)) return notUri('The id', id);
-  if (draft < 2019 && json.has('$ref')) return undefined;
-  for (const [key, value] of json) {
-    const expected = expectedAt(key, value, draft);
-    if (expected !== undefined) return `The value at ${path}/${key} must be ${expected}.`;
+/** Finds the first rejected keyword of the schema at `path`. It does not look into subschemas. */
+export function findKeywordError(json: JsonObject, draft: Draft, path: string): string | undefined {
+  const id = json.get(getIdKeyword(draft));
+  if (typeof id === 'string' && !isUri(id)) return describeInvalidUri('id', id);
+
+  if (isModernDraft(draft)) {
+    if (!Array.isArray(json.get('items'))) return undefined;
+    return `The value at ${path}/items must be one schema. Use prefixItems.`;
+  }
+
+  // Up to draft 7, the keywords beside a `$ref` do not count.
+  if (json.has('$ref')) return undefined;
+  for (const [keyword, value] of json) {
+    if (draft === 4 && keyword === 'items' && typeof value === 'boolean') {
+      return `The value at ${path}/items must be an object or an array.`;
+    }
+    if (!(value instanceof JsonNumber)) continue;
+    const error = findNumberError(keyword, value, path);
+    if (error !== undefined) return error;
   }
   return undefined;
 }
 
-/** Undefined if the value is fine. */
-function expectedAt(key: string, value: Json, draft: number): string | undefined {
-  if (draft >= 2019) {
-    return key === 'items' && Array.isArray(value) ? 'one schema. Use prefixItems' : undefined;
-  }
-  if (draft === 4 && key === 'items' && typeof value === 'boolean') return 'an object or an array';
-  if (!(value instanceof JsonNumber)) return undefined;
+function findNumberError(keyword: string, value: JsonNumber, path: string): string | undefined {
   const number = Number(value.text);
-  if (key === 'multipleOf' && (number === 0 || !Number.isFinite(number)))
-    return 'more than 0, and fit into a double';
-  const isInt = parseDecimal(value.text)?.scale === 0 && number === (number | 0);
-  if (!COUNT.test(key) || isInt) return undefined;
-  return 'an integer up to 2147483647, without a fraction or an exponent';
+  if (keyword === 'multipleOf' && (number === 0 || !Number.isFinite(number))) {
+    return `The value at ${path}/multipleOf must be more than 0, and fit into a double.`;
+  }
+  if (COUNT_KEYWORD.test(keyword) && !isPlainInt32(value)) {
+    return (
+      `The value at ${path}/${keyword} must be an integer up to ${MAX_INT32}, ` +
+      'without a fraction or an exponent.'
+    );
+  }
+  return undefined;
 }
 
-/** Confluent's registry inlines the target of a `$dynamicRef`, so it cannot be recursive. */
-export function dynamicRefError(documents: Documents, json: JsonObject, path: string) {
+function isPlainInt32({ text }: JsonNumber): boolean {
+  const decimal = parseDecimal(text);
+  return decimal?.scale === 0 && decimal.unscaled >= MIN_INT32 && decimal.unscaled <= MAX_INT32;
+}
+
+/** Finds a dangling or recursive `$dynamicRef`. Confluent's registry inlines its target. */
+export function findDynamicRefError(
+  documents: Documents,
+  json: JsonObject,
+  path: string,
+): string | undefined {
   const ref = json.get('$dynamicRef');
   if (typeof ref !== 'string') return undefined;
-  const target = documents.target(ref, json);
+
+  const target = documents.resolveRef(ref, json);
   if (target !== undefined && !contains(target, json)) return undefined;
   return `${path}/$dynamicRef must point to a schema that does not contain it. Use $ref.`;
 }
 
 function contains(outer: Json, inner: JsonObject): boolean {
-  const children = isObject(outer) ? [...outer.values()] : Array.isArray(outer) ? outer : [];
-  return outer === inner || children.some((child) => contains(child, inner));
+  if (outer === inner) return true;
+  if (!isObject(outer) && !Array.isArray(outer)) return false;
+  return [...outer.values()].some((child) => contains(child, inner));
 }

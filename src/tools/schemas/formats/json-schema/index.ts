@@ -1,10 +1,11 @@
-/** JSON Schema, drafts 4 to 2020-12. A record is plain JSON. */
+/** Implements `Schema` for JSON Schema, drafts 4 to 2020-12. A record's payload is plain JSON. */
 import { isUtf8 } from 'node:buffer';
 import { compactJson, NotJsonError } from '../../../../base/json-tokens';
 import { ANY_TYPE, type ValueType } from '../../../../base/value-types';
 import {
   DataError,
   type Form,
+  type Incompatibility,
   type Roles,
   type Schema,
   SchemaError,
@@ -14,40 +15,47 @@ import {
 import { type Json, printJson } from '../json';
 import { SampleLimits } from '../sample';
 import { mapNumbers, printSchemaJson } from '../schema-json';
-import { incompatibilities } from './compatibility';
+import { compareSchemas } from './compatibility';
 import { Documents } from './documents';
-import { asStored, load, type Node } from './nodes';
+import { toStoredNumber } from './equality';
+import { type LoadedSchema, loadSchema } from './load';
 import { createSample } from './sample';
 import { validate } from './validate';
-import { valueTypeOf } from './value-type';
+import { toValueType } from './value-type';
+
+/**
+ * Parses a schema and its references, and throws a SchemaError if one is not JSON. The keywords are
+ * checked only when a method needs them. So records can be decoded even if their schema refers to
+ * an arbitrary URL, which other registries allow.
+ */
+export function parseJsonSchema(source: SchemaSource): Schema {
+  return new JsonSchema(new Documents(source));
+}
 
 class JsonSchema implements Schema {
-  private loaded: ReturnType<typeof load> | undefined;
-  private valueType: ValueType | undefined;
+  #loaded: LoadedSchema | undefined;
+  #valueType: ValueType | undefined;
 
   constructor(private readonly documents: Documents) {}
 
-  /** Not needed to decode, because other registries have schemas that refer to any URL. */
-  private root(): Node {
-    this.loaded ??= load(this.documents);
-    return this.loaded.root;
-  }
-
   print(form: Form): string {
-    return printSchemaJson(mapNumbers(this.root().json, asStored, form === 'normalized'));
+    const { json } = this.#load().root;
+    return printSchemaJson(mapNumbers(json, toStoredNumber, form === 'normalized'));
   }
 
   identify(form: Form): SchemaIdentity {
-    // Printing loads the schema, which finds most of the errors.
-    const text = this.print(form);
+    // Loading must come first, because it finds most of the errors that Confluent would report.
+    const { patterns } = this.#load();
     const { confluentError } = this.documents;
     if (confluentError !== undefined) throw new SchemaError(confluentError);
-    for (const pattern of this.loaded?.patterns ?? []) pattern.checkSyntax();
+    for (const pattern of patterns) pattern.checkSyntax();
+
+    const text = this.print(form);
     return { text, identity: text };
   }
 
-  problemsReading(writer: this, roles: Roles) {
-    return incompatibilities(this.root(), writer.root(), roles);
+  problemsReading(writer: this, roles: Roles): Incompatibility[] {
+    return compareSchemas(this.#load().root, writer.#load().root, roles);
   }
 
   decode(payload: Buffer): string {
@@ -62,24 +70,26 @@ class JsonSchema implements Schema {
 
   typeOf(): ValueType {
     try {
-      this.valueType ??= valueTypeOf(this.root());
+      this.#valueType ??= toValueType(this.#load().root);
     } catch (error) {
       if (!(error instanceof SchemaError)) throw error;
-      this.valueType = ANY_TYPE;
+      // The records of an invalid schema are still readable, only without types.
+      this.#valueType = ANY_TYPE;
     }
-    return this.valueType;
+    return this.#valueType;
   }
 
   encode(value: Json): Buffer {
-    validate(this.root(), value);
+    validate(this.#load().root, value);
     return Buffer.from(printJson(value));
   }
 
   sample(): Json | undefined {
-    return createSample(this.root(), new SampleLimits());
+    return createSample(this.#load().root, new SampleLimits());
+  }
+
+  #load(): LoadedSchema {
+    this.#loaded ??= loadSchema(this.documents);
+    return this.#loaded;
   }
 }
-
-/** Only checks that the strings are JSON. All methods but `decode` and `typeOf` check the rest. */
-export const parseJsonSchema = (source: SchemaSource): Schema =>
-  new JsonSchema(new Documents(source));

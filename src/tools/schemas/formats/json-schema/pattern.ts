@@ -10,7 +10,7 @@
  */
 import { errorMessage } from '../../../../base/system-error';
 import { isWorkerProcess } from '../../../../platform/workers/offload-worker';
-import { SchemaError } from '../format';
+import { abbreviate, SchemaError } from '../format';
 
 const MAX_QUOTED_LENGTH = 100;
 /** Only ottla's own tests run the TypeScript sources, for which there is no worker process. */
@@ -56,10 +56,9 @@ export class Pattern {
     if (error instanceof SchemaError) return error;
     // V8's message repeats the whole pattern before the reason.
     const reason = errorMessage(error).split(': ').at(-1);
-    const { text, path } = this;
-    const quoted = text.length > MAX_QUOTED_LENGTH ? `${text.slice(0, MAX_QUOTED_LENGTH)}…` : text;
     return new SchemaError(
-      `The pattern ${quoted} at ${path} cannot run as a JavaScript regular expression: ${reason}.`,
+      `The pattern ${abbreviate(this.text, MAX_QUOTED_LENGTH)} at ${this.path} ` +
+        `cannot run as a JavaScript regular expression: ${reason}.`,
     );
   }
 }

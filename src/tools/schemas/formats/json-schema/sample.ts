@@ -5,7 +5,7 @@
  */
 import { type Json, type JsonObject, parseJson } from '../json';
 import { SAMPLE_NUMBER, SAMPLE_STRING, type SampleLimits } from '../sample';
-import type { Node, Type } from './nodes';
+import type { SchemaNode, Type } from './nodes';
 
 const PLAIN_VALUES: Record<Exclude<Type, 'object'>, Json> = {
   array: [],
@@ -17,7 +17,7 @@ const PLAIN_VALUES: Record<Exclude<Type, 'object'>, Json> = {
 };
 
 /** Creates a sample of a schema. Returns undefined if the sample would have to contain itself. */
-export function createSample(node: Node, limits: SampleLimits): Json | undefined {
+export function createSample(node: SchemaNode, limits: SampleLimits): Json | undefined {
   return limits.inside(node, () => {
     const [firstEnumValue] = node.enum ?? [];
     const literal = node.const ?? firstEnumValue;
@@ -29,7 +29,7 @@ export function createSample(node: Node, limits: SampleLimits): Json | undefined
   });
 }
 
-function chooseType({ type, properties, required }: Node): Type | undefined {
+function chooseType({ type, properties, required }: SchemaNode): Type | undefined {
   // Null ends the recursion of a schema that refers to itself.
   if (Array.isArray(type)) return type.includes('null') ? 'null' : type[0];
   if (type === undefined && (properties || required)) return 'object';
@@ -37,7 +37,7 @@ function chooseType({ type, properties, required }: Node): Type | undefined {
 }
 
 /** Follows a `$ref`, or takes the first branch that has a sample. */
-function createFromSubschemas(node: Node, limits: SampleLimits): Json | undefined {
+function createFromSubschemas(node: SchemaNode, limits: SampleLimits): Json | undefined {
   if (node.$ref) return createSample(node.$ref, limits);
 
   const branches = node.anyOf ?? node.oneOf ?? node.allOf;
@@ -49,7 +49,7 @@ function createFromSubschemas(node: Node, limits: SampleLimits): Json | undefine
   return undefined;
 }
 
-function createObject(node: Node, limits: SampleLimits): JsonObject | undefined {
+function createObject(node: SchemaNode, limits: SampleLimits): JsonObject | undefined {
   const sample: JsonObject = new Map();
   for (const name of node.required ?? []) {
     limits.count(1);

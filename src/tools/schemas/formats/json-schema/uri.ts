@@ -1,49 +1,98 @@
-/** URIs as `java.net.URI` treats them (RFC 2396). `URL` would repair what Java rejects. */
+/**
+ * Checks and resolves the URIs in a JSON Schema as `java.net.URI` does (RFC 2396), because
+ * Confluent's registry uses that class. JavaScript's `URL` would repair what Java rejects.
+ */
+import { invariant } from '../../../../base/invariant';
 import { checkNameLength } from '../format';
 
-const PARTS = /^([^:/?#]*:)?(\/\/[^/?#]*)?([^?#]*)(\?[^#]*)?(#.*)?$/s;
-const ILLEGAL = /[\p{Cc}\p{Z}"<>\\^`{|}]|%(?![\da-f]{2})/iu;
+/** Messages quote at most this many characters of a URI. */
+export const MAX_QUOTED_URI_LENGTH = 200;
 
-function partsOf(uri: string) {
-  const [, scheme = '', authority = '', path = '', query = '', fragment = ''] =
-    PARTS.exec(uri) ?? [];
-  const isOpaque = scheme !== '' && authority === '' && !path.startsWith('/');
-  return { scheme, authority, path, query, fragment, isOpaque };
+/** Splits any string into the five components of a URI. See appendix B of the RFC. */
+const COMPONENTS = /^([^:/?#]*:)?(\/\/[^/?#]*)?([^?#]*)(\?[^#]*)?(#.*)?$/s;
+/** Matches a character that must be escaped, or a `%` without two hex digits. */
+const ILLEGAL_CHARACTER = /[\p{Cc}\p{Z}"<>\\^`{|}]|%(?![\da-f]{2})/iu;
+const VALID_SCHEME = /^[a-z][a-z\d+.-]*:$/i;
+/** Matches the end of an authority such as `//[::1]:80`. */
+const IPV6_HOST_AND_PORT = /(?<=[/@])\[[\da-f:.]+\](:\d*)?$/i;
+const SQUARE_BRACKET = /[[\]]/;
+
+/** Each component includes its delimiter, as in `http:` or `#a`, and is empty if it is absent. */
+interface UriComponents {
+  readonly scheme: string;
+  readonly authority: string;
+  readonly path: string;
+  readonly query: string;
+  readonly fragment: string;
 }
 
-export function isUri(uri: string): boolean {
-  const { scheme, authority, path, query, fragment, isOpaque } = partsOf(uri);
-  if (ILLEGAL.test(uri) || fragment.includes('#', 1)) return false;
-  if (scheme !== '' && !/^[a-z][a-z\d+.-]*:$/i.test(scheme)) return false;
-  if (isOpaque) return path + query !== '';
+/** Whether Java accepts the text as an absolute or relative URI. */
+export function isUri(text: string): boolean {
+  const components = splitUri(text);
+  const { scheme, authority, path, query, fragment } = components;
+  const hasSecondHash = fragment.includes('#', 1);
+  if (ILLEGAL_CHARACTER.test(text) || hasSecondHash) return false;
+  if (scheme !== '' && !VALID_SCHEME.test(scheme)) return false;
+  if (isOpaque(components)) return path + query !== '';
   if (authority === '//' && path + query + fragment === '') return false;
-  return !/[[\]]/.test(authority.replace(/(?<=[/@])\[[\da-f:.]+\](:\d*)?$/i, '') + path);
+  return !SQUARE_BRACKET.test(authority.replace(IPV6_HOST_AND_PORT, '') + path);
 }
 
-/** The error message for a `uri` that `isUri` rejects. It starts with `what`. */
-export const notUri = (what: string, uri: string): string =>
-  `${what} ${JSON.stringify(uri.slice(0, 200))} is not a valid URI. ` +
-  'Escape characters such as a space or < with %.';
-
-/** Also takes what is not a valid URI. An empty `base` leaves `uri` as it is. */
-export function resolved(uri: string, base: string): string {
-  const [child, parent] = [partsOf(uri), partsOf(base)];
-  if (base === '' || child.scheme !== '' || parent.isOpaque) return uri;
-  if (child.authority !== '') return parent.scheme + uri;
-  const start = parent.scheme + parent.authority;
-  if (uri.startsWith('#')) return start + parent.path + parent.query + uri;
-  if (uri.startsWith('/')) return start + uri;
-  const directory = parent.path.slice(0, parent.path.lastIndexOf('/') + 1) || (start && '/');
-  return (
-    checkNameLength(start + withoutDots(directory + child.path)) + child.query + child.fragment
-  );
+/** Returns the error message for a text that `isUri` rejects. */
+export function describeInvalidUri(
+  role: 'id' | 'anchor' | '$ref' | 'name of the reference',
+  text: string,
+): string {
+  const quoted = JSON.stringify(text.slice(0, MAX_QUOTED_URI_LENGTH));
+  return `The ${role} ${quoted} is not a valid URI. Escape characters such as a space or < with %.`;
 }
 
-function withoutDots(path: string): string {
-  const kept: string[] = [];
-  for (const step of path.split('/')) {
-    if (step === '..' && kept.length > 0 && !['..', ''].includes(kept.at(-1) ?? '')) kept.pop();
-    else if (step !== '.') kept.push(step);
+/**
+ * Resolves `uri` against `baseUri`, even if one of them is invalid. An empty base leaves `uri` as
+ * it is. Throws a SchemaError if a merged path is too long.
+ */
+export function resolveUri(uri: string, baseUri: string): string {
+  const relative = splitUri(uri);
+  const base = splitUri(baseUri);
+  if (baseUri === '' || relative.scheme !== '' || isOpaque(base)) return uri;
+  if (relative.authority !== '') return base.scheme + uri;
+
+  const origin = base.scheme + base.authority;
+  if (uri.startsWith('#')) return origin + base.path + base.query + uri;
+  if (uri.startsWith('/')) return origin + uri;
+
+  let directory = base.path.slice(0, base.path.lastIndexOf('/') + 1);
+  if (directory === '' && origin !== '') directory = '/';
+  const path = removeDotSegments(directory + relative.path);
+  return checkNameLength(origin + path) + relative.query + relative.fragment;
+}
+
+/** Splits a URI at `#`. The fragment does not include that character, and is empty without it. */
+export function splitFragment(uri: string): { resource: string; fragment: string } {
+  const [resource = '', fragment = ''] = uri.split('#');
+  return { resource, fragment };
+}
+
+function splitUri(uri: string): UriComponents {
+  const match = COMPONENTS.exec(uri);
+  invariant(match !== null, 'every string splits into the components of a URI');
+  const [, scheme = '', authority = '', path = '', query = '', fragment = ''] = match;
+  return { scheme, authority, path, query, fragment };
+}
+
+/** An opaque URI, such as `urn:order`, has no hierarchy to resolve another URI against. */
+function isOpaque({ scheme, authority, path }: UriComponents): boolean {
+  return scheme !== '' && authority === '' && !path.startsWith('/');
+}
+
+/** Like Java, this keeps a `..` that has no directory left to remove. */
+function removeDotSegments(path: string): string {
+  const segments: string[] = [];
+  for (const segment of path.split('/')) {
+    const previous = segments.at(-1);
+    const canGoUp = previous !== undefined && previous !== '' && previous !== '..';
+    if (segment === '..' && canGoUp) segments.pop();
+    else if (segment !== '.') segments.push(segment);
   }
-  return kept.join('/');
+  return segments.join('/');
 }

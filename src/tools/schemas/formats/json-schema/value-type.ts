@@ -1,49 +1,89 @@
-/** The types that a schema names. They allow more than the schema does: they have no limits. */
+/**
+ * Derives the types of a record's fields from its JSON Schema, so that a search does not have to
+ * guess them. The types allow more than the schema does, because they have no limits or patterns.
+ */
 import { type Form, tableOf, type ValueType } from '../../../../base/value-types';
-import type { Node, Type } from './nodes';
+import { listTypes, type SchemaNode, type Type } from './nodes';
 
-/** A node, one of the types that it names, or any value. */
-type Part = Node | { readonly node: Node; readonly only: Type } | undefined;
+/** Matches JSON that `JSON.parse` reads exactly: a string, true, false, null or a short integer. */
+const EXACT_SCALAR = /^("|[a-z]|-?\d{1,15}$)/;
 
-const saysType = (node: Node) =>
-  node.type ??
-  node.enum ??
-  node.const ??
-  node.properties ??
-  node.$ref ??
-  node.allOf ??
-  branches(node);
-const branches = (node: Node) => node.anyOf ?? node.oneOf;
+/** A schema, restricted to one of the types that it names. */
+interface NarrowedNode {
+  readonly node: SchemaNode;
+  readonly onlyType: Type;
+}
 
-function formOf(part: Part, rowOf: (inner: Part) => number): Form {
-  if (part === undefined) return { kind: 'any' };
-  if ('only' in part) return formOfType(part.node, part.only, rowOf);
-  const strings = part.const === undefined ? [...(part.enum ?? [])] : [part.const];
-  if (strings.length > 0 && strings.every((text) => /^("|[a-z]|-?\d{1,15}$)/.test(text))) {
-    return { kind: 'enum', values: strings.map((text) => JSON.parse(text)) };
+/** What a row of the type table describes. Undefined stands for a value without a schema. */
+type RowSource = SchemaNode | NarrowedNode | undefined;
+/** Returns the number of a source's row, and adds the row if it is new. */
+type GetRow = (source: RowSource) => number;
+
+/** Builds the type table of a schema. The schema itself has the first row. */
+export function toValueType(root: SchemaNode): ValueType {
+  return { table: tableOf([root], toForm), row: 0 };
+}
+
+function toForm(source: RowSource, getRow: GetRow): Form {
+  if (source === undefined) return { kind: 'any' };
+  if ('onlyType' in source) return toNarrowedForm(source, getRow);
+
+  const literals = source.const === undefined ? [...(source.enum ?? [])] : [source.const];
+  if (literals.length > 0 && literals.every((literal) => EXACT_SCALAR.test(literal))) {
+    return { kind: 'enum', values: literals.map((literal) => JSON.parse(literal)) };
   }
-  const own = [part.type ?? (part.properties ? 'object' : [])].flat();
-  const parts: Part[] = [
-    ...own.map((only) => ({ node: part, only })),
-    ...[part.$ref ?? [], part.allOf ?? [], part.then ?? [], part.else ?? []]
-      .flat()
-      .filter(saysType),
-  ];
+
+  const alternatives = listAlternatives(source);
+  if (alternatives.length === 0) return { kind: 'any' };
+  return { kind: 'union', of: alternatives.map(getRow) };
+}
+
+/** Lists the schema's own types, and the subschemas that describe the same value. */
+function listAlternatives(node: SchemaNode): RowSource[] {
+  const alternatives: RowSource[] = listTypes(node).map((onlyType) => ({ node, onlyType }));
+  if (node.type === undefined && node.properties) alternatives.push({ node, onlyType: 'object' });
+
+  const { allOf = [] } = node;
+  for (const subschema of [node.$ref, ...allOf, node.then, node.else]) {
+    if (subschema && constrainsType(subschema)) alternatives.push(subschema);
+  }
+
+  const branches = node.anyOf ?? node.oneOf ?? [];
+  if (alternatives.length === 0) return branches;
   // Beside other types, a branch that names none only adds a condition.
-  const others = (branches(part) ?? []).filter((branch) => parts.length === 0 || saysType(branch));
-  const all = [...parts, ...others];
-  return all.length === 0 ? { kind: 'any' } : { kind: 'union', of: all.map(rowOf) };
+  return [...alternatives, ...branches.filter(constrainsType)];
 }
 
-function formOfType(node: Node, kind: Type, rowOf: (inner: Part) => number): Form {
-  if (kind === 'array') return { kind, of: rowOf(node.items) };
-  if (kind === 'string' && node.format === 'date-time') return { kind: 'timestamp', isHint: true };
-  if (kind === 'string' && node.format === 'date') return { kind: 'date', isHint: true };
-  if (kind !== 'object') return kind === 'integer' ? { kind, scale: 0 } : { kind };
-  const rest = node.patternProperties ? undefined : node.additionalProperties;
-  if (rest && rest.json !== false && !node.properties) return { kind: 'map', of: rowOf(rest) };
-  const fields = [...(node.properties ?? [])].map(([name, field]) => [name, rowOf(field)] as const);
-  return { kind: 'record', fields, isOpen: rest?.json !== false };
+function constrainsType(node: SchemaNode): boolean {
+  const directConstraint = node.type ?? node.enum ?? node.const ?? node.properties;
+  const subschemas = node.$ref ?? node.allOf ?? node.anyOf ?? node.oneOf;
+  return directConstraint !== undefined || subschemas !== undefined;
 }
 
-export const valueTypeOf = (root: Node): ValueType => ({ table: tableOf([root], formOf), row: 0 });
+function toNarrowedForm({ node, onlyType }: NarrowedNode, getRow: GetRow): Form {
+  switch (onlyType) {
+    case 'object':
+      return toObjectForm(node, getRow);
+    case 'array':
+      return { kind: 'array', of: getRow(node.items) };
+    case 'integer':
+      return { kind: 'integer', scale: 0 };
+    case 'string':
+      if (node.format === 'date-time') return { kind: 'timestamp', isHint: true };
+      if (node.format === 'date') return { kind: 'date', isHint: true };
+      return { kind: 'string' };
+    default:
+      return { kind: onlyType };
+  }
+}
+
+function toObjectForm(node: SchemaNode, getRow: GetRow): Form {
+  // Beside patterns, `additionalProperties` does not cover all undeclared properties.
+  const fallback = node.patternProperties ? undefined : node.additionalProperties;
+  const isOpen = fallback?.json !== false;
+  if (fallback && isOpen && !node.properties) return { kind: 'map', of: getRow(fallback) };
+
+  const properties = [...(node.properties ?? [])];
+  const fields = properties.map(([name, property]) => [name, getRow(property)] as const);
+  return { kind: 'record', fields, isOpen };
+}

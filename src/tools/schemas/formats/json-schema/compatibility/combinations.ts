@@ -1,0 +1,146 @@
+/** The compatibility rules for two JSON Schemas that are each an `allOf`, `anyOf` or `oneOf`. */
+import type { FindConflict, Findings } from './finding';
+import { type Combination, formatShape, getFamily, type Shape } from './shapes';
+
+/** Compares the keywords, the numbers of branches, and then the branches themselves. */
+export function* compareCombinations(
+  reader: Combination,
+  writer: Combination,
+  findConflict: FindConflict,
+): Findings {
+  if (!hasCompatibleKeyword(reader, writer)) {
+    yield {
+      errorType: 'COMBINED_TYPE_CHANGED',
+      describe: (subject, roles) =>
+        `${subject} is ${formatShape(reader)} in ${roles.reader}, ` +
+        `but ${formatShape(writer)} in ${roles.writer}.`,
+    };
+    return;
+  }
+  yield* compareBranchCounts(reader, writer);
+  yield* compareBranches(reader, writer, findConflict);
+}
+
+function hasCompatibleKeyword(reader: Combination, writer: Combination): boolean {
+  if (reader.kind === writer.kind || reader.kind === 'anyOf') return true;
+  // With a single branch, all three keywords mean the same.
+  if (writer.writtenCount === 1) return reader.writtenCount === 1 || reader.kind === 'oneOf';
+  return reader.writtenCount === 1 && writer.kind === 'allOf';
+}
+
+function* compareBranchCounts(reader: Combination, writer: Combination): Findings {
+  if (reader.branches.size > writer.branches.size && reader.kind === 'allOf') {
+    yield {
+      errorType: 'PRODUCT_TYPE_EXTENDED',
+      describe: (subject, roles) =>
+        `${subject} has more conditions: ${formatBranchCount(reader)} in ${roles.reader}, ` +
+        `but ${formatBranchCount(writer)} in ${roles.writer}.`,
+    };
+  }
+  if (reader.branches.size < writer.branches.size && writer.kind !== 'allOf') {
+    yield {
+      errorType: 'SUM_TYPE_NARROWED',
+      describe: (subject, roles) =>
+        `${subject} has fewer choices: ${formatBranchCount(reader)} in ${roles.reader}, ` +
+        `but ${formatBranchCount(writer)} in ${roles.writer}.`,
+    };
+  }
+}
+
+function formatBranchCount(combination: Combination): string {
+  return `${combination.branches.size} of ${formatShape(combination)}`;
+}
+
+/** Each branch of the side with fewer branches needs its own partner on the other side. */
+function* compareBranches(
+  reader: Combination,
+  writer: Combination,
+  findConflict: FindConflict,
+): Findings {
+  const matching = new BranchMatching(reader, findConflict);
+  const unmatchedWriter = matching.matchAll(writer);
+  if (unmatchedWriter === undefined || matching.freeReaders.size === 0) return;
+
+  const family = getFamily(unmatchedWriter);
+  const similarReader = [...matching.freeReaders].find((branch) => getFamily(branch) === family);
+  yield {
+    errorType: 'COMBINED_TYPE_SUBSCHEMAS_CHANGED',
+    cause: similarReader && findConflict(similarReader, unmatchedWriter),
+    describe: (subject, roles) =>
+      `${subject} has a part (${unmatchedWriter.kind}) in ${roles.writer} ` +
+      `that no part in ${roles.reader} accepts.`,
+  };
+}
+
+/** Finds a maximum bipartite matching of compatible branches, with Kuhn's algorithm. */
+class BranchMatching {
+  /** The reader's branches that have no partner. */
+  readonly freeReaders: Set<Shape>;
+  readonly #writerByReader = new Map<Shape, Shape>();
+
+  constructor(
+    private readonly reader: Combination,
+    private readonly findConflict: FindConflict,
+  ) {
+    this.freeReaders = new Set(reader.branches.values());
+  }
+
+  /**
+   * Finds partners for the writer's branches, and returns the first branch for which that fails.
+   * It stops as soon as it is clear whether both sides will have a branch left over.
+   */
+  matchAll(writer: Combination): Shape | undefined {
+    const changedBranches = this.#matchUnchanged(writer);
+    let firstUnmatched: Shape | undefined;
+    for (const [index, branch] of changedBranches.entries()) {
+      if (this.freeReaders.size === 0) break;
+      const remainingCount = changedBranches.length - index;
+      if (firstUnmatched && this.freeReaders.size > remainingCount) break;
+
+      const isMatched = this.#augment(branch, new Set());
+      if (!isMatched) firstUnmatched ??= branch;
+    }
+    return firstUnmatched;
+  }
+
+  /**
+   * Pairs the branches that are equal on both sides, and returns the writer's other branches. Most
+   * branches do not change, so a large combination then needs few comparisons.
+   */
+  #matchUnchanged(writer: Combination): Shape[] {
+    const changedBranches: Shape[] = [];
+    for (const [key, writerBranch] of writer.branches) {
+      const readerBranch = this.reader.branches.get(key);
+      if (readerBranch && !this.findConflict(readerBranch, writerBranch)) {
+        this.#link(readerBranch, writerBranch);
+      } else {
+        changedBranches.push(writerBranch);
+      }
+    }
+    return changedBranches;
+  }
+
+  /** Finds a partner, if necessary by moving other branches. Returns whether it succeeded. */
+  #augment(writerBranch: Shape, visitedReaders: Set<Shape>): boolean {
+    for (const readerBranch of this.freeReaders) {
+      if (this.findConflict(readerBranch, writerBranch)) continue;
+      this.#link(readerBranch, writerBranch);
+      return true;
+    }
+    for (const [readerBranch, partner] of this.#writerByReader) {
+      if (visitedReaders.has(readerBranch)) continue;
+      if (this.findConflict(readerBranch, writerBranch)) continue;
+      visitedReaders.add(readerBranch);
+      const hasPartnerMoved = this.#augment(partner, visitedReaders);
+      if (!hasPartnerMoved) continue;
+      this.#link(readerBranch, writerBranch);
+      return true;
+    }
+    return false;
+  }
+
+  #link(readerBranch: Shape, writerBranch: Shape): void {
+    this.#writerByReader.set(readerBranch, writerBranch);
+    this.freeReaders.delete(readerBranch);
+  }
+}
