@@ -83,7 +83,7 @@ function* pairTrials(seed: number): Generator<Trial> {
 
 function pairTrial(text: string, writer: string): Trial {
   const check = ({ problems, error }: Answer): string => {
-    const own = parse(text).problemsReading(parse(writer), { reader: 'new', writer: 'old' });
+    const own = parse(text).findIncompatibilities(parse(writer), { reader: 'new', writer: 'old' });
     if (error?.includes('matches multiple fields') && own.length > 0) return 'incompatible';
     ok(problems, error);
     // For a type that is used twice, Java repeats the path of its first use.

@@ -188,10 +188,10 @@ export class Schemas {
     // The FULL levels check both directions.
     const forwardProblems = level.startsWith('BACKWARD')
       ? []
-      : await this.worker.problemsReading(oldSource, newSource, FORWARD_ROLES);
+      : await this.worker.findIncompatibilities(oldSource, newSource, FORWARD_ROLES);
     const backwardProblems = level.startsWith('FORWARD')
       ? []
-      : await this.worker.problemsReading(newSource, oldSource, BACKWARD_ROLES);
+      : await this.worker.findIncompatibilities(newSource, oldSource, BACKWARD_ROLES);
     return [...forwardProblems, ...backwardProblems].map(
       ({ errorType, path, reason }) =>
         `{errorType:'${errorType}', description:'${reason}', additionalInfo:'${path}'}`,

@@ -28,7 +28,7 @@ const HINTS_BY_CODE = new Map([
 
 /** Matches the trailing slashes, the query and the fragment of a URL. */
 const URL_SUFFIX = /\/*([?#].*)?$/;
-/** Matches `summary, details: [{errorType:…}, {oldSchema:…}]`, the form of an incompatibility. */
+/** Matches `summary, details: [{errorType:…}, {oldSchema:…}]` in an error. */
 const MESSAGE_WITH_DETAILS = /^(?<summary>.*?), details: \[(?<details>.*)\]$/s;
 const DETAIL_SEPARATOR = /, (?=\{[a-zA-Z]+:)/;
 

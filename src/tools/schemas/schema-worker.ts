@@ -85,12 +85,12 @@ export class SchemaWorker {
   }
 
   /** Lists why `reader` cannot read all data of `writer`. Both must have the same format. */
-  problemsReading(
+  findIncompatibilities(
     reader: SchemaSource,
     writer: SchemaSource,
     roles: Roles,
   ): Promise<Incompatibility[]> {
-    return this.#run('problemsReading', reader, writer, roles);
+    return this.#run('findIncompatibilities', reader, writer, roles);
   }
 
   /** Decodes as many payloads from `startIndex` on as fit into one job, and at least one. */

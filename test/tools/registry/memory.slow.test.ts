@@ -23,7 +23,8 @@ test.each([
   const run = offload.run.bind(offload);
   let waiting = 0;
   jest.spyOn(offload, 'run').mockImplementation((task, input, requester) => {
-    if ((input as { job: string }).job !== 'problemsReading') return run(task, input, requester);
+    if ((input as { job: string }).job !== 'findIncompatibilities')
+      return run(task, input, requester);
     waiting += 1;
     return new Promise(() => {});
   });

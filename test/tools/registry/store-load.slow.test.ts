@@ -104,7 +104,7 @@ describe('a registration whose check is slow', () => {
     const held: (() => void)[] = [];
     let started = deferred<void>();
     const spy = jest.spyOn(offload, 'run').mockImplementation(async (task, input) => {
-      if (/problemsReading.*Slow/.test(JSON.stringify(input))) {
+      if (/findIncompatibilities.*Slow/.test(JSON.stringify(input))) {
         await new Promise<void>((resolve) => held.push(resolve) && started.resolve());
       }
       return run(task, input);

@@ -69,7 +69,7 @@ test('a URI that all names inside it repeat must be short', async () => {
 
 test('the problems of a schema with long names are short', async () => {
   const [reader, writer] = [record('R', ['int'], 'f'.repeat(50_000)), record('R', [])];
-  const problems = await work.problemsReading(source(reader), source(writer), ROLES);
+  const problems = await work.findIncompatibilities(source(reader), source(writer), ROLES);
   expect(problems).toHaveLength(1);
   expect(JSON.stringify(problems).length).toBeLessThan(5000);
 });

@@ -33,21 +33,21 @@ export function fromInteger(integer: number): Decimal {
 }
 
 /** Reads a JSON number, or a string with one. Returns undefined for other or overlong values. */
-export function decimalOf(value: Json): Decimal | undefined {
+export function readDecimalJson(value: Json): Decimal | undefined {
   const text = value instanceof JsonNumber ? value.text : value;
   if (typeof text !== 'string' || text.length > MAX_TEXT_LENGTH) return undefined;
   return parseDecimal(text);
 }
 
 /** Reads a value as a multiple of 10^-`scale`. Returns undefined if it is not such a number. */
-export function unscaledOf(value: Json, scale: number): bigint | undefined {
+export function readUnscaledJson(value: Json, scale: number): bigint | undefined {
   if (scale > MAX_DIGITS) return undefined;
-  const decimal = decimalOf(value);
-  return decimal && atScale(decimal, scale);
+  const decimal = readDecimalJson(value);
+  return decimal && rescale(decimal, scale);
 }
 
 /** Returns the unscaled value at another scale, or undefined if that would lose digits. */
-export function atScale(decimal: Decimal, newScale: number): bigint | undefined {
+export function rescale(decimal: Decimal, newScale: number): bigint | undefined {
   if (newScale >= decimal.scale) return scaleUp(decimal, newScale);
   const divisor = 10n ** BigInt(decimal.scale - newScale);
   return decimal.unscaled % divisor === 0n ? decimal.unscaled / divisor : undefined;
@@ -69,7 +69,7 @@ export function isMultiple(value: Decimal, divisor: Decimal): boolean {
 
 /** Prints a number as Java's BigDecimal does: 12.50, 0.000001, 1E-7, 1.2E+3. */
 export function printDecimal({ unscaled, scale }: Decimal): string {
-  const mantissaScale = digitsOf(unscaled).length - 1;
+  const mantissaScale = printDigits(unscaled).length - 1;
   const exponent = mantissaScale - scale;
   if (scale >= 0 && exponent >= MIN_PLAIN_EXPONENT) return printPlain({ unscaled, scale });
 
@@ -78,7 +78,7 @@ export function printDecimal({ unscaled, scale }: Decimal): string {
 }
 
 /** Prints an integer without its sign. */
-export function digitsOf(unscaled: bigint): string {
+export function printDigits(unscaled: bigint): string {
   return String(unscaled).replace('-', '');
 }
 
@@ -96,7 +96,7 @@ export function formatDecimalBytes(bytes: Buffer, scale: number): string | undef
 }
 
 /** Encodes an integer in big-endian two's complement, by default with as few bytes as possible. */
-export function bytesOfDecimal(unscaled: bigint, byteCount = countBytes(unscaled)): Buffer {
+export function toTwosComplement(unscaled: bigint, byteCount = countBytes(unscaled)): Buffer {
   const hex = BigInt.asUintN(8 * byteCount, unscaled).toString(16);
   return Buffer.from(hex.padStart(2 * byteCount, '0'), 'hex');
 }
@@ -116,6 +116,6 @@ function scaleUp({ unscaled, scale }: Decimal, newScale: number): bigint {
 function printPlain({ unscaled, scale }: Decimal): string {
   if (scale === 0) return String(unscaled);
   const sign = unscaled < 0n ? '-' : '';
-  const digits = digitsOf(unscaled).padStart(scale + 1, '0');
+  const digits = printDigits(unscaled).padStart(scale + 1, '0');
   return `${sign}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
 }

@@ -26,7 +26,7 @@ export interface Schema {
    */
   identify(form: Form): SchemaIdentity;
   /** Lists why this schema cannot read all data of `writer`, which has the same format. */
-  problemsReading(writer: this, roles: Roles): Incompatibility[];
+  findIncompatibilities(writer: this, roles: Roles): Incompatibility[];
   /**
    * Converts a payload to the JSON that docs/guides/schema-registry.md describes. The payload is
    * what follows the schema id, so for Protobuf it starts with the message indexes. Throws a
@@ -34,7 +34,7 @@ export interface Schema {
    */
   decode(payload: Buffer): string;
   /** Returns the type of a payload that `decode` accepts. All results share one table. */
-  typeOf(payload: Buffer): ValueType;
+  getValueType(payload: Buffer): ValueType;
   /**
    * Converts JSON to a payload. `messageName` selects a Protobuf message, by default the first.
    * Throws a DataError that names the field if the value does not fit.

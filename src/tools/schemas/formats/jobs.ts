@@ -72,10 +72,14 @@ export const JOBS = {
     };
   },
 
-  problemsReading(reader: SchemaSource, writer: SchemaSource, roles: Roles): Incompatibility[] {
+  findIncompatibilities(
+    reader: SchemaSource,
+    writer: SchemaSource,
+    roles: Roles,
+  ): Incompatibility[] {
     const readerSchema = schemas.getOrParse(reader);
     const writerSchema = schemas.getOrParse(writer);
-    const incompatibilities = readerSchema.problemsReading(writerSchema, roles);
+    const incompatibilities = readerSchema.findIncompatibilities(writerSchema, roles);
     return incompatibilities.slice(0, MAX_INCOMPATIBILITIES).map(({ errorType, path, reason }) => ({
       errorType,
       path: limitMessage(path),
@@ -180,7 +184,7 @@ function runInterruptibly<Result>(work: () => Result): Result {
 function decodePayload(schema: Schema, bytes: Uint8Array): Decoded {
   const payload = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   try {
-    return { json: schema.decode(payload), type: schema.typeOf(payload) };
+    return { json: schema.decode(payload), type: schema.getValueType(payload) };
   } catch (error) {
     if (!isInputError(error)) throw error;
     return { problem: limitMessage(error.message) };

@@ -23,7 +23,7 @@ export class SampleLimits {
   }
 
   /** Calls `createValue` for a type, or returns undefined if that type is nested in itself. */
-  inside(type: object, createValue: () => Json | undefined): Json | undefined {
+  guardRecursion(type: object, createValue: () => Json | undefined): Json | undefined {
     this.count(1);
     if (this.#enclosingTypes.has(type)) return undefined;
 

@@ -27,18 +27,13 @@ export function printSchemaJson(json: Json): string {
 export function mapNumbers(
   json: Json,
   convert: (number: JsonNumber) => Json,
-  sortKeys: boolean,
+  options: { readonly sortKeys: boolean },
 ): Json {
   if (json instanceof JsonNumber) return convert(json);
-  if (Array.isArray(json)) return json.map((item) => mapNumbers(item, convert, sortKeys));
+  if (Array.isArray(json)) return json.map((item) => mapNumbers(item, convert, options));
   if (!isObject(json)) return json;
 
-  const members = membersOf(json, sortKeys);
-  return new Map(members.map(([key, value]) => [key, mapNumbers(value, convert, sortKeys)]));
-}
-
-export function membersOf(object: ReadonlyMap<string, Json>, sortKeys: boolean): [string, Json][] {
-  const members = [...object];
-  if (sortKeys) members.sort(([leftKey], [rightKey]) => (leftKey < rightKey ? -1 : 1));
-  return members;
+  const members = [...json];
+  if (options.sortKeys) members.sort(([leftKey], [rightKey]) => (leftKey < rightKey ? -1 : 1));
+  return new Map(members.map(([key, value]) => [key, mapNumbers(value, convert, options)]));
 }

@@ -38,23 +38,23 @@ interface ParsedTime {
 }
 
 /** Writes bytes as `{"$base64": …}`, like the control API. A bare string would look like text. */
-export function bytesAsJson(bytes: Uint8Array): Json {
+export function toBytesJson(bytes: Uint8Array): Json {
   return new Map([['$base64', Buffer.from(bytes).toString('base64')]]);
 }
 
 /** Reads `{"$base64": …}`. Returns undefined for any other value. */
-export function bytesOfJson(value: Json): Buffer | undefined {
+export function readBytesJson(value: Json): Buffer | undefined {
   const text = isObject(value) && value.size === 1 ? value.get('$base64') : undefined;
   return typeof text === 'string' && BASE64.test(text) ? Buffer.from(text, 'base64') : undefined;
 }
 
 /** Encodes a string. Returns undefined if it has a lone surrogate, which UTF-8 cannot express. */
-export function utf8Of(text: string): Buffer | undefined {
+export function encodeUtf8(text: string): Buffer | undefined {
   return LONE_SURROGATE.test(text) ? undefined : Buffer.from(text);
 }
 
 /** Writes a float as a number, or as a string if it is NaN or infinite. */
-export function floatAsJson(number: number): Json {
+export function toFloatJson(number: number): Json {
   if (!Number.isFinite(number)) return String(number);
   if (Object.is(number, -0)) return new JsonNumber('-0');
   // Readers take a long run of digits for a 64-bit integer, so large numbers get an exponent.
@@ -66,7 +66,7 @@ export function floatAsJson(number: number): Json {
  * Reads a float or a double. Returns undefined for any other value, and if storing the number would
  * change one of its digits. For example, a float keeps those of 0.1, but not those of 16777217.
  */
-export function floatOfJson(value: Json, kind: 'float' | 'double'): number | undefined {
+export function readFloatJson(value: Json, kind: 'float' | 'double'): number | undefined {
   if (NON_FINITE_NAMES.includes(value)) return Number(value);
   if (!(value instanceof JsonNumber)) return undefined;
 
@@ -85,14 +85,14 @@ function countSignificantDigits(number: string): number {
 }
 
 /** Formats seconds since 1970 as `2026-12-27T10:00:00` in UTC, if a Date can hold them. */
-export function isoTime(seconds: number): string | undefined {
+export function formatIsoTime(seconds: number): string | undefined {
   const timeMs = seconds * 1000;
   if (Number.isNaN(timeMs) || Math.abs(timeMs) > MAX_TIME_MS) return undefined;
   return toDate(wallMs(timeMs)).toISOString().slice(0, -'.000Z'.length);
 }
 
 /** Reads a string in ISO 8601. Returns undefined for any other value, or an impossible date. */
-export function timeOfJson(value: Json): ParsedTime | undefined {
+export function readTimeJson(value: Json): ParsedTime | undefined {
   const match = typeof value === 'string' ? ISO_TIME.exec(value) : null;
   if (match === null) return undefined;
 
@@ -100,31 +100,35 @@ export function timeOfJson(value: Json): ParsedTime | undefined {
   const localTime = `${upToMinute}${second}`;
   const seconds = Date.parse(localTime + (zone || 'Z')) / 1000;
   // Date.parse takes February 30 for a day in March.
-  const isRealDate = isoTime(Date.parse(`${localTime}Z`) / 1000) === localTime;
+  const isRealDate = formatIsoTime(Date.parse(`${localTime}Z`) / 1000) === localTime;
   if (Number.isNaN(seconds) || !isRealDate) return undefined;
   return { seconds, fraction: `0.${fractionDigits}`, zone };
 }
 
 /** Appends a field's name or an index to a path such as `items[0].price`. The root's is empty. */
-export function pathTo(path: string, step: string | number): string {
+export function appendPath(path: string, step: string | number): string {
   if (typeof step === 'number') return `${path}[${step}]`;
   return path === '' ? step : `${path}.${step}`;
 }
 
 /** Names the field at `path`, as the subject of a sentence. */
-export function fieldAt(path: string): string {
+export function describeFieldPath(path: string): string {
   return path === '' ? 'The value' : `The field ${path}`;
 }
 
 /** Joins the first few items for a message, and marks it if there are more. */
-export function listed(items: readonly string[], separator = ', '): string {
+export function formatList(items: readonly string[], separator = ', '): string {
   const list = items.slice(0, MAX_LIST_ITEMS).join(separator);
   return items.length > MAX_LIST_ITEMS ? `${list} …` : list;
 }
 
 /** Creates the error for a wrong or missing value. `expected` is a phrase such as `a string`. */
-export function mismatch(path: string, expected: string, value: Json | undefined): DataError {
-  const field = fieldAt(path);
+export function createMismatchError(
+  path: string,
+  expected: string,
+  value: Json | undefined,
+): DataError {
+  const field = describeFieldPath(path);
   if (value === undefined) return new DataError(`${field} is missing. It must be ${expected}.`);
   const quotedValue = abbreviate(printJson(value), MAX_QUOTED_LENGTH);
   return new DataError(`${field} must be ${expected}, but is ${quotedValue}.`);

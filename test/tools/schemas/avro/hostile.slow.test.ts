@@ -83,7 +83,7 @@ describe('schemas', () => {
   test('with exponentially many paths to a problem report a few', () => {
     const reader = schemaOf('T60', ...doubling(60, 'int', 1));
     const writer = schemaOf('T60', ...doubling(60, 'long', 1));
-    expect(reader.problemsReading(writer, ROLES)).toHaveLength(50);
+    expect(reader.findIncompatibilities(writer, ROLES)).toHaveLength(50);
   });
 
   test('with unions in unions try each branch once for each value', () => {
@@ -99,7 +99,9 @@ describe('schemas', () => {
     const link = (i: number) => record(`T${i}`, { a: nested<unknown>(90, `T${i + 1}`, arrayOf) });
     const chain = [...Array.from({ length: 100 }, (_, i) => link(i)), record('T100', {})];
     expect(() => schemaOf(chain).print('stored')).toThrow(SchemaError);
-    expect(() => schemaOf(chain).problemsReading(schemaOf(chain), ROLES)).toThrow(SchemaError);
+    expect(() => schemaOf(chain).findIncompatibilities(schemaOf(chain), ROLES)).toThrow(
+      SchemaError,
+    );
   });
 
   test('cannot multiply a long namespace', () => {

@@ -29,7 +29,7 @@ describe('references', () => {
 
   test('are compared too', () => {
     const newer = schemaOf(customer, record('shop.Address', { zip: 'string' }));
-    expect(newer.problemsReading(schemaOf(customer, address), ROLES)).toEqual([
+    expect(newer.findIncompatibilities(schemaOf(customer, address), ROLES)).toEqual([
       {
         errorType: 'TYPE_MISMATCH',
         path: '/fields/0/type/fields/0/type',
@@ -55,7 +55,7 @@ test('records stay readable if only new schemas are rejected for their name or d
   const type = record('my-db.Value', { a: 'int' }, { a: null });
   expect(() => schemaOf(type).print('stored')).toThrow('my-db');
   expect(decoded(type, '02')).toBe('{"a":1}');
-  expect(schemaOf(record('Value', {})).problemsReading(schemaOf(type), ROLES)).toEqual([]);
+  expect(schemaOf(record('Value', {})).findIncompatibilities(schemaOf(type), ROLES)).toEqual([]);
 });
 
 test('comments may be anywhere but in strings and after the schema', () => {
@@ -92,7 +92,7 @@ test.each([
 ])(
   'an incompatible change names its type, its location and the field: %#',
   (reader, writer, text) => {
-    const problems = schemaOf(reader).problemsReading(schemaOf(writer), ROLES);
+    const problems = schemaOf(reader).findIncompatibilities(schemaOf(writer), ROLES);
     expect(
       problems.map(({ errorType, path, reason }) => `${errorType} ${path}: ${reason}`),
     ).toEqual([expect.stringContaining(text)]);

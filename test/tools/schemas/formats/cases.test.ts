@@ -27,6 +27,6 @@ test.each(cases.schemas)('the $type schema "$name" gets the same texts', (given)
 
 test.each(cases.pairs)('the $type change "$name" gets the same verdict', (pair) => {
   const [reader, writer] = [source(pair.type, pair.new), source(pair.type, pair.old)];
-  const problems = JOBS.problemsReading(reader, writer, { reader: 'new', writer: 'old' });
+  const problems = JOBS.findIncompatibilities(reader, writer, { reader: 'new', writer: 'old' });
   expect(problems.length === 0).toBe(pair.backward);
 });

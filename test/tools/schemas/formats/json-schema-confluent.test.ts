@@ -96,6 +96,6 @@ test.each<[object | string, object | string, string]>([
   [formats('date', 'time'), formats('date'), 'SUM_TYPE_NARROWED'],
   [{ ...MODERN, ...formats('date', 'time') }, { ...MODERN, ...formats('date') }, ''],
 ])('%j to %j gives "%s"', (old, now, expected) => {
-  const problems = parse(now).problemsReading(parse(old), { reader: 'new', writer: 'old' });
+  const problems = parse(now).findIncompatibilities(parse(old), { reader: 'new', writer: 'old' });
   expect(problems.map(({ errorType }) => errorType).join()).toBe(expected);
 });

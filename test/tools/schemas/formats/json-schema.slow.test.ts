@@ -7,5 +7,5 @@ test('a comparison that would try each branch against each other one is rejected
   };
   const values = Array.from({ length: 1000 }, (_, index) => index);
   const [old, now] = [choices(values, 'old'), choices([...values].reverse(), 'new')];
-  expect(() => now.problemsReading(old, { reader: 'a', writer: 'b' })).toThrow('too complex');
+  expect(() => now.findIncompatibilities(old, { reader: 'a', writer: 'b' })).toThrow('too complex');
 });

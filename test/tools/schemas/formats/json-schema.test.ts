@@ -12,7 +12,8 @@ const parse = (schema: unknown, references: Record<string, unknown> = {}) =>
     text: textOf(schema),
     references: Object.entries(references).map(([name, text]) => ({ name, text: textOf(text) })),
   });
-const problems = (old: unknown, now: unknown) => parse(now).problemsReading(parse(old), ROLES);
+const problems = (old: unknown, now: unknown) =>
+  parse(now).findIncompatibilities(parse(old), ROLES);
 
 const MODERN = { $schema: 'https://json-schema.org/draft/2020-12/schema' };
 const DRAFT_4 = { $schema: 'http://json-schema.org/draft-04/schema#' };
@@ -144,7 +145,7 @@ describe('incompatible changes', () => {
 
   test('a change in a reference counts', () => {
     const [old, now] = [parse({ $ref: 'a' }, { a: NUMBER }), parse({ $ref: 'a' }, { a: INTEGER })];
-    expect(now.problemsReading(old, ROLES)).toMatchObject([{ errorType: 'TYPE_NARROWED' }]);
+    expect(now.findIncompatibilities(old, ROLES)).toMatchObject([{ errorType: 'TYPE_NARROWED' }]);
   });
 
   const choices = (value: (index: number) => number, title = '') => ({

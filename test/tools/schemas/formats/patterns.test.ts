@@ -55,6 +55,6 @@ test('decoding, which also runs outside a worker process, compiles no pattern', 
   const schema = parse({ patternProperties: { a: { pattern: 'b' } } });
   const payload = Buffer.from('{"a":"b"}');
   schema.decode(payload);
-  schema.typeOf(payload);
+  schema.getValueType(payload);
   expect(compile).not.toHaveBeenCalled();
 });

@@ -4,7 +4,7 @@
  */
 import { type Incompatibility, type Roles, SchemaError } from '../format';
 import { MAX_DEPTH } from '../json';
-import { listed } from '../values';
+import { formatList } from '../values';
 import { PairCache } from './pair-cache';
 import {
   type CollectionType,
@@ -162,7 +162,7 @@ class Comparison {
     if (missingSymbols.length === 0) return [];
 
     const reason =
-      `${subject} can be ${listed(missingSymbols)} in ${this.roles.writer}, ` +
+      `${subject} can be ${formatList(missingSymbols)} in ${this.roles.writer}, ` +
       `but not in ${this.roles.reader}, where the enum ${reader.name} has no default.`;
     return [{ errorType: 'MISSING_ENUM_SYMBOLS', path: '/symbols', reason }];
   }

@@ -6,7 +6,7 @@ import { isUtf8 } from 'node:buffer';
 import { shortestFloat } from '../../../../base/shortest-float';
 import { DataError, MAX_DECODED_LENGTH } from '../format';
 import { MAX_DEPTH, printJson } from '../json';
-import { bytesAsJson, fieldAt, floatAsJson, pathTo } from '../values';
+import { appendPath, describeFieldPath, toBytesJson, toFloatJson } from '../values';
 import { findBytesLogicalType, findIntegerLogicalType } from './logical';
 import { decodeVarint, type IntegerKind } from './numbers';
 import {
@@ -63,7 +63,7 @@ class Decoder {
 
   /** What an error message calls the current value, for example `The field items[0].price`. */
   get #subject(): string {
-    return fieldAt(this.#path.reduce(pathTo, '').slice(0, MAX_QUOTED_PATH_LENGTH));
+    return describeFieldPath(this.#path.reduce(appendPath, '').slice(0, MAX_QUOTED_PATH_LENGTH));
   }
 
   #decodeValue(type: Type): void {
@@ -119,9 +119,9 @@ class Decoder {
       case 'long':
         return formatInteger(type, this.#readInteger(type.kind));
       case 'float':
-        return printJson(floatAsJson(shortestFloat(this.#readFixed(4).readFloatLE())));
+        return printJson(toFloatJson(shortestFloat(this.#readFixed(4).readFloatLE())));
       case 'double':
-        return printJson(floatAsJson(this.#readFixed(8).readDoubleLE()));
+        return printJson(toFloatJson(this.#readFixed(8).readDoubleLE()));
       case 'string':
         return JSON.stringify(this.#readString());
       case 'enum':
@@ -208,5 +208,5 @@ function formatInteger(type: Type, integer: bigint): string {
 }
 
 function formatBytes(type: Type, bytes: Buffer): string {
-  return printJson(findBytesLogicalType(type)?.toJson(bytes) ?? bytesAsJson(bytes));
+  return printJson(findBytesLogicalType(type)?.toJson(bytes) ?? toBytesJson(bytes));
 }

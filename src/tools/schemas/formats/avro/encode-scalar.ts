@@ -1,8 +1,8 @@
 /** Encodes the Avro values that contain no other values. `encode.ts` puts them together. */
 import { UUID_PATTERN } from '../../../../base/format-uuid';
-import { unscaledOf } from '../decimal';
+import { readUnscaledJson } from '../decimal';
 import { isObject, type Json, JsonNumber } from '../json';
-import { bytesOfJson, floatOfJson, utf8Of } from '../values';
+import { encodeUtf8, readBytesJson, readFloatJson } from '../values';
 import { findBytesLogicalType, findIntegerLogicalType, isUuidString } from './logical';
 import { encodeVarint, type IntegerKind, isInRange, prefixWithLength } from './numbers';
 import type { ScalarType } from './types';
@@ -67,7 +67,7 @@ export function markExact(bytes: Buffer): Encoded {
 
 /** Encodes a string or the key of a map. Returns undefined if it is not valid Unicode. */
 export function encodeString(text: string): Encoded | undefined {
-  const bytes = utf8Of(text);
+  const bytes = encodeUtf8(text);
   return bytes === undefined ? undefined : markExact(prefixWithLength(bytes));
 }
 
@@ -82,7 +82,7 @@ function encodeInteger(type: ScalarType, kind: IntegerKind, json: Json): Encoded
   const isNumber = json instanceof JsonNumber;
   let integer = logicalType?.fromJson(json);
   // A long may have its digits in a string, because many JSON libraries round large numbers.
-  if (isNumber || kind === 'long') integer ??= unscaledOf(json, 0);
+  if (isNumber || kind === 'long') integer ??= readUnscaledJson(json, 0);
   if (integer === undefined || !isInRange(integer, kind)) return undefined;
 
   const bytes = encodeVarint(integer);
@@ -95,7 +95,7 @@ function encodeFloat(
   json: Json,
   context: ScalarContext,
 ): Encoded | undefined {
-  const number = context.isDefault ? parseDefaultFloat(json) : floatOfJson(json, kind);
+  const number = context.isDefault ? parseDefaultFloat(json) : readFloatJson(json, kind);
   if (number === undefined) return undefined;
 
   const bytes = Buffer.alloc(kind === 'float' ? 4 : 8);
@@ -133,6 +133,6 @@ function parseBytes(type: ScalarType, json: Json): Encoded | undefined {
     return { bytes: logicalBytes, isExact };
   }
 
-  const bytes = bytesOfJson(json);
+  const bytes = readBytesJson(json);
   return bytes === undefined ? undefined : { bytes, isExact: logicalType === undefined };
 }

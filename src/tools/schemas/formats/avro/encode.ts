@@ -4,7 +4,7 @@
  */
 import { DataError } from '../format';
 import { isObject, type Json, type JsonObject, MAX_DEPTH } from '../json';
-import { listed, mismatch, pathTo } from '../values';
+import { appendPath, createMismatchError, formatList } from '../values';
 import { type Encoded, encodeScalar, encodeString, markExact } from './encode-scalar';
 import { findLogicalType, isUuidString } from './logical';
 import { encodeVarint } from './numbers';
@@ -184,7 +184,7 @@ function isFailure(result: Result): result is Failure {
 }
 
 function descend({ path, depth, isDefault }: Location, key: string | number): Location {
-  return { path: pathTo(path, key), depth: depth + 1, isDefault };
+  return { path: appendPath(path, key), depth: depth + 1, isDefault };
 }
 
 function encodeKey(key: string, { path }: Location): Encoded {
@@ -212,14 +212,19 @@ function chooseMatch(
   if (rivals.length <= 1) return matches[0];
 
   const taggedForms = rivals.map(({ branch }) => `{"${branch.name}": …}`);
-  const expected = `${listed(taggedForms, ' or ')}, because it fits several types`;
-  return { createError: () => mismatch(path, expected, json), progress: PROGRESS.wrongContent };
+  const expected = `${formatList(taggedForms, ' or ')}, because it fits several types`;
+  return {
+    createError: () => createMismatchError(path, expected, json),
+    progress: PROGRESS.wrongContent,
+  };
 }
 
 function rejectKey(record: RecordType, key: string, { path }: Location): Failure {
   const createError = () => {
-    const names = listed([...record.fields.keys()]);
-    return new DataError(`There is no field ${pathTo(path, key)}. ${record.name} has: ${names}.`);
+    const names = formatList([...record.fields.keys()]);
+    return new DataError(
+      `There is no field ${appendPath(path, key)}. ${record.name} has: ${names}.`,
+    );
   };
   return { createError, progress: PROGRESS.unknownField };
 }
@@ -227,7 +232,7 @@ function rejectKey(record: RecordType, key: string, { path }: Location): Failure
 /** `json` is undefined if the value is missing. */
 function rejectValue(type: Type, json: Json | undefined, { path }: Location): Failure {
   return {
-    createError: () => mismatch(path, describeValidValues(type), json),
+    createError: () => createMismatchError(path, describeValidValues(type), json),
     progress: PROGRESS.wrongType,
   };
 }
@@ -252,11 +257,11 @@ function describeValidValues(type: Type): string {
     case 'fixed':
       return `${type.size} bytes as {"$base64":"…"}`;
     case 'enum':
-      return `one of ${listed(type.symbols)}`;
+      return `one of ${formatList(type.symbols)}`;
     case 'record':
       return `a record ${type.name}`;
     case 'union':
-      return listed(type.branches.map(describeValidValues), ' or ') || 'nothing';
+      return formatList(type.branches.map(describeValidValues), ' or ') || 'nothing';
     case 'array':
       return `an ${formatType(type)}`;
     default:

@@ -76,7 +76,7 @@ class AvroSchema implements Schema {
     };
   }
 
-  problemsReading(writer: this, roles: Roles): Incompatibility[] {
+  findIncompatibilities(writer: this, roles: Roles): Incompatibility[] {
     return findIncompatibilities(this.#root, writer.#root, roles);
   }
 
@@ -84,7 +84,7 @@ class AvroSchema implements Schema {
     return decode(this.#root, payload);
   }
 
-  typeOf(): ValueType {
+  getValueType(): ValueType {
     this.#valueType ??= toValueType(this.#root);
     return this.#valueType;
   }

@@ -11,7 +11,7 @@ const PLAIN_RANGE = { start: 1e-3, end: 1e7 };
 
 /** Returns a copy in which all numbers have Java's spelling. */
 export function toJavaJson(json: Json, { sortKeys }: { readonly sortKeys: boolean }): Json {
-  return mapNumbers(json, toJavaNumber, sortKeys);
+  return mapNumbers(json, toJavaNumber, { sortKeys });
 }
 
 /** Java reads a number as a double if it has a point or an exponent. */

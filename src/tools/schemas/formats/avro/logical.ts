@@ -6,15 +6,15 @@
 import { formatUuid, UUID_PATTERN } from '../../../../base/format-uuid';
 import type { ScalarForm } from '../../../../base/value-types';
 import {
-  bytesOfDecimal,
-  decimalOf,
-  digitsOf,
   formatDecimalBytes,
   MAX_DIGITS,
-  unscaledOf,
+  printDigits,
+  readDecimalJson,
+  readUnscaledJson,
+  toTwosComplement,
 } from '../decimal';
 import { isObject, type Json, JsonNumber, type JsonObject } from '../json';
-import { isoTime, timeOfJson } from '../values';
+import { formatIsoTime, readTimeJson } from '../values';
 import { decodeVarint, encodeVarint, parseInteger, prefixWithLength } from './numbers';
 import type { Type } from './types';
 
@@ -103,16 +103,16 @@ function createTimestampType(
     toJson(ticks) {
       // The remainder is negative before 1970, but the fraction must count forward.
       const fraction = ((ticks % ticksPerSecond) + ticksPerSecond) % ticksPerSecond;
-      const dateTime = isoTime(Number((ticks - fraction) / ticksPerSecond));
+      const dateTime = formatIsoTime(Number((ticks - fraction) / ticksPerSecond));
       if (dateTime === undefined) return undefined;
       return `${dateTime}.${String(fraction).padStart(digits, '0')}${suffix}`;
     },
     fromJson(json) {
-      const time = timeOfJson(json);
+      const time = readTimeJson(json);
       if (time === undefined) return undefined;
       // A JavaScript Date has a Z in JSON, even if it is meant as a local time.
       const hasValidZone = isLocal ? time.zone === '' || time.zone === 'Z' : time.zone !== '';
-      const fraction = unscaledOf(time.fraction, digits);
+      const fraction = readUnscaledJson(time.fraction, digits);
       if (!hasValidZone || fraction === undefined) return undefined;
       return BigInt(time.seconds) * ticksPerSecond + fraction;
     },
@@ -145,7 +145,7 @@ function createDateType(): LogicalType<bigint> {
     form: { kind: 'date' },
     description: 'a date like "2026-12-27"',
     toJson(days) {
-      return isoTime(Number(days * SECONDS_PER_DAY))?.split('T')[0];
+      return formatIsoTime(Number(days * SECONDS_PER_DAY))?.split('T')[0];
     },
     fromJson(json) {
       if (typeof json !== 'string') return undefined;
@@ -176,9 +176,9 @@ function createDecimalType(
     fromJson(json) {
       // A hostile schema could otherwise have a small number padded to gigabytes.
       if (fixedSize !== undefined && fixedSize > MAX_DIGITS) return undefined;
-      const unscaled = unscaledOf(json, scale);
-      if (unscaled === undefined || digitsOf(unscaled).length > precision) return undefined;
-      return bytesOfDecimal(unscaled, fixedSize);
+      const unscaled = readUnscaledJson(json, scale);
+      if (unscaled === undefined || printDigits(unscaled).length > precision) return undefined;
+      return toTwosComplement(unscaled, fixedSize);
     },
   };
 }
@@ -196,9 +196,9 @@ const BIG_DECIMAL: LogicalType<Buffer> = {
     return formatDecimalBytes(bytes.subarray(length.end, unscaledEnd), Number(scale.value));
   },
   fromJson(json) {
-    const decimal = decimalOf(json);
+    const decimal = readDecimalJson(json);
     if (decimal === undefined) return undefined;
-    const unscaledBytes = prefixWithLength(bytesOfDecimal(decimal.unscaled));
+    const unscaledBytes = prefixWithLength(toTwosComplement(decimal.unscaled));
     return Buffer.concat([unscaledBytes, encodeVarint(decimal.scale)]);
   },
 };

@@ -2,7 +2,7 @@
 import { exampleOf } from '../../../../base/value-types';
 import type { Json, JsonObject } from '../json';
 import { SAMPLE_NUMBER, SAMPLE_STRING, type SampleLimits } from '../sample';
-import { bytesAsJson } from '../values';
+import { toBytesJson } from '../values';
 import { isUuidString } from './logical';
 import type { RecordType, Type, UnionType } from './types';
 
@@ -12,7 +12,7 @@ import type { RecordType, Type, UnionType } from './types';
  */
 export function createSample(type: Type, limits: SampleLimits): Json | undefined {
   limits.count(1);
-  if (type.kind === 'record') return limits.inside(type, () => createRecord(type, limits));
+  if (type.kind === 'record') return limits.guardRecursion(type, () => createRecord(type, limits));
   if (type.kind === 'union') return createUnion(type, limits);
   if (type.kind === 'array') return [];
   if (type.kind === 'map') return new Map();
@@ -24,7 +24,7 @@ export function createSample(type: Type, limits: SampleLimits): Json | undefined
 
   const size = type.kind === 'fixed' ? type.size : 1;
   limits.count(size);
-  return bytesAsJson(Buffer.alloc(size));
+  return toBytesJson(Buffer.alloc(size));
 }
 
 function createRecord(record: RecordType, limits: SampleLimits): Json | undefined {

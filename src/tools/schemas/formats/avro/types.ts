@@ -3,7 +3,7 @@
  * so a recursive schema is a graph with cycles.
  */
 import type { Json, JsonObject } from '../json';
-import { listed } from '../values';
+import { formatList } from '../values';
 
 export type Type = PrimitiveType | CollectionType | UnionType | NamedType;
 export type NamedType = RecordType | EnumType | FixedType;
@@ -113,7 +113,7 @@ export function getNamespace(fullName: string): string {
 
 /** Names a type in a message, for example `int`, `array of shop.Item` or `null or string`. */
 export function formatType(type: Type): string {
-  if (type.kind === 'union') return listed(type.branches.map(formatType), ' or ') || 'nothing';
+  if (type.kind === 'union') return formatList(type.branches.map(formatType), ' or ') || 'nothing';
   if (isCollection(type)) return `${type.kind} of ${formatType(type.itemType)}`;
   return type.name;
 }

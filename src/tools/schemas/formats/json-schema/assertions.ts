@@ -3,17 +3,17 @@
  * calls assertions. Numbers are compared exactly. `validate.ts` applies the other keywords.
  */
 import {
-  atScale,
   compareDecimals,
   type Decimal,
   fromInteger,
   isMultiple,
   parseDecimal,
   printDecimal,
+  rescale,
 } from '../decimal';
 import { DataError } from '../format';
 import { type Json, JsonNumber } from '../json';
-import { fieldAt, listed, mismatch } from '../values';
+import { createMismatchError, describeFieldPath, formatList } from '../values';
 import { toCanonicalJson } from './equality';
 import {
   getRawKeyword,
@@ -43,7 +43,7 @@ export interface Failure {
 
 /** Creates a failure. `describe` gets the subject of its sentence, such as `The field a.b`. */
 export function createFailure(path: string, describe: (field: string) => string): Failure {
-  return { path, toError: () => new DataError(describe(fieldAt(path))) };
+  return { path, toError: () => new DataError(describe(describeFieldPath(path))) };
 }
 
 /**
@@ -75,24 +75,30 @@ function checkType(node: SchemaNode, value: Json, path: string): Failure | undef
   if (node.type === undefined) return undefined;
   const types = listTypes(node);
   if (types.some((type) => hasType(value, type, path))) return undefined;
-  return { path, toError: () => mismatch(path, `of the type ${types.join(' or ')}`, value) };
+  return {
+    path,
+    toError: () => createMismatchError(path, `of the type ${types.join(' or ')}`, value),
+  };
 }
 
 function hasType(value: Json, type: Type, path: string): boolean {
   if (value === null) return type === 'null';
   if (Array.isArray(value)) return type === 'array';
   if (!(value instanceof JsonNumber)) return type === typeof value;
-  if (type === 'integer') return atScale(requireDecimal(value, path), 0) !== undefined;
+  if (type === 'integer') return rescale(requireDecimal(value, path), 0) !== undefined;
   return type === 'number';
 }
 
 function checkLiterals(node: SchemaNode, value: Json, path: string): Failure | undefined {
   const { const: constant, enum: choices } = node;
   if (constant !== undefined && constant !== toCanonicalJson(value)) {
-    return { path, toError: () => mismatch(path, constant, value) };
+    return { path, toError: () => createMismatchError(path, constant, value) };
   }
   if (choices !== undefined && !choices.has(toCanonicalJson(value))) {
-    return { path, toError: () => mismatch(path, `one of ${listed([...choices])}`, value) };
+    return {
+      path,
+      toError: () => createMismatchError(path, `one of ${formatList([...choices])}`, value),
+    };
   }
   return undefined;
 }
@@ -106,7 +112,7 @@ function checkString(node: SchemaNode, value: string, path: string): Failure | u
 
   if (node.pattern === undefined || node.pattern.isFoundIn(value)) return undefined;
   const expected = `a string with the pattern ${node.pattern.text}`;
-  return { path, toError: () => mismatch(path, expected, value) };
+  return { path, toError: () => createMismatchError(path, expected, value) };
 }
 
 function checkNumber(node: SchemaNode, value: JsonNumber, path: string): Failure | undefined {
@@ -122,12 +128,13 @@ function checkNumber(node: SchemaNode, value: JsonNumber, path: string): Failure
 
   if (node.multipleOf === undefined || isMultiple(decimal, node.multipleOf)) return undefined;
   const expected = `a multiple of ${printDecimal(node.multipleOf)}`;
-  return { path, toError: () => mismatch(path, expected, value) };
+  return { path, toError: () => createMismatchError(path, expected, value) };
 }
 
 function requireDecimal(value: JsonNumber, path: string): Decimal {
   const decimal = parseDecimal(value.text);
-  if (decimal === undefined) throw mismatch(path, 'a number with a smaller exponent', value);
+  if (decimal === undefined)
+    throw createMismatchError(path, 'a number with a smaller exponent', value);
   return decimal;
 }
 

@@ -12,12 +12,12 @@ const MAX_TRAILING_ZEROS = 19;
 
 /** Prints JSON that depends neither on the order of keys nor on how numbers are written. */
 export function toCanonicalJson(json: Json): string {
-  return printJson(mapNumbers(json, toCanonicalNumber, true));
+  return printJson(mapNumbers(json, toCanonicalNumber, { sortKeys: true }));
 }
 
 /** Prints the same JSON for values that are equal in Java, where the scale of a number counts. */
 export function toJavaEqualityKey(json: Json): string {
-  return printJson(mapNumbers(json, toStoredNumber, true));
+  return printJson(mapNumbers(json, toStoredNumber, { sortKeys: true }));
 }
 
 /** Rewrites a number as Confluent's registry stores it. Java's BigDecimal prints 1e-2 as 0.01. */

@@ -40,7 +40,7 @@ class JsonSchema implements Schema {
 
   print(form: Form): string {
     const { json } = this.#load().root;
-    return printSchemaJson(mapNumbers(json, toStoredNumber, form === 'normalized'));
+    return printSchemaJson(mapNumbers(json, toStoredNumber, { sortKeys: form === 'normalized' }));
   }
 
   identify(form: Form): SchemaIdentity {
@@ -54,7 +54,7 @@ class JsonSchema implements Schema {
     return { text, identity: text };
   }
 
-  problemsReading(writer: this, roles: Roles): Incompatibility[] {
+  findIncompatibilities(writer: this, roles: Roles): Incompatibility[] {
     return compareSchemas(this.#load().root, writer.#load().root, roles);
   }
 
@@ -68,7 +68,7 @@ class JsonSchema implements Schema {
     }
   }
 
-  typeOf(): ValueType {
+  getValueType(): ValueType {
     try {
       this.#valueType ??= toValueType(this.#load().root);
     } catch (error) {

@@ -18,7 +18,7 @@ const PLAIN_VALUES: Record<Exclude<Type, 'object'>, Json> = {
 
 /** Creates a sample of a schema. Returns undefined if the sample would have to contain itself. */
 export function createSample(node: SchemaNode, limits: SampleLimits): Json | undefined {
-  return limits.inside(node, () => {
+  return limits.guardRecursion(node, () => {
     const [firstEnumValue] = node.enum ?? [];
     const literal = node.const ?? firstEnumValue;
     if (literal !== undefined) return parseJson(literal);

@@ -4,7 +4,7 @@
  */
 import { DataError, SchemaError } from '../format';
 import { isObject, type Json, type JsonObject, MAX_DEPTH } from '../json';
-import { pathTo } from '../values';
+import { appendPath } from '../values';
 import { checkAssertions, checkCount, createFailure, type Failure } from './assertions';
 import { isModernDraft } from './drafts';
 import { toCanonicalJson } from './equality';
@@ -165,7 +165,7 @@ class Validator {
       for (const requiredName of node.dependentRequired?.get(name) ?? []) {
         if (object.has(requiredName)) continue;
         return createFailure(
-          pathTo(path, requiredName),
+          appendPath(path, requiredName),
           (field) => `${field} is missing, but ${name} requires it.`,
         );
       }
@@ -178,7 +178,7 @@ class Validator {
   #checkProperties(evaluation: Evaluation, object: JsonObject): Failure | undefined {
     const { node, path, evaluatedKeys } = evaluation;
     for (const [name, value] of object) {
-      const propertyPath = pathTo(path, name);
+      const propertyPath = appendPath(path, name);
       if (node.propertyNames && !this.#fits(node.propertyNames, name, propertyPath)) {
         return createFailure(
           propertyPath,
@@ -199,7 +199,7 @@ class Validator {
     const earlierItems = new Set<string>();
     let containedCount = 0;
     for (const [index, item] of items.entries()) {
-      const itemPath = pathTo(path, index);
+      const itemPath = appendPath(path, index);
       if (node.uniqueItems) {
         const canonicalItem = toCanonicalJson(item);
         if (earlierItems.has(canonicalItem)) {
@@ -236,7 +236,7 @@ function checkRequired({ node, path }: Evaluation, object: JsonObject): Failure 
   for (const name of node.required ?? []) {
     if (object.has(name)) continue;
     return createFailure(
-      pathTo(path, name),
+      appendPath(path, name),
       (field) => `${field} is missing, but the schema requires it.`,
     );
   }

@@ -17,7 +17,7 @@ import { addTo } from '../../../../base/group-by';
 import { shortestFloat } from '../../../../base/shortest-float';
 import { DataError, MAX_DECODED_LENGTH } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH, printJson } from '../json';
-import { bytesAsJson, bytesOfJson, fieldAt, floatAsJson, pathTo } from '../values';
+import { appendPath, describeFieldPath, readBytesJson, toBytesJson, toFloatJson } from '../values';
 import {
   type ElementType,
   getElementType,
@@ -100,7 +100,7 @@ class Decoder {
   /** Returns undefined if neither the schema nor its imports define the packed message. */
   #unpackAny(members: JsonObject, path: string): Json | undefined {
     const url = members.get('type_url') ?? null;
-    const bytes = bytesOfJson(members.get('value') ?? null);
+    const bytes = readBytesJson(members.get('value') ?? null);
     const message = findMessageByUrl(this.registry, url);
     if (message === undefined || bytes === undefined) return undefined;
 
@@ -119,14 +119,14 @@ class Decoder {
       const key = getJsonKey(field);
       const occurrences = occurrencesByField.get(field);
       if (occurrences === undefined && field.presence === Presence.LEGACY_REQUIRED) {
-        throw new DataError(`The required field ${pathTo(path, key)} is missing.`);
+        throw new DataError(`The required field ${appendPath(path, key)} is missing.`);
       }
       if (occurrences === undefined && !hasImplicitDefault(field)) continue;
       this.#spend(key.length + COSTS.keyPunctuation);
-      members.set(key, this.#decodeField(field, occurrences ?? [], pathTo(path, key)));
+      members.set(key, this.#decodeField(field, occurrences ?? [], appendPath(path, key)));
     }
     if (unknownFields.length > 0) {
-      members.set(UNKNOWN_FIELDS_KEY, bytesAsJson(Buffer.concat(unknownFields)));
+      members.set(UNKNOWN_FIELDS_KEY, toBytesJson(Buffer.concat(unknownFields)));
     }
     return members;
   }
@@ -173,12 +173,14 @@ class Decoder {
       const keys = parts.filter(({ number }) => number === MAP_KEY_NUMBER);
       const values = parts.filter(({ number }) => number === MAP_VALUE_NUMBER);
       if (keys.length + values.length < parts.length) {
-        throw new DataError(`${fieldAt(path)} has an entry with more than a key and a value.`);
+        throw new DataError(
+          `${describeFieldPath(path)} has an entry with more than a key and a value.`,
+        );
       }
 
       const key = this.#decodeValue(keyType, keys, path);
       const keyText = typeof key === 'string' ? key : printJson(key);
-      map.set(keyText, this.#decodeValue(valueType, values, pathTo(path, keyText)));
+      map.set(keyText, this.#decodeValue(valueType, values, appendPath(path, keyText)));
     }
     return map;
   }
@@ -194,7 +196,7 @@ class Decoder {
         const reader = new BinaryReader(occurrence.body);
         while (reader.pos < reader.len) items.push(this.#readNumeric(type, reader, path));
       } else {
-        items.push(this.#decodeValue(type, [occurrence], pathTo(path, items.length), wireType));
+        items.push(this.#decodeValue(type, [occurrence], appendPath(path, items.length), wireType));
       }
     }
     return items;
@@ -219,8 +221,9 @@ class Decoder {
     }
     const bytes = Buffer.from(body ?? []);
     this.#spend(bytes.length);
-    if (type === ScalarType.BYTES) return bytesAsJson(bytes);
-    if (!isUtf8(bytes)) throw new DataError(`${fieldAt(path)} is a string, but is not UTF-8.`);
+    if (type === ScalarType.BYTES) return toBytesJson(bytes);
+    if (!isUtf8(bytes))
+      throw new DataError(`${describeFieldPath(path)} is a string, but is not UTF-8.`);
     return bytes.toString();
   }
 
@@ -231,8 +234,8 @@ class Decoder {
     this.#spend(COSTS.number);
     if (!isScalar(type)) return this.#decodeEnum(type, Number(value));
     if (typeof value === 'boolean') return value;
-    if (type === ScalarType.FLOAT) return floatAsJson(shortestFloat(Number(value)));
-    if (type === ScalarType.DOUBLE) return floatAsJson(Number(value));
+    if (type === ScalarType.FLOAT) return toFloatJson(shortestFloat(Number(value)));
+    if (type === ScalarType.DOUBLE) return toFloatJson(Number(value));
     return new JsonNumber(String(value));
   }
 
@@ -260,7 +263,9 @@ function hasImplicitDefault({ fieldKind, presence }: RecordField): boolean {
 
 function checkWireType(occurrence: Occurrence, wireType: WireType, path: string): void {
   if (occurrence.wireType === wireType) return;
-  throw new DataError(`${fieldAt(path)} has a different type in the record than in the schema.`);
+  throw new DataError(
+    `${describeFieldPath(path)} has a different type in the record than in the schema.`,
+  );
 }
 
 /** Avoids a copy in the usual case of a single occurrence. */

@@ -5,18 +5,18 @@
 import { type DescEnum, type DescMessage, type FileRegistry, ScalarType } from '@bufbuild/protobuf';
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt';
-import { unscaledOf } from '../decimal';
+import { readUnscaledJson } from '../decimal';
 import { DataError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject } from '../json';
 import {
-  bytesAsJson,
-  bytesOfJson,
-  fieldAt,
-  floatOfJson,
-  listed,
-  mismatch,
-  pathTo,
-  utf8Of,
+  appendPath,
+  createMismatchError,
+  describeFieldPath,
+  encodeUtf8,
+  formatList,
+  readBytesJson,
+  readFloatJson,
+  toBytesJson,
 } from '../values';
 import {
   type ElementType,
@@ -97,7 +97,8 @@ class Encoder {
     if (fields !== undefined) {
       return { members: new Map(Object.entries(fields)), path, isShortForm: true };
     }
-    if (!isObject(json)) throw mismatch(path, shortForm?.description ?? 'an object', json);
+    if (!isObject(json))
+      throw createMismatchError(path, shortForm?.description ?? 'an object', json);
     return { members: json, path, isShortForm: false };
   }
 
@@ -109,11 +110,11 @@ class Encoder {
     const message = findMessageByUrl(this.registry, url);
     if (message === undefined) {
       const expected = 'the URL of a message of the schema or its imports';
-      throw mismatch(pathTo(path, '@type'), expected, url);
+      throw createMismatchError(appendPath(path, '@type'), expected, url);
     }
 
     const content = extractAnyContent(message, json, path);
-    return { type_url: url, value: bytesAsJson(this.encodeMessage(message, content, path)) };
+    return { type_url: url, value: toBytesJson(this.encodeMessage(message, content, path)) };
   }
 
   /** Returns the value of each field that the input sets. */
@@ -124,7 +125,7 @@ class Encoder {
       if (key === UNKNOWN_FIELDS_KEY) continue;
       const field = fieldTable.get(key);
       if (field === undefined) {
-        const subject = fieldAt(pathTo(input.path, key));
+        const subject = describeFieldPath(appendPath(input.path, key));
         throw new DataError(`${subject} is not in the message ${message.typeName}.`);
       }
       if (value === null && !canHoldNull(field)) continue;
@@ -135,10 +136,10 @@ class Encoder {
   }
 
   #writeMap(writer: BinaryWriter, field: MapField, json: Json, path: string): void {
-    if (!isObject(json)) throw mismatch(path, 'an object', json);
+    if (!isObject(json)) throw createMismatchError(path, 'an object', json);
     for (const [key, value] of json) {
       const keyBytes = encodeMapKey(field.mapKey, key, `${path} (a key)`);
-      const valueBytes = this.#encodeValue(getElementType(field), value, pathTo(path, key));
+      const valueBytes = this.#encodeValue(getElementType(field), value, appendPath(path, key));
       // `join` inserts the length of all that was written since `fork`.
       writer.tag(field.number, WireType.LengthDelimited).fork();
       writeOccurrence(writer, MAP_KEY_NUMBER, getWireType(field.mapKey), keyBytes);
@@ -148,11 +149,13 @@ class Encoder {
   }
 
   #writeList(writer: BinaryWriter, field: ListField, json: Json, path: string): void {
-    if (!Array.isArray(json)) throw mismatch(path, 'an array', json);
+    if (!Array.isArray(json)) throw createMismatchError(path, 'an array', json);
     if (json.length === 0) return;
 
     const type = getElementType(field);
-    const bodies = json.map((item, index) => this.#encodeValue(type, item, pathTo(path, index)));
+    const bodies = json.map((item, index) =>
+      this.#encodeValue(type, item, appendPath(path, index)),
+    );
     if (field.packed) {
       writeOccurrence(writer, field.number, WireType.LengthDelimited, Buffer.concat(bodies));
       return;
@@ -173,11 +176,11 @@ class Encoder {
     const json = input.members.get(UNKNOWN_FIELDS_KEY);
     if (json === undefined) return;
 
-    const path = pathTo(input.path, UNKNOWN_FIELDS_KEY);
+    const path = appendPath(input.path, UNKNOWN_FIELDS_KEY);
     const bytes = encodeScalar(ScalarType.BYTES, json, path);
     const fieldTable = getFieldTable(this.registry, message);
     if (readOccurrences(bytes, path).some(({ number }) => fieldTable.has(number))) {
-      throw mismatch(path, 'fields that the schema does not have', json);
+      throw createMismatchError(path, 'fields that the schema does not have', json);
     }
     writer.raw(bytes);
   }
@@ -191,7 +194,7 @@ class Encoder {
 
 /** The user never wrote the fields of a short form, so errors name the whole value instead. */
 function getFieldPath({ path, isShortForm }: MessageInput, field: RecordField): string {
-  return isShortForm ? path : pathTo(path, getJsonKey(field));
+  return isShortForm ? path : appendPath(path, getJsonKey(field));
 }
 
 function extractAnyContent(message: DescMessage, json: JsonObject, path: string): Json {
@@ -201,7 +204,7 @@ function extractAnyContent(message: DescMessage, json: JsonObject, path: string)
 
   const value = members.get('value');
   if (value !== undefined && members.size === 1) return value;
-  throw mismatch(path, 'an object with only "@type" and "value"', json);
+  throw createMismatchError(path, 'an object with only "@type" and "value"', json);
 }
 
 function checkForConflict(
@@ -211,7 +214,7 @@ function checkForConflict(
 ): void {
   const path = getFieldPath(input, field);
   if (earlierValues.has(field)) {
-    throw new DataError(`${fieldAt(path)} is given under both of its names.`);
+    throw new DataError(`${describeFieldPath(path)} is given under both of its names.`);
   }
   const sibling = field.oneof?.fields.find((member) => earlierValues.has(member));
   if (sibling !== undefined) {
@@ -246,29 +249,31 @@ function encodeEnum(type: DescEnum, json: Json, path: string): Uint8Array {
   if (type.open && number !== undefined) return encodeScalar(ScalarType.INT32, json, path);
 
   const names = type.values.map((value) => value.name);
-  throw mismatch(path, `one of ${listed(names)}`, json);
+  throw createMismatchError(path, `one of ${formatList(names)}`, json);
 }
 
 function encodeScalar(type: ScalarType, json: Json, path: string): Uint8Array {
   const name = getScalarName(type);
   switch (name) {
     case 'string': {
-      const bytes = typeof json === 'string' ? utf8Of(json) : undefined;
-      if (bytes === undefined) throw mismatch(path, 'a string', json);
+      const bytes = typeof json === 'string' ? encodeUtf8(json) : undefined;
+      if (bytes === undefined) throw createMismatchError(path, 'a string', json);
       return bytes;
     }
     case 'bytes': {
-      const bytes = bytesOfJson(json);
-      if (bytes === undefined) throw mismatch(path, 'bytes such as {"$base64":"AQI="}', json);
+      const bytes = readBytesJson(json);
+      if (bytes === undefined)
+        throw createMismatchError(path, 'bytes such as {"$base64":"AQI="}', json);
       return bytes;
     }
     case 'bool':
-      if (typeof json !== 'boolean') throw mismatch(path, 'true or false', json);
+      if (typeof json !== 'boolean') throw createMismatchError(path, 'true or false', json);
       return new BinaryWriter().bool(json).finish();
     case 'float':
     case 'double': {
-      const number = floatOfJson(json, name);
-      if (number === undefined) throw mismatch(path, `a number that a ${name} can hold`, json);
+      const number = readFloatJson(json, name);
+      if (number === undefined)
+        throw createMismatchError(path, `a number that a ${name} can hold`, json);
       return new BinaryWriter()[name](number).finish();
     }
     case 'int32':
@@ -287,7 +292,7 @@ function parseInteger(type: ScalarType, json: Json, path: string): bigint {
   const valueCount = 2n ** BigInt(bits);
   const min = isSigned ? -valueCount / 2n : 0n;
   const max = min + valueCount - 1n;
-  const integer = unscaledOf(json, 0);
+  const integer = readUnscaledJson(json, 0);
   if (integer !== undefined && integer >= min && integer <= max) return integer;
-  throw mismatch(path, `an integer from ${min} to ${max}`, json);
+  throw createMismatchError(path, `an integer from ${min} to ${max}`, json);
 }

@@ -136,7 +136,7 @@ class ProtobufSchema implements Schema {
     return { text, identity: text };
   }
 
-  problemsReading(writer: this, roles: Roles): Incompatibility[] {
+  findIncompatibilities(writer: this, roles: Roles): Incompatibility[] {
     return findIncompatibilities(this, writer, roles);
   }
 
@@ -145,7 +145,7 @@ class ProtobufSchema implements Schema {
     return decode(this.#loadRegistry(), message, body);
   }
 
-  typeOf(payload: Buffer): ValueType {
+  getValueType(payload: Buffer): ValueType {
     const descriptor = this.#loadMainDescriptor();
     this.#valueTypes ??= buildValueTypes(this.#loadRegistry(), descriptor);
     const valueType = this.#valueTypes.get(splitPayload(descriptor, payload).message);

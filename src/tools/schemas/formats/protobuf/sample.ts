@@ -3,7 +3,7 @@ import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf
 import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt';
 import type { Json, JsonObject } from '../json';
 import { SAMPLE_NUMBER, SAMPLE_STRING, type SampleLimits } from '../sample';
-import { bytesAsJson } from '../values';
+import { toBytesJson } from '../values';
 import { SHORT_FORMS } from './well-known';
 
 /**
@@ -12,7 +12,7 @@ import { SHORT_FORMS } from './well-known';
  * message requires itself. Throws a DataError if the value gets too large.
  */
 export function createSample(message: DescMessage, limits: SampleLimits): Json | undefined {
-  return limits.inside(message, () => {
+  return limits.guardRecursion(message, () => {
     const members: JsonObject = new Map();
     for (const field of message.fields) {
       if (field.presence === Presence.EXPLICIT) continue;
@@ -31,6 +31,6 @@ function createFieldValue(field: DescField, limits: SampleLimits): Json | undefi
   if (field.fieldKind === 'message') return createSample(field.message, limits);
   if (field.fieldKind === 'enum') return field.enum.values[0]?.name;
   if (field.scalar === ScalarType.STRING) return SAMPLE_STRING;
-  if (field.scalar === ScalarType.BYTES) return bytesAsJson(Buffer.of(0));
+  if (field.scalar === ScalarType.BYTES) return toBytesJson(Buffer.of(0));
   return field.scalar === ScalarType.BOOL ? true : SAMPLE_NUMBER;
 }

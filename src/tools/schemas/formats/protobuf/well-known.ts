@@ -6,9 +6,15 @@
 import type { DescMessage, FileRegistry } from '@bufbuild/protobuf';
 import { protoCamelCase, protoSnakeCase } from '@bufbuild/protobuf/reflect';
 import type { LogicalKind } from '../../../../base/value-types';
-import { bytesOfDecimal, decimalOf, digitsOf, formatDecimalBytes, unscaledOf } from '../decimal';
+import {
+  formatDecimalBytes,
+  printDigits,
+  readDecimalJson,
+  readUnscaledJson,
+  toTwosComplement,
+} from '../decimal';
 import { type Json, JsonNumber, type JsonObject } from '../json';
-import { bytesAsJson, bytesOfJson, isoTime, timeOfJson } from '../values';
+import { formatIsoTime, readBytesJson, readTimeJson, toBytesJson } from '../values';
 
 /** A schema can redefine a well-known type, so a short form cannot rely on its usual fields. */
 interface ShortForm {
@@ -44,12 +50,12 @@ const TIMESTAMP: ShortForm = {
     const nanos = getNumber(fields, 'nanos');
     if (seconds === undefined || nanos === undefined) return undefined;
     if (!isInTimestampRange(seconds) || nanos < 0 || nanos >= NANOS_PER_SECOND) return undefined;
-    return `${isoTime(seconds)}${formatFraction(nanos)}Z`;
+    return `${formatIsoTime(seconds)}${formatFraction(nanos)}Z`;
   },
   expand(json) {
-    const time = timeOfJson(json);
+    const time = readTimeJson(json);
     if (time === undefined || time.zone === '') return undefined;
-    const nanos = unscaledOf(time.fraction, NANOS_DIGITS);
+    const nanos = readUnscaledJson(time.fraction, NANOS_DIGITS);
     if (nanos === undefined || !isInTimestampRange(time.seconds)) return undefined;
     return { seconds: toJsonNumber(time.seconds), nanos: toJsonNumber(nanos) };
   },
@@ -98,17 +104,17 @@ const DECIMAL: ShortForm = {
   kind: 'decimal',
   description: 'a decimal number such as "12.50"',
   shorten(fields) {
-    const bytes = bytesOfJson(fields.get('value') ?? null);
+    const bytes = readBytesJson(fields.get('value') ?? null);
     const scale = getNumber(fields, 'scale');
     if (bytes === undefined || scale === undefined) return undefined;
     return formatDecimalBytes(bytes.length === 0 ? Buffer.of(0) : bytes, scale);
   },
   expand(json) {
-    const decimal = decimalOf(json);
+    const decimal = readDecimalJson(json);
     if (decimal === undefined) return undefined;
     return {
-      value: bytesAsJson(bytesOfDecimal(decimal.unscaled)),
-      precision: toJsonNumber(digitsOf(decimal.unscaled).length),
+      value: toBytesJson(toTwosComplement(decimal.unscaled)),
+      precision: toJsonNumber(printDigits(decimal.unscaled).length),
       scale: toJsonNumber(decimal.scale),
     };
   },

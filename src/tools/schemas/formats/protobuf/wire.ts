@@ -5,7 +5,7 @@
 import { type DescMessage, ScalarType } from '@bufbuild/protobuf';
 import { BinaryReader, type BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { DataError } from '../format';
-import { fieldAt } from '../values';
+import { describeFieldPath } from '../values';
 import { type ElementType, getElementType, isGroup, isMessage, type RecordField } from './fields';
 
 /** One tagged value. A field can occur any number of times in a message. */
@@ -90,7 +90,7 @@ export function guardRead<Value>(path: string, read: () => Value): Value {
   try {
     return read();
   } catch (cause) {
-    throw new DataError(`${fieldAt(path)} is cut off, or is not Protobuf.`, { cause });
+    throw new DataError(`${describeFieldPath(path)} is cut off, or is not Protobuf.`, { cause });
   }
 }
 

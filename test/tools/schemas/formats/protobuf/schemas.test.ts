@@ -222,7 +222,7 @@ test.each([
   ],
 ])('%s has its path, and names the field', (errorType, path, older, newer) => {
   const [writer, reader] = [parse(`message M { ${older} }`), parse(`message M { ${newer} }`)];
-  expect(reader.problemsReading(writer, ROLES)).toEqual([
+  expect(reader.findIncompatibilities(writer, ROLES)).toEqual([
     { errorType, path, reason: expect.stringMatching(/\bid\b.* the (new|old) schema/) },
   ]);
 });
@@ -233,8 +233,8 @@ test('a change in an imported message breaks all fields that lead to it, also in
       'a.proto': `syntax = "proto3"; package q; message A { B b = 1; } message Other {}
         message B { A a = 1; ${type} id = 2; }`,
     });
-  expect(withId('int64').problemsReading(withId('int32'), ROLES)).toEqual([]);
-  const problems = withId('string').problemsReading(withId('int32'), ROLES);
+  expect(withId('int64').findIncompatibilities(withId('int32'), ROLES)).toEqual([]);
+  const problems = withId('string').findIncompatibilities(withId('int32'), ROLES);
   expect(problems.map(({ path }) => path)).toEqual(['#/B/2', '#/A/1', '#/M/1', '#/B/1']);
   expect(problems[0]?.reason).toBe(
     'The field B.id (number 2) is string in the new schema, but int32 in the old schema.',
