@@ -74,7 +74,7 @@ async function script(line: string, input = '') {
     [...connection, ...login, ...words],
     {
       env: {},
-      input: () => Readable.from([Buffer.from(input)]),
+      openInput: () => Readable.from([Buffer.from(input)]),
       write: async (data) => {
         output += data;
       },

@@ -1,10 +1,14 @@
-/** `kafka-acls`. The original prints its lines in an arbitrary order; here it is fixed. */
+/**
+ * `kafka-acls` lists, adds and removes ACLs. It prints the same lines as Kafka's script, but in a
+ * fixed order where Kafka's is arbitrary.
+ */
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { groupBy } from '../../base/group-by';
 import { CLUSTER_NAME, WILDCARD } from '../../protocol/acl-codes';
 import {
   type Acl,
+  type AclFilter,
   createAcls,
   deleteAcls,
   listAcls,
@@ -14,234 +18,334 @@ import {
   ROLES,
 } from '../../tools/admin/acls';
 import { type ClusterClient, ResponseError } from '../../tools/admin/cluster-client';
-import { type Arguments, flag, optionalString, string, UsageError } from './arguments';
+import {
+  type Arguments,
+  defineFlag,
+  defineOptionalValue,
+  defineValue,
+  UsageError,
+} from './arguments';
 import { CONNECTION_OPTIONS } from './connection';
-import { javaException, javaMessage, ToolError } from './java-errors';
-import type { Tool, ToolContext } from './tool';
+import { formatJavaException, formatJavaMessage, ToolError } from './java-errors';
+import type { Print, Tool, ToolContext } from './tool';
 
+/** An ACL has one of the first two types. `match` and `any` only select existing ACLs. */
 const PATTERN_TYPES = ['literal', 'prefixed', 'match', 'any'] as const;
 
-interface Pattern extends Pick<Acl, 'resourceType' | 'name'> {
+/** The resources to which an ACL applies. */
+interface ResourcePattern extends Pick<Acl, 'resourceType' | 'name'> {
   readonly patternType: (typeof PATTERN_TYPES)[number];
 }
-type Entry = Omit<Acl, keyof Pattern>;
-type Change = readonly [Pattern, readonly Entry[]];
 
-const RESOURCE_OPTIONS: Readonly<Record<string, ResourceType>> = {
+/** The rest of an ACL: it allows or denies an operation to a principal on a host. */
+type AclEntry = Omit<Acl, keyof ResourcePattern>;
+
+/** The entries to add to a pattern or remove from it. A removal without entries removes all. */
+interface AclChange {
+  readonly pattern: ResourcePattern;
+  readonly entries: readonly AclEntry[];
+}
+
+interface AclAddition extends AclChange {
+  readonly pattern: Pick<Acl, keyof ResourcePattern>;
+}
+
+const RESOURCE_TYPES_BY_OPTION: Readonly<Record<string, ResourceType>> = {
   topic: 'topic',
   group: 'group',
   'transactional-id': 'transactionalId',
   'delegation-token': 'delegationToken',
   'user-principal': 'user',
 };
-const CLUSTER: Pattern = { resourceType: 'cluster', name: CLUSTER_NAME, patternType: 'literal' };
+
+const CLUSTER_PATTERN: ResourcePattern = {
+  resourceType: 'cluster',
+  name: CLUSTER_NAME,
+  patternType: 'literal',
+};
+const MATCH_ALL_FILTER: AclFilter = {};
 
 export const ACLS: Tool = {
   summary: 'lists, adds and removes ACLs. Resources, operations, principals and hosts can repeat',
   options: {
     ...CONNECTION_OPTIONS,
-    'authorizer-properties': string('instead of --bootstrap-server: zookeeper.connect=host:port'),
-    list: flag('list the ACLs of the resources, or all'),
-    add: flag('add ACLs'),
-    remove: flag('remove ACLs; without a principal, all of the resources'),
-    force: flag('do not ask before removing'),
-    topic: string("a topic, or '*' for all"),
-    group: string("a group, or '*' for all"),
-    cluster: flag('the cluster itself'),
-    'transactional-id': string("a transactional id, or '*' for all"),
-    'delegation-token': string("a delegation token, or '*' for all"),
-    'user-principal': string('a user as the owner of delegation tokens'),
-    'resource-pattern-type': string('literal (default) or prefixed; to list or remove: any, match'),
-    operation: string('for example Read, Write or DescribeConfigs (All)'),
-    producer: flag('the operations that a producer needs'),
-    idempotent: flag('with --producer: also IdempotentWrite on the cluster'),
-    consumer: flag('the operations that a consumer needs'),
-    'allow-principal': string('for example User:alice'),
-    'deny-principal': string('for example User:alice'),
-    'allow-host': string('an IP address of the allowed principals (all)'),
-    'deny-host': string('an IP address of the denied principals (all)'),
-    principal: optionalString('with --list: only the ACLs of this principal'),
+    'authorizer-properties': defineValue(
+      'instead of --bootstrap-server: zookeeper.connect=host:port',
+    ),
+    list: defineFlag('list the ACLs of the resources, or all'),
+    add: defineFlag('add ACLs'),
+    remove: defineFlag('remove ACLs; without a principal, all of the resources'),
+    force: defineFlag('do not ask before removing'),
+    topic: defineValue("a topic, or '*' for all"),
+    group: defineValue("a group, or '*' for all"),
+    cluster: defineFlag('the cluster itself'),
+    'transactional-id': defineValue("a transactional id, or '*' for all"),
+    'delegation-token': defineValue("a delegation token, or '*' for all"),
+    'user-principal': defineValue('a user as the owner of delegation tokens'),
+    'resource-pattern-type': defineValue(
+      'literal (default) or prefixed; to list or remove: any, match',
+    ),
+    operation: defineValue('for example Read, Write or DescribeConfigs (All)'),
+    producer: defineFlag('the operations that a producer needs'),
+    idempotent: defineFlag('with --producer: also IdempotentWrite on the cluster'),
+    consumer: defineFlag('the operations that a consumer needs'),
+    'allow-principal': defineValue('for example User:alice'),
+    'deny-principal': defineValue('for example User:alice'),
+    'allow-host': defineValue('an IP address of the allowed principals (all)'),
+    'deny-host': defineValue('an IP address of the denied principals (all)'),
+    principal: defineOptionalValue('with --list: only the ACLs of this principal'),
   },
   unsupported: ['bootstrap-controller', 'authorizer', 'zk-tls-config-file'],
   async run(args, context) {
     checkOptions(args);
     if (args.has('list')) return list(args, context);
-    const changes = changesOf(args);
-    if (args.has('add')) return add(changes, context);
-    return remove(await context.connect(), changes, args.has('force'), context);
+    if (args.has('add')) return add(args, context);
+    return remove(args, context);
   },
-  failureLine: (error) =>
-    'Error while executing ACL command: ' +
-    (error instanceof ResponseError ? javaException : javaMessage)(error, 'describeAcls'),
+  formatFailure(error) {
+    const reason =
+      error instanceof ResponseError
+        ? formatJavaException(error)
+        : formatJavaMessage(error, 'describeAcls');
+    return `Error while executing ACL command: ${reason}`;
+  },
 };
 
 function checkOptions(args: Arguments): void {
-  if (args.among('list', 'add', 'remove').length !== 1) {
+  if (args.filterPresent(['list', 'add', 'remove']).length !== 1) {
     throw new UsageError('use exactly one of --list, --add and --remove');
   }
-  const denying = ['deny-principal', 'deny-host'];
-  args.forbid('list', 'producer', 'consumer', 'allow-principal', 'allow-host', ...denying);
-  args.forbid('producer', 'operation', ...denying);
-  args.forbid('consumer', 'operation', ...denying);
-  if (!args.has('producer')) args.forbid('consumer', 'cluster', 'transactional-id');
-  args.needs('principal', 'list');
-  args.needs('idempotent', 'producer');
-  args.needs('producer', 'topic');
-  args.needs('consumer', 'topic');
-  args.needs('consumer', 'group');
+
+  const allowOptions = ['allow-principal', 'allow-host'];
+  const denyOptions = ['deny-principal', 'deny-host'];
+  args.checkExcludes('list', ['producer', 'consumer', ...allowOptions, ...denyOptions]);
+  args.checkExcludes('producer', ['operation', ...denyOptions]);
+  args.checkExcludes('consumer', ['operation', ...denyOptions]);
+  if (!args.has('producer')) args.checkExcludes('consumer', ['cluster', 'transactional-id']);
+
+  args.checkNeedsOneOf('principal', ['list']);
+  args.checkNeedsOneOf('idempotent', ['producer']);
+  args.checkNeedsOneOf('producer', ['topic']);
+  args.checkNeedsOneOf('consumer', ['topic']);
+  args.checkNeedsOneOf('consumer', ['group']);
 }
 
 async function list(args: Arguments, { connect, print }: ToolContext): Promise<void> {
-  const filters = patternsOf(args).map(filterOf);
-  const principals = principalsOf(args, 'principal');
+  const patterns = parsePatterns(args);
+  const filters = patterns.length > 0 ? patterns.map(toFilter) : [MATCH_ALL_FILTER];
+  const principals = parsePrincipals(args, 'principal');
+
   const client = await connect();
-  const acls = await client.retry(() => listAcls(client, filters.length > 0 ? filters : [{}]));
-  const linesOf = (some: readonly Acl[]) =>
-    [...groupBy(some, patternText)].flatMap(([pattern, entries]) => [
-      `Current ACLs for resource \`${pattern}\`:`,
-      entriesText(entries),
-      '',
-    ]);
-  if (principals.length === 0) await print(...linesOf(acls));
+  const acls = await client.retry(() => listAcls(client, filters));
+  if (principals.length === 0) return print(...formatAcls(acls));
+
   for (const principal of principals) {
-    const own = acls.filter((acl) => acl.principal === principal);
-    await print(`ACLs for principal \`${principal}\``, ...linesOf(own));
+    const principalAcls = acls.filter((acl) => acl.principal === principal);
+    await print(`ACLs for principal \`${principal}\``, ...formatAcls(principalAcls));
   }
 }
 
-async function add(changes: readonly Change[], { connect, print }: ToolContext): Promise<void> {
-  const wanted = changes.map(([{ patternType, ...resource }, entries]) => {
-    if (patternType === 'any' || patternType === 'match') {
-      throw new UsageError('--add needs the --resource-pattern-type literal or prefixed');
-    }
-    if (entries.length === 0)
-      throw new UsageError('--add needs --allow-principal or --deny-principal');
-    return [{ ...resource, patternType }, entries] as const;
-  });
+async function add(args: Arguments, { connect, print }: ToolContext): Promise<void> {
+  const additions = parseChanges(args).map(toAddition);
   const client = await connect();
-  for (const [pattern, entries] of wanted) {
-    const existing = new Set(
-      (await client.retry(() => listAcls(client, [pattern]))).map(entryText),
-    );
-    const on = patternText(pattern);
-    for (const entry of entries.map(entryText).filter((one) => existing.has(one))) {
-      await print(`Acl (pattern=${on}, entry=${entry}) already exists.`);
-    }
-    const missing = entries.filter((one) => !existing.has(entryText(one)));
-    if (missing.length === 0) continue;
-    await print(`Adding ACLs for resource \`${on}\`: `, ` ${entriesText(missing)}`, '');
-    const acls = missing.map((entry) => ({ ...pattern, ...entry }));
-    await client.retry(() => createAcls(client, acls));
-  }
+  for (const addition of additions) await addMissingEntries(client, addition, print);
 }
 
-async function remove(
+function toAddition({ pattern, entries }: AclChange): AclAddition {
+  const { patternType } = pattern;
+  if (patternType === 'any' || patternType === 'match') {
+    throw new UsageError('--add needs the --resource-pattern-type literal or prefixed');
+  }
+  if (entries.length === 0) {
+    throw new UsageError('--add needs --allow-principal or --deny-principal');
+  }
+  return { pattern: { ...pattern, patternType }, entries };
+}
+
+async function addMissingEntries(
   client: ClusterClient,
-  changes: readonly Change[],
-  isForced: boolean,
-  { input, print }: ToolContext,
+  { pattern, entries }: AclAddition,
+  print: Print,
 ): Promise<void> {
-  const answers = isForced
-    ? undefined
-    : createInterface({ input: Readable.from(input()) })[Symbol.asyncIterator]();
-  for (const [pattern, entries] of changes) {
-    if (answers !== undefined) {
-      const what =
-        entries.length === 0
-          ? 'delete all ACLs for'
-          : `remove ACLs: \n ${entriesText(entries)}\n from`;
-      await print(
-        `Are you sure you want to ${what} resource filter \`${patternText(pattern)}\`? (y/n)`,
-      );
-      const { value, done } = await answers.next();
-      if (done) throw new ToolError('Cannot read a confirmation from standard input. Add --force.');
-      if (value.toLowerCase() !== 'y') continue;
+  const existingAcls = await client.retry(() => listAcls(client, [pattern]));
+  const existingEntries = new Set(existingAcls.map(formatEntry));
+  const patternText = formatPattern(pattern);
+
+  const newAcls: Acl[] = [];
+  for (const entry of entries) {
+    const entryText = formatEntry(entry);
+    if (existingEntries.has(entryText)) {
+      await print(`Acl (pattern=${patternText}, entry=${entryText}) already exists.`);
+    } else {
+      newAcls.push({ ...pattern, ...entry });
     }
-    const on = filterOf(pattern);
-    const filters = entries.length === 0 ? [on] : entries.map((entry) => ({ ...on, ...entry }));
-    await client.retry(() => deleteAcls(client, filters));
+  }
+  if (newAcls.length === 0) return;
+
+  await print(`Adding ACLs for resource \`${patternText}\`: `, ` ${formatEntries(newAcls)}`, '');
+  await client.retry(() => createAcls(client, newAcls));
+}
+
+async function remove(args: Arguments, { connect, openInput, print }: ToolContext): Promise<void> {
+  const changes = parseChanges(args);
+  const client = await connect();
+  if (args.has('force')) {
+    for (const change of changes) await removeEntries(client, change);
+    return;
+  }
+
+  const inputLines = createInterface({ input: Readable.from(openInput()) });
+  const answers = inputLines[Symbol.asyncIterator]();
+  for (const change of changes) {
+    await print(formatRemovalQuestion(change));
+    const answer = await answers.next();
+    if (answer.done) {
+      throw new ToolError('Cannot read a confirmation from standard input. Add --force.');
+    }
+    if (answer.value.toLowerCase() === 'y') await removeEntries(client, change);
   }
 }
 
-/** The resources of the options, each with the entries that the options name for it. */
-function changesOf(args: Arguments): Change[] {
-  const patterns = patternsOf(args);
+async function removeEntries(
+  client: ClusterClient,
+  { pattern, entries }: AclChange,
+): Promise<void> {
+  const patternFilter = toFilter(pattern);
+  const entryFilters = entries.map((entry) => ({ ...patternFilter, ...entry }));
+  const filters = entries.length > 0 ? entryFilters : [patternFilter];
+  await client.retry(() => deleteAcls(client, filters));
+}
+
+/** In a filter of the admin client, a missing field matches any value. */
+function toFilter({ patternType, ...resource }: ResourcePattern): AclFilter {
+  return { ...resource, patternType: patternType === 'any' ? undefined : patternType };
+}
+
+/** Returns the resources that the options name, each with the entries that apply to it. */
+function parseChanges(args: Arguments): AclChange[] {
+  const patterns = parsePatterns(args);
   if (patterns.length === 0) {
     throw new UsageError('name a resource, for example with --topic, --group or --cluster');
   }
-  const roles = (['producer', 'consumer'] as const).filter((role) => args.has(role));
-  if (roles.length === 0) {
-    const names = args.has('operation') ? args.all('operation') : ['All'];
-    const operationsOn = ({ resourceType }: Pattern) =>
-      names.map((name) => operationOf(name, resourceType));
-    return patterns.map((on) => [on, entriesOf(args, operationsOn(on))]);
+
+  const changes: AclChange[] = [];
+  for (const pattern of patterns) {
+    const operations = parseOperations(args, pattern.resourceType);
+    if (operations.length > 0) changes.push({ pattern, entries: parseEntries(args, operations) });
   }
-  const changes = patterns.flatMap((on): Change[] => {
-    const operations = roles.flatMap((role) => ROLES[role][on.resourceType] ?? []);
-    return operations.length === 0 ? [] : [[on, entriesOf(args, operations)]];
-  });
-  if (args.has('idempotent')) changes.push([CLUSTER, entriesOf(args, ['idempotentWrite'])]);
+  if (args.has('idempotent')) {
+    changes.push({ pattern: CLUSTER_PATTERN, entries: parseEntries(args, ['idempotentWrite']) });
+  }
   return changes;
 }
 
-function patternsOf(args: Arguments): Pattern[] {
-  const given = args.string('resource-pattern-type') ?? 'literal';
-  const patternType = PATTERN_TYPES.find((type) => type === given.toLowerCase());
+function parsePatterns(args: Arguments): ResourcePattern[] {
+  const typeName = args.get('resource-pattern-type') ?? 'literal';
+  const patternType = PATTERN_TYPES.find((type) => type === typeName.toLowerCase());
   if (patternType === undefined) {
-    throw new ToolError(`Cannot parse argument '${given}' of option resource-pattern-type`);
+    throw new ToolError(`Cannot parse argument '${typeName}' of option resource-pattern-type`);
   }
-  const named = Object.entries(RESOURCE_OPTIONS).flatMap(([option, resourceType]) =>
-    valuesOf(args, option).map((name) => ({ resourceType, name, patternType })),
-  );
-  return args.has('cluster') && patternType === 'literal' ? [...named, CLUSTER] : named;
+
+  const patterns: ResourcePattern[] = [];
+  for (const [option, resourceType] of Object.entries(RESOURCE_TYPES_BY_OPTION)) {
+    for (const name of getDistinctValues(args, option)) {
+      patterns.push({ resourceType, name, patternType });
+    }
+  }
+  if (args.has('cluster') && patternType === 'literal') patterns.push(CLUSTER_PATTERN);
+  return patterns;
 }
 
-function entriesOf(args: Arguments, operations: readonly Operation[]): Entry[] {
-  return (['allow', 'deny'] as const).flatMap((permission) => {
-    const option = `${permission}-host`;
-    const hosts = args.has(option) ? valuesOf(args, option) : [WILDCARD];
-    return principalsOf(args, `${permission}-principal`).flatMap((principal) =>
-      [...new Set(operations)].flatMap((operation) =>
-        hosts.map((host) => ({ principal, host, operation, permission })),
-      ),
-    );
-  });
+/** The result is empty if `--producer` or `--consumer` needs no access to this type of resource. */
+function parseOperations(args: Arguments, resourceType: ResourceType): Operation[] {
+  const roles = args.filterPresent(['producer', 'consumer']);
+  if (roles.length > 0) return roles.flatMap((role) => ROLES[role][resourceType] ?? []);
+
+  const names = args.has('operation') ? args.getAll('operation') : ['All'];
+  return names.map((name) => parseOperation(name, resourceType));
 }
 
-function operationOf(name: string, type: ResourceType): Operation {
-  const supported = operationsOf(type);
-  const operation = supported.find((one) => one.toLowerCase() === name.trim().toLowerCase());
+function parseOperation(name: string, resourceType: ResourceType): Operation {
+  const validOperations = operationsOf(resourceType);
+  const lowerCaseName = name.trim().toLowerCase();
+  const operation = validOperations.find((candidate) => candidate.toLowerCase() === lowerCaseName);
   if (operation !== undefined) return operation;
-  const names = supported.map((one) => one.replace(/^./, (first) => first.toUpperCase()));
-  throw new UsageError(`the operations of ${constant(type)} are ${names.join(', ')}, not ${name}`);
+
+  const choices = validOperations.map((choice) => choice.charAt(0).toUpperCase() + choice.slice(1));
+  throw new UsageError(
+    `the operations of ${toJavaConstant(resourceType)} are ${choices.join(', ')}, not ${name}`,
+  );
 }
 
-function principalsOf(args: Arguments, option: string): string[] {
-  const principals = valuesOf(args, option);
-  const wrong = principals.find((principal) => !principal.includes(':'));
-  if (wrong === undefined) return principals;
-  throw new ToolError(`expected a string in format principalType:principalName but got ${wrong}`);
+/** Returns an entry for every combination of a principal, an operation and a host. */
+function parseEntries(args: Arguments, operations: readonly Operation[]): AclEntry[] {
+  const entries: AclEntry[] = [];
+  for (const permission of ['allow', 'deny'] as const) {
+    const hostOption = `${permission}-host`;
+    const hosts = args.has(hostOption) ? getDistinctValues(args, hostOption) : [WILDCARD];
+    for (const principal of parsePrincipals(args, `${permission}-principal`)) {
+      for (const operation of new Set(operations)) {
+        entries.push(...hosts.map((host) => ({ principal, host, operation, permission })));
+      }
+    }
+  }
+  return entries;
 }
 
-const valuesOf = (args: Arguments, option: string): string[] => [
-  ...new Set(args.all(option).map((value) => value.trim())),
-];
+function parsePrincipals(args: Arguments, option: string): string[] {
+  const principals = getDistinctValues(args, option);
+  for (const principal of principals) {
+    if (!principal.includes(':')) {
+      throw new ToolError(
+        `expected a string in format principalType:principalName but got ${principal}`,
+      );
+    }
+  }
+  return principals;
+}
 
-const filterOf = ({ patternType, ...resource }: Pattern) => ({
-  ...resource,
-  patternType: patternType === 'any' ? undefined : patternType,
-});
+function getDistinctValues(args: Arguments, option: string): string[] {
+  return [...new Set(args.getAll(option).map((value) => value.trim()))];
+}
 
-/** As the constants of Java's enums are written, for example `TRANSACTIONAL_ID`. */
-const constant = (name: string): string => name.replace(/[A-Z]/g, '_$&').toUpperCase();
+function formatAcls(acls: readonly Acl[]): string[] {
+  const lines: string[] = [];
+  for (const [patternText, entries] of groupBy(acls, formatPattern)) {
+    lines.push(`Current ACLs for resource \`${patternText}\`:`, formatEntries(entries), '');
+  }
+  return lines;
+}
 
-const patternText = ({ resourceType, name, patternType }: Pattern): string =>
-  `ResourcePattern(resourceType=${constant(resourceType)}, name=${name}, ` +
-  `patternType=${constant(patternType)})`;
+function formatRemovalQuestion({ pattern, entries }: AclChange): string {
+  const filter = formatPattern(pattern);
+  if (entries.length === 0) {
+    return `Are you sure you want to delete all ACLs for resource filter \`${filter}\`? (y/n)`;
+  }
+  return (
+    `Are you sure you want to remove ACLs: \n ${formatEntries(entries)}\n` +
+    ` from resource filter \`${filter}\`? (y/n)`
+  );
+}
 
-const entryText = ({ principal, host, operation, permission }: Entry): string =>
-  `(principal=${principal}, host=${host}, operation=${constant(operation)}, ` +
-  `permissionType=${constant(permission)})`;
+function formatPattern({ resourceType, name, patternType }: ResourcePattern): string {
+  return (
+    `ResourcePattern(resourceType=${toJavaConstant(resourceType)}, name=${name}, ` +
+    `patternType=${toJavaConstant(patternType)})`
+  );
+}
 
-const entriesText = (entries: readonly Entry[]): string =>
-  entries.map((entry) => `\t${entryText(entry)}`).join('\n');
+function formatEntries(entries: readonly AclEntry[]): string {
+  return entries.map((entry) => `\t${formatEntry(entry)}`).join('\n');
+}
+
+function formatEntry({ principal, host, operation, permission }: AclEntry): string {
+  return (
+    `(principal=${principal}, host=${host}, operation=${toJavaConstant(operation)}, ` +
+    `permissionType=${toJavaConstant(permission)})`
+  );
+}
+
+/** Turns a name such as `transactionalId` into `TRANSACTIONAL_ID`. */
+function toJavaConstant(name: string): string {
+  return name.replace(/[A-Z]/g, '_$&').toUpperCase();
+}

@@ -1,63 +1,95 @@
-/** `kafka-broker-api-versions`. Health checks call it, so like the original it does not wait. */
-import { inHashMapOrder, javaHash, tableSize } from '../../base/java-hash-map';
+/**
+ * `kafka-broker-api-versions` prints the request versions that each broker supports. Health checks
+ * call it, so like Kafka's script it fails at once if no bootstrap server responds.
+ */
+import type { NodeId } from '../../base/ids';
+import { javaHash } from '../../base/java-hash-map';
+import { errorMessage } from '../../base/system-error';
 import { SOFTWARE } from '../../client/channel';
-import type { ResponseOf, Versions } from '../../protocol/api';
+import type { ResponseOf } from '../../protocol/api';
 import { APIS, ApiVersions, apiByKey } from '../../protocol/apis';
-import { type ClusterMetadata, checked, isTemporary } from '../../tools/admin/cluster-client';
+import {
+  type ClusterClient,
+  type ClusterMetadata,
+  checked,
+  isTemporary,
+} from '../../tools/admin/cluster-client';
 import { CONNECTION_OPTIONS, waitForBrokers } from './connection';
-import type { Tool } from './tool';
+import { combineHashes, sortLikeHashMap } from './java-order';
+import type { Tool, Warn } from './tool';
+
+type Broker = ClusterMetadata['brokers'][number];
+type ApiVersionsResponse = ResponseOf<typeof ApiVersions>;
+type SupportedApi = ApiVersionsResponse['apiKeys'][number];
+
+/** Java's `Boolean.hashCode(false)`, for the field `isFenced` of a broker. */
+const NOT_FENCED_HASH = 1237;
+/** Kafka prints this instead of the versions of a broker that does not respond. */
+const NO_RESPONSE = 'ERROR: null';
 
 export const API_VERSIONS: Tool = {
   summary: 'prints the versions of the requests that each broker supports',
   options: CONNECTION_OPTIONS,
   async run(_args, { open, print, warn }) {
     const client = open();
-    if ((await client.metadata([])).brokers.length === 0) await waitForBrokers(client, 1, warn);
+    // A node that is still starting can respond before it lists any broker.
+    const firstResponse = await client.metadata([]);
+    if (firstResponse.brokers.length === 0) await waitForBrokers(client, warn);
+
     const { brokers } = await client.metadata([]);
-    const strings = inHashMapOrder(brokers, hashOf, tableSize(brokers.length, 16)).map(
-      async ({ nodeId, host, port, rack }) => {
-        const versions = await client.toBroker(nodeId, ApiVersions, SOFTWARE).then(
-          (response) => versionsText(checked(response, `broker ${nodeId}`).apiKeys),
-          (error: Error) => {
-            if (!isTemporary(error)) throw error;
-            warn(`Broker ${nodeId} does not respond at its advertised address: ${error.message}`);
-            return 'ERROR: null';
-          },
-        );
+    const descriptions = await Promise.all(
+      sortLikeHashMap(brokers, hashBroker).map(async ({ nodeId, host, port, rack }) => {
+        const versions = await describeVersions(client, nodeId, warn);
         return `${host}:${port} (id: ${nodeId} rack: ${rack} isFenced: false) -> ${versions}`;
-      },
+      }),
     );
-    await print(...(await Promise.all(strings)));
+    await print(...descriptions);
   },
 };
 
-/** What Java's `Boolean.hashCode(false)` returns. */
-const NOT_FENCED = 1237;
-
-/** The original prints the brokers in the order of their hash codes. */
-const hashOf = ({ host, nodeId, port, rack }: ClusterMetadata['brokers'][number]): number =>
-  [javaHash(host), nodeId, port, javaHash(rack ?? ''), NOT_FENCED].reduce(
-    (hash, part) => (Math.imul(hash, 31) + part) | 0,
-    1,
-  );
-
-function versionsText(supported: ResponseOf<typeof ApiVersions>['apiKeys']): string {
-  const lines = new Map<number, string>();
-  for (const { key, name, listeners } of APIS) {
-    if (listeners.includes('broker')) lines.set(key, `${name}(${key}): UNSUPPORTED`);
-  }
-  for (const { apiKey, minVersion, maxVersion } of supported) {
-    const api = apiByKey(apiKey);
-    const range = minVersion === maxVersion ? minVersion : `${minVersion} to ${maxVersion}`;
-    const verdict = api ? ` [${usable(api.versions, minVersion, maxVersion)}]` : '';
-    lines.set(apiKey, `${api?.name ?? 'UNKNOWN'}(${apiKey}): ${range}${verdict}`);
-  }
-  const sorted = [...lines].sort(([one], [other]) => one - other);
-  return `(\n\t${sorted.map(([, line]) => line).join(',\n\t')}\n)`;
+/** Computes Java's `Node.hashCode()`, which determines the order in which Kafka prints brokers. */
+function hashBroker({ host, nodeId, port, rack }: Broker): number {
+  return combineHashes([javaHash(host), nodeId, port, javaHash(rack ?? ''), NOT_FENCED_HASH]);
 }
 
-function usable([oldest, newest]: Versions, minVersion: number, maxVersion: number): string {
-  if (newest < minVersion) return 'unusable: node too new';
-  if (maxVersion < oldest) return 'unusable: node too old';
-  return `usable: ${Math.min(newest, maxVersion)}`;
+async function describeVersions(
+  client: ClusterClient,
+  nodeId: NodeId,
+  warn: Warn,
+): Promise<string> {
+  let response: ApiVersionsResponse;
+  try {
+    response = await client.toBroker(nodeId, ApiVersions, SOFTWARE);
+  } catch (error) {
+    if (!isTemporary(error)) throw error;
+    warn(`Broker ${nodeId} does not respond at its advertised address: ${errorMessage(error)}`);
+    return NO_RESPONSE;
+  }
+  return formatApis(checked(response, `broker ${nodeId}`).apiKeys);
+}
+
+/** Lists the APIs in the order of their keys, including those that this broker lacks. */
+function formatApis(supportedApis: readonly SupportedApi[]): string {
+  const linesByKey = new Map<number, string>();
+  for (const { key, name, listeners } of APIS) {
+    if (listeners.includes('broker')) linesByKey.set(key, `${name}(${key}): UNSUPPORTED`);
+  }
+  for (const api of supportedApis) linesByKey.set(api.apiKey, formatSupportedApi(api));
+
+  const lines = [...linesByKey]
+    .sort(([leftKey], [rightKey]) => leftKey - rightKey)
+    .map(([, line]) => line);
+  return `(\n\t${lines.join(',\n\t')}\n)`;
+}
+
+function formatSupportedApi({ apiKey, minVersion, maxVersion }: SupportedApi): string {
+  const range = minVersion === maxVersion ? `${minVersion}` : `${minVersion} to ${maxVersion}`;
+  const api = apiByKey(apiKey);
+  if (api === undefined) return `UNKNOWN(${apiKey}): ${range}`;
+
+  const line = `${api.name}(${apiKey}): ${range}`;
+  const [minClientVersion, maxClientVersion] = api.versions;
+  if (maxClientVersion < minVersion) return `${line} [unusable: node too new]`;
+  if (maxVersion < minClientVersion) return `${line} [unusable: node too old]`;
+  return `${line} [usable: ${Math.min(maxClientVersion, maxVersion)}]`;
 }

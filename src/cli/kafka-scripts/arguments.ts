@@ -1,4 +1,7 @@
-/** Reads options as the two libraries of Kafka's tools do: JOpt Simple and argparse4j. */
+/**
+ * Parses command lines as the two libraries of Kafka's scripts do: JOpt Simple and argparse4j.
+ * Existing shell scripts depend on their rules, such as that `-topic` also means `--topic`.
+ */
 
 /** The command line is wrong. The message goes to standard error, and the exit code is 1. */
 export class UsageError extends Error {
@@ -6,6 +9,7 @@ export class UsageError extends Error {
 }
 
 export interface Option {
+  /** The text in the help. */
   readonly describe: string;
   /** An `optional` value is the next argument, unless that is an option. */
   readonly takes: 'nothing' | 'value' | 'optional';
@@ -13,141 +17,189 @@ export interface Option {
   readonly aliases: readonly string[];
 }
 
-const option =
-  (takes: Option['takes']) =>
-  (describe: string, ...aliases: string[]): Option => ({ describe, takes, aliases });
-export const flag = option('nothing');
-export const string = option('value');
-export const optionalString = option('optional');
+export interface NamedOption extends Option {
+  readonly name: string;
+}
 
 export interface Syntax {
-  /** By name, without dashes. If this is missing, all arguments are in `Arguments.positionals`. */
+  /** The options by name, without dashes. If this is missing, all arguments are positional. */
   readonly options?: Readonly<Record<string, Option>>;
-  /** Options of the original that ottla does not have. The error message says so. */
+  /** The options of Kafka's script that ottla does not have. The error message says so. */
   readonly unsupported?: readonly string[];
   /**
-   * The original uses argparse4j: it has subcommands or other positional arguments, a unique prefix
-   * of an option is enough, and the last of repeated values counts. Otherwise it uses JOpt Simple.
+   * Whether Kafka's script uses argparse4j instead of JOpt Simple. Then it has positional
+   * arguments, a unique prefix of an option is enough, and the last of repeated values counts.
    */
   readonly isArgparse?: boolean;
 }
 
-/** Options are named without dashes, and never by an alias. All methods can throw a UsageError. */
+/** A parsed command line. The methods take the name of an option without dashes, never an alias. */
 export class Arguments {
   /** The arguments that are not part of an option. */
   readonly positionals: string[] = [];
   /** The names of the options in the order of the command line, with repetitions. */
-  readonly order: string[] = [];
-  readonly #given = new Map<string, string[]>();
+  readonly optionOrder: string[] = [];
+  readonly #valuesByOption = new Map<string, string[]>();
 
+  /** Parses `argv`. Throws a UsageError if an option is unknown or lacks its value. */
   constructor(
     argv: readonly string[],
     private readonly syntax: Syntax,
   ) {
-    const rest = [...argv];
-    for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+    const remainingWords = [...argv];
+    for (let word = remainingWords.shift(); word !== undefined; word = remainingWords.shift()) {
       if (syntax.options === undefined) this.positionals.push(word);
-      else if (word === '--') this.positionals.push(...rest.splice(0));
-      else if (isOption(word)) this.#read(word, rest);
+      else if (word === '--') this.positionals.push(...remainingWords.splice(0));
+      else if (isOption(word)) this.#readOption(word, remainingWords);
       else this.positionals.push(word);
     }
   }
 
   has(name: string): boolean {
-    return this.#given.has(name);
+    return this.#valuesByOption.has(name);
   }
 
-  /** Returns those of the options that are present. */
-  among(...names: readonly string[]): string[] {
+  hasAny(...names: readonly string[]): boolean {
+    return names.some((name) => this.has(name));
+  }
+
+  /** Returns those of the options that are on the command line. */
+  filterPresent<Name extends string>(names: readonly Name[]): Name[] {
     return names.filter((name) => this.has(name));
   }
 
-  /** The values of an option that can be repeated. */
-  all(name: string): readonly string[] {
-    return this.#given.get(name) ?? [];
+  /** Returns the values of an option that can be repeated. */
+  getAll(name: string): readonly string[] {
+    return this.#valuesByOption.get(name) ?? [];
   }
 
-  string(name: string): string | undefined {
-    const values = this.all(name);
-    if (values.length <= 1 || this.syntax.isArgparse) return values.at(-1);
-    throw new UsageError(`--${name} can be used only once`);
+  /** Returns the value of an option. Throws a UsageError if the syntax forbids its repetition. */
+  get(name: string): string | undefined {
+    const values = this.getAll(name);
+    if (values.length > 1 && !this.syntax.isArgparse) {
+      throw new UsageError(`--${name} can be used only once`);
+    }
+    return values.at(-1);
   }
 
-  required(name: string): string {
-    const value = this.string(name);
+  /** Like `get`, but also throws a UsageError if the option is missing. */
+  getRequired(name: string): string {
+    const value = this.get(name);
     if (value === undefined) throw new UsageError(`Missing required argument "[${name}]"`);
     return value;
   }
 
-  integer(name: string): number | undefined {
-    const value = this.string(name);
-    return value === undefined ? undefined : integerOf(`--${name}`, value);
+  /** Like `get`, but also throws a UsageError if the value is not an integer. */
+  getInteger(name: string): number | undefined {
+    const value = this.get(name);
+    return value === undefined ? undefined : parseSignedInteger(`--${name}`, value);
   }
 
-  /** The values of a repeated option of the form `key=value`. A missing value is empty. */
-  pairs(name: string): Map<string, string> {
-    return new Map(
-      this.all(name).map((pair) => {
-        const [key = '', ...value] = pair.split('=');
-        return [key, value.join('=')];
-      }),
-    );
+  /** Returns the values of a repeated option of the form `key=value`. A missing value is empty. */
+  getPairs(name: string): Map<string, string> {
+    const pairs = this.getAll(name).map(splitKeyValue);
+    return new Map(pairs.map(({ key, value = '' }) => [key, value]));
   }
 
-  /** Throws if the option `name` is given together with one of the `others`. */
-  forbid(name: string, ...others: readonly string[]): void {
-    const [other] = this.among(...others);
-    if (!this.has(name) || other === undefined) return;
-    throw new UsageError(`Option "[${name}]" can't be used with option "[${other}]"`);
+  /** Throws a UsageError unless the option has a value. */
+  checkPresent(name: string): void {
+    this.getRequired(name);
   }
 
-  /** Throws if the option `name` is given without any of the `others`. */
-  needs(name: string, ...others: readonly string[]): void {
-    if (!this.has(name) || this.among(...others).length > 0) return;
-    throw new UsageError(`--${name} needs --${others.join(' or --')}`);
+  /** Throws a UsageError if the option `name` appears together with one of the `conflicts`. */
+  checkExcludes(name: string, conflicts: readonly string[]): void {
+    const [conflict] = this.filterPresent(conflicts);
+    if (!this.has(name) || conflict === undefined) return;
+    throw new UsageError(`Option "[${name}]" can't be used with option "[${conflict}]"`);
   }
 
-  #read(word: string, rest: string[]): void {
-    const [, typed = '', attached] = /^--?([^=]*)(?:=(.*))?$/s.exec(word) ?? [];
-    const [name, { takes }] = this.#find(typed);
-    const values = this.#given.get(name) ?? [];
-    this.#given.set(name, values);
-    this.order.push(name);
+  /** Throws a UsageError if the option `name` appears without any of the `alternatives`. */
+  checkNeedsOneOf(name: string, alternatives: readonly string[]): void {
+    if (!this.has(name) || this.hasAny(...alternatives)) return;
+    throw new UsageError(`--${name} needs --${alternatives.join(' or --')}`);
+  }
+
+  /** Records an option. If its value is a separate word, removes that from `remainingWords`. */
+  #readOption(word: string, remainingWords: string[]): void {
+    const { key: spelling, value: attachedValue } = splitKeyValue(word.replace(/^--?/, ''));
+    const { name, takes } = this.#findOption(spelling);
+    const values = this.#valuesByOption.get(name) ?? [];
+    this.#valuesByOption.set(name, values);
+    this.optionOrder.push(name);
     if (takes === 'nothing') return;
-    const takesNext = takes === 'value' || !isOption(rest[0] ?? '');
-    const value = attached ?? (takesNext ? rest.shift() : undefined);
+
+    const canTakeNextWord = takes === 'value' || !isOption(remainingWords[0] ?? '');
+    let value = attachedValue;
+    if (value === undefined && canTakeNextWord) value = remainingWords.shift();
+
     if (value !== undefined) values.push(value);
-    else if (takes === 'value') throw new UsageError(`--${typed} needs a value`);
+    else if (takes === 'value') throw new UsageError(`--${spelling} needs a value`);
   }
 
-  #find(typed: string): [string, Option] {
-    const { unsupported = [], isArgparse } = this.syntax;
-    if (unsupported.includes(typed)) {
-      throw new UsageError(`ottla does not support the option --${typed}`);
+  #findOption(spelling: string): NamedOption {
+    if (this.syntax.unsupported?.includes(spelling)) {
+      throw new UsageError(`ottla does not support the option --${spelling}`);
     }
-    const all = Object.entries(optionsOf(this.syntax));
-    const named = (matches: (name: string) => boolean) =>
-      all.filter(([name, { aliases }]) => [name, ...aliases].some(matches));
-    const exact = named((name) => name === typed);
-    const [found, other] =
-      exact.length === 0 && isArgparse ? named((name) => name.startsWith(typed)) : exact;
-    if (found === undefined) throw new UsageError(`${typed} is not a recognized option`);
-    if (other === undefined) return found;
-    throw new UsageError(`--${typed} can mean --${found[0]} or --${other[0]}`);
+
+    let matches = this.#filterOptions((name) => name === spelling);
+    if (matches.length === 0 && this.syntax.isArgparse) {
+      matches = this.#filterOptions((name) => name.startsWith(spelling));
+    }
+
+    const [match, secondMatch] = matches;
+    if (match === undefined) throw new UsageError(`${spelling} is not a recognized option`);
+    if (secondMatch !== undefined) {
+      throw new UsageError(`--${spelling} can mean --${match.name} or --${secondMatch.name}`);
+    }
+    return match;
+  }
+
+  #filterOptions(isMatch: (nameOrAlias: string) => boolean): NamedOption[] {
+    return listOptions(this.syntax).filter(({ name, aliases }) => [name, ...aliases].some(isMatch));
   }
 }
 
-/** The options of a tool, and those that all tools have. */
-export const optionsOf = ({ options, isArgparse }: Syntax): Record<string, Option> => ({
-  ...options,
-  help: flag('print this help', ...(isArgparse ? ['h'] : [])),
-  ...(!isArgparse && { version: flag('print the version of Kafka whose tool this replaces') }),
-});
+/** Declares an option without a value. */
+export function defineFlag(help: string, ...aliases: string[]): Option {
+  return { describe: help, takes: 'nothing', aliases };
+}
 
-const isOption = (word: string): boolean => /^-\D/.test(word);
+/** Declares an option that needs a value. */
+export function defineValue(help: string, ...aliases: string[]): Option {
+  return { describe: help, takes: 'value', aliases };
+}
 
-/** Throws a UsageError that names `what`. */
-export function integerOf(what: string, value: string): number {
-  if (/^[+-]?\d+$/.test(value)) return Number(value);
-  throw new UsageError(`${what} must be an integer, not '${value}'`);
+/** Declares an option whose value can be left out. */
+export function defineOptionalValue(help: string): Option {
+  return { describe: help, takes: 'optional', aliases: [] };
+}
+
+/** Lists the options of a tool, followed by those that all tools with its kind of syntax have. */
+export function listOptions(syntax: Syntax): NamedOption[] {
+  const options = { ...syntax.options };
+  if (syntax.isArgparse) {
+    options.help = defineFlag('print this help', 'h');
+  } else {
+    options.help = defineFlag('print this help');
+    options.version = defineFlag('print the version of Kafka whose tool this replaces');
+  }
+  return Object.entries(options).map(([name, option]) => ({ name, ...option }));
+}
+
+/** Parses a decimal integer. If `text` is none, throws a UsageError that starts with `label`. */
+export function parseSignedInteger(label: string, text: string): number {
+  if (!/^[+-]?\d+$/.test(text)) throw new UsageError(`${label} must be an integer, not '${text}'`);
+  return Number(text);
+}
+
+/** Splits a text at its first equals sign. Without one, the whole text is the key. */
+export function splitKeyValue(text: string): { key: string; value?: string } {
+  const index = text.indexOf('=');
+  if (index < 0) return { key: text };
+  return { key: text.slice(0, index), value: text.slice(index + 1) };
+}
+
+/** An option starts with a dash, but a lone dash or a negative number is not an option. */
+function isOption(word: string): boolean {
+  return /^-\D/.test(word);
 }

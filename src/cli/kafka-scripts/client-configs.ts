@@ -1,10 +1,15 @@
-/** The part of `kafka-configs` for users, clients and IP addresses: quotas and SCRAM passwords. */
+/**
+ * The part of `kafka-configs` for users, client ids and IP addresses. Kafka presents their quotas
+ * and SCRAM passwords as settings, although other requests read and change them.
+ */
+import { invariant } from '../../base/invariant';
 import { inHashMapOrder, javaHash } from '../../base/java-hash-map';
 import { quotaEntityHash } from '../../metadata/image/access';
 import {
   alterQuotas,
   listQuotas,
   type Quota,
+  type QuotaEntity,
   type QuotaEntityType,
 } from '../../tools/admin/quotas';
 import {
@@ -17,118 +22,162 @@ import {
 } from '../../tools/admin/users';
 import { queuePasswords } from '../container/zookeeper/pending-passwords';
 import { UsageError } from './arguments';
+import { type ConfigChanges, DEFAULT_ENTITY, type Entities, QUOTA_TYPES } from './configs-options';
 import { ToolError } from './java-errors';
-import { inHashOrder } from './java-order';
+import { sortLikeHashMap } from './java-order';
 import type { ToolContext } from './tool';
 
-export interface Entity {
-  /** The value of `--entity-type`. */
-  readonly type: string;
-  /** Empty for the default. Undefined for all. */
-  readonly name: string | undefined;
-}
+/** Matches `password=…` and `iterations=…,password=…`. */
+const CREDENTIAL = /^(?:iterations=(?<iterations>-?\d+),)?password=(?<password>.*)$/;
+/** This value of `iterations` selects the default number. */
+const DEFAULT_ITERATIONS = '-1';
 
-export const CLIENT_TYPES: Readonly<Record<string, QuotaEntityType>> = {
-  users: 'user',
-  clients: 'client-id',
-  ips: 'ip',
-};
-
-const quotaEntityOf = (entities: readonly Entity[]): Quota['entity'] =>
-  Object.fromEntries(
-    entities.map(({ type, name }) => [CLIENT_TYPES[type], name === '' ? null : name]),
-  );
-
-/** Whether the entities are one user or all users. Only these have passwords. */
-const hasPasswords = (entities: readonly Entity[]): boolean =>
-  entities.every(({ type, name }) => type === 'users' && name !== '');
-
+/** Prints the quotas of the entities and, for users, the mechanisms of their passwords. */
 export async function describeClients(
-  entities: readonly Entity[],
+  entities: Entities,
   { connect, print }: ToolContext,
 ): Promise<void> {
   const client = await connect();
-  const quotas = await client.retry(() => listQuotas(client, quotaEntityOf(entities)));
-  const hashOf = ({ entity }: Quota) =>
-    quotaEntityHash(Object.entries(entity).map(([type, name]) => ({ type, name })));
-  await print(...inHashMapOrder(quotas, hashOf).map(quotaLine));
-  if (!hasPasswords(entities)) return;
-  const users = await client.retry(() => listUsers(client, entities[0]?.name));
+  const quotas = await client.retry(() => listQuotas(client, toQuotaEntity(entities)));
+  await print(...inHashMapOrder(quotas, hashQuota).map(formatQuota));
+  if (!canHavePasswords(entities)) return;
+
+  const users = await client.retry(() => listUsers(client, entities[0].name));
   for (const { user, credentials } of users) {
-    const all = credentials.map((one) => `${one.mechanism}=iterations=${one.iterations}`);
-    await print(`SCRAM credential configs for user-principal '${user}' are ${all.join(', ')}`);
+    const configs = credentials.map(
+      ({ mechanism, iterations }) => `${mechanism}=iterations=${iterations}`,
+    );
+    await print(`SCRAM credential configs for user-principal '${user}' are ${configs.join(', ')}`);
   }
 }
 
-function quotaLine({ entity, values }: Quota): string {
-  const parts = Object.values(CLIENT_TYPES)
-    .filter((type) => type in entity)
-    .map((type) => {
-      const kind = type === 'user' ? 'user-principal' : type;
-      return entity[type] ? `${kind} '${entity[type]}'` : `the default ${kind}`;
-    });
-  const pairs = inHashMapOrder(Object.entries(values), ([key]) => javaHash(key)).map(
-    ([key, value]) => `${key}=${javaDouble(value)}`,
-  );
-  return `Quota configs for ${parts.join(', ')} are ${pairs.join(', ')}`;
-}
-
-/** Java writes 1024 as `1024.0`, and ten million as `1.0E7`. */
-function javaDouble(value: number): string {
-  const isPlain = value >= 1e-3 && value < 1e7;
-  const [digits = '', exponent] = (isPlain ? String(value) : value.toExponential()).split(/e\+?/);
-  return `${digits}${digits.includes('.') ? '' : '.0'}${isPlain ? '' : `E${exponent}`}`;
-}
-
-/** The value null deletes a quota or a password. The broker checks the names of quotas. */
+/** Changes either the quotas or the passwords of the entities, all of which must have a name. */
 export async function alterClients(
-  entities: readonly Entity[],
-  changes: ReadonlyMap<string, string | null>,
+  entities: Entities,
+  changes: ConfigChanges,
+  context: ToolContext,
+): Promise<void> {
+  const changesPasswords = [...changes.keys()].some(isMechanism);
+  if (!changesPasswords) return changeQuotas(toQuotaEntity(entities), changes, context);
+
+  if (!canHavePasswords(entities)) {
+    throw new UsageError('only a user with a name can have a password');
+  }
+  const user = entities[0].name;
+  invariant(user !== undefined, 'The caller has rejected entities without a name.');
+  return changePasswords(user, changes, context);
+}
+
+/** Only one user or all users qualify: not the default user, nor a user with a client id. */
+function canHavePasswords(entities: Entities): boolean {
+  return entities.every(({ type, name }) => type === 'users' && name !== DEFAULT_ENTITY);
+}
+
+function toQuotaEntity(entities: Entities): QuotaEntity {
+  return Object.fromEntries(
+    entities.map(({ type, name }) => [QUOTA_TYPES[type], name === DEFAULT_ENTITY ? null : name]),
+  );
+}
+
+function hashQuota({ entity }: Quota): number {
+  return quotaEntityHash(Object.entries(entity).map(([type, name]) => ({ type, name })));
+}
+
+function formatQuota({ entity, values }: Quota): string {
+  const owners = Object.values(QUOTA_TYPES)
+    .filter((type) => type in entity)
+    .map((type) => formatQuotaOwner(type, entity[type]));
+  const entries = inHashMapOrder(Object.entries(values), ([key]) => javaHash(key));
+  const configs = entries.map(([key, value]) => `${key}=${formatJavaDouble(value)}`);
+  return `Quota configs for ${owners.join(', ')} are ${configs.join(', ')}`;
+}
+
+function formatQuotaOwner(type: QuotaEntityType, name: string | null | undefined): string {
+  const label = type === 'user' ? 'user-principal' : type;
+  return name ? `${label} '${name}'` : `the default ${label}`;
+}
+
+/** Imitates `Double.toString()`, which writes 1024 as `1024.0` and ten million as `1.0E7`. */
+function formatJavaDouble(value: number): string {
+  const addFraction = (digits: string): string => (digits.includes('.') ? digits : `${digits}.0`);
+  const isInDecimalRange = value >= 1e-3 && value < 1e7;
+  if (isInDecimalRange) return addFraction(String(value));
+
+  const [mantissa = '', exponent] = value.toExponential().split(/e\+?/);
+  return `${addFraction(mantissa)}E${exponent}`;
+}
+
+async function changePasswords(
+  user: string,
+  changes: ConfigChanges,
   { connect, env, zookeeper }: ToolContext,
 ): Promise<void> {
-  const mechanisms = [...changes.keys()].filter(isMechanism);
-  if (mechanisms.length === 0) return changeQuotas(quotaEntityOf(entities), changes, connect);
-  if (!hasPasswords(entities)) throw new UsageError('only a user with a name can have a password');
-  if (mechanisms.length < changes.size) {
-    throw new UsageError('change SCRAM passwords and quotas with separate commands');
+  const passwords = parsePasswords(changes);
+
+  // With ZooKeeper, users could be added before any broker ran. So new passwords may have to wait
+  // for the broker that this container starts later.
+  const additions = [...passwords.values()].filter((password) => password !== null);
+  if (zookeeper && additions.length === passwords.size) {
+    const pendingPasswords = additions.map((password) => ({ ...password, user }));
+    const isQueued = await queuePasswords(zookeeper, pendingPasswords, env);
+    if (isQueued) return;
   }
-  const user = entities[0]?.name ?? '';
-  const steps = mechanisms.map((one) => [one, passwordOf(one, changes.get(one) ?? null)] as const);
-  const added = steps.flatMap(([, password]) => (password ? [{ ...password, user }] : []));
-  const onlyAdds = added.length === steps.length;
-  if (zookeeper && onlyAdds && (await queuePasswords(zookeeper, added, env))) return;
+
   const client = await connect();
-  for (const [mechanism, password] of steps) {
-    await client.retry(() =>
-      password ? setPassword(client, user, password) : deletePassword(client, user, mechanism),
-    );
+  for (const [mechanism, password] of passwords) {
+    if (password === null) await client.retry(() => deletePassword(client, user, mechanism));
+    else await client.retry(() => setPassword(client, user, password));
   }
 }
 
-function passwordOf(mechanism: Mechanism, value: string | null): NewPassword | undefined {
-  if (value === null) return undefined;
-  const [, rounds = '-1', password] = /^(?:iterations=(-?\d+),)?password=(.*)$/.exec(value) ?? [];
+/** In the result, null deletes the password of a mechanism. */
+function parsePasswords(changes: ConfigChanges): Map<Mechanism, NewPassword | null> {
+  const mechanisms = [...changes.keys()];
+  if (!mechanisms.every(isMechanism)) {
+    throw new UsageError('change SCRAM passwords and quotas with separate commands');
+  }
+
+  const passwords = new Map<Mechanism, NewPassword | null>();
+  for (const mechanism of mechanisms) {
+    const text = changes.get(mechanism);
+    passwords.set(mechanism, typeof text === 'string' ? parsePassword(mechanism, text) : null);
+  }
+  return passwords;
+}
+
+function parsePassword(mechanism: Mechanism, text: string): NewPassword {
+  const { iterations = DEFAULT_ITERATIONS, password } = CREDENTIAL.exec(text)?.groups ?? {};
   if (password === undefined) {
     throw new UsageError(`${mechanism} needs [password=…] or [iterations=…,password=…]`);
   }
-  return { mechanism, password, iterations: rounds === '-1' ? undefined : Number(rounds) };
+  if (iterations === DEFAULT_ITERATIONS) return { mechanism, password };
+  return { mechanism, password, iterations: Number(iterations) };
 }
 
+/** The broker checks the names of the quotas. As in Kafka, deleting an unset quota is an error. */
 async function changeQuotas(
-  entity: Quota['entity'],
-  changes: ReadonlyMap<string, string | null>,
-  connect: ToolContext['connect'],
+  entity: QuotaEntity,
+  changes: ConfigChanges,
+  { connect }: ToolContext,
 ): Promise<void> {
-  const numbers = new Map(
-    inHashOrder([...changes], ([key]) => javaHash(key)).map(([key, value]) => {
-      if (value === null) return [key, null];
-      if (value !== '' && Number.isFinite(Number(value))) return [key, Number(value)];
-      throw new UsageError(`${key} is not a quota, or its value is not a number`);
-    }),
-  );
+  const newValues = new Map<string, number | null>();
+  for (const [key, text] of sortLikeHashMap([...changes], ([key]) => javaHash(key))) {
+    newValues.set(key, text === null ? null : parseQuotaValue(key, text));
+  }
+
   const client = await connect();
-  const [before] = await client.retry(() => listQuotas(client, entity));
-  const unset = [...numbers].filter(([key, value]) => value === null && !before?.values[key]);
-  if (unset.length > 0) throw new ToolError(`Invalid config(s): ${unset.map(([key]) => key)}`);
-  await client.retry(() => alterQuotas(client, entity, numbers));
+  const [currentQuota] = await client.retry(() => listQuotas(client, entity));
+  const deletedKeys = [...newValues.keys()].filter((key) => newValues.get(key) === null);
+  const unsetKeys = deletedKeys.filter((key) => !currentQuota?.values[key]);
+  if (unsetKeys.length > 0) throw new ToolError(`Invalid config(s): ${unsetKeys.join(',')}`);
+
+  await client.retry(() => alterQuotas(client, entity, newValues));
+}
+
+function parseQuotaValue(key: string, text: string): number {
+  const value = Number(text);
+  if (text === '' || !Number.isFinite(value)) {
+    throw new UsageError(`${key} is not a quota, or its value is not a number`);
+  }
+  return value;
 }

@@ -1,27 +1,45 @@
-/** `kafka-cluster cluster-id` and `kafka-metadata-quorum describe`. Health checks call them. */
+/**
+ * `kafka-cluster cluster-id` and `kafka-metadata-quorum describe`, with the same output as Kafka's
+ * scripts. ottla has only these two of their commands, which health checks call.
+ */
 import { ZERO_UUID } from '../../base/ids';
-import { ApiError, Errors } from '../../protocol/errors';
 import { hostAndPort } from '../../settings/listeners';
-import { describeControllers, describeQuorum, type Quorum } from '../../tools/admin/quorum';
-import { readProperties } from '../shared/properties-file';
+import { describeQuorum, type Quorum } from '../../tools/admin/quorum';
 import { retryUntilTimeout } from '../shared/retry';
-import { type Arguments, flag, string, UsageError } from './arguments';
-import { CONNECTION_OPTIONS } from './connection';
-import type { Tool, ToolContext } from './tool';
+import { type Arguments, defineFlag, UsageError } from './arguments';
+import { CONNECTION_OPTIONS, CONTROLLER_OPTION, waitForCluster } from './connection';
+import { alignCells } from './table';
+import type { Tool } from './tool';
 
-const OPTIONS = {
-  'bootstrap-server': string(CONNECTION_OPTIONS['bootstrap-server'].describe, 'b'),
-  'bootstrap-controller': string('controllers to connect to instead of brokers: host:port,…', 'C'),
-  'command-config': string(CONNECTION_OPTIONS['command-config'].describe, 'config', 'c'),
+type Replica = Quorum['currentVoters'][number];
+
+/** Kafka's value for a timestamp or duration that is not known. */
+const UNKNOWN_TIME = -1;
+const STATUS_LABEL_WIDTH = 24;
+const REPLICATION_HEADINGS = [
+  'NodeId',
+  'DirectoryId',
+  'LogEndOffset',
+  'Lag',
+  'LastFetchTimestamp',
+  'LastCaughtUpTimestamp',
+  'Status',
+];
+
+const COMMON_OPTIONS = {
+  'bootstrap-server': { ...CONNECTION_OPTIONS['bootstrap-server'], aliases: ['b'] },
+  'bootstrap-controller': { ...CONTROLLER_OPTION, aliases: ['C'] },
+  'command-config': { ...CONNECTION_OPTIONS['command-config'], aliases: ['config', 'c'] },
 };
 
 export const CLUSTER: Tool = {
   summary: 'with the command cluster-id, prints the id of the cluster',
   isArgparse: true,
-  options: OPTIONS,
+  options: COMMON_OPTIONS,
   async run(args, context) {
     checkCommand(args, 'cluster-id');
-    await context.print(`Cluster ID: ${(await waitForCluster(args, context)).clusterId}`);
+    const { clusterId } = await waitForCluster(args, context);
+    await context.print(`Cluster ID: ${clusterId}`);
   },
 };
 
@@ -29,105 +47,106 @@ export const QUORUM: Tool = {
   summary: 'with the command describe, prints the state of the controllers',
   isArgparse: true,
   options: {
-    ...OPTIONS,
-    status: flag('print a summary'),
-    replication: flag('print how far each node has replicated the metadata log'),
-    'human-readable': flag('with --replication, print ages instead of timestamps'),
+    ...COMMON_OPTIONS,
+    status: defineFlag('print a summary'),
+    replication: defineFlag('print how far each node has replicated the metadata log'),
+    'human-readable': defineFlag('with --replication, print ages instead of timestamps'),
   },
   async run(args, context) {
     checkCommand(args, 'describe');
-    args.forbid('status', 'replication', 'human-readable');
-    if (!args.has('status') && !args.has('replication')) {
+    args.checkExcludes('status', ['replication', 'human-readable']);
+    if (!args.hasAny('status', 'replication')) {
       throw new UsageError('describe needs --status or --replication');
     }
+
     const { clusterId, client } = await waitForCluster(args, context);
     const quorum = await retryUntilTimeout(client.timeoutMs, context.warn, () =>
       describeQuorum(client),
     );
-    const lines = args.has('status')
-      ? statusOf(clusterId, quorum)
-      : replicationOf(quorum, args.has('human-readable'));
-    await context.print(...lines);
+    if (args.has('status')) return context.print(...formatStatus(clusterId, quorum));
+
+    const formatTime = args.has('human-readable') ? formatAge : String;
+    return context.print(...formatReplication(quorum, formatTime));
   },
 };
 
-function checkCommand({ positionals }: Arguments, supported: string): void {
-  if (positionals.join(' ') === supported) return;
-  throw new UsageError(
-    `ottla supports only the command ${supported}, not '${positionals.join(' ')}'`,
+function checkCommand(args: Arguments, supportedCommand: string): void {
+  const command = args.positionals.join(' ');
+  if (command !== supportedCommand) {
+    throw new UsageError(`ottla supports only the command ${supportedCommand}, not '${command}'`);
+  }
+}
+
+function findLeader({ currentVoters, leaderId }: Quorum): Replica | undefined {
+  return currentVoters.find(({ replicaId }) => replicaId === leaderId);
+}
+
+function formatStatus(clusterId: string | null, quorum: Quorum): string[] {
+  const leader = findLeader(quorum);
+  const [slowestVoter] = [...quorum.currentVoters].sort(
+    (left, right) => left.logEndOffset - right.logEndOffset,
+  );
+  const formatReplicas = (replicas: readonly Replica[]): string =>
+    `[${replicas.map((replica) => formatReplica(replica, quorum)).join(', ')}]`;
+
+  const fields = {
+    'ClusterId:': clusterId,
+    'LeaderId:': quorum.leaderId,
+    'LeaderEpoch:': quorum.leaderEpoch,
+    'HighWatermark:': quorum.highWatermark,
+    'MaxFollowerLag:': computeLag(leader, slowestVoter),
+    'MaxFollowerLagTimeMs:': computeLagMs(leader, slowestVoter),
+    'CurrentVoters:': formatReplicas(quorum.currentVoters),
+    'CurrentObservers:': formatReplicas(quorum.observers),
+  };
+  return Object.entries(fields).map(
+    ([label, value]) => `${label.padEnd(STATUS_LABEL_WIDTH)}${value}`,
   );
 }
 
-/** Waits for a broker, or for the active controller. */
-export async function waitForCluster(args: Arguments, { connect, open, warn }: ToolContext) {
-  args.forbid('bootstrap-controller', 'bootstrap-server');
-  const controllers = args.string('bootstrap-controller');
-  if (controllers === undefined) {
-    const client = await connect();
-    return { client, clusterId: `${(await client.retry(() => client.metadata([]))).clusterId}` };
+function computeLag(leader: Replica | undefined, replica: Replica | undefined): number {
+  return (leader?.logEndOffset ?? 0) - (replica?.logEndOffset ?? 0);
+}
+
+function computeLagMs(leader: Replica | undefined, replica: Replica | undefined): number {
+  if (leader === replica) return 0;
+  const leaderMs = leader?.lastCaughtUpTimestamp ?? UNKNOWN_TIME;
+  const replicaMs = replica?.lastCaughtUpTimestamp ?? UNKNOWN_TIME;
+  return leaderMs < 0 || replicaMs < 0 ? UNKNOWN_TIME : leaderMs - replicaMs;
+}
+
+/** Builds the JSON by hand, because Kafka puts a space after each colon and comma. */
+function formatReplica({ replicaId, replicaDirectoryId }: Replica, { nodes }: Quorum): string {
+  const fields = [`"id": ${replicaId}`];
+  if (replicaDirectoryId !== ZERO_UUID) fields.push(`"directoryId": "${replicaDirectoryId}"`);
+
+  const listeners = nodes.find(({ nodeId }) => nodeId === replicaId)?.listeners ?? [];
+  const endpoints = listeners.map((listener) => `"${listener.name}://${hostAndPort(listener)}"`);
+  if (endpoints.length > 0) fields.push(`"endpoints": [${endpoints.join(', ')}]`);
+  return `{${fields.join(', ')}}`;
+}
+
+function formatReplication(quorum: Quorum, formatTime: (timestampMs: number) => string): string[] {
+  const leader = findLeader(quorum);
+  const toRow = (replica: Replica, status: string): string[] => [
+    String(replica.replicaId),
+    replica.replicaDirectoryId,
+    String(replica.logEndOffset),
+    String(computeLag(leader, replica)),
+    formatTime(replica.lastFetchTimestamp),
+    formatTime(replica.lastCaughtUpTimestamp),
+    status,
+  ];
+
+  const rows = [REPLICATION_HEADINGS];
+  if (leader !== undefined) rows.push(toRow(leader, 'Leader'));
+  for (const voter of quorum.currentVoters) {
+    if (voter !== leader) rows.push(toRow(voter, 'Follower'));
   }
-  const file = args.string('command-config');
-  const given = file === undefined ? [] : readProperties(file);
-  const clientAt = (servers: string) => open(new Map([...given, ['bootstrap.servers', servers]]));
-  const first = clientAt(controllers);
-  return retryUntilTimeout(first.timeoutMs, warn, async () => {
-    const { clusterId, controllerId, brokers } = await describeControllers(first);
-    const active = brokers.find(({ brokerId }) => brokerId === controllerId);
-    if (active !== undefined) return { client: clientAt(hostAndPort(active)), clusterId };
-    throw new ApiError(Errors.NOT_CONTROLLER, 'the controllers have no leader');
-  });
+  for (const observer of quorum.observers) rows.push(toRow(observer, 'Observer'));
+  return alignCells(rows).map((cells) => `${cells.join('\t')}\t`);
 }
 
-type Replica = Quorum['currentVoters'][number];
-
-const leaderOf = ({ currentVoters, leaderId }: Quorum): Replica[] =>
-  currentVoters.filter(({ replicaId }) => replicaId === leaderId);
-
-function statusOf(clusterId: string, quorum: Quorum): string[] {
-  const [leader] = leaderOf(quorum);
-  const [last] = [...quorum.currentVoters].sort(
-    (one, other) => one.logEndOffset - other.logEndOffset,
-  );
-  const [ahead = -1, behind = -1] = [leader, last].map((one) => one?.lastCaughtUpTimestamp);
-  const lagMs = Math.min(ahead, behind) < 0 ? -1 : ahead - behind;
-  const list = (replicas: readonly Replica[]): string =>
-    `[${replicas.map((one) => replicaText(one, quorum)).join(', ')}]`;
-  return Object.entries({
-    ClusterId: clusterId,
-    LeaderId: quorum.leaderId,
-    LeaderEpoch: quorum.leaderEpoch,
-    HighWatermark: quorum.highWatermark,
-    MaxFollowerLag: (leader?.logEndOffset ?? 0) - (last?.logEndOffset ?? 0),
-    MaxFollowerLagTimeMs: leader === last ? 0 : lagMs,
-    CurrentVoters: list(quorum.currentVoters),
-    CurrentObservers: list(quorum.observers),
-  }).map(([name, value]) => `${`${name}:`.padEnd(24)}${value}`);
-}
-
-function replicaText({ replicaId, replicaDirectoryId }: Replica, { nodes }: Quorum): string {
-  const { listeners = [] } = nodes.find(({ nodeId }) => nodeId === replicaId) ?? {};
-  const endpoints = listeners.map((one) => `"${one.name}://${hostAndPort(one)}"`).join(', ');
-  const directory =
-    replicaDirectoryId === ZERO_UUID ? '' : `, "directoryId": "${replicaDirectoryId}"`;
-  return `{"id": ${replicaId}${directory}${endpoints && `, "endpoints": [${endpoints}]`}}`;
-}
-
-const HEADINGS =
-  'NodeId DirectoryId LogEndOffset Lag LastFetchTimestamp LastCaughtUpTimestamp Status';
-
-function replicationOf(quorum: Quorum, showsAges: boolean): string[] {
-  const leader = leaderOf(quorum);
-  const followers = quorum.currentVoters.filter((one) => !leader.includes(one));
-  const time = (ms: number) => (showsAges && ms >= 0 ? `${Date.now() - ms} ms ago` : ms);
-  const byStatus = { Leader: leader, Follower: followers, Observer: quorum.observers };
-  const rows = [HEADINGS.split(' ')];
-  for (const [status, replicas] of Object.entries(byStatus)) {
-    for (const { replicaId, replicaDirectoryId, logEndOffset, ...times } of replicas) {
-      const lag = (leader[0]?.logEndOffset ?? 0) - logEndOffset;
-      const when = [times.lastFetchTimestamp, times.lastCaughtUpTimestamp].map(time);
-      rows.push([replicaId, replicaDirectoryId, logEndOffset, lag, ...when, status].map(String));
-    }
-  }
-  const widthAt = (at: number): number => Math.max(...rows.map((row) => row[at]?.length ?? 0));
-  return rows.map((row) => row.map((cell, at) => `${cell.padEnd(widthAt(at))}\t`).join(''));
+function formatAge(timestampMs: number): string {
+  return timestampMs < 0 ? String(timestampMs) : `${Date.now() - timestampMs} ms ago`;
 }

@@ -1,4 +1,7 @@
-/** `kafka-configs`: its options, and the settings of topics, brokers and groups. */
+/**
+ * `kafka-configs` describes and changes the settings of topics, brokers and groups, with the same
+ * output as Kafka's script. `client-configs.ts` handles quotas and passwords.
+ */
 import { ChannelError } from '../../client/channel';
 import { Errors } from '../../protocol/errors';
 import { type ClusterClient, ResponseError } from '../../tools/admin/cluster-client';
@@ -10,24 +13,22 @@ import {
   type Resource,
 } from '../../tools/admin/configs';
 import { listGroupsUnsorted } from '../../tools/admin/groups';
-import { readProperties } from '../shared/properties-file';
-import { type Arguments, flag, integerOf, string, UsageError } from './arguments';
-import { alterClients, CLIENT_TYPES, describeClients, type Entity } from './client-configs';
+import { type Arguments, defineFlag, defineValue, UsageError } from './arguments';
+import { alterClients, describeClients } from './client-configs';
+import {
+  DEFAULT_ENTITY,
+  defineEntityOptions,
+  type Entities,
+  parseConfigChanges,
+  parseEntities,
+  RESOURCE_TYPES,
+  toSingular,
+} from './configs-options';
 import { CONNECTION_OPTIONS, ZOOKEEPER_OPTION } from './connection';
-import { byCodeUnits, inHashOrder } from './java-order';
+import { compareStrings, sortNamesLikeHashMap } from './java-order';
 import type { Tool, ToolContext } from './tool';
 
-/** The entity types that have settings. The others have quotas and passwords. */
-const RESOURCE_TYPES: Readonly<Record<string, Resource['type']>> = {
-  topics: 'topic',
-  brokers: 'broker',
-  'broker-loggers': 'broker-logger',
-  'client-metrics': 'client-metrics',
-  groups: 'group',
-};
-const ENTITY_TYPES = [...Object.keys(RESOURCE_TYPES), ...Object.keys(CLIENT_TYPES)].sort();
-const TYPES_WITH_DEFAULTS = ['brokers', ...Object.keys(CLIENT_TYPES)].sort();
-
+/** The constants of Java's `ConfigEntry.ConfigSource`. */
 const SOURCE_NAMES: Readonly<Record<ConfigSource, string>> = {
   topic: 'DYNAMIC_TOPIC_CONFIG',
   broker: 'DYNAMIC_BROKER_CONFIG',
@@ -40,192 +41,149 @@ const SOURCE_NAMES: Readonly<Record<ConfigSource, string>> = {
   unknown: 'UNKNOWN',
 };
 
-/** As in the original, the singular of `client-metrics` is `client-metric`. */
-const singular = (type: string): string => type.slice(0, -1);
-const shortOption = (type: string): string => RESOURCE_TYPES[type] ?? singular(type);
-const defaultsOption = (type: string): string => `${singular(type)}-defaults`;
-
 export const CONFIGS: Tool = {
   summary: 'describes and changes settings, quotas and SCRAM passwords',
   options: {
     ...CONNECTION_OPTIONS,
-    ...ZOOKEEPER_OPTION,
-    describe: flag('show the dynamic settings'),
-    all: flag('with --describe: show all settings'),
-    alter: flag('change settings'),
-    'add-config': string('key=value,key=[a,b],… or SCRAM-SHA-512=[password=…]'),
-    'add-config-file': string('a properties file with the new values'),
-    'delete-config': string('key,…'),
-    'entity-type': string(ENTITY_TYPES.join(', ')),
-    'entity-name': string('the name or id'),
-    'entity-default': flag('instead of a name: the default of all'),
-    ...Object.fromEntries([
-      ...ENTITY_TYPES.map((type) => [
-        shortOption(type),
-        string(`short for --entity-type ${type} --entity-name`),
-      ]),
-      ...TYPES_WITH_DEFAULTS.map((type) => [
-        defaultsOption(type),
-        flag(`short for --entity-type ${type} --entity-default`),
-      ]),
-    ]),
+    zookeeper: ZOOKEEPER_OPTION,
+    describe: defineFlag('show the dynamic settings'),
+    all: defineFlag('with --describe: show all settings'),
+    alter: defineFlag('change settings'),
+    'add-config': defineValue('key=value,key=[a,b],… or SCRAM-SHA-512=[password=…]'),
+    'add-config-file': defineValue('a properties file with the new values'),
+    'delete-config': defineValue('key,…'),
+    ...defineEntityOptions(),
   },
   unsupported: ['bootstrap-controller', 'zk-tls-config-file'],
   async run(args, context) {
-    if (args.among('describe', 'alter').length !== 1) {
+    if (args.filterPresent(['describe', 'alter']).length !== 1) {
       throw new UsageError('use exactly one of --describe and --alter');
     }
-    args.forbid('describe', 'add-config', 'delete-config');
-    const entities = entitiesOf(args);
-    if (args.has('alter')) return alter(entities, changesOf(args), context);
-    const [entity] = entities;
-    const type = RESOURCE_TYPES[entity.type];
-    if (type === undefined) return describeClients(entities, context);
-    return describe(type, entity, args.has('all'), context);
+    args.checkExcludes('describe', ['add-config', 'delete-config']);
+
+    const entities = parseEntities(args);
+    if (args.has('alter')) await alter(entities, args, context);
+    else await describe(entities, args, context);
   },
 };
 
-function entitiesOf(args: Arguments): [Entity, ...Entity[]] {
-  const short = [
-    ...ENTITY_TYPES.flatMap((type) => args.all(shortOption(type)).map((name) => ({ type, name }))),
-    ...TYPES_WITH_DEFAULTS.filter((type) => args.has(defaultsOption(type))).map((type) => ({
-      type,
-      name: '',
-    })),
-  ];
-  if (short.length > 0 && args.among('entity-type', 'entity-name', 'entity-default').length > 0) {
-    throw new UsageError('use either --entity-type, or short forms such as --topic');
-  }
-  // The names belong to the types in the order in which both are given.
-  const given = [...args.all('entity-name')];
-  const names = args.order
-    .filter((option) => option === 'entity-name' || option === 'entity-default')
-    .map((option) => (option === 'entity-name' ? given.shift() : ''));
-  const long = args.all('entity-type').map((type) => ({ type, name: names.shift() }));
-  const [first, ...others] = [...short, ...long];
-  if (first === undefined || names.length > 0) throw new UsageError('--entity-type is missing');
-  const types = [first, ...others].map(({ type }) => type).sort();
-  if (others.length > 0 && types.join() !== 'clients,users') {
-    throw new UsageError('only the entity types users and clients can be combined');
-  }
-  const { type, name } = first;
-  if (!ENTITY_TYPES.includes(type)) {
-    throw new UsageError(`--entity-type must be one of ${ENTITY_TYPES.join(', ')}, not ${type}`);
-  }
-  if (name === '' && !TYPES_WITH_DEFAULTS.includes(type)) {
-    throw new UsageError(`${type} have no default: use --entity-name`);
-  }
-  if (type === 'broker-loggers' && !name) throw new UsageError(`${type} need --entity-name`);
-  if (type.startsWith('broker') && name) integerOf('the id of a broker', name);
-  return [first, ...others];
-}
-
-/** The value null deletes a setting. Messages contain no values, because these can be secret. */
-function changesOf(args: Arguments): Map<string, string | null> {
-  args.forbid('add-config', 'add-config-file');
-  if (args.among('add-config', 'add-config-file', 'delete-config').length === 0) {
-    throw new UsageError('--alter needs --add-config, --add-config-file or --delete-config');
-  }
-  const file = args.string('add-config-file');
-  const changes = new Map<string, string | null>(file === undefined ? [] : readProperties(file));
-  for (const pair of splitOutsideBrackets(args.string('add-config'), ',').filter(Boolean)) {
-    const [key = '', value, surplus] = splitOutsideBrackets(pair, '=');
-    if (value === undefined || surplus !== undefined || !/^[\w$.-]+$/.test(key.trim())) {
-      throw new UsageError('--add-config needs key=value,… or key=[a,b],…');
-    }
-    changes.set(key.trim(), value.replace(/[[\]]/g, '').trim());
-  }
-  for (const key of args.all('delete-config').flatMap((keys) => keys.split(','))) {
-    if (changes.get(key.trim())) throw new UsageError(`${key} cannot be added and deleted at once`);
-    changes.set(key.trim(), null);
-  }
-  return changes;
-}
-
-/** A separator is inside of brackets if the next bracket after it is a closing one. */
-const splitOutsideBrackets = (value: string | undefined, separator: string): string[] =>
-  value?.split(new RegExp(`${separator}(?![^[\\]]*\\])`)) ?? [];
-
-async function alter(
-  entities: readonly [Entity, ...Entity[]],
-  changes: ReadonlyMap<string, string | null>,
-  context: ToolContext,
-): Promise<void> {
+async function alter(entities: Entities, args: Arguments, context: ToolContext): Promise<void> {
+  const changes = parseConfigChanges(args);
   if (entities.some(({ name }) => name === undefined)) {
     throw new UsageError('--alter needs --entity-name or --entity-default for each entity type');
   }
-  const [{ type, name }] = entities;
+
+  const { type, name } = entities[0];
   const resourceType = RESOURCE_TYPES[type];
-  if (resourceType === undefined) await alterClients(entities, changes, context);
-  else {
+  if (resourceType === undefined) {
+    await alterClients(entities, changes, context);
+  } else {
     const client = await context.connect();
-    const resource = { type: resourceType, name: name || 'default' };
-    await client.retry(() => alterConfigs(client, resource, changes));
+    await client.retry(() => alterConfigs(client, toResource(resourceType, name), changes));
   }
+
   await context.print(
-    name
-      ? `Completed updating config for ${singular(type)} ${name}.`
-      : `Completed updating default config for ${type} in the cluster.`,
+    name === DEFAULT_ENTITY
+      ? `Completed updating default config for ${type} in the cluster.`
+      : `Completed updating config for ${toSingular(type)} ${name}.`,
   );
 }
 
-async function describe(
-  type: Resource['type'],
-  entity: Entity,
-  showsAll: boolean,
-  { connect, print }: ToolContext,
-): Promise<void> {
-  const client = await connect();
-  const existing = () => client.retry(() => namesOf(client, type));
-  const kind = singular(entity.type);
-  if (entity.name && !showsAll && !(await existing()).includes(entity.name)) {
-    return print(`The ${kind} '${entity.name}' doesn't exist and doesn't have dynamic config.`);
+async function describe(entities: Entities, args: Arguments, context: ToolContext): Promise<void> {
+  const [entity] = entities;
+  const resourceType = RESOURCE_TYPES[entity.type];
+  if (resourceType === undefined) return describeClients(entities, context);
+
+  const client = await context.connect();
+  const fetchNames = () => client.retry(() => listNames(client, resourceType));
+  const scope = args.has('all') ? 'all' : 'dynamic';
+  if (entity.name && scope === 'dynamic') {
+    const existingNames = await fetchNames();
+    if (!existingNames.includes(entity.name)) {
+      const label = toSingular(entity.type);
+      return context.print(
+        `The ${label} '${entity.name}' doesn't exist and doesn't have dynamic config.`,
+      );
+    }
   }
-  for (const name of entity.name === undefined ? await existing() : [entity.name]) {
-    await print(
-      name === ''
-        ? `Default configs for ${entity.type} in the cluster are:`
-        : `${showsAll ? 'All' : 'Dynamic'} configs for ${kind} ${name} are:`,
-    );
-    const all = await client.retry(() =>
-      describeConfigs(client, { type, name: name || 'default' }),
-    );
-    const lines = all
-      .filter(({ source }) => showsAll || source === (name === '' ? 'all-brokers' : type))
-      .sort((one, other) => byCodeUnits(one.name, other.name))
-      .map(({ name, value, isSensitive, synonyms }) => {
-        const places = synonyms.map(
-          (one) => `${SOURCE_NAMES[one.source]}:${one.name}=${one.value}`,
-        );
-        return `  ${name}=${value} sensitive=${isSensitive} synonyms={${places.join(', ')}}`;
-      });
-    await print(...lines);
+
+  const names = entity.name === undefined ? await fetchNames() : [entity.name];
+  for (const name of names) {
+    await context.print(formatHeading(entity.type, name, scope));
+    await context.print(...(await fetchConfigLines(client, resourceType, name, scope)));
   }
 }
 
-/** In the order of the original. The empty name is the default of all brokers. */
-async function namesOf(client: ClusterClient, type: Resource['type']): Promise<readonly string[]> {
-  if (type === 'client-metrics') return listConfigured(client, type);
-  if (type === 'topic') {
-    return inHashOrder((await client.metadata(null)).topics.map(({ name }) => name ?? ''));
+/** Whether to show every setting, or only those that were set on the entity at run time. */
+type Scope = 'all' | 'dynamic';
+
+function formatHeading(entityType: string, name: string, scope: Scope): string {
+  if (name === DEFAULT_ENTITY) return `Default configs for ${entityType} in the cluster are:`;
+  if (scope === 'all') return `All configs for ${toSingular(entityType)} ${name} are:`;
+  return `Dynamic configs for ${toSingular(entityType)} ${name} are:`;
+}
+
+async function fetchConfigLines(
+  client: ClusterClient,
+  type: Resource['type'],
+  entityName: string,
+  scope: Scope,
+): Promise<string[]> {
+  const configs = await client.retry(() => describeConfigs(client, toResource(type, entityName)));
+  const dynamicSource = entityName === DEFAULT_ENTITY ? 'all-brokers' : type;
+  return configs
+    .filter(({ source }) => scope === 'all' || source === dynamicSource)
+    .sort((left, right) => compareStrings(left.name, right.name))
+    .map(({ name, value, isSensitive, synonyms }) => {
+      const sources = synonyms.map(
+        (synonym) => `${SOURCE_NAMES[synonym.source]}:${synonym.name}=${synonym.value}`,
+      );
+      return `  ${name}=${value} sensitive=${isSensitive} synonyms={${sources.join(', ')}}`;
+    });
+}
+
+/** The admin client uses the name `default` for the default of all brokers. */
+function toResource(type: Resource['type'], name: string | undefined): Resource {
+  return { type, name: name || 'default' };
+}
+
+/** Lists the entities of a type in the order in which Kafka's script prints them. */
+async function listNames(
+  client: ClusterClient,
+  type: Resource['type'],
+): Promise<readonly string[]> {
+  switch (type) {
+    case 'client-metrics':
+      return listConfigured(client, type);
+    case 'topic': {
+      const { topics } = await client.metadata(null);
+      return sortNamesLikeHashMap(topics.map(({ name }) => name ?? ''));
+    }
+    case 'broker':
+    case 'broker-logger': {
+      const { brokers } = await client.metadata([]);
+      const brokerIds = brokers.map(({ nodeId }) => nodeId).sort((left, right) => left - right);
+      return [...brokerIds.map(String), DEFAULT_ENTITY];
+    }
+    case 'group': {
+      const groups = await listGroupsUnsorted(client);
+      const existingNames = sortNamesLikeHashMap(groups.map(({ group }) => group));
+      const configuredNames = await listConfiguredGroups(client);
+      return [...new Set([...existingNames, ...configuredNames])];
+    }
   }
-  if (type !== 'group') {
-    const { brokers } = await client.metadata([]);
-    return [
-      ...brokers
-        .map(({ nodeId }) => nodeId)
-        .sort((a, b) => a - b)
-        .map(String),
-      '',
-    ];
-  }
-  const groups = inHashOrder((await listGroupsUnsorted(client)).map(({ group }) => group));
-  const configured = await listConfigured(client, type).catch((error: unknown) => {
+}
+
+/** Lists the groups that have settings, which they can have before they exist. */
+async function listConfiguredGroups(client: ClusterClient): Promise<readonly string[]> {
+  try {
+    return await listConfigured(client, 'group');
+  } catch (error) {
     // Many users may see their groups, but not the settings of the cluster.
     const isDenied =
       error instanceof ResponseError && error.code === Errors.CLUSTER_AUTHORIZATION_FAILED;
-    if (isDenied || (error instanceof ChannelError && error.failure === 'unsupported')) return [];
+    const isBrokerTooOld = error instanceof ChannelError && error.failure === 'unsupported';
+    if (isDenied || isBrokerTooOld) return [];
     throw error;
-  });
-  return [...new Set([...groups, ...configured])];
+  }
 }

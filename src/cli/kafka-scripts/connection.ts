@@ -1,62 +1,118 @@
-/** Connects a tool to its cluster. Like Kafka's clients, it waits for a late broker. */
+/**
+ * Connects Kafka's scripts to the cluster that their options name. They often start together with
+ * the brokers, so like Kafka's clients they wait until the cluster responds.
+ */
 import { ApiError, Errors } from '../../protocol/errors';
+import { hostAndPort } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';
 import type { ClusterClient } from '../../tools/admin/cluster-client';
+import { describeControllers } from '../../tools/admin/quorum';
 import type { Transport } from '../../tools/admin/transport';
 import { clientOf } from '../shared/connect';
 import { withJaasLogin } from '../shared/jaas-file';
-import { readProperties } from '../shared/properties-file';
 import { retryUntilTimeout } from '../shared/retry';
-import { type Arguments, integerOf, string, UsageError } from './arguments';
-import type { Terminal } from './tool';
+import { type Arguments, defineValue, UsageError } from './arguments';
+import { getIntegerProperty, readPropertiesOption } from './properties';
+import type { Environment, ToolContext, Warn } from './tool';
+
+/** The default of `default.api.timeout.ms` in Kafka's clients. */
+const DEFAULT_TIMEOUT_MS = 60_000;
 
 export const CONNECTION_OPTIONS = {
-  'bootstrap-server': string('the bootstrap brokers: host:port,…'),
-  'command-config': string('a properties file with client settings, such as TLS and SASL'),
+  'bootstrap-server': defineValue('the bootstrap brokers: host:port,…'),
+  'command-config': defineValue('a properties file with client settings, such as TLS and SASL'),
 };
 
-/** For the tools that had it before Kafka 3. `connect` of the context turns it into brokers. */
-export const ZOOKEEPER_OPTION = {
-  zookeeper: string('instead of --bootstrap-server: the zookeeper.connect of the brokers'),
-};
+/** `--bootstrap-controller`, for the tools that connect with `waitForCluster`. */
+export const CONTROLLER_OPTION = defineValue(
+  'controllers to connect to instead of brokers: host:port,…',
+);
 
-/** `kafka-acls` has the address among the properties of its authorizer. */
-export const zookeeperOf = (args: Arguments): string | undefined =>
-  args.has('bootstrap-server')
-    ? undefined
-    : (args.string('zookeeper') ?? args.pairs('authorizer-properties').get('zookeeper.connect'));
+/** `--zookeeper`, which some tools had before Kafka 3. `ToolContext.connect` finds the brokers. */
+export const ZOOKEEPER_OPTION = defineValue(
+  'instead of --bootstrap-server: the zookeeper.connect of the brokers',
+);
 
-const DEFAULT_TIMEOUT_MS = '60000';
+interface ClusterConnection {
+  readonly client: ClusterClient;
+  readonly clusterId: string | null;
+}
 
-/** The file of `--command-config`, then `--command-property`, then `--bootstrap-server`. */
-export function clientProperties(
+/** Returns the address of ZooKeeper if the options name that instead of brokers. */
+export function findZooKeeperAddress(args: Arguments): string | undefined {
+  if (args.has('bootstrap-server')) return undefined;
+  // `kafka-acls` has the address among the properties of its authorizer.
+  return args.get('zookeeper') ?? args.getPairs('authorizer-properties').get('zookeeper.connect');
+}
+
+/** Reads the file of `--command-config`. `--command-property` and `servers` override it. */
+export function readClientProperties(
   args: Arguments,
-  servers = args.required('bootstrap-server'),
+  servers = args.getRequired('bootstrap-server'),
 ): Map<string, string> {
-  const file = args.string('command-config');
   return new Map([
-    ...(file === undefined ? [] : readProperties(file)),
-    ...args.pairs('command-property'),
+    ...readPropertiesOption(args, 'command-config'),
+    ...args.getPairs('command-property'),
     ['bootstrap.servers', servers],
   ]);
 }
 
-/** A client that has not connected yet. Throws if a property is wrong. */
+/** Creates a client that has not connected yet. Throws if a property is missing or invalid. */
 export function openClient(
   properties: Properties,
-  env: Terminal['env'],
-  adapt?: (transport: Transport) => Transport,
+  env: Environment,
+  wrapTransport?: (transport: Transport) => Transport,
 ): ClusterClient {
   if (!properties.has('bootstrap.servers')) throw new UsageError('--bootstrap-server is missing');
-  const name = 'default.api.timeout.ms';
-  const timeoutMs = integerOf(name, properties.get(name)?.trim() ?? DEFAULT_TIMEOUT_MS);
-  return clientOf({}, withJaasLogin(properties, env), timeoutMs, adapt);
+  const timeoutMs = getIntegerProperty(properties, 'default.api.timeout.ms') ?? DEFAULT_TIMEOUT_MS;
+  return clientOf({}, withJaasLogin(properties, env), timeoutMs, wrapTransport);
 }
 
-/** Resolves when the cluster has this many brokers. Rejects like `retryUntilTimeout`. */
-export const waitForBrokers = (client: ClusterClient, count: number, warn: Terminal['warn']) =>
-  retryUntilTimeout(client.timeoutMs, warn, async () => {
-    const { length } = (await client.metadata([])).brokers;
-    if (length >= count) return;
-    throw new ApiError(Errors.LEADER_NOT_AVAILABLE, `${length} of ${count} brokers are running`);
+/** Waits until enough brokers run. After the client's timeout, rejects with the last error. */
+export function waitForBrokers(client: ClusterClient, warn: Warn, minBrokers = 1): Promise<void> {
+  return retryUntilTimeout(client.timeoutMs, warn, async () => {
+    const { brokers } = await client.metadata([]);
+    if (brokers.length >= minBrokers) return;
+    throw new ApiError(
+      Errors.LEADER_NOT_AVAILABLE,
+      `${brokers.length} of ${minBrokers} brokers are running`,
+    );
   });
+}
+
+/** Connects to a broker or, with `--bootstrap-controller`, to the active controller. */
+export async function waitForCluster(
+  args: Arguments,
+  context: ToolContext,
+): Promise<ClusterConnection> {
+  args.checkExcludes('bootstrap-controller', ['bootstrap-server']);
+  const controllers = args.get('bootstrap-controller');
+  if (controllers !== undefined) {
+    return waitForActiveController(readClientProperties(args, controllers), context);
+  }
+
+  const client = await context.connect();
+  const { clusterId } = await client.retry(() => client.metadata([]));
+  return { client, clusterId };
+}
+
+function waitForActiveController(
+  properties: Properties,
+  { open, warn }: ToolContext,
+): Promise<ClusterConnection> {
+  const bootstrapClient = open(properties);
+  return retryUntilTimeout(bootstrapClient.timeoutMs, warn, async () => {
+    const {
+      clusterId,
+      controllerId,
+      brokers: controllers,
+    } = await describeControllers(bootstrapClient);
+    const leader = controllers.find(({ brokerId }) => brokerId === controllerId);
+    if (leader === undefined) {
+      throw new ApiError(Errors.NOT_CONTROLLER, 'the controllers have no leader');
+    }
+
+    const leaderProperties = new Map(properties).set('bootstrap.servers', hostAndPort(leader));
+    return { client: open(leaderProperties), clusterId };
+  });
+}

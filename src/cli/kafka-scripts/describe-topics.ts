@@ -1,6 +1,10 @@
-/** The output of `kafka-topics --describe`. */
-import { ZERO_UUID } from '../../base/ids';
-import { inHashMapOrder, javaHash, tableSize } from '../../base/java-hash-map';
+/**
+ * Builds the output of `kafka-topics --describe`: a summary of each topic, and a line for each of
+ * its partitions. Topics and settings appear in the order of the hash maps in Kafka's script.
+ */
+import { type NodeId, type Uuid, ZERO_UUID } from '../../base/ids';
+import { invariant } from '../../base/invariant';
+import { inHashMapOrder, javaHash } from '../../base/java-hash-map';
 import { type ClusterClient, partitionName } from '../../tools/admin/cluster-client';
 import { describeConfigs } from '../../tools/admin/configs';
 import {
@@ -9,93 +13,138 @@ import {
   reassignments,
 } from '../../tools/admin/topic-details';
 import type { Arguments } from './arguments';
+import { sortLikeHashMap } from './java-order';
 
-interface Health {
-  readonly hasLeader: boolean;
-  readonly inSync: number;
-  readonly replicationFactor: number;
-  readonly minInSync: number;
+export interface Topic {
+  readonly name: string;
+  readonly topicId: Uuid;
 }
 
-/** With several of these options, a partition must match one of them. */
-export const PARTITION_FILTERS: Readonly<Record<string, (health: Health) => boolean>> = {
-  'under-replicated-partitions': ({ inSync, replicationFactor }) => inSync < replicationFactor,
-  'unavailable-partitions': ({ hasLeader }) => !hasLeader,
-  'under-min-isr-partitions': (one) => !one.hasLeader || one.inSync < one.minInSync,
-  'at-min-isr-partitions': ({ inSync, minInSync }) => inSync === minInSync,
+interface TopicSettings {
+  /** The settings that do not come from a default, as `name=value`. */
+  readonly overrides: readonly string[];
+  /** The value of `min.insync.replicas`. */
+  readonly minIsr: number;
+}
+
+interface TopicDescription extends Topic, TopicSettings {
+  readonly partitions: readonly Partition[];
+}
+
+interface Reassignment {
+  readonly addingReplicas: readonly NodeId[];
+  readonly removingReplicas: readonly NodeId[];
+}
+
+interface Partition extends PartitionDetails {
+  readonly reassignment: Reassignment | undefined;
+}
+
+type PartitionFilter = (partition: Partition, minIsr: number) => boolean;
+
+const FILTERS_BY_OPTION: Readonly<Record<string, PartitionFilter>> = {
+  'under-replicated-partitions': (partition) =>
+    partition.isrNodes.length < getReplicationFactor(partition),
+  'unavailable-partitions': (partition) => !hasLeader(partition),
+  'under-min-isr-partitions': (partition, minIsr) =>
+    !hasLeader(partition) || partition.isrNodes.length < minIsr,
+  'at-min-isr-partitions': (partition, minIsr) => partition.isrNodes.length === minIsr,
 };
 
-/** Resolves with the lines. Topics and settings are in the order of the original's hash maps. */
+/** The options that select partitions. With several of them, a partition must match any one. */
+export const PARTITION_FILTER_OPTIONS = Object.keys(FILTERS_BY_OPTION);
+
+/** Fetches the partitions and settings of the topics, and resolves with the lines to print. */
 export async function describeTopics(
   client: ClusterClient,
-  topics: readonly { readonly name: string; readonly topicId: string }[],
+  topics: readonly Topic[],
   args: Arguments,
 ): Promise<string[]> {
-  const filters = args.among(...Object.keys(PARTITION_FILTERS));
   const names = topics.map(({ name }) => name);
-  const pageSize = args.integer('partition-size-limit-per-response');
-  const details = await partitionDetails(client, names, pageSize);
-  const moving = await reassignments(client);
-  const lines: string[] = [];
-  for (const { name: topic, topicId } of inHashMapOrder(topics, hashOfName)) {
-    const all = await describeConfigs(client, { type: 'topic', name: topic });
-    const minInSync = Number(all.find(({ name }) => name === 'min.insync.replicas')?.value);
-    const settings = inHashMapOrder(all, hashOfName, tableSize(all.length, 16))
-      .filter(({ source }) => source !== 'default')
-      .map(({ name, value }) => `${name}=${value}`);
-    const partitions = (details.get(topic) ?? []).map((one) => {
-      const move = moving.get(partitionName({ topic, partition: one.partitionIndex }));
-      const added = one.replicaNodes.filter((id) => move?.addingReplicas.includes(id));
-      const replicationFactor = one.replicaNodes.length - added.length;
-      const health = { hasLeader: one.leaderId >= 0, inSync: one.isrNodes.length, minInSync };
-      return { ...one, ...health, replicationFactor, move };
+  const pageSize = args.getInteger('partition-size-limit-per-response');
+  const detailsByTopic = await partitionDetails(client, names, pageSize);
+  const reassignmentsByPartition = await reassignments(client);
+
+  const descriptions: TopicDescription[] = [];
+  for (const topic of inHashMapOrder(topics, ({ name }) => javaHash(name))) {
+    const details = detailsByTopic.get(topic.name);
+    invariant(details !== undefined, 'The details have an entry for every requested topic.');
+    const partitions = details.map((partition) => {
+      const key = partitionName({ topic: topic.name, partition: partition.partitionIndex });
+      return { ...partition, reassignment: reassignmentsByPartition.get(key) };
     });
-    const isOnlySettings = args.has('topics-with-overrides');
-    if (filters.length === 0 && (!isOnlySettings || settings.length > 0)) {
-      lines.push(
-        fields({
-          Topic: topic,
-          TopicId: topicId === ZERO_UUID ? undefined : topicId,
-          PartitionCount: partitions.length,
-          ReplicationFactor: partitions[0]?.replicationFactor,
-          Configs: settings,
-        }),
-      );
-    }
-    for (const one of isOnlySettings ? [] : partitions) {
-      if (filters.length > 0 && !filters.some((name) => PARTITION_FILTERS[name]?.(one))) continue;
-      lines.push(partitionLine(topic, one, one.move, args.has('topic-id')));
-    }
+    const settings = await fetchSettings(client, topic.name);
+    descriptions.push({ ...topic, ...settings, partitions });
   }
-  return lines;
+  return descriptions.flatMap((description) => formatTopic(description, args));
 }
 
-const hashOfName = ({ name }: { readonly name: string }): number => javaHash(name);
+async function fetchSettings(client: ClusterClient, topic: string): Promise<TopicSettings> {
+  const configs = await describeConfigs(client, { type: 'topic', name: topic });
+  const overrides = sortLikeHashMap(configs, ({ name }) => javaHash(name))
+    .filter(({ source }) => source !== 'default')
+    .map(({ name, value }) => `${name}=${value}`);
+  const minIsr = Number(configs.find(({ name }) => name === 'min.insync.replicas')?.value);
+  return { overrides, minIsr };
+}
 
-/** The original finds a topic id with an older request, which has no eligible leader replicas. */
-function partitionLine(
-  topic: string,
-  one: PartitionDetails,
-  move: { addingReplicas: readonly number[]; removingReplicas: readonly number[] } | undefined,
-  isById: boolean,
-): string {
-  const hasElr = !isById && one.eligibleLeaderReplicas !== undefined;
-  return `\t${fields({
+function formatTopic(topic: TopicDescription, args: Arguments): string[] {
+  if (args.has('topics-with-overrides')) {
+    return topic.overrides.length > 0 ? [formatSummary(topic)] : [];
+  }
+
+  const toLine = (partition: Partition): string => formatPartition(topic.name, partition, args);
+  const filters = Object.entries(FILTERS_BY_OPTION)
+    .filter(([option]) => args.has(option))
+    .map(([, filter]) => filter);
+  if (filters.length === 0) return [formatSummary(topic), ...topic.partitions.map(toLine)];
+
+  return topic.partitions
+    .filter((partition) => filters.some((matches) => matches(partition, topic.minIsr)))
+    .map(toLine);
+}
+
+function formatSummary({ name, topicId, partitions, overrides }: TopicDescription): string {
+  const [firstPartition] = partitions;
+  return formatFields({
+    Topic: name,
+    TopicId: topicId === ZERO_UUID ? undefined : topicId,
+    PartitionCount: partitions.length,
+    ReplicationFactor: firstPartition && getReplicationFactor(firstPartition),
+    Configs: overrides,
+  });
+}
+
+function formatPartition(topic: string, partition: Partition, args: Arguments): string {
+  // Kafka looks up a topic id with an older request, which has no eligible leader replicas (ELR).
+  const hasElr = !args.has('topic-id') && partition.eligibleLeaderReplicas !== undefined;
+  const fields = formatFields({
     Topic: topic,
-    Partition: one.partitionIndex,
-    Leader: one.leaderId < 0 ? 'none' : one.leaderId,
-    Replicas: one.replicaNodes,
-    Isr: one.isrNodes,
-    'Adding Replicas': move?.addingReplicas,
-    'Removing Replicas': move?.removingReplicas,
-    Elr: hasElr ? (one.eligibleLeaderReplicas ?? []) : 'N/A',
-    LastKnownElr: hasElr ? (one.lastKnownElr ?? []) : 'N/A',
-  })}`;
+    Partition: partition.partitionIndex,
+    Leader: hasLeader(partition) ? partition.leaderId : 'none',
+    Replicas: partition.replicaNodes,
+    Isr: partition.isrNodes,
+    'Adding Replicas': partition.reassignment?.addingReplicas,
+    'Removing Replicas': partition.reassignment?.removingReplicas,
+    Elr: hasElr ? (partition.eligibleLeaderReplicas ?? []) : 'N/A',
+    LastKnownElr: hasElr ? (partition.lastKnownElr ?? []) : 'N/A',
+  });
+  return `\t${fields}`;
 }
 
-/** Commas separate the items of a list. */
-const fields = (values: Readonly<Record<string, unknown>>): string =>
-  Object.entries(values)
+/** Joins the fields that have a value with tabs. Commas separate the items of an array. */
+function formatFields(fields: Readonly<Record<string, unknown>>): string {
+  return Object.entries(fields)
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}: ${value}`)
     .join('\t');
+}
+
+function hasLeader({ leaderId }: Partition): boolean {
+  return leaderId >= 0;
+}
+
+/** Replicas that a reassignment is still adding do not count. */
+function getReplicationFactor({ replicaNodes, reassignment }: Partition): number {
+  return replicaNodes.filter((id) => !reassignment?.addingReplicas.includes(id)).length;
+}

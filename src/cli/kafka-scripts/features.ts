@@ -1,4 +1,7 @@
-/** `kafka-features`. Init scripts call it to enable share groups or streams groups. */
+/**
+ * `kafka-features` shows and changes the levels of feature flags (KIP-584), with the same output as
+ * Kafka's script. Init scripts call it to enable share groups or streams groups.
+ */
 import {
   defaultLevel,
   FEATURES,
@@ -7,143 +10,231 @@ import {
   metadataVersionAt,
   parseMetadataVersion,
 } from '../../metadata/features';
-import { isRequestError, orError } from '../../tools/admin/cluster-client';
+import { isRequestError, orError, type RequestError } from '../../tools/admin/cluster-client';
 import { describeFeatures, updateFeatures } from '../../tools/admin/features';
 import { FAILED } from '../shared/output';
 import { parseInteger } from '../shared/values';
-import { type Arguments, flag, string, UsageError } from './arguments';
-import { waitForCluster } from './cluster';
-import { CONNECTION_OPTIONS } from './connection';
-import { errorIn, javaMessage } from './java-errors';
-import { byCodeUnits } from './java-order';
+import { type Arguments, defineFlag, defineValue, splitKeyValue, UsageError } from './arguments';
+import { CONNECTION_OPTIONS, CONTROLLER_OPTION, waitForCluster } from './connection';
+import { extractError, formatJavaMessage } from './java-errors';
+import { compareStrings } from './java-order';
 import type { Tool, ToolContext } from './tool';
 
-const MAX_LEVEL = 2 ** 15 - 1;
+const COMMANDS = ['describe', 'upgrade', 'downgrade', 'disable', 'version-mapping'] as const;
+type Command = (typeof COMMANDS)[number];
+type UpdateCommand = 'upgrade' | 'downgrade' | 'disable';
 
-const OPTIONS = {
-  'node-id': string('with describe: the broker to query'),
-  feature: string('name=level, or for disable only the name; can be repeated'),
-  'release-version': string('instead of --feature: all levels of a release of Kafka, such as 4.4'),
-  metadata: string('the old way to name a release for metadata.version alone'),
-  unsafe: flag('downgrade or disable even if that can destroy metadata'),
-  'dry-run': flag('only check whether the change is possible'),
+interface Update {
+  readonly command: UpdateCommand;
+  /** The new level of each feature. Level 0 disables it. */
+  readonly levels: ReadonlyMap<string, number>;
+  readonly isDryRun: boolean;
+}
+
+/** A level is an int16 in the protocol. */
+const MAX_LEVEL = 2 ** 15 - 1;
+const FEATURE_WIDTH = 40;
+const LEVEL_WIDTH = 15;
+
+const COMMAND_OPTIONS = {
+  'node-id': defineValue('with describe: the broker to query'),
+  feature: defineValue('name=level, or for disable only the name; can be repeated'),
+  'release-version': defineValue(
+    'instead of --feature: all levels of a release of Kafka, such as 4.4',
+  ),
+  metadata: defineValue('the old way to name a release for metadata.version alone'),
+  unsafe: defineFlag('downgrade or disable even if that can destroy metadata'),
+  'dry-run': defineFlag('only check whether the change is possible'),
 };
-const OPTIONS_OF_COMMANDS = new Map([
-  ['describe', ['node-id']],
-  ['upgrade', ['feature', 'release-version', 'metadata', 'dry-run']],
-  ['downgrade', ['feature', 'release-version', 'metadata', 'dry-run', 'unsafe']],
-  ['disable', ['feature', 'dry-run', 'unsafe']],
-  ['version-mapping', ['release-version']],
-]);
-const COMMANDS = [...OPTIONS_OF_COMMANDS.keys()].join(', ');
+
+const OPTIONS_BY_COMMAND: Readonly<Record<Command, readonly string[]>> = {
+  describe: ['node-id'],
+  upgrade: ['feature', 'release-version', 'metadata', 'dry-run'],
+  downgrade: ['feature', 'release-version', 'metadata', 'dry-run', 'unsafe'],
+  disable: ['feature', 'dry-run', 'unsafe'],
+  'version-mapping': ['release-version'],
+};
 
 export const FEATURE_TOOL: Tool = {
-  summary: `shows and changes the levels of features. The commands are ${COMMANDS}`,
+  summary: `shows and changes the levels of features. The commands are ${COMMANDS.join(', ')}`,
   isArgparse: true,
-  options: {
-    ...CONNECTION_OPTIONS,
-    'bootstrap-controller': string('controllers to connect to instead of brokers: host:port,…'),
-    ...OPTIONS,
-  },
+  options: { ...CONNECTION_OPTIONS, 'bootstrap-controller': CONTROLLER_OPTION, ...COMMAND_OPTIONS },
   async run(args, context) {
-    const command = args.positionals.join(' ');
-    const own = OPTIONS_OF_COMMANDS.get(command);
-    if (own === undefined) throw new UsageError(`ottla supports ${COMMANDS}, not '${command}'`);
-    const foreign = args.among(...Object.keys(OPTIONS)).find((name) => !own.includes(name));
-    if (foreign !== undefined) throw new UsageError(`${command} has no option --${foreign}`);
-    if (command === 'describe') await describe(args, context);
-    else if (command === 'version-mapping') await context.print(...mappingOf(args));
-    else return update(command, args, context);
-    return 0;
+    const command = parseCommand(args);
+    switch (command) {
+      case 'describe':
+        await describe(args, context);
+        return 0;
+      case 'version-mapping':
+        await context.print(...formatVersionMapping(args));
+        return 0;
+      default:
+        return runUpdate(command, args, context);
+    }
   },
 };
 
+function parseCommand(args: Arguments): Command {
+  const text = args.positionals.join(' ');
+  const command = COMMANDS.find((name) => name === text);
+  if (command === undefined) {
+    throw new UsageError(`ottla supports ${COMMANDS.join(', ')}, not '${text}'`);
+  }
+
+  for (const option of args.filterPresent(Object.keys(COMMAND_OPTIONS))) {
+    if (!OPTIONS_BY_COMMAND[command].includes(option)) {
+      throw new UsageError(`${command} has no option --${option}`);
+    }
+  }
+  return command;
+}
+
 async function describe(args: Arguments, context: ToolContext): Promise<void> {
-  const broker = args.integer('node-id');
-  if (broker !== undefined && (broker < 0 || args.has('bootstrap-controller'))) {
+  const brokerId = args.getInteger('node-id');
+  if (brokerId !== undefined && (brokerId < 0 || args.has('bootstrap-controller'))) {
     throw new UsageError('ottla supports --node-id only for a broker, with --bootstrap-server');
   }
+
   const { client } = await waitForCluster(args, context);
-  const { features, epoch } = await client.retry(() => describeFeatures(client, broker));
+  const { features, epoch } = await client.retry(() => describeFeatures(client, brokerId));
+  const epochText = epoch < 0 ? '-' : String(epoch);
   for (const { feature, level, minLevel, maxLevel } of features) {
-    const cell = (value: number) =>
-      (feature === METADATA_VERSION ? releaseAt(value) : `${value}`).padEnd(15);
-    await context.print(
-      `Feature: ${feature.padEnd(40)}  SupportedMinVersion: ${cell(minLevel)}  ` +
-        `SupportedMaxVersion: ${cell(maxLevel)}  FinalizedVersionLevel: ${cell(level)}  ` +
-        `Epoch: ${epoch < 0 ? '-' : epoch}`,
-    );
+    const fields = [
+      `Feature: ${feature.padEnd(FEATURE_WIDTH)}`,
+      `SupportedMinVersion: ${formatLevel(feature, minLevel)}`,
+      `SupportedMaxVersion: ${formatLevel(feature, maxLevel)}`,
+      `FinalizedVersionLevel: ${formatLevel(feature, level)}`,
+      `Epoch: ${epochText}`,
+    ];
+    await context.print(fields.join('  '));
   }
 }
 
-function mappingOf(args: Arguments): string[] {
-  const release = args.string('release-version') ?? releaseAt(LATEST_METADATA_VERSION);
-  return levelsOfRelease(release).map(
-    ([name, level]) => `${name}=${level}${name === METADATA_VERSION ? ` (${release})` : ''}`,
+function formatLevel(feature: string, level: number): string {
+  const text = feature === METADATA_VERSION ? formatRelease(level) : String(level);
+  return text.padEnd(LEVEL_WIDTH);
+}
+
+function formatRelease(metadataLevel: number): string {
+  return metadataVersionAt(metadataLevel)?.name ?? `UNKNOWN ${metadataLevel}`;
+}
+
+function formatVersionMapping(args: Arguments): string[] {
+  const release = args.get('release-version') ?? formatRelease(LATEST_METADATA_VERSION);
+  return Array.from(getReleaseLevels(release), ([feature, level]) =>
+    feature === METADATA_VERSION ? `${feature}=${level} (${release})` : `${feature}=${level}`,
   );
 }
 
-async function update(command: string, args: Arguments, context: ToolContext): Promise<number> {
-  args.forbid('release-version', 'feature', 'metadata');
+/** Changes the levels, prints the outcome for each feature, and resolves with the exit code. */
+async function runUpdate(
+  command: UpdateCommand,
+  args: Arguments,
+  context: ToolContext,
+): Promise<number> {
+  args.checkExcludes('release-version', ['feature', 'metadata']);
   if (args.has('metadata')) {
     await context.print(' `metadata` flag is deprecated and may be removed in a future release.');
   }
-  const levels = levelsOf(command, args);
-  const downgrade = args.has('unsafe') ? 'unsafe downgrade' : 'safe downgrade';
-  const isDryRun = args.has('dry-run');
-  const results = await orError(async () => {
-    const { client } = await waitForCluster(args, context);
-    const { features } = await client.retry(() => describeFeatures(client));
-    const type = command === 'upgrade' ? command : downgrade;
-    const all = await client.retry(() => updateFeatures(client, levels, type, isDryRun));
-    // An ottla broker accepts the upgrades that were right for an older Kafka.
-    for (const { feature, level } of type === 'upgrade' ? features : []) {
-      if (level > (levels.get(feature) ?? level)) context.warn(`${feature} stays at ${level}.`);
-    }
-    return all;
-  });
-  let failures = 0;
-  for (const [name, level] of [...levels].sort(([a], [b]) => byCodeUnits(a, b))) {
-    const error = isRequestError(results)
-      ? results
-      : errorIn(results.find(({ feature }) => feature === name));
-    const target = command === 'disable' ? '' : ` to ${level}`;
-    if (error !== undefined) {
-      failures += 1;
-      const reason = javaMessage(error, 'updateFeatures');
-      await context.print(
-        `${isDryRun ? 'Can' : 'Could'} not ${command} ${name}${target}. ${reason}`,
-      );
-    } else await context.print(`${name} ${isDryRun ? 'can be' : 'was'} ${command}d${target}.`);
+
+  const levels = parseLevels(command, args);
+  const update: Update = { command, levels, isDryRun: args.has('dry-run') };
+  const outcome = await orError(() => sendUpdate(update, args, context));
+
+  let failureCount = 0;
+  for (const feature of [...levels.keys()].sort(compareStrings)) {
+    const error = isRequestError(outcome) ? outcome : outcome.get(feature);
+    if (error !== undefined) failureCount += 1;
+    await context.print(formatOutcome(update, feature, error));
   }
-  if (failures === 0) return 0;
-  context.warn(`${failures} out of ${levels.size} operation(s) failed.`);
+  if (failureCount === 0) return 0;
+
+  context.warn(`${failureCount} out of ${levels.size} operation(s) failed.`);
   return FAILED;
 }
 
-function levelsOf(command: string, args: Arguments): Map<string, number> {
-  const [release, metadata] = [args.string('release-version'), args.string('metadata')];
-  const least = command === 'upgrade' ? 1 : 0;
-  if (release !== undefined) {
-    return new Map(levelsOfRelease(release).filter(([, level]) => level >= least));
+/** Resolves with the errors of single features. Rejects if the whole request fails. */
+async function sendUpdate(
+  { command, levels, isDryRun }: Update,
+  args: Arguments,
+  context: ToolContext,
+): Promise<Map<string, RequestError | undefined>> {
+  const downgradeType = args.has('unsafe') ? 'unsafe downgrade' : 'safe downgrade';
+  const type = command === 'upgrade' ? 'upgrade' : downgradeType;
+  const { client } = await waitForCluster(args, context);
+  const { features } = await client.retry(() => describeFeatures(client));
+  const results = await client.retry(() => updateFeatures(client, levels, type, isDryRun));
+
+  // A script for an older Kafka can ask for an upgrade to a level below the current one. An ottla
+  // broker accepts that without changing the level, which the user should know.
+  if (command === 'upgrade') {
+    for (const { feature, level } of features) {
+      const requestedLevel = levels.get(feature);
+      if (requestedLevel !== undefined && requestedLevel < level) {
+        context.warn(`${feature} stays at ${level}.`);
+      }
+    }
   }
-  const levels = new Map(metadata === undefined ? [] : levelsOfRelease(metadata).slice(0, 1));
-  for (const given of args.all('feature')) {
-    const [name = '', level = ''] =
-      command === 'disable' ? [given, '0'] : given.split(/=(.*)/s).map((part) => part.trim());
+  return new Map(results.map((result) => [result.feature, extractError(result)]));
+}
+
+const PARTICIPLES = { upgrade: 'upgraded', downgrade: 'downgraded', disable: 'disabled' };
+
+function formatOutcome(
+  { command, levels, isDryRun }: Update,
+  feature: string,
+  error: RequestError | undefined,
+): string {
+  const target = command === 'disable' ? '' : ` to ${levels.get(feature)}`;
+  if (error === undefined) {
+    return isDryRun
+      ? `${feature} can be ${PARTICIPLES[command]}${target}.`
+      : `${feature} was ${PARTICIPLES[command]}${target}.`;
+  }
+
+  const reason = formatJavaMessage(error, 'updateFeatures');
+  return isDryRun
+    ? `Can not ${command} ${feature}${target}. ${reason}`
+    : `Could not ${command} ${feature}${target}. ${reason}`;
+}
+
+function parseLevels(command: UpdateCommand, args: Arguments): Map<string, number> {
+  const minLevel = command === 'upgrade' ? 1 : 0;
+  const release = args.get('release-version');
+  if (release !== undefined) {
+    return new Map([...getReleaseLevels(release)].filter(([, level]) => level >= minLevel));
+  }
+
+  const levels = new Map<string, number>();
+  const metadataRelease = args.get('metadata');
+  if (metadataRelease !== undefined) levels.set(METADATA_VERSION, parseRelease(metadataRelease));
+
+  for (const text of args.getAll('feature')) {
+    const { name, levelText } = splitFeature(command, text);
     if (levels.has(name)) throw new UsageError(`the feature ${name} is given more than once`);
-    levels.set(name, parseInteger(`--feature ${name}=`, level, MAX_LEVEL, least));
+    levels.set(name, parseInteger(`--feature ${name}=`, levelText, MAX_LEVEL, minLevel));
   }
   if (levels.size === 0) throw new UsageError(`${command} needs --feature`);
   return levels;
 }
 
-/** The levels of a new cluster of that release. The first is that of metadata.version. */
-function levelsOfRelease(release: string): (readonly [string, number])[] {
-  const { level } = parseMetadataVersion(release) ?? {};
-  if (level === undefined) throw new UsageError(`'${release}' is not a Kafka release up to 4.4`);
-  const others = FEATURES.map((feature) => [feature.name, defaultLevel(feature, level)] as const);
-  return [[METADATA_VERSION, level], ...others];
+function splitFeature(command: UpdateCommand, text: string): { name: string; levelText: string } {
+  if (command === 'disable') return { name: text, levelText: '0' };
+  const { key, value = '' } = splitKeyValue(text);
+  return { name: key.trim(), levelText: value.trim() };
 }
 
-const releaseAt = (level: number): string => metadataVersionAt(level)?.name ?? `UNKNOWN ${level}`;
+/** Returns the levels with which a new cluster of that release of Kafka starts. */
+function getReleaseLevels(release: string): Map<string, number> {
+  const metadataLevel = parseRelease(release);
+  const levels = new Map<string, number>([[METADATA_VERSION, metadataLevel]]);
+  for (const feature of FEATURES) levels.set(feature.name, defaultLevel(feature, metadataLevel));
+  return levels;
+}
+
+/** Returns the level of `metadata.version` in a release such as `4.1`. */
+function parseRelease(release: string): number {
+  const version = parseMetadataVersion(release);
+  if (version === undefined) throw new UsageError(`'${release}' is not a Kafka release up to 4.4`);
+  return version.level;
+}

@@ -1,16 +1,24 @@
-/** `kafka-get-offsets`. */
+/** `kafka-get-offsets` prints an offset of each selected partition, as Kafka's script does. */
 import type { TopicPartition } from '../../base/ids';
-import { partitionName } from '../../tools/admin/cluster-client';
-import { listOffsets, partitionsOfAll } from '../../tools/admin/partitions';
-import { type Arguments, flag, integerOf, string, UsageError } from './arguments';
+import { type ClusterClient, partitionName } from '../../tools/admin/cluster-client';
+import { listOffsets, type PartitionState, partitionsOfAll } from '../../tools/admin/partitions';
+import {
+  type Arguments,
+  defineFlag,
+  defineValue,
+  parseSignedInteger,
+  UsageError,
+} from './arguments';
 import { CONNECTION_OPTIONS } from './connection';
 import { ToolError } from './java-errors';
-import { byCodeUnits } from './java-order';
-import type { Tool } from './tool';
-import { topicPattern } from './topic-pattern';
+import { compareStrings } from './java-order';
+import type { Tool, Warn } from './tool';
+import { compileTopicPattern } from './topic-pattern';
 
-/** The special timestamps of ListOffsets. */
-const TIMES = new Map([
+type PartitionFilter = (partition: TopicPartition) => boolean;
+
+/** The timestamps that have a special meaning in a ListOffsets request. */
+const SPECIAL_TIMESTAMPS = new Map([
   ['latest', -1],
   ['earliest', -2],
   ['max-timestamp', -3],
@@ -19,58 +27,91 @@ const TIMES = new Map([
   ['earliest-pending-upload', -6],
 ]);
 
+/** Matches `topics`, `topics:index` and `topics:start-end`. Each part can be empty. */
+const PARTITION_RULE = /^(?<topics>[^:]*)(?::(?:(?<index>\d*)|(?<start>\d*)-(?<end>\d*)))?$/;
+
 export const GET_OFFSETS: Tool = {
   summary: 'prints offsets of partitions, as topic:partition:offset',
   options: {
     ...CONNECTION_OPTIONS,
-    'bootstrap-server': string(CONNECTION_OPTIONS['bootstrap-server'].describe, 'broker-list'),
-    topic: string('a regular expression (all topics)'),
-    partitions: string('comma-separated numbers (all partitions)'),
-    'topic-partitions': string('instead of those two: a:1,b:2-5,:0,c'),
-    time: string(`milliseconds since 1970, or ${[...TIMES.keys()].join(', ')}`),
-    'exclude-internal-topics': flag('exclude internal topics'),
+    'bootstrap-server': { ...CONNECTION_OPTIONS['bootstrap-server'], aliases: ['broker-list'] },
+    topic: defineValue('a regular expression (all topics)'),
+    partitions: defineValue('comma-separated numbers (all partitions)'),
+    'topic-partitions': defineValue('instead of those two: a:1,b:2-5,:0,c'),
+    time: defineValue(`milliseconds since 1970, or ${[...SPECIAL_TIMESTAMPS.keys()].join(', ')}`),
+    'exclude-internal-topics': defineFlag('exclude internal topics'),
   },
   async run(args, { connect, print, warn }) {
-    const time = args.string('time') ?? 'latest';
-    const timestamp = TIMES.get(time) ?? integerOf('--time', time);
-    const isWanted = filterOf(args);
+    const time = args.get('time') ?? 'latest';
+    const timestamp = SPECIAL_TIMESTAMPS.get(time) ?? parseSignedInteger('--time', time);
+    const isSelected = parseFilter(args);
+
     const client = await connect();
-    const { topics } = await client.retry(() => client.metadata(null));
-    const names = topics
-      .filter(({ isInternal }) => !(isInternal && args.has('exclude-internal-topics')))
-      .map(({ name }) => name ?? '');
+    const topics = await fetchTopicNames(client, args);
     const lines = await client.retry(async () => {
-      const all = (await partitionsOfAll(client, names)).filter(isWanted);
-      if (all.length === 0) throw new ToolError('no partition matches these options');
-      const led = all.filter(({ leader }) => leader >= 0);
-      if (led.length < all.length) warn('Partitions without a leader are left out.');
-      const offsets = await listOffsets(client, led, timestamp, 'uncommitted');
-      // The original sorts the names as strings, so partition 10 comes before partition 2.
-      return led
-        .filter((one) => offsets.has(partitionName(one)))
-        .sort((one, other) => byCodeUnits(partitionName(one), partitionName(other)))
-        .map((one) => `${one.topic}:${one.partition}:${offsets.get(partitionName(one))}`);
+      const partitions = await partitionsOfAll(client, topics);
+      return fetchOffsetLines(client, partitions.filter(isSelected), timestamp, warn);
     });
     if (lines.length > 0) await print(lines.join('\n'));
   },
 };
 
-function filterOf(args: Arguments): (one: TopicPartition) => boolean {
-  args.forbid('topic-partitions', 'topic', 'partitions');
-  const rules = args.string('topic-partitions')?.split(',').map(ruleOf);
-  if (rules !== undefined) return (one) => rules.some((matches) => matches(one));
-  const pattern = topicPattern(args.string('topic') ?? '.*');
-  const written = args.string('partitions');
-  const numbers = written ? written.split(',').map((one) => integerOf('--partitions', one)) : null;
-  return ({ topic, partition }) => pattern.test(topic) && (numbers?.includes(partition) ?? true);
+async function fetchTopicNames(client: ClusterClient, args: Arguments): Promise<string[]> {
+  const includesInternal = !args.has('exclude-internal-topics');
+  const { topics } = await client.retry(() => client.metadata(null));
+  return topics
+    .filter(({ isInternal }) => includesInternal || !isInternal)
+    .map(({ name }) => name ?? '');
 }
 
-/** The end of a range is not part of it. */
-function ruleOf(rule: string): (one: TopicPartition) => boolean {
-  const [match, topics, only, from, to] = /^([^:]*)(?::(?:(\d*)|(\d*)-(\d*)))?$/.exec(rule) ?? [];
-  if (match === undefined) throw new UsageError(`'${rule}' is not of the form topic:partitions`);
-  const pattern = topicPattern(topics || '.*');
-  const first = Number(only || from || 0);
-  const end = only ? first + 1 : Number(to || Number.POSITIVE_INFINITY);
-  return ({ topic, partition }) => pattern.test(topic) && partition >= first && partition < end;
+async function fetchOffsetLines(
+  client: ClusterClient,
+  partitions: readonly PartitionState[],
+  timestamp: number,
+  warn: Warn,
+): Promise<string[]> {
+  if (partitions.length === 0) throw new ToolError('no partition matches these options');
+  const onlinePartitions = partitions.filter(({ leader }) => leader >= 0);
+  if (onlinePartitions.length < partitions.length) {
+    warn('Partitions without a leader are left out.');
+  }
+  const offsets = await listOffsets(client, onlinePartitions, timestamp, 'uncommitted');
+
+  // Kafka sorts the names as strings, so partition 10 comes before partition 2.
+  onlinePartitions.sort((left, right) => compareStrings(partitionName(left), partitionName(right)));
+  const lines: string[] = [];
+  for (const { topic, partition } of onlinePartitions) {
+    const offset = offsets.get(partitionName({ topic, partition }));
+    if (offset !== undefined) lines.push(`${topic}:${partition}:${offset}`);
+  }
+  return lines;
+}
+
+function parseFilter(args: Arguments): PartitionFilter {
+  args.checkExcludes('topic-partitions', ['topic', 'partitions']);
+  const rules = args.get('topic-partitions')?.split(',').map(parseRule);
+  if (rules !== undefined) return (partition) => rules.some((matches) => matches(partition));
+
+  const pattern = compileTopicPattern(args.get('topic'));
+  const partitionList = args.get('partitions');
+  if (!partitionList) return ({ topic }) => pattern.test(topic);
+
+  const indexes = partitionList.split(',').map((text) => parseSignedInteger('--partitions', text));
+  return ({ topic, partition }) => pattern.test(topic) && indexes.includes(partition);
+}
+
+/** Parses one item of `--topic-partitions`. The end of a range is exclusive. */
+function parseRule(rule: string): PartitionFilter {
+  const parts = PARTITION_RULE.exec(rule)?.groups;
+  if (parts === undefined) throw new UsageError(`'${rule}' is not of the form topic:partitions`);
+
+  const pattern = compileTopicPattern(parts.topics || '.*');
+  if (parts.index) {
+    const index = Number(parts.index);
+    return ({ topic, partition }) => pattern.test(topic) && partition === index;
+  }
+
+  const start = parts.start ? Number(parts.start) : 0;
+  const end = parts.end ? Number(parts.end) : Number.POSITIVE_INFINITY;
+  return ({ topic, partition }) => pattern.test(topic) && partition >= start && partition < end;
 }

@@ -1,13 +1,19 @@
-/** What Kafka's Java client would call an error. Some tools print that on standard output. */
+/**
+ * Words errors as Kafka's Java client does. Some of Kafka's scripts print exceptions on standard
+ * output, where users' shell scripts can search for them.
+ */
 import { errorMessage } from '../../base/system-error';
 import { ChannelError } from '../../client/channel';
 import { ApiError, Errors, errorName } from '../../protocol/errors';
 import { isTemporary, ResponseError } from '../../tools/admin/cluster-client';
 
-/** A tool cannot do what it was asked to. The message is that of the original. */
+/** A tool cannot do its work. If the message reaches standard output, it is Kafka's. */
 export class ToolError extends Error {
   override readonly name = 'ToolError';
 }
+
+/** The Java package of Kafka's exceptions. */
+export const ERRORS_PACKAGE = 'org.apache.kafka.common.errors';
 
 /** The Java client uses these if the response has only an error code. */
 const DEFAULT_MESSAGES: Readonly<Record<number, string>> = {
@@ -24,31 +30,51 @@ const DEFAULT_MESSAGES: Readonly<Record<number, string>> = {
   [Errors.TOPIC_DELETION_DISABLED]: 'Topic deletion is disabled.',
 };
 
-/** The error in a part of a response, if it has one. */
-export function errorIn(part: { errorCode: number; errorMessage?: string | null } | undefined) {
-  if (part === undefined || part.errorCode === Errors.NONE) return undefined;
-  return new ResponseError(part.errorCode, 'the cluster', part.errorMessage || undefined);
+/** The part of a response that concerns one topic, partition or feature. */
+interface ItemResult {
+  readonly errorCode: number;
+  readonly errorMessage?: string | null;
 }
 
-/** What `getMessage()` of the exception returns. `call` is the method of Java's `Admin`. */
-export function javaMessage(error: unknown, call: string): string {
+/** Returns the error that a part of a response reports, if any. */
+export function extractError(result: ItemResult | undefined): ResponseError | undefined {
+  if (result === undefined || result.errorCode === Errors.NONE) return undefined;
+  return new ResponseError(result.errorCode, 'the cluster', result.errorMessage || undefined);
+}
+
+/**
+ * Returns what `getMessage()` of Java's exception would. `adminCall` is the method of Java's
+ * `Admin` that failed. Only the message of a timeout contains it.
+ */
+export function formatJavaMessage(error: unknown, adminCall = ''): string {
   if (error instanceof ResponseError) {
     return error.brokerMessage ?? DEFAULT_MESSAGES[error.code] ?? error.message;
   }
-  if (isTemporary(error)) return `Timed out waiting for a node assignment. Call: ${call}`;
-  const isRefused = error instanceof ChannelError && error.failure === 'unauthenticated';
-  return errorMessage(isRefused ? error.cause : error);
+  if (isTemporary(error)) return `Timed out waiting for a node assignment. Call: ${adminCall}`;
+
+  const isLoginFailure = error instanceof ChannelError && error.failure === 'unauthenticated';
+  return errorMessage(isLoginFailure ? error.cause : error);
 }
 
-/** What `toString()` of the exception returns: its class, and then its message. */
-export const javaException = (error: unknown, call: string): string =>
-  `org.apache.kafka.common.errors.${javaClass(error)}Exception: ${javaMessage(error, call)}`;
+/** Returns what `toString()` of Java's exception would: its class, and then its message. */
+export function formatJavaException(error: unknown, adminCall?: string): string {
+  return `${ERRORS_PACKAGE}.${getExceptionClass(error)}: ${formatJavaMessage(error, adminCall)}`;
+}
 
-/** Nearly all classes are named after their error code. */
-function javaClass(error: unknown): string {
-  if (!(error instanceof ApiError)) return isTemporary(error) ? 'Timeout' : 'SaslAuthentication';
-  if (error.code === Errors.NON_EMPTY_GROUP) return 'GroupNotEmpty';
-  return errorName(error.code)
-    .replace(/_(FAILED|EXCEPTION)$/, '')
-    .replace(/([A-Z])([A-Z]*)_?/g, (_word, first, rest) => first + rest.toLowerCase());
+/** Like `formatJavaException`, where Kafka does not unwrap the exception of `Future.get()`. */
+export function formatExecutionException(error: unknown, adminCall: string): string {
+  return `java.util.concurrent.ExecutionException: ${formatJavaException(error, adminCall)}`;
+}
+
+function getExceptionClass(error: unknown): string {
+  if (!(error instanceof ApiError)) {
+    return isTemporary(error) ? 'TimeoutException' : 'SaslAuthenticationException';
+  }
+  if (error.code === Errors.NON_EMPTY_GROUP) return 'GroupNotEmptyException';
+
+  // Nearly all classes are named after their code: TOPIC_AUTHORIZATION_FAILED becomes
+  // TopicAuthorizationException.
+  const baseName = errorName(error.code).replace(/_(FAILED|EXCEPTION)$/, '');
+  const words = baseName.split('_').map((word) => word.charAt(0) + word.slice(1).toLowerCase());
+  return `${words.join('')}Exception`;
 }

@@ -1,7 +1,11 @@
-/** What `ottla storage` and `kafka-storage` do. They print the results. */
-
+/**
+ * Formats and describes the log directories of a node. `ottla storage` and `kafka-storage` share
+ * this code, and each of them parses its own command line and prints the results.
+ */
 import { readFileSync } from 'node:fs';
+import { errorMessage } from '../../base/system-error';
 import {
+  type FormatOptions,
   type FormatReport,
   formatDirs,
   parseFeatures,
@@ -18,26 +22,29 @@ import { readListeners } from '../../settings/listeners';
 import { type Properties, Settings } from '../../settings/settings';
 import { ExitError, USAGE } from '../shared/output';
 import { readProperties } from '../shared/properties-file';
-import { flag, string } from './arguments';
+import { defineFlag, defineValue } from './arguments';
+
+const STDIN_DESCRIPTOR = 0;
 
 export const FORMAT_OPTIONS = {
-  config: string('the server.properties file of the node', 'c'),
-  'cluster-id': string('the id of the cluster', 't'),
-  'add-scram': string(
+  config: defineValue('the server.properties file of the node', 'c'),
+  'cluster-id': defineValue('the id of the cluster', 't'),
+  'add-scram': defineValue(
     'a user: SCRAM-SHA-256=[name=alice,password=… or password-file=FILE]; can be repeated',
     'S',
   ),
-  'ignore-formatted': flag('skip directories that are already formatted', 'g'),
-  'release-version': string('use the features of this Kafka release', 'r'),
-  feature: string('the level of a feature, name=level; can be repeated', 'f'),
-  standalone: flag('start a new quorum with this controller only', 's'),
-  'initial-controllers': string(
+  'ignore-formatted': defineFlag('skip directories that are already formatted', 'g'),
+  'release-version': defineValue('use the features of this Kafka release', 'r'),
+  feature: defineValue('the level of a feature, name=level; can be repeated', 'f'),
+  standalone: defineFlag('start a new quorum with this controller only', 's'),
+  'initial-controllers': defineValue(
     'the controllers of a new quorum: id@host:port:directory-id,…',
     'I',
   ),
-  'no-initial-controllers': flag('this controller joins an existing quorum later', 'N'),
+  'no-initial-controllers': defineFlag('this controller joins an existing quorum later', 'N'),
 };
 
+/** The values of `FORMAT_OPTIONS`. */
 export interface FormatFlags {
   readonly config: string;
   readonly 'cluster-id': string;
@@ -50,15 +57,26 @@ export interface FormatFlags {
   readonly 'add-scram'?: readonly string[] | undefined;
 }
 
+interface StorageReport {
+  /** The lines to print. */
+  readonly lines: readonly string[];
+  readonly hasProblems: boolean;
+}
+
+/**
+ * Formats the log directories of the node that `properties` configure. Rejects with an ExitError
+ * if the flags contradict each other or a password file is unreadable.
+ */
 export async function storageFormat(
   flags: FormatFlags,
   properties = readProperties(flags.config),
 ): Promise<FormatReport> {
   const platform = nodePlatform();
   const providers = new ConfigProviders(properties, platform);
-  const settings = dirSettings(properties, providers);
+  const settings = resolveWithoutPasswords(properties, providers);
   const dirs = logDirs(platform.disk, settings);
   const [controllerListenerName = ''] = settings.get('controller.listener.names');
+
   return formatDirs(platform, {
     dirs: dirs.all,
     metadataDir: dirs.metadata,
@@ -67,7 +85,7 @@ export async function storageFormat(
     isController: settings.hasRole('controller'),
     hasStaticVoters: settings.get('controller.quorum.voters').length > 0,
     controllerListenerName,
-    initial: initialOf(flags, settings),
+    initial: parseInitialVoters(flags, settings),
     ignoreFormatted: flags['ignore-formatted'] === true,
     releaseVersion: flags['release-version'],
     features: parseFeatures(flags.feature ?? []),
@@ -77,50 +95,54 @@ export async function storageFormat(
   });
 }
 
-export function storageInfoOf(properties: Properties): ReturnType<typeof storageInfo> {
+/** Reports the state of the log directories of the node that `properties` configure. */
+export function storageInfoOf(properties: Properties): StorageReport {
   const platform = nodePlatform();
-  const { disk } = platform;
-  const providers = new ConfigProviders(properties, platform);
-  const { all } = logDirs(disk, dirSettings(properties, providers));
-  return storageInfo(disk, all);
+  const settings = resolveWithoutPasswords(properties, new ConfigProviders(properties, platform));
+  const dirs = logDirs(platform.disk, settings);
+  return storageInfo(platform.disk, dirs.all);
 }
 
-export const newUuid = (): string => randomUuid(nodePlatform().random);
+/** Generates a random id for a cluster or a directory. */
+export function newUuid(): string {
+  return randomUuid(nodePlatform().random);
+}
 
 /** These commands use no password, so they also work where the secrets of the node are missing. */
-function dirSettings(properties: Properties, providers: ConfigProviders): Settings {
-  const needed = [...properties].filter(([name]) => findBrokerSetting(name)?.type !== 'password');
-  return new Settings(providers.resolveAll(new Map(needed)));
+function resolveWithoutPasswords(properties: Properties, providers: ConfigProviders): Settings {
+  const entries = [...properties].filter(([name]) => findBrokerSetting(name)?.type !== 'password');
+  return new Settings(providers.resolveAll(new Map(entries)));
 }
 
-/** `-` means standard input. */
+/** Reads a password from a file, or from standard input if the file is `-`. */
 function readPassword(file: string): string {
   try {
-    return readFileSync(file === '-' ? 0 : file, 'utf8');
+    return readFileSync(file === '-' ? STDIN_DESCRIPTOR : file, 'utf8');
   } catch (error) {
-    throw new ExitError(USAGE, `ottla: cannot read ${file}: ${(error as Error).message}`);
+    throw new ExitError(USAGE, `ottla: cannot read ${file}: ${errorMessage(error)}`);
   }
 }
 
-function initialOf(flags: FormatFlags, settings: Settings) {
+/** Returns the first voters of a dynamic quorum, or undefined if no flag concerns them. */
+function parseInitialVoters(flags: FormatFlags, settings: Settings): FormatOptions['initial'] {
   const controllers = flags['initial-controllers'];
-  const given = [
-    flags.standalone === true,
-    controllers !== undefined,
-    flags['no-initial-controllers'] === true,
-  ];
-  if (given.filter(Boolean).length > 1) {
+  const joinsLater = flags['no-initial-controllers'];
+  const choices = [flags.standalone, controllers !== undefined, joinsLater].filter(Boolean);
+  if (choices.length > 1) {
     throw new ExitError(
       USAGE,
       'ottla: use only one of --standalone, --initial-controllers and --no-initial-controllers.',
     );
   }
+
   if (controllers !== undefined) {
-    return { kind: 'initial', controllers: parseInitialControllers(controllers) } as const;
+    return { kind: 'initial', controllers: parseInitialControllers(controllers) };
   }
-  if (flags['no-initial-controllers'] === true) return { kind: 'none' } as const;
-  if (flags.standalone !== true) return undefined;
-  const plan = readListeners(settings, () => 'localhost').find((one) => one.isForControllers);
-  const { host = 'localhost', port = 0 } = plan?.advertised ?? {};
-  return { kind: 'standalone', host, port } as const;
+  if (joinsLater) return { kind: 'none' };
+  if (!flags.standalone) return undefined;
+
+  const listeners = readListeners(settings, () => 'localhost');
+  const controllerListener = listeners.find((listener) => listener.isForControllers);
+  const { host = 'localhost', port = 0 } = controllerListener?.advertised ?? {};
+  return { kind: 'standalone', host, port };
 }

@@ -1,220 +1,234 @@
 /**
- * The commands of Redpanda's `rpk` that health checks and containers for topics use. Redpanda asks
- * its admin API for the health of a cluster. Here it follows from Kafka's metadata.
+ * The commands of Redpanda's `rpk` with which compose files check health and create topics. The
+ * real `rpk` asks Redpanda's admin API for the health. This one derives it from Kafka's metadata.
  */
-import { existsSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { splitList } from '../../base/split-list';
+import type { NodeId } from '../../base/ids';
 import { errorMessage } from '../../base/system-error';
 import { errorName } from '../../protocol/errors';
-import type { Properties } from '../../settings/settings';
-import { type ClusterClient, ResponseError } from '../../tools/admin/cluster-client';
+import {
+  type ClusterClient,
+  type ClusterMetadata,
+  ResponseError,
+} from '../../tools/admin/cluster-client';
 import { createTopics, listTopics } from '../../tools/admin/topics';
 import { RPK_OPTIONS } from '../container/redpanda/rpk-options';
-import { bootstrapUser, splitRpkArgs } from '../container/redpanda/settings';
-import { addressFile } from '../container/redpanda/start';
+import { splitRpkArgs } from '../container/redpanda/settings';
 import { FAILED } from '../shared/output';
-import { readProperties } from '../shared/properties-file';
 import { settingsOf } from '../shared/values';
-import { integerOf, UsageError } from './arguments';
-import type { Terminal, Tool, ToolContext } from './tool';
+import { parseSignedInteger, UsageError } from './arguments';
+import { buildClientProperties, type ConnectionFlags, type RedpandaApi } from './rpk-connection';
+import { alignCells } from './table';
+import type { Print, Tool } from './tool';
 
-type Options = ReturnType<typeof parse>['values'];
-type Command = (
-  client: ClusterClient,
-  print: ToolContext['print'],
-  options: Options,
-  names: readonly string[],
-) => Promise<number>;
+interface Flags extends ConnectionFlags {
+  readonly help?: boolean;
+  readonly watch?: boolean;
+  readonly 'exit-when-healthy'?: boolean;
+  readonly partitions?: string;
+  readonly replicas?: string;
+  readonly 'topic-config'?: readonly string[];
+  readonly 'if-not-exists'?: boolean;
+}
+
+interface CommandContext {
+  readonly client: ClusterClient;
+  readonly print: Print;
+  readonly flags: Flags;
+  /** The arguments after the name of the command. */
+  readonly topics: readonly string[];
+}
+
+interface Command {
+  readonly api: RedpandaApi;
+  /** Resolves with the exit code. */
+  run(context: CommandContext): Promise<number>;
+}
+
+interface Health {
+  /** The reasons why the cluster is unhealthy, as Redpanda names them. */
+  readonly reasons: readonly string[];
+  readonly controllerId: NodeId;
+  readonly allNodes: readonly NodeId[];
+  readonly downNodes: readonly NodeId[];
+  /** The names of partitions, as `kafka/topic/index`. */
+  readonly leaderless: readonly string[];
+  readonly underReplicated: readonly string[];
+}
 
 const SUMMARY =
   'ottla supports rpk cluster health, cluster info, topic create, topic list and redpanda start';
-const UNHEALTHY = 10;
-const WATCH_MS = 500;
-/** Health checks expect a quick response. */
-const TIMEOUT_MS = '5000';
+const UNHEALTHY_EXIT_CODE = 10;
+const WATCH_INTERVAL_MS = 500;
+const MIN_COLUMN_WIDTH = 4;
+/** As a number of partitions or replicas, this selects the default of the broker. */
+const BROKER_DEFAULT = '-1';
+
+const COMMANDS = new Map<string, Command>([
+  ['cluster health', { api: 'admin', run: runClusterHealth }],
+  ['cluster info', { api: 'kafka', run: runClusterInfo }],
+  ['cluster metadata', { api: 'kafka', run: runClusterInfo }],
+  ['cluster status', { api: 'kafka', run: runClusterInfo }],
+  ['topic create', { api: 'kafka', run: runTopicCreate }],
+  ['topic list', { api: 'kafka', run: runTopicList }],
+  ['topic ls', { api: 'kafka', run: runTopicList }],
+]);
+const WORDS_PER_COMMAND = 2;
 
 export const RPK: Tool = {
   summary: SUMMARY,
-  async run({ positionals: args }, { connect, print, env }): Promise<number> {
-    const { values, positionals } = parse(splitRpkArgs(args));
-    if (values.help || positionals.length === 0) return print(`${SUMMARY}.`).then(() => 0);
-    const name = positionals.slice(0, 2).join(' ');
+  async run(args, { connect, print, env }) {
+    const { flags, words } = parseCommandLine(splitRpkArgs(args.positionals));
+    if (flags.help || words.length === 0) {
+      await print(`${SUMMARY}.`);
+      return 0;
+    }
+
+    const name = words.slice(0, WORDS_PER_COMMAND).join(' ');
     const command = COMMANDS.get(name);
     if (command === undefined) throw new UsageError(`${SUMMARY}, but not '${name}'`);
-    const client = await connect(connection(values, env, command === health));
-    return command(client, print, values, positionals.slice(2));
+
+    const client = await connect(buildClientProperties(flags, env, command.api));
+    return command.run({ client, print, flags, topics: words.slice(WORDS_PER_COMMAND) });
   },
 };
 
-function parse(args: string[]) {
+function parseCommandLine(args: string[]): { flags: Flags; words: string[] } {
   try {
-    return parseArgs({ args, options: RPK_OPTIONS, allowPositionals: true });
+    const result = parseArgs({ args, options: RPK_OPTIONS, allowPositionals: true });
+    return { flags: result.values, words: result.positionals };
   } catch (error) {
-    const option = /'(-[^' ]+)/.exec(errorMessage(error))?.[1];
-    const isUnknown = errorMessage(error).startsWith('Unknown');
-    throw new UsageError(isUnknown ? `ottla does not support ${option}` : errorMessage(error));
+    const message = errorMessage(error);
+    if (!message.startsWith('Unknown')) throw new UsageError(message);
+
+    // Node.js names the option only in its message: "Unknown option '--name'".
+    const option = /'(-[^' ]+)/.exec(message)?.[1];
+    throw new UsageError(`ottla does not support ${option}`);
   }
 }
 
-/** Flags override `-X`, which overrides the environment variables. */
-function connection(options: Options, env: Terminal['env'], isForAdminApi: boolean): Properties {
-  const x = settingsOf(options['config-opt'] ?? [], '-X');
-  const unknown = [...x.keys()].find(
-    (name) => !/^(brokers|admin\.hosts|user|pass|sasl\.mechanism)$/.test(name),
-  );
-  if (unknown !== undefined) throw new UsageError(`ottla does not support -X ${unknown}`);
-  const ofTls = Object.keys(env).find(
-    (name) => name.startsWith('RPK_TLS_') && env[name] && env[name] !== 'false',
-  );
-  if (ofTls !== undefined) throw new UsageError(`ottla does not support ${ofTls}`);
-  const get = (name: string) => x.get(name) ?? env[`RPK_${name.toUpperCase().replace('.', '_')}`];
-  // The admin API is not served, so its hosts are contacted on Kafka's usual port.
-  const adminHosts = splitList(options['api-urls'] ?? get('admin.hosts')).map((host) =>
-    host.replace(/^\w+:\/\/|:\d+$/g, ''),
-  );
-  const own = existsSync(addressFile()) ? readProperties(addressFile()) : new Map<string, string>();
-  const servers = options.brokers ?? get('brokers') ?? env.REDPANDA_BROKERS ?? own.get('address');
-  // The admin API needs no login, so a health check names no user.
-  const first = bootstrapUser(isForAdminApi && own.get('protocol') === 'SASL_PLAINTEXT' ? env : {});
-  const user = options.user ?? get('user') ?? first.user;
-  const password = options.password ?? get('pass') ?? first.password ?? '';
-  const properties = new Map([
-    ['bootstrap.servers', servers ?? (adminHosts.join(',') || '127.0.0.1')],
-    ['default.api.timeout.ms', TIMEOUT_MS],
+/** Prints the health. With `--watch` or `--exit-when-healthy`, prints it again when it changes. */
+async function runClusterHealth({ client, print, flags }: CommandContext): Promise<number> {
+  let previousReport = '';
+  for (;;) {
+    const metadata = await client.retry(() => client.metadata(null));
+    const health = assessHealth(metadata);
+    const report = formatHealth(health);
+    if (report !== previousReport) await print(report);
+    previousReport = report;
+
+    const isHealthy = health.reasons.length === 0;
+    const isDone = flags['exit-when-healthy'] ? isHealthy : !flags.watch;
+    if (isDone) return isHealthy ? 0 : UNHEALTHY_EXIT_CODE;
+    await client.platform.clock.sleep(WATCH_INTERVAL_MS);
+  }
+}
+
+function assessHealth({ brokers, topics, controllerId }: ClusterMetadata): Health {
+  // The metadata lists only running brokers. The others are known from their replicas.
+  const runningNodes = new Set(brokers.map(({ nodeId }) => nodeId));
+  const knownNodes = new Set(runningNodes);
+  const leaderless: string[] = [];
+  const underReplicated: string[] = [];
+  for (const topic of topics) {
+    for (const { partitionIndex, leaderId, replicaNodes, isrNodes } of topic.partitions) {
+      const name = `kafka/${topic.name}/${partitionIndex}`;
+      if (leaderId < 0) leaderless.push(name);
+      if (isrNodes.length < replicaNodes.length) underReplicated.push(name);
+      for (const nodeId of replicaNodes) knownNodes.add(nodeId);
+    }
+  }
+  const allNodes = [...knownNodes].sort((left, right) => left - right);
+  const downNodes = allNodes.filter((nodeId) => !runningNodes.has(nodeId));
+
+  const reasons: string[] = [];
+  if (downNodes.length > 0) reasons.push('nodes_down');
+  if (leaderless.length > 0) reasons.push('leaderless_partitions');
+  if (underReplicated.length > 0) reasons.push('under_replicated_partitions');
+  return { reasons, controllerId, allNodes, downNodes, leaderless, underReplicated };
+}
+
+function formatHealth(health: Health): string {
+  const { reasons, leaderless, underReplicated } = health;
+  const formatList = (items: readonly (string | number)[]): string => `[${items.join(' ')}]`;
+  const table = formatRows([
+    ['Healthy:', String(reasons.length === 0)],
+    ['Unhealthy reasons:', formatList(reasons)],
+    ['Controller ID:', String(health.controllerId)],
+    ['All nodes:', formatList(health.allNodes)],
+    ['Nodes down:', formatList(health.downNodes)],
+    [`Leaderless partitions (${leaderless.length}):`, formatList(leaderless)],
+    [`Under-replicated partitions (${underReplicated.length}):`, formatList(underReplicated)],
   ]);
-  if (user === undefined) return properties;
-  const login = `username=${JSON.stringify(user)} password=${JSON.stringify(password)}`;
-  return properties
-    .set('security.protocol', 'SASL_PLAINTEXT')
-    .set(
-      'sasl.mechanism',
-      (options['sasl-mechanism'] ?? get('sasl.mechanism') ?? first.mechanism).toUpperCase(),
-    )
-    .set(
-      'sasl.jaas.config',
-      `org.apache.kafka.common.security.scram.ScramLoginModule required ${login};`,
-    );
+  return formatSection('CLUSTER HEALTH OVERVIEW', table);
 }
 
-const health: Command = async (client, print, options) => {
-  for (let former = ''; ; await client.platform.clock.sleep(WATCH_MS)) {
-    const { brokers, topics, controllerId } = await client.retry(() => client.metadata(null));
-    const partitions = topics.flatMap(({ name, partitions }) =>
-      partitions.map((one) => ({ ...one, name: `kafka/${name}/${one.partitionIndex}` })),
-    );
-    const running = brokers.map(({ nodeId }) => nodeId);
-    const all = [
-      ...new Set([...running, ...partitions.flatMap(({ replicaNodes }) => [...replicaNodes])]),
-    ].sort((a, b) => a - b);
-    const down = all.filter((id) => !running.includes(id));
-    const leaderless = partitions.filter(({ leaderId }) => leaderId < 0).map(({ name }) => name);
-    const behind = partitions
-      .filter((one) => one.isrNodes.length < one.replicaNodes.length)
-      .map(({ name }) => name);
-    const reasons = Object.entries({
-      nodes_down: down,
-      leaderless_partitions: leaderless,
-      under_replicated_partitions: behind,
-    })
-      .filter(([, items]) => items.length > 0)
-      .map(([reason]) => reason);
-    const list = (items: readonly unknown[]) => `[${items.join(' ')}]`;
-    const lines = section(
-      'CLUSTER HEALTH OVERVIEW',
-      table([
-        ['Healthy:', reasons.length === 0],
-        ['Unhealthy reasons:', list(reasons)],
-        ['Controller ID:', controllerId],
-        ['All nodes:', list(all)],
-        ['Nodes down:', list(down)],
-        [`Leaderless partitions (${leaderless.length}):`, list(leaderless)],
-        [`Under-replicated partitions (${behind.length}):`, list(behind)],
-      ]),
-    );
-    if (lines.join() !== former) await print(...lines);
-    former = lines.join();
-    if (options['exit-when-healthy'] ? reasons.length === 0 : !options.watch)
-      return reasons.length === 0 ? 0 : UNHEALTHY;
-  }
-};
-
-const info: Command = async (client, print) => {
+async function runClusterInfo({ client, print }: CommandContext): Promise<number> {
   const { clusterId, brokers, controllerId } = await client.retry(() => client.metadata([]));
-  const rows = brokers.map(({ nodeId, host, port }) => [
-    `${nodeId}${nodeId === controllerId ? '*' : ''}`,
-    host,
-    port,
-  ]);
-  const topics = await topicTable(client, []);
-  await print(
-    ...section('CLUSTER', [clusterId ?? '', '']),
-    ...section('BROKERS', [...table([['ID', 'HOST', 'PORT'], ...rows]), '']),
-    ...(topics.length > 1 ? section('TOPICS', [...topics, '']) : []),
-  );
-  return 0;
-};
+  const topics = await client.retry(() => listTopics(client));
+  const brokerRows = brokers.map(({ nodeId, host, port }) => {
+    const controllerMark = nodeId === controllerId ? '*' : '';
+    return [`${nodeId}${controllerMark}`, host, String(port)];
+  });
 
-const list: Command = async (client, print, _options, names) => {
-  await print(...(await topicTable(client, names)));
+  const sections = [
+    formatSection('CLUSTER', clusterId ?? ''),
+    formatSection('BROKERS', formatRows([['ID', 'HOST', 'PORT'], ...brokerRows])),
+  ];
+  if (topics.length > 0) sections.push(formatSection('TOPICS', formatTopics(topics)));
+  await print(sections.join('\n\n'), '');
   return 0;
-};
+}
 
-const create: Command = async (client, print, options, names) => {
-  if (names.length === 0) throw new UsageError('name at least one topic');
-  const request = {
-    partitions: integerOf('--partitions', options.partitions ?? '-1'),
-    replicationFactor: integerOf('--replicas', options.replicas ?? '-1'),
-    settings: settingsOf(options['topic-config'] ?? [], '--topic-config'),
-    ifNotExists: options['if-not-exists'],
+async function runTopicList({ client, print, topics }: CommandContext): Promise<number> {
+  const allTopics = await client.retry(() => listTopics(client));
+  const matches = allTopics.filter(({ topic }) => topics.length === 0 || topics.includes(topic));
+  await print(formatTopics(matches));
+  return 0;
+}
+
+async function runTopicCreate({ client, print, flags, topics }: CommandContext): Promise<number> {
+  if (topics.length === 0) throw new UsageError('name at least one topic');
+  const template = {
+    partitions: parseSignedInteger('--partitions', flags.partitions ?? BROKER_DEFAULT),
+    replicationFactor: parseSignedInteger('--replicas', flags.replicas ?? BROKER_DEFAULT),
+    settings: settingsOf(flags['topic-config'] ?? [], '--topic-config'),
+    ifNotExists: flags['if-not-exists'],
   };
+
   const rows = [['TOPIC', 'STATUS']];
   let exitCode = 0;
-  for (const topic of names) {
+  for (const topic of topics) {
     try {
-      const created = await client.retry(() => createTopics(client, [{ ...request, topic }]));
-      rows.push([topic, created.length > 0 ? 'OK' : 'OK (topic already exists)']);
+      const createdNames = await client.retry(() => createTopics(client, [{ ...template, topic }]));
+      rows.push([topic, createdNames.length > 0 ? 'OK' : 'OK (topic already exists)']);
     } catch (error) {
       if (!(error instanceof ResponseError)) throw error;
       rows.push([topic, `${errorName(error.code)}: ${error.brokerMessage ?? error.message}`]);
       exitCode = FAILED;
     }
   }
-  await print(...table(rows));
+  await print(formatRows(rows));
   return exitCode;
-};
-
-const COMMANDS = new Map([
-  ['cluster health', health],
-  ['cluster info', info],
-  ['cluster metadata', info],
-  ['cluster status', info],
-  ['topic create', create],
-  ['topic list', list],
-  ['topic ls', list],
-]);
-
-async function topicTable(client: ClusterClient, names: readonly string[]): Promise<string[]> {
-  const rows = (await client.retry(() => listTopics(client)))
-    .filter(({ topic }) => names.length === 0 || names.includes(topic))
-    .map(({ topic, partitions, replicationFactor }) => [topic, partitions, replicationFactor]);
-  return table([['NAME', 'PARTITIONS', 'REPLICAS'], ...rows]);
 }
 
-const section = (title: string, lines: readonly string[]): string[] => [
-  title,
-  '='.repeat(title.length),
-  ...lines,
-];
+function formatTopics(
+  topics: readonly { topic: string; partitions: number; replicationFactor: number }[],
+): string {
+  const rows = topics.map(({ topic, partitions, replicationFactor }) => [
+    topic,
+    String(partitions),
+    String(replicationFactor),
+  ]);
+  return formatRows([['NAME', 'PARTITIONS', 'REPLICAS'], ...rows]);
+}
 
-function table(rows: readonly (readonly unknown[])[]): string[] {
-  const width = (column: number) =>
-    Math.max(4, ...rows.map((row) => String(row[column]).length)) + 2;
-  const widths = (rows[0] ?? []).map((_cell, column) => width(column));
-  return rows.map((row) =>
-    row
-      .map((cell, column) => String(cell).padEnd(widths[column] ?? 0))
-      .join('')
-      .trimEnd(),
-  );
+function formatSection(title: string, body: string): string {
+  return [title, '='.repeat(title.length), body].join('\n');
+}
+
+function formatRows(rows: readonly (readonly string[])[]): string {
+  return alignCells(rows, MIN_COLUMN_WIDTH)
+    .map((cells) => cells.join('  ').trimEnd())
+    .join('\n');
 }

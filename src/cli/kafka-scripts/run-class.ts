@@ -1,9 +1,13 @@
-/** `kafka-run-class`, for the classes of those tools that ottla has. Older scripts call it. */
+/**
+ * `kafka-run-class` starts a Java class in Kafka, and older shell scripts call tools that way.
+ * ottla runs its own tool for the classes that it knows.
+ */
+import { invariant } from '../../base/invariant';
 import { UsageError } from './arguments';
 import { runTool } from './run';
-import type { Tool } from './tool';
+import type { Tool, ToolLoaders } from './tool';
 
-/** Without the package, because Kafka has moved most of these classes. */
+/** The keys have no package, because Kafka has moved most of these classes between releases. */
 const TOOLS_BY_CLASS = new Map([
   ['AclCommand', 'kafka-acls'],
   ['BrokerApiVersionsCommand', 'kafka-broker-api-versions'],
@@ -19,13 +23,27 @@ const TOOLS_BY_CLASS = new Map([
   ['TopicCommand', 'kafka-topics'],
 ]);
 
-export const runClass = (tools: Readonly<Record<string, () => Tool>>): Tool => ({
-  summary: 'runs the tool of a Java class',
-  async run({ positionals: [className = '', ...rest] }, context) {
-    const name = TOOLS_BY_CLASS.get(className.replace(/.*\./, '')) ?? '';
-    const load = tools[name];
-    if (load !== undefined) return runTool(name, load(), rest, context);
-    const known = [...TOOLS_BY_CLASS.keys()].join(', ');
-    throw new UsageError(`ottla cannot run the Java class '${className}'. It supports ${known}`);
-  },
-});
+/** Creates the tool. It receives the list of all tools, because importing it would be a cycle. */
+export function createRunClassTool(loaders: ToolLoaders): Tool {
+  return {
+    summary: 'runs the tool of a Java class',
+    async run(args, context) {
+      const [className = '', ...toolArgs] = args.positionals;
+      const toolName = findToolName(className);
+      const loadTool = loaders[toolName];
+      invariant(loadTool !== undefined, 'Every supported class names an existing tool.');
+      return runTool(toolName, loadTool(), toolArgs, context);
+    },
+  };
+}
+
+function findToolName(className: string): string {
+  const simpleName = className.slice(className.lastIndexOf('.') + 1);
+  const toolName = TOOLS_BY_CLASS.get(simpleName);
+  if (toolName !== undefined) return toolName;
+
+  const supportedClasses = [...TOOLS_BY_CLASS.keys()].join(', ');
+  throw new UsageError(
+    `ottla cannot run the Java class '${className}'. It supports ${supportedClasses}`,
+  );
+}

@@ -1,97 +1,172 @@
-/** Runs a tool: reads its options, prints its help, and turns its errors into exit codes. */
+/**
+ * Runs one of the tools that replace Kafka's scripts: parses its options, handles `--help` and
+ * `--version`, closes its clients, and turns its errors into messages and exit codes.
+ */
 import { OperatorError } from '../../base/operator-error';
 import { keepProcessAlive } from '../../platform/clock/keep-alive';
+import type { Properties } from '../../settings/settings';
 import type { ClusterClient } from '../../tools/admin/cluster-client';
 import { bootstrapServersBehind, ignoringLoopback } from '../container/zookeeper/find-brokers';
 import { explain } from '../shared/connect';
 import { ExitError, FAILED, isSystemError } from '../shared/output';
-import { Arguments, optionsOf, UsageError } from './arguments';
-import { clientProperties, openClient, waitForBrokers, zookeeperOf } from './connection';
+import { Arguments, listOptions, type NamedOption, UsageError } from './arguments';
+import {
+  findZooKeeperAddress,
+  openClient,
+  readClientProperties,
+  waitForBrokers,
+} from './connection';
 import { ToolError } from './java-errors';
-import { processTerminal } from './terminal';
+import { createProcessTerminal } from './terminal';
 import type { Terminal, Tool, ToolContext } from './tool';
 
-/** The release whose tools these behave like. */
+/** The release of Kafka whose scripts the tools imitate. */
 const KAFKA_VERSION = '4.4.0';
 
-/** Runs a tool as this process, and then exits. */
-export async function toolCommand(name: string, tool: Tool, argv: readonly string[]) {
-  const terminal = processTerminal();
+const HELP_OPTION_WIDTH = 36;
+const VALUE_PLACEHOLDERS = { nothing: '', value: ' VALUE', optional: ' [VALUE]' };
+
+/** Runs a tool with the streams of this process, and exits when its output has been flushed. */
+export async function toolCommand(
+  name: string,
+  tool: Tool,
+  argv: readonly string[],
+): Promise<void> {
+  const terminal = createProcessTerminal();
   const exitCode = await keepProcessAlive(() => runTool(name, tool, argv, terminal));
-  // Standard input can still be open, and the lookup of a host name can still be pending.
+  // An open standard input or a pending lookup of a host name would keep the process alive.
   process.stdout.write('', () => process.stderr.write('', () => process.exit(exitCode)));
 }
 
-/** Resolves with the exit code. Rejects only because of a bug. */
+/** Runs a tool and resolves with its exit code. Rejects only because of a bug. */
 export async function runTool(
   name: string,
   tool: Tool,
   argv: readonly string[],
   terminal: Terminal,
 ): Promise<number> {
-  const clients: ClusterClient[] = [];
-  const print: ToolContext['print'] = (...lines) =>
-    terminal.write(lines.map((line) => `${line}\n`).join(''));
-  let commandConfig: string | undefined;
+  const invocation = new Invocation(name, tool, terminal);
   try {
-    const args = new Arguments(argv, tool);
-    const isJopt = tool.options !== undefined && !tool.isArgparse;
-    if (args.has('help') || (isJopt && argv.length === 0)) {
-      if (isJopt) terminal.warn(helpOf(name, tool));
-      else await print(helpOf(name, tool));
-      return isJopt ? FAILED : 0;
-    }
-    if (isJopt && args.has('version')) return await print(KAFKA_VERSION).then(() => 0);
-    if (isJopt && args.positionals.length > 0) {
-      // The arguments are not shown, because they can be parts of an unquoted password.
-      terminal.warn(`${name}: unexpected arguments are ignored. Are quotes missing?`);
-    }
-    [commandConfig] = args.all('command-config');
-    const zookeeper = zookeeperOf(args);
-    const open: ToolContext['open'] = (properties = clientProperties(args)) => {
-      const client = openClient(properties, terminal.env, zookeeper ? ignoringLoopback : undefined);
-      clients.push(client);
-      return client;
-    };
-    const connect: ToolContext['connect'] = async (properties) => {
-      const { env, warn } = terminal;
-      const deletes = args.has('delete') || args.has('remove');
-      const servers = zookeeper && (await bootstrapServersBehind(zookeeper, env, warn, deletes));
-      const client = open(properties ?? clientProperties(args, servers));
-      await waitForBrokers(client, 1, terminal.warn);
-      return client;
-    };
-    return (await tool.run(args, { ...terminal, print, open, connect, zookeeper })) ?? 0;
+    return await invocation.run(argv);
   } catch (error) {
-    if (error instanceof UsageError) {
-      terminal.warn(`${name}: ${error.message}\nSee \`${name} --help\`.`);
-      return FAILED;
-    }
-    const hasConnected = clients.some((client) => client.hasConnected);
-    const isOfSettings =
-      error instanceof ExitError || error instanceof OperatorError || isSystemError(error);
-    const sentence =
-      isOfSettings || error instanceof ToolError
-        ? error.message
-        : explain(error, { hasConnected }, { commandConfig });
-    if (sentence === undefined) throw error;
-    if (tool.failureLine && !isOfSettings) await print(tool.failureLine(error));
-    terminal.warn(`${name}: ${sentence.replace(/^ottla: /, '')}`);
+    await invocation.reportFailure(error);
     return FAILED;
   } finally {
-    for (const client of clients) client.close();
+    invocation.closeClients();
   }
 }
 
-function helpOf(name: string, tool: Tool): string {
-  const rows = Object.entries(optionsOf(tool)).map(([option, { describe, takes, aliases }]) => {
-    const value = { nothing: '', value: ' VALUE', optional: ' [VALUE]' }[takes];
-    const also = aliases.length > 0 ? ` (also ${aliases.map(dashed).join(', ')})` : '';
-    return `  ${`${dashed(option)}${value}`.padEnd(36)} ${describe}${also}`;
-  });
-  const { unsupported = [] } = tool;
-  const missing = `\nottla does not support ${unsupported.map(dashed).join(', ')}.`;
-  return [`${name}: ${tool.summary}\n`, ...rows, ...(unsupported[0] ? [missing] : [])].join('\n');
+/** One run of a tool. It records how the tool connected, to give fitting advice after a failure. */
+class Invocation {
+  readonly #clients: ClusterClient[] = [];
+  #commandConfig: string | undefined;
+
+  constructor(
+    private readonly name: string,
+    private readonly tool: Tool,
+    private readonly terminal: Terminal,
+  ) {}
+
+  async run(argv: readonly string[]): Promise<number> {
+    const { name, tool, terminal } = this;
+    const args = new Arguments(argv, tool);
+
+    // Kafka's scripts that parse their options with JOpt Simple treat the help as a failure.
+    const usesJopt = tool.options !== undefined && !tool.isArgparse;
+    if (usesJopt && (args.has('help') || argv.length === 0)) {
+      terminal.warn(formatHelp(name, tool));
+      return FAILED;
+    }
+    if (args.has('help')) {
+      await this.#print([formatHelp(name, tool)]);
+      return 0;
+    }
+    if (usesJopt && args.has('version')) {
+      await this.#print([KAFKA_VERSION]);
+      return 0;
+    }
+    if (usesJopt && args.positionals.length > 0) {
+      // The warning omits the arguments, because they can be parts of an unquoted password.
+      terminal.warn(`${name}: unexpected arguments are ignored. Are quotes missing?`);
+    }
+
+    this.#commandConfig = args.getAll('command-config')[0];
+    const exitCode = await tool.run(args, this.#createContext(args));
+    return exitCode ?? 0;
+  }
+
+  /** Tells the user what went wrong. Rethrows the error if it is a bug. */
+  async reportFailure(error: unknown): Promise<void> {
+    if (error instanceof UsageError) {
+      this.terminal.warn(`${this.name}: ${error.message}\nSee \`${this.name} --help\`.`);
+      return;
+    }
+    if (error instanceof ExitError || error instanceof OperatorError || isSystemError(error)) {
+      this.#printError(error.message);
+      return;
+    }
+
+    const message = error instanceof ToolError ? error.message : this.#explainRequestError(error);
+    if (message === undefined) throw error;
+    if (this.tool.formatFailure) await this.#print([this.tool.formatFailure(error)]);
+    this.#printError(message);
+  }
+
+  closeClients(): void {
+    for (const client of this.#clients) client.close();
+  }
+
+  #createContext(args: Arguments): ToolContext {
+    const { env, warn } = this.terminal;
+    const zookeeper = findZooKeeperAddress(args);
+
+    const open = (properties: Properties = readClientProperties(args)): ClusterClient => {
+      const client = openClient(properties, env, zookeeper ? ignoringLoopback : undefined);
+      this.#clients.push(client);
+      return client;
+    };
+    const connect = async (properties?: Properties): Promise<ClusterClient> => {
+      const isDestructive = args.hasAny('delete', 'remove');
+      const servers =
+        zookeeper && (await bootstrapServersBehind(zookeeper, env, warn, isDestructive));
+      const client = open(properties ?? readClientProperties(args, servers));
+      await waitForBrokers(client, warn);
+      return client;
+    };
+    return { ...this.terminal, print: (...lines) => this.#print(lines), open, connect, zookeeper };
+  }
+
+  #explainRequestError(error: unknown): string | undefined {
+    const hasConnected = this.#clients.some((client) => client.hasConnected);
+    return explain(error, { hasConnected }, { commandConfig: this.#commandConfig });
+  }
+
+  #print(lines: readonly string[]): Promise<void> {
+    return this.terminal.write(lines.map((line) => `${line}\n`).join(''));
+  }
+
+  /** The name of the tool replaces the prefix of messages that ottla's own commands also use. */
+  #printError(message: string): void {
+    this.terminal.warn(`${this.name}: ${message.replace(/^ottla: /, '')}`);
+  }
 }
 
-const dashed = (option: string): string => `${option.length > 1 ? '--' : '-'}${option}`;
+function formatHelp(name: string, tool: Tool): string {
+  const { summary, unsupported = [] } = tool;
+  const lines = [`${name}: ${summary}`, '', ...listOptions(tool).map(formatOptionHelp)];
+  if (unsupported.length > 0) {
+    lines.push('', `ottla does not support ${unsupported.map(addDashes).join(', ')}.`);
+  }
+  return lines.join('\n');
+}
+
+function formatOptionHelp(option: NamedOption): string {
+  const usage = addDashes(option.name) + VALUE_PLACEHOLDERS[option.takes];
+  const line = `  ${usage.padEnd(HELP_OPTION_WIDTH)} ${option.describe}`;
+  if (option.aliases.length === 0) return line;
+  return `${line} (also ${option.aliases.map(addDashes).join(', ')})`;
+}
+
+function addDashes(name: string): string {
+  return name.length > 1 ? `--${name}` : `-${name}`;
+}

@@ -1,79 +1,109 @@
-/** `kafka-storage`. It does the same as `ottla storage`. */
-
+/**
+ * `kafka-storage` formats and describes log directories. It does the same as `ottla storage`, but
+ * has Kafka's output, and in the container image it also reads the node's environment variables.
+ */
 import { type BootstrapFeatures, bootstrapLevels } from '../../broker/format/bootstrap-features';
 import { toSettings } from '../../broker/plan/node-plan';
 import { nodePlatform } from '../../platform/node';
+import type { Properties } from '../../settings/settings';
 import { completeNode } from '../container/complete-node';
 import { translate } from '../container/translate';
 import { explainVolume } from '../container/volumes';
 import { FAILED } from '../shared/output';
 import { readProperties } from '../shared/properties-file';
 import { type Arguments, UsageError } from './arguments';
-import { FORMAT_OPTIONS, newUuid, storageFormat, storageInfoOf } from './log-dirs';
-import type { Terminal, Tool } from './tool';
+import {
+  FORMAT_OPTIONS,
+  type FormatFlags,
+  newUuid,
+  storageFormat,
+  storageInfoOf,
+} from './log-dirs';
+import type { Environment, Tool, ToolContext } from './tool';
+
+interface NodeConfig {
+  readonly properties: Properties;
+  /** Whether the container names no controllers, so that its node forms a quorum by itself. */
+  readonly isSingleNode: boolean;
+}
 
 export const STORAGE: Tool = {
   summary: 'the commands are format, info and random-uuid',
   isArgparse: true,
   options: FORMAT_OPTIONS,
-  async run(args, { env, print }) {
-    const [command = '', surplus] = args.positionals;
-    // The argument is not shown, because it can be part of an unquoted password.
-    if (surplus !== undefined) throw new UsageError('unexpected argument');
-    if (command === 'info') {
-      const { lines, hasProblems } = storageInfoOf((await settingsOf(args, env)).properties);
-      await print(...lines);
-      return hasProblems ? FAILED : 0;
+  async run(args, context) {
+    const [command = '', ...extraWords] = args.positionals;
+    // The message omits the argument, because it can be part of an unquoted password.
+    if (extraWords.length > 0) throw new UsageError('unexpected argument');
+
+    switch (command) {
+      case 'info':
+        return runInfo(args, context);
+      case 'format':
+        await runFormat(args, context);
+        return 0;
+      case 'random-uuid':
+        await context.print(newUuid());
+        return 0;
+      default:
+        throw new UsageError(`ottla supports format, info and random-uuid, not '${command}'`);
     }
-    if (command === 'format') await print(...(await format(args, env)));
-    else if (command === 'random-uuid') await print(newUuid());
-    else throw new UsageError(`ottla supports format, info and random-uuid, not '${command}'`);
-    return 0;
   },
 };
 
-/**
- * The `server.properties` of the image leaves all settings to the variables and to the defaults of
- * `kafka-server-start`. For such a file, the tool must find the same node and directory as that.
- */
-async function settingsOf(args: Arguments, variables: Terminal['env']) {
-  const given = readProperties(args.required('config'));
-  const isInImage = variables.OTTLA_READY_FILE !== undefined;
-  if (!isInImage || given.has('process.roles')) return { properties: given, isAlone: false };
-  const { log } = nodePlatform({ level: 'error' });
-  const container = {
-    variables,
-    locate: (path: string) => path,
-    file: new Map(),
-    overrides: given,
-  };
-  const plan = await completeNode(translate(container, log).plan, log);
-  const isAlone = plan.voters.length + plan.bootstrapServers.length === 0;
-  return { properties: toSettings(plan), isAlone };
+async function runInfo(args: Arguments, { env, print }: ToolContext): Promise<number> {
+  const { properties } = await readNodeConfig(args, env);
+  const { lines, hasProblems } = storageInfoOf(properties);
+  await print(...lines);
+  return hasProblems ? FAILED : 0;
 }
 
-async function format(args: Arguments, env: Terminal['env']): Promise<readonly string[]> {
-  const { properties, isAlone } = await settingsOf(args, env);
-  const namesVoters = args.among('initial-controllers', 'no-initial-controllers').length > 0;
-  const { lines, formatted, features } = await storageFormat(
-    {
-      config: args.required('config'),
-      'cluster-id': args.required('cluster-id'),
-      'add-scram': args.all('add-scram'),
-      'ignore-formatted': args.has('ignore-formatted'),
-      'release-version': args.string('release-version'),
-      feature: args.all('feature'),
-      standalone: args.has('standalone') || (isAlone && !namesVoters),
-      'initial-controllers': args.string('initial-controllers'),
-      'no-initial-controllers': args.has('no-initial-controllers'),
-    },
-    properties,
-  ).catch((error) => Promise.reject(explainVolume(error)));
-  return formatted.length === 0 ? lines : [bootstrapLine(features), ...lines];
+async function runFormat(args: Arguments, { env, print }: ToolContext): Promise<void> {
+  const { properties, isSingleNode } = await readNodeConfig(args, env);
+  const hasVoterOption = args.hasAny('initial-controllers', 'no-initial-controllers');
+  const flags: FormatFlags = {
+    config: args.getRequired('config'),
+    'cluster-id': args.getRequired('cluster-id'),
+    'add-scram': args.getAll('add-scram'),
+    'ignore-formatted': args.has('ignore-formatted'),
+    'release-version': args.get('release-version'),
+    feature: args.getAll('feature'),
+    standalone: args.has('standalone') || (isSingleNode && !hasVoterOption),
+    'initial-controllers': args.get('initial-controllers'),
+    'no-initial-controllers': args.has('no-initial-controllers'),
+  };
+
+  const report = await storageFormat(flags, properties).catch((error: unknown) => {
+    throw explainVolume(error);
+  });
+  if (report.formatted.length > 0) await print(formatBootstrapMetadata(report.features));
+  await print(...report.lines);
+}
+
+/**
+ * Reads the file of `--config`. The image's `server.properties` leaves all settings to environment
+ * variables and defaults. For such a file, this function derives the settings as
+ * `kafka-server-start` does, so that both commands find the same node and directory.
+ */
+async function readNodeConfig(args: Arguments, env: Environment): Promise<NodeConfig> {
+  const properties = readProperties(args.getRequired('config'));
+  const isInImage = env.OTTLA_READY_FILE !== undefined;
+  if (!isInImage || properties.has('process.roles')) return { properties, isSingleNode: false };
+
+  const { log } = nodePlatform({ level: 'error' });
+  const container = {
+    variables: env,
+    locate: (path: string) => path,
+    file: new Map(),
+    overrides: properties,
+  };
+  const plan = await completeNode(translate(container, log).plan, log);
+  const isSingleNode = plan.voters.length === 0 && plan.bootstrapServers.length === 0;
+  return { properties: toSettings(plan), isSingleNode };
 }
 
 /** Kafka also prints the keys of SCRAM users here. They do not belong in the log of a container. */
-function bootstrapLine(features: BootstrapFeatures): string {
+function formatBootstrapMetadata(features: BootstrapFeatures): string {
   const records = bootstrapLevels(features).map(
     ([name, level]) =>
       `ApiMessageAndVersion(FeatureLevelRecord(name='${name}', ` +

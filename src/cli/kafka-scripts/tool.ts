@@ -1,4 +1,7 @@
-/** The interface of a tool, and the context that `run.ts` passes to it. */
+/**
+ * A tool is ottla's replacement for one of Kafka's scripts, such as `kafka-topics`. This file
+ * declares what a tool implements, and the context that `run.ts` passes to it.
+ */
 import type { Properties } from '../../settings/settings';
 import type { ClusterClient } from '../../tools/admin/cluster-client';
 import type { Arguments, Syntax } from './arguments';
@@ -7,25 +10,32 @@ export interface Tool extends Syntax {
   /** The first line of the help. */
   readonly summary: string;
   /**
-   * Resolves with the exit code, or with nothing for 0. Throw a `UsageError` for invalid options.
-   * Any error ends the tool with exit code 1 and a line on standard error.
+   * Does the work and resolves with the exit code, or with nothing for 0. Throw a UsageError for
+   * invalid options. An error ends the tool with exit code 1 and a line on standard error.
    */
   run(args: Arguments, context: ToolContext): Promise<number | undefined> | Promise<void>;
-  /** What the original prints on standard output if `run` fails with anything but a UsageError. */
-  failureLine?(error: unknown): string;
+  /** Returns the line that Kafka prints on standard output after a ToolError or failed request. */
+  formatFailure?(error: unknown): string;
 }
 
-/** The process, as a tool sees it. Tests pass their own. */
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+/** Writes each line to standard output. */
+export type Print = (...lines: readonly string[]) => Promise<void>;
+
+/** Writes a line to standard error. */
+export type Warn = (line: string) => void;
+
+/** The variables, streams and signals of the process. Tests pass a fake. */
 export interface Terminal {
-  readonly env: Readonly<Record<string, string | undefined>>;
-  /** Standard input. */
-  input(): AsyncIterable<Buffer> & { readonly isTTY?: boolean };
+  readonly env: Environment;
+  readonly warn: Warn;
+  /** Returns standard input. */
+  openInput(): AsyncIterable<Buffer> & { readonly isTTY?: boolean };
   /** Writes to standard output. Resolves when the reader is ready for more. */
   write(data: string | Buffer): Promise<void>;
   /** Whether a `write` found standard output closed. */
   isOutputClosed?(): boolean;
-  /** Writes a line to standard error. */
-  warn(line: string): void;
   /** From now on, the first SIGINT or SIGTERM calls `stop` instead of exiting. */
   onStop(stop: (exitCode: number) => void): void;
 }
@@ -33,13 +43,15 @@ export interface Terminal {
 export interface ToolContext extends Terminal {
   /** The address of ZooKeeper, if the options name that instead of brokers. */
   readonly zookeeper?: string | undefined;
-  /** Writes each line to standard output. */
-  print(...lines: readonly string[]): Promise<void>;
+  readonly print: Print;
   /**
-   * Resolves when a broker responds, and retries for `default.api.timeout.ms` (60 s). The
-   * default is `clientProperties(args)`. The client is closed when the tool ends.
+   * Creates a client, which connects with its first request and is closed when the tool ends. By
+   * default, its properties come from the command line.
    */
-  connect(properties?: Properties): Promise<ClusterClient>;
-  /** The same, but does not wait for a broker. */
   open(properties?: Properties): ClusterClient;
+  /** Like `open`, but waits up to `default.api.timeout.ms` (60 s) until a broker responds. */
+  connect(properties?: Properties): Promise<ClusterClient>;
 }
+
+/** Maps the name of each script to a function that loads its tool. */
+export type ToolLoaders = Readonly<Record<string, () => Tool>>;

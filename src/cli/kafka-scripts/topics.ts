@@ -1,22 +1,25 @@
-/** `kafka-topics`. Its action `--describe` is in `describe-topics.ts`. */
-import { ZERO_UUID } from '../../base/ids';
+/**
+ * `kafka-topics` lists, creates, describes, extends and deletes topics. Its output and the messages
+ * of its ToolErrors are Kafka's, word for word. `describe-topics.ts` formats `--describe`.
+ */
+import { type NodeId, ZERO_UUID } from '../../base/ids';
 import { ApiError, Errors } from '../../protocol/errors';
 import type { ClusterClient } from '../../tools/admin/cluster-client';
 import { addPartitions, createTopics, deleteTopic, type NewTopic } from '../../tools/admin/topics';
 import { retryUntilTimeout } from '../shared/retry';
-import { type Arguments, flag, string, UsageError } from './arguments';
+import { type Arguments, defineFlag, defineValue, UsageError } from './arguments';
 import { CONNECTION_OPTIONS, ZOOKEEPER_OPTION } from './connection';
-import { describeTopics, PARTITION_FILTERS } from './describe-topics';
-import { javaMessage, ToolError } from './java-errors';
-import { byCodeUnits } from './java-order';
+import { describeTopics, PARTITION_FILTER_OPTIONS, type Topic } from './describe-topics';
+import { formatJavaMessage, ToolError } from './java-errors';
+import { compareStrings } from './java-order';
 import type { Tool, ToolContext } from './tool';
-import { topicPattern } from './topic-pattern';
+import { compileTopicPattern } from './topic-pattern';
 
-const ACTIONS = { create, alter, list, describe, delete: remove };
-type Action = keyof typeof ACTIONS;
+const ACTIONS = ['create', 'alter', 'list', 'describe', 'delete'] as const;
+type Action = (typeof ACTIONS)[number];
 
-/** The options that only some actions take. */
-const ONLY_WITH: Readonly<Record<string, readonly Action[]>> = {
+/** The options that only some actions accept. */
+const ACTIONS_BY_OPTION: Readonly<Record<string, readonly Action[]>> = {
   config: ['create'],
   partitions: ['create', 'alter'],
   'replication-factor': ['create'],
@@ -25,200 +28,255 @@ const ONLY_WITH: Readonly<Record<string, readonly Action[]>> = {
   'if-not-exists': ['create'],
   'exclude-internal': ['list', 'describe'],
   'topics-with-overrides': ['describe'],
-  ...Object.fromEntries(Object.keys(PARTITION_FILTERS).map((name) => [name, ['describe']])),
+  ...Object.fromEntries(PARTITION_FILTER_OPTIONS.map((option) => [option, ['describe']])),
 };
 
 /**
  * Kafka's tool takes seconds to start, and by then all brokers of a compose file have registered.
- * This one can be faster than the last broker, so it gives that broker some time.
+ * This one can be faster than the last broker, so `--create` gives that broker some time.
  */
-const LATE_BROKER_MS = 5_000;
-const TOO_FEW_BROKERS: readonly number[] = [
+const LATE_BROKER_TIMEOUT_MS = 5_000;
+const TOO_FEW_BROKERS_CODES: readonly number[] = [
   Errors.INVALID_REPLICATION_FACTOR,
   Errors.INVALID_REPLICA_ASSIGNMENT,
 ];
+/** The replication factor is an int16 in the protocol. */
 const MAX_REPLICATION_FACTOR = 32_767;
+/** Nine digits always fit into an int32. */
+const BROKER_ID = /^\d{1,9}$/;
 
 export const TOPICS: Tool = {
   summary: 'lists, creates, describes, extends and deletes topics',
   options: {
     ...CONNECTION_OPTIONS,
-    ...ZOOKEEPER_OPTION,
-    list: flag('print the names of the topics'),
-    create: flag('create a topic'),
-    describe: flag('print the settings and partitions of topics'),
-    alter: flag('add partitions to topics'),
-    delete: flag('delete topics'),
-    topic: string('a name for --create, otherwise a regular expression'),
-    'topic-id': string('the id of the topic to describe'),
-    partitions: string('the number of partitions'),
-    'replication-factor': string('the number of replicas of each partition'),
-    'replica-assignment': string('the brokers of each partition: 1:2,2:3,…'),
-    config: string('a setting of the new topic, name=value; can be repeated'),
-    'if-exists': flag('do not fail if no topic matches'),
-    'if-not-exists': flag('do not fail if the topic exists'),
-    'exclude-internal': flag('exclude internal topics'),
-    'topics-with-overrides': flag('describe only topics with settings, and no partitions'),
-    'under-replicated-partitions': flag('describe only partitions with replicas out of sync'),
-    'unavailable-partitions': flag('describe only partitions without a leader'),
-    'under-min-isr-partitions': flag('describe only partitions below min.insync.replicas'),
-    'at-min-isr-partitions': flag('describe only partitions at min.insync.replicas'),
-    'partition-size-limit-per-response': string('how many partitions to request at a time'),
+    zookeeper: ZOOKEEPER_OPTION,
+    list: defineFlag('print the names of the topics'),
+    create: defineFlag('create a topic'),
+    describe: defineFlag('print the settings and partitions of topics'),
+    alter: defineFlag('add partitions to topics'),
+    delete: defineFlag('delete topics'),
+    topic: defineValue('a name for --create, otherwise a regular expression'),
+    'topic-id': defineValue('the id of the topic to describe'),
+    partitions: defineValue('the number of partitions'),
+    'replication-factor': defineValue('the number of replicas of each partition'),
+    'replica-assignment': defineValue('the brokers of each partition: 1:2,2:3,…'),
+    config: defineValue('a setting of the new topic, name=value; can be repeated'),
+    'if-exists': defineFlag('do not fail if no topic matches'),
+    'if-not-exists': defineFlag('do not fail if the topic exists'),
+    'exclude-internal': defineFlag('exclude internal topics'),
+    'topics-with-overrides': defineFlag('describe only topics with settings, and no partitions'),
+    'under-replicated-partitions': defineFlag('describe only partitions with replicas out of sync'),
+    'unavailable-partitions': defineFlag('describe only partitions without a leader'),
+    'under-min-isr-partitions': defineFlag('describe only partitions below min.insync.replicas'),
+    'at-min-isr-partitions': defineFlag('describe only partitions at min.insync.replicas'),
+    'partition-size-limit-per-response': defineValue('how many partitions to request at a time'),
   },
   unsupported: ['delete-config', 'disable-rack-aware', 'force'],
-  run: (args, context) => ACTIONS[actionOf(args)](args, context),
-  failureLine: (error) =>
-    `Error while executing topic command : ${javaMessage(error, 'listTopics')}`,
+  async run(args, context) {
+    const [action, ...otherActions] = args.filterPresent(ACTIONS);
+    if (action === undefined || otherActions.length > 0) {
+      throw new UsageError('use exactly one of --list, --describe, --create, --alter and --delete');
+    }
+    checkOptions(action, args);
+
+    const handlers = { create, alter, list, describe, delete: remove };
+    await handlers[action](args, context);
+  },
+  formatFailure: (error) =>
+    `Error while executing topic command : ${formatJavaMessage(error, 'listTopics')}`,
 };
 
-/** Checks that the options are compatible. */
-function actionOf(args: Arguments): Action {
-  const [action, other] = args.among(...Object.keys(ACTIONS)) as Action[];
-  if (action === undefined || other !== undefined) {
-    throw new UsageError('use exactly one of --list, --describe, --create, --alter and --delete');
-  }
+function checkOptions(action: Action, args: Arguments): void {
   if (action === 'alter' && args.has('config')) {
     throw new UsageError('to change settings, use kafka-configs --alter --topic NAME --add-config');
   }
-  for (const [name, actions] of Object.entries(ONLY_WITH)) {
-    if (!actions.includes(action)) args.forbid(name, action);
+  for (const [option, actions] of Object.entries(ACTIONS_BY_OPTION)) {
+    if (!actions.includes(action)) args.checkExcludes(option, [action]);
   }
-  args.forbid('topics-with-overrides', ...Object.keys(PARTITION_FILTERS));
-  if (action === 'create') args.forbid('replica-assignment', 'partitions', 'replication-factor');
-  const mayTakeAll = action === 'list' || (action === 'describe' && !args.has('if-exists'));
-  if (!mayTakeAll && !(action === 'describe' && args.has('topic-id'))) args.required('topic');
-  return action;
+  args.checkExcludes('topics-with-overrides', PARTITION_FILTER_OPTIONS);
+  if (action === 'create') {
+    args.checkExcludes('replica-assignment', ['partitions', 'replication-factor']);
+  }
+  if (needsTopicOption(action, args)) args.checkPresent('topic');
+}
+
+function needsTopicOption(action: Action, args: Arguments): boolean {
+  if (action === 'describe') return args.has('if-exists') && !args.has('topic-id');
+  return action !== 'list';
 }
 
 async function create(args: Arguments, { connect, print, warn }: ToolContext): Promise<void> {
-  const topic = args.required('topic');
-  const partitions = args.integer('partitions');
-  const replicationFactor = args.integer('replication-factor');
-  const wanted = { topic, partitions, replicationFactor, ifNotExists: args.has('if-not-exists') };
-  const details = { replicas: replicasOf(args), settings: settingsOf(args) };
-  if (/[._]/.test(topic)) {
+  const newTopic: NewTopic = {
+    topic: args.getRequired('topic'),
+    partitions: args.getInteger('partitions'),
+    replicationFactor: args.getInteger('replication-factor'),
+    ifNotExists: args.has('if-not-exists'),
+    replicas: parseReplicaAssignment(args),
+    settings: parseSettings(args),
+  };
+  if (/[._]/.test(newTopic.topic)) {
     await print(
       "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore " +
         "('_') could collide. To avoid issues it is best to use either, but not both.",
     );
   }
-  if ((replicationFactor ?? 1) < 1 || (replicationFactor ?? 1) > MAX_REPLICATION_FACTOR) {
+  checkCounts(newTopic);
+
+  const client = await connect();
+  const createdNames = await retryUntilTimeout(
+    Math.min(LATE_BROKER_TIMEOUT_MS, client.timeoutMs),
+    warn,
+    () => client.retry(() => createTopics(client, [newTopic])),
+    (error) => error instanceof ApiError && TOO_FEW_BROKERS_CODES.includes(error.code),
+  );
+  await print(...createdNames.map((name) => `Created topic ${name}.`));
+}
+
+/** A missing count is valid, because the broker then uses its default. */
+function checkCounts({ replicationFactor = 1, partitions = 1 }: NewTopic): void {
+  if (replicationFactor < 1 || replicationFactor > MAX_REPLICATION_FACTOR) {
     throw new ToolError(
       `The replication factor must be between 1 and ${MAX_REPLICATION_FACTOR} inclusive`,
     );
   }
-  if ((partitions ?? 1) < 1) throw new ToolError('The partitions must be greater than 0');
-  const client = await connect();
-  const created = await retryUntilTimeout(
-    Math.min(LATE_BROKER_MS, client.timeoutMs),
-    warn,
-    () => client.retry(() => createTopics(client, [{ ...wanted, ...details }])),
-    (error) => error instanceof ApiError && TOO_FEW_BROKERS.includes(error.code),
-  );
-  await print(...created.map((name) => `Created topic ${name}.`));
+  if (partitions < 1) throw new ToolError('The partitions must be greater than 0');
 }
 
 async function alter(args: Arguments, { connect }: ToolContext): Promise<void> {
-  const count = args.integer('partitions');
-  if (count === undefined) throw new UsageError('--alter needs --partitions');
-  const replicas = replicasOf(args);
+  const partitionCount = args.getInteger('partitions');
+  if (partitionCount === undefined) throw new UsageError('--alter needs --partitions');
+  const replicas = parseReplicaAssignment(args);
+
   const client = await connect();
-  await forEach(await existingTopics(client, args), (name) =>
-    client.retry(() => addPartitions(client, name, count, replicas)),
-  );
+  await changeTopics(client, args, (name) => addPartitions(client, name, partitionCount, replicas));
 }
 
 async function remove(args: Arguments, { connect }: ToolContext): Promise<void> {
   const client = await connect();
-  await forEach(await existingTopics(client, args), (name) =>
-    client.retry(() => deleteTopic(client, name)),
-  );
+  await changeTopics(client, args, (name) => deleteTopic(client, name));
 }
 
-/** As in Kafka, a topic that fails does not stop the others. */
-async function forEach(topics: readonly Topic[], change: (name: string) => Promise<unknown>) {
-  const failures: unknown[] = [];
-  for (const { name } of topics) await change(name).catch((error) => failures.push(error));
-  if (failures.length > 0) throw failures[0];
+/** Changes each selected topic. As in Kafka, it tries all before it throws the first error. */
+async function changeTopics(
+  client: ClusterClient,
+  args: Arguments,
+  change: (name: string) => Promise<unknown>,
+): Promise<void> {
+  const errors: unknown[] = [];
+  for (const { name } of await selectByPattern(client, args)) {
+    try {
+      await client.retry(() => change(name));
+    } catch (error) {
+      errors.push(error);
+    }
+  }
+  if (errors.length > 0) throw errors[0];
 }
 
 async function list(args: Arguments, { connect, print }: ToolContext): Promise<void> {
-  const topics = await matchingTopics(await connect(), args, args.string('topic'));
+  const client = await connect();
+  const topics = await fetchTopics(client, args, args.get('topic'));
+  // Kafka prints an empty line if there are no topics.
   await print(topics.map(({ name }) => name).join('\n'));
 }
 
 async function describe(args: Arguments, { connect, print }: ToolContext): Promise<void> {
-  if (args.among('if-exists', 'topic', 'topic-id').length === 3) {
+  if (args.has('if-exists') && args.has('topic') && args.has('topic-id')) {
     await print(
       'Only topic id will be used when both --topic and --topic-id are specified and topicId ' +
         'is not Uuid.ZERO_UUID',
     );
   }
+
   const client = await connect();
-  const lines = await client.retry(async () =>
-    describeTopics(client, await existingTopics(client, args), args),
-  );
+  const topicId = args.get('topic-id') ?? ZERO_UUID;
+  const lines = await client.retry(async () => {
+    const topics =
+      topicId === ZERO_UUID
+        ? await selectByPattern(client, args)
+        : await selectById(client, args, topicId);
+    return describeTopics(client, topics, args);
+  });
   if (lines.length > 0) await print(lines.join('\n'));
 }
 
-interface Topic {
-  readonly name: string;
-  readonly topicId: string;
+async function selectByPattern(client: ClusterClient, args: Arguments): Promise<Topic[]> {
+  const patternText = args.get('topic');
+  const topics = await fetchTopics(client, args, patternText);
+  if (patternText && topics.length === 0 && !args.has('if-exists')) {
+    throw new ToolError(`Topic '${patternText}' does not exist as expected`);
+  }
+  return topics;
 }
 
-/** Sorted as in Java, where capital letters come first. */
-async function matchingTopics(client: ClusterClient, args: Arguments, written = '.*') {
-  const pattern = topicPattern(written);
+async function selectById(client: ClusterClient, args: Arguments, id: string): Promise<Topic[]> {
+  const allTopics = await fetchTopics(client, args);
+  const topics = allTopics.filter(({ topicId }) => topicId === id);
+  if (topics.length === 0 && !args.has('if-exists')) {
+    throw new ToolError(`TopicId '${id}' does not exist as expected`);
+  }
+  return topics;
+}
+
+/** Fetches the topics that match the pattern, or all topics, sorted by name. */
+async function fetchTopics(
+  client: ClusterClient,
+  args: Arguments,
+  patternText?: string,
+): Promise<Topic[]> {
+  const pattern = compileTopicPattern(patternText);
+  const includesInternal = !args.has('exclude-internal');
   const { topics } = await client.retry(() => client.metadata(null));
   return topics
-    .filter(({ isInternal }) => !(isInternal && args.has('exclude-internal')))
-    .map(({ name, topicId }): Topic => ({ name: name ?? '', topicId }))
+    .filter(({ isInternal }) => includesInternal || !isInternal)
+    .map(({ name, topicId }) => ({ name: name ?? '', topicId }))
     .filter(({ name }) => pattern.test(name))
-    .sort((one, other) => byCodeUnits(one.name, other.name));
+    .sort((left, right) => compareStrings(left.name, right.name));
 }
 
-/** Throws a ToolError if the options name topics, and there are none. */
-async function existingTopics(client: ClusterClient, args: Arguments): Promise<Topic[]> {
-  const id = args.has('describe') ? args.string('topic-id') : undefined;
-  const isById = id !== undefined && id !== ZERO_UUID;
-  const written = isById ? undefined : args.string('topic');
-  const all = await matchingTopics(client, args, written);
-  const topics = all.filter(({ topicId }) => !isById || topicId === id);
-  if (topics.length > 0 || args.has('if-exists') || !(isById || written)) return topics;
-  const what = isById ? `TopicId '${id}'` : `Topic '${written}'`;
-  throw new ToolError(`${what} does not exist as expected`);
-}
+/** Parses a value such as `1:2,2:3` into the brokers of each partition. */
+function parseReplicaAssignment(args: Arguments): NodeId[][] | undefined {
+  const text = args.get('replica-assignment') ?? '';
+  const assignment = text
+    .split(',')
+    .filter((replicas) => replicas !== '')
+    .map((replicas) => replicas.split(':').map(parseBrokerId));
+  const [firstReplicas] = assignment;
+  if (firstReplicas === undefined) return undefined;
 
-function replicasOf(args: Arguments): NewTopic['replicas'] {
-  const partitions = args.string('replica-assignment')?.split(',').filter(Boolean) ?? [];
-  const replicas = partitions.map((brokers) =>
-    brokers.split(':').map((id) => {
-      if (/^\s*\d{1,9}\s*$/.test(id)) return Number(id);
-      throw new ToolError(`For input string: "${id.trim()}"`);
-    }),
-  );
-  for (const [partition, ids] of replicas.entries()) {
-    const twice = [...new Set(ids.filter((id, at) => ids.indexOf(id) < at))];
-    if (twice.length > 0) {
-      throw new ToolError(`Partition replica lists may not contain duplicate entries: ${twice}`);
+  for (const [partition, replicas] of assignment.entries()) {
+    const duplicates = new Set(replicas.filter((id, index) => replicas.indexOf(id) < index));
+    if (duplicates.size > 0) {
+      throw new ToolError(
+        `Partition replica lists may not contain duplicate entries: ${[...duplicates].join(',')}`,
+      );
     }
-    if (ids.length === replicas[0]?.length) continue;
-    throw new ToolError(
-      `Partition ${partition} has different replication factor: [${ids.join(', ')}]`,
-    );
+    if (replicas.length !== firstReplicas.length) {
+      throw new ToolError(
+        `Partition ${partition} has different replication factor: [${replicas.join(', ')}]`,
+      );
+    }
   }
-  return replicas.length > 0 ? replicas : undefined;
+  return assignment;
 }
 
-function settingsOf(args: Arguments): Map<string, string> {
-  return new Map(
-    args.all('config').map((pair) => {
-      const [, name, value] = /^([^=]*)=([^=]+)$/.exec(pair) ?? [];
-      if (name !== undefined && value !== undefined) return [name.trim(), value.trim()];
+function parseBrokerId(text: string): NodeId {
+  const digits = text.trim();
+  if (!BROKER_ID.test(digits)) throw new ToolError(`For input string: "${digits}"`);
+  return Number(digits);
+}
+
+function parseSettings(args: Arguments): Map<string, string> {
+  const settings = new Map<string, string>();
+  for (const pair of args.getAll('config')) {
+    const [name = '', value, ...extraParts] = pair.split('=');
+    if (!value || extraParts.length > 0) {
       throw new ToolError(
         'requirement failed: Invalid topic config: all configs to be added must be in the ' +
           'format "key=val".',
       );
-    }),
-  );
+    }
+    settings.set(name.trim(), value.trim());
+  }
+  return settings;
 }

@@ -1,173 +1,219 @@
-/** `cub`, `dub` and `ub` of Confluent's images: the commands with which containers wait. */
+/**
+ * `cub`, `dub` and `ub`, the "utility belts" of Confluent's images. Compose files call them to wait
+ * for other services and to check files and variables. One tool serves all three names.
+ */
 import { once } from 'node:events';
 import { accessSync, constants } from 'node:fs';
 import { connect } from 'node:net';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { bootstrapServersBehind } from '../container/zookeeper/find-brokers';
 import { parseConnect, probe } from '../container/zookeeper/messages';
-import { readProperties } from '../shared/properties-file';
 import { retryUntilTimeout } from '../shared/retry';
-import { type Arguments, flag, integerOf, string, UsageError } from './arguments';
+import {
+  type Arguments,
+  defineFlag,
+  defineValue,
+  parseSignedInteger,
+  UsageError,
+} from './arguments';
 import { waitForBrokers } from './connection';
 import { ToolError } from './java-errors';
-import type { Tool, ToolContext } from './tool';
+import { readPropertiesOption } from './properties';
+import type { Tool, ToolContext, Warn } from './tool';
 
-type Command = readonly [
-  parameters: string,
-  run: (words: readonly string[], args: Arguments, context: ToolContext) => unknown,
-];
+interface CommandContext extends ToolContext {
+  readonly args: Arguments;
+}
 
-const ATTEMPT_MS = 5_000;
-const MODES: Readonly<Record<string, number>> = {
-  exists: constants.F_OK,
-  existence: constants.F_OK,
-  readable: constants.R_OK,
-  writable: constants.W_OK,
-  executable: constants.X_OK,
-};
+interface Command {
+  /** The names of the positional arguments, for the help. */
+  readonly parameters: readonly string[];
+  /** Whether it takes any number of arguments. Otherwise `run` gets one for each parameter. */
+  readonly isVariadic?: boolean;
+  readonly run: (context: CommandContext, ...values: string[]) => Promise<void> | void;
+}
 
-/** Waits for one of Confluent's servers. `path` is what it serves as soon as it is ready. */
-const serviceAt = (path: string): Command => [
-  'HOST PORT SECONDS',
-  ([host, port, seconds], args, context) => {
-    const url = `http${args.has('secure') ? 's' : ''}://${host}:${port}${path}`;
-    return until(seconds, context, () => get(url));
-  },
-];
+const ATTEMPT_TIMEOUT_MS = 5_000;
+/** Even if the user allows 0 seconds, one request to the cluster must be able to succeed. */
+const MIN_KAFKA_TIMEOUT_MS = 1_000;
+const MAX_PORT = 65_535;
+const DECIMAL_NUMBER = /^\d+(\.\d+)?$/;
+/** Matches `://host:` in a listener such as `PLAINTEXT://host:9092`. */
+const LISTENER_HOST = /:\/\/.*?:/g;
 
-const COMMANDS: Readonly<Record<string, Command>> = {
-  'kafka-ready': ['BROKERS SECONDS', kafkaReady],
-  'zk-ready': ['ZOOKEEPER SECONDS', zooKeeperReady],
-  'sr-ready': serviceAt('/config'),
-  'kr-ready': serviceAt('/topics'),
-  'connect-ready': serviceAt('/'),
-  'ksql-server-ready': serviceAt('/info'),
-  'control-center-ready': serviceAt('/'),
-  'http-ready': [
-    'URL SECONDS',
-    ([url = '', seconds], _args, context) => until(seconds, context, () => get(url)),
-  ],
-  wait: [
-    'HOST PORT SECONDS',
-    ([host = '', port = '', seconds], _args, context) => {
-      const number = integerOf('PORT', port);
-      return until(seconds, context, () => checkPort(host, number));
-    },
-  ],
-  path: ['PATH MODE', ([path = '', mode = '']) => access(path, mode)],
-  'path-wait': [
-    'PATH SECONDS',
-    ([path = '', seconds], _args, context) =>
-      until(seconds, context, async () => access(path, 'exists')),
-  ],
-  ensure: ['VARIABLE', ensure],
-  'ensure-atleast-one': ['VARIABLE…', ensure],
-  listeners: [
-    'ADVERTISED',
-    ([advertised = ''], _args, { print }) => print(advertised.replace(/:\/\/.*?:/g, '://0.0.0.0:')),
-  ],
-};
+const ACCESS_MODES = new Map([
+  ['exists', constants.F_OK],
+  ['existence', constants.F_OK],
+  ['readable', constants.R_OK],
+  ['writable', constants.W_OK],
+  ['executable', constants.X_OK],
+]);
+
+const COMMANDS = new Map<string, Command>([
+  ['kafka-ready', { parameters: ['BROKERS', 'SECONDS'], run: waitForKafka }],
+  ['zk-ready', { parameters: ['ZOOKEEPER', 'SECONDS'], run: waitForZooKeeper }],
+  ['sr-ready', defineServiceCommand('/config')],
+  ['kr-ready', defineServiceCommand('/topics')],
+  ['connect-ready', defineServiceCommand('/')],
+  ['ksql-server-ready', defineServiceCommand('/info')],
+  ['control-center-ready', defineServiceCommand('/')],
+  ['http-ready', { parameters: ['URL', 'SECONDS'], run: waitForUrl }],
+  ['wait', { parameters: ['HOST', 'PORT', 'SECONDS'], run: waitForPort }],
+  ['path', { parameters: ['PATH', 'MODE'], run: (_context, path, mode) => checkPath(path, mode) }],
+  ['path-wait', { parameters: ['PATH', 'SECONDS'], run: waitForPath }],
+  ['ensure', { parameters: ['VARIABLE'], run: requireAnyVariable }],
+  ['ensure-atleast-one', { parameters: ['VARIABLE…'], isVariadic: true, run: requireAnyVariable }],
+  ['listeners', { parameters: ['ADVERTISED'], run: printListeners }],
+]);
 
 export const UTILITY_BELT: Tool = {
-  summary: ['waits for other services, with one of these commands']
-    .concat(Object.entries(COMMANDS).map(([name, [parameters]]) => `  ${name} ${parameters}`))
-    .join('\n'),
+  summary: [
+    'waits for other services, with one of these commands',
+    ...Array.from(COMMANDS, ([name, { parameters }]) => `  ${name} ${parameters.join(' ')}`),
+  ].join('\n'),
   isArgparse: true,
   options: {
-    'bootstrap-server': string('host:port,…', 'b', 'bootstrap_broker_list', 'bootstrap-servers'),
-    'command-config': string('a properties file with client settings', 'c', 'config'),
-    zookeeper: string(
+    'bootstrap-server': defineValue(
+      'host:port,…',
+      'b',
+      'bootstrap_broker_list',
+      'bootstrap-servers',
+    ),
+    'command-config': defineValue('a properties file with client settings', 'c', 'config'),
+    zookeeper: defineValue(
       'instead of -b: the zookeeper.connect of the brokers',
       'z',
       'zookeeper_connect',
     ),
-    secure: flag('use HTTPS'),
+    secure: defineFlag('use HTTPS'),
   },
   unsupported: ['s', 'security', 'security-protocol', 'ignore_cert', 'username', 'password'],
   async run(args, context) {
-    const [name = '', ...words] = args.positionals;
-    const command = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
+    const [name = '', ...values] = args.positionals;
+    const command = COMMANDS.get(name);
     if (command === undefined) throw new UsageError(`ottla does not support the command '${name}'`);
-    const [parameters, run] = command;
-    if (!parameters.endsWith('…') && words.length !== parameters.split(' ').length) {
-      throw new UsageError(`${name} needs ${parameters}`);
+    if (!command.isVariadic && values.length !== command.parameters.length) {
+      throw new UsageError(`${name} needs ${command.parameters.join(' ')}`);
     }
-    await run(words, args, context);
+    await command.run({ ...context, args }, ...values);
   },
 };
 
-async function kafkaReady(
-  [brokers = '', seconds]: readonly string[],
-  args: Arguments,
-  { env, open, warn }: ToolContext,
-): Promise<void> {
-  const [file, zookeeper] = [args.string('command-config'), args.string('zookeeper')];
-  const servers =
-    args.string('bootstrap-server') ??
-    (zookeeper && (await bootstrapServersBehind(zookeeper, env, warn)));
-  const properties = new Map(file === undefined ? [] : readProperties(file));
-  if (servers !== undefined) properties.set('bootstrap.servers', servers);
-  // Even with a timeout of 0, one attempt must be able to succeed.
-  properties.set('default.api.timeout.ms', `${Math.max(1000, millisecondsOf(seconds))}`);
-  await waitForBrokers(open(properties), integerOf('BROKERS', brokers), warn);
+/** Declares a command that waits until one of Confluent's HTTP servers serves `readyPath`. */
+function defineServiceCommand(readyPath: string): Command {
+  return {
+    parameters: ['HOST', 'PORT', 'SECONDS'],
+    run(context, host, port, seconds) {
+      const scheme = context.args.has('secure') ? 'https' : 'http';
+      return waitForUrl(context, `${scheme}://${host}:${port}${readyPath}`, seconds);
+    },
+  };
 }
 
-function zooKeeperReady(
-  [zookeeper = '', seconds]: readonly string[],
-  _args: Arguments,
-  context: ToolContext,
+async function waitForKafka(
+  { args, env, open, warn, zookeeper }: CommandContext,
+  minBrokers: string,
+  seconds: string,
 ): Promise<void> {
-  const { servers } = parseConnect(zookeeper);
-  return until(seconds, context, async () => {
-    const findings = await Promise.all(servers.map(probe));
-    if (findings.includes('substitute') || findings.includes('zookeeper')) return;
-    throw new ToolError(`no response from ${zookeeper}`);
+  const discoveredServers = zookeeper && (await bootstrapServersBehind(zookeeper, env, warn));
+  const servers = args.get('bootstrap-server') ?? discoveredServers;
+
+  const properties = new Map(readPropertiesOption(args, 'command-config'));
+  if (servers !== undefined) properties.set('bootstrap.servers', servers);
+  const timeoutMs = Math.max(MIN_KAFKA_TIMEOUT_MS, parseTimeoutMs(seconds));
+  properties.set('default.api.timeout.ms', String(timeoutMs));
+
+  await waitForBrokers(open(properties), warn, parseSignedInteger('BROKERS', minBrokers));
+}
+
+/** Accepts a real ZooKeeper as well as ottla's substitute for it. */
+function waitForZooKeeper({ warn }: ToolContext, address: string, seconds: string): Promise<void> {
+  const { servers } = parseConnect(address);
+  return retryCheck(seconds, warn, async () => {
+    const serverKinds = await Promise.all(servers.map(probe));
+    if (serverKinds.includes('substitute') || serverKinds.includes('zookeeper')) return;
+    throw new ToolError(`no response from ${address}`);
   });
 }
 
-function ensure(names: readonly string[], _args: Arguments, { env }: ToolContext): void {
+function waitForUrl({ warn }: ToolContext, url: string, seconds: string): Promise<void> {
+  return retryCheck(seconds, warn, () => checkUrl(url));
+}
+
+function waitForPort(
+  { warn }: ToolContext,
+  host: string,
+  portText: string,
+  seconds: string,
+): Promise<void> {
+  const port = parseSignedInteger('PORT', portText);
+  return retryCheck(seconds, warn, () => checkPort(host, port));
+}
+
+function waitForPath({ warn }: ToolContext, path: string, seconds: string): Promise<void> {
+  return retryCheck(seconds, warn, async () => checkPath(path, 'exists'));
+}
+
+function requireAnyVariable({ env }: ToolContext, ...names: string[]): void {
   if (!names.some((name) => env[name])) throw new ToolError(`${names.join(' or ')} is required.`);
 }
 
-function access(path: string, mode: string): void {
-  if (!Object.hasOwn(MODES, mode)) {
-    throw new UsageError(`MODE must be one of ${Object.keys(MODES).join(', ')}`);
+/** Derives `listeners` from `advertised.listeners`: the same ports on all interfaces. */
+function printListeners({ print }: ToolContext, advertisedListeners: string): Promise<void> {
+  return print(advertisedListeners.replace(LISTENER_HOST, '://0.0.0.0:'));
+}
+
+/** Repeats a check while it throws a ToolError. A UsageError ends the wait at once. */
+function retryCheck(seconds: string, warn: Warn, check: () => Promise<void>): Promise<void> {
+  const timeoutMs = parseTimeoutMs(seconds);
+  return retryUntilTimeout(timeoutMs, warn, check, (error) => error instanceof ToolError);
+}
+
+function parseTimeoutMs(seconds: string): number {
+  if (!DECIMAL_NUMBER.test(seconds)) {
+    throw new UsageError(`SECONDS must be a number, not '${seconds}'`);
+  }
+  return Math.round(1000 * Number(seconds));
+}
+
+function checkPath(path: string, modeName: string): void {
+  const mode = ACCESS_MODES.get(modeName);
+  if (mode === undefined) {
+    throw new UsageError(`MODE must be one of ${[...ACCESS_MODES.keys()].join(', ')}`);
   }
   try {
-    accessSync(path, MODES[mode]);
+    accessSync(path, mode);
   } catch (error) {
     throw new ToolError(errorMessage(error));
   }
 }
 
-const until = (seconds: string | undefined, { warn }: ToolContext, check: () => Promise<void>) =>
-  retryUntilTimeout(millisecondsOf(seconds), warn, check, (error) => error instanceof ToolError);
-
-function millisecondsOf(seconds = ''): number {
-  if (/^\d+(\.\d+)?$/.test(seconds)) return Math.round(1000 * Number(seconds));
-  throw new UsageError(`SECONDS must be a number, not '${seconds}'`);
-}
-
 async function checkPort(host: string, port: number): Promise<void> {
-  if (port < 0 || port > 65_535) throw new UsageError(`${port} is not a port`);
-  const socket = connect({ host, port, signal: AbortSignal.timeout(ATTEMPT_MS) });
+  if (port < 0 || port > MAX_PORT) throw new UsageError(`${port} is not a port`);
+
+  const socket = connect({ host, port, signal: AbortSignal.timeout(ATTEMPT_TIMEOUT_MS) });
   try {
     await once(socket, 'connect');
   } catch (error) {
-    throw unreachable(`${host}:${port}`, error);
+    throw createUnreachableError(`${host}:${port}`, error);
   } finally {
     socket.destroy();
   }
 }
 
-async function get(url: string): Promise<void> {
+async function checkUrl(url: string): Promise<void> {
   if (!URL.canParse(url)) throw new UsageError(`'${url}' is not a URL`);
-  const response = await fetch(url, { signal: AbortSignal.timeout(ATTEMPT_MS) }).catch(
-    (error: Error) => Promise.reject(unreachable(url, error.cause ?? error)),
-  );
+
+  const signal = AbortSignal.timeout(ATTEMPT_TIMEOUT_MS);
+  const response = await fetch(url, { signal }).catch((error: Error) => {
+    // The error of the socket is the cause of a generic "fetch failed".
+    throw createUnreachableError(url, error.cause ?? error);
+  });
   await response.body?.cancel();
   if (!response.ok) throw new ToolError(`${url} responded with status ${response.status}`);
 }
 
-const unreachable = (what: string, error: unknown): ToolError =>
-  new ToolError(`${what} cannot be reached (${systemErrorCode(error) ?? errorMessage(error)})`);
+function createUnreachableError(address: string, cause: unknown): ToolError {
+  const reason = systemErrorCode(cause) ?? errorMessage(cause);
+  return new ToolError(`${address} cannot be reached (${reason})`);
+}

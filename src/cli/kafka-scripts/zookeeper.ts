@@ -1,92 +1,181 @@
-/** ZooKeeper's own scripts, as far as compose files use them to start it and check its health. */
+/**
+ * ZooKeeper's scripts, as far as compose files use them to start it and to check its health. ottla
+ * has no ZooKeeper. In its place it runs a substitute: a controller that listens on the same port.
+ */
 import { spawn } from 'node:child_process';
-import { text } from 'node:stream/consumers';
+import { text as readText } from 'node:stream/consumers';
+import type { ClusterMetadata } from '../../tools/admin/cluster-client';
 import { substituteCommand } from '../container/zookeeper/command';
 import { bootstrapServersBehind, listBrokers } from '../container/zookeeper/find-brokers';
 import { exchange, parseConnect, probe } from '../container/zookeeper/messages';
 import { hasBrokerVariables, readRole } from '../container/zookeeper/role';
 import { UsageError } from './arguments';
 import { ToolError } from './java-errors';
-import type { Tool, ToolContext } from './tool';
+import type { Environment, Tool, ToolContext } from './tool';
 
 const STATUS_TIMEOUT_MS = 5_000;
+const SHELL_SUMMARY = 'supports `ls` for /, /brokers, /brokers/ids and /brokers/topics';
 
+/** Captures the path of `ls PATH` without its trailing slash, so the root is the empty string. */
+const LS_COMMAND = /^ls\s+(\S*?)\/?$/;
+const ROOT_PATH = '';
+const BROKER_PATHS = ['/brokers', '/brokers/ids', '/brokers/topics'];
+
+/** `zookeeper-server-start [-daemon] FILE` */
 export const SERVER_START: Tool = {
   summary: 'runs the controller that replaces ZooKeeper: [-daemon] FILE',
-  async run({ positionals }, context) {
-    const file = positionals.find((word) => !word.startsWith('-'));
-    return positionals.includes('-daemon') ? startDaemon(file) : startInForeground(context, file);
+  async run({ positionals }, { env }) {
+    const configFile = positionals.find((word) => !word.startsWith('-'));
+    if (positionals.includes('-daemon')) startDaemon(configFile);
+    else await runInForeground(configFile, env);
   },
 };
 
-/** Never resolves. A signal ends the process. */
-async function startInForeground({ env }: ToolContext, file?: string): Promise<void> {
-  await substituteCommand(env, file);
+/** `zkServer COMMAND [FILE]` */
+export const ZK_SERVER: Tool = {
+  summary: 'start, start-foreground or status of the controller that replaces ZooKeeper',
+  async run({ positionals }, context) {
+    const [command, configFile] = positionals;
+    if (command === 'start') return startDaemon(configFile);
+    if (command === 'start-foreground') return runInForeground(configFile, context.env);
+    if (command === 'status') return printStatus(configFile, context);
+    throw new UsageError('use start, start-foreground or status');
+  },
+};
+
+/** `zookeeper-shell HOST:PORT [COMMAND]` */
+export const ZOOKEEPER_SHELL: Tool = {
+  summary: SHELL_SUMMARY,
+  run({ positionals }, context) {
+    const [address, ...commandWords] = positionals;
+    return runShell(address, commandWords, context);
+  },
+};
+
+/** `zkCli [-server HOST:PORT] [COMMAND]` */
+export const ZK_CLI: Tool = {
+  summary: SHELL_SUMMARY,
+  async run({ positionals }, context) {
+    const [firstWord, address, ...commandWords] = positionals;
+    if (firstWord === '-server') return runShell(address, commandWords, context);
+
+    const { clientPort } = readRole(context.env);
+    return runShell(`localhost:${clientPort}`, positionals, context);
+  },
+};
+
+/** Starts the substitute and never resolves. A signal ends the process. */
+async function runInForeground(configFile: string | undefined, env: Environment): Promise<void> {
+  await substituteCommand(env, configFile);
   await new Promise(() => undefined);
 }
 
-function startDaemon(file: string | undefined): void {
-  const args = [process.argv[1] ?? '', 'zookeeper-server-start', ...(file ? [file] : [])];
+function startDaemon(configFile: string | undefined): void {
+  const ottlaScript = process.argv[1] ?? '';
+  const args = [ottlaScript, 'zookeeper-server-start'];
+  if (configFile) args.push(configFile);
+
   // The foreground process determines the container's health, so the daemon gets no ready file.
-  // Next to a broker it never writes that file, but needs its path to share the secret.
-  const env = { ...process.env, ...(!hasBrokerVariables(process.env) && { OTTLA_READY_FILE: '' }) };
-  spawn(process.execPath, args, { detached: true, stdio: ['ignore', 1, 2], env }).unref();
+  // Next to a broker it never writes that file, but needs the path to share a secret with it.
+  const env = { ...process.env };
+  if (!hasBrokerVariables(process.env)) env.OTTLA_READY_FILE = '';
+
+  const daemon = spawn(process.execPath, args, {
+    detached: true,
+    stdio: ['ignore', 'inherit', 'inherit'],
+    env,
+  });
+  daemon.unref();
 }
 
-export const ZK_SERVER: Tool = {
-  summary: 'start, start-foreground or status of the controller that replaces ZooKeeper',
-  async run(args, context) {
-    const [command, file] = args.positionals;
-    if (command === 'start') return startDaemon(file);
-    if (command === 'start-foreground') return startInForeground(context, file);
-    if (command !== 'status') throw new UsageError('use start, start-foreground or status');
-    const { clientPort: port } = readRole(context.env, file);
-    const response = await exchange({ host: 'localhost', port }, 'srvr', STATUS_TIMEOUT_MS).catch(
-      () => '',
-    );
-    const mode = /^Mode: .*/m.exec(response)?.[0];
-    if (mode === undefined) throw new ToolError(`nothing serves requests on port ${port}`);
-    await context.print(`Client port found: ${port}. Client address: localhost.`, mode);
-  },
-};
+/** Asks the local server for its mode with ZooKeeper's four-letter command `srvr`. */
+async function printStatus(
+  configFile: string | undefined,
+  { env, print }: ToolContext,
+): Promise<void> {
+  const port = readRole(env, configFile).clientPort;
+  const server = { host: 'localhost', port };
+  // A failed connection gets the same message as a response without a mode.
+  const response = await exchange(server, 'srvr', STATUS_TIMEOUT_MS).catch(() => '');
+  const modeLine = /^Mode: .*/m.exec(response)?.[0];
+  if (modeLine === undefined) throw new ToolError(`nothing serves requests on port ${port}`);
+  await print(`Client port found: ${port}. Client address: localhost.`, modeLine);
+}
 
-/** `zookeeper-shell HOST:PORT [COMMAND]`, and `zkCli [-server HOST:PORT] [COMMAND]`. */
-export const shell = (hasServerOption: boolean): Tool => ({
-  summary: 'supports `ls` for /, /brokers, /brokers/ids and /brokers/topics',
-  async run(args, context) {
-    const words = [...args.positionals];
-    const namesServer = !hasServerOption || (words[0] === '-server' && words.shift());
-    const connect = namesServer ? words.shift() : `localhost:${readRole(context.env).clientPort}`;
-    if (connect === undefined) throw new UsageError('the address of ZooKeeper is missing');
-    await context.print(`Connecting to ${connect}`);
-    const lines = (words.join(' ') || (await text(context.input()))).split('\n');
-    for (const line of lines.map((one) => one.trim()).filter((one) => !/^(quit)?$/.test(one))) {
-      await context.print(`[${(await list(connect, line, context)).join(', ')}]`);
-    }
-  },
-});
+/** Runs the command in the arguments, or else each line of standard input. */
+async function runShell(
+  address: string | undefined,
+  commandWords: readonly string[],
+  context: ToolContext,
+): Promise<void> {
+  if (address === undefined) throw new UsageError('the address of ZooKeeper is missing');
+  await context.print(`Connecting to ${address}`);
 
-async function list(connect: string, line: string, context: ToolContext) {
-  const path = /^ls\s+(\S*?)\/?$/.exec(line)?.[1];
-  const { servers } = parseConnect(connect);
-  const findings = await Promise.all(servers.map(probe));
-  const substitute = servers[findings.indexOf('substitute')];
-  if (substitute === undefined && !findings.includes('zookeeper')) {
-    throw new ToolError(`no response from ${connect}`);
+  const script = commandWords.join(' ') || (await readText(context.openInput()));
+  for (const line of script.split('\n')) {
+    const command = line.trim();
+    if (command === '' || command === 'quit') continue;
+    const children = await runLs(address, command, context);
+    await context.print(`[${children.join(', ')}]`);
   }
-  const listing = substitute && (await listBrokers(substitute, connect, context.env));
-  const hasBrokers = listing !== undefined && (listing.clusterId || listing.brokers.length > 0);
+}
+
+/** Returns the children that the path of an `ls` command would have in Kafka's ZooKeeper. */
+async function runLs(address: string, command: string, context: ToolContext): Promise<string[]> {
+  const path = LS_COMMAND.exec(command)?.[1];
+  const registry = await fetchBrokerRegistry(address, context.env);
   // For a real ZooKeeper, ottla lists only `/zookeeper`, which always exists.
-  if (path === '') return hasBrokers ? ['brokers', 'zookeeper'] : ['zookeeper'];
-  if (path === undefined || !/^\/brokers(\/ids|\/topics)?$/.test(path)) {
-    throw new ToolError(`ottla has no ZooKeeper data, so it cannot run '${line}'`);
+  if (path === ROOT_PATH) return registry?.hasCluster ? ['brokers', 'zookeeper'] : ['zookeeper'];
+
+  if (path === undefined || !BROKER_PATHS.includes(path)) {
+    throw new ToolError(`ottla has no ZooKeeper data, so it cannot run '${command}'`);
   }
-  if (listing && !hasBrokers) throw new ToolError(`Node does not exist: ${path}`);
+  if (registry && !registry.hasCluster) throw new ToolError(`Node does not exist: ${path}`);
   if (path === '/brokers') return ['ids', 'topics'];
-  if (path === '/brokers/ids' && listing) return listing.brokers.map(({ id }) => id);
-  const bootstrap = await bootstrapServersBehind(connect, context.env, context.warn);
-  const client = await context.connect(new Map([['bootstrap.servers', bootstrap]]));
-  const { brokers, topics } = await client.metadata(null);
-  if (path === '/brokers/ids') return brokers.map(({ nodeId }) => nodeId);
-  return topics.map(({ name }) => name).sort();
+  if (path === '/brokers/ids' && registry) return registry.brokerIds;
+
+  const { brokers, topics } = await fetchMetadata(address, context);
+  if (path === '/brokers/ids') return brokers.map(({ nodeId }) => String(nodeId));
+  return topics.map(({ name }) => name ?? '').sort();
+}
+
+interface BrokerRegistry {
+  /** Whether the substitute knows a cluster or a broker. Only then does `/brokers` exist. */
+  readonly hasCluster: boolean;
+  readonly brokerIds: string[];
+}
+
+/**
+ * Asks the substitute for its brokers. Resolves with undefined if it returns no list, or if the
+ * server is a real ZooKeeper.
+ */
+async function fetchBrokerRegistry(
+  address: string,
+  env: Environment,
+): Promise<BrokerRegistry | undefined> {
+  const { servers } = parseConnect(address);
+  const serverKinds = await Promise.all(servers.map(probe));
+  const substitute = servers.find((_server, index) => serverKinds[index] === 'substitute');
+  if (substitute === undefined) {
+    if (serverKinds.includes('zookeeper')) return undefined;
+    throw new ToolError(`no response from ${address}`);
+  }
+
+  const listing = await listBrokers(substitute, address, env);
+  if (listing === undefined) return undefined;
+
+  const { clusterId, brokers } = listing;
+  return {
+    hasCluster: Boolean(clusterId) || brokers.length > 0,
+    brokerIds: brokers.map(({ id }) => String(id)),
+  };
+}
+
+async function fetchMetadata(
+  address: string,
+  { connect, env, warn }: ToolContext,
+): Promise<ClusterMetadata> {
+  const servers = await bootstrapServersBehind(address, env, warn);
+  const client = await connect(new Map([['bootstrap.servers', servers]]));
+  return client.metadata(null);
 }

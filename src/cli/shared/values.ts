@@ -35,8 +35,14 @@ export const parseOptionalInteger = (
 ): number | undefined =>
   value === undefined ? undefined : parseInteger(name, value, 2 ** 31 - 1, least);
 
-/** Parses values such as `orders` and `orders:0,1`. Without `only`, all partitions are meant. */
-export const topicSelections = (values: readonly string[]) =>
+export interface TopicSelection {
+  readonly topic: string;
+  /** The selected partition, or undefined for all partitions of the topic. */
+  readonly only: number | undefined;
+}
+
+/** Parses values such as `orders` and `orders:0,1`. */
+export const topicSelections = (values: readonly string[]): TopicSelection[] =>
   values.flatMap((value) => {
     const [topic = '', numbers] = value.split(/:(.*)/s);
     const all = numbers?.split(',') ?? [undefined];

@@ -1,18 +1,18 @@
 import {
   Arguments,
-  flag,
-  optionalString,
+  defineFlag,
+  defineOptionalValue,
+  defineValue,
   type Syntax,
-  string,
 } from '../../../src/cli/kafka-scripts/arguments';
 
 const JOPT: Syntax = {
   options: {
-    topic: string(''),
-    'topic-id': string(''),
-    server: string('', 'broker-list', 'b'),
-    codec: optionalString(''),
-    list: flag(''),
+    topic: defineValue(''),
+    'topic-id': defineValue(''),
+    server: defineValue('', 'broker-list', 'b'),
+    codec: defineOptionalValue(''),
+    list: defineFlag(''),
   },
   unsupported: ['force'],
 };
@@ -21,18 +21,14 @@ const parse = (line: string, syntax = JOPT) => new Arguments(line.split(' '), sy
 
 test.each(['--server a=1', '--server=a=1', '-server a=1', '-b a=1', '--broker-list=a=1'])(
   '%s sets the option',
-  (line) => expect(parse(line).string('server')).toBe('a=1'),
+  (line) => expect(parse(line).get('server')).toBe('a=1'),
 );
 
 test('a required value can look like an option, but an optional one cannot', () => {
-  expect(parse('--topic --list').string('topic')).toBe('--list');
+  expect(parse('--topic --list').get('topic')).toBe('--list');
   const args = parse('--codec --list');
-  expect([args.has('codec'), args.string('codec'), args.has('list')]).toEqual([
-    true,
-    undefined,
-    true,
-  ]);
-  expect(parse('--codec lz4').string('codec')).toBe('lz4');
+  expect([args.has('codec'), args.get('codec'), args.has('list')]).toEqual([true, undefined, true]);
+  expect(parse('--codec lz4').get('codec')).toBe('lz4');
 });
 
 test('positionals, negative numbers and all arguments after -- are kept', () => {
@@ -40,10 +36,10 @@ test('positionals, negative numbers and all arguments after -- are kept', () => 
 });
 
 test('only argparse accepts a prefix of an option, and the last of several values', () => {
-  expect(parse('--ser a --topic b --topic c', ARGPARSE).string('topic')).toBe('c');
+  expect(parse('--ser a --topic b --topic c', ARGPARSE).get('topic')).toBe('c');
   expect(() => parse('--top a', ARGPARSE)).toThrow('--top can mean --topic or --topic-id');
   expect(() => parse('--ser a')).toThrow('ser is not a recognized option');
-  expect(() => parse('--topic b --topic c').string('topic')).toThrow('only once');
+  expect(() => parse('--topic b --topic c').get('topic')).toThrow('only once');
 });
 
 test.each([

@@ -31,7 +31,7 @@ export class Running {
     if (tool === undefined) throw new Error(`there is no tool ${name}`);
     this.ended = runTool(name, tool, words, {
       env,
-      input: () => this.input,
+      openInput: () => this.input,
       write: async (data) => this.#add('stdout', `${data}`),
       warn: (text) => this.#add('stderr', `${text}\n`),
       onStop: (stop) => {

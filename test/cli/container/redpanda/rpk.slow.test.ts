@@ -16,7 +16,7 @@ async function rpk(line: string, env = {}) {
   };
   const exitCode = await runTool('rpk', RPK, [line], {
     env: { RPK_BROKERS: cluster.brokers[0], ...env },
-    input: () => process.stdin,
+    openInput: () => process.stdin,
     write: async (text) => add(text),
     warn: add,
     onStop: () => undefined,

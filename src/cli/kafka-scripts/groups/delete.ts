@@ -1,0 +1,219 @@
+/**
+ * `--delete` and `--delete-offsets` of the group tools. A failure of one group or partition does
+ * not stop the others. The messages are Kafka's, which differ slightly between the three tools.
+ */
+import type { TopicPartition } from '../../../base/ids';
+import { Errors } from '../../../protocol/errors';
+import {
+  type ClusterClient,
+  NotFoundError,
+  ResponseError,
+} from '../../../tools/admin/cluster-client';
+import { deleteShareOffsets } from '../../../tools/admin/group-offsets';
+import { deleteGroup } from '../../../tools/admin/groups';
+import { deleteOffsets } from '../../../tools/admin/offsets';
+import { partitionsOf } from '../../../tools/admin/partitions';
+import type { TopicSelection } from '../../shared/values';
+import {
+  ERRORS_PACKAGE,
+  extractError,
+  formatJavaException,
+  formatJavaMessage,
+} from '../java-errors';
+import { compareStrings, sortNamesLikeHashMap } from '../java-order';
+import { formatTable } from '../table';
+import type { Print } from '../tool';
+import { formatError, MIN_NAME_WIDTH, PARTITION_COLUMNS } from './format';
+import { type GroupKind, listGroupsOfKind } from './lookup';
+
+interface OffsetDeletion {
+  readonly topic: string;
+  /** This is missing if the partitions of the topic could not be listed. */
+  readonly partition?: number;
+  readonly error: ResponseError | undefined;
+}
+
+/**
+ * Finds the groups that are not empty or not of this kind, and maps each to the exception that
+ * Kafka prints. The tool must check this, because a DeleteGroups request deletes any kind of group.
+ */
+export async function findUndeletableGroups(
+  client: ClusterClient,
+  kind: 'share' | 'streams',
+  groups: readonly string[],
+): Promise<Map<string, string>> {
+  const listings = await listGroupsOfKind(client, kind);
+  const statesByGroup = new Map(listings.map(({ group, state }) => [group, state]));
+
+  const reasonsByGroup = new Map<string, string>();
+  for (const group of groups) {
+    const state = statesByGroup.get(group);
+    if (state === undefined) reasonsByGroup.set(group, formatNotFound(kind, group));
+    else if (state !== 'Empty') reasonsByGroup.set(group, formatNotEmpty(kind, group));
+  }
+  return reasonsByGroup;
+}
+
+function formatNotFound(kind: 'share' | 'streams', group: string): string {
+  if (kind === 'share') {
+    return `${ERRORS_PACKAGE}.GroupIdNotFoundException: Group '${group}' is not a share group.`;
+  }
+  const message = `Group '${group}' does not exist or is not a streams group.`;
+  return `java.lang.IllegalArgumentException: ${message}`;
+}
+
+function formatNotEmpty(kind: 'share' | 'streams', group: string): string {
+  const label = kind === 'share' ? 'Share' : 'Streams';
+  return `${ERRORS_PACKAGE}.GroupNotEmptyException: ${label} group '${group}' is not EMPTY.`;
+}
+
+/**
+ * Deletes the groups, prints the outcome, and resolves with those that it has deleted. A group in
+ * `undeletableGroups` is only reported as failed, with the reason in that map.
+ */
+export async function deleteGroups(
+  client: ClusterClient,
+  kind: GroupKind,
+  groups: readonly string[],
+  print: Print,
+  undeletableGroups?: ReadonlyMap<string, string>,
+): Promise<string[]> {
+  const deletedGroups: string[] = [];
+  const failureLines: string[] = [];
+  for (const group of sortNamesLikeHashMap(groups)) {
+    const reason = undeletableGroups?.get(group) ?? (await tryDeleteGroup(client, group));
+    if (reason === undefined) deletedGroups.push(group);
+    else failureLines.push(`* Group '${group}' could not be deleted due to: ${reason}`);
+  }
+
+  await print(...formatGroupDeletion(kind, deletedGroups, failureLines));
+  return deletedGroups;
+}
+
+/** Resolves with the exception to print, or with undefined if it has deleted the group. */
+async function tryDeleteGroup(client: ClusterClient, group: string): Promise<string | undefined> {
+  try {
+    const isDeleted = await client.retry(() => deleteGroup(client, group));
+    if (isDeleted) return undefined;
+    return formatJavaException(extractError({ errorCode: Errors.NON_EMPTY_GROUP }));
+  } catch (error) {
+    return formatJavaException(toResponseError(error));
+  }
+}
+
+/** Only Kafka's tool for streams groups quotes an empty list, and puts a period after the list. */
+function formatGroupDeletion(
+  kind: GroupKind,
+  deletedGroups: readonly string[],
+  failureLines: readonly string[],
+): string[] {
+  const emptyList = kind === 'streams' ? "''" : '';
+  const names = deletedGroups.map((group) => `'${group}'`).join(', ') || emptyList;
+  if (failureLines.length === 0) {
+    return [`Deletion of requested ${kind} groups (${names}) was successful.`];
+  }
+
+  const lines = [formatError(`Deletion of some ${kind} groups failed:`), ...failureLines];
+  if (deletedGroups.length > 0) {
+    const period = kind === 'streams' ? '.' : '';
+    lines.push('', `These ${kind} groups were deleted successfully: ${names}${period}`);
+  }
+  return lines;
+}
+
+/** Deletes offsets of a consumer group or streams group, and prints the outcome by partition. */
+export async function deleteCommittedOffsets(
+  client: ClusterClient,
+  group: string,
+  selections: readonly TopicSelection[],
+  print: Print,
+): Promise<void> {
+  const { partitions, failedTopics } = await expandSelections(client, selections);
+  const outcome = await client
+    .retry(() => deleteOffsets(client, group, partitions))
+    .catch(toResponseError);
+
+  let summary: string;
+  let deletions: OffsetDeletion[];
+  if (outcome instanceof ResponseError) {
+    deletions = partitions.map((partition) => ({ ...partition, error: outcome }));
+    summary = formatError(formatJavaMessage(outcome));
+  } else {
+    deletions = outcome.map((result) => ({ ...result, error: extractError(result) }));
+    summary = deletions.some(({ error }) => error !== undefined)
+      ? formatError('Encountered some partition-level error, see the follow-up details.')
+      : `Request succeeded for deleting offsets from group ${group}.`;
+  }
+  await print(summary, '', ...formatOffsetDeletions([...failedTopics, ...deletions]));
+}
+
+/** Looks up the partitions of each topic that is selected as a whole. */
+async function expandSelections(
+  client: ClusterClient,
+  selections: readonly TopicSelection[],
+): Promise<{ partitions: TopicPartition[]; failedTopics: OffsetDeletion[] }> {
+  const partitions: TopicPartition[] = [];
+  const failedTopics: OffsetDeletion[] = [];
+  for (const selection of selections) {
+    const { topic } = selection;
+    if (selection.only !== undefined) {
+      partitions.push({ topic, partition: selection.only });
+      continue;
+    }
+    const outcome = await client.retry(() => partitionsOf(client, topic)).catch(toResponseError);
+    if (outcome instanceof ResponseError) failedTopics.push({ topic, error: outcome });
+    else partitions.push(...outcome);
+  }
+  return { partitions, failedTopics };
+}
+
+function formatOffsetDeletions(deletions: readonly OffsetDeletion[]): string[] {
+  // Kafka sorts by the concatenation of topic and partition, with -1 for an unknown partition.
+  const toSortKey = ({ topic, partition = -1 }: OffsetDeletion): string => `${topic}${partition}`;
+  const rows = [...deletions].sort((left, right) =>
+    compareStrings(toSortKey(left), toSortKey(right)),
+  );
+  return formatTable(rows, [
+    ...PARTITION_COLUMNS,
+    {
+      heading: 'STATUS',
+      width: 15,
+      getValue: ({ error }) => (error ? `Error: ${formatJavaException(error)}` : 'Successful'),
+    },
+  ]);
+}
+
+/** Deletes the start offsets of a share group in whole topics, and prints the outcome by topic. */
+export async function deleteStartOffsets(
+  client: ClusterClient,
+  group: string,
+  topics: readonly string[],
+  print: Print,
+): Promise<void> {
+  const sortedTopics = [...new Set(topics)].sort(compareStrings);
+  const outcome = await client
+    .retry(() => deleteShareOffsets(client, group, sortedTopics))
+    .catch(toResponseError);
+
+  const formatStatus = (topic: string): string => {
+    const error =
+      outcome instanceof ResponseError
+        ? outcome
+        : extractError(outcome.find(({ topicName }) => topicName === topic));
+    return error ? `Error: ${formatJavaMessage(error)}` : 'Successful';
+  };
+  const table = formatTable(sortedTopics, [
+    { heading: 'TOPIC', minWidth: MIN_NAME_WIDTH, getValue: (topic) => topic },
+    { heading: 'STATUS', getValue: formatStatus },
+  ]);
+
+  if (outcome instanceof ResponseError) await print(formatError(formatJavaMessage(outcome)));
+  await print('', ...table);
+}
+
+/** Returns the error with which a broker refused an item. Rethrows others, such as a timeout. */
+function toResponseError(error: unknown): ResponseError {
+  if (error instanceof ResponseError) return error;
+  if (!(error instanceof NotFoundError)) throw error;
+  return new ResponseError(Errors.UNKNOWN_TOPIC_OR_PARTITION, error.message, undefined);
+}

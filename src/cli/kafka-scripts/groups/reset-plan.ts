@@ -1,0 +1,210 @@
+/**
+ * Computes the new offsets for `--reset-offsets`, from a file or from an option such as
+ * `--to-earliest`. Nothing here changes the group: `reset.ts` commits the plan.
+ */
+import { groupBy } from '../../../base/group-by';
+import type { Offset, TopicPartition } from '../../../base/ids';
+import { isoDurationMs } from '../../../base/iso-duration';
+import {
+  type ClusterClient,
+  NotFoundError,
+  partitionName,
+} from '../../../tools/admin/cluster-client';
+import { sharePartitions } from '../../../tools/admin/group-offsets';
+import { committedOffsets, planOffsets } from '../../../tools/admin/offsets';
+import { type PartitionState, type Position, partitionsOf } from '../../../tools/admin/partitions';
+import { type TopicSelection, topicSelections } from '../../shared/values';
+import { type Arguments, UsageError } from '../arguments';
+import { ToolError } from '../java-errors';
+import { hashPartition, sortLikeHashMap } from '../java-order';
+import type { Print } from '../tool';
+import { formatError } from './format';
+import { fetchInputOffsets, type GroupKind, type OffsetsByPartition } from './lookup';
+import { type ResetRow, readResetCsv } from './reset-csv';
+
+interface PlannedOffset extends TopicPartition {
+  /** The offset before the reset, or null if the group has none. */
+  readonly committed: Offset | null;
+  readonly newOffset: Offset;
+  /** The distance from `newOffset` to the end of the partition. */
+  readonly newLag: number;
+}
+
+type Plan = readonly PlannedOffset[];
+type Planner = (client: ClusterClient, group: string) => Promise<Plan>;
+
+/** Matches an ISO 8601 date and time, with an optional zone such as `Z`, `+01` or `+01:00`. */
+const DATE_TIME = /^(?<localTime>[\d-]+T[\d:.]+)(?<zone>Z|[+-][\d:]+)?$/;
+
+/**
+ * Parses the options, and returns a function that plans the reset of one group and prints Kafka's
+ * warnings about it. Throws a UsageError if an option or the file is invalid.
+ */
+export function createPlanner(kind: GroupKind, args: Arguments, print: Print): Planner {
+  if (args.has('from-file')) return createFilePlanner(readResetCsv(args), print);
+  return createPositionPlanner(kind, args, print);
+}
+
+function createFilePlanner(rows: readonly ResetRow[], print: Print): Planner {
+  return async (client, group) => {
+    const groupRows = rows.filter((row) => row.group === group);
+    if (groupRows.length === 0) await print(formatError(`No reset plan for group ${group} found.`));
+
+    const topicPlans: Plan[] = [];
+    for (const topicRows of groupBy(groupRows, ({ topic }) => topic).values()) {
+      topicPlans.push(await client.retry(() => planTopic(client, group, topicRows)));
+    }
+    return topicPlans.flat();
+  };
+}
+
+async function planTopic(
+  client: ClusterClient,
+  group: string,
+  rows: readonly ResetRow[],
+): Promise<Plan> {
+  const selections = rows.map(
+    ({ topic, partition }): TopicSelection => ({ topic, only: partition }),
+  );
+  const partitions = await fetchSelectedPartitions(client, selections);
+  const values = Object.fromEntries(rows.map(({ partition, newOffset }) => [partition, newOffset]));
+  // The offsets in a file are absolute, so the current ones need not be fetched.
+  const currentOffsets: OffsetsByPartition = new Map();
+  return planOffsets(client, group, { kind: 'offsets', values }, partitions, currentOffsets);
+}
+
+function createPositionPlanner(kind: GroupKind, args: Arguments, print: Print): Planner {
+  const topicOption = kind === 'streams' ? 'input-topic' : 'topic';
+  const allTopicsOption = kind === 'streams' ? 'all-input-topics' : 'all-topics';
+  args.checkNeedsOneOf('reset-offsets', [topicOption, allTopicsOption]);
+  const position = parsePosition(args);
+  const selections = args.has(allTopicsOption)
+    ? undefined
+    : topicSelections(args.getAll(topicOption));
+
+  return async (client, group) => {
+    const plan = await client.retry(async () => {
+      const partitions = selections && (await fetchSelectedPartitions(client, selections));
+      const currentOffsets = await fetchCurrentOffsets(client, kind, group, args);
+      return planOffsets(client, group, position, partitions, currentOffsets);
+    });
+
+    if (kind === 'streams' && plan.some(({ committed }) => committed === null)) {
+      await print(formatError(`One or more topics are not part of the group '${group}'.`));
+      return [];
+    }
+    if (args.has('to-current')) return plan.map(keepCommittedOffset);
+    if (position.kind === 'relative') checkCanShift(plan);
+    if (position.kind === 'timestampMs') await warnOfEmptyPartitions(plan, print);
+    return plan;
+  };
+}
+
+async function fetchCurrentOffsets(
+  client: ClusterClient,
+  kind: GroupKind,
+  group: string,
+  args: Arguments,
+): Promise<OffsetsByPartition> {
+  if (args.has('all-input-topics')) return fetchInputOffsets(client, group);
+  if (kind !== 'share') return committedOffsets(client, group);
+
+  const partitions = await sharePartitions(client, group);
+  return new Map(partitions.map((partition) => [partitionName(partition), partition]));
+}
+
+function keepCommittedOffset(row: PlannedOffset): PlannedOffset {
+  // A share group has -1 in a partition that it has not read yet.
+  if (row.committed === null || row.committed < 0) return row;
+  return { ...row, newOffset: row.committed };
+}
+
+function checkCanShift(plan: Plan): void {
+  const row = sortLikeHashMap(plan, hashPartition).find(({ committed }) => committed === null);
+  if (row !== undefined) {
+    throw new UsageError(`--shift-by needs an offset, but ${partitionName(row)} has none`);
+  }
+}
+
+/** Kafka calls a partition empty if it has no record at or after the requested time. */
+async function warnOfEmptyPartitions(plan: Plan, print: Print): Promise<void> {
+  for (const { topic, partition, newLag } of sortLikeHashMap(plan, hashPartition)) {
+    if (newLag > 0) continue;
+    await print(
+      '',
+      `Warn: Partition ${partition} from topic ${topic} is empty. ` +
+        'Falling back to latest known offset.',
+    );
+  }
+}
+
+function parsePosition(args: Arguments): Position {
+  const offset = args.getInteger('to-offset');
+  if (offset !== undefined) return { kind: 'offset', value: offset };
+
+  const distance = args.getInteger('shift-by');
+  if (distance !== undefined) return { kind: 'relative', value: distance };
+
+  const dateTime = args.get('to-datetime');
+  if (dateTime !== undefined) return toTimePosition(parseDateTimeMs(dateTime));
+
+  const duration = args.get('by-duration');
+  if (duration !== undefined) return toTimePosition(Date.now() - parseDurationMs(duration));
+
+  // `--to-current` also moves to the end where the group has no offset.
+  return { kind: args.has('to-earliest') ? 'earliest' : 'latest' };
+}
+
+/** A time before 1970 becomes 0, because negative timestamps have special meanings in Kafka. */
+function toTimePosition(timestampMs: number): Position {
+  return { kind: 'timestampMs', value: Math.max(0, Math.round(timestampMs)) };
+}
+
+function parseDateTimeMs(text: string): number {
+  const { localTime, zone = 'Z' } = DATE_TIME.exec(text)?.groups ?? {};
+  // Unlike Java, `Date.parse` needs the minutes of the zone.
+  const fullZone = zone.length === '+hh'.length ? `${zone}:00` : zone;
+  const timestampMs = localTime ? Date.parse(localTime + fullZone) : Number.NaN;
+  if (!Number.isNaN(timestampMs)) return timestampMs;
+  throw new UsageError(`--to-datetime needs a time such as 2026-01-31T12:00:00.000, not '${text}'`);
+}
+
+function parseDurationMs(text: string): number {
+  const durationMs = isoDurationMs(text);
+  if (durationMs !== undefined) return durationMs;
+  throw new UsageError(`--by-duration needs a duration such as P1DT2H30M, not '${text}'`);
+}
+
+/** Fetches the partitions. Rejects with Kafka's message if a topic or partition does not exist. */
+async function fetchSelectedPartitions(
+  client: ClusterClient,
+  selections: readonly TopicSelection[],
+): Promise<PartitionState[]> {
+  const selectedPartitions: PartitionState[] = [];
+  const missingNames: string[] = [];
+  for (const [topic, selectionsInTopic] of groupBy(selections, (selection) => selection.topic)) {
+    const partitions = await fetchPartitions(client, topic);
+    const indexes = new Set(selectionsInTopic.map((selection) => selection.only));
+    const isWholeTopic = indexes.has(undefined);
+    for (const state of partitions) {
+      if (isWholeTopic || indexes.has(state.partition)) selectedPartitions.push(state);
+    }
+    for (const index of indexes) {
+      if (index !== undefined && index >= partitions.length) missingNames.push(`${topic}-${index}`);
+    }
+  }
+
+  if (missingNames.length > 0) {
+    throw new ToolError(`The partitions "${missingNames.join(',')}" do not exist`);
+  }
+  return selectedPartitions;
+}
+
+async function fetchPartitions(client: ClusterClient, topic: string): Promise<PartitionState[]> {
+  try {
+    return await partitionsOf(client, topic);
+  } catch (error) {
+    if (!(error instanceof NotFoundError)) throw error;
+    throw new ToolError('This server does not host this topic-partition.');
+  }
+}
