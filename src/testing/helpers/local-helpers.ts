@@ -13,8 +13,9 @@ import type { Delivery } from '../delivery/delivery';
 import type { HoldFilter } from '../delivery/types';
 import { type IdleDefaults, IdleWaits } from '../idle/idle-waits';
 import { RunningNodes } from '../state/running-nodes';
+import { EFFECTS } from '../traffic/active-fault';
 import { type DuplicateOptions, Duplicates, firstCopyPositions } from '../traffic/duplicates';
-import { EFFECTS, Faults } from '../traffic/faults';
+import { Faults } from '../traffic/faults';
 import {
   check,
   checkFields,

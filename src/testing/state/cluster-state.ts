@@ -115,7 +115,7 @@ export class ClusterState implements StateHelpers {
   ): Promise<void> {
     const { clients, traffic, platform } = this.cluster;
     await this.#waitForPendingCloses();
-    clients.returning = traffic.consumers.topicsOfReconnecting;
+    clients.returning = traffic.consumers.reconnectingTopicsByGroup;
     // All replicas get their new logs in the same turn, so every node must take part.
     await this.cluster.repair();
     // This removes the faults and holds, which could keep a service from finishing or rejoining.
@@ -148,11 +148,11 @@ export class ClusterState implements StateHelpers {
       for (let turn = 0; turn < TURNS_TO_CLOSE; turn++) await nextTurn(platform.clock);
     };
     await readSockets();
-    let { uncertain } = traffic.consumers;
+    let uncertain = traffic.consumers.possiblyClosedConnections;
     if (uncertain.length === 0) return;
     for (let ms = 0; uncertain.length > 0 && ms < MAX_FETCH_WAIT_MS; ms++) {
       await platform.clock.sleep(1);
-      uncertain = traffic.consumers.uncertain.filter((connection) =>
+      uncertain = traffic.consumers.possiblyClosedConnections.filter((connection) =>
         uncertain.includes(connection),
       );
     }

@@ -61,7 +61,9 @@ export function topicsInUse(nodes: RunningNodes, cluster: TestCluster): Map<stri
     const name = `${kind} ${JSON.stringify(id)}`;
     for (const topic of topics) readers.set(topic, new Set(readers.get(topic)).add(name));
   };
-  for (const [id, topics] of cluster.traffic.consumers.topicsByClient()) add('client', id, topics);
+  for (const { clientId, topics } of cluster.traffic.consumers.listClientTopics()) {
+    add('client', clientId, topics);
+  }
   for (const [id, topics] of cluster.clients.returning) add('group', id, topics);
   for (const { groupId, topics } of groupsOf(nodes, cluster)) add('group', groupId, topics);
   return readers;

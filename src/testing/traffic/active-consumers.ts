@@ -1,7 +1,6 @@
 /**
- * Tracks which members are running, and in which topics running clients have a position. A client
- * counts as running until it closes its connection. If the test dropped the connection, the client
- * is expected to reconnect.
+ * Tracks which group members are running, and in which topics running clients have a position.
+ * A reset keeps those members in their groups, and lets the offsets of those topics continue.
  */
 import { BoundedMap } from '../../base/bounded-map';
 import type { Session } from '../../server/session';
@@ -10,93 +9,132 @@ import type { GroupReads } from '../../tools/observer/group-reads';
 import type { PartitionProgress } from '../../tools/observer/partition-progress';
 import type { ClientConnection } from './client-connection';
 
-/** A client that exits during an outage never reconnects. */
-const MAX_RECONNECTING = 10_000;
+/** The clients need a limit, because one that exits during an outage never reconnects. */
+const MAX_RECONNECTING_CLIENTS = 10_000;
 
+/** What a client used on its dropped connections, and has not used again since. */
+interface ReconnectingClient {
+  readonly topics: Set<string>;
+  readonly memberKeys: Set<string>;
+}
+
+/** The running members, each as its `memberKey`. A member can be in both sets. */
+interface RunningMembers {
+  readonly connected: ReadonlySet<string>;
+  /** The members that are expected to reconnect if they have no connection. */
+  readonly reconnecting: ReadonlySet<string>;
+}
+
+/**
+ * Counts a client as running until it closes its connection. If the test drops the connection
+ * instead, the client is expected to reconnect, and still counts.
+ */
 export class ActiveConsumers {
-  /** The topics and members of dropped connections by client id, until they are used again. */
-  readonly #reconnecting = new BoundedMap<string, Record<'topics' | 'members', Set<string>>>(
-    MAX_RECONNECTING,
+  readonly #reconnectingByClientId = new BoundedMap<string, ReconnectingClient>(
+    MAX_RECONNECTING_CLIENTS,
   );
 
   constructor(
-    private readonly open: ReadonlyMap<Session, ClientConnection>,
+    private readonly connections: ReadonlyMap<Session, ClientConnection>,
     private readonly reads: GroupReads,
   ) {}
 
-  /** The `memberKey` of the connected members, and of those that are expected to reconnect. */
-  get members(): Record<'connected' | 'reconnecting', Set<string>> {
-    const dropped = [...this.#reconnecting.values()].flatMap(({ members }) => [...members]);
-    const fetching = [...this.reads.assigned()].filter(({ isFetched }) => isFetched);
-    return {
-      connected: new Set([...this.open.values()].flatMap(membersOf)),
-      // After an error or a timeout, a client closes only the connection to its coordinator.
-      reconnecting: new Set([...dropped, ...fetching.map(memberKey)]),
-    };
+  get members(): RunningMembers {
+    const connected = new Set([...this.connections.values()].flatMap(listMemberKeys));
+    const droppedClients = [...this.#reconnectingByClientId.values()];
+    const reconnecting = new Set(droppedClients.flatMap(({ memberKeys }) => [...memberKeys]));
+    // After an error or a timeout, a client closes only the connection to its coordinator. So a
+    // member whose partitions are still being fetched is running too.
+    for (const assignment of this.reads.assigned()) {
+      if (assignment.isFetched) reconnecting.add(memberKey(assignment));
+    }
+    return { connected, reconnecting };
   }
 
   /** By group id, the topics of members that have no connection but are expected to reconnect. */
-  get topicsOfReconnecting(): Map<string, Set<string>> {
+  get reconnectingTopicsByGroup(): Map<string, Set<string>> {
     const { connected, reconnecting } = this.members;
-    const topics = new Map<string, Set<string>>();
-    for (const { topic, ...ids } of this.reads.assigned()) {
-      if (connected.has(memberKey(ids)) || !reconnecting.has(memberKey(ids))) continue;
-      topics.set(ids.groupId, (topics.get(ids.groupId) ?? new Set<string>()).add(topic));
+    const topicsByGroup = new Map<string, Set<string>>();
+    for (const assignment of this.reads.assigned()) {
+      const key = memberKey(assignment);
+      if (connected.has(key) || !reconnecting.has(key)) continue;
+      const topics = topicsByGroup.get(assignment.groupId) ?? new Set<string>();
+      topics.add(assignment.topic);
+      topicsByGroup.set(assignment.groupId, topics);
     }
-    return topics;
+    return topicsByGroup;
   }
 
-  /** A client id can occur several times. */
-  *topicsByClient(): Iterable<[clientId: string, topics: Iterable<string>]> {
-    for (const [clientId, { topics }] of this.#reconnecting) yield [clientId, topics];
-    for (const connection of this.open.values()) yield [connection.clientId, topicsOf(connection)];
+  /** Yields the topics in which each running client has a position. Client ids can repeat. */
+  *listClientTopics(): Iterable<{ clientId: string; topics: Iterable<string> }> {
+    for (const [clientId, { topics }] of this.#reconnectingByClientId) yield { clientId, topics };
+    for (const connection of this.connections.values()) {
+      yield { clientId: connection.clientId, topics: listTopicsWithPosition(connection) };
+    }
   }
 
   /**
    * The connections that keep a topic in use, but whose close the broker would not notice yet.
-   * librdkafka closes with a request behind its waiting Fetch, and the broker resumes reading only
-   * after that Fetch.
+   * librdkafka closes with a request queued behind its waiting Fetch, and the broker resumes
+   * reading the socket only after that Fetch.
    */
-  get uncertain(): ClientConnection[] {
-    const assigned = new Set(Array.from(this.reads.assigned(), ({ topic }) => topic));
-    return [...this.open.values()].filter(
-      (open) => open.session.isReadingPaused && topicsOf(open).some((name) => !assigned.has(name)),
+  get possiblyClosedConnections(): ClientConnection[] {
+    const assignedTopics = new Set(Array.from(this.reads.assigned(), ({ topic }) => topic));
+    return [...this.connections.values()].filter(
+      (connection) =>
+        connection.session.isReadingPaused &&
+        listTopicsWithPosition(connection).some((topic) => !assignedTopics.has(topic)),
     );
   }
 
-  /** Called when an outage or an injected fault drops the connection. */
+  /** Keeps the topics and members of a connection that an outage or an injected fault drops. */
   onDropped(connection: ClientConnection): void {
-    const { topics = [], members = [] } = this.#reconnecting.get(connection.clientId) ?? {};
-    const isOutsideGroups = (at: PartitionProgress) => this.reads.groupsOf(at).length === 0;
-    const reconnecting = {
-      // A member may leave and never fetch again. Until then, its subscription keeps its topics.
-      topics: new Set([...topics, ...topicsOf(connection, isOutsideGroups)]),
-      members: new Set([...members, ...membersOf(connection)]),
+    const client: ReconnectingClient = this.#reconnectingByClientId.get(connection.clientId) ?? {
+      topics: new Set(),
+      memberKeys: new Set(),
     };
-    if (reconnecting.topics.size + reconnecting.members.size > 0) {
-      this.#reconnecting.setNewest(connection.clientId, reconnecting);
+    // A member may leave and never fetch again, so only its subscription may keep its topics.
+    const isOutsideGroups = (progress: PartitionProgress) =>
+      this.reads.groupsOf(progress).length === 0;
+    for (const topic of listTopicsWithPosition(connection, isOutsideGroups)) {
+      client.topics.add(topic);
     }
+    for (const key of listMemberKeys(connection)) client.memberKeys.add(key);
+
+    if (!isEmpty(client)) this.#reconnectingByClientId.setNewest(connection.clientId, client);
     connection.status.wasDropped = true;
   }
 
+  /** Stops expecting the topics and members that the client now uses on this connection. */
   onRequest(connection: ClientConnection): void {
-    const reconnecting = this.#reconnecting.get(connection.clientId);
-    if (reconnecting === undefined) return;
-    for (const topic of topicsOf(connection)) reconnecting.topics.delete(topic);
-    for (const member of membersOf(connection)) reconnecting.members.delete(member);
-    if (reconnecting.topics.size + reconnecting.members.size === 0)
-      this.#reconnecting.delete(connection.clientId);
+    const client = this.#reconnectingByClientId.get(connection.clientId);
+    if (client === undefined) return;
+    for (const topic of listTopicsWithPosition(connection)) client.topics.delete(topic);
+    for (const key of listMemberKeys(connection)) client.memberKeys.delete(key);
+    if (isEmpty(client)) this.#reconnectingByClientId.delete(connection.clientId);
   }
 }
 
-const membersOf = ({ consumer, status }: ClientConnection) =>
-  status.wasDropped ? [] : (consumer?.membership.recentMembers ?? []);
+function isEmpty({ topics, memberKeys }: ReconnectingClient): boolean {
+  return topics.size === 0 && memberKeys.size === 0;
+}
 
-const topicsOf = (
+function listMemberKeys({ consumer, status }: ClientConnection): readonly string[] {
+  if (consumer === undefined || status.wasDropped) return [];
+  return consumer.membership.recentMembers;
+}
+
+function listTopicsWithPosition(
   { consumer, status }: ClientConnection,
-  counts = (_at: PartitionProgress) => true,
-): string[] =>
-  [...(consumer === undefined || status.wasDropped ? [] : consumer.topics)].flatMap(
-    ([topic, partitions]) =>
-      [...partitions.values()].some((at) => at.hasPosition && counts(at)) ? topic : [],
-  );
+  isIncluded: (progress: PartitionProgress) => boolean = () => true,
+): string[] {
+  if (consumer === undefined || status.wasDropped) return [];
+  const topics: string[] = [];
+  for (const [topic, partitions] of consumer.topics) {
+    const hasPosition = [...partitions.values()].some(
+      (progress) => progress.hasPosition && isIncluded(progress),
+    );
+    if (hasPosition) topics.push(topic);
+  }
+  return topics;
+}

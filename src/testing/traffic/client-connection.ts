@@ -1,4 +1,7 @@
-/** The connection of a client. The observer tracks what it has done as a `consumer`. */
+/**
+ * What the test helpers remember about one connection of a client: whether it is open, which
+ * offsets it uses outside of a group, and which partitions are in its share session (KIP-932).
+ */
 import { BoundedMap } from '../../base/bounded-map';
 import type { Uuid } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
@@ -16,12 +19,14 @@ import {
 } from '../../tools/observer/request-names';
 import { partitionKey } from '../state/broker-time';
 
-interface SharePartition {
+type ShareFetchRequest = RequestOf<typeof ShareFetch>;
+
+export interface SharePartition {
   readonly topicId: Uuid;
   readonly partition: number;
 }
 
-/** The topics of an OffsetFetch or an OffsetCommit. */
+/** A topic of an OffsetFetch, which has `partitionIndexes`, or of an OffsetCommit. */
 type OffsetTopic = NamedTopic & {
   readonly partitionIndexes?: readonly number[];
   readonly partitions?: readonly { readonly partitionIndex: number }[];
@@ -29,10 +34,11 @@ type OffsetTopic = NamedTopic & {
 
 /** A consumer has one group, but some clients share a connection among their consumers. */
 const MAX_GROUPS = 20;
+const MAX_LISTED_CLIENTS = 10;
 
 /**
- * What outlives a connection must keep this object instead. A connection and its session refer to
- * their node, and would keep it in memory after a restart.
+ * The part of a connection that other objects may keep after it has closed. The connection itself
+ * refers to its node, and would keep that in memory after a restart.
  */
 export interface ConnectionStatus {
   isOpen: boolean;
@@ -40,73 +46,106 @@ export interface ConnectionStatus {
   wasDropped: boolean;
 }
 
+/** A connection on which a client has sent a request. */
 export class ClientConnection {
   /** By group id, the partitions whose offsets it has read or committed without being a member. */
   readonly usedOffsets = new BoundedMap<string, Set<string>>(MAX_GROUPS);
   readonly status: ConnectionStatus = { isOpen: true, wasDropped: false };
   /** A fault has removed partitions from the broker's copy of the share session. */
   isShareSessionTrimmed = false;
-  /** The client's copy, by `partitionKey`. */
+  /** The partitions that the client believes to be in its share session, by `partitionKey`. */
   readonly #shareSession = new Map<string, SharePartition>();
 
   constructor(
     readonly session: Session,
     readonly clientId: string,
     readonly nodeId: number,
-    readonly traces: ConsumerTracker,
+    readonly consumerTracker: ConsumerTracker,
   ) {}
 
+  /** The group membership and the positions that the node has observed on this connection. */
   get consumer(): ConsumerConnection | undefined {
-    return this.traces.of(this.session);
+    return this.consumerTracker.of(this.session);
   }
 
-  /** Call it for each OffsetFetch and OffsetCommit. */
+  /** Adds the partitions of an OffsetFetch or an OffsetCommit to `usedOffsets`. */
   onOffsetRequest(request: Names, image: MetadataImage): void {
     const [groupId] = groupsOf(request);
     if (groupId === undefined || this.consumer?.membership.state !== 'non-member') return;
-    const used = this.usedOffsets.get(groupId) ?? new Set<string>();
-    this.usedOffsets.set(groupId, used);
-    for (const named of topicsOf(request) as readonly OffsetTopic[]) {
-      const topic = topicName(named, image);
-      const count = image.topicByName(topic)?.partitions.length ?? 0;
-      const indexes = named.partitionIndexes ?? named.partitions?.map((one) => one.partitionIndex);
-      for (const partition of indexes ?? []) {
-        if (partition >= 0 && partition < count) used.add(`${topic}-${partition}`);
+
+    const partitionNames = this.usedOffsets.get(groupId) ?? new Set<string>();
+    this.usedOffsets.set(groupId, partitionNames);
+    for (const topic of topicsOf(request) as readonly OffsetTopic[]) {
+      const name = topicName(topic, image);
+      const partitionCount = image.topicByName(name)?.partitions.length ?? 0;
+      for (const index of listPartitionIndexes(topic)) {
+        if (index >= 0 && index < partitionCount) partitionNames.add(`${name}-${index}`);
       }
     }
   }
 
-  /** Also re-adds to the request the partitions that a fault removed from the session. */
-  onShareFetch(request: RequestOf<typeof ShareFetch>, image: MetadataImage): void {
-    const session = this.#shareSession;
-    if (request.shareSessionEpoch <= 0) session.clear();
-    const named = new Set<string>();
-    for (const { topicId, partitions } of request.topics) {
-      // Only partitions that exist, so that a client cannot fill the memory.
-      const count = image.topicById(topicId)?.partitions.length ?? 0;
-      for (const { partitionIndex: partition } of partitions) {
-        if (partition < 0 || partition >= count) continue;
-        session.set(partitionKey({ topicId, partition }), { topicId, partition });
-        named.add(partitionKey({ topicId, partition }));
+  /**
+   * Updates the share session. If a fault has removed partitions from the broker's copy of the
+   * session, changes `request` so that it adds them again.
+   */
+  onShareFetch(request: ShareFetchRequest, image: MetadataImage): void {
+    // Epoch 0 opens a new session, and -1 closes the session.
+    if (request.shareSessionEpoch <= 0) this.#shareSession.clear();
+    const requestedPartitions = findExistingPartitions(request, image);
+    for (const [key, partition] of requestedPartitions) this.#shareSession.set(key, partition);
+    // Removals come last, because a request can both acknowledge and forget a partition.
+    for (const { topicId, partitions } of request.forgottenTopicsData) {
+      for (const partition of partitions) {
+        this.#shareSession.delete(partitionKey({ topicId, partition }));
       }
     }
-    // A share consumer can acknowledge records of a partition in the request that forgets it.
-    for (const { topicId, partitions } of request.forgottenTopicsData) {
-      for (const partition of partitions) session.delete(partitionKey({ topicId, partition }));
-    }
+
     if (!this.isShareSessionTrimmed) return;
     this.isShareSessionTrimmed = false;
-    const missing = this.sharePartitions(image)
-      .filter((id) => !named.has(partitionKey(id)))
+    const missingTopics = this.listSharePartitions(image)
+      .filter((partition) => !requestedPartitions.has(partitionKey(partition)))
       .map(({ topicId, partition }) => ({
         topicId,
         partitions: [{ partitionIndex: partition, acknowledgementBatches: [] }],
       }));
-    Object.assign(request, { topics: [...request.topics, ...missing] });
+    Object.assign(request, { topics: [...request.topics, ...missingTopics] });
   }
 
-  /** The partitions of its share session that still exist. */
-  sharePartitions(image: MetadataImage): SharePartition[] {
-    return [...this.#shareSession.values()].filter(({ topicId }) => image.topicById(topicId));
+  /** Lists the partitions of the share session whose topics still exist. */
+  listSharePartitions(image: MetadataImage): SharePartition[] {
+    return [...this.#shareSession.values()].filter(
+      ({ topicId }) => image.topicById(topicId) !== undefined,
+    );
   }
+}
+
+/** Joins the first few names of clients for a warning, and says how many more there are. */
+export function formatClients(names: readonly string[]): string {
+  const list = names.slice(0, MAX_LISTED_CLIENTS).join(', ');
+  const omittedCount = names.length - MAX_LISTED_CLIENTS;
+  return omittedCount > 0 ? `${list} and ${omittedCount} more` : list;
+}
+
+function listPartitionIndexes({
+  partitionIndexes,
+  partitions = [],
+}: OffsetTopic): readonly number[] {
+  return partitionIndexes ?? partitions.map(({ partitionIndex }) => partitionIndex);
+}
+
+/** Leaves out the request's unknown partitions, so that a client cannot fill the memory. */
+function findExistingPartitions(
+  request: ShareFetchRequest,
+  image: MetadataImage,
+): Map<string, SharePartition> {
+  const partitionsByKey = new Map<string, SharePartition>();
+  for (const { topicId, partitions } of request.topics) {
+    const partitionCount = image.topicById(topicId)?.partitions.length ?? 0;
+    for (const { partitionIndex } of partitions) {
+      if (partitionIndex < 0 || partitionIndex >= partitionCount) continue;
+      const partition = { topicId, partition: partitionIndex };
+      partitionsByKey.set(partitionKey(partition), partition);
+    }
+  }
+  return partitionsByKey;
 }

@@ -1,4 +1,7 @@
-/** The fault `duplicate`: appends each record twice, as if its sender had written it again. */
+/**
+ * The fault `duplicate`, which appends each record twice, as if its sender had written it again.
+ * Unlike other faults, it intercepts the append and not the request, so it also hits `produce()`.
+ */
 import { isSystemTopic } from '../../base/ids';
 import * as batch from '../../protocol/records/batch';
 import { buildBatch } from '../../protocol/records/builder';
@@ -9,11 +12,14 @@ import type { MessagePosition } from '../helpers/types';
 import type { BrokerOptions } from '../options/types';
 import type { Faults } from './faults';
 
+const COPIES_PER_RECORD = 2;
+
 export interface DuplicateOptions extends Pick<BrokerOptions, 'duplicate'> {
-  /** The commands count the records with it. */
+  /** Reports how many records of a batch were duplicated, so that a command can count them. */
   readonly onDuplicated?: ((topic: string, count: number) => void) | undefined;
 }
 
+/** Appends the batches of topics that an injected fault or the option `duplicate` names. */
 export class Duplicates {
   constructor(
     private readonly faults: Faults,
@@ -23,25 +29,28 @@ export class Duplicates {
 
   appliesTo(topic: string): boolean {
     if (isSystemTopic(topic)) return false;
-    return this.faults.duplicates(topic) || this.options.duplicate?.includes(topic) === true;
+    return this.faults.isDuplicating(topic) || this.options.duplicate?.includes(topic) === true;
   }
 
+  /** Returns how often each record of a batch is written. The batch may still be invalid. */
   countCopies(topic: string, bytes: Buffer): number {
     const isTransactional = bytes.length >= batch.BATCH_OVERHEAD && batch.isTransactional(bytes, 0);
-    return this.appliesTo(topic) && !isTransactional ? 2 : 1;
+    return this.appliesTo(topic) && !isTransactional ? COPIES_PER_RECORD : 1;
   }
 
-  /** Returns undefined if the batch has to be appended as usual. */
+  /** Appends each record twice. Returns undefined if the caller must append the batch as usual. */
   append(partition: Partition, bytes: Buffer, isAllAcks: boolean): AppendOutcome | undefined {
     const { topic } = partition;
     if (this.countCopies(topic, bytes) === 1) return undefined;
     if (!isNextInSequence(partition, bytes)) return undefined;
     if (bytes.length > partition.settings.log.segmentBytes) return undefined;
+
     // A single append writes all or nothing. It may exceed `segment.bytes`, because the fault must
     // not reject a batch that the log would accept without it.
-    const copies = withEachRecordTwice(bytes);
+    const copies = duplicateRecords(bytes);
     const outcome = partition.appendAsLeader(copies, isAllAcks, { maxBytes: copies.length });
     if (outcome.kind === 'rejected') return outcome;
+
     const count = batch.recordCount(bytes, 0);
     this.faults.onDuplicated(topic, count, this.wallMs());
     this.options.onDuplicated?.(topic, count);
@@ -49,20 +58,24 @@ export class Duplicates {
   }
 }
 
-/** Skips the duplicates, because a producer assumes that a batch's offsets are consecutive. */
+/**
+ * Corrects the positions that a producer reports, so that each points to the first copy of its
+ * record. A producer assumes that the offsets of a batch are consecutive.
+ */
 export function firstCopyPositions(positions: readonly MessagePosition[]): MessagePosition[] {
   const nextOffsets = new Map<number, number>();
-  return positions.map(({ partition, offset: assumed }) => {
-    const offset = Math.max(assumed, nextOffsets.get(partition) ?? 0);
-    nextOffsets.set(partition, offset + 2);
+  return positions.map(({ partition, offset: assumedOffset }) => {
+    const offset = Math.max(assumedOffset, nextOffsets.get(partition) ?? 0);
+    nextOffsets.set(partition, offset + COPIES_PER_RECORD);
     return { partition, offset };
   });
 }
 
-/** False for the retry of an idempotent producer, and for a batch that the log will reject. */
+/** Returns false for the retry of an idempotent producer, and for a batch that the log rejects. */
 function isNextInSequence({ log }: Partition, bytes: Buffer): boolean {
   if (log === undefined || !batch.hasProducerId(bytes, 0)) return true;
-  return new ProducerAppendInfo(log.producers, 'client').add(bytes, 0, log.endOffset) === undefined;
+  const conflict = new ProducerAppendInfo(log.producers, 'client').add(bytes, 0, log.endOffset);
+  return conflict === undefined;
 }
 
 /**
@@ -70,11 +83,12 @@ function isNextInSequence({ log }: Partition, bytes: Buffer): boolean {
  * has exactly the sequence numbers that the producer has sent. If the first one had it, a new
  * leader with only that half would ignore the producer's retry, and `c` would be lost.
  */
-function withEachRecordTwice(bytes: Buffer): Buffer {
+function duplicateRecords(bytes: Buffer): Buffer {
   const records = readAllRecords(bytes).flatMap(({ exactTimestamp, key, value, headers }) => {
     const record = { timestamp: exactTimestamp, key, value, headers };
     return [record, record];
   });
+
   const isLogAppendTime = batch.timestampType(bytes, 0) === 'LogAppendTime';
   const options = {
     compression: batch.compression(bytes, 0) ?? 'none',
@@ -85,6 +99,7 @@ function withEachRecordTwice(bytes: Buffer): Buffer {
     producerEpoch: batch.producerEpoch(bytes, 0),
     baseSequence: batch.baseSequence(bytes, 0),
   };
+
   const half = records.length / 2;
   return Buffer.concat([
     buildBatch(records.slice(0, half), options),

@@ -1,7 +1,9 @@
-/** The responses that injected faults send instead of the real ones. */
-
+/**
+ * Builds the failed and truncated responses that injected faults send instead of the real ones. It
+ * also takes care of the buffers and files of requests that a fault delays or drops.
+ */
 import { types } from 'node:util';
-import { groupBy } from '../../base/group-by';
+import { addTo } from '../../base/group-by';
 import { ZERO_UUID } from '../../base/ids';
 import type { ResponseDraft } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
@@ -16,15 +18,29 @@ import { type NamedTopic, topicName } from '../../tools/observer/request-names';
 import type * as ShareMessages from './share-messages';
 import type { ClientRequest } from './traffic';
 
-const MESSAGE = 'A test injected this error.';
-const LENGTH_BYTES = 4;
+type FetchResponse = ResponseDraft<typeof Fetch>;
+type MetadataResponse = ResponseDraft<typeof Metadata>;
+type TopicPredicate = (topic: NamedTopic) => boolean;
+/** A request or a response of any API, of which only the list of topics is used. */
+type TopicLists = Record<string, readonly NamedTopic[]>;
 
-/** Requests in which one topic can fail alone: the list of topics in request and response. */
-const TOPIC_LISTS: Readonly<Record<string, readonly [string, string]>> = {
-  Produce: ['topicData', 'responses'],
-  ListOffsets: ['topics', 'topics'],
-  OffsetCommit: ['topics', 'topics'],
-  TxnOffsetCommit: ['topics', 'topics'],
+/** The names of the fields in which an API lists its topics. */
+interface TopicFields {
+  readonly requestField: string;
+  readonly responseField: string;
+}
+
+const ERROR_MESSAGE = 'A test injected this error.';
+/** The size of the length that precedes each frame. */
+const LENGTH_BYTES = 4;
+const UNKNOWN_OFFSET = -1;
+
+/** The APIs whose requests can be split, so that one topic fails and the others succeed. */
+const TOPIC_FIELDS: Readonly<Record<string, TopicFields>> = {
+  Produce: { requestField: 'topicData', responseField: 'responses' },
+  ListOffsets: { requestField: 'topics', responseField: 'topics' },
+  OffsetCommit: { requestField: 'topics', responseField: 'topics' },
+  TxnOffsetCommit: { requestField: 'topics', responseField: 'topics' },
 };
 
 /** Errors that Kafka reports for a whole Fetch. It reports all others for partitions. */
@@ -34,80 +50,106 @@ const SESSION_ERRORS: readonly number[] = [
   Errors.FETCH_SESSION_TOPIC_ID_ERROR,
 ];
 
-type TopicLists = Record<string, readonly NamedTopic[]>;
-
-/** The response with an error for `topic`, or for everything. `run` handles the other topics. */
+/**
+ * Returns a response in which `failingTopic` has the error. Without a topic, or if the API cannot
+ * fail a single one, everything has the error. `run` calls the real handler for what succeeds.
+ */
 export async function failedResponse(
   call: ClientRequest,
   run: () => unknown,
   errorCode: number,
-  topic?: string,
+  failingTopic?: string,
 ): Promise<unknown> {
   const { handler, body, apiVersion } = call.request;
   const { api } = handler;
-  const isHit = (named: NamedTopic) =>
-    topic === undefined || topicName(named, call.services.image()) === topic;
+  const isHit: TopicPredicate = (topic) =>
+    failingTopic === undefined || topicName(topic, call.services.image()) === failingTopic;
+
   if (api.name === 'Fetch') {
-    return failedFetch(call, (await run()) as ResponseDraft<typeof Fetch>, errorCode, isHit);
+    return failFetch(call, (await run()) as FetchResponse, errorCode, isHit);
   }
   if (api.name === 'ShareFetch' || api.name === 'ShareAcknowledge') {
-    const { failedShareResponse }: typeof ShareMessages = require('./share-messages');
-    return failedShareResponse(call, run, errorCode, isHit);
+    const { failShareRequest }: typeof ShareMessages = require('./share-messages');
+    return failShareRequest(call, run, errorCode, isHit);
   }
   if (api.name === 'Metadata' && errorCode !== Errors.REBOOTSTRAP_REQUIRED) {
-    // The list of brokers stays, or clients would have no broker for their retry.
-    const response = (await run()) as ResponseDraft<typeof Metadata>;
-    const failed = { errorCode, partitions: [] };
-    const topics = response.topics.map((one) => (isHit(one) ? { ...one, ...failed } : one));
-    return { ...response, topics };
+    return failMetadata((await run()) as MetadataResponse, errorCode, isHit);
   }
-  const lists = TOPIC_LISTS[api.name];
-  if (lists === undefined || call.entry.topics.every(isHit)) {
-    return api.errorResponse(body, errorCode, apiVersion, MESSAGE);
+  const fields = TOPIC_FIELDS[api.name];
+  if (fields === undefined || call.entry.topics.every(isHit)) {
+    return api.errorResponse(body, errorCode, apiVersion, ERROR_MESSAGE);
   }
-  const [inRequest, inResponse] = lists;
-  const request = body as TopicLists;
-  const topics = request[inRequest] ?? [];
-  const hit = { ...request, [inRequest]: topics.filter(isHit) };
-  const failed = api.errorResponse(hit, errorCode, apiVersion, MESSAGE) as TopicLists;
-  request[inRequest] = topics.filter((one) => !isHit(one));
+  return failSomeTopics(call, run, errorCode, isHit, fields);
+}
+
+/** Hides the failing topics from the handler, and adds their errors to its response. */
+async function failSomeTopics(
+  { request }: ClientRequest,
+  run: () => unknown,
+  errorCode: number,
+  isHit: TopicPredicate,
+  { requestField, responseField }: TopicFields,
+): Promise<TopicLists> {
+  const { handler, apiVersion } = request;
+  const body = request.body as TopicLists;
+  const topics = body[requestField] ?? [];
+  const failingBody = { ...body, [requestField]: topics.filter(isHit) };
+  const failure = handler.api.errorResponse(failingBody, errorCode, apiVersion, ERROR_MESSAGE);
+  const failedTopics = (failure as TopicLists)[responseField] ?? [];
+
+  body[requestField] = topics.filter((topic) => !isHit(topic));
   try {
-    const rest = (await run()) as TopicLists | undefined;
-    return {
-      ...rest,
-      [inResponse]: [...(failed[inResponse] ?? []), ...(rest?.[inResponse] ?? [])],
-    };
+    // A Produce with acks=0 has no response.
+    const response = (await run()) as TopicLists | undefined;
+    const otherTopics = response?.[responseField] ?? [];
+    return { ...response, [responseField]: [...failedTopics, ...otherTopics] };
   } finally {
-    request[inRequest] = topics;
+    body[requestField] = topics;
   }
 }
 
-/** Changes the real response, so that the fetch session stays valid. */
-function failedFetch(
-  call: ClientRequest,
-  response: ResponseDraft<typeof Fetch>,
+/** Keeps the list of brokers, or clients would have no broker for their retry. */
+function failMetadata(
+  response: MetadataResponse,
   errorCode: number,
-  isHit: (topic: NamedTopic) => boolean,
-): ResponseDraft<typeof Fetch> {
+  isHit: TopicPredicate,
+): MetadataResponse {
+  const topics = response.topics.map((topic) =>
+    isHit(topic) ? { ...topic, errorCode, partitions: [] } : topic,
+  );
+  return { ...response, topics };
+}
+
+/** Changes the real response, so that the fetch session stays valid. */
+function failFetch(
+  call: ClientRequest,
+  response: FetchResponse,
+  errorCode: number,
+  isHit: TopicPredicate,
+): FetchResponse {
   if (SESSION_ERRORS.includes(errorCode)) {
     discard(call, response);
     return { errorCode, responses: [] };
   }
   discard(call, { ...response, responses: response.responses.filter(isHit) });
-  const failed = [...groupBy([...(call.connection.consumer?.fetching() ?? [])], ([topic]) => topic)]
-    .filter(([topic]) => isHit(topic))
-    .map(([topic, fetched]) => ({
-      topic,
-      topicId: call.services.image().topicByName(topic)?.id ?? ZERO_UUID,
-      partitions: fetched.map(([, partitionIndex]) => ({
-        partitionIndex,
-        errorCode,
-        highWatermark: -1,
-        records: NO_BYTES,
-      })),
-    }));
-  const others = response.responses.filter((one) => !isHit(one));
-  return { ...response, responses: [...failed, ...others] };
+
+  // In a session, the real response omits the partitions without news. Those must fail too.
+  const indexesByTopic = new Map<string, number[]>();
+  for (const [topic, index] of call.connection.consumer?.fetching() ?? []) {
+    if (isHit(topic)) addTo(indexesByTopic, topic, index);
+  }
+  const failedTopics = Array.from(indexesByTopic, ([topic, indexes]) => ({
+    topic,
+    topicId: call.services.image().topicByName(topic)?.id ?? ZERO_UUID,
+    partitions: indexes.map((partitionIndex) => ({
+      partitionIndex,
+      errorCode,
+      highWatermark: UNKNOWN_OFFSET,
+      records: NO_BYTES,
+    })),
+  }));
+  const otherTopics = response.responses.filter((topic) => !isHit(topic));
+  return { ...response, responses: [...failedTopics, ...otherTopics] };
 }
 
 /** The frame announces its full length, but only half of the bytes follow. */
@@ -115,37 +157,40 @@ class TruncatedResponse extends EncodedResponse {
   override writeFrame(writer: Writer): void {
     writer.ensure(LENGTH_BYTES);
     writer.putInt32(this.bytes.length);
-    writer.raw(this.bytes.subarray(0, this.bytes.length >> 1));
+    writer.raw(this.bytes.subarray(0, Math.floor(this.bytes.length / 2)));
   }
 }
 
-/** The response, of which the connection sends only the first half. */
-export function truncated(call: ClientRequest, response: unknown): EncodedResponse {
+/** Encodes a response so that the connection sends only its first half. */
+export function truncateResponse(call: ClientRequest, response: unknown): EncodedResponse {
   if (response instanceof EncodedResponse) return new TruncatedResponse(response.bytes);
-  const parts = encoded(call, response).map((part) =>
+  const parts = encodeResponse(call, response).map((part) =>
     types.isUint8Array(part) ? part : takeBytes(part as FileSlice),
   );
   return new TruncatedResponse(Buffer.concat(parts).subarray(LENGTH_BYTES));
 }
 
-/** The bytes in a request belong to the buffer of its connection. Call this before you delay it. */
-export function copyBuffers(part: unknown): void {
-  if (typeof part !== 'object' || part === null) return;
-  for (const [name, value] of Object.entries(part)) {
-    if (types.isUint8Array(value)) Reflect.set(part, name, Buffer.from(value));
+/**
+ * Replaces all buffers in the body of a request with copies. Call it before you delay a request,
+ * because its bytes belong to the read buffer of the connection.
+ */
+export function copyBuffers(body: unknown): void {
+  if (typeof body !== 'object' || body === null) return;
+  for (const [name, value] of Object.entries(body)) {
+    if (types.isUint8Array(value)) Reflect.set(body, name, Buffer.from(value));
     else copyBuffers(value);
   }
 }
 
-/** Releases the files of a response that is not sent. */
+/** Releases the segment files that a response refers to. Call it if the response is not sent. */
 export function discard(call: ClientRequest, response: unknown): void {
   if (call.entry.api !== 'Fetch' && call.entry.api !== 'ShareFetch') return;
-  for (const part of encoded(call, response)) {
+  for (const part of encodeResponse(call, response)) {
     if (!types.isUint8Array(part)) (part as FileSlice).release();
   }
 }
 
-function encoded({ request }: ClientRequest, response: unknown): readonly Part[] {
+function encodeResponse({ request }: ClientRequest, response: unknown): readonly Part[] {
   const { handler, apiVersion, correlationId } = request;
   const writer = new Writer();
   writeResponseFrame(writer, handler.api, apiVersion, correlationId, response);

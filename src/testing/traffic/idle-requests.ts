@@ -1,4 +1,7 @@
-/** Recognizes the requests that a consumer repeats while it has nothing to do. */
+/**
+ * Recognizes the requests that a consumer repeats while it has nothing to do. The journal keeps
+ * only the latest of them, so that they do not push out the requests that a test looks for.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
@@ -6,39 +9,50 @@ import type { ShareFetch } from '../../protocol/apis/share-fetch';
 import type { InFlightRequest } from '../../server/connection/in-flight-request';
 import type { Session } from '../../server/session';
 
+/** Detects heartbeats, empty fetches and repeated commits. */
 export class IdleRequests {
-  /** Java's consumer commits at each interval, even if its offsets have not changed. */
+  /**
+   * The body of each connection's last OffsetCommit. Java's consumer commits at each interval,
+   * even if its offsets have not changed.
+   */
   #lastCommits = new WeakMap<Session, unknown>();
 
-  /** Call it once for each request that has succeeded. */
+  /** Whether a successful request has made no progress. Call it before `onSuccess`. */
   isIdle({ handler, body, session }: InFlightRequest, response: unknown): boolean {
     switch (handler.api.name) {
       case 'Fetch':
         return !hasRecords(response);
       case 'ShareFetch':
         return !hasRecords(response) && !hasAcknowledgements(body);
-      case 'OffsetCommit': {
-        const previous = this.#lastCommits.get(session);
-        this.#lastCommits.set(session, body);
-        return isDeepStrictEqual(body, previous);
-      }
+      case 'OffsetCommit':
+        return isDeepStrictEqual(body, this.#lastCommits.get(session));
       default:
         return handler.api.name.endsWith('Heartbeat');
     }
   }
 
-  /** After a reset, the same offsets stand for new records. */
+  /** Remembers a commit, to compare the next one with it. */
+  onSuccess({ handler, body, session }: InFlightRequest): void {
+    if (handler.api.name === 'OffsetCommit') this.#lastCommits.set(session, body);
+  }
+
+  /** Forgets the commits, because after a reset the same offsets stand for new records. */
   reset(): void {
     this.#lastCommits = new WeakMap();
   }
 }
 
-const hasRecords = (response: unknown): boolean =>
-  (response as ResponseDraft<typeof Fetch>).responses.some(({ partitions }) =>
+/** Also accepts the response of a ShareFetch, which has its records in the same fields. */
+function hasRecords(response: unknown): boolean {
+  const { responses } = response as ResponseDraft<typeof Fetch>;
+  return responses.some(({ partitions }) =>
     partitions.some(({ records }) => (records?.length ?? 0) > 0),
   );
+}
 
-const hasAcknowledgements = (body: unknown): boolean =>
-  (body as RequestOf<typeof ShareFetch>).topics.some(({ partitions }) =>
+function hasAcknowledgements(body: unknown): boolean {
+  const { topics } = body as RequestOf<typeof ShareFetch>;
+  return topics.some(({ partitions }) =>
     partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0),
   );
+}

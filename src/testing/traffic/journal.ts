@@ -1,7 +1,8 @@
 /**
- * The latest requests of clients. An entry has only names and numbers, never the body of the
- * request, so it cannot contain credentials.
+ * The journal of the latest requests of clients, which the helper `requests()` searches. An entry
+ * has only names and numbers, never the body of the request, so it cannot contain credentials.
  */
+import { invariant } from '../../base/invariant';
 import type { InFlightRequest } from '../../server/connection/in-flight-request';
 import type { Services } from '../../server/services';
 import {
@@ -13,101 +14,128 @@ import {
 } from '../../tools/observer/request-names';
 import type { JournalEntry, RequestFilter } from '../helpers/types';
 
-/** An entry's weight grows by one for this many characters in its names. */
-const CHARACTERS_PER_ENTRY = 500;
+/** An entry weighs 1, plus the length of its names divided by this. So long names count more. */
+const CHARACTERS_PER_WEIGHT = 500;
 
 /** Limits the memory for the names of dropped entries. */
 const MAX_DROPPED_WEIGHT = 10_000;
 
+/** Dropped entries leave the array in bulk, when they make up this share of it. */
+const MAX_DROPPED_SHARE = 1 / 4;
+
 /** An entry whose request may still be running. */
 export type OpenEntry = { -readonly [field in keyof JournalEntry]: JournalEntry[field] };
 
+/**
+ * A bounded queue of entries. It remembers the names in the entries that it has dropped, so that it
+ * can tell whether the result of a search may be incomplete.
+ */
 export class Journal {
-  /** `ottla.request.journal.size`. */
+  /** The maximum weight of all entries, from the setting `ottla.request.journal.size`. */
   limit = 0;
-  /** The entries before `#first` have been dropped. */
+  /** The entries before `#startIndex` have been dropped. */
   #entries: JournalEntry[] = [];
-  #first = 0;
+  #startIndex = 0;
   #weight = 0;
   /** One dropped entry for each combination of names. Clients repeat only a few of them. */
-  readonly #dropped = new Map<string, JournalEntry>();
+  readonly #droppedByKey = new Map<string, JournalEntry>();
   #droppedWeight = 0;
-  /** The APIs of the dropped entries for which `#dropped` had no room. */
+  /** The APIs of the dropped entries for which `#droppedByKey` had no room. */
   readonly #droppedApis = new Set<string>();
   /** The latest idle request for each combination of names. All of them are in `#entries`. */
-  readonly #idle = new Map<string, JournalEntry>();
+  readonly #idleByKey = new Map<string, JournalEntry>();
 
+  /** Appends an entry, and drops the oldest ones beyond the limit. */
   add(entry: JournalEntry): void {
     this.#entries.push(entry);
-    this.#weight += weightOf(entry);
-    while (this.#weight > this.limit) {
-      const oldest = this.#entries[this.#first++] as JournalEntry;
-      this.#weight -= weightOf(oldest);
-      this.#recordDropped(oldest);
+    this.#weight += weighEntry(entry);
+    while (this.#weight > this.limit) this.#dropOldest();
+
+    if (this.#startIndex >= this.#entries.length * MAX_DROPPED_SHARE) {
+      this.#entries = this.#entries.slice(this.#startIndex);
+      this.#startIndex = 0;
     }
-    if (this.#first * 4 < this.#entries.length) return;
-    this.#entries = this.#entries.slice(this.#first);
-    this.#first = 0;
   }
 
-  /** An idle client repeats this request forever, so it replaces the previous one. */
+  /** Marks a request that an idle client repeats forever, and removes its previous repetition. */
   markIdle(entry: JournalEntry): void {
     // The entry may have been dropped or cleared while its request waited.
-    if (this.#entries.lastIndexOf(entry) < this.#first) return;
-    const key = keyOf(entry);
-    const previous = this.#idle.get(key);
-    this.#idle.set(key, entry);
+    if (this.#entries.lastIndexOf(entry) < this.#startIndex) return;
+    const key = toFilterKey(entry);
+    const previous = this.#idleByKey.get(key);
+    this.#idleByKey.set(key, entry);
     if (previous === undefined) return;
     this.#entries.splice(this.#entries.lastIndexOf(previous), 1);
-    this.#weight -= weightOf(previous);
+    this.#weight -= weighEntry(previous);
   }
 
+  /** Returns copies of the matching entries, oldest first. */
   find(filter: RequestFilter): JournalEntry[] {
     return this.#entries
-      .slice(this.#first)
-      .filter((entry) => matches(entry, filter))
+      .slice(this.#startIndex)
+      .filter((entry) => matchesFilter(entry, filter))
       .map((entry) => ({ ...entry, topics: [...entry.topics], groups: [...entry.groups] }));
   }
 
   /** Whether an entry that may match was dropped. */
   hasDropped(filter: RequestFilter): boolean {
     const { api } = filter;
-    if (api === undefined ? this.#droppedApis.size > 0 : this.#droppedApis.has(api)) return true;
-    return [...this.#dropped.values()].some((entry) => matches(entry, filter));
+    if (api === undefined && this.#droppedApis.size > 0) return true;
+    if (api !== undefined && this.#droppedApis.has(api)) return true;
+    return [...this.#droppedByKey.values()].some((entry) => matchesFilter(entry, filter));
+  }
+
+  #dropOldest(): void {
+    const entry = this.#entries[this.#startIndex];
+    invariant(entry !== undefined, 'a journal that exceeds its limit has an entry');
+    this.#startIndex += 1;
+    this.#weight -= weighEntry(entry);
+    this.#recordDropped(entry);
   }
 
   #recordDropped(entry: JournalEntry): void {
     const { api } = entry;
-    const key = keyOf(entry);
-    if (this.#idle.get(key) === entry) this.#idle.delete(key);
-    if (this.#droppedApis.has(api) || this.#dropped.has(key)) return;
-    this.#droppedWeight += weightOf(entry);
+    const key = toFilterKey(entry);
+    if (this.#idleByKey.get(key) === entry) this.#idleByKey.delete(key);
+    if (this.#droppedApis.has(api) || this.#droppedByKey.has(key)) return;
+    this.#droppedWeight += weighEntry(entry);
     if (this.#droppedWeight > MAX_DROPPED_WEIGHT) this.#droppedApis.add(api);
-    else this.#dropped.set(key, entry);
+    else this.#droppedByKey.set(key, entry);
   }
 
   clear(): void {
-    this.#idle.clear();
-    this.#dropped.clear();
+    this.#idleByKey.clear();
+    this.#droppedByKey.clear();
     this.#droppedWeight = 0;
     this.#droppedApis.clear();
     this.#entries = [];
-    this.#first = 0;
+    this.#startIndex = 0;
     this.#weight = 0;
   }
 }
 
-const keyOf = ({ api, node, clientId, transactionalId, topics, groups }: JournalEntry): string =>
-  JSON.stringify([api, node, clientId, transactionalId, [...topics].sort(), groups]);
-
-function weightOf({ clientId, transactionalId, topics, groups }: JournalEntry): number {
-  let characters = clientId.length + (transactionalId?.length ?? 0);
-  for (const topic of topics) characters += topic.length + 1;
-  for (const group of groups) characters += group.length + 1;
-  return 1 + Math.floor(characters / CHARACTERS_PER_ENTRY);
+/** Combines the names that a filter can test. Entries with the same key match the same filters. */
+function toFilterKey({
+  api,
+  node,
+  clientId,
+  transactionalId,
+  topics,
+  groups,
+}: JournalEntry): string {
+  return JSON.stringify([api, node, clientId, transactionalId, [...topics].sort(), groups]);
 }
 
-export function matches(entry: JournalEntry, filter: RequestFilter): boolean {
+function weighEntry({ clientId, transactionalId, topics, groups }: JournalEntry): number {
+  let characters = clientId.length + (transactionalId?.length ?? 0);
+  // The extra character makes empty names count too.
+  for (const topic of topics) characters += topic.length + 1;
+  for (const group of groups) characters += group.length + 1;
+  return 1 + Math.floor(characters / CHARACTERS_PER_WEIGHT);
+}
+
+/** Whether the entry matches every field that the filter has. */
+export function matchesFilter(entry: JournalEntry, filter: RequestFilter): boolean {
   const { api, topic, group, transactionalId, clientId, node } = filter;
   return (
     (api === undefined || api === entry.api) &&
@@ -119,7 +147,8 @@ export function matches(entry: JournalEntry, filter: RequestFilter): boolean {
   );
 }
 
-export function newEntry(request: InFlightRequest, services: Services): OpenEntry {
+/** Describes a request that has just arrived. Its `error` and `fault` are filled in later. */
+export function createEntry(request: InFlightRequest, services: Services): OpenEntry {
   const names = request.body as Names;
   const image = services.image();
   return {

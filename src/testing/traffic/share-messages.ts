@@ -1,15 +1,25 @@
-/** Changes ShareFetch and ShareAcknowledge, so that a test can decide the result of a partition. */
+/**
+ * Injects errors into ShareFetch and ShareAcknowledge (KIP-932). `faulty-responses.ts` does this
+ * for all other APIs, and loads this file on first use.
+ */
 import { groupBy } from '../../base/group-by';
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { ShareFetch } from '../../protocol/apis/share-fetch';
 import { Errors } from '../../protocol/errors';
 import { NO_BYTES } from '../../protocol/schema';
 import type { NamedTopic } from '../../tools/observer/request-names';
+import type { SharePartition } from './client-connection';
 import type { ClientRequest } from './traffic';
 
 /** The messages of ShareAcknowledge have some of the same fields, and ignore the others. */
 type ShareRequest = RequestOf<typeof ShareFetch>;
 type ShareResponse = ResponseDraft<typeof ShareFetch>;
+
+interface FailedPartition extends SharePartition {
+  readonly acknowledgeErrorCode: number;
+}
+
+const UNKNOWN_LEADER = { leaderId: -1, leaderEpoch: -1 };
 
 /** Errors that Kafka reports for a whole request. It reports all others for partitions. */
 const REQUEST_ERRORS: readonly number[] = [
@@ -24,7 +34,7 @@ const REQUEST_ERRORS: readonly number[] = [
  * Fails the partitions of the matching topics: nothing is acknowledged or locked in them. The
  * broker still gets the request without them, so that the share session stays valid.
  */
-export async function failedShareResponse(
+export async function failShareRequest(
   { request, connection, entry, services }: ClientRequest,
   run: () => unknown,
   errorCode: number,
@@ -34,48 +44,66 @@ export async function failedShareResponse(
   if (REQUEST_ERRORS.includes(errorCode)) {
     return request.handler.api.errorResponse(body, errorCode, request.apiVersion);
   }
-  const acknowledged = body.topics
-    .filter(isHit)
-    .flatMap(({ topicId, partitions }) =>
-      partitions
-        .filter(({ acknowledgementBatches }) => acknowledgementBatches.length > 0)
-        .map(({ partitionIndex }) => ({ topicId, partition: partitionIndex })),
-    );
-  const inSession = entry.api === 'ShareFetch' ? connection.sharePartitions(services.image()) : [];
-  const fetched = inSession.filter(isHit);
-  Object.assign(body, { topics: body.topics.filter((one) => !isHit(one)) });
-  if (fetched.length > 0) {
+
+  const acknowledgedPartitions = listAcknowledgedPartitions(body.topics.filter(isHit));
+  const sessionPartitions =
+    entry.api === 'ShareFetch' ? connection.listSharePartitions(services.image()) : [];
+  const fetchedPartitions = sessionPartitions.filter(isHit);
+  // The handler reads this same object, so it has to change in place.
+  Object.assign(body, { topics: body.topics.filter((topic) => !isHit(topic)) });
+  if (fetchedPartitions.length > 0) {
     // A ShareFetch reads all partitions of its session. The next one adds these again.
     connection.isShareSessionTrimmed = true;
-    const cut = fetched.map(({ topicId, partition }) => ({ topicId, partitions: [partition] }));
-    const forgotten = body.shareSessionEpoch > 0 ? [...body.forgottenTopicsData, ...cut] : [];
-    Object.assign(body, { forgottenTopicsData: forgotten, maxWaitMs: 0 });
+    removeFromSession(body, fetchedPartitions);
   }
+
   const response = (await run()) as ShareResponse;
   if (response.errorCode) return response;
-  const failed = [
-    ...fetched.map((id) => ({ ...id, acknowledgeErrorCode: Errors.NONE })),
-    ...acknowledged.map((id) => ({ ...id, acknowledgeErrorCode: errorCode })),
+
+  const failedPartitions = [
+    ...fetchedPartitions.map((id) => ({ ...id, acknowledgeErrorCode: Errors.NONE })),
+    ...acknowledgedPartitions.map((id) => ({ ...id, acknowledgeErrorCode: errorCode })),
   ];
-  const added = Array.from(
-    groupBy(failed, ({ topicId }) => topicId),
-    ([topicId, ids]) => ({
-      topicId,
-      partitions: Array.from(
-        new Map(ids.map((id) => [id.partition, id])),
-        ([partitionIndex, id]) => ({
-          partitionIndex,
-          errorCode,
-          acknowledgeErrorCode: id.acknowledgeErrorCode,
-          currentLeader: { leaderId: -1, leaderEpoch: -1 },
-          records: NO_BYTES,
-          acquiredRecords: [],
-        }),
-      ),
-    }),
+  const failedTopics = buildFailedTopics(failedPartitions, errorCode);
+  const otherTopics = response.responses.filter((topic) => !isHit(topic));
+  return { ...response, responses: [...otherTopics, ...failedTopics] };
+}
+
+function listAcknowledgedPartitions(topics: ShareRequest['topics']): SharePartition[] {
+  return topics.flatMap(({ topicId, partitions }) =>
+    partitions
+      .filter(({ acknowledgementBatches }) => acknowledgementBatches.length > 0)
+      .map(({ partitionIndex }) => ({ topicId, partition: partitionIndex })),
   );
-  return {
-    ...response,
-    responses: [...response.responses.filter((topic) => !isHit(topic)), ...added],
-  };
+}
+
+/** Changes the request so that the broker forgets the partitions, and responds without waiting. */
+function removeFromSession(body: ShareRequest, partitions: readonly SharePartition[]): void {
+  const removals = partitions.map(({ topicId, partition }) => ({
+    topicId,
+    partitions: [partition],
+  }));
+  const continuesSession = body.shareSessionEpoch > 0;
+  const forgottenTopicsData = continuesSession ? [...body.forgottenTopicsData, ...removals] : [];
+  Object.assign(body, { forgottenTopicsData, maxWaitMs: 0 });
+}
+
+/** If a partition occurs twice in `failures`, its later entry counts. */
+function buildFailedTopics(
+  failures: readonly FailedPartition[],
+  errorCode: number,
+): ShareResponse['responses'] {
+  const failuresByTopic = groupBy(failures, ({ topicId }) => topicId);
+  return Array.from(failuresByTopic, ([topicId, topicFailures]) => {
+    const failuresByIndex = new Map(topicFailures.map((failure) => [failure.partition, failure]));
+    const partitions = Array.from(failuresByIndex.values(), (failure) => ({
+      partitionIndex: failure.partition,
+      errorCode,
+      acknowledgeErrorCode: failure.acknowledgeErrorCode,
+      currentLeader: UNKNOWN_LEADER,
+      records: NO_BYTES,
+      acquiredRecords: [],
+    }));
+    return { topicId, partitions };
+  });
 }

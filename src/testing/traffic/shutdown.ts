@@ -1,74 +1,79 @@
-/** Handles the clients that are still connected at `stop()`. */
+/**
+ * Handles the clients that are still connected when a test calls `stop()`: names them in a warning,
+ * and stops those that would keep the test runner from exiting.
+ */
+import { groupBy } from '../../base/group-by';
 import { nextTurn } from '../../base/next-turn';
 import type { Clock } from '../../platform/platform';
 import { Errors } from '../../protocol/errors';
-import type { ClientConnection } from './client-connection';
+import { type ClientConnection, formatClients } from './client-connection';
 import { failedResponse } from './faulty-responses';
 import type { Traffic } from './traffic';
 
 /** A client that has just disconnected may still look connected for a moment. */
-const CLOSING_MS = 30;
-const LEAVING_MS = 1000;
-const MAX_LISTED = 10;
+const CLOSE_TIMEOUT_MS = 30;
+const LEAVE_GROUP_TIMEOUT_MS = 1000;
+/** A wait checks in this many turns of the event loop before it sleeps. That is usually enough. */
+const EAGER_TURNS = 10;
+const POLL_INTERVAL_MS = 1;
 const CONSUMER_APIS = ['Fetch', 'Heartbeat', 'JoinGroup', 'SyncGroup', 'OffsetCommit'];
 
-/** The line that lists the connected clients. Undefined if there are none. */
-export async function describeConnectedClients(traffic: Traffic, clock: Clock) {
-  await untilNone(traffic, clock, CLOSING_MS, () => true);
-  const groupsByClient = new Map<string, string[]>();
-  for (const { clientId, consumer } of traffic.connections.values()) {
-    const { memberId = null, groupId = null } = consumer?.membership ?? {};
-    const groups = memberId !== null && groupId !== null ? [groupId] : [];
-    groupsByClient.set(clientId, [...(groupsByClient.get(clientId) ?? []), ...groups]);
-  }
-  if (groupsByClient.size === 0) return undefined;
-  const clients = [...groupsByClient].map(([clientId, groups]) => {
-    const ids = [...new Set(groups)].map((id) => JSON.stringify(id)).join(', ');
-    return `${JSON.stringify(clientId)}${ids && ` (group ${ids})`}`;
-  });
-  const more = clients.length > MAX_LISTED ? ` and ${clients.length - MAX_LISTED} more` : '';
-  const list = `${clients.slice(0, MAX_LISTED).join(', ')}${more}`;
+/** Returns a warning that lists the connected clients, or undefined if there are none. */
+export async function describeConnectedClients(
+  traffic: Traffic,
+  clock: Clock,
+): Promise<string | undefined> {
+  await pollUntil(clock, CLOSE_TIMEOUT_MS, () => traffic.connections.size === 0);
+  if (traffic.connections.size === 0) return undefined;
+
+  const connectionsByClient = groupBy(traffic.connections.values(), ({ clientId }) => clientId);
+  const clients = Array.from(connectionsByClient, ([clientId, connections]) =>
+    describeClient(clientId, connections),
+  );
+  const list = formatClients(clients);
   return `ottla: these clients were still connected at stop(): ${list}. Disconnect them first.`;
 }
 
+function describeClient(clientId: string, connections: readonly ClientConnection[]): string {
+  const groupNames = new Set<string>();
+  for (const { consumer } of connections) {
+    if (consumer === undefined) continue;
+    const { memberId, groupId } = consumer.membership;
+    if (memberId !== null && groupId !== null) groupNames.add(JSON.stringify(groupId));
+  }
+  const name = JSON.stringify(clientId);
+  return groupNames.size === 0 ? name : `${name} (group ${[...groupNames].join(', ')})`;
+}
+
 /**
- * A KafkaJS consumer that loses its broker reconnects forever, so the test runner never exits. It
- * only gives up after an error that is not retriable. Sends such an error, and waits for the
- * consumers to leave their groups.
+ * Sends KafkaJS consumers an error that is not retriable, and waits for them to leave their groups.
+ * Without such an error they reconnect forever, and the test runner never exits.
  */
 export async function stopKafkaJsConsumers(traffic: Traffic, clock: Clock): Promise<void> {
   // KafkaJS is the only current client for Node.js that does not report its name (KIP-511).
   // Others may report it on only one of their connections.
-  const others = [...traffic.connections.values()]
+  const otherClientIds = [...traffic.connections.values()]
     .filter(({ session }) => session.clientSoftwareName !== 'unknown')
     .map(({ clientId }) => clientId);
-  const mayBeKafkaJs = ({ clientId }: ClientConnection) => !others.includes(clientId);
+  const mayBeKafkaJs = ({ clientId }: ClientConnection) => !otherClientIds.includes(clientId);
+
   traffic.addStage({
     type: 'fault',
-    handle: (call, next) =>
-      mayBeKafkaJs(call.connection) && CONSUMER_APIS.includes(call.entry.api)
-        ? failedResponse(call, next, Errors.BROKER_NOT_AVAILABLE)
-        : next(),
+    handle(call, next) {
+      if (!mayBeKafkaJs(call.connection) || !CONSUMER_APIS.includes(call.entry.api)) return next();
+      return failedResponse(call, next, Errors.BROKER_NOT_AVAILABLE);
+    },
   });
-  await untilNone(
-    traffic,
-    clock,
-    LEAVING_MS,
-    (one) => mayBeKafkaJs(one) && one.consumer?.membership.state === 'classic-member',
-  );
+
+  const isKafkaJsMember = (connection: ClientConnection) =>
+    mayBeKafkaJs(connection) && connection.consumer?.membership.state === 'classic-member';
+  const haveAllLeft = () => ![...traffic.connections.values()].some(isKafkaJsMember);
+  await pollUntil(clock, LEAVE_GROUP_TIMEOUT_MS, haveAllLeft);
 }
 
-async function untilNone(
-  { connections }: Traffic,
-  clock: Clock,
-  timeoutMs: number,
-  isAwaited: (connection: ClientConnection) => boolean,
-): Promise<void> {
-  const untilMs = clock.monotonicMs() + timeoutMs;
-  // The first turns need no timer, and are usually enough.
-  for (let turn = 0; [...connections.values()].some(isAwaited); turn++) {
-    if (turn < 10) await nextTurn(clock);
-    else if (clock.monotonicMs() < untilMs) await clock.sleep(1);
-    else return;
-  }
+/** Also resolves after the timeout, because no client may keep the broker from stopping. */
+async function pollUntil(clock: Clock, timeoutMs: number, isDone: () => boolean): Promise<void> {
+  const deadlineMs = clock.monotonicMs() + timeoutMs;
+  for (let turn = 0; turn < EAGER_TURNS && !isDone(); turn++) await nextTurn(clock);
+  while (!isDone() && clock.monotonicMs() < deadlineMs) await clock.sleep(POLL_INTERVAL_MS);
 }

@@ -1,9 +1,10 @@
 /**
- * Every request of a client to an embedded broker passes here: for the journal, for what groups
- * read, and for injected faults. All nodes of a cluster share one `Traffic`, across restarts.
+ * Intercepts every request that a client sends to a broker for tests. It records the request in the
+ * journal, and passes it through a chain of stages, such as the injected faults, to its handler.
  */
 import { types } from 'node:util';
 import { BoundedMap } from '../../base/bounded-map';
+import { invariant } from '../../base/invariant';
 import type { RequestOf } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
 import type { ShareFetch } from '../../protocol/apis/share-fetch';
@@ -20,7 +21,7 @@ import { topicName } from '../../tools/observer/request-names';
 import { ActiveConsumers } from './active-consumers';
 import { ClientConnection, type ConnectionStatus } from './client-connection';
 import { IdleRequests } from './idle-requests';
-import { Journal, newEntry, type OpenEntry } from './journal';
+import { createEntry, Journal, type OpenEntry } from './journal';
 
 /** The client ids with which brokers connect to each other, on the listener of clients. */
 const BROKER_CLIENT_ID = /^broker-\d+-(fetcher|transaction|share)-/;
@@ -31,25 +32,37 @@ export interface ClientRequest {
   readonly request: InFlightRequest;
   readonly services: Services;
   readonly connection: ClientConnection;
+  /** The request's entry in the journal. */
   readonly entry: OpenEntry;
   readonly traffic: Traffic;
 }
 
 interface MemberRequest {
+  /** The monotonic time of the request, which `advanceTime` does not affect. */
   readonly timeMs: number;
   readonly connection: Readonly<ConnectionStatus>;
+}
+
+interface PendingWrite {
+  readonly topics: readonly string[];
+  /** The id of the node that handles the Produce request. */
+  readonly node?: number;
 }
 
 /** The order in which a request passes through the stages. */
 const STAGE_ORDER = ['fault', 'check', 'redelivery', 'clients', 'rejoin', 'handler'] as const;
 
-/** Observes or changes requests. */
+/** A middleware that observes, changes, delays or answers requests. */
 export interface Stage {
   readonly type: (typeof STAGE_ORDER)[number];
-  /** `next` runs the remaining stages, with other services if it is given any. */
+  /**
+   * Returns the response, or a promise of it. `next` runs the remaining stages. Its argument, if
+   * any, replaces the services that they see.
+   */
   handle(call: ClientRequest, next: (services?: Services) => unknown): unknown;
 }
 
+/** Tracks what the clients of a cluster do. All nodes share one instance, across restarts. */
 export class Traffic implements RequestInterceptor {
   readonly journal = new Journal();
   readonly removedVersions = new RemovedVersionWarnings('stderr');
@@ -57,27 +70,31 @@ export class Traffic implements RequestInterceptor {
   /** The open connections on which a client has sent a request. */
   readonly connections = new Map<Session, ClientConnection>();
   readonly consumers: ActiveConsumers;
-  /** The topics to which clients have sent records in this test. A failed write may have some. */
+  /** The topics to which clients have sent records in this test, even if the write failed. */
   readonly writtenTopics = new Set<string>();
   /** The topics to which `produce()` has written in this test. */
   readonly producedTopics = new Set<string>();
   /** The calls of `produce()` and the Produce requests that have not finished. */
-  readonly pendingWrites = new Set<{
-    readonly topics: readonly string[];
-    readonly node?: number;
-  }>();
-  /** By group id, the latest request of a member. `advanceTime` does not affect its time. */
+  readonly pendingWrites = new Set<PendingWrite>();
+  /** The latest membership request, such as a join or a heartbeat, by group id. */
   readonly lastMemberRequests = new BoundedMap<string, MemberRequest>(MAX_GROUPS);
-  /** The topics at the last `startTest()`, except leftovers. A reset does not change this. */
+  /**
+   * The topics at the last `startTest()`, except those that an earlier reset could not delete.
+   * A reset does not change this set.
+   */
   topicsBeforeTest: ReadonlySet<string> = new Set();
   /** By `partitionName`, where the partitions ended at the last `startTest()`. */
   endsBeforeTest: ReadonlyMap<string, number> = new Map();
-  /** For the console. */
+
+  // The helpers load on first use, so they connect to this class by replacing these hooks.
+  /** Lists the injected faults for the web console. */
   currentFaults: () => readonly object[] = () => [];
-  /** For the fault `duplicate`. */
+  /** Lets the fault `duplicate` take over the append of a batch. */
   append: AppendInterceptor['append'] = () => undefined;
   countCopies: AppendInterceptor['countCopies'] = () => 1;
+  /** Resets the helpers, which removes their faults and holds. */
   onReset: (() => void) | undefined;
+
   readonly #idleRequests = new IdleRequests();
   /** Replaced on each change, because requests in flight still use the old list. */
   #stages: readonly Stage[] = [
@@ -89,27 +106,32 @@ export class Traffic implements RequestInterceptor {
     this.consumers = new ActiveConsumers(this.connections, this.reads);
   }
 
-  /** Among stages of the same type, the newest runs first. Adding a stage twice has no effect. */
+  /** Adds a stage, which runs before the others of its type. No stage is in the chain twice. */
   addStage(stage: Stage): void {
-    const rank = ({ type }: Stage) => STAGE_ORDER.indexOf(type);
-    this.#stages = [...new Set([stage, ...this.#stages])].sort((a, b) => rank(a) - rank(b));
+    this.removeStage(stage);
+    this.#stages = [stage, ...this.#stages].sort(
+      (a, b) => STAGE_ORDER.indexOf(a.type) - STAGE_ORDER.indexOf(b.type),
+    );
   }
 
   removeStage(stage: Stage): void {
     this.#stages = this.#stages.filter((other) => other !== stage);
   }
 
+  /** Returns the response to a request, or a promise of it. Requests of nodes skip the stages. */
   handle(request: InFlightRequest, services: Services): unknown {
-    const connection = this.connections.get(request.session) ?? this.#add(request, services);
-    if (connection === undefined)
-      return handleRequest(request.handler, request.body, request, services);
-    const entry = newEntry(request, services);
+    let connection = this.connections.get(request.session);
+    if (connection === undefined) {
+      if (isFromNode(request))
+        return handleRequest(request.handler, request.body, request, services);
+      connection = this.#addConnection(request, services);
+    }
+
+    const entry = createEntry(request, services);
     const call = { request, services, connection, entry, traffic: this };
     this.#onRequest(call);
-    this.consumers.onRequest(connection);
-    this.journal.add(entry);
-    if (entry.api === 'Produce') for (const name of entry.topics) this.writtenTopics.add(name);
-    const result = this.#run(call);
+
+    const result = this.#runStages(call);
     if (!types.isPromise(result)) return this.#onResponse(call, result);
     return result.then(
       (response) => this.#onResponse(call, response),
@@ -120,9 +142,11 @@ export class Traffic implements RequestInterceptor {
     );
   }
 
+  /** Forgets what the previous test has written, and the groups whose consumers it has closed. */
   onNextTest(): void {
     this.writtenTopics.clear();
     this.producedTopics.clear();
+
     const consumers = new Map(
       Array.from(this.connections.values(), ({ status, consumer }) => [status, consumer]),
     );
@@ -143,80 +167,99 @@ export class Traffic implements RequestInterceptor {
     this.#idleRequests.reset();
   }
 
-  /** A killed node does not report that its connections are closed. */
+  /** Forgets the writes and connections of a node, because a killed node reports no closes. */
   onNodeEnded(nodeId: number): void {
     for (const write of this.pendingWrites) {
       if (write.node === nodeId) this.pendingWrites.delete(write);
     }
     for (const connection of this.connections.values()) {
       if (connection.nodeId !== nodeId) continue;
-      connection.traces.onClosed(connection.session);
-      this.#remove(connection);
+      connection.consumerTracker.onClosed(connection.session);
+      this.#removeConnection(connection);
     }
   }
 
-  #run(call: ClientRequest): unknown {
-    const stages = this.#stages;
-    const result = this.#runStage(call, stages, 0);
-    if (call.entry.api !== 'Fetch' || stages[0]?.type === 'fault' || !types.isPromise(result)) {
-      return result;
-    }
+  #runStages(call: ClientRequest): unknown {
+    const hasFaults = this.#stages[0]?.type === 'fault';
+    const result = this.#runStage(call, this.#stages, 0);
+    const isWaitingFetch = call.entry.api === 'Fetch' && types.isPromise(result);
+    if (hasFaults || !isWaitingFetch) return result;
+
     // A fault that is injected while a Fetch waits must apply to its response.
     return result.then((response) => {
-      const [first] = this.#stages;
-      return first?.type === 'fault' ? first.handle(call, () => response) : response;
+      const [firstStage] = this.#stages;
+      return firstStage?.type === 'fault' ? firstStage.handle(call, () => response) : response;
     });
   }
 
   #runStage(call: ClientRequest, stages: readonly Stage[], index: number): unknown {
-    const stage = stages[index] as Stage;
+    const stage = stages[index];
+    invariant(stage !== undefined, 'the chain ends with the handler, which calls no next stage');
     return stage.handle(call, (services) => {
-      const next = services === undefined ? call : { ...call, services };
-      if (stage.type !== 'fault') return this.#runStage(next, stages, index + 1);
+      const nextCall = services === undefined ? call : { ...call, services };
+      if (stage.type !== 'fault') return this.#runStage(nextCall, stages, index + 1);
       // A held request must also pass through the stages that were added while it waited.
-      const rest = this.#stages.filter(({ type }) => type !== 'fault');
-      return this.#runStage(next, rest, 0);
+      const remainingStages = this.#stages.filter(({ type }) => type !== 'fault');
+      return this.#runStage(nextCall, remainingStages, 0);
     });
   }
 
-  /** Undefined if the request comes from another node. */
-  #add(request: InFlightRequest, services: Services): ClientConnection | undefined {
+  #addConnection(request: InFlightRequest, services: Services): ClientConnection {
     const { session } = request;
     const clientId = request.clientId ?? '';
-    if (session.listenerType !== 'broker' || BROKER_CLIENT_ID.test(clientId)) return undefined;
     const { consumers } = observerOf(services);
     const connection = new ClientConnection(session, clientId, services.nodeId, consumers);
     this.connections.set(session, connection);
-    request.onClosed(() => this.#remove(connection));
+    request.onClosed(() => this.#removeConnection(connection));
     return connection;
   }
 
-  #remove({ session, status }: ClientConnection): void {
+  #removeConnection({ session, status }: ClientConnection): void {
     this.connections.delete(session);
     status.isOpen = false;
   }
 
-  /** A request in a session names only the partitions that have changed (KIP-227, KIP-932). */
-  #onRequest({ request: { body }, services, connection, entry }: ClientRequest): void {
-    if (entry.api === 'Fetch' && (body as RequestOf<typeof Fetch>).sessionEpoch > 0) {
-      entry.topics = [
-        ...new Set(Array.from(connection.consumer?.fetching() ?? [], ([name]) => name)),
-      ];
-    } else if (entry.api === 'ShareFetch') {
-      const image = services.image();
-      connection.onShareFetch(body as RequestOf<typeof ShareFetch>, image);
-      const inSession = connection.sharePartitions(image).map((id) => topicName(id, image));
-      entry.topics = [...new Set([...entry.topics, ...inSession])];
+  #onRequest(call: ClientRequest): void {
+    const { request, services, connection, entry } = call;
+    if (entry.api === 'ShareFetch') {
+      connection.onShareFetch(request.body as RequestOf<typeof ShareFetch>, services.image());
+    }
+    addSessionTopics(call);
+    this.consumers.onRequest(connection);
+    this.journal.add(entry);
+    if (entry.api === 'Produce') {
+      for (const topic of entry.topics) this.writtenTopics.add(topic);
     }
   }
 
-  /** Returns `result`. */
-  #onResponse({ request, entry }: ClientRequest, result: unknown): unknown {
-    const error = findErrors(request.handler.api, request.apiVersion, result);
-    if (error !== undefined) entry.error = errorName(error.code);
-    else if (entry.fault === null && this.#idleRequests.isIdle(request, result)) {
-      this.journal.markIdle(entry);
+  /** Completes the entry in the journal, and returns the response unchanged. */
+  #onResponse({ request, entry }: ClientRequest, response: unknown): unknown {
+    const error = findErrors(request.handler.api, request.apiVersion, response);
+    if (error !== undefined) {
+      entry.error = errorName(error.code);
+    } else if (entry.fault === null) {
+      if (this.#idleRequests.isIdle(request, response)) this.journal.markIdle(entry);
+      this.#idleRequests.onSuccess(request);
     }
-    return result;
+    return response;
+  }
+}
+
+function isFromNode({ session, clientId }: InFlightRequest): boolean {
+  return session.listenerType !== 'broker' || BROKER_CLIENT_ID.test(clientId ?? '');
+}
+
+/**
+ * Lists all topics of a fetch session in the journal entry. The request itself names only the
+ * partitions that have changed (KIP-227, KIP-932).
+ */
+function addSessionTopics({ request, services, connection, entry }: ClientRequest): void {
+  if (entry.api === 'Fetch' && (request.body as RequestOf<typeof Fetch>).sessionEpoch > 0) {
+    const topics = Array.from(connection.consumer?.fetching() ?? [], ([topic]) => topic);
+    entry.topics = [...new Set(topics)];
+  } else if (entry.api === 'ShareFetch') {
+    const image = services.image();
+    const topics = connection.listSharePartitions(image).map((id) => topicName(id, image));
+    entry.topics = [...new Set([...entry.topics, ...topics])];
   }
 }

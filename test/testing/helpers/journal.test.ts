@@ -5,7 +5,7 @@ import * as apisByName from '../../../src/protocol/apis/all';
 import type { InFlightRequest } from '../../../src/server/connection/in-flight-request';
 import { findErrors } from '../../../src/server/response-errors';
 import type { Services } from '../../../src/server/services';
-import { Journal, newEntry } from '../../../src/testing/traffic/journal';
+import { createEntry, Journal } from '../../../src/testing/traffic/journal';
 import { valuesOf } from '../../support/message-values';
 
 const services = { nodeId: 1, clock: { wallMs: () => 0 }, image: () => MetadataImage.empty };
@@ -16,7 +16,7 @@ test.each(APIS.filter(({ listeners }) => listeners.includes('broker')))(
     for (const apiVersion of api.servedVersions) {
       for (const body of fc.sample(valuesOf(api.request, apiVersion, { isFull: true }), 2)) {
         const request = { handler: { api }, body, apiVersion } as InFlightRequest;
-        const { topics, groups, transactionalId } = newEntry(request, services as Services);
+        const { topics, groups, transactionalId } = createEntry(request, services as Services);
         const names = [...topics, ...groups, transactionalId ?? ''];
         expect(names.filter((name) => typeof name !== 'string')).toEqual([]);
         // The first versions of this response have no field for an error.

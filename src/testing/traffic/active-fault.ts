@@ -1,0 +1,263 @@
+/**
+ * One injected fault: decides which requests it hits, and applies its effect to them. `faults.ts`
+ * keeps the list of these faults, and offers each request to them.
+ */
+import { createHash } from 'node:crypto';
+import { deferred } from '../../base/deferred';
+import { invariant } from '../../base/invariant';
+import type { MetadataImage } from '../../metadata/image/image';
+import { Errors } from '../../protocol/errors';
+import { CloseConnection } from '../../server/close-connection';
+import { errorResponse } from '../../server/dispatch';
+import { withThrottleTime } from '../../server/quotas/throttle-time';
+import type { Services } from '../../server/services';
+import type { Fault, FaultEffects, JournalEntry } from '../helpers/types';
+import { copyBuffers, discard, failedResponse, truncateResponse } from './faulty-responses';
+import { matchesFilter } from './journal';
+import type { ClientRequest } from './traffic';
+
+/** All effects. If several faults hit a request, later effects in this list wrap earlier ones. */
+export const EFFECTS = [
+  'staleMetadata',
+  'error',
+  'throttle',
+  'latency',
+  'loseResponse',
+  'resetConnection',
+  'truncateResponse',
+  'hold',
+  'duplicate',
+] as const satisfies readonly (keyof FaultEffects)[];
+const FAILING_EFFECTS = ['error', 'loseResponse', 'resetConnection', 'truncateResponse'];
+
+const MAX_HELD_ENTRIES = 10_000;
+const UINT32_RANGE = 2 ** 32;
+
+/** What a fault needs besides the options that a test passes. */
+export interface FaultContext {
+  /** The metadata with which the effect `staleMetadata` responds. */
+  readonly staleImage?: MetadataImage;
+  /** Runs once for each request that matches the filter. On false, the fault skips the request. */
+  readonly claimRequest?: (call: ClientRequest) => boolean;
+}
+
+/** Continues to handle a request. Returns the response, or a promise of it. */
+export type Next = (services: Services) => unknown;
+
+/** The counters and the pending delays of a fault, from its injection on. */
+export class ActiveFault {
+  readonly effect: keyof FaultEffects;
+  /** The effect with its value, for example `latency 200`. */
+  readonly name: string;
+  /** Counts the requests that match the filter, even if `nth` or `probability` spares them. */
+  matchCount = 0;
+  hitCount = 0;
+  /** Whether `checkFaults()` has already thrown because this fault has hit nothing. */
+  hasFailedCheck = false;
+  /** The requests that a hold has hit. */
+  readonly held: JournalEntry[] = [];
+  /** Whether the end of a hold drops its requests instead of letting them through. */
+  dropsHeld = false;
+  #remainingHits: number;
+  #inFlightCount = 0;
+  #isRemoved = false;
+  /** Each function ends a pending delay early. */
+  readonly #delays = new Set<() => void>();
+
+  constructor(
+    readonly id: number,
+    readonly fault: Fault,
+    private readonly seed: string,
+    private readonly context: FaultContext,
+  ) {
+    const effect = EFFECTS.find((name) => fault[name] !== undefined);
+    invariant(effect !== undefined, 'a validated fault has an effect');
+    this.effect = effect;
+    this.name = fault[effect] === true ? effect : `${effect} ${fault[effect]}`;
+    const defaultTimes = fault.nth === undefined ? Infinity : 1;
+    this.#remainingHits = fault.times ?? defaultTimes;
+  }
+
+  /** Whether the fault was removed, or has finished with the last request that it may hit. */
+  get isOver(): boolean {
+    if (this.#isRemoved) return true;
+    return this.#remainingHits === 0 && this.#inFlightCount === 0 && this.#delays.size === 0;
+  }
+
+  /** Whether the fault has failed a request, and will fail each retry too. */
+  get isFailingAll(): boolean {
+    const { nth, times, probability = 1 } = this.fault;
+    const hitsEveryMatch = nth === undefined && times === undefined && probability === 1;
+    return hitsEveryMatch && this.hitCount > 0 && FAILING_EFFECTS.includes(this.effect);
+  }
+
+  /** Ends the fault, and releases the requests that it delays or holds. */
+  remove(): void {
+    this.#isRemoved = true;
+    for (const endDelay of this.#delays) endDelay();
+  }
+
+  /** Counts the request if it matches, and returns whether the fault hits it. */
+  tryHit(call: ClientRequest): boolean {
+    const { nth = 1, probability = 1 } = this.fault;
+    // `Duplicates` applies this effect at the append, because it must hit `produce()` too.
+    if (this.effect === 'duplicate') return false;
+    if (this.#remainingHits === 0 || !matchesFilter(call.entry, this.fault)) return false;
+    const isClaimed = this.context.claimRequest?.(call) ?? true;
+    if (!isClaimed) return false;
+
+    this.matchCount += 1;
+    if (this.matchCount < nth || this.#drawRandom() >= probability) return false;
+
+    this.#remainingHits -= 1;
+    this.hitCount += 1;
+    return true;
+  }
+
+  /** Responds to a request that the fault has hit. Rejects with CloseConnection to drop it. */
+  apply(call: ClientRequest, next: Next): Promise<unknown> {
+    this.#inFlightCount += 1;
+    return this.#applyEffect(call, next).finally(() => {
+      this.#inFlightCount -= 1;
+    });
+  }
+
+  /** Returns a number in [0, 1) that depends on the seed and the count, not on other faults. */
+  #drawRandom(): number {
+    const hash = createHash('sha256').update(`${this.seed} ${this.matchCount}`).digest();
+    return hash.readUInt32BE() / UINT32_RANGE;
+  }
+
+  #applyEffect(call: ClientRequest, next: Next): Promise<unknown> {
+    invariant(this.effect !== 'duplicate', 'the effect duplicate hits no request');
+    const { error = 'NONE', throttle = 0, latency = 0 } = this.fault;
+    switch (this.effect) {
+      case 'staleMetadata':
+        return this.#useStaleMetadata(call, next);
+      case 'error':
+        return this.#fail(call, next, Errors[error]);
+      case 'throttle':
+        return this.#throttle(call, next, throttle);
+      case 'latency':
+        return this.#delayResponse(call, next, latency);
+      case 'hold':
+        return this.#hold(call, next);
+      case 'loseResponse':
+        return this.#loseResponse(call, next);
+      case 'resetConnection':
+        return this.#resetConnection(call, next);
+      case 'truncateResponse':
+        return this.#truncateResponse(call, next);
+    }
+  }
+
+  async #useStaleMetadata({ services }: ClientRequest, next: Next): Promise<unknown> {
+    const { staleImage } = this.context;
+    invariant(staleImage !== undefined, 'the effect staleMetadata comes with an image');
+    const staleServices: Services = Object.create(services, { image: { value: () => staleImage } });
+    return next(staleServices);
+  }
+
+  async #fail(call: ClientRequest, next: Next, errorCode: number): Promise<unknown> {
+    const run = () => getResponse(call, next);
+    const response = await failedResponse(call, run, errorCode, this.fault.topic);
+    // As in Kafka, a producer with acks=0 sees an error only as a closed connection.
+    if (!expectsResponse(call)) return this.#dropConnection(call);
+    return response;
+  }
+
+  async #throttle(call: ClientRequest, next: Next, throttleMs: number): Promise<unknown> {
+    const { request } = call;
+    const response = await getResponse(call, next);
+    request.throttle(throttleMs);
+    // The removal of the fault ends the throttling early.
+    void this.#delay(call, throttleMs).then(() => {
+      if (this.#isRemoved) request.throttle(0);
+    });
+    return withThrottleTime(request.handler.api, request.apiVersion, response, throttleMs);
+  }
+
+  async #delayResponse(call: ClientRequest, next: Next, latencyMs: number): Promise<unknown> {
+    const response = await getResponse(call, next);
+    await this.#delay(call, latencyMs);
+    return response;
+  }
+
+  async #hold(call: ClientRequest, next: Next): Promise<unknown> {
+    const { request, entry, traffic } = call;
+    if (this.held.length < MAX_HELD_ENTRIES) this.held.push(entry);
+    copyBuffers(request.body);
+    await this.#delay(call, Infinity);
+
+    const isConnected = traffic.connections.has(request.session);
+    if (isConnected && !this.dropsHeld) return getResponse(call, next);
+    if (runsBeforeFaults(call)) discard(call, await getResponse(call, next));
+    return this.#dropConnection(call);
+  }
+
+  async #loseResponse(call: ClientRequest, next: Next): Promise<never> {
+    discard(call, await getResponse(call, next));
+    return this.#dropConnection(call);
+  }
+
+  async #resetConnection(call: ClientRequest, next: Next): Promise<never> {
+    if (runsBeforeFaults(call)) discard(call, await getResponse(call, next));
+    // The drop is recorded first, so that the reset does not look like a close by the client.
+    call.traffic.consumers.onDropped(call.connection);
+    call.request.resetConnection();
+    return this.#dropConnection(call);
+  }
+
+  async #truncateResponse(call: ClientRequest, next: Next): Promise<unknown> {
+    if (!expectsResponse(call)) return this.#loseResponse(call, next);
+    // Close now, so that no response to a later request follows the truncated one.
+    call.traffic.consumers.onDropped(call.connection);
+    call.request.closeAfterResponse();
+    return truncateResponse(call, await getResponse(call, next));
+  }
+
+  #dropConnection({ traffic, connection }: ClientRequest): never {
+    traffic.consumers.onDropped(connection);
+    throw new CloseConnection(`a test injected the fault ${this.name}`);
+  }
+
+  /** Waits for `delayMs`, or until the fault is removed or the connection closes. */
+  async #delay({ request, services }: ClientRequest, delayMs: number): Promise<void> {
+    if (this.#isRemoved) return;
+    const { promise, resolve: endDelay } = deferred();
+    const timer = delayMs < Infinity ? services.clock.setTimer(delayMs, endDelay) : undefined;
+    const stopWatching = request.onClosed(endDelay);
+    this.#delays.add(endDelay);
+    await promise;
+    this.#delays.delete(endDelay);
+    timer?.cancel();
+    stopWatching();
+  }
+}
+
+/**
+ * Whether the handler runs first, and faults apply to its response. That is so for a Fetch, which
+ * changes nothing and can wait long. A fault that drops such a request must discard the response.
+ */
+export function runsBeforeFaults({ entry }: ClientRequest): boolean {
+  return entry.api === 'Fetch';
+}
+
+/**
+ * Runs `next`, and turns what it throws into an error response. It calls `next` synchronously,
+ * because the records of a request are only valid now.
+ */
+export async function getResponse(
+  { request, services }: ClientRequest,
+  next: Next,
+): Promise<unknown> {
+  try {
+    return await next(services);
+  } catch (error) {
+    return errorResponse(request.handler, request.body, request, error, services);
+  }
+}
+
+function expectsResponse({ request }: ClientRequest): boolean {
+  return (request.body as { readonly acks?: number }).acks !== 0;
+}
