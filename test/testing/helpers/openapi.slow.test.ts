@@ -32,7 +32,7 @@ test.each(METHOD_NAMES)(
     const { error } = (await response.json()) as { error: string };
     const [, list = error] = /(?:Valid fields:|It takes) (.*)\.$/.exec(error) ?? [];
     const onlyOfPort = { produce: ['as'], messages: ['decoded'] }[
-      name.replace(/.*Messages/, 'messages')
+      name.replace(/^(waitFor|expect)Messages$/, 'messages')
     ];
     const known = [...METHODS[name].parameters, ...list.split(', '), ...(onlyOfPort ?? [])];
     expect(new Set(known.filter((word) => word !== 'no arguments'))).toEqual(
