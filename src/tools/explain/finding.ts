@@ -47,6 +47,7 @@ export type Cause =
 
 /** One thing that the facts about a group or a client prove. */
 export interface Finding {
+  /** Identifies the diagnosis, for example `backlog`. */
   readonly cause: Cause;
   /** False if a healthy consumer can be in this state, for example during a rebalance. */
   readonly isProblem: boolean;

@@ -8,7 +8,9 @@ import type { GroupDescription, Member } from '../admin/groups';
 
 /** A name in a sentence. The kind `code` is for a setting, or another name that gets no link. */
 export interface Named {
+  /** What the name refers to. */
   readonly kind: 'topic' | 'group' | 'client' | 'transaction' | 'command' | 'code';
+  /** The text that the sentence shows. */
   readonly name: string;
 }
 export type Part = string | Named;
