@@ -42,7 +42,7 @@ export async function withClient(
 }
 
 export async function join(client: ClusterClient, group: string, topic: string) {
-  const membership = { group, sessionTimeoutMs: TIMEOUT_MS, topics: async () => [topic] };
+  const membership = { group, sessionTimeoutMs: TIMEOUT_MS, listTopics: async () => [topic] };
   const member = new GroupMember(client, membership);
   await client.retry(() => member.join());
   return member;

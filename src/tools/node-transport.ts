@@ -1,11 +1,13 @@
 /**
- * The transports with which the console and the metrics use `admin` from inside a node. Their
- * requests leave no trace (`Session.isConsole`). Load this file only when it is needed.
+ * Transports for a `ClusterClient` that runs inside a node, as those of the console and the metrics
+ * do. Brokers recognize their requests (`Session.isConsole`) and do not record them as client
+ * activity. Load this file on first use, to keep start-up fast.
  */
 import type { NodeId } from '../base/ids';
 import type { ClientFactory } from '../broker/connections/client-factory';
 import type { InterBrokerClient } from '../broker/connections/inter-broker-client';
 import { ChannelError } from '../client/channel';
+import type { NodeAddress } from '../client/network-client';
 import type { Clock } from '../platform/platform';
 import type { AnyApi } from '../protocol/api';
 import { CONSOLE_CLIENT_ID, consoleClientId } from '../server/console-requests';
@@ -15,108 +17,134 @@ import type { Connection, Transport } from './admin/transport';
 
 /** How long a node may take to respond, besides the time that the request lets it wait. */
 const RESPONSE_TIMEOUT_MS = 5_000;
-const ANY_NODE = { id: -1, host: '', port: 0 };
+/** These transports find nodes by id alone. A negative id lets the transport choose a broker. */
+const ANY_BROKER: NodeAddress = { id: -1, host: '', port: 0 };
 
-/**
- * Calls the handlers of `node` directly, and reaches the other brokers with its inter-broker TLS
- * and SASL. Those brokers check the ACLs of the node's user. `node` must have started, and may be
- * only a controller. `close` cancels all requests.
- */
-export function nodeTransport(node: {
+/** The node in which the client runs. It must have started, and may be only a controller. */
+interface HostNode {
   readonly services: Services;
   readonly clients: ClientFactory;
-}): Transport {
+}
+
+/**
+ * Creates a transport that calls the handlers of `node` directly, and reaches the other brokers
+ * with the node's inter-broker TLS and SASL. Those brokers check the ACLs of the node's user.
+ * Closing the transport cancels all requests.
+ */
+export function nodeTransport(node: HostNode): Transport {
   const { services } = node;
   const isBroker = services.settings.hasRole('broker');
-  const local = inProcessTransport(services.clock, () => [services]);
-  const remote = new Map<NodeId, { clientId: string; client: InterBrokerClient }>();
+  const localTransport = inProcessTransport(services.clock, () => [services]);
+  const remoteClients = new Map<NodeId, { clientId: string; client: InterBrokerClient }>();
   let isClosed = false;
 
-  function clientFor(id: NodeId): InterBrokerClient {
+  function getRemoteClient(id: NodeId): InterBrokerClient {
     const broker = services.image().broker(id);
     if (broker === undefined) throw new ChannelError('unreachable', 'no such broker is registered');
+
+    // The client id depends on the broker's registration, so a new one can need a new client.
     const clientId = consoleClientId(broker);
-    const known = remote.get(id);
-    if (known?.clientId === clientId) return known.client;
-    known?.client.close();
+    const cacheEntry = remoteClients.get(id);
+    if (cacheEntry?.clientId === clientId) return cacheEntry.client;
+
+    cacheEntry?.client.close();
     const client = node.clients.toBrokers({
       clientId,
       requestTimeoutMs: RESPONSE_TIMEOUT_MS,
       reconnectBackoffMs: 0,
       reconnectBackoffMaxMs: 0,
     });
-    remote.set(id, { clientId, client });
+    remoteClients.set(id, { clientId, client });
     return client;
   }
 
   return {
     get bootstrap() {
-      if (isBroker) return [ANY_NODE];
-      const brokers = [...services.image().brokers.values()].filter(({ isFenced }) => !isFenced);
-      return brokers.length === 0 ? [ANY_NODE] : brokers.map(({ id }) => ({ ...ANY_NODE, id }));
+      return isBroker ? [ANY_BROKER] : listRemoteBootstrapServers(services);
     },
     async connect(address) {
-      if (isClosed) throw closed();
-      if (isBroker && (address.id < 0 || address.id === services.nodeId)) {
-        return local.connect(address);
-      }
-      if (address.id < 0) throw new ChannelError('unreachable', 'no broker is running');
-      return withWaitTime(await clientFor(address.id).channelTo(address.id));
+      if (isClosed) throw createClosedError();
+      const { id } = address;
+      if (isBroker && (id < 0 || id === services.nodeId)) return localTransport.connect(address);
+      if (id < 0) throw createNotRunningError(id);
+      return extendTimeouts(await getRemoteClient(id).channelTo(id));
     },
     close() {
       isClosed = true;
-      local.close();
-      for (const { client } of remote.values()) client.close();
+      localTransport.close();
+      for (const { client } of remoteClients.values()) client.close();
     },
   };
 }
 
 /**
- * For nodes that all run in this process. It needs none of them in particular, so it works while
- * any broker runs. `running` returns the brokers that are neither stopped nor paused, and `clock`
- * must not stop with one of them.
+ * Creates a transport to nodes that all run in this process. It works while any broker runs.
+ * `listRunningBrokers` returns those that are neither stopped nor paused. `clock` must keep going
+ * when one of them is paused.
  */
-export function inProcessTransport(clock: Clock, running: () => readonly Services[]): Transport {
-  const pending = new Set<() => void>();
+export function inProcessTransport(
+  clock: Clock,
+  listRunningBrokers: () => readonly Services[],
+): Transport {
+  const pendingRequests = new Set<() => void>();
   const options: LocalOptions = {
     clock,
     clientId: CONSOLE_CLIENT_ID,
     isConsole: true,
     timeoutMs: () => RESPONSE_TIMEOUT_MS,
-    isRunning: (node) => running().includes(node),
-    pending,
+    isRunning: (node) => listRunningBrokers().includes(node),
+    pending: pendingRequests,
   };
   let isClosed = false;
+
   return {
-    bootstrap: [ANY_NODE],
+    bootstrap: [ANY_BROKER],
     async connect({ id }) {
-      if (isClosed) throw closed();
-      // A node that is cut off from the others has older metadata.
-      const [node] = running()
+      if (isClosed) throw createClosedError();
+      // Prefer the newest metadata, because a node that is cut off from the others falls behind.
+      const [node] = listRunningBrokers()
         .filter(({ nodeId }) => id < 0 || nodeId === id)
-        .sort((one, other) => other.image().offset - one.image().offset);
-      if (node !== undefined) return withWaitTime(localConnection(node, options));
-      const what = id < 0 ? 'no broker is running' : `broker ${id} is not running`;
-      throw new ChannelError('unreachable', what);
+        .sort((left, right) => right.image().offset - left.image().offset);
+      if (node === undefined) throw createNotRunningError(id);
+      return extendTimeouts(localConnection(node, options));
     },
     close() {
       isClosed = true;
-      for (const cancel of pending) cancel();
+      for (const cancel of pendingRequests) cancel();
     },
   };
 }
 
-const closed = (): ChannelError => new ChannelError('unreachable', 'this client is closed');
+/** Lists the unfenced brokers. The list is never empty, so that `connect` can report the error. */
+function listRemoteBootstrapServers(services: Services): NodeAddress[] {
+  const brokers = [...services.image().brokers.values()].filter(({ isFenced }) => !isFenced);
+  if (brokers.length === 0) return [ANY_BROKER];
+  return brokers.map(({ id }) => ({ ...ANY_BROKER, id }));
+}
+
+function createClosedError(): ChannelError {
+  return new ChannelError('unreachable', 'this client is closed');
+}
+
+function createNotRunningError(id: NodeId): ChannelError {
+  const message = id < 0 ? 'no broker is running' : `broker ${id} is not running`;
+  return new ChannelError('unreachable', message);
+}
 
 /** Extends the timeout of each request by the time that it allows the broker to wait. */
-const withWaitTime = (connection: Connection): Connection => ({
-  latestUsableVersion: (api) => connection.latestUsableVersion(api),
-  request: (api, version, body) =>
-    connection.request(api, version, body, { timeoutMs: RESPONSE_TIMEOUT_MS + waitMs(api, body) }),
-});
+function extendTimeouts(connection: Connection): Connection {
+  return {
+    latestUsableVersion: (api) => connection.latestUsableVersion(api),
+    request(api, version, body) {
+      const timeoutMs = RESPONSE_TIMEOUT_MS + getAllowedWaitMs(api, body);
+      return connection.request(api, version, body, { timeoutMs });
+    },
+  };
+}
 
-function waitMs({ name }: AnyApi, body: unknown): number {
-  const { maxWaitMs, timeoutMs } = body as { maxWaitMs?: number; timeoutMs?: number };
+function getAllowedWaitMs(api: AnyApi, body: unknown): number {
   // The timeout of ListOffsets is for remote storage, which ottla does not have.
-  return name === 'ListOffsets' ? 0 : (maxWaitMs ?? timeoutMs ?? 0);
+  if (api.name === 'ListOffsets') return 0;
+  const { maxWaitMs, timeoutMs } = body as { maxWaitMs?: number; timeoutMs?: number };
+  return maxWaitMs ?? timeoutMs ?? 0;
 }

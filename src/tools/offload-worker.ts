@@ -1,7 +1,10 @@
-/** The entry point of the worker threads and the worker processes. */
+/**
+ * The entry point of the worker threads and worker processes, which run the tasks that would block
+ * a broker's event loop. It is in `tools/` because it lists the tasks of the tools too.
+ */
 import { computeTargetsTask } from '../group/consumer/assignors/compute';
-import type * as Shares from '../group/share/assignor';
-import type * as Tasks from '../group/streams/sticky';
+import type * as ShareAssignor from '../group/share/assignor';
+import type * as StreamsAssignor from '../group/streams/sticky';
 import type { OffloadTask } from '../platform/platform';
 import { serveOffload } from '../platform/workers/offload-worker';
 import { matchTask } from '../protocol/patterns';
@@ -16,7 +19,7 @@ import { exportTask, scanTask } from './admin/browse/scan';
 import { parseLinesTask } from './admin/message-json';
 import type * as Schemas from './schemas/schema-worker';
 
-const tasks: readonly OffloadTask<never, unknown>[] = [
+const COMMON_TASKS: readonly OffloadTask<never, unknown>[] = [
   computeTargetsTask,
   collectKeysTask,
   filterRecordsTask,
@@ -29,16 +32,22 @@ const tasks: readonly OffloadTask<never, unknown>[] = [
   parseLinesTask,
 ];
 
-/** The code of share groups, streams groups and schemas loads with their first task. */
-function rareTasks(name: string): OffloadTask<never, unknown>[] {
-  if (name === 'schema') return [(require('./schemas/schema-worker') as typeof Schemas).schemaTask];
-  const { assignSharesTask }: typeof Shares = require('../group/share/assignor');
-  const { assignTasksTask }: typeof Tasks = require('../group/streams/sticky');
+/**
+ * Loads the tasks among which to look for `name`. Most brokers use no share groups, streams groups
+ * or schemas, so workers load that code on first use.
+ */
+function loadRareTasks(name: string): OffloadTask<never, unknown>[] {
+  if (name === 'schema') {
+    const { schemaTask }: typeof Schemas = require('./schemas/schema-worker');
+    return [schemaTask];
+  }
+  const { assignSharesTask }: typeof ShareAssignor = require('../group/share/assignor');
+  const { assignTasksTask }: typeof StreamsAssignor = require('../group/streams/sticky');
   const { buildDeadLetterBatchTask }: typeof DeadLetters = require('../share/dead-letters');
   return [assignSharesTask, assignTasksTask, buildDeadLetterBatchTask];
 }
 
 // Tasks wait until the worker has loaded zstd.
 void prepareBoundedZstd().then(() =>
-  serveOffload(tasks, { rareTasks, cleanUp: () => collectIfDue('major') }),
+  serveOffload(COMMON_TASKS, { rareTasks: loadRareTasks, cleanUp: () => collectIfDue('major') }),
 );

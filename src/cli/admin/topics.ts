@@ -21,7 +21,7 @@ const list: AdminCommand<{ internal?: boolean }> = {
   describe: 'list the topics',
   options: { internal: flag('also list internal topics and _schemas') },
   async run({ internal = false }, { client, print }) {
-    const rows = await client.retry(() => listTopics(client, internal));
+    const rows = await client.retry(() => listTopics(client, { withInternal: internal }));
     await print(rows, table(rows, ['topic', 'partitions', 'replicationFactor', 'underReplicated']));
   },
 };

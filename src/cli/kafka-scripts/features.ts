@@ -163,7 +163,9 @@ async function sendUpdate(
   const type = command === 'upgrade' ? 'upgrade' : downgradeType;
   const { client } = await waitForCluster(args, context);
   const { features } = await client.retry(() => describeFeatures(client));
-  const results = await client.retry(() => updateFeatures(client, levels, type, isDryRun));
+  const results = await client.retry(() =>
+    updateFeatures(client, levels, { type, validateOnly: isDryRun }),
+  );
 
   // A script for an older Kafka can ask for an upgrade to a level below the current one. An ottla
   // broker accepts that without changing the level, which the user should know.

@@ -192,7 +192,7 @@ async function dropEmptyRanges(
   return ranges.filter(({ from, to, group }, index) => {
     const countsAborted = readsAborted(nodes.image, group.groupId, group.state?.type);
     const position = { committed: from, start: from, end: to };
-    return unreadIn(position, contents[index], countsAborted)?.count !== 0;
+    return unreadIn(position, contents[index], { countsAborted })?.count !== 0;
   });
 }
 

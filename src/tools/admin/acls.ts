@@ -11,6 +11,7 @@ import { type ClusterClient, checked } from './cluster-client';
 export type ResourceType = keyof typeof RESOURCES;
 export type Operation = keyof typeof OPERATIONS;
 
+/** Allows or denies one operation on the matching resources, for a principal on a host. */
 export interface Acl {
   readonly resourceType: ResourceType;
   /** The literal name `*` means all. The cluster is called `kafka-cluster`. */
@@ -37,29 +38,45 @@ export const ROLES: Readonly<
   consumer: { topic: ['read', 'describe'], group: ['read'] },
 };
 
-/** Brokers also accept ACLs with other operations, but these have no effect. */
-export const operationsOf = (type: ResourceType): Operation[] => [
-  ...SUPPORTED_OPERATIONS[type],
-  'all',
-];
+/** An ACL as responses carry it, with codes instead of names. */
+interface EncodedAcl {
+  readonly resourceType: number;
+  readonly resourceName: string;
+  readonly patternType: number;
+  readonly principal: string;
+  readonly host: string;
+  readonly operation: number;
+  readonly permissionType: number;
+}
+
+/** Lists the operations that have an effect on a resource type. Brokers accept the others too. */
+export function operationsOf(type: ResourceType): Operation[] {
+  return [...SUPPORTED_OPERATIONS[type], 'all'];
+}
 
 /**
- * The ACLs that match one of the filters, sorted by resource and principal. If the cluster has no
- * authorizer, the error is SECURITY_DISABLED.
+ * Lists the ACLs that match one of the filters, sorted by resource and principal. Rejects with
+ * SECURITY_DISABLED if the cluster has no authorizer.
  */
 export async function listAcls(
   client: ClusterClient,
   filters: readonly AclFilter[] = [{}],
 ): Promise<Acl[]> {
-  const requests = filters.map((filter) => client.toAny(DescribeAcls, encodeFilter(filter)));
-  const resources = (await Promise.all(requests)).flatMap((one) => checked(one, 'ACLs').resources);
-  function* all() {
-    for (const on of resources) for (const entry of on.acls) yield decode({ ...on, ...entry });
+  const responses = await Promise.all(
+    filters.map((filter) => client.toAny(DescribeAcls, encodeFilter(filter))),
+  );
+  const resources = responses.flatMap((response) => checked(response, 'ACLs').resources);
+
+  // Decoding lazily spreads the work for a long list over several turns of the event loop.
+  function* decodeAcls(): Generator<Acl> {
+    for (const resource of resources) {
+      for (const entry of resource.acls) yield decodeAcl({ ...resource, ...entry });
+    }
   }
-  return sorted(client, all());
+  return sortDistinct(client, decodeAcls());
 }
 
-/** Existing ACLs are not an error. After a rejection, some of the ACLs may have been created. */
+/** Creates the ACLs that do not exist yet. After a rejection, some may have been created. */
 export async function createAcls(client: ClusterClient, acls: readonly Acl[]): Promise<void> {
   const creations = acls.map((acl) => ({
     resourceType: RESOURCES[acl.resourceType],
@@ -80,10 +97,10 @@ export async function deleteAcls(
   filters: readonly AclFilter[],
 ): Promise<Acl[]> {
   const { filterResults } = await client.toAny(DeleteAcls, { filters: filters.map(encodeFilter) });
-  const deleted = filterResults
+  const deletedAcls = filterResults
     .flatMap((result) => checked(result, 'ACLs').matchingAcls)
-    .map((one) => decode(checked(one, 'ACLs')));
-  return sorted(client, deleted);
+    .map((match) => decodeAcl(checked(match, 'ACLs')));
+  return sortDistinct(client, deletedAcls);
 }
 
 const encodeFilter = (filter: AclFilter) => ({
@@ -96,31 +113,31 @@ const encodeFilter = (filter: AclFilter) => ({
   permissionType: filter.permission ? PERMISSIONS[filter.permission] : ANY,
 });
 
-type EncodedAcl = Record<'resourceName' | 'principal' | 'host', string> &
-  Record<'resourceType' | 'patternType' | 'operation' | 'permissionType', number>;
-
-const decode = (acl: EncodedAcl): Acl => ({
-  resourceType: nameOfCode(RESOURCES, acl.resourceType),
+const decodeAcl = (acl: EncodedAcl): Acl => ({
+  resourceType: decodeName(RESOURCES, acl.resourceType),
   name: acl.resourceName,
-  patternType: nameOfCode(PATTERN_TYPES, acl.patternType) as Acl['patternType'],
+  // The other pattern types occur only in filters.
+  patternType: decodeName(PATTERN_TYPES, acl.patternType) as Acl['patternType'],
   principal: acl.principal,
   host: acl.host,
-  operation: nameOfCode(OPERATIONS, acl.operation),
-  permission: nameOfCode(PERMISSIONS, acl.permissionType),
+  operation: decodeName(OPERATIONS, acl.operation),
+  permission: decodeName(PERMISSIONS, acl.permissionType),
 });
 
-function nameOfCode<Name extends string>(table: Record<Name, number>, code: number): Name {
-  const name = (Object.keys(table) as Name[]).find((one) => table[one] === code);
-  if (name !== undefined) return name;
+function decodeName<Name extends string>(codes: Record<Name, number>, code: number): Name {
+  for (const name in codes) {
+    if (codes[name] === code) return name;
+  }
   throw new ChannelError('malformed', `an ACL contains the unknown code ${code}`);
 }
 
-/** Also removes duplicates, because several filters can match the same ACL. */
-async function sorted({ platform }: ClusterClient, acls: Iterable<Acl>): Promise<Acl[]> {
-  const byText = new Map<string, Acl>();
-  await eachInTurns(platform.clock, acls, (acl) => byText.set(JSON.stringify(acl), acl));
-  const strings = await sortInTurns(platform.clock, [...byText.keys()], (one, other) =>
-    one.localeCompare(other, 'en'),
+/** Sorts ACLs field by field. Removes duplicates, because several filters can match one ACL. */
+async function sortDistinct(client: ClusterClient, acls: Iterable<Acl>): Promise<Acl[]> {
+  const { clock } = client.platform;
+  const aclsByJson = new Map<string, Acl>();
+  await eachInTurns(clock, acls, (acl) => aclsByJson.set(JSON.stringify(acl), acl));
+  const entries = await sortInTurns(clock, [...aclsByJson], ([leftJson], [rightJson]) =>
+    leftJson.localeCompare(rightJson, 'en'),
   );
-  return strings.map((text) => byText.get(text) as Acl);
+  return entries.map(([_json, acl]) => acl);
 }

@@ -2,14 +2,18 @@
 
 const CHUNK_BYTES = 64 * 1024;
 
-/** Whether `test` accepts a chunk. Chunks overlap, so a match of up to `overlapBytes` is found. */
+/**
+ * Returns whether `hasMatch` accepts any chunk of `bytes`. Each chunk extends `overlapBytes` into
+ * the next, so a match of up to that length is also found across a boundary.
+ */
 export function searchInChunks(
   bytes: Buffer,
   overlapBytes: number,
-  test: (chunk: string) => boolean,
+  hasMatch: (chunk: string) => boolean,
 ): boolean {
-  for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
-    if (test(bytes.toString('latin1', at, at + CHUNK_BYTES + overlapBytes))) return true;
+  for (let start = 0; start < bytes.length; start += CHUNK_BYTES) {
+    const chunk = bytes.toString('latin1', start, start + CHUNK_BYTES + overlapBytes);
+    if (hasMatch(chunk)) return true;
   }
   return false;
 }

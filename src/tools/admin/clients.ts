@@ -1,4 +1,8 @@
-/** The clients of an ottla cluster, from all brokers. Other brokers report none. */
+/**
+ * Collects what each broker has recorded about its clients, and merges it into one view of the
+ * cluster. Only ottla brokers record this, so other clusters appear to have no clients.
+ */
+
 import { groupBy } from '../../base/group-by';
 import type { NodeId } from '../../base/ids';
 import { DescribeCluster } from '../../protocol/apis/describe-cluster';
@@ -10,12 +14,14 @@ import type {
   Repeated,
 } from '../observer/reports/client-activity';
 import type { ClusterClient } from './cluster-client';
-import { type Inspected, inspectAll } from './inspect';
+import { createDescribeBrokersRequest } from './cluster-health';
+import { type BrokerFailure, inspectAll } from './inspect';
+import { sumBy } from './sum-by';
 
 /** All connections with the same client id. */
 export interface Client {
   readonly clientId: string;
-  /** Each of these lists has at most five different values. */
+  /** This list and the next two have at most `MAX_DISTINCT_VALUES` entries each. */
   readonly software: readonly string[];
   readonly principals: readonly string[];
   readonly hosts: readonly string[];
@@ -28,6 +34,7 @@ export interface Client {
   readonly hints: readonly string[];
 }
 
+/** The clients of a cluster, and what the brokers have refused them. */
 export interface Clients {
   /** Sorted by client id. */
   readonly clients: readonly Client[];
@@ -39,116 +46,136 @@ export interface Clients {
   /** The totals in `clients` leave out this many connections. */
   readonly omittedConnections: number;
   /** The brokers whose clients are missing. */
-  readonly failures: Inspected<'clients'>['failures'];
+  readonly failures: readonly BrokerFailure[];
 }
 
-const MAX_VALUES = 5;
-/** With fewer batches, the sample is too small for a hint about batching. */
-const BATCHES_FOR_HINT = 100;
+/** The connections and recent requests of one client id. */
+export interface ClientRequests {
+  /** The open ones come first, and then the newest. */
+  readonly connections: readonly (ConnectionSummary & { readonly nodeId: NodeId })[];
+  /** The latest comes first. */
+  readonly requests: readonly (LoggedRequest & { readonly nodeId: NodeId })[];
+  readonly failures: readonly BrokerFailure[];
+}
 
+const MAX_DISTINCT_VALUES = 5;
+/** With fewer batches, the sample is too small for a hint about batching. */
+const MIN_BATCHES_FOR_HINT = 100;
+
+/** Lists the clients of all brokers. A broker that is down appears in `failures`. */
 export async function listClients(client: ClusterClient): Promise<Clients> {
-  const { reports, failures } = await inspectAll(client, { kind: 'clients' });
-  const all = reports.map(({ report }) => report);
-  const connections = all.flatMap((report) => report.connections);
-  const requested = new Set([...reports, ...failures].map(({ nodeId }) => nodeId));
-  const notRunning = (await fencedBrokers(client))
-    .filter((nodeId) => !requested.has(nodeId))
+  const inspection = await inspectAll(client, { kind: 'clients' });
+  const queriedIds = [...inspection.reports, ...inspection.failures].map(({ nodeId }) => nodeId);
+  const fencedIds = await listFencedBrokers(client);
+  const fencedFailures = fencedIds
+    .filter((nodeId) => !queriedIds.includes(nodeId))
     .map((nodeId) => ({ nodeId, message: `broker ${nodeId} is not running` }));
+
+  const reports = inspection.reports.map(({ report }) => report);
+  const allConnections = reports.flatMap((report) => report.connections);
+  const clients = [...groupBy(allConnections, ({ clientId }) => clientId)]
+    .map(([clientId, connections]) => summarizeClient(clientId, connections))
+    .sort((left, right) => (left.clientId < right.clientId ? -1 : 1));
+
   return {
-    clients: Array.from(
-      groupBy(connections, ({ clientId }) => clientId),
-      ([clientId, own]) => clientOf(clientId, own),
-    ).sort((one, other) => (one.clientId < other.clientId ? -1 : 1)),
-    denials: merged(all.flatMap((report) => report.denials)),
-    rejections: merged(all.flatMap((report) => report.rejections)),
-    sinceMs: all.length === 0 ? null : Math.max(...all.map(({ sinceMs }) => sinceMs)),
-    omittedConnections: all.reduce((sum, report) => sum + report.omittedConnections, 0),
-    failures: [...failures, ...notRunning],
+    clients,
+    denials: mergeIncidents(reports.flatMap((report) => report.denials)),
+    rejections: mergeIncidents(reports.flatMap((report) => report.rejections)),
+    sinceMs: reports.length === 0 ? null : Math.max(...reports.map(({ sinceMs }) => sinceMs)),
+    omittedConnections: sumBy(reports, (report) => report.omittedConnections),
+    failures: [...inspection.failures, ...fencedFailures],
   };
 }
 
-export interface ClientRequests {
-  /** The open ones first, and then the newest. */
-  readonly connections: readonly (ConnectionSummary & { readonly nodeId: NodeId })[];
-  /** The latest first. */
-  readonly requests: readonly (LoggedRequest & { readonly nodeId: NodeId })[];
-  readonly failures: Clients['failures'];
-}
-
-/** With `only`, `requests` has those of one connection. */
+/** Lists a client's connections and recent requests. `filter` keeps one connection's requests. */
 export async function requestsOf(
   client: ClusterClient,
   clientId: string,
-  only?: { readonly nodeId: NodeId; readonly connectionId: number },
+  filter?: { readonly nodeId: NodeId; readonly connectionId: number },
 ): Promise<ClientRequests> {
-  const query = { kind: 'requests', clientId, connectionId: only?.connectionId } as const;
+  const query = { kind: 'requests', clientId, connectionId: filter?.connectionId } as const;
   const { reports, failures } = await inspectAll(client, query);
-  const isClosed = ({ closedMs }: ConnectionSummary) => Number(closedMs !== null);
-  return {
-    connections: reports
-      .flatMap(({ nodeId, report }) => report.connections.map((one) => ({ nodeId, ...one })))
-      .sort((one, other) => isClosed(one) - isClosed(other) || other.openedMs - one.openedMs),
-    requests: reports
-      .filter(({ nodeId }) => only === undefined || nodeId === only.nodeId)
-      .flatMap(({ nodeId, report }) => report.requests.map((one) => ({ nodeId, ...one })))
-      .sort((one, other) => other.lastMs - one.lastMs || other.sequence - one.sequence),
-    failures,
-  };
+
+  const connections = reports
+    .flatMap(({ nodeId, report }) => report.connections.map((summary) => ({ nodeId, ...summary })))
+    .sort(compareConnections);
+  const requests = reports
+    .filter(({ nodeId }) => filter === undefined || nodeId === filter.nodeId)
+    .flatMap(({ nodeId, report }) => report.requests.map((request) => ({ nodeId, ...request })))
+    .sort((left, right) => right.lastMs - left.lastMs || right.sequence - left.sequence);
+  return { connections, requests, failures };
 }
 
-/** A Metadata response omits fenced brokers. */
-async function fencedBrokers(client: ClusterClient): Promise<NodeId[]> {
-  const { brokers } = await client.toAny(DescribeCluster, (version) => ({
-    includeClusterAuthorizedOperations: false,
-    includeFencedBrokers: version >= 2,
-  }));
+const isOpen = (connection: ConnectionSummary): boolean => connection.closedMs === null;
+
+function compareConnections(left: ConnectionSummary, right: ConnectionSummary): number {
+  if (isOpen(left) === isOpen(right)) return right.openedMs - left.openedMs;
+  return isOpen(left) ? -1 : 1;
+}
+
+async function listFencedBrokers(client: ClusterClient): Promise<NodeId[]> {
+  const { brokers } = await client.toAny(DescribeCluster, createDescribeBrokersRequest);
   return brokers.filter(({ isFenced }) => isFenced).map(({ brokerId }) => brokerId);
 }
 
-function clientOf(clientId: string, connections: readonly ConnectionSummary[]): Client {
-  const valuesOf = (field: 'software' | 'principal' | 'host') =>
-    [...new Set(connections.flatMap((one) => one[field] ?? []))].sort().slice(0, MAX_VALUES);
+function summarizeClient(clientId: string, connections: readonly ConnectionSummary[]): Client {
+  const activeTimesMs = connections.map(({ lastRequestMs, openedMs }) => lastRequestMs ?? openedMs);
   return {
     clientId,
-    software: valuesOf('software'),
-    principals: valuesOf('principal'),
-    hosts: valuesOf('host'),
-    openConnections: connections.filter(({ closedMs }) => closedMs === null).length,
-    requests: sumOf(connections, 'requests'),
-    errors: sumOf(connections, 'errors'),
-    lastActiveMs: Math.max(...connections.map((one) => one.lastRequestMs ?? one.openedMs)),
-    hints: hintsOf(connections),
+    software: sampleDistinct(connections.map(({ software }) => software)),
+    principals: sampleDistinct(connections.map(({ principal }) => principal)),
+    hosts: sampleDistinct(connections.map(({ host }) => host)),
+    openConnections: connections.filter(isOpen).length,
+    requests: sumBy(connections, ({ requests }) => requests),
+    errors: sumBy(connections, ({ errors }) => errors),
+    lastActiveMs: Math.max(...activeTimesMs),
+    hints: findProducerHints(connections),
   };
 }
 
-const sumOf = <Field extends string>(all: readonly Record<Field, number>[], field: Field): number =>
-  all.reduce((sum, one) => sum + one[field], 0);
-
-function hintsOf(connections: readonly ConnectionSummary[]): string[] {
-  const uses = (acks: number) => connections.some((one) => one.acks === acks);
-  const batches = sumOf(connections, 'batches');
-  return [
-    uses(0) && 'With acks=0, the producer cannot detect lost records. Set acks=all.',
-    uses(1) && 'With acks=1, records can be lost when a leader fails. Set acks=all.',
-    sumOf(connections, 'batchesWithoutProducerId') > 0 &&
-      'The producer is not idempotent, so a retry can write a record twice. ' +
-        'Set enable.idempotence=true.',
-    batches >= BATCHES_FOR_HINT &&
-      sumOf(connections, 'records') === batches &&
-      'The producer sends only one record per batch. ' +
-        'For more throughput, raise linger.ms, or do not wait for each record.',
-  ].filter((hint) => hint !== false);
+function sampleDistinct(values: readonly (string | null)[]): string[] {
+  const distinctValues = new Set(values.filter((value) => value !== null));
+  return [...distinctValues].sort().slice(0, MAX_DISTINCT_VALUES);
 }
 
-/** Merges the incidents that several brokers have in common. */
-function merged<Incident extends Repeated>(incidents: readonly Incident[]): Incident[] {
-  const same = groupBy(incidents, (one) =>
-    JSON.stringify({ ...one, count: 0, firstMs: 0, lastMs: 0 }),
+function findProducerHints(connections: readonly ConnectionSummary[]): string[] {
+  const hints: string[] = [];
+  if (connections.some(({ acks }) => acks === 0)) {
+    hints.push('With acks=0, the producer cannot detect lost records. Set acks=all.');
+  }
+  if (connections.some(({ acks }) => acks === 1)) {
+    hints.push('With acks=1, records can be lost when a leader fails. Set acks=all.');
+  }
+  if (connections.some(({ batchesWithoutProducerId }) => batchesWithoutProducerId > 0)) {
+    hints.push(
+      'The producer is not idempotent, so a retry can write a record twice. ' +
+        'Set enable.idempotence=true.',
+    );
+  }
+
+  const batchCount = sumBy(connections, ({ batches }) => batches);
+  const recordCount = sumBy(connections, ({ records }) => records);
+  if (batchCount >= MIN_BATCHES_FOR_HINT && recordCount === batchCount) {
+    hints.push(
+      'The producer sends only one record per batch. ' +
+        'For more throughput, raise linger.ms, or do not wait for each record.',
+    );
+  }
+  return hints;
+}
+
+/** Merges incidents that differ only in their count and times, as those of several brokers do. */
+function mergeIncidents<Incident extends Repeated>(incidents: readonly Incident[]): Incident[] {
+  const groups = groupBy(incidents, (incident) =>
+    JSON.stringify({ ...incident, count: 0, firstMs: 0, lastMs: 0 }),
   );
-  return Array.from(same.values(), (all) => ({
-    ...(all[0] as Incident),
-    count: sumOf<'count'>(all, 'count'),
-    firstMs: Math.min(...all.map(({ firstMs }) => firstMs)),
-    lastMs: Math.max(...all.map(({ lastMs }) => lastMs)),
-  })).sort((one, other) => other.firstMs - one.firstMs);
+  const merge = (left: Incident, right: Incident): Incident => ({
+    ...left,
+    count: left.count + right.count,
+    firstMs: Math.min(left.firstMs, right.firstMs),
+    lastMs: Math.max(left.lastMs, right.lastMs),
+  });
+  return [...groups.values()]
+    .map((duplicates) => duplicates.reduce(merge))
+    .sort((left, right) => right.firstMs - left.firstMs);
 }

@@ -1,4 +1,8 @@
-/** A client for any Kafka cluster. It finds leaders and coordinators, and retries. */
+/**
+ * A client for any Kafka cluster, on which the other files of this directory build. It routes
+ * requests to brokers and coordinators, chooses their versions, and retries on request. The
+ * functions below it help to build requests and to check responses.
+ */
 import { groupBy } from '../../base/group-by';
 import type { NodeId, TopicPartition } from '../../base/ids';
 import { ChannelError } from '../../client/channel';
@@ -21,12 +25,13 @@ export class NotFoundError extends Error {
   override readonly name = 'NotFoundError';
 }
 
+/** A response has an error code. `subject` starts the message, for example `topic orders`. */
 export class ResponseError extends ApiError {
   constructor(
     code: number,
     subject: string,
     /** The broker's own error message, if any. */
-    readonly brokerMessage: string | undefined,
+    readonly brokerMessage?: string | undefined,
   ) {
     const name = errorName(code);
     const text = brokerMessage && brokerMessage !== name ? `${brokerMessage} (${name})` : name;
@@ -44,13 +49,19 @@ const MAX_VERSIONS: Readonly<Record<string, number>> = {
   Produce: 11,
 };
 const RETRY_BACKOFF_MS = 100;
-const KEY_TYPES = { group: 0, transaction: 1 } as const;
+const COORDINATOR_KEY_TYPES = { group: 0, transaction: 1 } as const;
+type CoordinatorType = keyof typeof COORDINATOR_KEY_TYPES;
+const RETRIABLE_CHANNEL_FAILURES = ['unreachable', 'closed', 'timed-out'];
 
-/** All methods reject with a ChannelError or an ApiError. Only `retry` retries. */
+/**
+ * Sends requests to the nodes of one cluster. All methods reject with a ChannelError or an
+ * ApiError. Wrap a call in `retry` to wait for a leader or coordinator.
+ */
 export class ClusterClient {
+  /** The brokers in the latest Metadata response. */
   #brokers: readonly NodeAddress[] = [];
-  /** The broker that last responded to `toAny`. */
-  #responsive: NodeAddress | undefined;
+  /** The last broker that answered a request for any broker. It also gets the next one. */
+  #preferredBroker: NodeAddress | undefined;
 
   constructor(
     readonly platform: Pick<Platform, 'clock' | 'random'>,
@@ -61,30 +72,39 @@ export class ClusterClient {
 
   /** Whether any broker has responded so far. */
   get hasConnected(): boolean {
-    return this.#responsive !== undefined;
+    return this.#preferredBroker !== undefined;
   }
 
   /**
    * Runs `attempt` until it succeeds, fails permanently, or times out. Fails at once if no
    * broker has ever responded, because then the address or the security settings are wrong.
-   * `alsoRetry` selects further errors to retry.
+   * `isAlsoRetriable` selects further errors to retry.
    */
-  async retry<T>(attempt: () => Promise<T>, alsoRetry?: (error: unknown) => boolean): Promise<T> {
+  async retry<T>(
+    attempt: () => Promise<T>,
+    isAlsoRetriable?: (error: unknown) => boolean,
+  ): Promise<T> {
     const { clock } = this.platform;
     const deadlineMs = clock.monotonicMs() + this.timeoutMs;
     for (;;) {
       try {
         return await attempt();
       } catch (error) {
-        const shouldRetry = this.hasConnected && (isTemporary(error) || alsoRetry?.(error));
+        const shouldRetry = this.hasConnected && (isTemporary(error) || isAlsoRetriable?.(error));
         if (!shouldRetry || clock.monotonicMs() >= deadlineMs) throw error;
       }
       await clock.sleep(RETRY_BACKOFF_MS);
     }
   }
 
-  /** The brokers and these topics; all topics for null. Does not check the topics' error codes. */
-  async metadata(topics: readonly string[] | null, mayCreate = false): Promise<ClusterMetadata> {
+  /**
+   * Fetches the brokers and these topics, or all topics for null. With `mayCreate`, the cluster may
+   * create missing topics. The caller must check the error codes of the topics.
+   */
+  async metadata(
+    topics: readonly string[] | null,
+    { mayCreate = false } = {},
+  ): Promise<ClusterMetadata> {
     const request = {
       topics: topics?.map((name) => ({ name })) ?? null,
       allowAutoTopicCreation: mayCreate,
@@ -100,12 +120,14 @@ export class ClusterClient {
 
   /** Tries one broker after another. Rejects with the first error if none responds. */
   async toAny<A extends AnyApi>(api: A, body: Body<A>): Promise<ResponseOf<A>> {
-    const first = this.#responsive === undefined ? [] : [this.#responsive];
+    const candidates = [...this.transport.bootstrap, ...this.#brokers];
+    if (this.#preferredBroker !== undefined) candidates.unshift(this.#preferredBroker);
+
     let firstError: unknown;
-    for (const node of new Set([...first, ...this.transport.bootstrap, ...this.#brokers])) {
+    for (const node of new Set(candidates)) {
       try {
         const response = await this.#send(node, api, body);
-        this.#responsive = node;
+        this.#preferredBroker = node;
         return response;
       } catch (error) {
         if (!isTemporary(error)) throw error;
@@ -115,7 +137,7 @@ export class ClusterClient {
     throw firstError;
   }
 
-  /** Sends to a broker of the last `metadata`. `maxVersion` replaces the one of `MAX_VERSIONS`. */
+  /** Sends to a broker of the latest Metadata response. `maxVersion` overrides `MAX_VERSIONS`. */
   async toBroker<A extends AnyApi>(
     id: NodeId,
     api: A,
@@ -124,16 +146,17 @@ export class ClusterClient {
   ): Promise<ResponseOf<A>> {
     const node = this.#brokers.find((broker) => broker.id === id);
     if (node !== undefined) return this.#send(node, api, body, maxVersion);
-    const what = id < 0 ? 'a partition has no leader' : `broker ${id} is not running`;
-    throw new ApiError(Errors.LEADER_NOT_AVAILABLE, what);
+    const message = id < 0 ? 'a partition has no leader' : `broker ${id} is not running`;
+    throw new ApiError(Errors.LEADER_NOT_AVAILABLE, message);
   }
 
+  /** Sends to all running brokers in parallel. */
   async toAll<A extends AnyApi>(api: A, body: Body<A>): Promise<ResponseOf<A>[]> {
     const { brokers } = await this.metadata([]);
     return Promise.all(brokers.map(({ nodeId }) => this.toBroker(nodeId, api, body)));
   }
 
-  /** With KRaft, this is any broker. With ZooKeeper, only one accepts changes of topics. */
+  /** Sends to the broker that accepts changes of topics. With KRaft, every broker does. */
   async toController<A extends AnyApi>(api: A, body: RequestDraft<A>): Promise<ResponseOf<A>> {
     const { controllerId } = await this.metadata([]);
     if (controllerId < 0) throw new ApiError(Errors.NOT_CONTROLLER, 'there is no controller');
@@ -142,7 +165,7 @@ export class ClusterClient {
 
   /** Sends to the coordinator of a group id or transactional id. */
   async toCoordinator<A extends AnyApi>(
-    type: keyof typeof KEY_TYPES,
+    type: CoordinatorType,
     key: string,
     api: A,
     body: Body<A>,
@@ -150,12 +173,15 @@ export class ClusterClient {
     return this.#send(await this.coordinatorOf(type, key), api, body);
   }
 
-  async coordinatorOf(type: keyof typeof KEY_TYPES, key: string): Promise<NodeAddress> {
-    const found = await this.toAny(FindCoordinator, { key, keyType: KEY_TYPES[type] });
-    const { nodeId, host, port } = checked(found, `${type} ${key}`);
+  /** Finds the coordinator of a group id or transactional id. */
+  async coordinatorOf(type: CoordinatorType, key: string): Promise<NodeAddress> {
+    const keyType = COORDINATOR_KEY_TYPES[type];
+    const response = await this.toAny(FindCoordinator, { key, keyType });
+    const { nodeId, host, port } = checked(response, `${type} ${key}`);
     return { id: nodeId, host, port };
   }
 
+  /** Closes all connections. */
   close(): void {
     this.transport.close();
   }
@@ -167,27 +193,35 @@ export class ClusterClient {
     maxVersion = MAX_VERSIONS[api.name],
   ): Promise<ResponseOf<A>> {
     const channel = await this.transport.connect(node);
-    const newest = channel.latestUsableVersion(api);
-    if (newest === undefined) {
+    const latestVersion = channel.latestUsableVersion(api);
+    if (latestVersion === undefined) {
       const message = `${node.host}:${node.port} does not support the request ${api.name}`;
       throw new ChannelError('unsupported', message);
     }
-    const version = Math.min(newest, maxVersion ?? newest);
+    const version = Math.min(latestVersion, maxVersion ?? latestVersion);
     const request = typeof body === 'function' ? (body as CreateBody<A>)(version) : body;
     return channel.request(api, version, request);
   }
 }
 
-/** Whether the error is retriable. */
+/** Returns whether the same request may succeed later, for example after a leader election. */
 export function isTemporary(error: unknown): boolean {
   if (error instanceof ApiError) return isRetriable(error.code);
-  const failures = ['unreachable', 'closed', 'timed-out'];
-  return error instanceof ChannelError && failures.includes(error.failure);
+  return error instanceof ChannelError && RETRIABLE_CHANNEL_FAILURES.includes(error.failure);
 }
 
+/** Returns whether a request failed because the broker does not have its API. */
+export function isUnsupportedApiError(error: unknown): boolean {
+  return error instanceof ChannelError && error.failure === 'unsupported';
+}
+
+/** An expected failure of a request, as opposed to a bug. */
 export type RequestError = ApiError | ChannelError;
-export const isRequestError = (value: unknown): value is RequestError =>
-  value instanceof ApiError || value instanceof ChannelError;
+
+/** Tells the failure of a request from its result, and from other errors. */
+export function isRequestError(value: unknown): value is RequestError {
+  return value instanceof ApiError || value instanceof ChannelError;
+}
 
 /** Resolves with the error of a request instead of rejecting. */
 export async function orError<T>(attempt: () => T | Promise<T>): Promise<T | RequestError> {
@@ -210,19 +244,24 @@ export function checked<T extends { errorCode: number; errorMessage?: string | n
   throw new ResponseError(errorCode, subject, errorMessage || undefined);
 }
 
-/** For example `orders-0`. */
-export const partitionName = ({ topic, partition }: TopicPartition): string =>
-  `${topic}-${partition}`;
+/** Returns the partition name, such as `orders-0`. Maps of partitions use it as their key. */
+export function partitionName({ topic, partition }: TopicPartition): string {
+  return `${topic}-${partition}`;
+}
 
-/** The shape in which requests name partitions. */
-export const byTopic = <Item extends TopicPartition, Part>(
+/** Nests partitions under their topics, as requests do. `toEntry` converts each partition. */
+export function byTopic<Item extends TopicPartition, Entry>(
   items: readonly Item[],
-  partOf: (item: Item) => Part,
-) =>
-  Array.from(
-    groupBy(items, ({ topic }) => topic),
-    ([name, all]) => ({ name, partitions: all.map(partOf) }),
-  );
+  toEntry: (item: Item) => Entry,
+): { name: string; partitions: Entry[] }[] {
+  const itemsByTopic = groupBy(items, ({ topic }) => topic);
+  return [...itemsByTopic].map(([name, topicItems]) => ({
+    name,
+    partitions: topicItems.map(toEntry),
+  }));
+}
 
-export const sortedBy = <T>(items: readonly T[], nameOf: (item: T) => string): T[] =>
-  [...items].sort((one, other) => nameOf(one).localeCompare(nameOf(other), 'en'));
+/** Returns a copy in alphabetical order, which does not depend on the user's locale. */
+export function sortedBy<T>(items: readonly T[], getName: (item: T) => string): T[] {
+  return [...items].sort((left, right) => getName(left).localeCompare(getName(right), 'en'));
+}

@@ -1,11 +1,13 @@
-/** The nodes of a cluster, which of them are up, and how well the partitions are replicated. */
+/** Finds out which nodes of a cluster are up, and how well its partitions are replicated. */
+
 import type { NodeId } from '../../base/ids';
 import { inTurns, type Steps, sortInTurns } from '../../base/steps';
 import { ChannelError, withResponseTimeout } from '../../client/channel';
+import type { RequestDraft } from '../../protocol/api';
 import { DescribeCluster } from '../../protocol/apis/describe-cluster';
 import { Metadata } from '../../protocol/apis/metadata';
 import { type ClusterClient, type ClusterMetadata, checked, isTemporary } from './cluster-client';
-import type { PartitionState } from './partitions';
+import { hasLeader, type PartitionState, partitionsInTopic } from './partitions';
 import type { Quorum } from './quorum';
 
 /** A node counts as unreachable if it does not respond for this long. */
@@ -20,34 +22,103 @@ export interface BrokerHealth {
   readonly state: 'running' | 'unreachable' | 'fenced';
 }
 
-/** Probes each broker in `metadata`, which takes at most `UNREACHABLE_MS`. */
+/** The state of a controller, as the leader of the metadata quorum sees it. */
+export interface VoterHealth {
+  readonly id: NodeId;
+  /** `host:port`. Null if the cluster does not report it. */
+  readonly address: string | null;
+  readonly isUnresponsive: boolean;
+  /** In records of the metadata log. Null if the voter has not fetched from this leader. */
+  readonly lag: number | null;
+}
+
+/** From worst to best. Without a quorum, an unreachable leader stays the leader. */
+const CONDITIONS = ['offline', 'leader-unreachable', 'under-replicated', 'healthy'] as const;
+export type Condition = (typeof CONDITIONS)[number];
+
+/** The replicas on one broker. Each is either leading, following or out of sync. */
+export interface ReplicaCounts {
+  leading: number;
+  following: number;
+  outOfSync: number;
+  /** How many partitions that it leads have no other in-sync replica that could take over. */
+  irreplaceable: number;
+}
+
+export const NO_REPLICAS: Readonly<ReplicaCounts> = {
+  leading: 0,
+  following: 0,
+  outOfSync: 0,
+  irreplaceable: 0,
+};
+
+/** Selects the partitions to list. It does not affect the counts by condition or broker. */
+export interface PartitionQuery {
+  readonly isWanted: (
+    partition: PartitionState,
+    isInternal: boolean,
+    condition: Condition,
+  ) => boolean;
+  readonly limit: number;
+}
+
+type PartitionRow = PartitionState & { condition: Condition };
+
+export interface PartitionHealth {
+  readonly counts: Record<Condition, number>;
+  readonly byBroker: Map<NodeId, ReplicaCounts>;
+  /** For each leader, the brokers that follow it. */
+  readonly followers: Map<NodeId, Set<NodeId>>;
+  /** How many partitions match the query, regardless of its limit. */
+  readonly wanted: number;
+  /** The matches up to the limit: the worst first, and then by name. */
+  readonly listed: PartitionRow[];
+}
+
+/** The first version of DescribeCluster that can list fenced brokers (KIP-1073). */
+const FENCED_BROKERS_VERSION = 2;
+
+/** Creates a DescribeCluster request that also lists fenced brokers, which Metadata omits. */
+export function createDescribeBrokersRequest(
+  version: number,
+): RequestDraft<typeof DescribeCluster> {
+  return {
+    includeClusterAuthorizedOperations: false,
+    includeFencedBrokers: version >= FENCED_BROKERS_VERSION,
+  };
+}
+
+/** Probes each broker in `metadata`, and adds the fenced ones. Takes at most `UNREACHABLE_MS`. */
 export async function brokerHealth(
   client: ClusterClient,
   metadata: ClusterMetadata,
 ): Promise<BrokerHealth[]> {
-  const probes = metadata.brokers.map(async ({ nodeId: id, host, port, rack }) => {
-    const probe = client.toBroker(id, Metadata, { topics: [], allowAutoTopicCreation: false });
-    const state = (await responseInTime(client, probe)) === undefined ? 'unreachable' : 'running';
-    return { id, address: `${host}:${port}`, rack, state } as const;
-  });
-  const described = client.toAny(DescribeCluster, (version) => ({
-    includeClusterAuthorizedOperations: false,
-    includeFencedBrokers: version >= 2,
-  }));
-  const [listed, cluster] = await Promise.all([
-    Promise.all(probes),
-    responseInTime(client, described),
+  const [brokers, cluster] = await Promise.all([
+    Promise.all(metadata.brokers.map((broker) => probeBroker(client, broker))),
+    waitForResponse(client, client.toAny(DescribeCluster, createDescribeBrokersRequest)),
   ]);
-  const fenced = (cluster === undefined ? [] : checked(cluster, 'cluster').brokers)
-    .filter(({ brokerId }) => !listed.some(({ id }) => id === brokerId))
-    .map(({ brokerId: id, host, port, rack, isFenced }): BrokerHealth => {
-      return { id, address: `${host}:${port}`, rack, state: isFenced ? 'fenced' : 'running' };
-    });
-  return [...listed, ...fenced];
+  if (cluster === undefined) return brokers;
+
+  const probedIds = new Set(brokers.map(({ id }) => id));
+  for (const { brokerId: id, host, port, rack, isFenced } of checked(cluster, 'cluster').brokers) {
+    if (probedIds.has(id)) continue;
+    brokers.push({ id, address: `${host}:${port}`, rack, state: isFenced ? 'fenced' : 'running' });
+  }
+  return brokers;
 }
 
-/** Undefined if the node is down, slow, or too old for the request. */
-async function responseInTime<T>(
+async function probeBroker(
+  client: ClusterClient,
+  { nodeId, host, port, rack }: ClusterMetadata['brokers'][number],
+): Promise<BrokerHealth> {
+  const request = { topics: [], allowAutoTopicCreation: false };
+  const response = await waitForResponse(client, client.toBroker(nodeId, Metadata, request));
+  const state = response === undefined ? 'unreachable' : 'running';
+  return { id: nodeId, address: `${host}:${port}`, rack, state };
+}
+
+/** Resolves with undefined if the node is down, slow, or too old for the request. */
+async function waitForResponse<T>(
   client: ClusterClient,
   response: Promise<T>,
 ): Promise<T | undefined> {
@@ -59,112 +130,115 @@ async function responseInTime<T>(
   }
 }
 
-/** `lag` is in records of the metadata log, or null if this leader has not heard of the voter. */
-export function voterHealth({ leaderId, currentVoters, highWatermark, nodes }: Quorum) {
-  const nowMs = currentVoters.find(({ replicaId }) => replicaId === leaderId)?.lastFetchTimestamp;
+/** Derives the state of each voter from its latest fetch. */
+export function voterHealth({
+  leaderId,
+  currentVoters,
+  highWatermark,
+  nodes,
+}: Quorum): VoterHealth[] {
+  // The leader reports its current time as its own last fetch. Before Kafka 3.3, all times are -1.
+  const leader = currentVoters.find(({ replicaId }) => replicaId === leaderId);
+  const leaderTimeMs = leader?.lastFetchTimestamp ?? -1;
+
   return currentVoters.map(({ replicaId: id, logEndOffset, lastFetchTimestamp }) => {
-    const [listener] = nodes.find(({ nodeId }) => nodeId === id)?.listeners ?? [];
-    // Before Kafka 3.3, all times are -1.
-    const isUnresponsive = logEndOffset < 0 || (nowMs ?? -1) - lastFetchTimestamp > UNREACHABLE_MS;
+    const listener = nodes.find(({ nodeId }) => nodeId === id)?.listeners[0];
+    const hasFetched = logEndOffset >= 0;
     return {
       id,
       address: listener === undefined ? null : `${listener.host}:${listener.port}`,
-      isUnresponsive,
-      lag: logEndOffset < 0 ? null : Math.max(0, highWatermark - logEndOffset),
+      isUnresponsive: !hasFetched || leaderTimeMs - lastFetchTimestamp > UNREACHABLE_MS,
+      lag: hasFetched ? Math.max(0, highWatermark - logEndOffset) : null,
     };
   });
 }
 
-/** From worst to best. Without a quorum, an unreachable leader stays the leader. */
-const CONDITIONS = ['offline', 'leader-unreachable', 'under-replicated', 'healthy'] as const;
-export type Condition = (typeof CONDITIONS)[number];
-
-/** The replicas on one broker. Each counts in one of the first three. */
-export interface ReplicaCounts {
-  leading: number;
-  following: number;
-  outOfSync: number;
-  /** How many partitions that it leads have no other in-sync replica that could take over. */
-  irreplaceable: number;
-}
-
-export interface PartitionQuery {
-  /** Which partitions to list. All are counted. */
-  readonly isWanted: (partition: PartitionState, isInternal: boolean, is: Condition) => boolean;
-  readonly limit: number;
-}
-
-/** Counts all partitions, and lists the wanted ones: the worst first, and then by name. */
+/** Counts all partitions and lists those that match `query`, without blocking the event loop. */
 export async function partitionHealth(
   client: ClusterClient,
   metadata: ClusterMetadata,
-  running: ReadonlySet<NodeId>,
-  { isWanted, limit }: PartitionQuery,
-) {
-  const counts = { offline: 0, 'leader-unreachable': 0, 'under-replicated': 0, healthy: 0 };
-  const byBroker = new Map<NodeId, ReplicaCounts>();
-  /** For each leader, the brokers that follow it. */
-  const followers = new Map<NodeId, Set<NodeId>>();
-  const rows = CONDITIONS.map((): (PartitionState & { condition: Condition })[] => []);
-  let wanted = 0;
+  runningBrokers: ReadonlySet<NodeId>,
+  query: PartitionQuery,
+): Promise<PartitionHealth> {
   const { clock } = client.platform;
   // `localeCompare` would be too slow for thousands of topics.
-  const topics = await sortInTurns(clock, metadata.topics, (one, other) =>
-    (one.name ?? '') < (other.name ?? '') ? -1 : 1,
+  const topics = await sortInTurns(clock, metadata.topics, (left, right) =>
+    (left.name ?? '') < (right.name ?? '') ? -1 : 1,
   );
-  function* counting(): Steps {
-    for (const { name, isInternal, partitions } of topics) {
-      for (const one of [...partitions].sort((a, b) => a.partitionIndex - b.partitionIndex)) {
-        yield;
-        const { leaderId: leader, replicaNodes: replicas, isrNodes: isr } = one;
-        const state = { topic: name ?? '', partition: one.partitionIndex, leader, replicas, isr };
-        const condition = conditionOf(state, running);
-        counts[condition] += 1;
-        countReplicas(state, running, byBroker);
-        if (leader >= 0) {
-          const others = followers.get(leader) ?? new Set();
-          for (const id of replicas) if (id !== leader) others.add(id);
-          followers.set(leader, others);
-        }
-        if (!isWanted(state, isInternal, condition)) continue;
-        wanted += 1;
-        const list = rows[CONDITIONS.indexOf(condition)];
-        if (list !== undefined && list.length < limit) list.push({ ...state, condition });
-      }
-    }
-  }
-  await inTurns(clock, counting());
-  return { counts, byBroker, followers, wanted, listed: rows.flat().slice(0, limit) };
+  return inTurns(clock, countPartitions(topics, runningBrokers, query));
 }
 
-function conditionOf(
-  { leader, replicas, isr }: PartitionState,
-  running: ReadonlySet<NodeId>,
+function* countPartitions(
+  topics: ClusterMetadata['topics'],
+  runningBrokers: ReadonlySet<NodeId>,
+  { isWanted, limit }: PartitionQuery,
+): Steps<PartitionHealth> {
+  const counts = { offline: 0, 'leader-unreachable': 0, 'under-replicated': 0, healthy: 0 };
+  const byBroker = new Map<NodeId, ReplicaCounts>();
+  const followers = new Map<NodeId, Set<NodeId>>();
+  const rows: Record<Condition, PartitionRow[]> = {
+    offline: [],
+    'leader-unreachable': [],
+    'under-replicated': [],
+    healthy: [],
+  };
+  let matchCount = 0;
+
+  for (const topic of topics) {
+    for (const partition of partitionsInTopic(topic)) {
+      yield;
+      const condition = classifyPartition(partition, runningBrokers);
+      counts[condition] += 1;
+      countReplicas(partition, runningBrokers, byBroker);
+      if (hasLeader(partition)) addFollowers(partition, followers);
+
+      if (!isWanted(partition, topic.isInternal, condition)) continue;
+      matchCount += 1;
+      if (rows[condition].length < limit) rows[condition].push({ ...partition, condition });
+    }
+  }
+
+  const worstRows = CONDITIONS.flatMap((condition) => rows[condition]).slice(0, limit);
+  return { counts, byBroker, followers, wanted: matchCount, listed: worstRows };
+}
+
+function classifyPartition(
+  partition: PartitionState,
+  runningBrokers: ReadonlySet<NodeId>,
 ): Condition {
-  if (leader < 0) return 'offline';
-  if (!running.has(leader)) return 'leader-unreachable';
-  return isr.length < replicas.length ? 'under-replicated' : 'healthy';
+  if (!hasLeader(partition)) return 'offline';
+  if (!runningBrokers.has(partition.leader)) return 'leader-unreachable';
+  return partition.isr.length < partition.replicas.length ? 'under-replicated' : 'healthy';
 }
 
 function countReplicas(
-  { leader, replicas, isr }: PartitionState,
-  running: ReadonlySet<NodeId>,
-  byBroker: Map<NodeId, ReplicaCounts>,
+  partition: PartitionState,
+  runningBrokers: ReadonlySet<NodeId>,
+  countsByBroker: Map<NodeId, ReplicaCounts>,
 ): void {
-  for (const id of replicas) {
-    const counts = byBroker.get(id) ?? { ...NO_REPLICAS };
-    byBroker.set(id, counts);
-    if (id === leader) {
+  const { leader, replicas, isr } = partition;
+  for (const replica of replicas) {
+    const counts = countsByBroker.get(replica) ?? { ...NO_REPLICAS };
+    countsByBroker.set(replica, counts);
+    if (replica === leader) {
       counts.leading += 1;
-      if (!isr.some((other) => other !== id && running.has(other))) counts.irreplaceable += 1;
-    } else if (leader >= 0 && isr.includes(id)) counts.following += 1;
-    else counts.outOfSync += 1;
+      const canFailOver = isr.some((id) => id !== leader && runningBrokers.has(id));
+      if (!canFailOver) counts.irreplaceable += 1;
+    } else if (hasLeader(partition) && isr.includes(replica)) {
+      counts.following += 1;
+    } else {
+      counts.outOfSync += 1;
+    }
   }
 }
 
-export const NO_REPLICAS: Readonly<ReplicaCounts> = {
-  leading: 0,
-  following: 0,
-  outOfSync: 0,
-  irreplaceable: 0,
-};
+function addFollowers(
+  { leader, replicas }: PartitionState,
+  followersByLeader: Map<NodeId, Set<NodeId>>,
+): void {
+  const followers = followersByLeader.get(leader) ?? new Set();
+  for (const replica of replicas) {
+    if (replica !== leader) followers.add(replica);
+  }
+  followersByLeader.set(leader, followers);
+}

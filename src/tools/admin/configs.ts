@@ -6,12 +6,14 @@ import { ListConfigResources } from '../../protocol/apis/list-config-resources';
 import { Errors } from '../../protocol/errors';
 import { type ClusterClient, checked, NotFoundError, sortedBy } from './cluster-client';
 
+/** Something that has settings. */
 export interface Resource {
   readonly type: keyof typeof RESOURCE_TYPES;
   /** For brokers, an id or `default`. */
   readonly name: string;
 }
 
+/** The protocol's code for each type of resource. */
 export const RESOURCE_TYPES = {
   topic: 2,
   broker: 4,
@@ -19,54 +21,86 @@ export const RESOURCE_TYPES = {
   'client-metrics': 16,
   group: 32,
 };
-/** Where a value comes from, by `configSource`. */
+
+/** Where a value comes from. The index is the protocol's code. */
 const SOURCES = [
-  ...(['unknown', 'topic', 'broker', 'all-brokers', 'startup', 'default'] as const),
-  ...(['broker-logger', 'client-metrics', 'group'] as const),
-];
+  'unknown',
+  'topic',
+  'broker',
+  'all-brokers',
+  'startup',
+  'default',
+  'broker-logger',
+  'client-metrics',
+  'group',
+] as const;
 export type ConfigSource = (typeof SOURCES)[number];
-const SET = 0;
-const DELETE = 1;
+
+const CONFIG_OPERATIONS = { set: 0, delete: 1 };
+
+export interface ConfigValue {
+  readonly name: string;
+  /** Null if the setting has no value or is sensitive. */
+  readonly value: string | null;
+  readonly source: ConfigSource;
+}
+
+/** A setting with the value that is in effect. */
+export interface ConfigEntry extends ConfigValue {
+  readonly isSensitive: boolean;
+  /** The values from all sources, in order of precedence (KIP-226). */
+  readonly synonyms: ConfigValue[];
+  /** Present only if the caller asked for it. */
+  readonly documentation?: string | null;
+}
 
 /**
- * All settings, sorted by name. The value of a sensitive one is null. `synonyms` lists all sources
- * of a value, in order of precedence (KIP-226).
+ * Lists all settings of a resource, sorted by name. Rejects with a NotFoundError if the topic does
+ * not exist or the broker is not running.
  */
 export async function describeConfigs(
   client: ClusterClient,
   resource: Resource,
   { withDocumentation = false } = {},
-) {
-  const resources = [{ ...identify(resource), configurationKeys: null }];
-  const request = { resources, includeSynonyms: true, includeDocumentation: withDocumentation };
-  const { results } = await send(client, resource, DescribeConfigs, request);
-  const { configs } = checkedFor(resource, results[0]);
-  return sortedBy(configs, ({ name }) => name).map(
-    ({ name, value, configSource, isSensitive, synonyms, documentation }) => ({
-      name,
-      value,
-      source: sourceOf(configSource),
-      isSensitive,
-      synonyms: synonyms.map((one) => ({ ...one, source: sourceOf(one.source) })),
-      ...(withDocumentation && { documentation }),
-    }),
-  );
+): Promise<ConfigEntry[]> {
+  const { results } = await sendConfigRequest(client, resource, DescribeConfigs, {
+    resources: [{ ...encodeResource(resource), configurationKeys: null }],
+    includeSynonyms: true,
+    includeDocumentation: withDocumentation,
+  });
+  const { configs } = checkConfigResult(results[0], resource);
+
+  return sortedBy(configs, ({ name }) => name).map((config) => {
+    const entry = {
+      name: config.name,
+      value: config.value,
+      source: decodeSource(config.configSource),
+      isSensitive: config.isSensitive,
+      synonyms: config.synonyms.map((synonym) => ({
+        ...synonym,
+        source: decodeSource(synonym.source),
+      })),
+    };
+    return withDocumentation ? { ...entry, documentation: config.documentation } : entry;
+  });
 }
 
-/** The names of the groups or subscriptions that have settings of their own (KIP-1142). */
+/** Lists the groups or metrics subscriptions that have settings of their own (KIP-1142). */
 export async function listConfigured(
   client: ClusterClient,
   type: 'group' | 'client-metrics',
 ): Promise<string[]> {
   const response = await client.toAny(ListConfigResources, (version) => ({
+    // Version 0 has no filter, and always lists the metrics subscriptions.
     resourceTypes: version === 0 ? [] : [RESOURCE_TYPES[type]],
   }));
-  return checked(response, `settings of ${type}`)
-    .configResources.filter(({ resourceType }) => resourceType === RESOURCE_TYPES[type])
+  const { configResources } = checked(response, `settings of ${type}`);
+  return configResources
+    .filter(({ resourceType }) => resourceType === RESOURCE_TYPES[type])
     .map(({ resourceName }) => resourceName);
 }
 
-/** The value null resets a setting to its default. */
+/** Changes the named settings in one request. The value null resets a setting to its default. */
 export async function alterConfigs(
   client: ClusterClient,
   resource: Resource,
@@ -75,36 +109,44 @@ export async function alterConfigs(
   const configs = [...changes].map(([name, value]) => ({
     name,
     value,
-    configOperation: value === null ? DELETE : SET,
+    configOperation: value === null ? CONFIG_OPERATIONS.delete : CONFIG_OPERATIONS.set,
   }));
-  const request = { resources: [{ ...identify(resource), configs }], validateOnly: false };
-  const { responses } = await send(client, resource, IncrementalAlterConfigs, request);
-  checkedFor(resource, responses[0]);
+  const request = { resources: [{ ...encodeResource(resource), configs }], validateOnly: false };
+  const { responses } = await sendConfigRequest(client, resource, IncrementalAlterConfigs, request);
+  checkConfigResult(responses[0], resource);
 }
 
-const sourceOf = (code: number): ConfigSource => SOURCES[code] ?? 'unknown';
+const decodeSource = (code: number): ConfigSource => SOURCES[code] ?? 'unknown';
 
-/** `client.retry` would wait for a topic that does not exist. */
-function checkedFor<T extends { errorCode: number }>({ type, name }: Resource, part?: T): T {
-  if (part?.errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION)
-    return checked(part, `${type} ${name}`);
-  throw new NotFoundError(`the topic ${name} does not exist`);
-}
-
-const identify = ({ type, name }: Resource) => ({
+const encodeResource = ({ type, name }: Resource) => ({
   resourceType: RESOURCE_TYPES[type],
+  // In the protocol, the empty name stands for the defaults of all brokers.
   resourceName: type === 'broker' && name === 'default' ? '' : name,
 });
 
-/** Only a broker itself knows its settings. */
-async function send<A extends AnyApi>(
+function checkConfigResult<Result extends { errorCode: number }>(
+  result: Result | undefined,
+  { type, name }: Resource,
+): Result {
+  // This code is retriable, so `client.retry` would otherwise wait for the topic to appear.
+  if (result?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION) {
+    throw new NotFoundError(`the topic ${name} does not exist`);
+  }
+  return checked(result, `${type} ${name}`);
+}
+
+/** Sends to any broker, unless the resource is one broker: no other has its settings. */
+async function sendConfigRequest<A extends AnyApi>(
   client: ClusterClient,
   { type, name }: Resource,
   api: A,
   request: RequestDraft<A>,
 ): Promise<ResponseOf<A>> {
-  if (!type.startsWith('broker') || name === 'default') return client.toAny(api, request);
-  const ids = (await client.metadata([])).brokers.map(({ nodeId }) => String(nodeId));
-  if (ids.includes(name)) return client.toBroker(Number(name), api, request);
-  throw new NotFoundError(`broker ${name} is not running: use ${ids.join(', ')} or default`);
+  const isSingleBroker = (type === 'broker' || type === 'broker-logger') && name !== 'default';
+  if (!isSingleBroker) return client.toAny(api, request);
+
+  const { brokers } = await client.metadata([]);
+  const brokerIds = brokers.map(({ nodeId }) => String(nodeId));
+  if (brokerIds.includes(name)) return client.toBroker(Number(name), api, request);
+  throw new NotFoundError(`broker ${name} is not running: use ${brokerIds.join(', ')} or default`);
 }

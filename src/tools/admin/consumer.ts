@@ -2,15 +2,15 @@
 import type { Offset } from '../../base/ids';
 import type { BatchRecord } from '../../protocol/records/record';
 import type { ClusterClient } from './cluster-client';
-import { type Fetched, Fetcher } from './fetcher';
+import { Fetcher, type FetchResult } from './fetcher';
 import type { Message } from './messages';
-import { type OffsetRange, offsetsAt, type Position, partitionsOf } from './partitions';
+import { type Position, partitionsOf, resolvePosition } from './partitions';
 
 export interface ConsumeOptions {
   readonly topic: string;
-  /** All partitions by default. */
+  /** The only partition to read, or undefined for all. */
   readonly partition: number | undefined;
-  /** A relative position counts from the end. */
+  /** Where to start. A relative position counts from the end. */
   readonly from: Position;
   /** Waits for new records and partitions. Otherwise stops at the initial end offsets. */
   readonly follows: boolean;
@@ -23,49 +23,65 @@ export interface ConsumeOptions {
 }
 
 /** A small response can decompress to gigabytes, so it is yielded in parts of about this size. */
-const YIELDED_BYTES = 1024 * 1024;
+const CHUNK_BYTES = 1024 * 1024;
 
 /**
- * Yields the messages of each partition in order. Rejects like `ClusterClient.retry`. A process
+ * Yields the messages of each partition in order. Retries until the client's timeout. A process
  * without a broker must call `prepareZstd()` first.
  */
 export async function* consume(
   client: ClusterClient,
   options: ConsumeOptions,
 ): AsyncGenerator<Message[]> {
-  const { follows, isReadCommitted } = options;
-  let { from } = options;
-  const fetcher = new Fetcher(client, {
-    follows,
-    isReadCommitted,
-    partitions: () => partitionsOf(client, options.topic, options.partition),
-    async starts(added) {
-      const relativeTo = ({ end }: OffsetRange): Offset => end;
-      const starts = await offsetsAt(client, added, from, { relativeTo, isReadCommitted });
-      from = { kind: 'earliest' };
-      return starts;
-    },
-    lostPosition: ({ partition }, offset) => options.lostPosition(partition, offset),
-  });
+  const fetcher = createFetcher(client, options);
   let isIdle = false;
   do {
-    const results: Fetched[] = await client.retry(() => fetcher.fetch(isIdle));
+    const results: FetchResult[] = await client.retry(() => fetcher.fetch({ mayWait: isIdle }));
     isIdle = results.every(({ records }) => !records?.length);
     for (const result of results) {
-      const { partition } = result;
-      let messages: Message[] = [];
-      let bytes = 0;
-      for (const record of fetcher.advance(result)) {
-        options.check?.(record);
-        const { key, value, headers, offset, timestamp } = record;
-        messages.push({ key, value, headers, partition, offset, timestamp });
-        bytes += record.sizeInBytes;
-        if (bytes < YIELDED_BYTES) continue;
-        yield messages;
-        [messages, bytes] = [[], 0];
-      }
-      if (messages.length > 0) yield messages;
+      yield* toMessageChunks(fetcher.advance(result), result.partition, options);
     }
-    if (isIdle && !follows) await client.retry(() => fetcher.skipFinalGaps());
+    if (isIdle && !options.follows) await client.retry(() => fetcher.skipFinalGaps());
   } while (!fetcher.isDone);
+}
+
+function createFetcher(client: ClusterClient, options: ConsumeOptions): Fetcher {
+  const { isReadCommitted } = options;
+  let startPosition = options.from;
+  return new Fetcher(client, {
+    stopsAtEnd: !options.follows,
+    isReadCommitted,
+    listPartitions: () => partitionsOf(client, options.topic, options.partition),
+    async createCursors(partitions) {
+      const cursors = await resolvePosition(client, partitions, startPosition, {
+        getOrigin: ({ end }) => end,
+        isReadCommitted,
+      });
+      // Partitions that appear later, or that lose their position, are read from their start.
+      startPosition = { kind: 'earliest' };
+      return cursors;
+    },
+    onOffsetOutOfRange: ({ partition }, offset) => options.lostPosition(partition, offset),
+  });
+}
+
+function* toMessageChunks(
+  records: Iterable<BatchRecord>,
+  partition: number,
+  options: ConsumeOptions,
+): Generator<Message[]> {
+  let chunk: Message[] = [];
+  let chunkBytes = 0;
+  for (const record of records) {
+    options.check?.(record);
+    const { key, value, headers, offset, timestamp } = record;
+    chunk.push({ key, value, headers, partition, offset, timestamp });
+    chunkBytes += record.sizeInBytes;
+    if (chunkBytes >= CHUNK_BYTES) {
+      yield chunk;
+      chunk = [];
+      chunkBytes = 0;
+    }
+  }
+  if (chunk.length > 0) yield chunk;
 }

@@ -1,4 +1,4 @@
-/** The ACL change that would allow a denied operation. */
+/** Suggests the ACL change, and the `ottla acls` command, that would allow a denied operation. */
 import { toKebabCase } from '../../base/kebab-case';
 import { shellCommand } from '../../base/shell-command';
 import { WILDCARD } from '../../protocol/acl-codes';
@@ -14,48 +14,63 @@ export interface Remedy {
   readonly command: string | null;
 }
 
-export function remedyOf(
-  denial: Pick<Denial, 'resourceType' | 'name' | 'principal' | 'operation' | 'deniedBy'>,
-): Remedy {
+type DeniedOperation = Pick<
+  Denial,
+  'resourceType' | 'name' | 'principal' | 'operation' | 'deniedBy'
+>;
+
+/** Unicode's category "Other": control, format and unassigned characters. */
+const UNPRINTABLE_CHARACTER = /\p{C}/u;
+
+/** Suggests deleting the ACL that denied the operation or, if none did, adding one to allow it. */
+export function remedyOf(denial: DeniedOperation): Remedy {
+  const acl = findAclToChange(denial);
+  if (!canSuggestCommand(acl)) return { acl, args: null, command: null };
+  const args = buildArguments(acl);
+  return { acl, args, command: shellCommand(args) };
+}
+
+function findAclToChange(denial: DeniedOperation): Acl {
   const { resourceType, name, principal, operation, deniedBy } = denial;
-  const acl: Acl =
-    deniedBy === null
-      ? {
-          resourceType,
-          name,
-          patternType: 'literal',
-          principal,
-          host: WILDCARD,
-          operation,
-          permission: 'allow',
-        }
-      : { resourceType, ...deniedBy, permission: 'deny' };
-  const args = isExpressible(acl) ? argumentsFor(acl) : null;
-  return { acl, args, command: args && shellCommand(args) };
+  if (deniedBy !== null) return { resourceType, ...deniedBy, permission: 'deny' };
+  return {
+    resourceType,
+    name,
+    patternType: 'literal',
+    principal,
+    host: WILDCARD,
+    operation,
+    permission: 'allow',
+  };
 }
 
-/**
- * The client chose the names. One that ends with `*` would trick the operator into allowing
- * far more, control characters would reach the terminal, and one that ends with `…` is incomplete.
- */
-function isExpressible({ resourceType, name, principal, permission }: Acl): boolean {
+/** Returns whether a command can name the ACL safely. A hostile client can choose the names. */
+function canSuggestCommand({ resourceType, name, principal, permission }: Acl): boolean {
   if (resourceType === 'delegationToken' || resourceType === 'user' || name === '') return false;
-  const isHarmful = permission === 'allow' ? /\p{C}|[*…]$/u : /\p{C}/u;
-  return !isHarmful.test(name) && !isHarmful.test(principal);
+
+  // Control characters would reach the operator's terminal.
+  const names = [name, principal];
+  if (names.some((text) => UNPRINTABLE_CHARACTER.test(text))) return false;
+  if (permission === 'deny') return true;
+
+  // A final `*` would trick the operator into allowing far more. `…` marks a truncated name.
+  return !names.some((text) => text.endsWith('*') || text.endsWith('…'));
 }
 
-function argumentsFor(acl: Acl): string[] {
-  const name = acl.patternType === 'prefixed' ? `${acl.name}*` : acl.name;
-  const option = `--${toKebabCase(acl.resourceType)}`;
-  const named = name.startsWith('-') ? [`${option}=${name}`] : [option, name];
-  return [
-    'ottla',
-    'acls',
-    acl.permission === 'allow' ? 'allow' : 'delete',
-    acl.principal,
-    toKebabCase(acl.operation),
-    ...(acl.resourceType === 'cluster' ? [option] : named),
-    // Without a host, `delete` means the ACLs for all hosts.
-    ...(acl.permission === 'deny' ? ['--host', acl.host] : []),
-  ];
+function buildArguments(acl: Acl): string[] {
+  const subcommand = acl.permission === 'allow' ? 'allow' : 'delete';
+  const args = ['ottla', 'acls', subcommand, acl.principal, toKebabCase(acl.operation)];
+  args.push(...buildResourceArguments(acl));
+  // Without a host, the command would delete the ACLs for all hosts.
+  if (subcommand === 'delete') args.push('--host', acl.host);
+  return args;
+}
+
+function buildResourceArguments({ resourceType, patternType, name }: Acl): string[] {
+  const option = `--${toKebabCase(resourceType)}`;
+  if (resourceType === 'cluster') return [option];
+
+  const pattern = patternType === 'prefixed' ? `${name}*` : name;
+  // As a separate argument, a name with a leading dash would look like an option.
+  return pattern.startsWith('-') ? [`${option}=${pattern}`] : [option, pattern];
 }

@@ -4,69 +4,75 @@ import { errorMessage } from '../../base/system-error';
 import { DeleteRecords } from '../../protocol/apis/delete-records';
 import { ApiError, Errors } from '../../protocol/errors';
 import { byTopic, type ClusterClient, checked, isTemporary, orError } from './cluster-client';
-import { alterConfigs, describeConfigs } from './configs';
+import { alterConfigs, type ConfigEntry, describeConfigs } from './configs';
 import { partitionsOf } from './partitions';
 
+/** Topic settings by name. Null means that the topic has no value of its own. */
+type TopicOverrides = ReadonlyMap<string, string | null>;
+
 /** With these settings, Kafka accepts DeleteRecords, but still deletes nothing by itself. */
-const WITH_DELETE = new Map([
+const TEMPORARY_OVERRIDES: TopicOverrides = new Map([
   ['cleanup.policy', 'compact,delete'],
   ['retention.ms', '-1'],
   ['retention.bytes', '-1'],
 ]);
+/** In DeleteRecords, this offset stands for the high watermark. */
 const HIGH_WATERMARK = -1n;
 
 /**
- * Empties all partitions, or `only` this one (KIP-107). Waits for leaders.
+ * Empties all partitions of a topic, or only `partition` (KIP-107). Waits for leaders.
  *
- * Only ottla's own console may empty a compacted topic directly. For other callers, three settings
- * change temporarily, all in one request. If they are never restored, the topic still behaves as
- * before. `beforeChange` gets the commands that restore them, and an error names them too.
+ * Brokers refuse to empty a compacted topic, except for ottla's own console. In that case this
+ * function applies `TEMPORARY_OVERRIDES` in one request. If the old settings are never restored,
+ * the topic still behaves as before. `onBeforeChange` gets the shell command that restores them.
  */
 export async function emptyTopic(
   client: ClusterClient,
   topic: string,
-  only?: number,
-  beforeChange?: (undo: string) => void,
+  partition?: number,
+  onBeforeChange?: (undoCommand: string) => void,
 ): Promise<void> {
-  const attempt = () => deleteRecords(client, topic, only);
-  const rejection = await orError(() => client.retry(attempt));
-  if (rejection === undefined) return;
-  if (!isRejection(rejection)) throw rejection;
+  const tryDelete = () => deleteRecords(client, topic, partition);
+  const deleteError = await orError(() => client.retry(tryDelete));
+  if (deleteError === undefined) return;
+  if (!isPolicyViolation(deleteError)) throw deleteError;
+
   const resource = { type: 'topic', name: topic } as const;
   const settings = await client.retry(() => describeConfigs(client, resource));
-  const before = new Map(
-    settings
-      .filter(({ name }) => WITH_DELETE.has(name))
-      .map(({ name, value, source }) => [name, source === 'topic' ? value : null]),
-  );
-  if (settings.find(({ name }) => name === 'cleanup.policy')?.value !== 'compact') throw rejection;
-  const undo = undoCommand(topic, before);
-  beforeChange?.(undo);
-  const failure = await orError(() => alterConfigs(client, resource, WITH_DELETE));
-  // Unless the broker rejected the request, the settings may have changed.
-  if (failure instanceof ApiError && !isTemporary(failure)) throw failure;
+  const cleanupPolicy = settings.find(({ name }) => name === 'cleanup.policy')?.value;
+  if (cleanupPolicy !== 'compact') throw deleteError;
+
+  const originalOverrides = selectAffectedOverrides(settings);
+  onBeforeChange?.(formatUndoCommand(topic, originalOverrides));
+  const alterError = await orError(() => alterConfigs(client, resource, TEMPORARY_OVERRIDES));
+  const wasRefused = alterError instanceof ApiError && !isTemporary(alterError);
+  if (wasRefused) throw alterError;
+
   try {
-    if (failure !== undefined) throw failure;
-    // The leaders learn of the new settings a moment later.
-    await client.retry(attempt, isRejection);
+    // After any other error, such as a timeout, the settings may have changed and need restoring.
+    if (alterError !== undefined) throw alterError;
+    // The leaders get the new settings a moment later, and refuse until then.
+    await client.retry(tryDelete, isPolicyViolation);
   } finally {
-    await client
-      .retry(() => alterConfigs(client, resource, before))
-      .catch((error: unknown) => {
-        const problem = `The settings of ${topic} were not restored (${errorMessage(error)})`;
-        throw new ApiError(Errors.INVALID_CONFIG, `${problem}. Run: ${undo}`);
-      });
+    await restoreOverrides(client, topic, originalOverrides);
   }
 }
 
-const isRejection = (error: unknown): boolean =>
-  error instanceof ApiError && error.code === Errors.POLICY_VIOLATION;
+function isPolicyViolation(error: unknown): boolean {
+  return error instanceof ApiError && error.code === Errors.POLICY_VIOLATION;
+}
 
-async function deleteRecords(client: ClusterClient, topic: string, only: number | undefined) {
-  const byLeader = groupBy(await partitionsOf(client, topic, only), ({ leader }) => leader);
-  // A partition without a leader comes first, so that it fails before anything is deleted.
-  for (const [leader, led] of [...byLeader].sort(([id], [other]) => id - other)) {
-    const topics = byTopic(led, ({ partition }) => ({
+async function deleteRecords(
+  client: ClusterClient,
+  topic: string,
+  onlyPartition: number | undefined,
+): Promise<void> {
+  const states = await partitionsOf(client, topic, onlyPartition);
+  // A partition without a leader (-1) comes first, so that it fails before anything is deleted.
+  states.sort((left, right) => left.leader - right.leader);
+
+  for (const [leader, leaderPartitions] of groupBy(states, (state) => state.leader)) {
+    const topics = byTopic(leaderPartitions, ({ partition }) => ({
       partitionIndex: partition,
       offset: HIGH_WATERMARK,
     }));
@@ -78,12 +84,36 @@ async function deleteRecords(client: ClusterClient, topic: string, only: number 
   }
 }
 
-/** Restores the policy first. Otherwise the old retention could delete records meanwhile. */
-function undoCommand(topic: string, before: ReadonlyMap<string, string | null>): string {
-  const commands = Array.from(WITH_DELETE.keys(), (name) => {
-    const value = before.get(name) ?? null;
-    const [verb, setting] = value === null ? ['delete', name] : ['set', `${name}=${value}`];
-    return `ottla configs ${verb} topic ${topic} ${setting}`;
+function selectAffectedOverrides(settings: readonly ConfigEntry[]): TopicOverrides {
+  const overrides = new Map<string, string | null>();
+  for (const { name, value, source } of settings) {
+    if (TEMPORARY_OVERRIDES.has(name)) overrides.set(name, source === 'topic' ? value : null);
+  }
+  return overrides;
+}
+
+async function restoreOverrides(
+  client: ClusterClient,
+  topic: string,
+  overrides: TopicOverrides,
+): Promise<void> {
+  try {
+    await client.retry(() => alterConfigs(client, { type: 'topic', name: topic }, overrides));
+  } catch (error) {
+    const command = formatUndoCommand(topic, overrides);
+    throw new ApiError(
+      Errors.INVALID_CONFIG,
+      `The settings of ${topic} were not restored (${errorMessage(error)}). Run: ${command}`,
+    );
+  }
+}
+
+/** The command restores the policy first. Otherwise the old retention could delete records. */
+function formatUndoCommand(topic: string, overrides: TopicOverrides): string {
+  const commands = Array.from(TEMPORARY_OVERRIDES.keys(), (name) => {
+    const value = overrides.get(name) ?? null;
+    if (value === null) return `ottla configs delete topic ${topic} ${name}`;
+    return `ottla configs set topic ${topic} ${name}=${value}`;
   });
   return commands.join(' && ');
 }

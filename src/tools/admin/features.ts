@@ -1,32 +1,57 @@
-/** The features of a cluster, and their levels (KIP-584). */
+/** Reads and changes the levels of a cluster's features, such as `metadata.version` (KIP-584). */
+
 import type { NodeId } from '../../base/ids';
 import { SOFTWARE } from '../../client/channel';
+import type { ResponseOf } from '../../protocol/api';
 import { ApiVersions } from '../../protocol/apis/api-versions';
 import { UpdateFeatures } from '../../protocol/apis/update-features';
 import { type ClusterClient, checked, sortedBy } from './cluster-client';
 
+/** The protocol's code for each type of update. */
 const UPDATE_TYPES = { upgrade: 1, 'safe downgrade': 2, 'unsafe downgrade': 3 };
 
-/**
- * All features that one broker supports, by default any. A feature is disabled if its `level` is 0.
- * `epoch` is -1 if the broker does not know the levels yet.
- */
-export async function describeFeatures(client: ClusterClient, broker?: NodeId) {
-  if (broker !== undefined) await client.metadata([]);
-  const response = await (broker === undefined
-    ? client.toAny(ApiVersions, SOFTWARE)
-    : client.toBroker(broker, ApiVersions, SOFTWARE));
-  const { supportedFeatures, finalizedFeatures, finalizedFeaturesEpoch } = checked(
-    response,
-    'features',
+export interface Feature {
+  readonly feature: string;
+  /** The level that the cluster uses. 0 means that the feature is disabled. */
+  readonly level: number;
+  /** The range of levels that the broker supports. */
+  readonly minLevel: number;
+  readonly maxLevel: number;
+}
+
+export interface FeatureLevels {
+  /** Sorted by name. */
+  readonly features: Feature[];
+  /** The epoch of the levels, or -1 if the broker does not have them yet. */
+  readonly epoch: number;
+}
+
+interface UpdateOptions {
+  /** The default is `upgrade`. */
+  readonly type?: keyof typeof UPDATE_TYPES;
+  /** Checks the update without applying it. */
+  readonly validateOnly?: boolean;
+}
+
+/** Lists all features that a broker supports. Without `brokerId`, it asks any broker. */
+export async function describeFeatures(
+  client: ClusterClient,
+  brokerId?: NodeId,
+): Promise<FeatureLevels> {
+  const response = checked(await fetchApiVersions(client, brokerId), 'features');
+  const levels = new Map(
+    response.finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]),
   );
-  const features = sortedBy(supportedFeatures, ({ name }) => name).map((supported) => ({
-    feature: supported.name,
-    level: finalizedFeatures.find(({ name }) => name === supported.name)?.maxVersionLevel ?? 0,
-    minLevel: supported.minVersion,
-    maxLevel: supported.maxVersion,
+  const features = response.supportedFeatures.map(({ name, minVersion, maxVersion }) => ({
+    feature: name,
+    level: levels.get(name) ?? 0,
+    minLevel: minVersion,
+    maxLevel: maxVersion,
   }));
-  return { features, epoch: finalizedFeaturesEpoch };
+  return {
+    features: sortedBy(features, ({ feature }) => feature),
+    epoch: response.finalizedFeaturesEpoch,
+  };
 }
 
 /**
@@ -37,14 +62,24 @@ export async function describeFeatures(client: ClusterClient, broker?: NodeId) {
 export async function updateFeatures(
   client: ClusterClient,
   levels: ReadonlyMap<string, number>,
-  type: keyof typeof UPDATE_TYPES = 'upgrade',
-  validateOnly = false,
-) {
+  { type = 'upgrade', validateOnly = false }: UpdateOptions = {},
+): Promise<ResponseOf<typeof UpdateFeatures>['results']> {
   const featureUpdates = [...levels].map(([feature, maxVersionLevel]) => ({
     feature,
     maxVersionLevel,
     upgradeType: UPDATE_TYPES[type],
   }));
   const request = { timeoutMs: client.timeoutMs, featureUpdates, validateOnly };
-  return checked(await client.toAny(UpdateFeatures, request), 'features').results;
+  const response = await client.toAny(UpdateFeatures, request);
+  return checked(response, 'features').results;
+}
+
+async function fetchApiVersions(
+  client: ClusterClient,
+  brokerId: NodeId | undefined,
+): Promise<ResponseOf<typeof ApiVersions>> {
+  if (brokerId === undefined) return client.toAny(ApiVersions, SOFTWARE);
+  // The client gets the broker's address from the metadata.
+  await client.metadata([]);
+  return client.toBroker(brokerId, ApiVersions, SOFTWARE);
 }

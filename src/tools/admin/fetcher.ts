@@ -1,6 +1,9 @@
-/** Fetches partitions from their leaders, and keeps the position in each of them. */
+/**
+ * Fetches partitions from their leaders, and keeps the position in each of them. `consumer.ts` and
+ * `subscriber.ts` build on it, and decide which partitions to read and where to start.
+ */
 import { groupBy } from '../../base/group-by';
-import type { Offset, TopicPartition } from '../../base/ids';
+import type { NodeId, Offset, TopicPartition } from '../../base/ids';
 import type { ResponseOf } from '../../protocol/api';
 import { Fetch } from '../../protocol/apis/fetch';
 import { ApiError, Errors } from '../../protocol/errors';
@@ -10,7 +13,7 @@ import { deliveredBatches } from '../../protocol/records/fetched';
 import { type BatchRecord, readRecords } from '../../protocol/records/record';
 import { NO_BYTES } from '../../protocol/schema';
 import { byTopic, type ClusterClient, checked, partitionName } from './cluster-client';
-import type { PartitionState } from './partitions';
+import { ISOLATION_LEVELS, type PartitionState } from './partitions';
 
 /** The next offset to read in a partition, and where to stop. */
 export interface Cursor extends TopicPartition {
@@ -19,20 +22,27 @@ export interface Cursor extends TopicPartition {
 }
 
 export interface FetcherOptions {
-  /** What to read. It is called again from time to time, and after each failure. */
-  partitions(): Promise<PartitionState[]>;
-  /** Where to start in partitions that are new, or whose position was lost. */
-  starts(added: readonly PartitionState[]): Promise<readonly Cursor[]>;
+  /** Lists the partitions to read. The fetcher calls it periodically, and after each failure. */
+  listPartitions(): Promise<PartitionState[]>;
+  /** Decides where to start in partitions that are new, or whose offset was out of range. */
+  createCursors(partitions: readonly PartitionState[]): Promise<readonly Cursor[]>;
   /** Called if the next offset no longer exists. */
-  lostPosition(partition: TopicPartition, offset: Offset): void;
-  /** Does not stop at the `end` of a cursor. */
-  readonly follows: boolean;
-  /** Leaves out records of open and aborted transactions. */
+  onOffsetOutOfRange(partition: TopicPartition, offset: Offset): void;
+  /** Whether to stop at the `end` of each cursor, instead of waiting for new records. */
+  readonly stopsAtEnd: boolean;
+  /** Whether to leave out the records of open and aborted transactions. */
   readonly isReadCommitted: boolean;
 }
 
-export type Fetched = TopicPartition &
-  ResponseOf<typeof Fetch>['responses'][number]['partitions'][number];
+type FetchResponse = ResponseOf<typeof Fetch>;
+
+/** The part of a Fetch response that concerns one partition. */
+export type FetchResult = TopicPartition & FetchResponse['responses'][number]['partitions'][number];
+
+interface FetchParameters {
+  readonly maxWaitMs: number;
+  readonly isReadCommitted: boolean;
+}
 
 const MAX_WAIT_MS = 250;
 const MAX_PARTITION_BYTES = 1024 * 1024;
@@ -40,10 +50,11 @@ const MAX_RESPONSE_BYTES = 16 * MAX_PARTITION_BYTES;
 /** How often to check for new partitions. */
 const METADATA_MAX_AGE_MS = 5_000;
 
+/** Reads in two steps: `fetch` gets the bytes, and `advance` decodes them and moves a cursor. */
 export class Fetcher {
-  /** By `partitionName`. */
   readonly #cursors = new Map<string, Cursor>();
   #partitions: PartitionState[] = [];
+  /** The monotonic time at which to look up the partitions again. 0 forces a look-up. */
   #refreshAtMs = 0;
 
   constructor(
@@ -51,60 +62,53 @@ export class Fetcher {
     private readonly options: FetcherOptions,
   ) {}
 
+  /** Whether every cursor has reached its end. Only meaningful after the first fetch. */
   get isDone(): boolean {
-    return this.#unfinished.length === 0;
+    return this.#unfinishedPartitions.length === 0;
   }
 
+  /** The current positions, keyed by partition name. */
   get cursors(): ReadonlyMap<string, Readonly<Cursor>> {
     return this.#cursors;
   }
 
-  /** Fetches once from all leaders. Moves no cursor, so a failure loses no record. */
-  async fetch(
-    mayWait: boolean,
-    isReadCommitted = this.options.isReadCommitted,
-  ): Promise<Fetched[]> {
-    const maxWaitMs = mayWait ? Math.min(MAX_WAIT_MS, this.client.timeoutMs >> 1) : 0;
-    try {
-      if (this.client.platform.clock.monotonicMs() >= this.#refreshAtMs) await this.#refresh();
-      // The first partitions of a request can fill the response, so the order rotates.
-      this.#partitions.push(...this.#partitions.splice(0, 1));
-      const byLeader = groupBy(this.#unfinished, ({ leader }) => leader);
-      const fetches = Array.from(byLeader, ([leader, led]) =>
-        this.#fetchFrom(leader, led, maxWaitMs, isReadCommitted),
-      );
-      return (await Promise.all(fetches)).flat();
-    } catch (error) {
-      this.#refreshAtMs = 0;
-      throw error;
-    }
+  /**
+   * Fetches once from all leaders. With `mayWait`, a leader without new records waits briefly for
+   * some. Moves no cursor, so a failure loses no record.
+   */
+  fetch({ mayWait }: { readonly mayWait: boolean }): Promise<FetchResult[]> {
+    const halfTimeoutMs = Math.floor(this.client.timeoutMs / 2);
+    const maxWaitMs = mayWait ? Math.min(MAX_WAIT_MS, halfTimeoutMs) : 0;
+    return this.#fetchAll({ maxWaitMs, isReadCommitted: this.options.isReadCommitted });
   }
 
-  /** Yields up to `max` new records in a result of `fetch`, then moves the cursor past them. */
-  *advance(result: Fetched, max = Number.POSITIVE_INFINITY): Generator<BatchRecord> {
-    const { errorCode, records, abortedTransactions } = result;
-    const cursor = this.#cursors.get(partitionName(result));
+  /** Yields the new records in a result of `fetch`, and then moves the cursor past them. */
+  *advance(result: FetchResult, maxRecords = Infinity): Generator<BatchRecord> {
+    const cursor = this.#getCursor(result);
     if (cursor === undefined) return;
-    if (errorCode === Errors.OFFSET_OUT_OF_RANGE) {
-      this.options.lostPosition(result, cursor.offset);
+    if (result.errorCode === Errors.OFFSET_OUT_OF_RANGE) {
+      this.options.onOffsetOutOfRange(result, cursor.offset);
       this.#cursors.delete(partitionName(result));
       this.#refreshAtMs = 0;
       return;
     }
-    const bytes = records ?? NO_BYTES;
-    const read = deliveredBatches(bytes, cursor.offset, abortedTransactions ?? []);
-    let count = 0;
-    for (const at of read.positions) {
-      for (const record of readRecords(bytes, at)) {
+
+    const bytes = result.records ?? NO_BYTES;
+    const batches = deliveredBatches(bytes, cursor.offset, result.abortedTransactions ?? []);
+    let recordCount = 0;
+    for (const position of batches.positions) {
+      for (const record of readRecords(bytes, position)) {
+        // Brokers send whole batches, so the first one can start before the cursor.
         if (record.offset < cursor.offset) continue;
-        if (count++ >= max || record.offset >= cursor.end) {
+        if (recordCount >= maxRecords || record.offset >= cursor.end) {
           cursor.offset = record.offset;
           return;
         }
+        recordCount += 1;
         yield record;
       }
     }
-    cursor.offset = read.nextOffset;
+    cursor.offset = batches.nextOffset;
   }
 
   /**
@@ -112,65 +116,101 @@ export class Fetcher {
    * follows them, only a `read_uncommitted` Fetch shows that.
    */
   async skipFinalGaps(): Promise<void> {
-    for (const { records, ...result } of await this.fetch(false, false)) {
-      const cursor = this.#cursors.get(partitionName(result));
-      if (cursor === undefined || records === null || batchPositions(records).length === 0)
-        continue;
-      if (baseOffset(records, 0) >= cursor.end) cursor.offset = cursor.end;
+    for (const result of await this.#fetchAll({ maxWaitMs: 0, isReadCommitted: false })) {
+      const cursor = this.#getCursor(result);
+      const bytes = result.records ?? NO_BYTES;
+      if (cursor === undefined || batchPositions(bytes).length === 0) continue;
+      if (baseOffset(bytes, 0) >= cursor.end) cursor.offset = cursor.end;
     }
   }
 
-  get #unfinished(): PartitionState[] {
+  get #unfinishedPartitions(): PartitionState[] {
     return this.#partitions.filter((partition) => {
-      const cursor = this.#cursors.get(partitionName(partition));
+      const cursor = this.#getCursor(partition);
       return cursor === undefined || cursor.offset < cursor.end;
     });
+  }
+
+  #getCursor(partition: TopicPartition): Cursor | undefined {
+    return this.#cursors.get(partitionName(partition));
+  }
+
+  async #fetchAll(parameters: FetchParameters): Promise<FetchResult[]> {
+    try {
+      if (this.client.platform.clock.monotonicMs() >= this.#refreshAtMs) await this.#refresh();
+
+      // The first partitions of a request can fill the response, so the order rotates.
+      const firstPartition = this.#partitions.shift();
+      if (firstPartition !== undefined) this.#partitions.push(firstPartition);
+
+      const partitionsByLeader = groupBy(this.#unfinishedPartitions, ({ leader }) => leader);
+      const fetches = Array.from(partitionsByLeader, ([leader, partitions]) =>
+        this.#fetchFromLeader(leader, partitions, parameters),
+      );
+      return (await Promise.all(fetches)).flat();
+    } catch (error) {
+      // A leader may have changed.
+      this.#refreshAtMs = 0;
+      throw error;
+    }
   }
 
   /** Finds the leaders, and gives each partition a cursor. */
   async #refresh(): Promise<void> {
     const { options } = this;
-    this.#partitions = await options.partitions();
-    const added = this.#partitions.filter((one) => !this.#cursors.has(partitionName(one)));
-    for (const start of await options.starts(added)) {
-      const end = options.follows ? Number.POSITIVE_INFINITY : start.end;
-      this.#cursors.set(partitionName(start), { ...start, end });
+    this.#partitions = await options.listPartitions();
+    const newPartitions = this.#partitions.filter((state) => this.#getCursor(state) === undefined);
+    for (const cursor of await options.createCursors(newPartitions)) {
+      const end = options.stopsAtEnd ? cursor.end : Infinity;
+      this.#cursors.set(partitionName(cursor), { ...cursor, end });
     }
     this.#refreshAtMs = this.client.platform.clock.monotonicMs() + METADATA_MAX_AGE_MS;
   }
 
-  async #fetchFrom(
-    leader: number,
-    led: readonly PartitionState[],
-    maxWaitMs: number,
-    isReadCommitted: boolean,
-  ): Promise<Fetched[]> {
-    const topics = byTopic(led, (one) => ({
-      partition: one.partition,
-      fetchOffset: BigInt(this.#cursors.get(partitionName(one))?.offset ?? 0),
+  async #fetchFromLeader(
+    leader: NodeId,
+    states: readonly PartitionState[],
+    { maxWaitMs, isReadCommitted }: FetchParameters,
+  ): Promise<FetchResult[]> {
+    const topics = byTopic(states, (state) => ({
+      partition: state.partition,
+      fetchOffset: BigInt(this.#getCursor(state)?.offset ?? 0),
       partitionMaxBytes: MAX_PARTITION_BYTES,
-    })).map(({ name, partitions }) => ({ topic: name, partitions }));
+    }));
     const response = await this.client.toBroker(leader, Fetch, {
       maxWaitMs,
       minBytes: 1,
       maxBytes: MAX_RESPONSE_BYTES,
-      isolationLevel: Number(isReadCommitted),
-      topics,
+      isolationLevel: isReadCommitted ? ISOLATION_LEVELS.committed : ISOLATION_LEVELS.uncommitted,
+      topics: topics.map(({ name, partitions }) => ({ topic: name, partitions })),
     });
-    const { responses } = checked(response, `topic ${topics.map(({ topic }) => topic)}`);
-    const results = responses.flatMap(({ topic, partitions }) =>
-      partitions.map((one) => ({ ...one, topic, partition: one.partitionIndex })),
-    );
+    const topicNames = topics.map(({ name }) => name).join(',');
+    checked(response, `topic ${topicNames}`);
+
+    const results = toFetchResults(response);
     for (const result of results) {
+      // `advance` handles this error.
       if (result.errorCode === Errors.OFFSET_OUT_OF_RANGE) continue;
-      const name = `partition ${partitionName(result)}`;
-      const { highWatermark, lastStableOffset } = checked(result, name);
-      const end = this.#cursors.get(partitionName(result))?.end ?? 0;
-      // Without this check, the reader would wait forever for an end that no longer exists.
-      if (!this.options.follows && (isReadCommitted ? lastStableOffset : highWatermark) < end) {
-        throw new ApiError(Errors.OFFSET_NOT_AVAILABLE, `${name} was truncated`);
-      }
+      checked(result, `partition ${partitionName(result)}`);
+      const readableEnd = isReadCommitted ? result.lastStableOffset : result.highWatermark;
+      if (this.options.stopsAtEnd) this.#checkNotTruncated(result, readableEnd);
     }
     return results;
   }
+
+  /** Keeps the reader from waiting forever for an end that no longer exists. */
+  #checkNotTruncated(partition: TopicPartition, readableEnd: Offset): void {
+    const expectedEnd = this.#getCursor(partition)?.end ?? 0;
+    if (readableEnd < expectedEnd) {
+      const message = `partition ${partitionName(partition)} was truncated`;
+      throw new ApiError(Errors.OFFSET_NOT_AVAILABLE, message);
+    }
+  }
+}
+
+/** Flattens a Fetch response into one result per partition. Checks no error codes. */
+export function toFetchResults(response: FetchResponse): FetchResult[] {
+  return response.responses.flatMap(({ topic, partitions }) =>
+    partitions.map((result) => ({ ...result, topic, partition: result.partitionIndex })),
+  );
 }

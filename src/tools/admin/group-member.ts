@@ -1,7 +1,7 @@
 /** A member of a consumer group, with the classic protocol and the assignor `range`. */
 import { groupBy } from '../../base/group-by';
 import type { Offset, TopicPartition } from '../../base/ids';
-import type { ResponseOf } from '../../protocol/api';
+import type { RequestDraft, ResponseOf } from '../../protocol/api';
 import { Heartbeat } from '../../protocol/apis/heartbeat';
 import { JoinGroup } from '../../protocol/apis/join-group';
 import { LeaveGroup } from '../../protocol/apis/leave-group';
@@ -14,95 +14,99 @@ import {
 } from '../../protocol/consumer-protocol';
 import { ApiError, Errors } from '../../protocol/errors';
 import { type ClusterClient, checked, sortedBy } from './cluster-client';
-import { assignmentIn } from './groups';
+import { decodeAssignedPartitions } from './groups';
 import { commitOffsets } from './offsets';
 import { partitionsOfAll } from './partitions';
 
 export interface Membership {
   readonly group: string;
   readonly sessionTimeoutMs: number;
-  /** The subscription. It is called with each heartbeat, because a pattern can match new topics. */
-  topics(): Promise<readonly string[]>;
+  /** Lists the subscription. Each heartbeat calls it, because a pattern can match new topics. */
+  listTopics(): Promise<readonly string[]>;
+}
+
+/** A member's subscription, and the partitions that the group's leader gives it. */
+interface MemberAssignment {
+  readonly memberId: string;
+  readonly topics: readonly string[];
+  readonly assignedPartitions: { topic: string; partitions: number[] }[];
 }
 
 const HEARTBEAT_INTERVAL_MS = 1_000;
 /** The default of `max.poll.interval.ms`. */
 const REBALANCE_TIMEOUT_MS = 300_000;
-/** After these errors, a member rejoins. */
-const OUTDATED: readonly number[] = [
+/** Every client can read this version of subscriptions and assignments. */
+const CONSUMER_PROTOCOL_VERSION = 0;
+/** The first version of LeaveGroup that takes a list of members. */
+const BATCH_LEAVE_VERSION = 3;
+const NO_MEMBER_ID = '';
+const NO_GENERATION = -1;
+const REJOIN_ERRORS: readonly number[] = [
   Errors.MEMBER_ID_REQUIRED,
   Errors.REBALANCE_IN_PROGRESS,
   Errors.ILLEGAL_GENERATION,
   Errors.UNKNOWN_MEMBER_ID,
 ];
 
-/** Has no timer. The caller calls `mustJoin` between fetches, and that sends the heartbeats. */
+/** Keeps a consumer in its group. It has no timer, so call `heartbeat` between fetches. */
 export class GroupMember {
-  #memberId = '';
-  #generationId = -1;
-  #heartbeatAtMs = 0;
-  #topics: readonly string[] = [];
-  /** What this member has assigned as the leader. New partitions need a new assignment. */
-  #assigned = { topics: [] as string[], partitions: 0 };
+  #memberId = NO_MEMBER_ID;
+  #generationId = NO_GENERATION;
+  #nextHeartbeatMs = 0;
+  #subscribedTopics: readonly string[] = [];
+  /** The topics that this member has assigned as the leader. Empty for other members. */
+  #groupTopics: readonly string[] = [];
+  /** How many partitions those topics had at that time. */
+  #groupPartitionCount = 0;
 
   constructor(
     private readonly client: ClusterClient,
     private readonly membership: Membership,
   ) {}
 
-  /** Resolves with the partitions of this member. */
+  /** Joins the group, waits for the rebalance, and returns the partitions of this member. */
   async join(): Promise<TopicPartition[]> {
-    const { client } = this;
-    const { group, sessionTimeoutMs } = this.membership;
     for (;;) {
-      this.#topics = await this.membership.topics();
-      // Every client can read version 0.
-      const metadata = encodeSubscription({ topics: this.#topics, userData: null }, 0);
-      const joined = await client.toCoordinator('group', group, JoinGroup, {
-        ...this.#identity,
-        sessionTimeoutMs,
-        rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
-        protocolType: CONSUMER_PROTOCOL_TYPE,
-        protocols: [{ name: 'range', metadata }],
-      });
-      this.#memberId = joined.memberId || this.#memberId;
-      if (this.#isOutdated(joined)) continue;
-      this.#generationId = joined.generationId;
-      const synced = await client.toCoordinator('group', group, SyncGroup, {
-        ...this.#identity,
-        generationId: joined.generationId,
-        protocolType: joined.protocolType,
-        protocolName: joined.protocolName,
-        assignments: await this.#assign(joined.members),
-      });
-      if (!this.#isOutdated(synced)) return assignmentIn(synced.assignment);
+      const joinResponse = await this.#sendJoinGroup();
+      if (joinResponse.memberId !== NO_MEMBER_ID) this.#memberId = joinResponse.memberId;
+      const joinStatus = this.#handleResponse(joinResponse);
+      if (joinStatus === 'rejoin') continue;
+
+      this.#generationId = joinResponse.generationId;
+      const syncResponse = await this.#sendSyncGroup(joinResponse);
+      const syncStatus = this.#handleResponse(syncResponse);
+      if (syncStatus === 'ok') return decodeAssignedPartitions(syncResponse.assignment);
     }
   }
 
-  /** Whether the partitions of the last `join` are no longer valid. */
-  async mustJoin(): Promise<boolean> {
+  /** Sends a heartbeat if one is due. `rejoin` means that the assignment is no longer valid. */
+  async heartbeat(): Promise<'ok' | 'rejoin'> {
     const { client, membership } = this;
     const nowMs = client.platform.clock.monotonicMs();
-    if (nowMs < this.#heartbeatAtMs) return false;
+    if (nowMs < this.#nextHeartbeatMs) return 'ok';
+
     const request = { ...this.#identity, generationId: this.#generationId };
     const response = await client.toCoordinator('group', membership.group, Heartbeat, request);
-    if (this.#isOutdated(response)) return true;
-    if (`${await membership.topics()}` !== `${this.#topics}`) return true;
-    const { topics, partitions } = this.#assigned;
-    if (topics[0] && (await partitionsOfAll(client, topics)).length !== partitions) return true;
-    this.#heartbeatAtMs = nowMs + HEARTBEAT_INTERVAL_MS;
-    return false;
+    const status = this.#handleResponse(response);
+    if (status === 'rejoin' || (await this.#haveTopicsChanged())) return 'rejoin';
+
+    this.#nextHeartbeatMs = nowMs + HEARTBEAT_INTERVAL_MS;
+    return 'ok';
   }
 
-  /** Returns false if this member is no longer in the current generation. */
-  async commit(positions: Iterable<TopicPartition & { readonly offset: Offset }>) {
-    const offsets = Array.from(positions, (one) => ({ ...one, newOffset: one.offset }));
+  /** Commits offsets. Returns false if this member is no longer in the current generation. */
+  async commit(
+    positions: Iterable<TopicPartition & { readonly offset: Offset }>,
+  ): Promise<boolean> {
+    const offsets = [...positions].map((position) => ({ ...position, newOffset: position.offset }));
+    if (offsets.length === 0) return true;
+
     const member = { memberId: this.#memberId, generationIdOrMemberEpoch: this.#generationId };
     try {
-      if (offsets[0]) await commitOffsets(this.client, this.membership.group, offsets, member);
+      await commitOffsets(this.client, this.membership.group, offsets, member);
       return true;
     } catch (error) {
-      if (error instanceof ApiError && OUTDATED.includes(error.code)) return false;
+      if (error instanceof ApiError && REJOIN_ERRORS.includes(error.code)) return false;
       throw error;
     }
   }
@@ -110,9 +114,9 @@ export class GroupMember {
   /** Lets the other members take over at once, instead of after the session timeout. */
   async leave(): Promise<void> {
     const { groupId, memberId } = this.#identity;
-    if (memberId === '') return;
+    if (memberId === NO_MEMBER_ID) return;
     await this.client.toCoordinator('group', groupId, LeaveGroup, (version) =>
-      version < 3 ? { groupId, memberId } : { groupId, members: [{ memberId }] },
+      version < BATCH_LEAVE_VERSION ? { groupId, memberId } : { groupId, members: [{ memberId }] },
     );
   }
 
@@ -120,35 +124,87 @@ export class GroupMember {
     return { groupId: this.membership.group, memberId: this.#memberId };
   }
 
-  /** Throws for the errors that rejoining does not fix. */
-  #isOutdated(response: { readonly errorCode: number }): boolean {
-    if (response.errorCode === Errors.UNKNOWN_MEMBER_ID) this.#memberId = '';
-    if (OUTDATED.includes(response.errorCode)) return true;
-    checked(response, `group ${this.membership.group}`);
-    return false;
+  async #sendJoinGroup(): Promise<ResponseOf<typeof JoinGroup>> {
+    const { group, sessionTimeoutMs } = this.membership;
+    this.#subscribedTopics = await this.membership.listTopics();
+    const subscription = { topics: this.#subscribedTopics, userData: null };
+    const metadata = encodeSubscription(subscription, CONSUMER_PROTOCOL_VERSION);
+    return this.client.toCoordinator('group', group, JoinGroup, {
+      ...this.#identity,
+      sessionTimeoutMs,
+      rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
+      protocolType: CONSUMER_PROTOCOL_TYPE,
+      protocols: [{ name: 'range', metadata }],
+    });
   }
 
-  /** Only the leader gets `members`. Each topic is split into ranges, the first ones longer. */
-  async #assign(members: ResponseOf<typeof JoinGroup>['members']) {
-    const plans = sortedBy(members, ({ memberId }) => memberId).map(({ memberId, metadata }) => ({
+  async #sendSyncGroup(
+    joinResponse: ResponseOf<typeof JoinGroup>,
+  ): Promise<ResponseOf<typeof SyncGroup>> {
+    return this.client.toCoordinator('group', this.membership.group, SyncGroup, {
+      ...this.#identity,
+      generationId: joinResponse.generationId,
+      protocolType: joinResponse.protocolType,
+      protocolName: joinResponse.protocolName,
+      assignments: await this.#assignPartitions(joinResponse.members),
+    });
+  }
+
+  /** Drops an expired member id, and throws the errors that rejoining does not fix. */
+  #handleResponse(response: { readonly errorCode: number }): 'ok' | 'rejoin' {
+    if (response.errorCode === Errors.UNKNOWN_MEMBER_ID) this.#memberId = NO_MEMBER_ID;
+    if (REJOIN_ERRORS.includes(response.errorCode)) return 'rejoin';
+    checked(response, `group ${this.membership.group}`);
+    return 'ok';
+  }
+
+  /** In the classic protocol, the members must notice new topics and partitions themselves. */
+  async #haveTopicsChanged(): Promise<boolean> {
+    const topics = await this.membership.listTopics();
+    if (topics.join(',') !== this.#subscribedTopics.join(',')) return true;
+    if (this.#groupTopics.length === 0) return false;
+    const partitions = await partitionsOfAll(this.client, this.#groupTopics);
+    return partitions.length !== this.#groupPartitionCount;
+  }
+
+  /** Computes the group's assignment. `members` is empty unless this member is the leader. */
+  async #assignPartitions(
+    members: ResponseOf<typeof JoinGroup>['members'],
+  ): Promise<RequestDraft<typeof SyncGroup>['assignments']> {
+    const sortedMembers = sortedBy(members, ({ memberId }) => memberId);
+    const assignments: MemberAssignment[] = sortedMembers.map(({ memberId, metadata }) => ({
       memberId,
       topics: decodeSubscribedTopics(metadata),
-      assignedPartitions: [] as { topic: string; partitions: number[] }[],
+      assignedPartitions: [],
     }));
-    const topics = plans.flatMap((plan) => plan.topics);
-    const all = await partitionsOfAll(this.client, topics);
-    this.#assigned = { topics, partitions: all.length };
-    for (const [topic, rest] of groupBy(all, (one) => one.topic)) {
-      const readers = plans.filter((plan) => plan.topics.includes(topic));
-      for (const [at, { assignedPartitions }] of readers.entries()) {
-        const range = rest.splice(0, Math.ceil(rest.length / (readers.length - at)));
-        const partitions = range.map(({ partition }) => partition);
-        if (range.length > 0) assignedPartitions.push({ topic, partitions });
-      }
-    }
-    return plans.map(({ memberId, assignedPartitions }) => ({
+    const topics = assignments.flatMap((member) => member.topics);
+    const partitions = await partitionsOfAll(this.client, topics);
+    this.#groupTopics = topics;
+    this.#groupPartitionCount = partitions.length;
+
+    assignRanges(partitions, assignments);
+    return assignments.map(({ memberId, assignedPartitions }) => ({
       memberId,
-      assignment: encodeAssignment({ assignedPartitions, userData: null }, 0),
+      assignment: encodeAssignment(
+        { assignedPartitions, userData: null },
+        CONSUMER_PROTOCOL_VERSION,
+      ),
     }));
+  }
+}
+
+/** Splits each topic into one range per subscriber. The first ranges take the remainder. */
+function assignRanges(
+  partitions: readonly TopicPartition[],
+  members: readonly MemberAssignment[],
+): void {
+  for (const [topic, topicPartitions] of groupBy(partitions, (partition) => partition.topic)) {
+    const unassignedIndexes = topicPartitions.map(({ partition }) => partition);
+    const subscribers = members.filter((member) => member.topics.includes(topic));
+    for (const [index, subscriber] of subscribers.entries()) {
+      const rangeSize = Math.ceil(unassignedIndexes.length / (subscribers.length - index));
+      const range = unassignedIndexes.splice(0, rangeSize);
+      if (range.length > 0) subscriber.assignedPartitions.push({ topic, partitions: range });
+    }
   }
 }

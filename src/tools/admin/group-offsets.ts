@@ -1,4 +1,7 @@
-/** The offsets of groups of all types, with all 64 bits: a client can commit any number. */
+/**
+ * Reads and changes the offsets of a group of any type. Share groups have start offsets and
+ * requests of their own (KIP-932), and this file hides that difference.
+ */
 import type { NodeId, Offset, TopicPartition } from '../../base/ids';
 import { eachInTurns, inTurns, type Steps } from '../../base/steps';
 import type { ResponseOf } from '../../protocol/api';
@@ -8,11 +11,19 @@ import { DescribeShareGroupOffsets } from '../../protocol/apis/describe-share-gr
 import { OffsetFetch } from '../../protocol/apis/offset-fetch';
 import { Errors } from '../../protocol/errors';
 import { byTopic, type ClusterClient, checked, partitionName } from './cluster-client';
-import { checkEnabled, type GroupDescription, type GroupType, subscriptionOf } from './groups';
-import { commitOffsets, committedOffsets } from './offsets';
+import {
+  checkEnabled,
+  collectSubscribedTopics,
+  type GroupDescription,
+  type GroupType,
+} from './groups';
+import { commitOffsets, committedOffsets, type NewOffset, type PartitionOffset } from './offsets';
 
 export interface GroupOffset extends TopicPartition {
-  /** For a share group, the first offset that is not finished. */
+  /**
+   * It keeps all 64 bits, because a client can commit any number. For a share group, it is the
+   * first offset that is not finished.
+   */
   readonly committed: bigint;
   /** Only share groups have it, because they finish records in any order. Null if it is unknown. */
   readonly lag?: number | null;
@@ -25,137 +36,176 @@ export interface GroupOffsets {
   readonly offsets: readonly GroupOffset[];
 }
 
-type NamedGroup = Pick<GroupDescription, 'group' | 'type'>;
+/** The state of a share group in one partition. A value is -1 if it is unknown. */
+export interface SharePartition extends TopicPartition {
+  /** The start offset: the first one that is not finished. */
+  readonly offset: Offset;
+  readonly leaderEpoch: number;
+  readonly lag: number;
+}
+
+type GroupIdentity = Pick<GroupDescription, 'group' | 'type'>;
+type CurrentOffset = PartitionOffset & Pick<GroupOffset, 'lag'>;
+type PartitionResult = GroupOffset & { readonly errorCode: number };
+
+interface OffsetFetchResult extends Pick<ResponseOf<typeof OffsetFetch>, 'errorCode' | 'topics'> {
+  readonly groupId: string;
+}
 
 /** The first version of OffsetFetch that takes several groups. */
 const BATCH_VERSION = 8;
 
-/** The offsets of groups that have the same type and coordinator, with one request if possible. */
-export async function offsetsOfGroups(
+/** Fetches the offsets of groups of one type and coordinator, with one request if possible. */
+export function offsetsOfGroups(
   client: ClusterClient,
   coordinator: NodeId,
   type: GroupType,
   groupIds: readonly string[],
 ): Promise<GroupOffsets[]> {
-  const groups = groupIds.map((groupId) => ({ groupId, topics: null }));
-  if (type === 'share') {
-    const response = await client.toBroker(coordinator, DescribeShareGroupOffsets, { groups });
-    return response.groups.map(({ groupId, errorCode, topics }) =>
-      offsetsIn(
-        groupId,
-        errorCode,
-        topics.flatMap(({ topicName, partitions }) =>
-          partitions.map(({ partitionIndex, startOffset, lag, errorCode }) => ({
-            topic: topicName,
-            partition: partitionIndex,
-            committed: BigInt(startOffset),
-            lag: lag < 0 ? null : lag,
-            errorCode,
-          })),
-        ),
-      ),
-    );
-  }
-  const all: GroupOffsets[] = [];
-  for (let first = groups[0]; first !== undefined; first = groups[all.length]) {
-    const single = first;
-    const body = (version: number) => (version >= BATCH_VERSION ? { groups } : single);
-    const response = await client.toBroker(coordinator, OffsetFetch, body, BATCH_VERSION);
-    const found = response.groups.length > 0 ? response.groups : [{ ...single, ...response }];
-    all.push(...(await inTurns(client.platform.clock, committedIn(found))));
-  }
-  return all;
+  if (type === 'share') return fetchShareOffsets(client, coordinator, groupIds);
+  return fetchConsumerOffsets(client, coordinator, groupIds);
 }
 
-type Fetched = Pick<ResponseOf<typeof OffsetFetch>, 'errorCode' | 'topics'> & { groupId: string };
+async function fetchShareOffsets(
+  client: ClusterClient,
+  coordinator: NodeId,
+  groupIds: readonly string[],
+): Promise<GroupOffsets[]> {
+  const groups = groupIds.map((groupId) => ({ groupId, topics: null }));
+  const response = await client.toBroker(coordinator, DescribeShareGroupOffsets, { groups });
+  return response.groups.map((group) => {
+    const results = group.topics.flatMap(({ topicName, partitions }) =>
+      partitions.map(({ partitionIndex, startOffset, lag, errorCode }) => ({
+        topic: topicName,
+        partition: partitionIndex,
+        committed: BigInt(startOffset),
+        lag: lag < 0 ? null : lag,
+        errorCode,
+      })),
+    );
+    return toGroupOffsets(group, results);
+  });
+}
 
-function* committedIn(groups: readonly Fetched[]): Steps<GroupOffsets[]> {
-  const all: GroupOffsets[] = [];
-  for (const { groupId, errorCode, topics } of groups) {
-    const offsets = [];
-    for (const { name: topic, partitions } of topics) {
+async function fetchConsumerOffsets(
+  client: ClusterClient,
+  coordinator: NodeId,
+  groupIds: readonly string[],
+): Promise<GroupOffsets[]> {
+  const groups = groupIds.map((groupId) => ({ groupId, topics: null }));
+  const offsets: GroupOffsets[] = [];
+  // A broker with `BATCH_VERSION` answers for all groups at once. Others need a request for each.
+  for (const group of groups) {
+    const createRequest = (version: number) => (version >= BATCH_VERSION ? { groups } : group);
+    const response = await client.toBroker(coordinator, OffsetFetch, createRequest, BATCH_VERSION);
+    const results = response.groups.length > 0 ? response.groups : [{ ...group, ...response }];
+    const newOffsets = await inTurns(client.platform.clock, convertOffsetFetchResults(results));
+    offsets.push(...newOffsets);
+    if (offsets.length >= groups.length) break;
+  }
+  return offsets;
+}
+
+function* convertOffsetFetchResults(groups: readonly OffsetFetchResult[]): Steps<GroupOffsets[]> {
+  const offsets: GroupOffsets[] = [];
+  for (const group of groups) {
+    const results: PartitionResult[] = [];
+    for (const { name: topic, partitions } of group.topics) {
       for (const { partitionIndex: partition, committedOffset, errorCode } of partitions) {
-        offsets.push({ topic, partition, committed: committedOffset, errorCode });
+        results.push({ topic, partition, committed: committedOffset, errorCode });
         yield;
       }
     }
-    all.push(offsetsIn(groupId, errorCode, offsets));
+    offsets.push(toGroupOffsets(group, results));
   }
-  return all;
+  return offsets;
 }
 
-/** An error of a partition counts for the group, because its lag would be too low without it. */
-function offsetsIn(
-  groupId: string,
-  groupError: number,
-  partitions: readonly (GroupOffset & { readonly errorCode: number })[],
+function toGroupOffsets(
+  { groupId, errorCode }: Omit<GroupOffsets, 'offsets'>,
+  results: readonly PartitionResult[],
 ): GroupOffsets {
-  const errorCode =
-    groupError || (partitions.find((one) => one.errorCode)?.errorCode ?? Errors.NONE);
-  const offsets = errorCode === Errors.NONE ? partitions.filter((one) => one.committed >= 0n) : [];
-  return { groupId, errorCode, offsets };
+  if (errorCode !== Errors.NONE) return { groupId, errorCode, offsets: [] };
+
+  // The error of one partition fails the whole group, whose lag would otherwise be too low.
+  const failure = results.find((result) => result.errorCode !== Errors.NONE);
+  if (failure !== undefined) return { groupId, errorCode: failure.errorCode, offsets: [] };
+
+  // Brokers report -1 for a partition without an offset.
+  return { groupId, errorCode, offsets: results.filter(({ committed }) => committed >= 0n) };
 }
 
-/** By `partitionName`. */
+/** Fetches the offsets of one group, keyed by partition name. */
 export async function offsetsOfGroup(
   client: ClusterClient,
-  { group, type }: NamedGroup,
+  { group, type }: GroupIdentity,
 ): Promise<Map<string, GroupOffset>> {
+  // The client needs the metadata to reach the coordinator by its id.
   await client.metadata([]);
-  const { id } = await client.coordinatorOf('group', group);
-  const [found] = await offsetsOfGroups(client, id, type, [group]);
-  checkEnabled(type, found?.errorCode);
-  const { offsets } = checked(found, `group ${group}`);
-  const byName = new Map<string, GroupOffset>();
-  await eachInTurns(client.platform.clock, offsets, (one) => byName.set(partitionName(one), one));
-  return byName;
+  const coordinator = await client.coordinatorOf('group', group);
+  const [result] = await offsetsOfGroups(client, coordinator.id, type, [group]);
+  checkEnabled(type, result?.errorCode);
+  const { offsets } = checked(result, `group ${group}`);
+
+  const offsetsByName = new Map<string, GroupOffset>();
+  await eachInTurns(client.platform.clock, offsets, (offset) =>
+    offsetsByName.set(partitionName(offset), offset),
+  );
+  return offsetsByName;
 }
 
 /**
- * By group id, the `partitionName` of those given partitions whose next offset is in an open
- * transaction (KIP-447). The groups must have the same coordinator, with Kafka 3.0 or newer.
+ * Finds the partitions for which an open transaction is about to commit an offset (KIP-447), and
+ * returns their names by group id. The groups must share a coordinator with Kafka 3.0 or newer.
  */
-export async function pendingOffsets(
+export async function findPendingCommits(
   client: ClusterClient,
   coordinator: NodeId,
-  requested: readonly { groupId: string; partitions: readonly TopicPartition[] }[],
+  candidates: readonly { groupId: string; partitions: readonly TopicPartition[] }[],
 ): Promise<Map<string, Set<string>>> {
-  const groups = requested.map(({ groupId, partitions }) => ({
-    groupId,
-    topics: byTopic(partitions, ({ partition }) => partition).map(({ name, partitions }) => ({
-      name,
-      partitionIndexes: partitions,
-    })),
-  }));
+  const groups = candidates.map((candidate) => {
+    const topics = byTopic(candidate.partitions, ({ partition }) => partition);
+    return {
+      groupId: candidate.groupId,
+      topics: topics.map(({ name, partitions }) => ({ name, partitionIndexes: partitions })),
+    };
+  });
   const request = { groups, requireStable: true };
   const response = await client.toBroker(coordinator, OffsetFetch, request, BATCH_VERSION);
-  const pending = new Map<string, Set<string>>();
+
+  const namesByGroup = new Map<string, Set<string>>();
   for (const group of response.groups) {
-    const names = checked(group, `group ${group.groupId}`).topics.flatMap(({ name, partitions }) =>
+    checked(group, `group ${group.groupId}`);
+    const names = group.topics.flatMap(({ name, partitions }) =>
       partitions
         .filter(({ errorCode }) => errorCode === Errors.UNSTABLE_OFFSET_COMMIT)
         .map(({ partitionIndex }) => partitionName({ topic: name, partition: partitionIndex })),
     );
-    pending.set(group.groupId, new Set(names));
+    namesByGroup.set(group.groupId, new Set(names));
   }
-  return pending;
-}
-
-/** As `committedOffsets`, but a share group has its start offsets instead, with their lag. */
-export async function currentOffsets(
-  client: ClusterClient,
-  named: NamedGroup,
-): Promise<Map<string, TopicPartition & Pick<GroupOffset, 'lag'> & { readonly offset: Offset }>> {
-  if (named.type !== 'share') return committedOffsets(client, named.group);
-  const offsets = await offsetsOfGroup(client, named);
-  return new Map(
-    Array.from(offsets, ([name, one]) => [name, { ...one, offset: Number(one.committed) }]),
-  );
+  return namesByGroup;
 }
 
 /**
- * The topics in which a reset moves all partitions by default. A partition without an offset counts
- * too, because its records are unread. Kafka's `--all-topics` skips it.
+ * Fetches a group's offsets as plain numbers, keyed by partition name. For a share group, these are
+ * its start offsets with their lag.
+ */
+export async function currentOffsets(
+  client: ClusterClient,
+  identity: GroupIdentity,
+): Promise<Map<string, CurrentOffset>> {
+  if (identity.type !== 'share') return committedOffsets(client, identity.group);
+
+  const offsets = new Map<string, CurrentOffset>();
+  for (const [name, start] of await offsetsOfGroup(client, identity)) {
+    offsets.set(name, { ...start, offset: Number(start.committed) });
+  }
+  return offsets;
+}
+
+/**
+ * Lists the topics in which a reset moves all partitions by default. A partition without an offset
+ * counts too, because its records are unread. Kafka's `--all-topics` skips it.
  */
 export async function topicsToReset(
   client: ClusterClient,
@@ -163,43 +213,50 @@ export async function topicsToReset(
   offsets: Iterable<TopicPartition>,
 ): Promise<string[]> {
   const { group, type, topology } = description;
-  const topics = subscriptionOf(description);
-  for (const { topic } of type === 'share' ? await sharePartitions(client, group) : offsets) {
-    topics.add(topic);
-  }
+  const topics = collectSubscribedTopics(description);
+  const partitionsWithState = type === 'share' ? await sharePartitions(client, group) : offsets;
+  for (const { topic } of partitionsWithState) topics.add(topic);
   for (const { sources } of topology?.subtopologies ?? []) {
     for (const topic of sources) topics.add(topic);
   }
   return [...topics];
 }
 
-/** The group must have no members. If it does not exist, it is created. */
+/** Moves a group without members to new offsets. Creates the group if it does not exist. */
 export async function setOffsets(
   client: ClusterClient,
-  { group, type }: NamedGroup,
-  offsets: readonly (TopicPartition & { readonly newOffset: Offset })[],
+  { group, type }: GroupIdentity,
+  offsets: readonly NewOffset[],
 ): Promise<void> {
   if (type !== 'share') return commitOffsets(client, group, offsets);
+
   const topics = byTopic(offsets, ({ partition, newOffset }) => ({
     partitionIndex: partition,
     startOffset: BigInt(newOffset),
-  })).map(({ name, partitions }) => ({ topicName: name, partitions }));
-  const request = { groupId: group, topics };
-  const response = await client.toCoordinator('group', group, AlterShareGroupOffsets, request);
-  for (const { topicName, partitions } of checked(response, `group ${group}`).responses) {
-    for (const one of partitions) checked(one, `partition ${topicName}-${one.partitionIndex}`);
+  }));
+  const response = await client.toCoordinator('group', group, AlterShareGroupOffsets, {
+    groupId: group,
+    topics: topics.map(({ name, partitions }) => ({ topicName: name, partitions })),
+  });
+  checked(response, `group ${group}`);
+  for (const { topicName, partitions } of response.responses) {
+    for (const result of partitions) {
+      checked(result, `partition ${topicName}-${result.partitionIndex}`);
+    }
   }
 }
 
-/**
- * Each partition for which a share group has state, including unread ones. A value is -1 if it is
- * unknown. `offset` is the start offset.
- */
-export async function sharePartitions(client: ClusterClient, group: string) {
+/** Lists the partitions for which a share group has state, including those it has not read. */
+export async function sharePartitions(
+  client: ClusterClient,
+  group: string,
+): Promise<SharePartition[]> {
   const request = { groups: [{ groupId: group, topics: null }] };
   const { groups } = await client.toCoordinator('group', group, DescribeShareGroupOffsets, request);
   checkEnabled('share', groups[0]?.errorCode);
-  return checked(groups[0], `group ${group}`).topics.flatMap(({ topicName: topic, partitions }) =>
+  const { topics } = checked(groups[0], `group ${group}`);
+
+  return topics.flatMap(({ topicName: topic, partitions }) =>
     partitions.map((result) => {
       const { partitionIndex, startOffset, leaderEpoch, lag } = checked(result, `topic ${topic}`);
       return { topic, partition: partitionIndex, offset: startOffset, leaderEpoch, lag };
@@ -207,12 +264,15 @@ export async function sharePartitions(client: ClusterClient, group: string) {
   );
 }
 
-/** Returns the error code of each topic. Rejects only if the error concerns the whole group. */
+/**
+ * Deletes a share group's offsets in these topics, and returns the error code of each topic.
+ * Rejects only if the error concerns the whole group.
+ */
 export async function deleteShareOffsets(
   client: ClusterClient,
   group: string,
   topics: readonly string[],
-) {
+): Promise<ResponseOf<typeof DeleteShareGroupOffsets>['responses']> {
   const request = { groupId: group, topics: topics.map((topicName) => ({ topicName })) };
   const response = await client.toCoordinator('group', group, DeleteShareGroupOffsets, request);
   checkEnabled('share', response.errorCode);

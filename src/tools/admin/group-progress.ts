@@ -5,12 +5,14 @@
 import { chunksOf } from '../../base/chunks-of';
 import { groupBy } from '../../base/group-by';
 import type { NodeId, Offset, TopicPartition } from '../../base/ids';
+import { invariant } from '../../base/invariant';
 import { nextTurn } from '../../base/next-turn';
 import { eachInTurns } from '../../base/steps';
 import { ChannelError } from '../../client/channel';
 import { Errors } from '../../protocol/errors';
 import {
   type ClusterClient,
+  type ClusterMetadata,
   checked,
   isRequestError,
   isTemporary,
@@ -20,26 +22,30 @@ import {
   ResponseError,
 } from './cluster-client';
 import { type GroupOffset, offsetsOfGroup, offsetsOfGroups } from './group-offsets';
-import { DESCRIBE, type GroupDescription, type GroupType, subscriptionOf } from './groups';
-import { type Count, type GroupPosition, lagIn, unreadIn, unreadRange } from './lag';
+import { collectSubscribedTopics, DESCRIBE, type GroupDescription, type GroupType } from './groups';
+import { type Count, type GroupPosition, getUnreadRange, lagIn, unreadIn } from './lag';
 import {
   EARLIEST,
+  hasLeader,
   LATEST,
+  NO_LEADER,
   offsetsOnLeader,
   type PartitionState,
   partitionsInTopic,
 } from './partitions';
-import { type Counted, POLLING_BUDGET, RecordCounter } from './record-counter';
+import { type CountResult, type LogRange, POLLING_BUDGET, RecordCounter } from './record-counter';
 
+/** How far a group is behind in one partition. */
 export interface PartitionLag extends TopicPartition, GroupPosition {
   readonly committed: bigint | null;
   /** -1 if there is none. Null if the partition does not exist. */
   readonly leader: NodeId | null;
   /** The lag as Kafka defines it. */
   readonly lag: number | null;
-  readonly unread: Count | null;
-  /** What follows the committed offset. Null if nothing does, or if it was not read. */
-  readonly ahead: Counted | null;
+  /** The records that the group still has to process. Null if that is unknown. */
+  unread: Count | null;
+  /** What follows the committed offset. Null if nothing does, or if the log was not read. */
+  ahead: CountResult | null;
 }
 
 export interface GroupProgress {
@@ -50,37 +56,57 @@ export interface GroupProgress {
   readonly missingTopics: readonly string[];
 }
 
-/** This many topics or partitions fit into one turn of the event loop, here and on the broker. */
-const ITEMS_PER_TURN = 250;
+/** A group whose description and offsets have been fetched. */
+interface GroupSnapshot {
+  readonly description: GroupDescription;
+  readonly offsets: Iterable<GroupOffset>;
+  /** Topics to include even if they have no subscriber and no offset. */
+  readonly topics?: Iterable<string>;
+}
 
-/** The progress of one group. Offsets that cannot be read are unknown, and `failure` says why. */
+interface IndexedGroup {
+  readonly description: GroupDescription;
+  readonly subscribedTopics: readonly string[];
+  /** All topics whose partitions the result lists. */
+  readonly topics: readonly string[];
+  /** Keyed by partition name. */
+  readonly commits: Map<string, GroupOffset>;
+}
+
+/** This much work fits into one turn of the event loop, here and on the broker. */
+const PARTITIONS_PER_TURN = 250;
+const TOPICS_PER_TURN = 50;
+
+/**
+ * Reads the progress of one group. Offsets that cannot be read are null, and `failure` says why.
+ * Without `readsLogs`, it fetches no records, and `unread` is only an upper bound.
+ */
 export async function progressOf(
   client: ClusterClient,
   description: GroupDescription,
-  readsLogs = true,
-) {
-  const offsets = (await offsetsOfGroup(client, description)).values();
-  const reader = new ProgressReader(
-    client,
-    readsLogs ? new RecordCounter(client, POLLING_BUDGET) : undefined,
-  );
-  const [progress] = await reader.of([{ description, offsets }]);
-  return { ...(progress as GroupProgress), failure: reader.failure };
+  { readsLogs = true } = {},
+): Promise<GroupProgress & { readonly failure: RequestError | undefined }> {
+  const offsets = await offsetsOfGroup(client, description);
+  const counter = readsLogs ? new RecordCounter(client, POLLING_BUDGET) : undefined;
+  const reader = new ProgressReader(client, counter);
+  const [progress] = await reader.read([{ description, offsets: offsets.values() }]);
+  invariant(progress !== undefined, 'the reader returns the progress of each group');
+  return { ...progress, failure: reader.failure };
 }
 
-/** Create one per poll: it caches the metadata of each topic. */
+/** Reads the progress of many groups. Create one per poll: it caches metadata and start offsets. */
 export class ProgressReader {
-  /** The last error from a request for offsets. */
+  /** The last error from a request for log offsets. */
   failure: RequestError | undefined;
-  /** Null if the topic does not exist. */
-  readonly #topics = new Map<string, readonly PartitionState[] | null>();
-  readonly #starts = new Map<PartitionState, Offset>();
-  /** Brokers that did not respond. They are skipped, because each request would time out again. */
-  readonly #unresponsive = new Map<NodeId, ChannelError>();
+  /** The value is null if the topic does not exist. */
+  readonly #partitionsByTopic = new Map<string, readonly PartitionState[] | null>();
+  readonly #startOffsets = new Map<PartitionState, Offset>();
+  /** The reader skips these brokers, because each request would time out again. */
+  readonly #unresponsiveBrokers = new Map<NodeId, ChannelError>();
 
   /**
-   * The `counter` reads the partitions in which at most `maxOffsets` are unread. Without it, unread
-   * records are counted from offsets.
+   * `counter` counts the records in partitions with at most `maxOffsets` unread offsets. In other
+   * partitions, and without a counter, each offset counts as a record.
    */
   constructor(
     private readonly client: ClusterClient,
@@ -88,193 +114,235 @@ export class ProgressReader {
     private readonly maxOffsets = Infinity,
   ) {}
 
-  /** A few groups of one type and one coordinator, in the same order. */
+  /** Returns the progress or error of a few groups of one type and coordinator, in their order. */
   async ofGroups(
     coordinator: NodeId,
     type: GroupType,
     groupIds: string[],
   ): Promise<(GroupProgress | RequestError)[]> {
-    const { client } = this;
-    const found = await this.#request(coordinator, async () => ({
-      described: await DESCRIBE[type](
-        (api, body) => client.toBroker(coordinator, api, body),
-        groupIds,
-      ),
-      offsets: await offsetsOfGroups(client, coordinator, type, groupIds),
-    }));
-    if (isRequestError(found)) return groupIds.map(() => found);
-    const described = new Map(found.described.map((one) => [one.description.group, one]));
-    const offsets = new Map(found.offsets.map((one) => [one.groupId, one]));
-    const groups = await Promise.all(
-      groupIds.map((group) =>
-        orError(() => ({
-          description: checked(described.get(group), `group ${group}`).description,
-          offsets: checked(offsets.get(group), `group ${group}`).offsets,
-        })),
-      ),
+    const results = await this.#tryRequest(coordinator, () =>
+      fetchSnapshots(this.client, coordinator, type, groupIds),
     );
-    const readable = groups.flatMap((one) => (isRequestError(one) ? [] : one));
-    const progress = (await this.of(readable)).values();
-    return groups.map((one) =>
-      isRequestError(one) ? one : (progress.next().value as GroupProgress),
-    );
+    if (isRequestError(results)) return groupIds.map(() => results);
+
+    const snapshots = results.filter((result): result is GroupSnapshot => !isRequestError(result));
+    const remainingProgress = await this.read(snapshots);
+    return results.map((result) => {
+      if (isRequestError(result)) return result;
+      const progress = remainingProgress.shift();
+      invariant(progress !== undefined, 'the reader returns the progress of each group');
+      return progress;
+    });
   }
 
-  /** The groups also read their `topics`. Rejects only if no broker describes the topics. */
-  async of(
-    groups: readonly {
-      description: GroupDescription;
-      offsets: Iterable<GroupOffset>;
-      topics?: Iterable<string>;
-    }[],
-  ): Promise<GroupProgress[]> {
-    const all = [];
-    for (const { description, offsets, topics = [] } of groups) {
-      const subscribed = [...subscriptionOf(description)];
-      const read = new Set([...subscribed, ...topics]);
-      const commits = new Map<string, GroupOffset>();
-      await this.#each(offsets, (offset) => {
-        commits.set(partitionName(offset), offset);
-        read.add(offset.topic);
-      });
-      all.push({ description, subscribed, read: [...read], commits });
-    }
-    const topics = [...new Set(all.flatMap(({ read }) => read))];
-    await this.#readTopics(topics.filter((topic) => !this.#topics.has(topic)));
-    const statesOf = (names: string[]) => names.flatMap((topic) => this.#topics.get(topic) ?? []);
-    const led = statesOf(topics).filter(({ leader }) => leader >= 0);
-    const ends = new Map<PartitionState, Offset>();
-    const unstarted = led.filter((state) => !this.#starts.has(state));
-    await this.#readOffsets(unstarted, EARLIEST, this.#starts);
-    // An end that was read before the committed offsets would make the lag too low.
-    await this.#readOffsets(led, LATEST, ends);
-    const progress = [];
-    for (const { description, subscribed, read, commits } of all) {
-      const { type } = description;
-      const partitions = await this.#each(statesOf(read), (state) => {
-        const commit = commits.get(partitionName(state));
-        commits.delete(partitionName(state));
-        const [start = null, end = null] = [this.#starts.get(state), ends.get(state)];
-        return partitionLagOf({ ...state, start, end }, type, commit);
-      });
-      // Nothing is left to read in a partition that does not exist any more.
-      for (const commit of commits.values()) {
-        const position = { ...commit, leader: null, start: null, end: null };
-        partitions.push({
-          ...partitionLagOf(position, type, commit),
-          unread: { count: 0, isExact: true },
-        });
-      }
-      const missingTopics = subscribed.filter((topic) => this.#topics.get(topic) === null);
-      progress.push({ description, partitions, missingTopics });
-    }
-    await this.#count(progress.flatMap(({ partitions }) => partitions));
+  /** Returns the progress of each group, in order. Rejects only if no broker sends metadata. */
+  async read(snapshots: readonly GroupSnapshot[]): Promise<GroupProgress[]> {
+    const groups: IndexedGroup[] = [];
+    for (const snapshot of snapshots) groups.push(await this.#indexGroup(snapshot));
+
+    const topics = [...new Set(groups.flatMap((group) => group.topics))];
+    await this.#loadTopics(topics.filter((topic) => !this.#partitionsByTopic.has(topic)));
+
+    const onlinePartitions = this.#getPartitions(topics).filter(hasLeader);
+    const newPartitions = onlinePartitions.filter((state) => !this.#startOffsets.has(state));
+    await this.#loadOffsets(newPartitions, EARLIEST, this.#startOffsets);
+    // Ends are not cached: one that is older than the committed offsets would make the lag too low.
+    const endOffsets = new Map<PartitionState, Offset>();
+    await this.#loadOffsets(onlinePartitions, LATEST, endOffsets);
+
+    const progress: GroupProgress[] = [];
+    for (const group of groups) progress.push(await this.#estimateProgress(group, endOffsets));
+    await this.#countUnreadRecords(progress.flatMap(({ partitions }) => partitions));
     return progress;
   }
 
-  async #readTopics(names: readonly string[]): Promise<void> {
-    for (const some of chunksOf(names, ITEMS_PER_TURN / 5)) {
-      for (const topic of (await this.client.metadata(some)).topics) {
-        const { name, errorCode } = topic;
-        const isMissing =
-          errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION ||
-          errorCode === Errors.INVALID_TOPIC_EXCEPTION;
-        const partitions = partitionsInTopic(topic);
-        // Every topic has partition 0. This placeholder keeps a hidden topic from looking read.
-        const hidden = { topic: name ?? '', partition: 0, leader: -1, replicas: [], isr: [] };
-        if (partitions.length === 0) partitions.push(hidden);
-        this.#topics.set(name ?? '', isMissing ? null : partitions);
+  get #clock() {
+    return this.client.platform.clock;
+  }
+
+  async #indexGroup(snapshot: GroupSnapshot): Promise<IndexedGroup> {
+    const { description, offsets, topics: extraTopics = [] } = snapshot;
+    const subscribedTopics = [...collectSubscribedTopics(description)];
+    const topics = new Set([...subscribedTopics, ...extraTopics]);
+    const commits = new Map<string, GroupOffset>();
+    await eachInTurns(this.#clock, offsets, (offset) => {
+      commits.set(partitionName(offset), offset);
+      topics.add(offset.topic);
+    });
+    return { description, subscribedTopics, topics: [...topics], commits };
+  }
+
+  async #loadTopics(names: readonly string[]): Promise<void> {
+    for (const chunk of chunksOf(names, TOPICS_PER_TURN)) {
+      const { topics } = await this.client.metadata(chunk);
+      for (const topic of topics) {
+        this.#partitionsByTopic.set(topic.name ?? '', listExpectedPartitions(topic));
       }
-      await nextTurn(this.client.platform.clock);
+      await nextTurn(this.#clock);
     }
   }
 
-  /** If a leader fails, its offsets stay unknown. */
-  async #readOffsets(
-    states: readonly PartitionState[],
+  #getPartitions(topics: readonly string[]): PartitionState[] {
+    return topics.flatMap((topic) => this.#partitionsByTopic.get(topic) ?? []);
+  }
+
+  /** Adds the offsets at `timestamp` to `offsets`. If a leader fails, its offsets stay unknown. */
+  async #loadOffsets(
+    partitions: readonly PartitionState[],
     timestamp: number,
     offsets: Map<PartitionState, Offset>,
   ): Promise<void> {
-    const read = async (leader: NodeId, some: PartitionState[]) => {
-      for (const [state, found] of await offsetsOnLeader(this.client, leader, some, timestamp)) {
-        if (found.errorCode === Errors.NONE) offsets.set(state, found.offset);
-        else
+    const loadChunk = async (leader: NodeId, chunk: PartitionState[]): Promise<void> => {
+      const results = await offsetsOnLeader(this.client, leader, chunk, timestamp);
+      for (const { partition, result } of results) {
+        if (result.errorCode === Errors.NONE) {
+          offsets.set(partition, result.offset);
+        } else {
           this.failure = new ResponseError(
-            found.errorCode,
-            `partition ${partitionName(state)}`,
-            undefined,
+            result.errorCode,
+            `partition ${partitionName(partition)}`,
           );
+        }
       }
     };
-    const byLeader = groupBy(states, ({ leader }) => leader);
+
+    const partitionsByLeader = groupBy(partitions, ({ leader }) => leader);
     await Promise.all(
-      Array.from(byLeader, async ([leader, led]) => {
-        for (const some of chunksOf(led, ITEMS_PER_TURN)) {
-          const result = await this.#request(leader, () => read(leader, some));
-          if (isRequestError(result)) this.failure = result;
+      Array.from(partitionsByLeader, async ([leader, leaderPartitions]) => {
+        for (const chunk of chunksOf(leaderPartitions, PARTITIONS_PER_TURN)) {
+          const outcome = await this.#tryRequest(leader, () => loadChunk(leader, chunk));
+          if (isRequestError(outcome)) this.failure = outcome;
         }
       }),
     );
   }
 
+  /** Computes the progress from offsets alone. Removes the entries of `commits` that it matches. */
+  async #estimateProgress(
+    { description, subscribedTopics, topics, commits }: IndexedGroup,
+    endOffsets: ReadonlyMap<PartitionState, Offset>,
+  ): Promise<GroupProgress> {
+    const partitions = await eachInTurns(this.#clock, this.#getPartitions(topics), (state) => {
+      const name = partitionName(state);
+      const commit = commits.get(name);
+      commits.delete(name);
+      const start = this.#startOffsets.get(state) ?? null;
+      const end = endOffsets.get(state) ?? null;
+      return toPartitionLag({ ...state, start, end }, description.type, commit);
+    });
+
+    // The remaining commits belong to deleted partitions, in which nothing is left to read.
+    for (const commit of commits.values()) {
+      const deletedLog = { ...commit, leader: null, start: null, end: null };
+      const partitionLag = toPartitionLag(deletedLog, description.type, commit);
+      partitions.push({ ...partitionLag, unread: { count: 0, isExact: true } });
+    }
+
+    const missingTopics = subscribedTopics.filter(
+      (topic) => this.#partitionsByTopic.get(topic) === null,
+    );
+    return { description, partitions, missingTopics };
+  }
+
   /** Replaces the upper bounds by exact counts, as far as the counter's budget allows. */
-  async #count(partitions: readonly ReturnType<typeof partitionLagOf>[]): Promise<void> {
-    const { counter, maxOffsets } = this;
-    for (const some of chunksOf(partitions, ITEMS_PER_TURN)) {
-      if (counter === undefined || counter.isExhausted) return;
-      const ranges = some.flatMap((state) => {
-        const { topic, partition, leader } = state;
-        const range = unreadRange(state);
-        const offsets = range === null ? 0 : range.to - range.from;
-        if (range === null || leader === null || offsets === 0 || offsets > maxOffsets) return [];
-        return { topic, partition, leader, ...range, state };
-      });
-      const counted = await counter.count(ranges);
-      for (const [index, { state }] of ranges.entries()) {
-        const ahead = counted[index] as Counted;
-        // Whether a share group gets these records depends on a setting of the group.
-        const mayGetAborted = state.shareLag !== undefined && ahead.aborted + ahead.open > 0;
-        const unread = unreadIn(state, ahead, mayGetAborted);
-        state.unread = unread && mayGetAborted ? { ...unread, isExact: false } : unread;
-        state.ahead = ahead;
+  async #countUnreadRecords(partitions: readonly PartitionLag[]): Promise<void> {
+    const { counter } = this;
+    if (counter === undefined) return;
+
+    for (const chunk of chunksOf(partitions, PARTITIONS_PER_TURN)) {
+      if (counter.isExhausted) return;
+      const ranges = this.#selectRangesToCount(chunk);
+      const results = await counter.count(ranges);
+      for (const [index, { partitionLag }] of ranges.entries()) {
+        const result = results[index];
+        invariant(result !== undefined, 'the counter returns a result for each range');
+        partitionLag.unread = refineUnreadCount(partitionLag, result);
+        partitionLag.ahead = result;
       }
-      await nextTurn(this.client.platform.clock);
+      await nextTurn(this.#clock);
     }
   }
 
-  async #request<T>(nodeId: NodeId, attempt: () => Promise<T>): Promise<T | RequestError> {
-    const result = this.#unresponsive.get(nodeId) ?? (await orError(attempt));
-    if (result instanceof ChannelError && isTemporary(result))
-      this.#unresponsive.set(nodeId, result);
-    await nextTurn(this.client.platform.clock);
-    return result;
+  #selectRangesToCount(
+    partitions: readonly PartitionLag[],
+  ): (LogRange & { partitionLag: PartitionLag })[] {
+    const ranges = [];
+    for (const partitionLag of partitions) {
+      const { topic, partition, leader } = partitionLag;
+      const range = getUnreadRange(partitionLag);
+      if (range === null || leader === null) continue;
+      const offsetCount = range.to - range.from;
+      if (offsetCount === 0 || offsetCount > this.maxOffsets) continue;
+      ranges.push({ topic, partition, leader, ...range, partitionLag });
+    }
+    return ranges;
   }
 
-  #each<Item, Result>(items: Iterable<Item>, each: (item: Item) => Result): Promise<Result[]> {
-    return eachInTurns(this.client.platform.clock, items, each);
+  /** Returns the result or error of `send`, or the earlier error if the broker is unresponsive. */
+  async #tryRequest<T>(nodeId: NodeId, send: () => Promise<T>): Promise<T | RequestError> {
+    const result = this.#unresponsiveBrokers.get(nodeId) ?? (await orError(send));
+    if (result instanceof ChannelError && isTemporary(result)) {
+      this.#unresponsiveBrokers.set(nodeId, result);
+    }
+    await nextTurn(this.#clock);
+    return result;
   }
 }
 
-function partitionLagOf(
-  known: Pick<PartitionLag, 'topic' | 'partition' | 'leader' | 'start' | 'end'>,
+async function fetchSnapshots(
+  client: ClusterClient,
+  coordinator: NodeId,
+  type: GroupType,
+  groupIds: string[],
+): Promise<(GroupSnapshot | RequestError)[]> {
+  const descriptions = await DESCRIBE[type](
+    (api, body) => client.toBroker(coordinator, api, body),
+    groupIds,
+  );
+  const offsets = await offsetsOfGroups(client, coordinator, type, groupIds);
+
+  const descriptionsById = new Map(
+    descriptions.map((result) => [result.description.group, result]),
+  );
+  const offsetsById = new Map(offsets.map((result) => [result.groupId, result]));
+  const toSnapshot = (groupId: string): GroupSnapshot => ({
+    description: checked(descriptionsById.get(groupId), `group ${groupId}`).description,
+    offsets: checked(offsetsById.get(groupId), `group ${groupId}`).offsets,
+  });
+  return Promise.all(groupIds.map((groupId) => orError(() => toSnapshot(groupId))));
+}
+
+/** Returns at least one partition, or null if the topic does not exist. */
+function listExpectedPartitions(topic: ClusterMetadata['topics'][number]): PartitionState[] | null {
+  const isMissing =
+    topic.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION ||
+    topic.errorCode === Errors.INVALID_TOPIC_EXCEPTION;
+  if (isMissing) return null;
+  if (topic.partitions.length > 0) return partitionsInTopic(topic);
+
+  // Another error, such as a missing ACL, hides the partitions. Every topic has partition 0, and
+  // this placeholder makes the group's unread count unknown instead of 0.
+  return [{ topic: topic.name ?? '', partition: 0, leader: NO_LEADER, replicas: [], isr: [] }];
+}
+
+function toPartitionLag(
+  log: Pick<PartitionLag, 'topic' | 'partition' | 'leader' | 'start' | 'end'>,
   type: GroupType,
   commit: GroupOffset | undefined,
-) {
-  const { topic, partition, leader, start, end } = known;
+): PartitionLag {
+  const { topic, partition, leader, start, end } = log;
+  const committed = commit?.committed ?? null;
   const shareLag = type === 'share' ? (commit?.lag ?? null) : undefined;
-  const position = {
-    topic,
-    partition,
-    leader,
-    committed: commit?.committed ?? null,
-    start,
-    end,
-    shareLag,
-  };
-  return {
-    ...position,
-    lag: lagIn(position),
-    unread: unreadIn(position),
-    ahead: null as Counted | null,
-  };
+  const position = { topic, partition, leader, committed, start, end, shareLag };
+  return { ...position, lag: lagIn(position), unread: unreadIn(position), ahead: null };
+}
+
+function refineUnreadCount(position: GroupPosition, contents: CountResult): Count | null {
+  const isShareGroup = position.shareLag !== undefined;
+  const hasUncommittedRecords = contents.aborted + contents.open > 0;
+  if (!isShareGroup || !hasUncommittedRecords) return unreadIn(position, contents);
+
+  // A setting of the share group decides whether it gets these records, so this is an upper bound.
+  const unread = unreadIn(position, contents, { countsAborted: true });
+  return unread === null ? null : { ...unread, isExact: false };
 }

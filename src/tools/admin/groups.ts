@@ -1,6 +1,8 @@
-/** Lists and deletes groups, and describes those of all types in the same way. */
+/**
+ * Lists, describes and deletes groups. Each of Kafka's four group types has its own request for a
+ * description, and this file converts all their responses to one `GroupDescription`.
+ */
 import { OFFSETS_TOPIC, type TopicPartition } from '../../base/ids';
-import { ChannelError } from '../../client/channel';
 import type { AnyApi, ResponseOf } from '../../protocol/api';
 import { ConsumerGroupDescribe } from '../../protocol/apis/consumer-group-describe';
 import { DeleteGroups } from '../../protocol/apis/delete-groups';
@@ -15,7 +17,13 @@ import {
 } from '../../protocol/consumer-protocol';
 import { ApiError, Errors, MalformedFrameError } from '../../protocol/errors';
 import type { MemberName } from '../../protocol/rebalances';
-import { type Body, type ClusterClient, checked, sortedBy } from './cluster-client';
+import {
+  type Body,
+  type ClusterClient,
+  checked,
+  isUnsupportedApiError,
+  sortedBy,
+} from './cluster-client';
 
 export type GroupType = 'classic' | 'consumer' | 'share' | 'streams';
 
@@ -31,7 +39,7 @@ export interface GroupDescription {
   readonly epoch?: number;
   readonly assignmentEpoch?: number;
   /** Only ottla reports it, and only since the current coordinator took over. */
-  readonly lastRebalance: ResponseOf<typeof DescribeGroups>['groups'][number]['lastRebalance'];
+  readonly lastRebalance: ClassicGroup['lastRebalance'];
   /** Only streams groups have one. */
   readonly topology?: { readonly epoch: number; readonly subtopologies: readonly Subtopology[] };
 }
@@ -76,77 +84,152 @@ export interface Member {
   readonly targetTasks?: Tasks;
 }
 
-/** The groups of all types, sorted by id. */
-export const listGroups = async (client: ClusterClient) =>
-  sortedBy(await listGroupsUnsorted(client), ({ group }) => group);
-
-/** In the order of the brokers' responses. */
-export async function listGroupsUnsorted(client: ClusterClient) {
-  return (await client.toAll(ListGroups, {})).flatMap(groupsIn);
+/** A group as ListGroups reports it. */
+export interface GroupListing {
+  readonly group: string;
+  /** A `GroupType`, unless the broker has a type that this client does not know. */
+  readonly type: string;
+  readonly protocol: string;
+  readonly state: string;
 }
 
-export function groupsIn(response: ResponseOf<typeof ListGroups>) {
-  return checked(response, 'groups').groups.map((one) => ({
-    group: one.groupId,
-    type: one.groupType.toLowerCase() || 'classic',
-    protocol: one.protocolType,
-    state: one.groupState,
+/** The description is empty if there is an error code. */
+interface DescribeResult {
+  readonly errorCode: number;
+  readonly errorMessage: string | null;
+  readonly description: GroupDescription;
+}
+
+/** Sends a request to the coordinator of the groups. */
+type Send = <A extends AnyApi>(api: A, body: Body<A>) => Promise<ResponseOf<A>>;
+type Describer = (send: Send, groupIds: string[]) => Promise<DescribeResult[]>;
+
+type ClassicGroup = ResponseOf<typeof DescribeGroups>['groups'][number];
+type ConsumerGroup = ResponseOf<typeof ConsumerGroupDescribe>['groups'][number];
+type ShareGroup = ResponseOf<typeof ShareGroupDescribe>['groups'][number];
+type StreamsGroup = ResponseOf<typeof StreamsGroupDescribe>['groups'][number];
+type TaskAssignment = StreamsGroup['members'][number]['assignment'];
+
+/** In all other states, a group is rebalancing or not ready. */
+export const SETTLED_STATES = ['Stable', 'Empty'];
+
+/** Each function describes groups of one type and one coordinator, with one request. */
+export const DESCRIBE: Readonly<Record<GroupType, Describer>> = {
+  classic: describeClassicGroups,
+  consumer: describeConsumerGroups,
+  share: describeShareGroups,
+  streams: describeStreamsGroups,
+};
+
+/** After these errors, the group may have another type. Only a classic one can have an empty id. */
+const WRONG_TYPE_ERRORS: readonly number[] = [
+  Errors.GROUP_ID_NOT_FOUND,
+  Errors.UNSUPPORTED_VERSION,
+  Errors.INVALID_GROUP_ID,
+];
+
+const DISABLED_MESSAGES: Partial<Record<GroupType, string>> = {
+  share:
+    'the cluster has share groups disabled. To enable them, ' +
+    'run: ottla features upgrade share.version=1',
+  streams:
+    'the cluster has streams groups disabled. To enable them, keep streams in ' +
+    'group.coordinator.rebalance.protocols and run: ottla features upgrade streams.version=1',
+};
+
+/** The first version of ListGroups that has group types. */
+const GROUP_TYPES_VERSION = 5;
+/** Codes of `memberType` in ConsumerGroupDescribe. */
+const MEMBER_TYPES = { unknown: -1, classic: 0 };
+
+/** Lists the groups of all types, sorted by id. */
+export async function listGroups(client: ClusterClient): Promise<GroupListing[]> {
+  return sortedBy(await listGroupsUnsorted(client), ({ group }) => group);
+}
+
+/** Lists the groups of all types, in the order of the brokers' responses. */
+export async function listGroupsUnsorted(client: ClusterClient): Promise<GroupListing[]> {
+  const responses = await client.toAll(ListGroups, {});
+  return responses.flatMap(groupsIn);
+}
+
+/** Converts the response of one broker. Throws a ResponseError if it has an error code. */
+export function groupsIn(response: ResponseOf<typeof ListGroups>): GroupListing[] {
+  return checked(response, 'groups').groups.map((group) => ({
+    group: group.groupId,
+    // Brokers that report no type have only classic groups.
+    type: group.groupType.toLowerCase() || 'classic',
+    protocol: group.protocolType,
+    state: group.groupState,
   }));
 }
 
 /** Deletes a group with its offsets. Returns false, and deletes nothing, if it has members. */
 export async function deleteGroup(client: ClusterClient, group: string): Promise<boolean> {
   const request = { groupsNames: [group] };
-  const [result] = (await client.toCoordinator('group', group, DeleteGroups, request)).results;
-  if (result?.errorCode === Errors.NON_EMPTY_GROUP) return false;
-  checked(result, `group ${group}`);
+  const { results } = await client.toCoordinator('group', group, DeleteGroups, request);
+  if (results[0]?.errorCode === Errors.NON_EMPTY_GROUP) return false;
+  checked(results[0], `group ${group}`);
   return true;
 }
 
-/** Undefined if there is no such consumer group or classic group. */
-export const describeGroup = (client: ClusterClient, group: string) =>
-  describeFirst(client, group, ['consumer', 'classic']);
-
-/**
- * As `describeGroup`, but also finds share groups and streams groups. Rejects with an ApiError if
- * the group is of a type that has been disabled since.
- */
-export async function describeAnyGroup(client: ClusterClient, group: string) {
-  const found = await describeGroup(client, group);
-  if (found !== undefined) return found;
-  // Look up the type first. Describing either type would make an ottla broker load its code.
-  const types: GroupType[] = ['share', 'streams'];
-  const listed = await client.toCoordinator('group', group, ListGroups, (version) =>
-    version >= 5 ? { typesFilter: types } : {},
-  );
-  const type = groupsIn(listed).find((one) => one.group === group)?.type;
-  return describeFirst(
-    client,
-    group,
-    types.filter((one) => one === type),
-  );
+/** Describes a consumer group or classic group. Returns undefined if there is none. */
+export async function describeGroup(
+  client: ClusterClient,
+  group: string,
+): Promise<GroupDescription | undefined> {
+  const description = await tryDescribe(client, group, 'consumer');
+  return description ?? tryDescribe(client, group, 'classic');
 }
 
-/** Rejects with the broker's own error if the group does not exist or has another type. */
-export async function describeGroupOfType(client: ClusterClient, group: string, type: GroupType) {
+/**
+ * Describes a group of any type. Returns undefined if there is none. Rejects with an ApiError if
+ * the cluster has disabled the group's type.
+ */
+export async function describeAnyGroup(
+  client: ClusterClient,
+  group: string,
+): Promise<GroupDescription | undefined> {
+  const description = await describeGroup(client, group);
+  if (description !== undefined) return description;
+
+  // Look up the type first. Describing either type would make an ottla broker load its code.
+  const response = await client.toCoordinator('group', group, ListGroups, (version) =>
+    version >= GROUP_TYPES_VERSION ? { typesFilter: ['share', 'streams'] } : {},
+  );
+  const type = groupsIn(response).find((listing) => listing.group === group)?.type;
+  if (type !== 'share' && type !== 'streams') return undefined;
+  return tryDescribe(client, group, type);
+}
+
+/** Describes a group. Rejects with the broker's error if it is missing or has another type. */
+export async function describeGroupOfType(
+  client: ClusterClient,
+  group: string,
+  type: GroupType,
+): Promise<GroupDescription> {
   const send: Send = (api, body) => client.toCoordinator('group', group, api, body);
   const [result] = await DESCRIBE[type](send, [group]);
   checkEnabled(type, result?.errorCode);
   return checked(result, `group ${group}`).description;
 }
 
-/** As `describeAnyGroup`, but it never makes a broker create `__consumer_offsets`. */
-export const findGroup = async (client: ClusterClient, group: string) =>
-  (await hasGroups(client)) ? describeAnyGroup(client, group) : undefined;
+/** Works like `describeAnyGroup`, but never makes a broker create `__consumer_offsets`. */
+export async function findGroup(
+  client: ClusterClient,
+  group: string,
+): Promise<GroupDescription | undefined> {
+  return (await hasGroups(client)) ? describeAnyGroup(client, group) : undefined;
+}
 
-/** False if `__consumer_offsets` does not exist. FindCoordinator would then create it. */
+/** Returns whether `__consumer_offsets` exists. If not, FindCoordinator would create it. */
 export async function hasGroups(client: ClusterClient): Promise<boolean> {
   const { topics } = await client.metadata([OFFSETS_TOPIC]);
   return topics[0]?.errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION;
 }
 
-/** The topics that the members subscribe to by name, have, or are about to get. */
-export function subscriptionOf({ members }: GroupDescription): Set<string> {
+/** Collects the topics that the members subscribe to by name, are assigned, or are about to get. */
+export function collectSubscribedTopics({ members }: GroupDescription): Set<string> {
   const topics = new Set<string>();
   for (const { subscribedTopics, assignment, targetAssignment = [] } of members) {
     for (const topic of subscribedTopics) topics.add(topic);
@@ -156,234 +239,232 @@ export function subscriptionOf({ members }: GroupDescription): Set<string> {
   return topics;
 }
 
-/** In all other states, a group is rebalancing or not ready. */
-export const SETTLED_STATES = ['Stable', 'Empty'];
-
-const HOW_TO_ENABLE: Partial<Record<GroupType, string>> = {
-  share: 'run: ottla features upgrade share.version=1',
-  streams:
-    'keep streams in group.coordinator.rebalance.protocols and run: ' +
-    'ottla features upgrade streams.version=1',
-};
-
-/** Throws if the cluster has disabled share or streams groups. Adds the fix, which brokers omit. */
+/** Throws if `errorCode` says that the group type is disabled. Adds the fix, which brokers omit. */
 export function checkEnabled(type: GroupType, errorCode: number | undefined): void {
-  const fix = HOW_TO_ENABLE[type];
-  if (errorCode !== Errors.UNSUPPORTED_VERSION || fix === undefined) return;
-  throw new ApiError(errorCode, `the cluster has ${type} groups disabled. To enable them, ${fix}`);
-}
-
-/** After these errors, the group may be of another type. Only a classic one can have no id. */
-const MAY_BE_OTHER: readonly number[] = [
-  Errors.GROUP_ID_NOT_FOUND,
-  Errors.UNSUPPORTED_VERSION,
-  Errors.INVALID_GROUP_ID,
-];
-
-async function describeFirst(client: ClusterClient, group: string, types: readonly GroupType[]) {
-  const send: Send = (api, body) => client.toCoordinator('group', group, api, body);
-  for (const type of types) {
-    const results = await DESCRIBE[type](send, [group]).catch((error: unknown) => {
-      if (error instanceof ChannelError && error.failure === 'unsupported') return undefined;
-      throw error;
-    });
-    checkEnabled(type, results?.[0]?.errorCode);
-    if (results === undefined || MAY_BE_OTHER.includes(results[0]?.errorCode ?? 0)) continue;
-    return checked(results[0], `group ${group}`).description;
+  const message = DISABLED_MESSAGES[type];
+  if (errorCode === Errors.UNSUPPORTED_VERSION && message !== undefined) {
+    throw new ApiError(errorCode, message);
   }
-  return undefined;
 }
 
-/** Sends a request to the coordinator of the groups. */
-type Send = <A extends AnyApi>(api: A, body: Body<A>) => Promise<ResponseOf<A>>;
-
-/** The description is empty if there is an error code. */
-interface Described {
-  readonly errorCode: number;
-  readonly errorMessage: string | null;
-  readonly description: GroupDescription;
+/** Removes the slash that brokers put before the IP address of a client, as Java prints it. */
+export function addressOf(clientHost: string): string {
+  return clientHost.replace(/^\//, '');
 }
 
-/** Each function describes groups of one type and one coordinator, with one request. */
-export const DESCRIBE: Readonly<
-  Record<GroupType, (send: Send, groupIds: string[]) => Promise<Described[]>>
-> = {
-  async classic(send, groupIds) {
-    const { groups } = await send(DescribeGroups, (version) => ({
-      groups: groupIds,
-      includeLastRebalance: version >= DescribeGroups.flexibleSince,
-    }));
-    return groups.map((found) => {
-      const isDead = found.errorCode === Errors.NONE && found.groupState === 'Dead';
-      const decoded = <T>(decode: () => readonly T[]) =>
-        found.protocolType === CONSUMER_PROTOCOL_TYPE ? noneIfMalformed(decode) : [];
-      return described(isDead ? { ...found, errorCode: Errors.GROUP_ID_NOT_FOUND } : found, {
-        type: 'classic',
-        protocol: found.protocolType,
-        assignor: found.protocolData,
-        members: found.members.map((member) => ({
-          ...clientOf(member),
-          instanceId: member.groupInstanceId,
-          subscribedTopics: decoded(() => decodeSubscribedTopics(member.memberMetadata)),
-          subscribedPattern: null,
-          assignment: decoded(() => assignmentIn(member.memberAssignment)),
-        })),
-        lastRebalance: found.lastRebalance,
-      });
-    });
-  },
-
-  /** KIP-848. */
-  async consumer(send, groupIds) {
-    const request = { groupIds, includeAuthorizedOperations: false, includeLastRebalance: true };
-    return (await send(ConsumerGroupDescribe, request)).groups.map((found) =>
-      described(found, {
-        type: 'consumer',
-        protocol: CONSUMER_PROTOCOL_TYPE,
-        ...epochsOf(found),
-        members: found.members.map((member) => ({
-          ...clientOf(member),
-          instanceId: member.instanceId,
-          subscribedTopics: member.subscribedTopicNames,
-          subscribedPattern: member.subscribedTopicRegex || null,
-          assignment: partitionsIn(member.assignment.topicPartitions),
-          epoch: member.memberEpoch,
-          targetAssignment: partitionsIn(member.targetAssignment.topicPartitions),
-          ...(member.memberType >= 0 && { isClassic: member.memberType === 0 }),
-        })),
-        lastRebalance: found.lastRebalance,
-      }),
-    );
-  },
-
-  /** KIP-932. Several members can have the same partition. */
-  async share(send, groupIds) {
-    const request = { groupIds, includeAuthorizedOperations: false };
-    return (await send(ShareGroupDescribe, request)).groups.map((found) =>
-      described(found, {
-        type: 'share',
-        protocol: 'share',
-        ...epochsOf(found),
-        members: found.members.map((member) => ({
-          ...clientOf(member),
-          instanceId: null,
-          subscribedTopics: member.subscribedTopicNames,
-          subscribedPattern: null,
-          assignment: partitionsIn(member.assignment.topicPartitions),
-          epoch: member.memberEpoch,
-        })),
-        lastRebalance: null,
-      }),
-    );
-  },
-
-  /** KIP-1071. The assignment of a member is the partitions that its active tasks read. */
-  async streams(send, groupIds) {
-    const request = { groupIds, includeAuthorizedOperations: false };
-    return (await send(StreamsGroupDescribe, request)).groups.map((found) => {
-      const subtopologies = (found.topology?.subtopologies ?? []).map((one) => ({
-        id: one.subtopologyId,
-        sources: one.sourceTopics,
-        repartitionSources: one.repartitionSourceTopics.map(({ name }) => name),
-        repartitionSinks: one.repartitionSinkTopics,
-        changelogs: one.stateChangelogTopics.map(({ name }) => name),
-      }));
-      const inputs = new Map(
-        subtopologies.map((one) => [one.id, [...one.sources, ...one.repartitionSources]]),
-      );
-      const subscribedTopics = [...new Set([...inputs.values()].flat())];
-      const readBy = ({ activeTasks }: TaskAssignment) =>
-        activeTasks.flatMap(({ subtopologyId, partitions }) =>
-          partitionsIn(
-            (inputs.get(subtopologyId) ?? []).map((topicName) => ({ topicName, partitions })),
-          ),
-        );
-      return described(found, {
-        type: 'streams',
-        protocol: 'streams',
-        ...epochsOf(found),
-        members: found.members.map((member) => ({
-          ...clientOf(member),
-          instanceId: member.instanceId,
-          subscribedTopics,
-          subscribedPattern: null,
-          assignment: readBy(member.assignment),
-          epoch: member.memberEpoch,
-          targetAssignment: readBy(member.targetAssignment),
-          isClassic: member.isClassic,
-          processId: member.processId,
-          endpoint:
-            member.userEndpoint && `${member.userEndpoint.host}:${member.userEndpoint.port}`,
-          tasks: tasksIn(member.assignment),
-          targetTasks: tasksIn(member.targetAssignment),
-        })),
-        lastRebalance: null,
-        topology: { epoch: found.topology?.epoch ?? 0, subtopologies },
-      });
-    });
-  },
-};
-
-type TaskAssignment = ResponseOf<
-  typeof StreamsGroupDescribe
->['groups'][number]['members'][number]['assignment'];
-
-function tasksIn({ activeTasks, standbyTasks, warmupTasks }: TaskAssignment): Tasks {
-  const namesOf = (tasks: typeof activeTasks) =>
-    sortedBy(tasks, ({ subtopologyId }) => subtopologyId).flatMap(({ subtopologyId, partitions }) =>
-      [...partitions].sort((one, other) => one - other).map((one) => `${subtopologyId}_${one}`),
-    );
-  return {
-    active: namesOf(activeTasks),
-    standby: namesOf(standbyTasks),
-    warmup: namesOf(warmupTasks),
-  };
-}
-
-const described = (
-  found: Omit<Described, 'description'> & Record<'groupId' | 'groupState', string>,
-  { type, protocol, ...rest }: Omit<GroupDescription, 'group' | 'state'>,
-): Described => ({
-  errorCode: found.errorCode,
-  errorMessage: found.errorMessage,
-  description: { group: found.groupId, type, protocol, state: found.groupState, ...rest },
-});
-
-const epochsOf = (found: {
-  assignorName: string | null;
-  groupEpoch: number;
-  assignmentEpoch: number;
-}) => ({
-  assignor: found.assignorName ?? '',
-  epoch: found.groupEpoch,
-  assignmentEpoch: found.assignmentEpoch,
-});
-
-const clientOf = ({ memberId, clientId, clientHost }: MemberName) => ({
-  memberId,
-  clientId,
-  host: addressOf(clientHost),
-});
-
-const partitionsIn = (topics: readonly { topicName: string; partitions: readonly number[] }[]) =>
-  topics.flatMap(({ topicName, partitions }) =>
-    partitions.map((partition) => ({ topic: topicName, partition })),
-  );
-
-/** Brokers put a slash before the IP address of a client, as Java prints it. */
-export const addressOf = (clientHost: string): string => clientHost.replace(/^\//, '');
-
-export const assignmentIn = (bytes: Uint8Array): TopicPartition[] =>
-  decodeAssignment(bytes).assignedPartitions.flatMap(({ topic, partitions }) =>
+/** Decodes the assignment of a classic consumer. Throws a MalformedFrameError for other bytes. */
+export function decodeAssignedPartitions(bytes: Uint8Array): TopicPartition[] {
+  return decodeAssignment(bytes).assignedPartitions.flatMap(({ topic, partitions }) =>
     partitions.map((partition) => ({ topic, partition })),
   );
+}
 
-function noneIfMalformed<T>(decode: () => readonly T[]): readonly T[] {
+/** Returns undefined if the group does not have this type, or the broker does not know the type. */
+async function tryDescribe(
+  client: ClusterClient,
+  group: string,
+  type: GroupType,
+): Promise<GroupDescription | undefined> {
+  const send: Send = (api, body) => client.toCoordinator('group', group, api, body);
   try {
-    return decode();
+    const [result] = await DESCRIBE[type](send, [group]);
+    checkEnabled(type, result?.errorCode);
+    if (result !== undefined && WRONG_TYPE_ERRORS.includes(result.errorCode)) return undefined;
+    return checked(result, `group ${group}`).description;
+  } catch (error) {
+    if (isUnsupportedApiError(error)) return undefined;
+    throw error;
+  }
+}
+
+async function describeClassicGroups(send: Send, groupIds: string[]): Promise<DescribeResult[]> {
+  const { groups } = await send(DescribeGroups, (version) => ({
+    groups: groupIds,
+    includeLastRebalance: version >= DescribeGroups.flexibleSince,
+  }));
+  return groups.map((group) => {
+    const result = toDescribeResult(group, {
+      type: 'classic',
+      protocol: group.protocolType,
+      assignor: group.protocolData,
+      members: group.members.map((member) => ({
+        ...toMemberIdentity(member),
+        instanceId: member.groupInstanceId,
+        subscribedTopics: tryDecode(group, member.memberMetadata, decodeSubscribedTopics),
+        subscribedPattern: null,
+        assignment: tryDecode(group, member.memberAssignment, decodeAssignedPartitions),
+      })),
+      lastRebalance: group.lastRebalance,
+    });
+    // Older brokers report a missing group with this state instead of an error.
+    const isMissing = group.errorCode === Errors.NONE && group.groupState === 'Dead';
+    return isMissing ? { ...result, errorCode: Errors.GROUP_ID_NOT_FOUND } : result;
+  });
+}
+
+/** Decodes a member's bytes. Returns an empty list unless they follow the consumer protocol. */
+function tryDecode<T>(
+  group: ClassicGroup,
+  bytes: Uint8Array,
+  decode: (bytes: Uint8Array) => readonly T[],
+): readonly T[] {
+  if (group.protocolType !== CONSUMER_PROTOCOL_TYPE) return [];
+  try {
+    return decode(bytes);
   } catch (error) {
     // Members can agree on any format. The rest of the description is still useful.
     if (error instanceof MalformedFrameError) return [];
     throw error;
   }
+}
+
+/** Describes groups that use the consumer protocol of KIP-848. */
+async function describeConsumerGroups(send: Send, groupIds: string[]): Promise<DescribeResult[]> {
+  const request = { groupIds, includeAuthorizedOperations: false, includeLastRebalance: true };
+  const { groups } = await send(ConsumerGroupDescribe, request);
+  return groups.map((group) =>
+    toDescribeResult(group, {
+      type: 'consumer',
+      protocol: CONSUMER_PROTOCOL_TYPE,
+      ...toAssignorAndEpochs(group),
+      members: group.members.map(toConsumerMember),
+      lastRebalance: group.lastRebalance,
+    }),
+  );
+}
+
+function toConsumerMember(member: ConsumerGroup['members'][number]): Member {
+  const description = {
+    ...toMemberIdentity(member),
+    instanceId: member.instanceId,
+    subscribedTopics: member.subscribedTopicNames,
+    subscribedPattern: member.subscribedTopicRegex || null,
+    assignment: flattenPartitions(member.assignment.topicPartitions),
+    epoch: member.memberEpoch,
+    targetAssignment: flattenPartitions(member.targetAssignment.topicPartitions),
+  };
+  if (member.memberType === MEMBER_TYPES.unknown) return description;
+  return { ...description, isClassic: member.memberType === MEMBER_TYPES.classic };
+}
+
+/** Describes share groups (KIP-932), in which several members can have the same partition. */
+async function describeShareGroups(send: Send, groupIds: string[]): Promise<DescribeResult[]> {
+  const request = { groupIds, includeAuthorizedOperations: false };
+  const { groups } = await send(ShareGroupDescribe, request);
+  return groups.map((group) =>
+    toDescribeResult(group, {
+      type: 'share',
+      protocol: 'share',
+      ...toAssignorAndEpochs(group),
+      members: group.members.map((member) => ({
+        ...toMemberIdentity(member),
+        instanceId: null,
+        subscribedTopics: member.subscribedTopicNames,
+        subscribedPattern: null,
+        assignment: flattenPartitions(member.assignment.topicPartitions),
+        epoch: member.memberEpoch,
+      })),
+      lastRebalance: null,
+    }),
+  );
+}
+
+/** Describes streams groups (KIP-1071), whose members get tasks instead of partitions. */
+async function describeStreamsGroups(send: Send, groupIds: string[]): Promise<DescribeResult[]> {
+  const request = { groupIds, includeAuthorizedOperations: false };
+  const { groups } = await send(StreamsGroupDescribe, request);
+  return groups.map((group) => {
+    const subtopologies = (group.topology?.subtopologies ?? []).map((subtopology) => ({
+      id: subtopology.subtopologyId,
+      sources: subtopology.sourceTopics,
+      repartitionSources: subtopology.repartitionSourceTopics.map(({ name }) => name),
+      repartitionSinks: subtopology.repartitionSinkTopics,
+      changelogs: subtopology.stateChangelogTopics.map(({ name }) => name),
+    }));
+    return toDescribeResult(group, {
+      type: 'streams',
+      protocol: 'streams',
+      ...toAssignorAndEpochs(group),
+      members: toStreamsMembers(group, subtopologies),
+      lastRebalance: null,
+      topology: { epoch: group.topology?.epoch ?? 0, subtopologies },
+    });
+  });
+}
+
+/** The assignment of each member is the partitions that its active tasks read. */
+function toStreamsMembers(group: StreamsGroup, subtopologies: readonly Subtopology[]): Member[] {
+  const inputsBySubtopology = new Map<string, string[]>();
+  for (const { id, sources, repartitionSources } of subtopologies) {
+    inputsBySubtopology.set(id, [...sources, ...repartitionSources]);
+  }
+  const allInputs = [...inputsBySubtopology.values()].flat();
+  const subscribedTopics = [...new Set(allInputs)];
+
+  const listInputPartitions = ({ activeTasks }: TaskAssignment): TopicPartition[] =>
+    activeTasks.flatMap(({ subtopologyId, partitions }) => {
+      const inputs = inputsBySubtopology.get(subtopologyId) ?? [];
+      return flattenPartitions(inputs.map((topicName) => ({ topicName, partitions })));
+    });
+
+  return group.members.map((member) => ({
+    ...toMemberIdentity(member),
+    instanceId: member.instanceId,
+    subscribedTopics,
+    subscribedPattern: null,
+    assignment: listInputPartitions(member.assignment),
+    epoch: member.memberEpoch,
+    targetAssignment: listInputPartitions(member.targetAssignment),
+    isClassic: member.isClassic,
+    processId: member.processId,
+    endpoint: member.userEndpoint && `${member.userEndpoint.host}:${member.userEndpoint.port}`,
+    tasks: toTasks(member.assignment),
+    targetTasks: toTasks(member.targetAssignment),
+  }));
+}
+
+function toTasks({ activeTasks, standbyTasks, warmupTasks }: TaskAssignment): Tasks {
+  return {
+    active: toTaskNames(activeTasks),
+    standby: toTaskNames(standbyTasks),
+    warmup: toTaskNames(warmupTasks),
+  };
+}
+
+function toTaskNames(tasks: TaskAssignment['activeTasks']): string[] {
+  return sortedBy(tasks, (task) => task.subtopologyId).flatMap(({ subtopologyId, partitions }) => {
+    const sortedPartitions = [...partitions].sort((left, right) => left - right);
+    return sortedPartitions.map((partition) => `${subtopologyId}_${partition}`);
+  });
+}
+
+function toDescribeResult(
+  group: ClassicGroup | ConsumerGroup | ShareGroup | StreamsGroup,
+  { type, protocol, ...details }: Omit<GroupDescription, 'group' | 'state'>,
+): DescribeResult {
+  return {
+    errorCode: group.errorCode,
+    errorMessage: group.errorMessage,
+    description: { group: group.groupId, type, protocol, state: group.groupState, ...details },
+  };
+}
+
+function toAssignorAndEpochs(group: ConsumerGroup | ShareGroup | StreamsGroup) {
+  return {
+    assignor: group.assignorName ?? '',
+    epoch: group.groupEpoch,
+    assignmentEpoch: group.assignmentEpoch,
+  };
+}
+
+function toMemberIdentity({ memberId, clientId, clientHost }: MemberName) {
+  return { memberId, clientId, host: addressOf(clientHost) };
+}
+
+function flattenPartitions(
+  topics: readonly { topicName: string; partitions: readonly number[] }[],
+): TopicPartition[] {
+  return topics.flatMap(({ topicName, partitions }) =>
+    partitions.map((partition) => ({ topic: topicName, partition })),
+  );
 }

@@ -1,55 +1,84 @@
 /**
- * Queries an ottla broker for what Kafka's protocol does not expose
- * (`tools/observer/reports/inspection.ts`).
+ * Queries ottla brokers for what Kafka's protocol does not expose, such as their clients. The query
+ * and its result travel as JSON in a tagged field of DescribeCluster, which other brokers ignore.
+ * `tools/observer/reports/inspection.ts` defines the queries.
  */
 import type { NodeId } from '../../base/ids';
 import { ChannelError } from '../../client/channel';
 import { DescribeCluster } from '../../protocol/apis/describe-cluster';
 import type { InspectionKind, Query, QueryResult } from '../observer/reports/inspection';
-import { type ClusterClient, checked, isRequestError, orError } from './cluster-client';
+import {
+  type ClusterClient,
+  checked,
+  isRequestError,
+  isUnsupportedApiError,
+  orError,
+} from './cluster-client';
+
+interface BrokerReport<Kind extends InspectionKind> {
+  readonly nodeId: NodeId;
+  readonly report: QueryResult<Kind>;
+}
+
+/** Says why a broker has sent no report. */
+export interface BrokerFailure {
+  readonly nodeId: NodeId;
+  readonly message: string;
+}
+
+/** Both lists are sorted by node id. Brokers that are not ottla are in neither. */
+export interface ClusterInspection<Kind extends InspectionKind> {
+  readonly reports: readonly BrokerReport<Kind>[];
+  readonly failures: readonly BrokerFailure[];
+}
 
 /**
- * Sends a query to a broker that `client.metadata` has listed. Resolves with undefined if the
- * broker is not ottla, or does not know this kind of query. Rejects with a ChannelError or an
- * ApiError, for example if an ACL is missing.
+ * Sends a query to a broker in the client's latest metadata. Resolves with undefined if the broker
+ * is not ottla, or does not know this kind of query. Rejects with a ChannelError or an ApiError,
+ * for example if an ACL is missing.
  */
 export async function inspect<Kind extends InspectionKind>(
   client: ClusterClient,
   nodeId: NodeId,
   query: Query<Kind>,
 ): Promise<QueryResult<Kind> | undefined> {
-  const inspection = Buffer.from(JSON.stringify(query));
+  const request = {
+    includeClusterAuthorizedOperations: false,
+    includeFencedBrokers: false,
+    inspection: Buffer.from(JSON.stringify(query)),
+  };
+  const response = await orError(() => client.toBroker(nodeId, DescribeCluster, request));
+  // Kafka before 2.8 has no DescribeCluster.
+  if (isUnsupportedApiError(response)) return undefined;
+  if (isRequestError(response)) throw response;
+
+  const { inspection } = checked(response, `broker ${nodeId}`);
+  if (inspection === null) return undefined;
+  const json = Buffer.from(inspection).toString();
   try {
-    const request = { includeClusterAuthorizedOperations: false, includeFencedBrokers: false };
-    const response = await client.toBroker(nodeId, DescribeCluster, { ...request, inspection });
-    const report = checked(response, `broker ${nodeId}`).inspection;
-    return report === null ? undefined : JSON.parse(Buffer.from(report).toString());
-  } catch (error) {
-    // Kafka before 2.8 has no DescribeCluster.
-    if (error instanceof ChannelError && error.failure === 'unsupported') return undefined;
-    if ((error as Error).name !== 'SyntaxError') throw error;
+    return JSON.parse(json);
+  } catch {
     throw new ChannelError('malformed', `the response of broker ${nodeId} is not JSON`);
   }
-}
-
-export interface Inspected<Kind extends InspectionKind> {
-  /** Brokers that are not ottla are in neither list. */
-  readonly reports: readonly { readonly nodeId: NodeId; readonly report: QueryResult<Kind> }[];
-  readonly failures: readonly { readonly nodeId: NodeId; readonly message: string }[];
 }
 
 /** Queries all running brokers in parallel. Rejects only if it cannot list them. */
 export async function inspectAll<Kind extends InspectionKind>(
   client: ClusterClient,
   query: Query<Kind>,
-): Promise<Inspected<Kind>> {
+): Promise<ClusterInspection<Kind>> {
   const { brokers } = await client.metadata([]);
-  const nodeIds = brokers.map(({ nodeId }) => nodeId).sort((one, other) => one - other);
-  const results = await Promise.all(nodeIds.map((id) => orError(() => inspect(client, id, query))));
-  const reports: Inspected<Kind>['reports'][number][] = [];
-  const failures: Inspected<Kind>['failures'][number][] = [];
-  for (const [index, result] of results.entries()) {
-    const nodeId = nodeIds[index] as NodeId;
+  const nodeIds = brokers.map(({ nodeId }) => nodeId).sort((left, right) => left - right);
+  const outcomes = await Promise.all(
+    nodeIds.map(async (nodeId) => {
+      const result = await orError(() => inspect(client, nodeId, query));
+      return { nodeId, result };
+    }),
+  );
+
+  const reports: BrokerReport<Kind>[] = [];
+  const failures: BrokerFailure[] = [];
+  for (const { nodeId, result } of outcomes) {
     if (isRequestError(result)) failures.push({ nodeId, message: result.message });
     else if (result !== undefined) reports.push({ nodeId, report: result });
   }

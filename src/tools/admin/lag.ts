@@ -10,7 +10,7 @@ export interface Count {
   readonly isExact: boolean;
 }
 
-/** `to` is the first offset after the range. */
+/** A range of offsets. It includes `from` and excludes `to`. */
 export interface Range {
   readonly from: Offset;
   readonly to: Offset;
@@ -20,6 +20,7 @@ export interface Range {
 export interface Contents {
   /** The records that were written without a transaction, or in one that has committed. */
   readonly records: number;
+  /** The records of transactions that have aborted. */
   readonly aborted: number;
   /** The records of transactions that are still open. */
   readonly open: number;
@@ -34,51 +35,81 @@ export interface GroupPosition {
   /** The log start offset and the high watermark. Null if no leader has reported them. */
   readonly start: Offset | null;
   readonly end: Offset | null;
-  /** Only for share groups, which finish records in any order. Null if it is unknown. */
+  /**
+   * The lag that the broker reports for a share group, which finishes records in any order. Null if
+   * it is unknown, and undefined for other types of groups.
+   */
   readonly shareLag?: number | null | undefined;
 }
 
-/** The lag as Kafka defines it. Includes deleted records and markers. Null without a commit. */
+export interface CountOptions {
+  /** Also counts the records of open and aborted transactions, as `read_uncommitted` does. */
+  readonly countsAborted?: boolean | undefined;
+}
+
+export const EMPTY_CONTENTS: Contents = { records: 0, aborted: 0, open: 0, unseen: 0 };
+
+/**
+ * Computes the lag as Kafka defines it, which includes deleted records and transaction markers.
+ * Returns null if the group has not committed, or if the end is unknown.
+ */
 export function lagIn({ committed, end, shareLag }: Omit<GroupPosition, 'start'>): number | null {
   if (shareLag !== undefined) return shareLag;
-  return committed === null || end === null ? null : Math.max(0, end - Number(committed));
+  if (committed === null || end === null) return null;
+  return Math.max(0, end - Number(committed));
 }
 
 /**
- * The offsets that a group has not passed and that still exist. Without a commit, that is the whole
- * log. Null if it is unknown, as after a commit beyond the end: the consumer may continue anywhere.
+ * Returns the offsets that a group has not passed and that still exist, or null if they are
+ * unknown. Without a commit, that is the whole log.
  */
-export function unreadRange({ committed, start, end }: GroupPosition): Range | null {
-  if (start === null || end === null || (committed ?? 0) > end) return null;
-  return { from: Math.min(Math.max(Number(committed ?? 0), start), end), to: end };
+export function getUnreadRange({ committed, start, end }: GroupPosition): Range | null {
+  if (start === null || end === null) return null;
+  const nextOffset = committed ?? 0;
+  // After a commit beyond the end, the consumer resets its offset and may continue anywhere.
+  if (nextOffset > end) return null;
+
+  const firstUnreadOffset = Math.max(Number(nextOffset), start);
+  return { from: Math.min(firstUnreadOffset, end), to: end };
 }
 
 /**
- * The records that a group still has to process in a partition, or null if that is unknown.
- * `contents` describes the `unreadRange`. Without it, each offset counts as a record.
- * `readsAborted` says that the group also gets the records of open and aborted transactions.
+ * Counts the records that a group still has to process in a partition, or returns null if that is
+ * unknown. `contents` describes the unread range. Without it, each offset counts as a record.
  */
 export function unreadIn(
   position: GroupPosition,
   contents?: Contents,
-  readsAborted = false,
+  { countsAborted = false }: CountOptions = {},
 ): Count | null {
-  const range = unreadRange(position);
+  const range = getUnreadRange(position);
   if (range === null) return null;
-  const offsets = range.to - range.from;
-  const { records = 0, aborted = 0, open = 0, unseen = offsets } = contents ?? {};
-  const count = records + unseen + (readsAborted ? aborted + open : 0);
-  const { committed, shareLag } = position;
+
+  const rangeContents = contents ?? { ...EMPTY_CONTENTS, unseen: range.to - range.from };
+  let count = rangeContents.records + rangeContents.unseen;
+  if (countsAborted) count += rangeContents.aborted + rangeContents.open;
   if (count === 0) return { count, isExact: true };
+
+  const { committed, shareLag } = position;
   // Without a commit, the consumer may have begun at the end.
-  const isExact = unseen === 0 && committed !== null && shareLag !== null;
-  if (shareLag == null || shareLag >= range.to - Number(committed)) return { count, isExact };
-  // The share group has finished some records after its start offset, but never the first.
-  const isDense = count === range.to - Number(committed);
-  return { count: Math.min(count, Math.max(shareLag, 1)), isExact: isExact && isDense };
+  const isExact = rangeContents.unseen === 0 && committed !== null;
+  if (shareLag === undefined) return { count, isExact };
+  if (shareLag === null) return { count, isExact: false };
+  return limitToShareLag({ count, isExact }, shareLag, range.to - Number(committed ?? 0));
 }
 
-/** Null if a part is unknown, because a partial sum would be misleading. */
+/** Deducts what a share group has finished among the `offsetCount` offsets from its start on. */
+function limitToShareLag(unread: Count, shareLag: number, offsetCount: number): Count {
+  if (shareLag >= offsetCount) return unread;
+
+  // The start offset itself is never finished.
+  const unfinishedOffsets = Math.max(shareLag, 1);
+  // The lag counts offsets, so it equals the number of records only if each offset has one.
+  const hasNoGaps = unread.count === offsetCount;
+  return { count: Math.min(unread.count, unfinishedOffsets), isExact: unread.isExact && hasNoGaps };
+}
+
+/** Adds up counts. Returns null if one is unknown, because a partial sum would be misleading. */
 export function sumOf(parts: Iterable<Count | null>): Count | null {
   const sum = { count: 0, isExact: true };
   for (const part of parts) {
@@ -89,8 +120,8 @@ export function sumOf(parts: Iterable<Count | null>): Count | null {
   return sum;
 }
 
-/** Kafka's lag for a whole group: the sum of the lags that are known, or null if none is. */
+/** Computes Kafka's lag for a whole group: the sum of the known lags, or null if there is none. */
 export function lagOfAll(partitions: readonly { readonly lag: number | null }[]): number | null {
-  const known = partitions.flatMap(({ lag }) => lag ?? []);
-  return known.length === 0 ? null : known.reduce((sum, lag) => sum + lag);
+  const knownLags = partitions.map(({ lag }) => lag).filter((lag) => lag !== null);
+  return knownLags.length === 0 ? null : knownLags.reduce((sum, lag) => sum + lag);
 }

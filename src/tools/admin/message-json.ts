@@ -1,4 +1,7 @@
-/** A message as one line of JSON, for `ottla consume`, `ottla produce` and the console. */
+/**
+ * Converts between a message and one line of JSON. `ottla consume --json` and the console's export
+ * write this format, and `ottla produce` and the console's import read it.
+ */
 import { isUtf8 } from 'node:buffer';
 import { groupBy } from '../../base/group-by';
 import type { TopicPartition } from '../../base/ids';
@@ -9,158 +12,237 @@ import type { BatchRecord } from '../../protocol/records/record';
 import { searchInChunks } from './chunked-search';
 import type { Header, NewMessage } from './messages';
 
-type TextOf = (bytes: Buffer | null) => string | null;
+type FormatBytes = (bytes: Buffer | null) => string | null;
 
-const ENCODINGS: readonly unknown[] = ['utf8', 'base64', 'hex'];
-/** JSON needs six characters for each of these. */
+/** A header whose value is still in its JSON form. */
+interface JsonHeader {
+  readonly name: string;
+  readonly value: unknown;
+}
+
+const ENCODINGS = ['utf8', 'base64', 'hex'] as const;
+type Encoding = (typeof ENCODINGS)[number];
+
+/** Control characters other than tabs and line ends. JSON needs up to six characters for each. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what it looks for.
 const CONTROL_CHARACTER = /[\x00-\x08\x0b\x0c\x0e-\x1f]/;
+const BASE64_PADDING = /=?=$/;
+const BYTES_PER_BASE64_DIGIT = 3 / 4;
+/** A 64-bit integer has at most 19 digits. */
+const INT64_TEXT = /^-?\d{1,19}$/;
+const MAX_IMPORTED_HEADERS = 1000;
 
-/** Whether the bytes are UTF-8 without control characters other than tabs and line ends. */
-export const isText = (bytes: Buffer): boolean =>
-  isUtf8(bytes) && !searchInChunks(bytes, 0, (chunk) => CONTROL_CHARACTER.test(chunk));
+/** Returns whether the bytes are UTF-8 without control characters other than tabs and line ends. */
+export function isText(bytes: Buffer): boolean {
+  return isUtf8(bytes) && !searchInChunks(bytes, 0, (chunk) => CONTROL_CHARACTER.test(chunk));
+}
 
-/** A name that occurs several times has a list of values. */
-export function headersByName(headers: readonly Header[], textOf: TextOf) {
-  const entries = [...groupBy(headers, ({ key }) => key)].map(([name, same]) => {
-    const values = same.map(({ value }) => textOf(value));
+/** Converts headers to an object. A name that occurs several times gets a list of values. */
+export function headersByName(headers: readonly Header[], formatBytes: FormatBytes) {
+  const groups = groupBy(headers, ({ key }) => key);
+  const entries = Array.from(groups, ([name, group]) => {
+    const values = group.map(({ value }) => formatBytes(value));
     return [name, values.length === 1 ? values[0] : values] as const;
   });
   return Object.fromEntries(entries);
 }
 
 /**
- * The line of `ottla consume --json`, with two additions that keep every byte. If anything is not
- * text, the line has `"encoding":"base64"`. If an object would change the order of the headers,
- * they are a list of pairs. With the JSON of a `decoded` key or value, the bytes are in `base64`.
+ * Formats a record like `ottla consume --json`, with additions that preserve every byte:
+ *
+ * - If any part is not text, all parts are in base64, and the line has `"encoding":"base64"`.
+ * - If an object would change the order of the headers, they are a list of pairs.
+ * - If `decodedJson` replaces the key or the value, the field `base64` has the original bytes.
  */
 export function exactJsonOf(
   { topic, partition }: TopicPartition,
   record: BatchRecord,
-  decoded: { readonly key?: string; readonly value?: string } = {},
+  decodedJson: { readonly key?: string; readonly value?: string } = {},
 ): string {
-  const { offset, exactTimestamp, key, value, headers } = record;
-  const contentIn = (encoding?: 'base64') => {
-    const textOf: TextOf = (bytes) => bytes?.toString(encoding) ?? null;
-    const byName = headersByName(headers, textOf);
-    const keepsOrder = pairsOf(byName).every(([name], at) => name === headers[at]?.key);
-    return {
-      key: textOf(key),
-      value: textOf(value),
-      headers: keepsOrder ? byName : headers.map((header) => [header.key, textOf(header.value)]),
-    };
-  };
-  const place = JSON.stringify({ topic, partition, offset });
-  const start = `${place.slice(0, -1)},"timestamp":${exactTimestamp}`;
-  if (decoded.key === undefined && decoded.value === undefined) {
-    const parts = [key, value, ...headers.map((header) => header.value)];
-    const encoding = parts.every((part) => part === null || isText(part)) ? undefined : 'base64';
-    return `${start},${JSON.stringify({ ...contentIn(encoding), encoding }).slice(1)}`;
+  // JSON.stringify can write neither a 64-bit timestamp nor text that is JSON already.
+  const fields = [
+    stringifyFields({ topic, partition, offset: record.offset }),
+    `"timestamp":${record.exactTimestamp}`,
+  ];
+
+  if (decodedJson.key !== undefined || decodedJson.value !== undefined) {
+    const { key, value, headers } = encodeContent(record, 'utf8');
+    fields.push(
+      `"key":${decodedJson.key ?? JSON.stringify(key)}`,
+      `"value":${decodedJson.value ?? JSON.stringify(value)}`,
+      stringifyFields({ headers, base64: encodeContent(record, 'base64') }),
+    );
+  } else if (hasOnlyText(record)) {
+    fields.push(stringifyFields(encodeContent(record, 'utf8')));
+  } else {
+    fields.push(stringifyFields({ ...encodeContent(record, 'base64'), encoding: 'base64' }));
   }
-  const strings = contentIn();
-  const jsonOf = (part: 'key' | 'value') => decoded[part] ?? JSON.stringify(strings[part]);
-  const rest = JSON.stringify({ headers: strings.headers, base64: contentIn('base64') });
-  return `${start},"key":${jsonOf('key')},"value":${jsonOf('value')},${rest.slice(1)}`;
+  return `{${fields.join(',')}}`;
+}
+
+/** Returns the JSON of an object without the surrounding braces. */
+function stringifyFields(fields: object): string {
+  return JSON.stringify(fields).slice(1, -1);
+}
+
+function hasOnlyText({ key, value, headers }: BatchRecord): boolean {
+  const parts = [key, value, ...headers.map((header) => header.value)];
+  return parts.every((part) => part === null || isText(part));
+}
+
+function encodeContent({ key, value, headers }: BatchRecord, encoding: Encoding) {
+  const formatBytes: FormatBytes = (bytes) => bytes?.toString(encoding) ?? null;
+  const toPair = (header: Header) => [header.key, formatBytes(header.value)];
+
+  const headerObject = headersByName(headers, formatBytes);
+  const keepsOrder = parseHeaders(headerObject).every(
+    ({ name }, index) => name === headers[index]?.key,
+  );
+  return {
+    key: formatBytes(key),
+    value: formatBytes(value),
+    headers: keepsOrder ? headerObject : headers.map(toPair),
+  };
 }
 
 /**
- * Parses a line of `exactJsonOf`. A key or value that is not a string stands for its own JSON text.
- * The headers of `defaults` follow those of the line. Throws if the line is invalid.
+ * Parses one line. A key or value that is not a string stands for its own JSON text. The headers of
+ * `defaults` follow those of the line. The line's partition counts only with `keepsPartition`.
+ * Throws if the line is invalid.
  */
 export function messageFromJson(
   line: string,
   defaults: Pick<NewMessage, 'key' | 'headers' | 'timestamp'>,
   defaultEncoding: BufferEncoding = 'utf8',
-  keepsPartition = false,
+  { keepsPartition = false } = {},
 ): NewMessage {
-  const given = { ...JSON.parse(line) };
-  // A line with decoded fields also has the bytes that they came from.
-  const hasBytes = given.base64?.value !== undefined;
-  const fields: Record<string, unknown> = hasBytes
-    ? { ...given, ...given.base64, encoding: 'base64' }
-    : given;
-  const { key, value, timestamp = defaults.timestamp, encoding = defaultEncoding } = fields;
+  const fields = parseFields(line);
+  const { timestamp = defaults.timestamp, encoding = defaultEncoding } = fields;
   const partition = keepsPartition ? fields.partition : undefined;
-  if (value === undefined) throw new Error('it needs a "value", which can be null');
-  if (!ENCODINGS.includes(encoding)) throw new Error('"encoding" must be utf8, base64 or hex');
-  if (partition !== undefined && !Number.isSafeInteger(partition)) {
+  if (fields.value === undefined) throw new Error('it needs a "value", which can be null');
+  if (!isEncoding(encoding)) throw new Error('"encoding" must be utf8, base64 or hex');
+  if (partition !== undefined && !isSafeInteger(partition)) {
     throw new Error('"partition" must be a number');
   }
-  // JSON.parse has rounded large numbers, so whatever can contain one is read again.
-  const sourceOf = (name: string): string =>
-    compactJson([...jsonAt(line, [name])].at(-1)?.text ?? 'null');
-  const bytesOf = (field: unknown, name?: string): Buffer | null => {
-    if (typeof field === 'string') return decoded(field, encoding as BufferEncoding);
-    if (field === null) return null;
-    return Buffer.from(name === undefined ? JSON.stringify(field) : sourceOf(name));
-  };
-  const own = pairsOf(fields.headers ?? {}).map(([key, one]) => ({ key, value: bytesOf(one) }));
+
+  const readPayload = (name: 'key' | 'value') =>
+    toBytes(fields[name], encoding, () => findSourceText(line, name));
+  const headers = parseHeaders(fields.headers ?? {}).map(({ name, value }) => ({
+    key: name,
+    value: toBytes(value, encoding, () => JSON.stringify(value)),
+  }));
   return {
-    timestamp: Number.isSafeInteger(timestamp) ? Number(timestamp) : int64(sourceOf('timestamp')),
-    key: key === undefined ? defaults.key : bytesOf(key, 'key'),
-    value: bytesOf(value, 'value'),
-    headers: [...own, ...defaults.headers],
-    partition: partition as number | undefined,
+    timestamp: isSafeInteger(timestamp) ? timestamp : parseLargeTimestamp(line),
+    key: fields.key === undefined ? defaults.key : readPayload('key'),
+    value: readPayload('value'),
+    headers: [...headers, ...defaults.headers],
+    partition,
   };
 }
 
-function pairsOf(headers: unknown): (readonly [string, unknown])[] {
-  if (typeof headers === 'object' && !Array.isArray(headers)) {
-    return Object.entries(headers ?? {}).flatMap(([name, values]) =>
-      [values].flat().map((one) => [name, one] as const),
-    );
+const isEncoding = (value: unknown): value is Encoding => ENCODINGS.some((name) => name === value);
+const isSafeInteger = (value: unknown): value is number => Number.isSafeInteger(value);
+
+function parseFields(line: string): Record<string, unknown> {
+  // Spreading turns JSON that is not an object, such as null, into an object without our fields.
+  const fields = { ...JSON.parse(line) };
+  const hasOriginalBytes = fields.base64?.value !== undefined;
+  return hasOriginalBytes ? { ...fields, ...fields.base64, encoding: 'base64' } : fields;
+}
+
+/** Returns a field's JSON as the line spells it, because JSON.parse rounds large numbers. */
+function findSourceText(line: string, name: string): string {
+  // As in JSON.parse, the last of several fields with the same name wins.
+  const field = [...jsonAt(line, [name])].at(-1);
+  return compactJson(field?.text ?? 'null');
+}
+
+function parseHeaders(headers: unknown): JsonHeader[] {
+  if (Array.isArray(headers) && headers.every(isHeaderPair)) {
+    return headers.map(([name, value]) => ({ name, value }));
   }
-  const isPair = (one: unknown) =>
-    Array.isArray(one) && one.length === 2 && typeof one[0] === 'string';
-  if (Array.isArray(headers) && headers.every(isPair)) return headers;
-  throw new Error('"headers" must be an object, or a list of pairs');
+  if (typeof headers !== 'object' || headers === null || Array.isArray(headers)) {
+    throw new Error('"headers" must be an object, or a list of pairs');
+  }
+  return Object.entries(headers).flatMap(([name, valueOrList]) => {
+    const values = Array.isArray(valueOrList) ? valueOrList : [valueOrList];
+    return values.map((value) => ({ name, value }));
+  });
 }
 
-/** Buffer.from would silently skip invalid characters. */
-function decoded(text: string, encoding: BufferEncoding): Buffer {
-  const bytes = Buffer.from(text, encoding);
-  if (encoding === 'utf8') return bytes;
-  const digits = encoding === 'hex' ? text.length / 2 : text.replace(/=?=$/, '').length * 0.75;
-  if (bytes.length === (encoding === 'hex' ? digits : Math.floor(digits))) return bytes;
-  throw new Error(`a string is not valid ${encoding}`);
+function isHeaderPair(entry: unknown): boolean {
+  return Array.isArray(entry) && entry.length === 2 && typeof entry[0] === 'string';
 }
 
-function int64(digits: string): bigint {
-  if (/^-?\d{1,19}$/.test(digits) && BigInt.asIntN(64, BigInt(digits)) === BigInt(digits)) {
-    return BigInt(digits);
+function toBytes(value: unknown, encoding: Encoding, getJson: () => string): Buffer | null {
+  if (value === null) return null;
+  if (typeof value !== 'string') return Buffer.from(getJson());
+
+  const bytes = Buffer.from(value, encoding);
+  // Buffer.from silently drops invalid characters, which only the length reveals.
+  if (encoding !== 'utf8' && bytes.length !== getDecodedLength(value, encoding)) {
+    throw new Error(`a string is not valid ${encoding}`);
+  }
+  return bytes;
+}
+
+function getDecodedLength(text: string, encoding: 'base64' | 'hex'): number {
+  if (encoding === 'hex') return text.length / 2;
+  const digitCount = text.replace(BASE64_PADDING, '').length;
+  return Math.floor(digitCount * BYTES_PER_BASE64_DIGIT);
+}
+
+function parseLargeTimestamp(line: string): bigint {
+  const text = findSourceText(line, 'timestamp');
+  if (INT64_TEXT.test(text)) {
+    const timestamp = BigInt(text);
+    if (BigInt.asIntN(64, timestamp) === timestamp) return timestamp;
   }
   throw new Error('"timestamp" must be in milliseconds since the epoch');
 }
 
-const MAX_HEADERS = 1000;
+interface ParseLinesInput {
+  readonly lines: readonly string[];
+  /** The timestamp of lines that have none, in milliseconds since 1970. */
+  readonly timestamp: number;
+  /** The topic's partition count. If it is undefined, the lines' partitions are ignored. */
+  readonly partitions: number | undefined;
+}
 
-/**
- * Reads lines up to the first invalid one, and skips empty ones. `line` counts from 0. Given
- * `partitions`, the topic's partition count, the messages keep their partitions.
- */
-export const parseLinesTask: OffloadTask<
-  { lines: readonly string[]; timestamp: number; partitions: number | undefined },
-  { messages: NewMessage[]; invalid?: { line: number; why: string } }
-> = {
+interface ParseLinesOutput {
+  readonly messages: NewMessage[];
+  /** The first invalid line, counted from 0, and its error message. */
+  readonly invalid?: { line: number; why: string };
+}
+
+/** Parses the lines of an import in a worker, up to the first invalid one. Skips empty lines. */
+export const parseLinesTask: OffloadTask<ParseLinesInput, ParseLinesOutput> = {
   name: 'parse lines',
-  work({ lines, timestamp, partitions }) {
-    const defaults = { key: null, headers: [], timestamp };
+  work(input) {
     const messages: NewMessage[] = [];
-    for (const [line, text] of lines.entries()) {
-      if (text.trim() === '') continue;
+    for (const [index, line] of input.lines.entries()) {
+      if (line.trim() === '') continue;
       try {
-        const message = messageFromJson(text, defaults, 'utf8', partitions !== undefined);
-        const { partition = 0, headers } = message;
-        if (partition < 0 || partition >= (partitions ?? 1)) {
-          throw new Error(`the topic has no partition ${partition}`);
-        }
-        if (headers.length > MAX_HEADERS)
-          throw new Error(`it has more than ${MAX_HEADERS} headers`);
-        messages.push(message);
+        messages.push(parseImportedLine(line, input));
       } catch (error) {
-        return { messages, invalid: { line, why: errorMessage(error) } };
+        return { messages, invalid: { line: index, why: errorMessage(error) } };
       }
     }
     return { messages };
   },
 };
+
+function parseImportedLine(line: string, { timestamp, partitions }: ParseLinesInput): NewMessage {
+  const defaults = { key: null, headers: [], timestamp };
+  const keepsPartition = partitions !== undefined;
+  const message = messageFromJson(line, defaults, 'utf8', { keepsPartition });
+
+  const { partition = 0, headers } = message;
+  if (keepsPartition && (partition < 0 || partition >= partitions)) {
+    throw new Error(`the topic has no partition ${partition}`);
+  }
+  if (headers.length > MAX_IMPORTED_HEADERS) {
+    throw new Error(`it has more than ${MAX_IMPORTED_HEADERS} headers`);
+  }
+  return message;
+}

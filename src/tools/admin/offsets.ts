@@ -1,78 +1,114 @@
-/** Reads and changes the committed offsets of a group. */
+/**
+ * Reads, commits and deletes the offsets of a consumer group, and plans resets. `group-offsets.ts`
+ * has the functions that also work for share groups.
+ */
 import type { Offset, TopicPartition } from '../../base/ids';
 import { OffsetCommit } from '../../protocol/apis/offset-commit';
 import { OffsetDelete } from '../../protocol/apis/offset-delete';
 import { OffsetFetch } from '../../protocol/apis/offset-fetch';
 import { byTopic, type ClusterClient, checked, partitionName } from './cluster-client';
-import { offsetsAt, type PartitionState, type Position, partitionsOfAll } from './partitions';
+import { type PartitionState, type Position, partitionsOfAll, resolvePosition } from './partitions';
 
-/** By `partitionName`. The leader epoch is -1 if the consumer did not commit one. */
+export interface PartitionOffset extends TopicPartition {
+  readonly offset: Offset;
+}
+
+export interface CommittedOffset extends PartitionOffset {
+  /** -1 if the consumer did not commit one. */
+  readonly leaderEpoch: number;
+}
+
+/** An offset to commit. */
+export interface NewOffset extends TopicPartition {
+  readonly newOffset: Offset;
+}
+
+/** What a reset would do in one partition. */
+export interface OffsetMove<Committed = Offset> extends NewOffset {
+  /** The offset before the reset, or null if the group has none. */
+  readonly committed: Committed | null;
+  readonly newLag: number;
+}
+
+/** Fetches all offsets of a group, or that of `onlyPartition`, keyed by partition name. */
 export async function committedOffsets(
   client: ClusterClient,
   group: string,
-  only?: TopicPartition,
-): Promise<
-  Map<string, TopicPartition & { readonly offset: Offset; readonly leaderEpoch: number }>
-> {
-  const topics = only ? [{ name: only.topic, partitionIndexes: [only.partition] }] : null;
+  onlyPartition?: TopicPartition,
+): Promise<Map<string, CommittedOffset>> {
+  const topics = onlyPartition
+    ? [{ name: onlyPartition.topic, partitionIndexes: [onlyPartition.partition] }]
+    : null;
   const request = { groupId: group, topics };
   const response = await client.toCoordinator('group', group, OffsetFetch, request);
-  const offsets = checked(response, `group ${group}`).topics.flatMap(({ name, partitions }) =>
-    partitions.map((result) => ({
-      topic: name,
-      partition: result.partitionIndex,
-      offset: Number(checked(result, `topic ${name}`).committedOffset),
-      leaderEpoch: result.committedLeaderEpoch,
-    })),
-  );
-  const committed = offsets.filter(({ offset }) => offset >= 0);
-  return new Map(committed.map((one) => [partitionName(one), one]));
+  checked(response, `group ${group}`);
+
+  const offsets = new Map<string, CommittedOffset>();
+  for (const { name: topic, partitions } of response.topics) {
+    for (const result of partitions) {
+      checked(result, `topic ${topic}`);
+      const commit = {
+        topic,
+        partition: result.partitionIndex,
+        offset: Number(result.committedOffset),
+        leaderEpoch: result.committedLeaderEpoch,
+      };
+      // Brokers report -1 for a partition without a commit.
+      if (commit.offset >= 0) offsets.set(partitionName(commit), commit);
+    }
+  }
+  return offsets;
 }
 
 /**
- * The offsets that would move a group to `position`, by default in all partitions in which it has
- * committed. A relative position counts from the committed offset, or else from the start.
- * `current` replaces the committed offsets.
+ * Computes the offsets that would move a group to `position` in `partitions`, by default in all in
+ * which it has committed. Fetches the group's offsets unless the caller passes `knownOffsets`.
  */
 export async function planOffsets(
   client: ClusterClient,
   group: string,
   position: Position,
-  chosen?: readonly PartitionState[],
-  current?: ReadonlyMap<string, TopicPartition & { readonly offset: Offset }>,
-) {
-  const offsets = current ?? (await committedOffsets(client, group));
-  const committedIn = (one: TopicPartition) => offsets.get(partitionName(one))?.offset ?? null;
+  partitions?: readonly PartitionState[],
+  knownOffsets?: ReadonlyMap<string, PartitionOffset>,
+): Promise<OffsetMove[]> {
+  const offsets = knownOffsets ?? (await committedOffsets(client, group));
+  const getCommitted = (partition: TopicPartition) =>
+    offsets.get(partitionName(partition))?.offset ?? null;
+  if (partitions !== undefined) return planMoves(client, partitions, position, getCommitted);
+
   const topics = [...offsets.values()].map(({ topic }) => topic);
-  const partitions =
-    chosen ?? (await partitionsOfAll(client, topics)).filter((one) => committedIn(one) !== null);
-  return planMoves(client, partitions, position, committedIn);
+  const allPartitions = await partitionsOfAll(client, topics);
+  const committedPartitions = allPartitions.filter((state) => getCommitted(state) !== null);
+  return planMoves(client, committedPartitions, position, getCommitted);
 }
 
-/** As `planOffsets`, for these partitions, whose committed offsets the caller has already read. */
+/**
+ * Computes the move to `position` in each partition. A relative position counts from the committed
+ * offset, or else from the start of the log.
+ */
 export async function planMoves<Committed extends Offset | bigint>(
   client: ClusterClient,
   partitions: readonly PartitionState[],
   position: Position,
-  committedIn: (partition: TopicPartition) => Committed | null,
-) {
-  const planned = await offsetsAt(client, partitions, position, {
-    relativeTo: (range) => Number(committedIn(range) ?? range.start),
+  getCommitted: (partition: TopicPartition) => Committed | null,
+): Promise<OffsetMove<Committed>[]> {
+  const targets = await resolvePosition(client, partitions, position, {
+    getOrigin: (range) => Number(getCommitted(range) ?? range.start),
   });
-  return planned.map((one) => ({
-    topic: one.topic,
-    partition: one.partition,
-    committed: committedIn(one),
-    newOffset: one.offset,
-    newLag: one.end - one.offset,
+  return targets.map((target) => ({
+    topic: target.topic,
+    partition: target.partition,
+    committed: getCommitted(target),
+    newOffset: target.offset,
+    newLag: target.end - target.offset,
   }));
 }
 
-/** Without `member`, the group must have no members. */
+/** Commits offsets on behalf of `member`. Without one, the group must have no members. */
 export async function commitOffsets(
   client: ClusterClient,
   group: string,
-  offsets: readonly (TopicPartition & { readonly newOffset: number })[],
+  offsets: readonly NewOffset[],
   member?: { readonly memberId: string; readonly generationIdOrMemberEpoch: number },
 ): Promise<void> {
   const { topics } = await client.toCoordinator('group', group, OffsetCommit, {
@@ -90,8 +126,8 @@ export async function commitOffsets(
 }
 
 /**
- * Returns the error code of each partition, for example GROUP_SUBSCRIBED_TO_TOPIC. Rejects only if
- * the error concerns the whole group.
+ * Deletes a group's offsets, and returns the error code of each partition, for example
+ * GROUP_SUBSCRIBED_TO_TOPIC. Rejects only if the error concerns the whole group.
  */
 export async function deleteOffsets(
   client: ClusterClient,
@@ -102,9 +138,10 @@ export async function deleteOffsets(
     groupId: group,
     topics: byTopic(partitions, ({ partition }) => ({ partitionIndex: partition })),
   });
-  return checked(response, `group ${group}`).topics.flatMap(({ name, partitions }) =>
-    partitions.map(({ partitionIndex, errorCode }) => ({
-      topic: name,
+  checked(response, `group ${group}`);
+  return response.topics.flatMap((topic) =>
+    topic.partitions.map(({ partitionIndex, errorCode }) => ({
+      topic: topic.name,
       partition: partitionIndex,
       errorCode,
     })),

@@ -1,58 +1,72 @@
 /** Counts the records in many ranges of logs, and reads the offsets that they share only once. */
 import { groupBy } from '../../base/group-by';
 import type { Offset } from '../../base/ids';
+import { invariant } from '../../base/invariant';
 import { type ClusterClient, partitionName } from './cluster-client';
-import type { Contents } from './lag';
+import { type Contents, EMPTY_CONTENTS } from './lag';
 import { EXACT_ZERO_BUDGET, type LogRange, RecordCounter } from './record-counter';
 
-const EMPTY: Contents = { records: 0, aborted: 0, open: 0, unseen: 0 };
-
-/** Reads enough to tell whether the range has a record. Rejects if a request fails. */
+/**
+ * Counts the records in a range. It may leave a part of a large range `unseen`, but only after it
+ * has found a record. Rejects if a request fails.
+ */
 export async function countRange(client: ClusterClient, range: LogRange): Promise<Contents> {
   const counter = new RecordCounter(client, EXACT_ZERO_BUDGET);
   const [contents] = await counter.count([range]);
   if (counter.failure !== undefined) throw counter.failure;
-  return contents as Contents;
+  invariant(contents !== undefined, 'the counter returns a result for each range');
+  return contents;
 }
 
 /**
- * As `countRange` for each range. The result leaves out the ranges without offsets. Those of one
- * partition must have the same `leader` and `logEnd`.
+ * Counts each range as `countRange` does. The result leaves out the ranges without offsets. All
+ * ranges of one partition must have the same `leader` and `logEnd`.
  */
 export async function countRanges(
   client: ClusterClient,
   ranges: readonly LogRange[],
 ): Promise<Map<LogRange, Contents>> {
-  const contents = new Map<LogRange, Contents>();
-  const nonEmpty = ranges.filter(({ from, to }) => from < to);
-  for (const ofPartition of groupBy(nonEmpty, partitionName).values()) {
-    const sums = await readPrefixSums(client, ofPartition);
-    for (const range of ofPartition) {
-      const upToEnd = sums.get(range.to) as Contents;
-      contents.set(range, subtract(upToEnd, sums.get(range.from) as Contents));
+  const contentsByRange = new Map<LogRange, Contents>();
+  const nonEmptyRanges = ranges.filter(({ from, to }) => from < to);
+  for (const partitionRanges of groupBy(nonEmptyRanges, partitionName).values()) {
+    const prefixSums = await readPrefixSums(client, partitionRanges);
+    for (const range of partitionRanges) {
+      const sumAtStart = prefixSums.get(range.from);
+      const sumAtEnd = prefixSums.get(range.to);
+      invariant(sumAtStart && sumAtEnd, 'both ends of each range have a prefix sum');
+      contentsByRange.set(range, subtract(sumAtEnd, sumAtStart));
     }
   }
-  return contents;
+  return contentsByRange;
 }
 
-/** For each offset at which a range starts or ends: what the union of the ranges has below it. */
-async function readPrefixSums(client: ClusterClient, ranges: readonly LogRange[]) {
+/**
+ * Cuts one partition at each offset where a range starts or ends, and counts the pieces that lie in
+ * a range. Returns, for each of these offsets, the sum of the pieces before it.
+ */
+async function readPrefixSums(
+  client: ClusterClient,
+  ranges: readonly LogRange[],
+): Promise<Map<Offset, Contents>> {
   const boundaries = ranges
     .flatMap((range) => [range.from, range.to].map((offset) => ({ offset, range })))
     .sort((left, right) => left.offset - right.offset);
-  const sums = new Map<Offset, Contents>();
-  let sum = EMPTY;
-  let previous = 0;
-  let coveredUpTo = 0;
+
+  const prefixSums = new Map<Offset, Contents>();
+  let sum = EMPTY_CONTENTS;
+  let pieceStart = 0;
+  // This is the highest end of the ranges that have started so far.
+  let coveredEnd = 0;
   for (const { offset, range } of boundaries) {
-    if (previous < offset && offset <= coveredUpTo) {
-      sum = add(sum, await countRange(client, { ...range, from: previous, to: offset }));
+    if (pieceStart < offset && offset <= coveredEnd) {
+      const piece = await countRange(client, { ...range, from: pieceStart, to: offset });
+      sum = add(sum, piece);
     }
-    sums.set(offset, sum);
-    previous = offset;
-    coveredUpTo = Math.max(coveredUpTo, range.to);
+    prefixSums.set(offset, sum);
+    pieceStart = offset;
+    coveredEnd = Math.max(coveredEnd, range.to);
   }
-  return sums;
+  return prefixSums;
 }
 
 const add = (left: Contents, right: Contents): Contents => ({

@@ -1,4 +1,7 @@
-/** The offsets, sizes and record counts of many partitions. What cannot be read is unknown. */
+/**
+ * Reads the offsets, sizes and record counts of many partitions, for the console and the commands.
+ * A value that cannot be read is null, and does not affect the others.
+ */
 import { chunksOf } from '../../base/chunks-of';
 import { groupBy } from '../../base/group-by';
 import type { NodeId, Offset } from '../../base/ids';
@@ -15,11 +18,12 @@ import {
   type RequestError,
 } from './cluster-client';
 import type { Contents } from './lag';
-import { EARLIEST, LATEST, offsetsOnLeader, type PartitionState } from './partitions';
-import { POLLING_BUDGET, RecordCounter } from './record-counter';
+import { EARLIEST, hasLeader, LATEST, offsetsOnLeader, type PartitionState } from './partitions';
+import { type LogRange, POLLING_BUDGET, RecordCounter } from './record-counter';
 
 /** A value is null if the leader did not report it, for example because an ACL is missing. */
 export interface PartitionContents extends PartitionState {
+  /** The log start offset. */
   start: Offset | null;
   /** The high watermark. */
   end: Offset | null;
@@ -29,121 +33,182 @@ export interface PartitionContents extends PartitionState {
   counted: Contents | null;
 }
 
+/** Sums over several partitions. Each is null unless all its parts are known. */
+export interface ContentTotals {
+  /** The records, also those of aborted and open transactions. Markers do not count. */
+  readonly messages: number | null;
+  readonly aborted: number | null;
+  /** This can exceed `messages`, because markers and the gaps of compaction also have offsets. */
+  readonly offsets: number | null;
+  /** The sum of the high watermarks. */
+  readonly end: number | null;
+  /** The size on the leaders, without the followers' copies. */
+  readonly bytes: number | null;
+}
+
+/** Counts by partition name. An entry is valid while the log has the same fingerprint. */
+type CountCache = Map<string, { readonly fingerprint: string; readonly counts: Contents }>;
+
 /** This many partitions fit into one turn of the event loop, here and on the broker. */
 export const PARTITIONS_PER_TURN = 200;
 
-const UNKNOWN = { start: null, end: null, bytes: null, counted: null };
-/** The size of a log includes deleted records for a while, and not every user may request it. */
-const FEW_OFFSETS = 1_000;
-const MAX_REMEMBERED = 50_000;
+const UNKNOWN_CONTENTS = { start: null, end: null, bytes: null, counted: null };
+/**
+ * A log with at most this many offsets is counted whatever its size. The size includes deleted
+ * records for a while, and not every user may request it.
+ */
+const SHORT_LOG_OFFSETS = 1_000;
+const MAX_CACHED_COUNTS = 50_000;
 
-/** The console polls every few seconds, and most logs have not changed since. */
-const remembered = new WeakMap<ClusterClient, Map<string, { state: string; counted: Contents }>>();
+/** Counts outlive a reader, because most logs do not change between two polls of the console. */
+const countCaches = new WeakMap<ClusterClient, CountCache>();
 
-/** The sums of some partitions. Each is null unless all its parts are known. */
-export function totalsOf(partitions: readonly PartitionContents[]) {
-  const sum = (select: (contents: PartitionContents) => number | null) =>
-    partitions.reduce<number | null>((total, contents) => {
-      const part = select(contents);
-      return total === null || part === null ? null : total + part;
-    }, 0);
-  return {
-    /** The records, also those of aborted and open transactions. Markers do not count. */
-    messages: sum(({ counted }) => counted && counted.records + counted.aborted + counted.open),
-    aborted: sum(({ counted }) => counted?.aborted ?? null),
-    /** Markers and the gaps of compaction also have offsets. */
-    offsets: sum(({ start, end }) => (start === null || end === null ? null : end - start)),
-    /** The sum of the high watermarks. */
-    end: sum(({ end }) => end),
-    /** Excludes the replicas on followers. */
-    bytes: sum(({ bytes }) => bytes),
-  };
-}
-
-/** Create one per poll. */
+/** Reads the contents of partitions. Create one per poll, because it has the budget for one. */
 export class ContentsReader {
   /** The last error of each broker whose request failed as a whole. */
   readonly failures = new Map<NodeId, RequestError>();
-
   readonly #counter: RecordCounter;
 
   constructor(private readonly client: ClusterClient) {
     this.#counter = new RecordCounter(client, POLLING_BUDGET);
   }
 
-  /** In the same order. */
+  /** Returns the contents of the partitions, in their order. */
   async of(partitions: readonly PartitionState[]): Promise<PartitionContents[]> {
-    const all: PartitionContents[] = [];
-    for (const some of chunksOf(partitions, PARTITIONS_PER_TURN)) {
-      const contents = some.map((state) => ({ ...state, ...UNKNOWN }));
-      const byLeader = groupBy(contents, ({ leader }) => leader);
-      byLeader.delete(-1);
+    const allRows: PartitionContents[] = [];
+    for (const chunk of chunksOf(partitions, PARTITIONS_PER_TURN)) {
+      const rows: PartitionContents[] = chunk.map((state) => ({ ...state, ...UNKNOWN_CONTENTS }));
+      const rowsByLeader = groupBy(rows.filter(hasLeader), ({ leader }) => leader);
       await Promise.all(
-        Array.from(byLeader, async ([leader, led]) => {
-          // The start comes first, so that it is never after the end.
-          await this.#request(leader, () => this.#addOffsets(leader, led, 'start'));
-          await this.#request(leader, () => this.#addOffsets(leader, led, 'end'));
-          await this.#request(leader, () => this.#addSizes(leader, led));
-        }),
+        Array.from(rowsByLeader, ([leader, leaderRows]) => this.#queryLeader(leader, leaderRows)),
       );
-      await this.#count(contents);
-      all.push(...contents);
+      await this.#fillCounts(rows);
+      allRows.push(...rows);
     }
-    return all;
+    return allRows;
   }
 
-  async #count(all: readonly PartitionContents[]): Promise<void> {
-    const known = remembered.get(this.client) ?? new Map();
-    remembered.set(this.client, known);
-    if (known.size > MAX_REMEMBERED) known.clear();
-    const ranges = all.flatMap((contents) => {
-      const { start, end, bytes } = contents;
-      if (start === null || end === null) return [];
-      const isSmall = bytes !== null && bytes <= POLLING_BUDGET.rangeBytes;
-      const state = `${start} ${end} ${bytes}`;
-      const earlier = known.get(partitionName(contents));
-      if (earlier?.state === state && bytes !== null) contents.counted = earlier.counted;
-      else if (isSmall || end - start <= FEW_OFFSETS)
-        return { ...contents, from: start, to: end, isSmall, state, contents };
-      return [];
-    });
-    const results = await this.#counter.count(ranges);
-    for (const [index, { contents, state, from, to }] of ranges.entries()) {
-      const counted = results[index];
-      if (counted?.unseen !== 0) continue;
-      contents.counted = counted;
-      // The next test can write a log of the same size whose transactions end differently.
-      const mayBeReplaced = to - from <= FEW_OFFSETS && counted.records < to - from;
-      if (!mayBeReplaced) known.set(partitionName(contents), { state, counted });
-    }
+  async #queryLeader(leader: NodeId, rows: readonly PartitionContents[]): Promise<void> {
+    // The start comes first, so that it is never after the end.
+    await this.#tryRequest(leader, () => this.#fillOffsets(leader, rows, 'start'));
+    await this.#tryRequest(leader, () => this.#fillOffsets(leader, rows, 'end'));
+    await this.#tryRequest(leader, () => this.#fillSizes(leader, rows));
   }
 
-  async #request(nodeId: NodeId, attempt: () => Promise<void>): Promise<void> {
+  async #tryRequest(nodeId: NodeId, send: () => Promise<void>): Promise<void> {
     // Each further request to an unresponsive broker would time out again.
     if (this.failures.get(nodeId) instanceof ChannelError) return;
-    const result = await orError(attempt);
+    const result = await orError(send);
     if (isRequestError(result)) this.failures.set(nodeId, result);
     await nextTurn(this.client.platform.clock);
   }
 
-  async #addOffsets(leader: NodeId, led: PartitionContents[], field: 'start' | 'end') {
+  async #fillOffsets(
+    leader: NodeId,
+    rows: readonly PartitionContents[],
+    field: 'start' | 'end',
+  ): Promise<void> {
     const timestamp = field === 'start' ? EARLIEST : LATEST;
-    for (const [one, found] of await offsetsOnLeader(this.client, leader, led, timestamp)) {
-      if (found.errorCode === Errors.NONE) one[field] = found.offset;
+    const results = await offsetsOnLeader(this.client, leader, rows, timestamp);
+    for (const { partition: row, result } of results) {
+      if (result.errorCode === Errors.NONE) row[field] = result.offset;
     }
   }
 
-  async #addSizes(leader: NodeId, led: PartitionContents[]): Promise<void> {
-    const byName = new Map(led.map((one) => [partitionName(one), one]));
-    const requested = byTopic(led, ({ partition }) => partition);
+  async #fillSizes(leader: NodeId, rows: readonly PartitionContents[]): Promise<void> {
+    const topics = byTopic(rows, ({ partition }) => partition);
     const { results } = await this.client.toBroker(leader, DescribeLogDirs, {
-      topics: requested.map(({ name, partitions }) => ({ topic: name, partitions })),
+      topics: topics.map(({ name, partitions }) => ({ topic: name, partitions })),
     });
-    for (const { name: topic, partitions } of results.flatMap(({ topics }) => topics)) {
+
+    const rowsByName = new Map(rows.map((row) => [partitionName(row), row]));
+    for (const { name: topic, partitions } of results.flatMap((logDir) => logDir.topics)) {
       for (const { partitionIndex: partition, partitionSize, isFutureKey } of partitions) {
-        const one = byName.get(partitionName({ topic, partition }));
-        if (one !== undefined && !isFutureKey) one.bytes = Number(partitionSize);
+        const row = rowsByName.get(partitionName({ topic, partition }));
+        // A future log is the incomplete copy of a partition that is moving to another directory.
+        if (row !== undefined && !isFutureKey) row.bytes = Number(partitionSize);
       }
     }
   }
+
+  /** Takes the counts of unchanged logs from the cache, and reads the other logs if small. */
+  async #fillCounts(rows: readonly PartitionContents[]): Promise<void> {
+    const cache = getCountCache(this.client);
+    const ranges: (LogRange & { row: PartitionContents })[] = [];
+    for (const row of rows) {
+      row.counted = findCachedCounts(cache, row);
+      if (row.counted !== null) continue;
+      const range = getCountableRange(row);
+      if (range !== undefined) ranges.push({ ...range, row });
+    }
+
+    const results = await this.#counter.count(ranges);
+    for (const [index, { row, from, to }] of ranges.entries()) {
+      const counts = results[index];
+      const isComplete = counts?.unseen === 0;
+      if (!isComplete) continue;
+      row.counted = counts;
+      if (isCacheable(counts, to - from)) {
+        cache.set(partitionName(row), { fingerprint: toFingerprint(row), counts });
+      }
+    }
+  }
+}
+
+/** Adds up the contents of partitions, for example those of one topic. */
+export function totalsOf(partitions: readonly PartitionContents[]): ContentTotals {
+  function sumIfKnown(getValue: (row: PartitionContents) => number | null): number | null {
+    let total = 0;
+    for (const row of partitions) {
+      const value = getValue(row);
+      if (value === null) return null;
+      total += value;
+    }
+    return total;
+  }
+
+  return {
+    messages: sumIfKnown(({ counted }) =>
+      counted === null ? null : counted.records + counted.aborted + counted.open,
+    ),
+    aborted: sumIfKnown(({ counted }) => counted?.aborted ?? null),
+    offsets: sumIfKnown(({ start, end }) => (start === null || end === null ? null : end - start)),
+    end: sumIfKnown(({ end }) => end),
+    bytes: sumIfKnown(({ bytes }) => bytes),
+  };
+}
+
+/** Returns the whole log as a range, or undefined if it is too large or its offsets are unknown. */
+function getCountableRange(row: PartitionContents): LogRange | undefined {
+  const { topic, partition, leader, start, end, bytes } = row;
+  if (start === null || end === null) return undefined;
+  const isSmall = bytes !== null && bytes <= POLLING_BUDGET.rangeBytes;
+  if (!isSmall && end - start > SHORT_LOG_OFFSETS) return undefined;
+  return { topic, partition, leader, from: start, to: end, isSmall };
+}
+
+function getCountCache(client: ClusterClient): CountCache {
+  const cache: CountCache = countCaches.get(client) ?? new Map();
+  countCaches.set(client, cache);
+  if (cache.size > MAX_CACHED_COUNTS) cache.clear();
+  return cache;
+}
+
+function findCachedCounts(cache: CountCache, row: PartitionContents): Contents | null {
+  // Offsets alone do not show whether compaction has removed records.
+  if (row.bytes === null) return null;
+  const entry = cache.get(partitionName(row));
+  return entry?.fingerprint === toFingerprint(row) ? entry.counts : null;
+}
+
+function toFingerprint({ start, end, bytes }: PartitionContents): string {
+  return `${start} ${end} ${bytes}`;
+}
+
+/**
+ * Excludes short logs that may have transactions. After a test broker is reset, the next test can
+ * write a log with the same fingerprint whose transactions end differently.
+ */
+function isCacheable(counts: Contents, offsetCount: number): boolean {
+  return offsetCount > SHORT_LOG_OFFSETS || counts.records >= offsetCount;
 }

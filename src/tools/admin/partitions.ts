@@ -1,10 +1,13 @@
-/** The partitions of topics: their leaders and offsets. */
+/** Looks up the partitions of topics, their leaders and their offsets, and elects leaders. */
+
 import { groupBy } from '../../base/group-by';
 import type { LeaderEpoch, NodeId, Offset, TopicPartition } from '../../base/ids';
+import type { ResponseOf } from '../../protocol/api';
 import { AlterPartitionReassignments } from '../../protocol/apis/alter-partition-reassignments';
 import { ElectLeaders } from '../../protocol/apis/elect-leaders';
 import { ListOffsets } from '../../protocol/apis/list-offsets';
 import { Errors } from '../../protocol/errors';
+import { NO_LEADER_EPOCH } from '../../protocol/records/batch';
 import {
   byTopic,
   type ClusterClient,
@@ -16,12 +19,13 @@ import {
 } from './cluster-client';
 
 export interface PartitionState extends TopicPartition {
-  /** -1 if there is none. */
+  /** `NO_LEADER` if the partition is offline. */
   readonly leader: NodeId;
   readonly replicas: readonly NodeId[];
   readonly isr: readonly NodeId[];
 }
 
+/** As much of a partition's state as it takes to send a request to its leader. */
 export type LeaderPartitionState = Omit<PartitionState, 'replicas' | 'isr'>;
 
 /** A position in a partition. `relative` counts from an offset that the caller chooses. */
@@ -37,57 +41,93 @@ export interface OffsetRange extends TopicPartition {
   readonly end: Offset;
 }
 
+type ListOffsetsResult = ResponseOf<typeof ListOffsets>['topics'][number]['partitions'][number];
+
+interface ResolveOptions {
+  /** Returns the offset from which a relative position counts. */
+  readonly getOrigin: (range: OffsetRange) => Offset;
+  readonly isReadCommitted?: boolean;
+}
+
+export const NO_LEADER: NodeId = -1;
 /** The timestamps that stand for the ends of a log in ListOffsets. */
 export const LATEST = -1;
 export const EARLIEST = -2;
-/** Parameters for ListOffsets. The debugging replica id also sees unreplicated records. */
-const READERS = {
-  committed: { replicaId: -1, isolationLevel: 1 },
-  uncommitted: { replicaId: -1, isolationLevel: 0 },
-  debugging: { replicaId: -2, isolationLevel: 0 },
+/** The protocol's codes for `read_uncommitted` and `read_committed`. */
+export const ISOLATION_LEVELS = { uncommitted: 0, committed: 1 };
+
+const CONSUMER_REPLICA_ID = -1;
+/** With this replica id, a leader also reports the records that are not replicated yet. */
+const DEBUGGING_REPLICA_ID = -2;
+/** The fields of ListOffsets that decide how much of a log is visible. */
+const VISIBILITIES = {
+  committed: { replicaId: CONSUMER_REPLICA_ID, isolationLevel: ISOLATION_LEVELS.committed },
+  uncommitted: { replicaId: CONSUMER_REPLICA_ID, isolationLevel: ISOLATION_LEVELS.uncommitted },
+  debugging: { replicaId: DEBUGGING_REPLICA_ID, isolationLevel: ISOLATION_LEVELS.uncommitted },
 };
+type Visibility = keyof typeof VISIBILITIES;
+const PREFERRED_ELECTION = 0;
 
-/** Sorted by topic and partition. Topics with errors have no partitions. */
-export const partitionsIn = ({ topics }: ClusterMetadata): PartitionState[] =>
-  sortedBy(topics, ({ name }) => name ?? '').flatMap(partitionsInTopic);
+/** Returns false for a partition that is offline. */
+export function hasLeader({ leader }: LeaderPartitionState): boolean {
+  return leader >= 0;
+}
 
-/** Sorted by partition. */
-export const partitionsInTopic = ({
-  name,
-  partitions,
-}: ClusterMetadata['topics'][number]): PartitionState[] =>
-  partitions
+/** Orders partitions by topic name, and then by number. */
+export function byPartition(left: TopicPartition, right: TopicPartition): number {
+  return left.topic.localeCompare(right.topic, 'en') || left.partition - right.partition;
+}
+
+/** Formats partitions as one string per topic, such as `orders:0,1`. */
+export function topicsWithPartitions(partitions: readonly TopicPartition[]): string[] {
+  const topics = byTopic([...partitions].sort(byPartition), ({ partition }) => partition);
+  return topics.map((topic) => `${topic.name}:${topic.partitions.join(',')}`);
+}
+
+/** Converts a topic's metadata to its sorted partitions. A topic with an error has none. */
+export function partitionsInTopic(topic: ClusterMetadata['topics'][number]): PartitionState[] {
+  return topic.partitions
     .map(({ partitionIndex, leaderId, replicaNodes, isrNodes }) => ({
-      topic: name ?? '',
+      topic: topic.name ?? '',
       partition: partitionIndex,
       leader: leaderId,
       replicas: replicaNodes,
       isr: isrNodes,
     }))
-    .sort((one, other) => one.partition - other.partition);
+    .sort((left, right) => left.partition - right.partition);
+}
 
-export const byPartition = (one: TopicPartition, other: TopicPartition): number =>
-  one.topic.localeCompare(other.topic, 'en') || one.partition - other.partition;
+/** Fetches the partitions of several topics, sorted. Ignores topics that do not exist. */
+export async function partitionsOfAll(
+  client: ClusterClient,
+  topics: readonly string[],
+): Promise<PartitionState[]> {
+  return partitionsIn(await client.metadata([...new Set(topics)]));
+}
 
-/** The partitions of those of the topics that exist, sorted. */
-export const partitionsOfAll = async (client: ClusterClient, topics: readonly string[]) =>
-  partitionsIn(await client.metadata([...new Set(topics)]));
+/** Lists all partitions in a Metadata response, sorted by topic and partition. */
+export function partitionsIn(metadata: ClusterMetadata): PartitionState[] {
+  return sortedBy(metadata.topics, ({ name }) => name ?? '').flatMap(partitionsInTopic);
+}
 
-/** All partitions of a topic, or `only` this one. Rejects with a NotFoundError if there is none. */
+/**
+ * Fetches all partitions of a topic, or just `onlyPartition`. Rejects with a NotFoundError if the
+ * topic or that partition does not exist.
+ */
 export async function partitionsOf(
   client: ClusterClient,
   topic: string,
-  only?: number,
+  onlyPartition?: number,
 ): Promise<PartitionState[]> {
-  const metadata = await client.metadata([topic]);
-  if (metadata.topics[0]?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION) {
+  const { topics } = await client.metadata([topic]);
+  if (topics[0]?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION) {
     throw new NotFoundError(`the topic ${topic} does not exist`);
   }
-  checked(metadata.topics[0], `topic ${topic}`);
-  const all = partitionsIn(metadata);
-  if (only === undefined) return all;
-  if (only < all.length) return all.slice(only, only + 1);
-  throw new NotFoundError(`the topic ${topic} has the partitions 0 to ${all.length - 1}`);
+
+  const partitions = partitionsInTopic(checked(topics[0], `topic ${topic}`));
+  if (onlyPartition === undefined) return partitions;
+  if (onlyPartition < partitions.length) return partitions.slice(onlyPartition, onlyPartition + 1);
+  throw new NotFoundError(`the topic ${topic} has the partitions 0 to ${partitions.length - 1}`);
 }
 
 /** Makes an in-sync replica the preferred leader, and elects it. */
@@ -97,81 +137,114 @@ export async function electLeader(
   leader: NodeId,
 ): Promise<void> {
   const subject = `partition ${topic}-${partition}`;
-  const at = replicas.indexOf(leader);
-  const rotated = [...replicas.slice(at), ...replicas.slice(0, at)];
-  const topics = [{ name: topic, partitions: [{ partitionIndex: partition, replicas: rotated }] }];
-  const reordered = await client.toController(AlterPartitionReassignments, { topics });
-  checked(checked(reordered, subject).responses[0]?.partitions[0], subject);
-  const topicPartitions = [{ topic, partitions: [partition] }];
-  const elected = await client.toController(ElectLeaders, { electionType: 0, topicPartitions });
-  checked(checked(elected, subject).replicaElectionResults[0]?.partitionResult[0], subject);
+
+  // Kafka cannot elect a named replica, only the first in the list. So the list is rotated.
+  const leaderIndex = replicas.indexOf(leader);
+  const newReplicas = [...replicas.slice(leaderIndex), ...replicas.slice(0, leaderIndex)];
+  const reassignment = await client.toController(AlterPartitionReassignments, {
+    topics: [{ name: topic, partitions: [{ partitionIndex: partition, replicas: newReplicas }] }],
+  });
+  checked(reassignment, subject);
+  checked(reassignment.responses[0]?.partitions[0], subject);
+
+  const election = await client.toController(ElectLeaders, {
+    electionType: PREFERRED_ELECTION,
+    topicPartitions: [{ topic, partitions: [partition] }],
+  });
+  checked(election, subject);
+  checked(election.replicaElectionResults[0]?.partitionResult[0], subject);
 }
 
-/** By `partitionName`. With `isReadCommitted`, a range ends before the first open transaction. */
+/**
+ * Fetches the start and end of each partition, keyed by partition name. With `isReadCommitted`, a
+ * range ends before the first open transaction.
+ */
 export async function offsetRanges(
   client: ClusterClient,
   partitions: readonly LeaderPartitionState[],
-  isReadCommitted = false,
+  { isReadCommitted = false } = {},
 ): Promise<Map<string, OffsetRange>> {
-  const reader = isReadCommitted ? 'committed' : 'uncommitted';
-  const starts = await listOffsets(client, partitions, EARLIEST, reader);
-  const ends = await listOffsets(client, partitions, LATEST, reader);
-  return new Map(
-    partitions.map(({ topic, partition }) => {
-      const name = partitionName({ topic, partition });
-      return [name, { topic, partition, start: starts.get(name) ?? 0, end: ends.get(name) ?? 0 }];
-    }),
-  );
+  const visibility = isReadCommitted ? 'committed' : 'uncommitted';
+  const starts = await listOffsets(client, partitions, EARLIEST, visibility);
+  const ends = await listOffsets(client, partitions, LATEST, visibility);
+
+  const ranges = new Map<string, OffsetRange>();
+  for (const { topic, partition } of partitions) {
+    const name = partitionName({ topic, partition });
+    ranges.set(name, { topic, partition, start: starts.get(name) ?? 0, end: ends.get(name) ?? 0 });
+  }
+  return ranges;
 }
 
-/** By `partitionName`. After a write with `acks=1`, this offset can exceed the high watermark. */
-export const logEndOffsets = (client: ClusterClient, partitions: readonly LeaderPartitionState[]) =>
-  listOffsets(client, partitions, LATEST, 'debugging');
+/**
+ * Fetches the log end offsets, keyed by partition name. After a write with `acks=1`, they can
+ * exceed the high watermark.
+ */
+export function logEndOffsets(
+  client: ClusterClient,
+  partitions: readonly LeaderPartitionState[],
+): Promise<Map<string, Offset>> {
+  return listOffsets(client, partitions, LATEST, 'debugging');
+}
 
-/** The offset of a position in each partition, but not before its start or after its end. */
-export async function offsetsAt(
+/** Finds the offset of `position` in each partition, clamped to the partition's start and end. */
+export async function resolvePosition(
   client: ClusterClient,
   partitions: readonly PartitionState[],
   position: Position,
-  options: {
-    readonly relativeTo: (range: OffsetRange) => Offset;
-    readonly isReadCommitted?: boolean;
-  },
+  { getOrigin, isReadCommitted = false }: ResolveOptions,
 ): Promise<(OffsetRange & { readonly offset: Offset })[]> {
-  const { relativeTo, isReadCommitted = false } = options;
-  const ranges = await offsetRanges(client, partitions, isReadCommitted);
-  const reader = isReadCommitted ? 'committed' : 'uncommitted';
-  const atTime =
-    position.kind === 'timestampMs'
-      ? await listOffsets(client, partitions, position.value, reader)
-      : undefined;
-  const wantedIn = (range: OffsetRange): Offset => {
-    if (position.kind === 'earliest') return range.start;
-    if (position.kind === 'offset') return position.value;
-    if (position.kind === 'offsets') return position.values[range.partition] ?? range.start;
-    if (position.kind === 'relative') return relativeTo(range) + position.value;
-    return atTime?.get(partitionName(range)) ?? range.end;
-  };
+  const ranges = await offsetRanges(client, partitions, { isReadCommitted });
+  let offsetsAtTime = new Map<string, Offset>();
+  if (position.kind === 'timestampMs') {
+    const visibility = isReadCommitted ? 'committed' : 'uncommitted';
+    offsetsAtTime = await listOffsets(client, partitions, position.value, visibility);
+  }
+
+  function getTargetOffset(range: OffsetRange): Offset {
+    switch (position.kind) {
+      case 'earliest':
+        return range.start;
+      case 'latest':
+        return range.end;
+      case 'offset':
+        return position.value;
+      case 'offsets':
+        return position.values[range.partition] ?? range.start;
+      case 'relative':
+        return getOrigin(range) + position.value;
+      case 'timestampMs':
+        return offsetsAtTime.get(partitionName(range)) ?? range.end;
+    }
+  }
+
   return [...ranges.values()].map((range) => ({
     ...range,
-    offset: Math.min(Math.max(wantedIn(range), range.start), range.end),
+    offset: Math.min(Math.max(getTargetOffset(range), range.start), range.end),
   }));
 }
 
-/** By `partitionName`. A partition is missing if it has no record at or after the timestamp. */
+/**
+ * Fetches the offsets at `timestamp` from all leaders, keyed by partition name. Leaves out the
+ * partitions that have no record at or after that time.
+ */
 export async function listOffsets(
   client: ClusterClient,
   partitions: readonly LeaderPartitionState[],
   timestamp: number,
-  reader: keyof typeof READERS,
+  visibility: Visibility,
 ): Promise<Map<string, Offset>> {
-  const requests = [...groupBy(partitions, ({ leader }) => leader)].map(([leader, led]) =>
-    offsetsOnLeader(client, leader, led, timestamp, reader),
+  const partitionsByLeader = groupBy(partitions, ({ leader }) => leader);
+  const responses = await Promise.all(
+    Array.from(partitionsByLeader, ([leader, leaderPartitions]) =>
+      offsetsOnLeader(client, leader, leaderPartitions, timestamp, visibility),
+    ),
   );
+
   const offsets = new Map<string, Offset>();
-  for (const [one, found] of (await Promise.all(requests)).flat()) {
-    const name = partitionName(one);
-    const { offset } = checked(found, `partition ${name}`);
+  for (const { partition, result } of responses.flat()) {
+    const name = partitionName(partition);
+    const { offset } = checked(result, `partition ${name}`);
     if (offset >= 0) offsets.set(name, offset);
   }
   return offsets;
@@ -179,34 +252,34 @@ export async function listOffsets(
 
 /** Sends one ListOffsets. Returns each partition with its result, which can have an error code. */
 export async function offsetsOnLeader<
-  Item extends TopicPartition & { readonly currentLeaderEpoch?: LeaderEpoch },
+  Partition extends TopicPartition & { readonly currentLeaderEpoch?: LeaderEpoch },
 >(
   client: ClusterClient,
   leader: NodeId,
-  partitions: readonly Item[],
+  partitions: readonly Partition[],
   timestamp: number | bigint,
-  reader: keyof typeof READERS = 'uncommitted',
-) {
+  visibility: Visibility = 'uncommitted',
+): Promise<{ partition: Partition; result: ListOffsetsResult }[]> {
   const { topics } = await client.toBroker(leader, ListOffsets, {
-    ...READERS[reader],
+    ...VISIBILITIES[visibility],
     timeoutMs: client.timeoutMs,
-    topics: byTopic(partitions, ({ partition, currentLeaderEpoch = -1 }) => ({
+    topics: byTopic(partitions, ({ partition, currentLeaderEpoch = NO_LEADER_EPOCH }) => ({
       partitionIndex: partition,
       currentLeaderEpoch,
       timestamp: BigInt(timestamp),
     })),
   });
-  const requested = new Map(partitions.map((one) => [partitionName(one), one]));
-  return topics.flatMap(({ name: topic, partitions: answers }) =>
-    answers.flatMap((found) => {
-      const one = requested.get(partitionName({ topic, partition: found.partitionIndex }));
-      return one === undefined ? [] : [[one, found] as const];
-    }),
-  );
-}
 
-/** One string per topic, such as `orders:0,1`. */
-export const topicsWithPartitions = (partitions: readonly TopicPartition[]): string[] =>
-  byTopic([...partitions].sort(byPartition), ({ partition }) => partition).map(
-    ({ name, partitions }) => `${name}:${partitions}`,
+  const partitionsByName = new Map(
+    partitions.map((partition) => [partitionName(partition), partition]),
   );
+  const results = [];
+  for (const topic of topics) {
+    for (const result of topic.partitions) {
+      const name = partitionName({ topic: topic.name, partition: result.partitionIndex });
+      const partition = partitionsByName.get(name);
+      if (partition !== undefined) results.push({ partition, result });
+    }
+  }
+  return results;
+}

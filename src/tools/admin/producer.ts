@@ -5,18 +5,19 @@
 import { groupBy } from '../../base/group-by';
 import type { Offset } from '../../base/ids';
 import { ChannelError } from '../../client/channel';
+import type { ResponseOf } from '../../protocol/api';
 import { InitProducerId } from '../../protocol/apis/init-producer-id';
 import { Produce } from '../../protocol/apis/produce';
 import { ApiError, Errors, errorName } from '../../protocol/errors';
 import { type CompressionType, incrementSequence } from '../../protocol/records/batch';
 import { type BatchOptions, buildBatch } from '../../protocol/records/builder';
 import { partitionOfKey } from '../../protocol/records/partitioner';
-import { type ClusterClient, checked, NotFoundError } from './cluster-client';
+import { type ClusterClient, checked, NotFoundError, ResponseError } from './cluster-client';
 import type { MessagePosition, NewMessage } from './messages';
-import { type PartitionState, partitionsOf } from './partitions';
+import { NO_LEADER, type PartitionState, partitionsOf } from './partitions';
 
 /** What a producer has written to a partition. */
-export interface Written {
+export interface WriteSummary {
   readonly partition: number;
   readonly messages: number;
   readonly firstOffset: Offset;
@@ -26,167 +27,221 @@ export interface Written {
 interface OpenOptions {
   /** All messages go to this partition. */
   readonly only?: number | undefined;
+  /** The default is `none`. */
   readonly compression?: CompressionType;
   /** How long to wait for a topic that does not exist yet. */
   readonly creationMs?: number;
 }
 
+/** A message with its partition. Its offset is -1 until it has been written. */
+interface PendingMessage {
+  readonly message: NewMessage;
+  readonly partition: number;
+  offset: Offset;
+}
+
+const ACKS_ALL = -1;
 /** How long to wait for the automatic creation of a topic. Brokers do not say whether it is on. */
 const AUTO_CREATION_MS = 5_000;
 const MESSAGES_PER_BATCH = 2_000;
 /** With default settings, a broker would reject a larger batch and log a warning. */
 const MAX_BATCH_BYTES = 1024 * 1024;
 const SIZE_ERRORS: readonly number[] = [Errors.MESSAGE_TOO_LARGE, Errors.RECORD_LIST_TOO_LARGE];
-/** With these errors, the messages can be in the log. */
+/** Despite these errors, the leader may have appended the batch. */
 const UNCERTAIN_ERRORS: readonly number[] = [
   Errors.REQUEST_TIMED_OUT,
   Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
 ];
 
+/** Partitions messages, splits them into batches, and sends these with `acks=all`. */
 export class Producer {
-  readonly #written = new Map<number, Written>();
+  readonly #summariesByPartition = new Map<number, WriteSummary>();
+  /** The partitions to write to. They stay the same even if the topic grows. */
   readonly #partitions: readonly number[];
 
   /**
    * Opens a producer with an id. All messages without a key go to one partition, so that they keep
-   * their order. Can reject with a NotFoundError.
+   * their order. Rejects with a NotFoundError if the topic or the partition does not exist.
    */
   static async open(
     client: ClusterClient,
     topic: string,
     options: OpenOptions = {},
   ): Promise<Producer> {
-    const { only, compression, creationMs = AUTO_CREATION_MS } = options;
-    const { clock } = client.platform;
-    const deadlineMs = clock.monotonicMs() + Math.min(creationMs, client.timeoutMs);
-    const leaders = await client.retry(async () => {
-      const [found] = (await client.metadata([topic], true)).topics;
-      const isUnknown = found?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION;
-      if (isUnknown && clock.monotonicMs() >= deadlineMs) {
-        throw new NotFoundError(`the topic ${topic} does not exist: create it first`);
-      }
-      checked(found, `topic ${topic}`);
-      return partitionsOf(client, topic, only);
-    });
-    const withoutKey = client.platform.random.below(leaders.length);
-    const identity = await client.retry(() => identify(client));
-    return new Producer(client, topic, leaders, () => withoutKey, identity, compression);
+    const leaders = await waitForTopic(client, topic, options);
+    const keylessIndex = client.platform.random.below(leaders.length);
+    const identity = await client.retry(() => requestProducerId(client));
+    return new Producer(client, topic, leaders, () => keylessIndex, identity, options.compression);
   }
 
-  /** A message without a key goes to the partition `withoutKey()` modulo their number. */
   constructor(
     private readonly client: ClusterClient,
     private readonly topic: string,
     private leaders: readonly PartitionState[],
-    private readonly withoutKey: () => number,
+    /** Chooses the partition of a message without a key, modulo the number of partitions. */
+    private readonly chooseKeylessIndex: () => number,
+    /** The producer id and epoch. Without them, the producer is not idempotent. */
     private readonly identity?: BatchOptions,
     private readonly compression: CompressionType = 'none',
   ) {
     this.#partitions = leaders.map(({ partition }) => partition);
   }
 
-  /** Sorted by partition. */
-  get written(): Written[] {
-    return [...this.#written.values()].sort((one, other) => one.partition - other.partition);
+  /** What the brokers have confirmed so far, sorted by partition. */
+  get written(): WriteSummary[] {
+    const summaries = [...this.#summariesByPartition.values()];
+    return summaries.sort((left, right) => left.partition - right.partition);
   }
 
   /** Resolves with the messages' positions once they are replicated. Calls must not overlap. */
   async send(messages: readonly NewMessage[]): Promise<MessagePosition[]> {
-    const placed = messages.map((message) => ({
+    const pendingMessages: PendingMessage[] = messages.map((message) => ({
       message,
-      partition: this.#partitionOf(message),
+      partition: this.#choosePartition(message),
       offset: -1,
     }));
+    const queues = groupBy(pendingMessages, ({ partition }) => partition);
+
+    // All partitions finish before a failure is reported, so that the summaries are complete.
     const results = await Promise.allSettled(
-      [...groupBy(placed, ({ partition }) => partition)].map(async ([partition, all]) => {
-        for (let start = 0, size = MESSAGES_PER_BATCH; start < all.length; ) {
-          const batch = all.slice(start, start + size);
-          const contents = batch.map(({ message }) => message);
-          const first = await this.#write(partition, contents);
-          if (first === 'too large') size = Math.ceil(batch.length / 2);
-          else {
-            for (const [at, one] of batch.entries()) one.offset = first + at;
-            start += batch.length;
-          }
-        }
-      }),
+      Array.from(queues, ([partition, queue]) => this.#writeQueue(partition, queue)),
     );
-    // A failure is reported only now, so that `written` is complete.
-    for (const result of results) if (result.status === 'rejected') throw result.reason;
-    return placed.map(({ partition, offset }) => ({ partition, offset }));
+    const failure = results.find((result) => result.status === 'rejected');
+    if (failure !== undefined) throw failure.reason;
+    return pendingMessages.map(({ partition, offset }) => ({ partition, offset }));
   }
 
-  #partitionOf({ key, partition }: NewMessage): number {
-    const { length } = this.#partitions;
+  #choosePartition({ key, partition }: NewMessage): number {
+    const count = this.#partitions.length;
     if (partition === undefined) {
-      const index = key === null ? this.withoutKey() % length : partitionOfKey(key, length);
+      const index = key === null ? this.chooseKeylessIndex() % count : partitionOfKey(key, count);
       return this.#partitions[index] ?? 0;
     }
     if (this.#partitions.includes(partition)) return partition;
-    const size = `${length} partition${length === 1 ? '' : 's'}`;
+
+    const size = count === 1 ? '1 partition' : `${count} partitions`;
     throw new NotFoundError(`there is no partition ${partition}; topic ${this.topic} has ${size}`);
   }
 
-  /** Returns the first offset. */
-  async #write(partition: number, messages: readonly NewMessage[]): Promise<Offset | 'too large'> {
-    const before = this.#written.get(partition);
-    const baseSequence = incrementSequence(0, before?.messages ?? 0);
+  /** Writes messages in order and sets their offsets. Halves the batches until they fit. */
+  async #writeQueue(partition: number, queue: readonly PendingMessage[]): Promise<void> {
+    let batchSize = MESSAGES_PER_BATCH;
+    let writtenCount = 0;
+    while (writtenCount < queue.length) {
+      const batch = queue.slice(writtenCount, writtenCount + batchSize);
+      const messages = batch.map(({ message }) => message);
+      const baseOffset = await this.#writeBatch(partition, messages);
+      if (baseOffset === 'too large') {
+        batchSize = Math.ceil(batch.length / 2);
+        continue;
+      }
+      for (const [index, entry] of batch.entries()) entry.offset = baseOffset + index;
+      writtenCount += batch.length;
+    }
+  }
+
+  /** Returns the offset of the first message, or `too large` if the caller must split the batch. */
+  async #writeBatch(
+    partition: number,
+    messages: readonly NewMessage[],
+  ): Promise<Offset | 'too large'> {
+    const summary = this.#summariesByPartition.get(partition);
+    const previousCount = summary?.messages ?? 0;
+    const baseSequence = incrementSequence(0, previousCount);
     const identity = this.identity && { ...this.identity, baseSequence };
     const batch = buildBatch(messages, { ...identity, compression: this.compression });
-    if (batch.length > MAX_BATCH_BYTES && messages.length > 1) return 'too large';
+    const canSplit = messages.length > 1;
+    if (batch.length > MAX_BATCH_BYTES && canSplit) return 'too large';
+
     try {
-      const offset = await this.#produce(partition, batch);
-      this.#written.set(partition, {
+      const baseOffset = await this.#produceWithRetries(partition, batch);
+      this.#summariesByPartition.set(partition, {
         partition,
-        messages: (before?.messages ?? 0) + messages.length,
-        firstOffset: before?.firstOffset ?? offset,
-        lastOffset: offset + messages.length - 1,
+        messages: previousCount + messages.length,
+        firstOffset: summary?.firstOffset ?? baseOffset,
+        lastOffset: baseOffset + messages.length - 1,
       });
-      return offset;
+      return baseOffset;
     } catch (error) {
       const isTooLarge = error instanceof ApiError && SIZE_ERRORS.includes(error.code);
-      if (isTooLarge && messages.length > 1) return 'too large';
+      if (isTooLarge && canSplit) return 'too large';
       throw error;
     }
   }
 
-  #produce(partition: number, batch: Buffer): Promise<Offset> {
-    const { client, topic } = this;
-    const name = `${topic}-${partition}`;
-    const failUnlessIdempotent = (reason: string): void => {
-      if (this.identity !== undefined) return;
-      const message = `the replicas of ${name} have not all confirmed the messages (${reason})`;
-      throw new ApiError(Errors.UNKNOWN_SERVER_ERROR, message);
-    };
-    let attempts = 0;
-    return client.retry(async () => {
-      if (attempts++ > 0) this.leaders = await partitionsOf(client, topic);
-      const leader = this.leaders.find((one) => one.partition === partition)?.leader ?? -1;
-      const topicData = [{ name: topic, partitionData: [{ index: partition, records: batch }] }];
-      const { responses } = await client
-        .toBroker(leader, Produce, { acks: -1, timeoutMs: client.timeoutMs, topicData })
-        .catch((error: unknown) => {
-          const wasSent =
-            error instanceof ChannelError && ['closed', 'timed-out'].includes(error.failure);
-          if (wasSent) failUnlessIdempotent(error.message);
-          throw error;
-        });
-      const result = responses[0]?.partitionResponses[0];
-      if (
-        result?.errorCode &&
-        (result.baseOffset >= 0 || UNCERTAIN_ERRORS.includes(result.errorCode))
-      ) {
-        failUnlessIdempotent(errorName(result.errorCode));
-      }
-      const errorMessage = result?.recordErrors[0]?.batchIndexErrorMessage ?? result?.errorMessage;
-      const explained = result && { ...result, errorMessage: errorMessage ?? null };
-      return checked(explained, `partition ${name}`).baseOffset;
+  #produceWithRetries(partition: number, batch: Buffer): Promise<Offset> {
+    let isRetry = false;
+    return this.client.retry(async () => {
+      if (isRetry) this.leaders = await partitionsOf(this.client, this.topic);
+      isRetry = true;
+      const response = await this.#sendProduce(partition, batch);
+      return this.#readBaseOffset(partition, response);
     });
+  }
+
+  async #sendProduce(partition: number, batch: Buffer): Promise<ResponseOf<typeof Produce>> {
+    const leader = this.leaders.find((state) => state.partition === partition)?.leader ?? NO_LEADER;
+    try {
+      return await this.client.toBroker(leader, Produce, {
+        acks: ACKS_ALL,
+        timeoutMs: this.client.timeoutMs,
+        topicData: [{ name: this.topic, partitionData: [{ index: partition, records: batch }] }],
+      });
+    } catch (error) {
+      const wasSent =
+        error instanceof ChannelError && ['closed', 'timed-out'].includes(error.failure);
+      if (wasSent) this.#failUnlessIdempotent(partition, error.message);
+      throw error;
+    }
+  }
+
+  /** Returns the offset at which the leader has appended the batch, or throws its error. */
+  #readBaseOffset(partition: number, response: ResponseOf<typeof Produce>): Offset {
+    const subject = `partition ${this.topic}-${partition}`;
+    const result = response.responses[0]?.partitionResponses[0];
+    if (result !== undefined && result.errorCode !== Errors.NONE) {
+      const mayBeAppended = result.baseOffset >= 0 || UNCERTAIN_ERRORS.includes(result.errorCode);
+      if (mayBeAppended) this.#failUnlessIdempotent(partition, errorName(result.errorCode));
+
+      // The error of a record is more specific than that of its batch.
+      const message = result.recordErrors[0]?.batchIndexErrorMessage ?? result.errorMessage;
+      throw new ResponseError(result.errorCode, subject, message || undefined);
+    }
+    return checked(result, subject).baseOffset;
+  }
+
+  /** Throws an error that is not retriable, because a retry could write the batch twice. */
+  #failUnlessIdempotent(partition: number, reason: string): void {
+    if (this.identity !== undefined) return;
+    throw new ApiError(
+      Errors.UNKNOWN_SERVER_ERROR,
+      `the replicas of ${this.topic}-${partition} have not all confirmed the messages (${reason})`,
+    );
   }
 }
 
-/** Undefined if the user may not write idempotently, which needed its own ACL before Kafka 2.8. */
-async function identify(client: ClusterClient): Promise<BatchOptions | undefined> {
+/** Lets the cluster create the topic if necessary, and returns the partitions to write to. */
+function waitForTopic(
+  client: ClusterClient,
+  topic: string,
+  options: OpenOptions,
+): Promise<PartitionState[]> {
+  const { clock } = client.platform;
+  const timeoutMs = Math.min(options.creationMs ?? AUTO_CREATION_MS, client.timeoutMs);
+  const deadlineMs = clock.monotonicMs() + timeoutMs;
+  return client.retry(async () => {
+    const { topics } = await client.metadata([topic], { mayCreate: true });
+    const isMissing = topics[0]?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION;
+    if (isMissing && clock.monotonicMs() >= deadlineMs) {
+      throw new NotFoundError(`the topic ${topic} does not exist: create it first`);
+    }
+    checked(topics[0], `topic ${topic}`);
+    return partitionsOf(client, topic, options.only);
+  });
+}
+
+/** Returns undefined if the user lacks the ACL that idempotent writes needed before Kafka 2.8. */
+async function requestProducerId(client: ClusterClient): Promise<BatchOptions | undefined> {
   const request = { transactionalId: null, transactionTimeoutMs: client.timeoutMs };
   const response = await client.toAny(InitProducerId, request);
   if (response.errorCode === Errors.CLUSTER_AUTHORIZATION_FAILED) return undefined;

@@ -1,22 +1,39 @@
-/** The controllers of a cluster, and their metadata quorum. */
+/** Describes the controllers of a KRaft cluster, and their metadata quorum. */
+
 import { METADATA_TOPIC } from '../../base/ids';
+import type { ResponseOf } from '../../protocol/api';
 import { DescribeCluster } from '../../protocol/apis/describe-cluster';
 import { DescribeQuorum } from '../../protocol/apis/describe-quorum';
 import { type ClusterClient, checked } from './cluster-client';
 
-const CONTROLLERS = 2;
+type QuorumResponse = ResponseOf<typeof DescribeQuorum>;
+type QuorumPartition = QuorumResponse['topics'][number]['partitions'][number];
 
-/** For a client whose bootstrap servers are controllers (KIP-919). `brokers` has controllers. */
-export async function describeControllers(client: ClusterClient) {
-  const request = { includeClusterAuthorizedOperations: false, endpointType: CONTROLLERS };
-  return checked(await client.toAny(DescribeCluster, request), 'controllers');
+/** The leader, voters and observers of the metadata log, and the listeners of the nodes. */
+export type Quorum = QuorumPartition & Pick<QuorumResponse, 'nodes'>;
+
+const CONTROLLER_ENDPOINT_TYPE = 2;
+
+/**
+ * Lists the controllers, which the response has in its field `brokers`. The client's bootstrap
+ * servers must be controllers (KIP-919).
+ */
+export async function describeControllers(
+  client: ClusterClient,
+): Promise<ResponseOf<typeof DescribeCluster>> {
+  const response = await client.toAny(DescribeCluster, {
+    includeClusterAuthorizedOperations: false,
+    endpointType: CONTROLLER_ENDPOINT_TYPE,
+  });
+  return checked(response, 'controllers');
 }
 
-/** The client must be connected to a broker, or to the active controller. */
-export async function describeQuorum(client: ClusterClient) {
-  const topics = [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }];
-  const response = checked(await client.toAny(DescribeQuorum, { topics }), 'quorum');
-  return { ...checked(response.topics[0]?.partitions[0], 'quorum'), nodes: response.nodes };
+/** Describes the quorum. The client must be connected to a broker, or to the active controller. */
+export async function describeQuorum(client: ClusterClient): Promise<Quorum> {
+  const response = await client.toAny(DescribeQuorum, {
+    topics: [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }],
+  });
+  const { topics, nodes } = checked(response, 'quorum');
+  const partition = checked(topics[0]?.partitions[0], 'quorum');
+  return { ...partition, nodes };
 }
-
-export type Quorum = Awaited<ReturnType<typeof describeQuorum>>;

@@ -10,34 +10,46 @@ export type QuotaEntity = { readonly [Type in QuotaEntityType]?: string | null }
 
 export interface Quota {
   readonly entity: QuotaEntity;
-  /** For example `producer_byte_rate`. */
+  /** The limits by name, for example `producer_byte_rate`. */
   readonly values: Readonly<Record<string, number>>;
 }
 
-const MATCH_TYPES = { name: 0, default: 1, any: 2 };
+/** Selects entities. The name null matches the default, and an explicit undefined matches all. */
+type QuotaFilter = { readonly [Type in QuotaEntityType]?: string | null | undefined };
+
+/** The protocol's codes for how a filter matches a name. */
+const MATCH_TYPES = { exact: 0, default: 1, any: 2 };
 
 /**
- * The quotas whose entities have exactly the types of the filter, in the order of the broker. The
- * name undefined matches all names. An empty filter returns all quotas.
+ * Lists the quotas whose entities match the filter and have exactly its types, in the order of the
+ * broker. An empty filter returns all quotas.
  */
 export async function listQuotas(
   client: ClusterClient,
-  filter: { readonly [Type in QuotaEntityType]?: string | null | undefined } = {},
+  filter: QuotaFilter = {},
 ): Promise<Quota[]> {
   const components = Object.entries(filter).map(([entityType, name]) => ({
     entityType,
-    matchType: MATCH_TYPES[name === undefined ? 'any' : name === null ? 'default' : 'name'],
+    matchType: toMatchType(name),
     match: name ?? null,
   }));
   const request = { components, strict: components.length > 0 };
-  const { entries } = checked(await client.toAny(DescribeClientQuotas, request), 'quotas');
-  return (entries ?? []).map(({ entity, values }) => ({
-    entity: Object.fromEntries(entity.map((one) => [one.entityType, one.entityName])),
+  const response = await client.toAny(DescribeClientQuotas, request);
+
+  const entries = checked(response, 'quotas').entries ?? [];
+  return entries.map(({ entity, values }) => ({
+    entity: Object.fromEntries(entity.map((part) => [part.entityType, part.entityName])),
     values: Object.fromEntries(values.map(({ key, value }) => [key, value])),
   }));
 }
 
-/** The value null removes a quota. */
+function toMatchType(name: string | null | undefined): number {
+  if (name === undefined) return MATCH_TYPES.any;
+  if (name === null) return MATCH_TYPES.default;
+  return MATCH_TYPES.exact;
+}
+
+/** Sets the named quotas of one entity. The value null removes a quota. */
 export async function alterQuotas(
   client: ClusterClient,
   entity: QuotaEntity,

@@ -1,5 +1,7 @@
-/** TLS and SASL of a client, from the properties of Kafka's Java client or of librdkafka. */
-
+/**
+ * Configures a client's TLS and SASL from a properties file. It accepts the property names of both
+ * Kafka's Java client and librdkafka, so users can pass the file that they already have.
+ */
 import { OperatorError } from '../../base/operator-error';
 import type { ChannelOptions } from '../../client/channel';
 import type * as WeakTls from '../../platform/crypto/weak-tls';
@@ -13,88 +15,130 @@ import { type Properties, Settings } from '../../settings/settings';
 
 type ClientPlatform = Pick<Platform, 'files' | 'network' | 'random'>;
 
+/** librdkafka's properties for PEM files, and the Java properties for their contents and type. */
+const PEM_PROPERTIES = [
+  { path: 'ssl.ca.location', contents: 'ssl.truststore.certificates', type: 'ssl.truststore.type' },
+  {
+    path: 'ssl.certificate.location',
+    contents: 'ssl.keystore.certificate.chain',
+    type: 'ssl.keystore.type',
+  },
+  { path: 'ssl.key.location', contents: 'ssl.keystore.key', type: 'ssl.keystore.type' },
+];
+
+/** `Settings` requires these. Their values have no effect on TLS. */
+const PLACEHOLDER_BROKER_PROPERTIES: Properties = new Map([
+  ['process.roles', 'broker'],
+  ['node.id', '0'],
+  ['controller.listener.names', 'NONE'],
+]);
+
+/** JAAS options with this prefix are SASL extensions (KIP-342). */
+const EXTENSION_PREFIX = 'extension_';
+
 /**
- * `timeoutMs` limits each request for an OAuth token. Throws an OperatorError that says which
- * property or file is wrong.
+ * Creates the TLS and SASL options of a client's connections. `timeoutMs` limits each request for
+ * an OAuth token. Throws an OperatorError that says which property or file is wrong.
  */
 export function securityOf(
   properties: Properties,
   platform: ClientPlatform,
   timeoutMs: number,
 ): Pick<ChannelOptions, 'tls' | 'sasl'> {
-  const text = properties.get('security.protocol')?.trim().toUpperCase() ?? 'PLAINTEXT';
-  const protocol = SECURITY_PROTOCOLS.find((known) => known === text);
+  const protocolName = properties.get('security.protocol')?.trim().toUpperCase() ?? 'PLAINTEXT';
+  const protocol = SECURITY_PROTOCOLS.find((name) => name === protocolName);
   if (protocol === undefined) {
     throw new OperatorError(`security.protocol must be one of ${SECURITY_PROTOCOLS.join(', ')}.`);
   }
-  const tls = usesTls(protocol) ? tlsOf(properties, platform.files) : undefined;
-  const sasl = usesSasl(protocol) ? saslOf(properties, platform, timeoutMs) : undefined;
-  // Finds configuration errors before the first connection.
+
+  const tls = usesTls(protocol) ? readTlsSettings(properties, platform.files) : undefined;
+  const sasl = usesSasl(protocol) ? createSaslFactory(properties, platform, timeoutMs) : undefined;
+  // Creating one client now reports configuration errors before the first connection.
   sasl?.();
   return { tls: () => tls, sasl };
 }
 
-/** librdkafka's properties for PEM files, and the Java properties for their contents and type. */
-const PEM_FILES = [
-  ['ssl.ca.location', 'ssl.truststore.certificates', 'ssl.truststore.type'],
-  ['ssl.certificate.location', 'ssl.keystore.certificate.chain', 'ssl.keystore.type'],
-  ['ssl.key.location', 'ssl.keystore.key', 'ssl.keystore.type'],
-] as const;
+function readTlsSettings(properties: Properties, files: Platform['files']): TlsSettings {
+  // Clients and brokers have the same `ssl.*` settings, so the broker's code reads the stores.
+  const sslProperties = toJavaSslProperties(properties, files);
+  const settings = new Settings(new Map([...sslProperties, ...PLACEHOLDER_BROKER_PROPERTIES]));
+  const context = { settings: settings.ofListener(''), files };
+  const keyEntry = readKeyStore(context);
+  const trustedCertificates = readTrustStore(context);
 
-function tlsOf(properties: Properties, files: Platform['files']): TlsSettings {
-  const ssl = new Map([...properties].filter(([name]) => name.startsWith('ssl.')));
-  for (const [file, contents, type] of PEM_FILES) {
-    const path = ssl.get(file);
-    if (path !== undefined) ssl.set(contents, `${files.readFile(path)}`).set(type, 'PEM');
-  }
-  // Clients and brokers have the same `ssl.*` settings, so read them like those of a broker.
-  ssl.set('process.roles', 'broker').set('node.id', '0').set('controller.listener.names', 'NONE');
-  const context = { settings: new Settings(ssl).ofListener(''), files };
-  const entry = readKeyStore(context);
-  const trusted = readTrustStore(context);
-  const algorithm = ssl.get('ssl.endpoint.identification.algorithm')?.trim();
-  const settings = {
-    ...(entry && {
-      key: String(entry.key.export({ type: 'pkcs8', format: 'pem' })),
-      cert: entry.certificates.join(''),
-    }),
-    ...(trusted && { ca: trusted.join('') }),
-    checksHostName: algorithm !== '' && algorithm !== 'none',
-  };
-  if (entry === undefined) return settings;
+  // Java disables the check with an empty value, and librdkafka with `none`.
+  const algorithm = properties.get('ssl.endpoint.identification.algorithm')?.trim();
+  let tls: TlsSettings = { checksHostName: algorithm !== '' && algorithm !== 'none' };
+  if (trustedCertificates) tls = { ...tls, ca: trustedCertificates.join('') };
+  if (keyEntry === undefined) return tls;
+
+  // Only a client with a certificate needs this module, so it loads on first use.
   const { usableSettings }: typeof WeakTls = require('../../platform/crypto/weak-tls');
-  return usableSettings(settings);
+  return usableSettings({
+    ...tls,
+    key: String(keyEntry.key.export({ type: 'pkcs8', format: 'pem' })),
+    cert: keyEntry.certificates.join(''),
+  });
 }
 
-function saslOf(
+/** Selects the `ssl.*` properties, and inlines librdkafka's PEM files as Java expects them. */
+function toJavaSslProperties(properties: Properties, files: Platform['files']): Properties {
+  const sslProperties = new Map([...properties].filter(([name]) => name.startsWith('ssl.')));
+  for (const names of PEM_PROPERTIES) {
+    const path = sslProperties.get(names.path);
+    if (path === undefined) continue;
+    sslProperties.set(names.contents, String(files.readFile(path)));
+    sslProperties.set(names.type, 'PEM');
+  }
+  return sslProperties;
+}
+
+/** Returns a function that creates the SASL client for one connection. */
+function createSaslFactory(
   properties: Properties,
   platform: ClientPlatform,
   timeoutMs: number,
 ): () => SaslClient {
-  const mechanism = (properties.get('sasl.mechanism') ?? properties.get('sasl.mechanisms'))?.trim();
+  const mechanismText = properties.get('sasl.mechanism') ?? properties.get('sasl.mechanisms');
+  const mechanism = mechanismText?.trim() ?? '';
+  const jaasOptions = parseJaasOptions(properties);
+  if (mechanism === 'OAUTHBEARER') {
+    return () => createOAuthClient(properties, jaasOptions, platform, timeoutMs);
+  }
+  return () => createPasswordClient(mechanism, properties, jaasOptions, platform);
+}
+
+function parseJaasOptions(properties: Properties): Properties {
   const text = properties.get('sasl.jaas.config');
-  const jaas: Properties = text ? parseJaasConfig('sasl.jaas.config', text).options : new Map();
-  if (mechanism === 'OAUTHBEARER') return () => oauthClient(properties, jaas, platform, timeoutMs);
-  const username = jaas.get('username') ?? properties.get('sasl.username') ?? '';
-  const password = jaas.get('password') ?? properties.get('sasl.password') ?? '';
-  return () => {
-    const client = passwordClient(mechanism ?? '', { username, password }, platform.random);
-    if (client === undefined) {
-      throw new OperatorError(
-        'sasl.mechanism must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER.',
-      );
-    }
-    if (username !== '' && password !== '') return client;
+  return text ? parseJaasConfig('sasl.jaas.config', text).options : new Map();
+}
+
+function createPasswordClient(
+  mechanism: string,
+  properties: Properties,
+  jaasOptions: Properties,
+  { random }: ClientPlatform,
+): SaslClient {
+  const username = jaasOptions.get('username') ?? properties.get('sasl.username') ?? '';
+  const password = jaasOptions.get('password') ?? properties.get('sasl.password') ?? '';
+  const client = passwordClient(mechanism, { username, password }, random);
+  if (client === undefined) {
+    throw new OperatorError(
+      'sasl.mechanism must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER.',
+    );
+  }
+  if (username === '' || password === '') {
     throw new OperatorError(
       `${mechanism} needs a user: set sasl.username and sasl.password, or sasl.jaas.config.`,
     );
-  };
+  }
+  return client;
 }
 
-/** The token comes from a file, or from an identity provider (KIP-768). */
-function oauthClient(
+/** Creates a client that gets its token from a file, or from an identity provider (KIP-768). */
+function createOAuthClient(
   properties: Properties,
-  jaas: Properties,
+  jaasOptions: Properties,
   { files, network }: ClientPlatform,
   timeoutMs: number,
 ): SaslClient {
@@ -102,21 +146,21 @@ function oauthClient(
   if (url === undefined) {
     throw new OperatorError('OAUTHBEARER needs a token: set sasl.oauthbearer.token.endpoint.url.');
   }
-  // The names of Kafka 4.1, of librdkafka, and of older Java clients.
-  const setting = (name: string, option: string): string | undefined =>
-    properties.get(`sasl.oauthbearer.client.credentials.${name}`) ??
-    properties.get(`sasl.oauthbearer.${name}`) ??
-    jaas.get(option);
+
+  const extensions = [...jaasOptions]
+    .filter(([name]) => name.startsWith(EXTENSION_PREFIX))
+    .map(([name, value]) => `${name.slice(EXTENSION_PREFIX.length)}=${value}`);
+  if (url.startsWith('file:')) return tokenClient(() => readToken(files, url), extensions);
+
+  // This tries the names of Kafka 4.1, of librdkafka, and of older Java clients, in that order.
+  const findSetting = (suffix: string, jaasName: string): string | undefined =>
+    properties.get(`sasl.oauthbearer.client.credentials.${suffix}`) ??
+    properties.get(`sasl.oauthbearer.${suffix}`) ??
+    jaasOptions.get(jaasName);
   const login = {
-    id: setting('client.id', 'clientId'),
-    secret: setting('client.secret', 'clientSecret'),
-    scope: setting('scope', 'scope'),
+    id: findSetting('client.id', 'clientId'),
+    secret: findSetting('client.secret', 'clientSecret'),
+    scope: findSetting('scope', 'scope'),
   };
-  const extensions = [...jaas]
-    .filter(([name]) => name.startsWith('extension_'))
-    .map(([name, value]) => `${name.replace('extension_', '')}=${value}`);
-  const source = url.startsWith('file:')
-    ? () => readToken(files, url)
-    : () => requestToken(network, url, login, timeoutMs);
-  return tokenClient(source, extensions);
+  return tokenClient(() => requestToken(network, url, login, timeoutMs), extensions);
 }

@@ -1,125 +1,125 @@
 /** A consumer in a share group (KIP-932). It acquires records, and acknowledges each one. */
 import { groupBy } from '../../base/group-by';
-import type { NodeId, Offset, TopicPartition, Uuid } from '../../base/ids';
-import type { ResponseOf } from '../../protocol/api';
+import type { NodeId, Uuid } from '../../base/ids';
+import type { RequestDraft, ResponseOf } from '../../protocol/api';
 import { ShareAcknowledge } from '../../protocol/apis/share-acknowledge';
 import { ShareFetch } from '../../protocol/apis/share-fetch';
 import { ShareGroupHeartbeat } from '../../protocol/apis/share-group-heartbeat';
 import { ApiError, Errors } from '../../protocol/errors';
-import { fetchedRecords } from '../../protocol/records/fetched';
-import type { BatchRecord } from '../../protocol/records/record';
-import { NO_BYTES } from '../../protocol/schema';
 import {
   type ClusterClient,
   checked,
   isRequestError,
   orError,
-  partitionName,
   type RequestError,
 } from './cluster-client';
 import { checkEnabled } from './groups';
-import type { Message } from './messages';
 import { partitionsInTopic } from './partitions';
+import {
+  type AcquiredRange,
+  type Acquisition,
+  type AssignedPartition,
+  type Delivery,
+  mergeIntoRanges,
+  readAcquisition,
+} from './share-deliveries';
 
-/** An assigned partition. Its leader keeps the locks. */
-interface Source extends TopicPartition {
-  readonly topicId: Uuid;
-  readonly leader: NodeId;
-}
+export type { Delivery };
 
-/** A message that is locked for this consumer. */
-export interface Delivery extends Message, Source {
-  /** The first delivery has the count 1. */
-  readonly deliveryCount: number;
-  readonly record: BatchRecord;
-}
-
-interface Range extends Source {
-  readonly firstOffset: Offset;
-  readonly lastOffset: Offset;
-}
-
+/** The share session with one leader. */
 interface Session {
-  /** The share session epoch of the next request. */
-  epoch: number;
-  sources: readonly Source[];
+  /** The epoch of the next request. */
+  readonly epoch: number;
+  readonly partitions: readonly AssignedPartition[];
 }
 
-type Fetched = ResponseOf<typeof ShareFetch>['responses'][number]['partitions'][number];
+/** A fetch can lock messages in some partitions and fail in others. */
+interface FetchOutcome {
+  readonly deliveries: readonly Delivery[];
+  readonly errors: readonly RequestError[];
+}
 
+/** The protocol's code for each type of acknowledgement. */
 const ACKNOWLEDGE_TYPES = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 };
-export type Acknowledgement = Exclude<keyof typeof ACKNOWLEDGE_TYPES, 'gap'>;
+type AcknowledgeType = keyof typeof ACKNOWLEDGE_TYPES;
+/** What a caller can do with a message. The consumer acknowledges gaps itself. */
+export type Acknowledgement = Exclude<AcknowledgeType, 'gap'>;
 
+/** The default of `max.poll.records`. */
+const DEFAULT_MAX_RECORDS = 500;
 const MAX_WAIT_MS = 250;
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
+const MEMBER_ID_BYTES = 16;
 /** With this mode, the leader does not round MaxRecords up to the end of a batch (KIP-1206). */
 const RECORD_LIMIT_MODE = 1;
-const JOIN_EPOCH = 0;
+/** This epoch joins a group, or opens a session. */
+const INITIAL_EPOCH = 0;
+/** This epoch leaves a group, or closes a session. */
 const FINAL_EPOCH = -1;
+/** After this epoch, a session continues with 1. */
 const MAX_EPOCH = 2 ** 31 - 1;
+const REJOIN_ERRORS: readonly number[] = [
+  Errors.UNKNOWN_MEMBER_ID,
+  Errors.FENCED_MEMBER_EPOCH,
+  Errors.GROUP_ID_NOT_FOUND,
+];
 
 /**
- * Has no timer: `fetch` also sends the heartbeats. Call one method at a time, and give each
- * consumer its own client, because a share session belongs to a connection.
+ * A member of a share group. It has no timer: `fetch` also sends the heartbeats. Call one method at
+ * a time, and give each consumer its own client, because a share session belongs to a connection.
  */
 export class ShareConsumer {
   readonly memberId: string;
-  #memberEpoch = JOIN_EPOCH;
-  #heartbeatAtMs = 0;
+  #memberEpoch = INITIAL_EPOCH;
+  /** When the next heartbeat is due. 0 makes the next fetch send one. */
+  #nextHeartbeatMs = 0;
   #assignment: readonly { readonly topicId: Uuid; readonly partitions: readonly number[] }[] = [];
-  #sources: readonly Source[] = [];
+  /** The partitions of the assignment, with their topic names and leaders. */
+  #partitions: readonly AssignedPartition[] = [];
   readonly #sessions = new Map<NodeId, Session>();
-  /** Counts the fetches, so that each one favours another leader. */
-  #turn = 0;
-  /** Whether the last fetch has returned no messages. */
-  #isIdle = false;
-  /** The start of `idleMs`. */
-  #busyAtMs = 0;
+  #fetchCount = 0;
+  #wasLastFetchEmpty = false;
+  #idleSinceMs = 0;
 
   constructor(
     private readonly client: ClusterClient,
     private readonly group: string,
     private readonly topics: readonly string[],
   ) {
-    this.memberId = client.platform.random.bytes(16).toString('base64url');
+    this.memberId = client.platform.random.bytes(MEMBER_ID_BYTES).toString('base64url');
   }
 
-  /** How long the assigned partitions have returned no records. */
+  /** How long the assigned partitions have returned no records. Errors and rebalances reset it. */
   get idleMs(): number {
-    return this.client.platform.clock.monotonicMs() - this.#busyAtMs;
+    return this.client.platform.clock.monotonicMs() - this.#idleSinceMs;
   }
 
   /**
-   * Joins the group if necessary, and fetches once from the leaders. Resolves with at most `max`
-   * messages, or with none after a short wait. Kafka 4.1 has no exact limit, and can send more. It
-   * rejects only if it has locked no message, so `client.retry` can repeat it.
+   * Joins the group if necessary, and fetches once from the leaders. Resolves with at most
+   * `maxRecords` messages, or with none after a short wait. Kafka 4.1 has no exact limit, and can
+   * send more. It rejects only if it has locked no message, so `client.retry` can repeat it.
    */
-  async fetch(max = 500): Promise<Delivery[]> {
+  async fetch(maxRecords = DEFAULT_MAX_RECORDS): Promise<Delivery[]> {
     const { clock } = this.client.platform;
-    if (clock.monotonicMs() >= this.#heartbeatAtMs) await this.#heartbeat();
-    const leaders = [...groupBy(this.#sources, ({ leader }) => leader)];
-    if (leaders.length === 0) {
+    if (clock.monotonicMs() >= this.#nextHeartbeatMs) await this.#heartbeat();
+    if (this.#partitions.length === 0) {
       // With Kafka, the first heartbeat of a new group brings no partitions.
-      this.#heartbeatAtMs = 0;
+      this.#nextHeartbeatMs = 0;
       await clock.sleep(MAX_WAIT_MS);
-      this.#busyAtMs = clock.monotonicMs();
+      this.#resetIdleTime();
       return [];
     }
-    // Each lock costs a delivery attempt, so split `max` among the leaders, in rotation.
-    this.#turn += 1;
-    const results = await Promise.all(
-      leaders.map(([leader, sources], at) => {
-        const share = Math.floor((max + ((at + this.#turn) % leaders.length)) / leaders.length);
-        return share === 0 ? [] : orError(() => this.#fetchFrom(leader, sources, share));
-      }),
-    );
-    const failure = results.flat().find(isRequestError);
-    const deliveries = results.flat().filter((one): one is Delivery => !isRequestError(one));
-    this.#isIdle = deliveries.length === 0;
-    if (!this.#isIdle || failure !== undefined) this.#busyAtMs = clock.monotonicMs();
-    // The next heartbeat also looks for the leaders again.
-    if (failure !== undefined) this.#heartbeatAtMs = 0;
-    if (failure !== undefined && this.#isIdle) throw failure;
+
+    const outcomes = await this.#fetchFromAllLeaders(maxRecords);
+    const deliveries = outcomes.flatMap((outcome) => outcome.deliveries);
+    const errors = outcomes.flatMap((outcome) => outcome.errors);
+    this.#wasLastFetchEmpty = deliveries.length === 0;
+    if (deliveries.length > 0 || errors.length > 0) this.#resetIdleTime();
+    if (errors.length > 0) {
+      // A heartbeat also looks up the leaders again.
+      this.#nextHeartbeatMs = 0;
+      if (deliveries.length === 0) throw errors[0];
+    }
     return deliveries;
   }
 
@@ -128,37 +128,16 @@ export class ShareConsumer {
    * delivered again. Do not retry it: their locks have expired or are gone with their leader.
    */
   acknowledge(deliveries: readonly Delivery[], type: Acknowledgement): Promise<void> {
-    const ranges: (Range & { lastOffset: Offset })[] = [];
-    for (const inPartition of groupBy(deliveries, partitionName).values()) {
-      let last: (typeof ranges)[number] | undefined;
-      for (const { offset, ...source } of inPartition.sort((a, b) => a.offset - b.offset)) {
-        if (last?.lastOffset !== offset - 1) {
-          last = { ...source, firstOffset: offset, lastOffset: offset };
-          ranges.push(last);
-        }
-        last.lastOffset = offset;
-      }
-    }
-    return this.#acknowledge(ranges, type);
+    return this.#acknowledgeRanges(mergeIntoRanges(deliveries), type);
   }
 
   /** Releases the messages that are still locked, and leaves the group. */
   async close(): Promise<void> {
-    // If this fails, the leader ends the session together with its connection.
-    await Promise.all(
-      Array.from(this.#sessions.keys(), (leader) =>
-        orError(() =>
-          this.client.toBroker(leader, ShareAcknowledge, {
-            ...this.#identity,
-            shareSessionEpoch: FINAL_EPOCH,
-            topics: [],
-          }),
-        ),
-      ),
-    );
+    await Promise.all(Array.from(this.#sessions.keys(), (leader) => this.#closeSession(leader)));
     this.#sessions.clear();
-    if (this.#memberEpoch === JOIN_EPOCH) return;
-    this.#memberEpoch = JOIN_EPOCH;
+
+    if (this.#memberEpoch === INITIAL_EPOCH) return;
+    this.#memberEpoch = INITIAL_EPOCH;
     const request = { ...this.#identity, memberEpoch: FINAL_EPOCH };
     await this.client.toCoordinator('group', this.group, ShareGroupHeartbeat, request);
   }
@@ -167,164 +146,207 @@ export class ShareConsumer {
     return { groupId: this.group, memberId: this.memberId };
   }
 
+  #resetIdleTime(): void {
+    this.#idleSinceMs = this.client.platform.clock.monotonicMs();
+  }
+
   async #heartbeat(): Promise<void> {
-    const { client, group, topics } = this;
-    const isJoining = this.#memberEpoch === JOIN_EPOCH;
+    const { client, group } = this;
+    const isJoining = this.#memberEpoch === INITIAL_EPOCH;
     const response = await client.toCoordinator('group', group, ShareGroupHeartbeat, {
       ...this.#identity,
       memberEpoch: this.#memberEpoch,
       // With the topics, the response repeats the assignment, in case an earlier one was lost.
-      subscribedTopicNames: topics,
+      subscribedTopicNames: this.topics,
     });
     if (!isJoining && REJOIN_ERRORS.includes(response.errorCode)) {
-      this.#memberEpoch = JOIN_EPOCH;
+      this.#memberEpoch = INITIAL_EPOCH;
       return this.#heartbeat();
     }
+
     checkEnabled('share', response.errorCode);
     const { memberEpoch, heartbeatIntervalMs, assignment } = checked(response, `group ${group}`);
-    if (memberEpoch !== this.#memberEpoch) this.#busyAtMs = client.platform.clock.monotonicMs();
+    if (memberEpoch !== this.#memberEpoch) this.#resetIdleTime();
     this.#memberEpoch = memberEpoch;
     this.#assignment = assignment?.topicPartitions ?? this.#assignment;
-    this.#sources = (await client.metadata(topics)).topics.flatMap((topic) => {
-      const { topicId } = topic;
-      const assigned = new Set(this.#assignment.find((one) => one.topicId === topicId)?.partitions);
-      return partitionsInTopic(topic)
-        .filter(({ partition }) => assigned.has(partition))
-        .map(({ topic, partition, leader }) => ({ topic, topicId, partition, leader }));
-    });
-    this.#heartbeatAtMs = client.platform.clock.monotonicMs() + heartbeatIntervalMs;
+    this.#partitions = await this.#resolveAssignment();
+    this.#nextHeartbeatMs = client.platform.clock.monotonicMs() + heartbeatIntervalMs;
   }
 
-  /** The error of one partition does not hide the messages of the others. */
-  async #fetchFrom(leader: NodeId, sources: readonly Source[], maxRecords: number) {
-    const wanted = new Map(sources.map((one) => [keyOf(one.topicId, one.partition), one]));
-    const session = this.#sessions.get(leader) ?? { epoch: 0, sources: [] };
-    const forgotten = session.sources.filter(
-      (one) => !wanted.has(keyOf(one.topicId, one.partition)),
-    );
-    session.sources = sources;
-    this.#sessions.set(leader, session);
-    const { responses } = await this.#inSession(leader, (shareSessionEpoch) =>
+  async #resolveAssignment(): Promise<AssignedPartition[]> {
+    const { topics } = await this.client.metadata(this.topics);
+    return topics.flatMap((topicMetadata) => {
+      const { topicId } = topicMetadata;
+      const topicAssignment = this.#assignment.find((entry) => entry.topicId === topicId);
+      const assignedIndexes = new Set(topicAssignment?.partitions);
+      return partitionsInTopic(topicMetadata)
+        .filter(({ partition }) => assignedIndexes.has(partition))
+        .map(({ topic, partition, leader }) => ({ topic, topicId, partition, leader }));
+    });
+  }
+
+  /** Splits `maxRecords` among the leaders, because each surplus lock costs a delivery attempt. */
+  #fetchFromAllLeaders(maxRecords: number): Promise<FetchOutcome[]> {
+    const partitionsByLeader = groupBy(this.#partitions, ({ leader }) => leader);
+    const leaderCount = partitionsByLeader.size;
+    this.#fetchCount += 1;
+
+    const fetches = Array.from(partitionsByLeader, async ([leader, partitions], index) => {
+      // The highest ranks get the remainder of the division, and the ranks rotate with each fetch.
+      const rank = (index + this.#fetchCount) % leaderCount;
+      const limit = Math.floor((maxRecords + rank) / leaderCount);
+      if (limit === 0) return { deliveries: [], errors: [] };
+
+      const outcome = await orError(() => this.#fetchFromLeader(leader, partitions, limit));
+      return isRequestError(outcome) ? { deliveries: [], errors: [outcome] } : outcome;
+    });
+    return Promise.all(fetches);
+  }
+
+  async #fetchFromLeader(
+    leader: NodeId,
+    partitions: readonly AssignedPartition[],
+    maxRecords: number,
+  ): Promise<FetchOutcome> {
+    const { responses } = await this.#sendShareFetch(leader, partitions, maxRecords);
+
+    const partitionsByKey = new Map(partitions.map((partition) => [toKey(partition), partition]));
+    const acquisitions: Acquisition[] = [];
+    const errors: RequestError[] = [];
+    for (const { topicId, partitions: results } of responses) {
+      for (const result of results) {
+        const partition = partitionsByKey.get(toKey({ topicId, partition: result.partitionIndex }));
+        if (partition === undefined) continue;
+        const acquisition = await orError(() => readAcquisition(result, partition));
+        if (isRequestError(acquisition)) errors.push(acquisition);
+        else acquisitions.push(acquisition);
+      }
+    }
+
+    const gaps = acquisitions.flatMap((acquisition) => acquisition.gaps);
+    if (gaps.length > 0) this.#resetIdleTime();
+    const gapError = await orError(() => this.#acknowledgeRanges(gaps, 'gap'));
+    if (isRequestError(gapError)) errors.push(gapError);
+    return { deliveries: acquisitions.flatMap(({ deliveries }) => deliveries), errors };
+  }
+
+  /** Opens a session if necessary, and removes the partitions from it that it no longer reads. */
+  #sendShareFetch(
+    leader: NodeId,
+    partitions: readonly AssignedPartition[],
+    maxRecords: number,
+  ): Promise<ResponseOf<typeof ShareFetch>> {
+    const session = this.#sessions.get(leader) ?? { epoch: INITIAL_EPOCH, partitions: [] };
+    const keys = new Set(partitions.map(toKey));
+    const removedPartitions = session.partitions.filter((partition) => !keys.has(toKey(partition)));
+    this.#sessions.set(leader, { ...session, partitions });
+
+    return this.#sendInSession(leader, (shareSessionEpoch) =>
       this.client.toBroker(leader, ShareFetch, {
         ...this.#identity,
         shareSessionEpoch,
         // A leader without messages must not hold up those that have some.
-        maxWaitMs: this.#isIdle ? MAX_WAIT_MS : 0,
+        maxWaitMs: this.#wasLastFetchEmpty ? MAX_WAIT_MS : 0,
         minBytes: 1,
         maxBytes: MAX_RESPONSE_BYTES,
         maxRecords,
         batchSize: maxRecords,
         shareAcquireMode: RECORD_LIMIT_MODE,
-        topics: byTopicId(sources, ({ partition }) => ({
-          partitionIndex: partition,
+        topics: nestByTopicId(partitions, (partitionIndex) => ({
+          partitionIndex,
           partitionMaxBytes: 0,
           acknowledgementBatches: [],
         })),
-        forgottenTopicsData: byTopicId(forgotten, ({ partition }) => partition),
+        forgottenTopicsData: nestByTopicId(removedPartitions, (partitionIndex) => partitionIndex),
       }),
     );
-    const results: (Delivery | RequestError)[][] = [];
-    const gaps: Range[] = [];
+  }
+
+  async #acknowledgeRanges(ranges: readonly AcquiredRange[], type: AcknowledgeType): Promise<void> {
+    // All requests must end before the next call, or their epochs would get out of order.
+    const rangesByLeader = groupBy(ranges, ({ leader }) => leader);
+    const outcomes = await Promise.all(
+      Array.from(rangesByLeader, ([leader, leaderRanges]) =>
+        orError(() => this.#sendShareAcknowledge(leader, leaderRanges, type)),
+      ),
+    );
+    const error = outcomes.find(isRequestError);
+    if (error !== undefined) throw error;
+  }
+
+  async #sendShareAcknowledge(
+    leader: NodeId,
+    ranges: readonly AcquiredRange[],
+    type: AcknowledgeType,
+  ): Promise<void> {
+    const { responses } = await this.#sendInSession(leader, (shareSessionEpoch) =>
+      this.client.toBroker(leader, ShareAcknowledge, {
+        ...this.#identity,
+        shareSessionEpoch,
+        isRenewAck: type === 'renew',
+        topics: encodeAcknowledgements(ranges, type),
+      }),
+    );
     for (const { topicId, partitions } of responses) {
-      for (const fetched of partitions) {
-        const source = wanted.get(keyOf(topicId, fetched.partitionIndex));
-        if (source === undefined) continue;
-        const read = await orError(() => deliveriesIn(fetched, source, gaps));
-        results.push(isRequestError(read) ? [read] : read);
+      const topic = ranges.find((range) => range.topicId === topicId)?.topic;
+      for (const result of partitions) {
+        checked(result, `partition ${topic}-${result.partitionIndex}`);
       }
     }
-    if (gaps.length > 0) this.#busyAtMs = this.client.platform.clock.monotonicMs();
-    const failure = await orError(() => this.#acknowledge(gaps, 'gap'));
-    return [...results.flat(), ...(isRequestError(failure) ? [failure] : [])];
   }
 
-  async #acknowledge(ranges: readonly Range[], type: keyof typeof ACKNOWLEDGE_TYPES) {
-    const send = async (leader: NodeId, led: Range[]) => {
-      const byPartition = Array.from(groupBy(led, partitionName).values(), (all) => ({
-        ...(all[0] as Range),
-        acknowledgementBatches: all.map(({ firstOffset, lastOffset }) => ({
-          firstOffset: BigInt(firstOffset),
-          lastOffset: BigInt(lastOffset),
-          acknowledgeTypes: [ACKNOWLEDGE_TYPES[type]],
-        })),
-      }));
-      const { responses } = await this.#inSession(leader, (shareSessionEpoch) =>
-        this.client.toBroker(leader, ShareAcknowledge, {
-          ...this.#identity,
-          shareSessionEpoch,
-          isRenewAck: type === 'renew',
-          topics: byTopicId(byPartition, ({ partition, acknowledgementBatches }) => ({
-            partitionIndex: partition,
-            acknowledgementBatches,
-          })),
-        }),
-      );
-      for (const { topicId, partitions } of responses) {
-        const topic = led.find((one) => one.topicId === topicId)?.topic;
-        for (const one of partitions) checked(one, `partition ${topic}-${one.partitionIndex}`);
-      }
-    };
-    // All requests must end before the next call, or their epochs would get out of order.
-    const byLeader = groupBy(ranges, ({ leader }) => leader);
-    const sent = Array.from(byLeader, ([leader, led]) => orError(() => send(leader, led)));
-    const failure = (await Promise.all(sent)).find(isRequestError);
-    if (failure !== undefined) throw failure;
-  }
-
-  /** After a failure, the leader's session epoch is unknown. The next fetch opens a new session. */
-  async #inSession<Response extends { errorCode: number }>(
+  /** Sends a request with the session's next epoch. A failure ends the session. */
+  async #sendInSession<Response extends { errorCode: number }>(
     leader: NodeId,
     send: (epoch: number) => Promise<Response>,
   ): Promise<Response> {
-    const subject = `group ${this.group}`;
     const session = this.#sessions.get(leader);
     if (session === undefined) {
-      const message = `${subject}: the share session with broker ${leader} has ended`;
+      const message = `group ${this.group}: the share session with broker ${leader} has ended`;
       throw new ApiError(Errors.SHARE_SESSION_NOT_FOUND, message);
     }
+
+    // After a failure, the leader's epoch is unknown, so the next fetch must open a new session.
     this.#sessions.delete(leader);
-    const response = checked(await send(session.epoch), subject);
+    const response = checked(await send(session.epoch), `group ${this.group}`);
     this.#sessions.set(leader, { ...session, epoch: (session.epoch % MAX_EPOCH) + 1 });
     return response;
   }
+
+  async #closeSession(leader: NodeId): Promise<void> {
+    const request = { ...this.#identity, shareSessionEpoch: FINAL_EPOCH, topics: [] };
+    // If this fails, the leader ends the session together with its connection.
+    await orError(() => this.client.toBroker(leader, ShareAcknowledge, request));
+  }
 }
 
-const REJOIN_ERRORS: readonly number[] = [
-  Errors.UNKNOWN_MEMBER_ID,
-  Errors.FENCED_MEMBER_EPOCH,
-  Errors.GROUP_ID_NOT_FOUND,
-];
+function toKey({ topicId, partition }: { topicId: Uuid; partition: number }): string {
+  return `${topicId}:${partition}`;
+}
 
-const keyOf = (topicId: Uuid, partition: number): string => `${topicId}:${partition}`;
+function encodeAcknowledgements(
+  ranges: readonly AcquiredRange[],
+  type: AcknowledgeType,
+): RequestDraft<typeof ShareAcknowledge>['topics'] {
+  return nestByTopicId(ranges, (partitionIndex, partitionRanges) => ({
+    partitionIndex,
+    acknowledgementBatches: partitionRanges.map(({ firstOffset, lastOffset }) => ({
+      firstOffset: BigInt(firstOffset),
+      lastOffset: BigInt(lastOffset),
+      acknowledgeTypes: [ACKNOWLEDGE_TYPES[type]],
+    })),
+  }));
+}
 
-const byTopicId = <Item extends Source, Part>(
+/** Nests items by topic id and partition, as requests do. `toEntry` converts each partition. */
+function nestByTopicId<Item extends AssignedPartition, Entry>(
   items: readonly Item[],
-  partOf: (one: Item) => Part,
-) =>
-  Array.from(
-    groupBy(items, ({ topicId }) => topicId),
-    ([topicId, all]) => ({ topicId, partitions: all.map(partOf) }),
-  );
-
-/**
- * A response has whole batches, but only the acquired ranges belong to this consumer. Their offsets
- * without a message go into `gaps`: transaction markers, and what compaction has removed.
- */
-function deliveriesIn(fetched: Fetched, source: Source, gaps: Range[]): Delivery[] {
-  const { records, acquiredRecords } = checked(fetched, `partition ${partitionName(source)}`);
-  const all = fetchedRecords(records ?? NO_BYTES, 0, []).records;
-  const deliveries: Delivery[] = [];
-  let at = 0;
-  for (const { firstOffset, lastOffset, deliveryCount } of acquiredRecords) {
-    let next = firstOffset;
-    for (let record = all[at]; record && record.offset <= lastOffset; record = all[++at]) {
-      const { offset, timestamp, key, value, headers } = record;
-      if (offset < firstOffset) continue;
-      if (offset > next) gaps.push({ ...source, firstOffset: next, lastOffset: offset - 1 });
-      deliveries.push({ ...source, offset, timestamp, key, value, headers, deliveryCount, record });
-      next = offset + 1;
-    }
-    if (next <= lastOffset) gaps.push({ ...source, firstOffset: next, lastOffset });
-  }
-  return deliveries;
+  toEntry: (partitionIndex: number, partitionItems: Item[]) => Entry,
+): { topicId: Uuid; partitions: Entry[] }[] {
+  const itemsByTopic = groupBy(items, ({ topicId }) => topicId);
+  return Array.from(itemsByTopic, ([topicId, topicItems]) => {
+    const itemsByPartition = groupBy(topicItems, ({ partition }) => partition);
+    const partitions = Array.from(itemsByPartition, ([index, group]) => toEntry(index, group));
+    return { topicId, partitions };
+  });
 }

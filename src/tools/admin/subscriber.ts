@@ -1,23 +1,30 @@
-/** A consumer that either joins a group or reads one assigned partition. */
+/**
+ * The consumer behind `kafka-console-consumer`. It either joins a group or reads one partition.
+ * Unlike `consumer.ts`, it can commit offsets, and it waits for an unavailable cluster forever.
+ */
+
 import { deferred } from '../../base/deferred';
 import type { Offset, TopicPartition } from '../../base/ids';
+import { invariant } from '../../base/invariant';
 import { ApiError, Errors } from '../../protocol/errors';
 import type { BatchRecord } from '../../protocol/records/record';
 import { type ClusterClient, checked, NotFoundError, partitionName } from './cluster-client';
 import { describeConnectError, isRetriableConnectError } from './connect-errors';
-import { type Fetched, Fetcher } from './fetcher';
+import { type Cursor, Fetcher, type FetchResult } from './fetcher';
 import { GroupMember } from './group-member';
 import { committedOffsets } from './offsets';
 import { offsetRanges, type PartitionState, partitionsOfAll } from './partitions';
 
 export interface SubscriberOptions {
-  /** A pattern never matches internal topics. */
+  /** One topic, or a pattern. A pattern never matches internal topics. */
   readonly topics: string | RegExp;
+  /** Whether the cluster may create the topic if it does not exist. */
   readonly mayCreate: boolean;
   /** The group to join, or one partition to read without a group. */
-  readonly source: GroupSource | { readonly partition: number; readonly offset: Start };
+  readonly source: GroupSource | PartitionSource;
   /** Where to start without a valid offset. With `none`, that is a NotFoundError. */
   readonly reset: 'earliest' | 'latest' | 'none';
+  /** Whether to leave out the records of open and aborted transactions. */
   readonly isReadCommitted: boolean;
   /** Called for each failure after which the subscriber continues. */
   warn(message: string): void;
@@ -26,162 +33,210 @@ export interface SubscriberOptions {
 interface GroupSource {
   readonly group: string;
   readonly sessionTimeoutMs: number;
-  /** Undefined if it never commits. */
+  /** Undefined disables commits. */
   readonly commitIntervalMs: number | undefined;
 }
 
-type Start = Offset | 'earliest' | 'latest';
+interface PartitionSource {
+  readonly partition: number;
+  readonly offset: StartOffset;
+}
 
+type StartOffset = Offset | 'earliest' | 'latest';
+
+/** A record, and the partition that it comes from. */
 export interface Received extends TopicPartition {
   readonly record: BatchRecord;
 }
 
-const PAUSE_MS = 100;
+/** The pause after a failure, and while there is no partition to fetch. */
+const BACKOFF_MS = 100;
 
+/** Reads records with `poll`, which also sends the heartbeats and commits that are due. */
 export class Subscriber {
+  /** Undefined if the subscriber has no group. */
   readonly #member: GroupMember | undefined;
   readonly #commitIntervalMs: number | undefined;
-  /** Ends the pending `poll`. */
-  #interrupt = (): void => undefined;
+  #interruptPoll: (() => void) | undefined;
   #isStopped = false;
   /** Undefined until the partitions are known, and during a rebalance. */
   #fetcher: Fetcher | undefined;
-  /** By `partitionName`. */
-  #starts = new Map<string, Start>();
-  #commitAtMs = 0;
-  #isIdle = false;
+  /** Where the fetcher starts, by partition name. `options.reset` applies to other partitions. */
+  readonly #startOffsets = new Map<string, StartOffset>();
+  #nextCommitMs = 0;
+  #wasLastFetchEmpty = false;
 
   constructor(
     private readonly client: ClusterClient,
     private readonly options: SubscriberOptions,
   ) {
     const { source } = options;
-    if (!('group' in source)) return;
-    this.#member = new GroupMember(client, { ...source, topics: () => this.#topics() });
-    this.#commitIntervalMs = source.commitIntervalMs;
+    if ('group' in source) {
+      this.#member = new GroupMember(client, { ...source, listTopics: () => this.#listTopics() });
+      this.#commitIntervalMs = source.commitIntervalMs;
+    }
   }
 
   /**
-   * Waits for records, however long the cluster is unavailable, and returns at most `max`. They
-   * count as consumed with the next call, or with `close`. Returns none after `stop`.
+   * Waits for records, however long the cluster is unavailable, and returns at most `maxRecords`.
+   * They count as consumed with the next call, or with `close`. Returns none after `stop`.
    */
-  async poll(max: number): Promise<Received[]> {
+  async poll(maxRecords: number): Promise<Received[]> {
     while (!this.#isStopped) {
-      const turn = deferred<Fetched[]>();
-      this.#interrupt = () => turn.resolve([]);
-      this.#fetch()
-        .catch((error: Error) => {
-          if (!isRetriableConnectError(error)) throw error;
-          if (!this.#isStopped) this.options.warn(describeConnectError(error));
-          return this.#pause();
-        })
-        .then(turn.resolve, turn.reject);
-      const received: Received[] = [];
-      for (const result of await turn.promise) {
-        const { topic, partition } = result;
-        const records = this.#fetcher?.advance(result, max - received.length) ?? [];
-        for (const record of records) received.push({ topic, partition, record });
-      }
-      this.#isIdle = received.length === 0;
-      if (!this.#isIdle) return received;
+      const results = await this.#fetchUntilInterrupted();
+      const records = this.#takeRecords(results, maxRecords);
+      this.#wasLastFetchEmpty = records.length === 0;
+      if (records.length > 0) return records;
     }
     return [];
   }
 
+  /** Makes the pending `poll` and all later ones return at once. */
   stop(): void {
     this.#isStopped = true;
-    this.#interrupt();
+    this.#interruptPoll?.();
   }
 
-  /** Leaves the group. Without `commits`, the records since the last commit are read again. */
-  async close({ commits }: { readonly commits: boolean }): Promise<void> {
+  /** Leaves the group. If it does not commit, the records since the last commit are read again. */
+  async close(options: { readonly commits: boolean }): Promise<void> {
     this.stop();
-    if (commits) await this.client.retry(() => this.#commit());
+    if (options.commits) await this.client.retry(() => this.#commit());
     await this.#member?.leave();
   }
 
-  async #fetch(): Promise<Fetched[]> {
-    if (this.#fetcher !== undefined && (await this.#member?.mustJoin())) {
-      await this.#commit();
-      // Without commits, only this member knows its positions.
-      const kept = this.#commitIntervalMs === undefined ? this.#fetcher.cursors : [];
-      this.#starts = new Map(Array.from(kept, ([name, { offset }]) => [name, offset]));
-      this.#fetcher = undefined;
-    }
-    // A member that has left must not join again.
-    if (this.#isStopped) return [];
-    this.#fetcher ??= this.#newFetcher(await this.#assignment());
-    if (this.client.platform.clock.monotonicMs() >= this.#commitAtMs) await this.#commit();
-    const results = await this.#fetcher.fetch(this.#isIdle);
-    return results.length > 0 ? results : this.#pause();
+  /** Resolves with no results if `stop` is called first. The fetch then ends in the background. */
+  #fetchUntilInterrupted(): Promise<FetchResult[]> {
+    const outcome = deferred<FetchResult[]>();
+    this.#interruptPoll = () => outcome.resolve([]);
+    this.#fetchOrBackOff().then(outcome.resolve, outcome.reject);
+    return outcome.promise;
   }
 
-  async #pause(): Promise<Fetched[]> {
-    await this.client.platform.clock.sleep(PAUSE_MS);
+  async #fetchOrBackOff(): Promise<FetchResult[]> {
+    try {
+      const results = await this.#fetch();
+      if (results.length > 0 || this.#isStopped) return results;
+    } catch (error) {
+      if (!isRetriableConnectError(error)) throw error;
+      if (!this.#isStopped) this.options.warn(describeConnectError(error));
+    }
+    await this.client.platform.clock.sleep(BACKOFF_MS);
     return [];
   }
 
+  async #fetch(): Promise<FetchResult[]> {
+    if (this.#fetcher !== undefined) {
+      const status = await this.#member?.heartbeat();
+      if (status === 'rejoin') await this.#revokePartitions(this.#fetcher);
+    }
+    // A member that has left must not join again.
+    if (this.#isStopped) return [];
+
+    if (this.#fetcher === undefined) {
+      const partitions = await this.#acquirePartitions();
+      this.#fetcher = this.#createFetcher(partitions);
+    }
+    if (this.client.platform.clock.monotonicMs() >= this.#nextCommitMs) await this.#commit();
+    return this.#fetcher.fetch({ mayWait: this.#wasLastFetchEmpty });
+  }
+
+  #takeRecords(results: readonly FetchResult[], maxRecords: number): Received[] {
+    if (this.#fetcher === undefined) return [];
+    const records: Received[] = [];
+    for (const result of results) {
+      for (const record of this.#fetcher.advance(result, maxRecords - records.length)) {
+        records.push({ topic: result.topic, partition: result.partition, record });
+      }
+    }
+    return records;
+  }
+
   async #commit(): Promise<void> {
-    if (this.#commitIntervalMs === undefined) return;
-    if (!(await this.#member?.commit(this.#fetcher?.cursors.values() ?? []))) {
+    if (this.#member === undefined || this.#commitIntervalMs === undefined) return;
+    const positions = this.#fetcher?.cursors.values() ?? [];
+    const wasAccepted = await this.#member.commit(positions);
+    if (!wasAccepted) {
       this.options.warn('the group rebalanced, so another member may read some messages again');
     }
-    this.#commitAtMs = this.client.platform.clock.monotonicMs() + this.#commitIntervalMs;
+    this.#nextCommitMs = this.client.platform.clock.monotonicMs() + this.#commitIntervalMs;
   }
 
-  /** The names of the subscribed topics, sorted. */
-  async #topics(): Promise<string[]> {
-    const { topics, mayCreate } = this.options;
-    if (typeof topics === 'string') {
-      checked((await this.client.metadata([topics], mayCreate)).topics[0], `topic ${topics}`);
-      return [topics];
+  /** Lists the names of the subscribed topics, sorted. */
+  async #listTopics(): Promise<string[]> {
+    const { topics: subscription, mayCreate } = this.options;
+    if (typeof subscription === 'string') {
+      const { topics } = await this.client.metadata([subscription], { mayCreate });
+      checked(topics[0], `topic ${subscription}`);
+      return [subscription];
     }
-    const all = (await this.client.metadata(null)).topics.filter((one) => !one.isInternal);
-    return all.flatMap(({ name }) => (name && topics.test(name) ? [name] : [])).sort();
+
+    const { topics } = await this.client.metadata(null);
+    const names: string[] = [];
+    for (const { name, isInternal } of topics) {
+      if (!isInternal && name && subscription.test(name)) names.push(name);
+    }
+    return names.sort();
   }
 
-  /** Also finds out where to start. */
-  async #assignment(): Promise<TopicPartition[]> {
+  /** Joins the group, if any. Returns the partitions to read, and stores their start offsets. */
+  async #acquirePartitions(): Promise<TopicPartition[]> {
     const { source } = this.options;
     if ('partition' in source) {
-      const [topic = ''] = await this.#topics();
-      const only = { topic, partition: source.partition };
-      this.#starts.set(partitionName(only), source.offset);
-      return [only];
+      const [topic = ''] = await this.#listTopics();
+      const partition = { topic, partition: source.partition };
+      this.#startOffsets.set(partitionName(partition), source.offset);
+      return [partition];
     }
-    const assigned = (await this.#member?.join()) ?? [];
+
+    invariant(this.#member !== undefined, 'a subscriber with a group has a member');
+    const partitions = await this.#member.join();
     for (const [name, { offset }] of await committedOffsets(this.client, source.group)) {
-      if (!this.#starts.has(name)) this.#starts.set(name, offset);
+      if (!this.#startOffsets.has(name)) this.#startOffsets.set(name, offset);
     }
-    return assigned;
+    return partitions;
   }
 
-  #newFetcher(assigned: readonly TopicPartition[]): Fetcher {
-    const names = new Set(assigned.map(partitionName));
-    const topics = assigned.map(({ topic }) => topic);
+  /** Saves the positions before a rebalance, and discards the fetcher. */
+  async #revokePartitions(fetcher: Fetcher): Promise<void> {
+    await this.#commit();
+    this.#startOffsets.clear();
+    // Without commits, the group does not have the positions, so this member must keep them.
+    if (this.#commitIntervalMs === undefined) {
+      for (const [name, { offset }] of fetcher.cursors) this.#startOffsets.set(name, offset);
+    }
+    this.#fetcher = undefined;
+  }
+
+  #createFetcher(assignment: readonly TopicPartition[]): Fetcher {
     return new Fetcher(this.client, {
-      follows: true,
+      stopsAtEnd: false,
       isReadCommitted: this.options.isReadCommitted,
-      partitions: async () => {
-        const all = await partitionsOfAll(this.client, topics);
-        const found = all.filter((one) => names.has(partitionName(one)));
-        if (found.length === names.size) return found;
-        const message = `not all of the partitions ${[...names].join(', ')} exist`;
-        throw new ApiError(Errors.UNKNOWN_TOPIC_OR_PARTITION, message);
-      },
-      starts: (added) => this.#startsIn(added),
-      lostPosition: (partition) => this.#starts.delete(partitionName(partition)),
+      listPartitions: () => this.#findLeaders(assignment),
+      createCursors: (partitions) => this.#createCursors(partitions),
+      onOffsetOutOfRange: (partition) => this.#startOffsets.delete(partitionName(partition)),
     });
   }
 
-  async #startsIn(added: readonly PartitionState[]) {
+  async #findLeaders(assignment: readonly TopicPartition[]): Promise<PartitionState[]> {
+    const names = new Set(assignment.map(partitionName));
+    const topics = assignment.map(({ topic }) => topic);
+    const allPartitions = await partitionsOfAll(this.client, topics);
+    const partitions = allPartitions.filter((partition) => names.has(partitionName(partition)));
+    if (partitions.length === names.size) return partitions;
+
+    const message = `not all of the partitions ${[...names].join(', ')} exist`;
+    throw new ApiError(Errors.UNKNOWN_TOPIC_OR_PARTITION, message);
+  }
+
+  async #createCursors(partitions: readonly PartitionState[]): Promise<Cursor[]> {
     const { reset, isReadCommitted } = this.options;
-    const ranges = await offsetRanges(this.client, added, isReadCommitted);
+    const ranges = await offsetRanges(this.client, partitions, { isReadCommitted });
     return Array.from(ranges, ([name, range]) => {
-      const start = this.#starts.get(name) ?? reset;
+      const start = this.#startOffsets.get(name) ?? reset;
       if (start === 'none') throw new NotFoundError(`there is no valid offset for ${name}`);
-      const ends = { earliest: range.start, latest: range.end };
-      return { ...range, offset: typeof start === 'number' ? start : ends[start] };
+      if (start === 'earliest') return { ...range, offset: range.start };
+      if (start === 'latest') return { ...range, offset: range.end };
+      return { ...range, offset: start };
     });
   }
 }

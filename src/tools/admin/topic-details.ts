@@ -1,12 +1,17 @@
-/** All that brokers know about the replicas of topics, also during a reassignment. */
+/** Reads what Metadata omits about replicas: eligible leaders and ongoing reassignments. */
 import type { NodeId } from '../../base/ids';
-import { ChannelError } from '../../client/channel';
 import type { ResponseOf } from '../../protocol/api';
 import { DescribeTopicPartitions } from '../../protocol/apis/describe-topic-partitions';
 import { ListPartitionReassignments } from '../../protocol/apis/list-partition-reassignments';
 import { Errors } from '../../protocol/errors';
-import { type ClusterClient, checked, partitionName } from './cluster-client';
+import {
+  type ClusterClient,
+  checked,
+  isUnsupportedApiError,
+  partitionName,
+} from './cluster-client';
 
+/** The replicas of a partition, with the protocol's field names. */
 export interface PartitionDetails {
   readonly partitionIndex: number;
   /** -1 if there is none. */
@@ -18,59 +23,92 @@ export interface PartitionDetails {
   readonly lastKnownElr?: readonly NodeId[] | null;
 }
 
-/** The partitions of each topic, sorted. One response has at most `pageSize` of them. */
+/** What Metadata and DescribeTopicPartitions both report about a topic. */
+interface TopicResult {
+  readonly name: string | null;
+  readonly errorCode: number;
+  readonly partitions: readonly PartitionDetails[];
+}
+
+type Page = ResponseOf<typeof DescribeTopicPartitions>;
+type ReassignmentsResponse = ResponseOf<typeof ListPartitionReassignments>;
+type Reassignment = ReassignmentsResponse['topics'][number]['partitions'][number];
+
+/** The default of the broker setting `max.request.partition.size.limit`. */
+const DEFAULT_PAGE_SIZE = 2000;
+
+/** Fetches the sorted partitions of each topic, with at most `pageSize` of them per response. */
 export async function partitionDetails(
   client: ClusterClient,
   names: readonly string[],
-  pageSize = 2000,
+  pageSize = DEFAULT_PAGE_SIZE,
 ): Promise<Map<string, PartitionDetails[]>> {
-  const details = new Map<string, PartitionDetails[]>(names.map((name) => [name, []]));
-  // A broker treats an empty list as all topics.
-  if (names.length === 0) return details;
-  const parts = await pagesOf(client, names, pageSize).catch(async (error: unknown) => {
-    if (!isUnsupported(error)) throw error;
-    return (await client.metadata(names)).topics;
-  });
-  for (const part of parts) {
-    const all = details.get(part.name ?? '');
-    for (const partition of checked(part, `topic ${part.name}`).partitions) all?.push(partition);
+  // A broker would treat an empty list as all topics.
+  if (names.length === 0) return new Map();
+
+  const partitionsByTopic = new Map<string, PartitionDetails[]>(names.map((name) => [name, []]));
+  for (const topic of await fetchTopicResults(client, names, pageSize)) {
+    checked(topic, `topic ${topic.name}`);
+    const partitions = partitionsByTopic.get(topic.name ?? '');
+    for (const partition of topic.partitions) partitions?.push(partition);
   }
-  for (const all of details.values()) {
-    all.sort((one, other) => one.partitionIndex - other.partitionIndex);
+  for (const partitions of partitionsByTopic.values()) {
+    partitions.sort((left, right) => left.partitionIndex - right.partitionIndex);
   }
-  return details;
+  return partitionsByTopic;
 }
 
-async function pagesOf(client: ClusterClient, names: readonly string[], pageSize: number) {
-  const pages = [];
-  let cursor: { topicName: string; partitionIndex: number } | null = null;
+/** Falls back to Metadata if the broker is too old for DescribeTopicPartitions. */
+async function fetchTopicResults(
+  client: ClusterClient,
+  names: readonly string[],
+  pageSize: number,
+): Promise<readonly TopicResult[]> {
+  try {
+    return await fetchAllPages(client, names, pageSize);
+  } catch (error) {
+    if (!isUnsupportedApiError(error)) throw error;
+    const { topics } = await client.metadata(names);
+    return topics;
+  }
+}
+
+/** A topic that spans several pages occurs several times in the result. */
+async function fetchAllPages(
+  client: ClusterClient,
+  names: readonly string[],
+  pageSize: number,
+): Promise<TopicResult[]> {
+  const pages: Page[] = [];
+  let cursor: Page['nextCursor'] = null;
   do {
     const page: Page = await client.toAny(DescribeTopicPartitions, {
       topics: names.map((name) => ({ name })),
       responsePartitionLimit: pageSize,
       cursor,
     });
-    pages.push(page.topics);
+    pages.push(page);
     cursor = page.nextCursor;
   } while (cursor !== null);
-  return pages.flat();
+  return pages.flatMap(({ topics }) => topics);
 }
 
-type Page = ResponseOf<typeof DescribeTopicPartitions>;
+/**
+ * Lists the ongoing reassignments, keyed by partition name. Returns none if the user may not
+ * describe the cluster.
+ */
+export async function reassignments(client: ClusterClient): Promise<Map<string, Reassignment>> {
+  const request = { timeoutMs: client.timeoutMs };
+  const response = await client.toController(ListPartitionReassignments, request);
+  if (response.errorCode === Errors.CLUSTER_AUTHORIZATION_FAILED) return new Map();
+  checked(response, 'reassignments');
 
-/** Ongoing reassignments, by `partitionName`. None if the user may not describe the cluster. */
-export async function reassignments(client: ClusterClient) {
-  const response = await client.toController(ListPartitionReassignments, {
-    timeoutMs: client.timeoutMs,
-  });
-  const isHidden = response.errorCode === Errors.CLUSTER_AUTHORIZATION_FAILED;
-  const topics = isHidden ? [] : checked(response, 'reassignments').topics;
-  return new Map(
-    topics.flatMap(({ name, partitions }) =>
-      partitions.map((one) => [partitionName({ topic: name, partition: one.partitionIndex }), one]),
-    ),
-  );
+  const reassignmentsByName = new Map<string, Reassignment>();
+  for (const { name: topic, partitions } of response.topics) {
+    for (const reassignment of partitions) {
+      const name = partitionName({ topic, partition: reassignment.partitionIndex });
+      reassignmentsByName.set(name, reassignment);
+    }
+  }
+  return reassignmentsByName;
 }
-
-const isUnsupported = (error: unknown): boolean =>
-  error instanceof ChannelError && error.failure === 'unsupported';

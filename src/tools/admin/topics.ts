@@ -1,12 +1,19 @@
 /** Lists, describes, creates, extends and deletes topics. */
-import { type NodeId, SCHEMAS_TOPIC } from '../../base/ids';
+import { type NodeId, type Offset, SCHEMAS_TOPIC } from '../../base/ids';
 import { CreatePartitions } from '../../protocol/apis/create-partitions';
 import { CreateTopics } from '../../protocol/apis/create-topics';
 import { DeleteTopics } from '../../protocol/apis/delete-topics';
 import { Errors } from '../../protocol/errors';
-import { type ClusterClient, checked, partitionName, sortedBy } from './cluster-client';
-import { offsetRanges, partitionsOf } from './partitions';
+import {
+  type ClusterClient,
+  type ClusterMetadata,
+  checked,
+  partitionName,
+  sortedBy,
+} from './cluster-client';
+import { hasLeader, offsetRanges, partitionsOf } from './partitions';
 
+/** A topic to create. */
 export interface NewTopic {
   readonly topic: string;
   /** By default, the broker setting `num.partitions`. */
@@ -21,64 +28,117 @@ export interface NewTopic {
   readonly ifNotExists?: boolean | undefined;
 }
 
-/** Sorted by name. Internal topics and `_schemas` are included only on request. */
-export async function listTopics(client: ClusterClient, withInternal = false) {
-  const { topics } = await client.metadata(null);
-  return sortedBy(topics, ({ name }) => name ?? '')
-    .filter(({ name, isInternal }) => withInternal || !(isInternal || name === SCHEMAS_TOPIC))
-    .map(({ name, partitions }) => ({
-      topic: name ?? '',
-      partitions: partitions.length,
-      replicationFactor: partitions[0]?.replicaNodes.length ?? 0,
-      underReplicated: partitions.filter((one) => one.isrNodes.length < one.replicaNodes.length)
-        .length,
-    }));
+export interface TopicListing {
+  readonly topic: string;
+  /** The number of partitions. */
+  readonly partitions: number;
+  readonly replicationFactor: number;
+  /** The number of partitions with a replica that is out of sync. */
+  readonly underReplicated: number;
 }
 
-/** The partitions of a topic. If one has no leader, its `leader`, `start` and `end` are null. */
-export async function describeTopic(client: ClusterClient, topic: string) {
-  const all = await partitionsOf(client, topic);
-  const led = all.filter(({ leader }) => leader >= 0);
-  const ranges = await offsetRanges(client, led);
-  return all.map(({ partition, leader, replicas, isr }) => {
-    const { start = null, end = null } = ranges.get(partitionName({ topic, partition })) ?? {};
-    return { partition, leader: leader < 0 ? null : leader, replicas, isr, start, end };
+/** If the partition has no leader, `leader`, `start` and `end` are null. */
+export interface PartitionDescription {
+  readonly partition: number;
+  readonly leader: NodeId | null;
+  readonly replicas: readonly NodeId[];
+  readonly isr: readonly NodeId[];
+  readonly start: Offset | null;
+  /** The high watermark. */
+  readonly end: Offset | null;
+}
+
+/** As a partition count or replication factor, this selects the broker's default (KIP-464). */
+const BROKER_DEFAULT = -1;
+
+/** Lists the topics, sorted by name. `withInternal` adds the internal topics and `_schemas`. */
+export async function listTopics(
+  client: ClusterClient,
+  { withInternal = false } = {},
+): Promise<TopicListing[]> {
+  const { topics } = await client.metadata(null);
+  const listings = topics
+    .filter(({ name, isInternal }) => withInternal || (!isInternal && name !== SCHEMAS_TOPIC))
+    .map(toTopicListing);
+  return sortedBy(listings, ({ topic }) => topic);
+}
+
+function toTopicListing({ name, partitions }: ClusterMetadata['topics'][number]): TopicListing {
+  const underReplicatedPartitions = partitions.filter(
+    ({ isrNodes, replicaNodes }) => isrNodes.length < replicaNodes.length,
+  );
+  return {
+    topic: name ?? '',
+    partitions: partitions.length,
+    replicationFactor: partitions[0]?.replicaNodes.length ?? 0,
+    underReplicated: underReplicatedPartitions.length,
+  };
+}
+
+/** Describes the partitions of a topic. Rejects with a NotFoundError if it does not exist. */
+export async function describeTopic(
+  client: ClusterClient,
+  topic: string,
+): Promise<PartitionDescription[]> {
+  const partitions = await partitionsOf(client, topic);
+  const ranges = await offsetRanges(client, partitions.filter(hasLeader));
+  return partitions.map((state) => {
+    const range = ranges.get(partitionName(state));
+    return {
+      partition: state.partition,
+      leader: hasLeader(state) ? state.leader : null,
+      replicas: state.replicas,
+      isr: state.isr,
+      start: range?.start ?? null,
+      end: range?.end ?? null,
+    };
   });
 }
 
-/** Returns the names of the topics that did not exist before. */
+/** Creates topics in one request, and returns the names of those that did not exist before. */
 export async function createTopics(
   client: Pick<ClusterClient, 'toController' | 'timeoutMs'>,
   topics: readonly NewTopic[],
 ): Promise<string[]> {
-  const response = await client.toController(CreateTopics, {
-    topics: topics.map(
-      ({ topic, partitions, replicationFactor, replicas = [], settings = [] }) => ({
-        name: topic,
-        numPartitions: partitions ?? -1,
-        replicationFactor: replicationFactor ?? -1,
-        assignments: replicas.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds })),
-        configs: [...settings].map(([name, value]) => ({ name, value })),
-      }),
-    ),
-    timeoutMs: client.timeoutMs,
-  });
-  const mayExist = new Set(topics.filter((one) => one.ifNotExists).map(({ topic }) => topic));
-  return response.topics
-    .filter((one) => !(one.errorCode === Errors.TOPIC_ALREADY_EXISTS && mayExist.has(one.name)))
-    .map((one) => checked(one, `The topic ${one.name} was not created`).name);
+  const request = { topics: topics.map(encodeNewTopic), timeoutMs: client.timeoutMs };
+  const response = await client.toController(CreateTopics, request);
+
+  const optionalTopics = topics.filter(({ ifNotExists }) => ifNotExists);
+  const optionalNames = new Set(optionalTopics.map(({ topic }) => topic));
+  const createdNames: string[] = [];
+  for (const result of response.topics) {
+    const alreadyExists = result.errorCode === Errors.TOPIC_ALREADY_EXISTS;
+    if (alreadyExists && optionalNames.has(result.name)) continue;
+    checked(result, `The topic ${result.name} was not created`);
+    createdNames.push(result.name);
+  }
+  return createdNames;
 }
 
-/** `count` is the new number of partitions. `replicas` also lists those that exist already. */
+function encodeNewTopic(newTopic: NewTopic) {
+  const { topic, partitions, replicationFactor, replicas = [], settings = [] } = newTopic;
+  return {
+    name: topic,
+    numPartitions: partitions ?? BROKER_DEFAULT,
+    replicationFactor: replicationFactor ?? BROKER_DEFAULT,
+    assignments: replicas.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds })),
+    configs: [...settings].map(([name, value]) => ({ name, value })),
+  };
+}
+
+/**
+ * Extends a topic to `count` partitions. `replicas` lists the brokers of all partitions, including
+ * the existing ones. Rejects with a NotFoundError if the topic does not exist.
+ */
 export async function addPartitions(
   client: ClusterClient,
   topic: string,
   count: number,
   replicas?: NewTopic['replicas'],
-) {
-  // Fails at once if the topic does not exist.
-  const { length } = await partitionsOf(client, topic);
-  const assignments = replicas?.slice(length).map((brokerIds) => ({ brokerIds })) ?? null;
+): Promise<void> {
+  const existingPartitions = await partitionsOf(client, topic);
+  const newReplicas = replicas?.slice(existingPartitions.length);
+  const assignments = newReplicas?.map((brokerIds) => ({ brokerIds })) ?? null;
   const { results } = await client.toController(CreatePartitions, {
     topics: [{ name: topic, count, assignments }],
     timeoutMs: client.timeoutMs,
@@ -87,7 +147,7 @@ export async function addPartitions(
   checked(results[0], `topic ${topic}`);
 }
 
-/** Returns false if the topic did not exist. */
+/** Deletes a topic. Returns false if it did not exist. */
 export async function deleteTopic(client: ClusterClient, topic: string): Promise<boolean> {
   const request = { topicNames: [topic], timeoutMs: client.timeoutMs };
   const [result] = (await client.toController(DeleteTopics, request)).responses;

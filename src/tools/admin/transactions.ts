@@ -1,6 +1,6 @@
 /** Lists, describes and aborts transactions (KIP-664). */
-import type { NodeId, Offset } from '../../base/ids';
-import type { ResponseOf } from '../../protocol/api';
+import type { NodeId, Offset, ProducerEpoch, ProducerId, TopicPartition } from '../../base/ids';
+import type { RequestDraft, ResponseOf } from '../../protocol/api';
 import { DescribeProducers } from '../../protocol/apis/describe-producers';
 import { DescribeTransactions } from '../../protocol/apis/describe-transactions';
 import { InitProducerId } from '../../protocol/apis/init-producer-id';
@@ -9,99 +9,112 @@ import { Errors } from '../../protocol/errors';
 import { type ClusterClient, checked, sortedBy } from './cluster-client';
 import type { PartitionState } from './partitions';
 
-export type Transaction = Awaited<ReturnType<typeof describeTransaction>>;
+export interface TransactionListing {
+  readonly transactionalId: string;
+  /** Kafka's name of the state, for example `Ongoing`. */
+  readonly state: string;
+  readonly producerId: ProducerId;
+}
+
+/** A transactional id with its current or latest transaction. */
+export interface Transaction extends TransactionListing {
+  readonly epoch: ProducerEpoch;
+  /** In milliseconds since 1970, or -1 if no transaction has started. */
+  readonly startMs: number;
+  readonly timeoutMs: number;
+  readonly partitions: TopicPartition[];
+}
+
+/** It has only a producer id if no coordinator knows it, or if the user may not describe it. */
+export interface OpenTransaction {
+  readonly producerId: ProducerId;
+  readonly transactionalId?: string;
+  readonly startMs?: number;
+}
+
+export interface TransactionPage {
+  /** The number of matching transactional ids, regardless of the limit. */
+  readonly total: number;
+  readonly described: Transaction[];
+}
+
+type DescribeResult = ResponseOf<typeof DescribeTransactions>['transactionStates'][number];
 
 /** The outcome is decided and the producer may know it, but some markers are not written yet. */
 export const ENDING_STATES = ['PrepareCommit', 'PrepareAbort'];
+/** In these states, a transaction can hold back consumers with `read_committed`. */
 export const OPEN_STATES = ['Ongoing', ...ENDING_STATES, 'PrepareEpochFence'];
 
-/** The transactional ids in one of these states, or all of them. They are sorted. */
-export async function listTransactions(client: ClusterClient, states: readonly string[] = []) {
-  const request = { stateFilters: states, producerIdFilters: [] };
-  const responses = await client.toAll(ListTransactions, request);
-  const all = responses.flatMap((one) => checked(one, 'transactions').transactionStates);
-  return sortedBy(all, (one) => one.transactionalId).map((one) => ({
-    transactionalId: one.transactionalId,
-    state: one.transactionState,
-    producerId: one.producerId,
-  }));
+const NO_FILTERS: RequestDraft<typeof ListTransactions> = {
+  stateFilters: [],
+  producerIdFilters: [],
+};
+
+/** Lists the transactional ids in one of these states, or all of them, sorted by id. */
+export async function listTransactions(
+  client: ClusterClient,
+  states: readonly string[] = [],
+): Promise<TransactionListing[]> {
+  const responses = await client.toAll(ListTransactions, { ...NO_FILTERS, stateFilters: states });
+  return sortedBy(responses.flatMap(toListings), ({ transactionalId }) => transactionalId);
 }
 
-/** `startMs` is in milliseconds since 1970, or -1 if no transaction has started. */
-export async function describeTransaction(client: ClusterClient, id: string) {
+/** Describes a transactional id. Rejects with TRANSACTIONAL_ID_NOT_FOUND if it does not exist. */
+export async function describeTransaction(client: ClusterClient, id: string): Promise<Transaction> {
   const request = { transactionalIds: [id] };
   const response = await client.toCoordinator('transaction', id, DescribeTransactions, request);
-  return transactionOf(checked(response.transactionStates[0], `transaction ${id}`));
+  return toTransaction(checked(response.transactionStates[0], `transaction ${id}`));
 }
 
 /**
- * Counts the transactional ids that one broker coordinates and that contain `filter`, and describes
- * `limit` of them, the open ones first.
+ * Counts the transactional ids that one broker coordinates and that contain `searchText`, and
+ * describes `limit` of them, the open ones first.
  */
 export async function transactionsOn(
   client: ClusterClient,
   broker: NodeId,
-  filter: string,
+  searchText: string,
   limit: number,
-) {
-  const request = { stateFilters: [], producerIdFilters: [] };
-  const listed = checked(await client.toBroker(broker, ListTransactions, request), 'transactions');
-  const all = listed.transactionStates.filter((one) => one.transactionalId.includes(filter));
-  const first = (isOpen: boolean) =>
-    all.filter((one) => OPEN_STATES.includes(one.transactionState) === isOpen).slice(0, limit);
-  const chosen = [...first(true), ...first(false)].slice(0, limit);
-  const transactionalIds = chosen.map(({ transactionalId }) => transactionalId);
+): Promise<TransactionPage> {
+  const listings = toListings(await client.toBroker(broker, ListTransactions, NO_FILTERS));
+  const matches = listings.filter(({ transactionalId }) => transactionalId.includes(searchText));
+  const openMatches = matches.filter(({ state }) => OPEN_STATES.includes(state));
+  const otherMatches = matches.filter(({ state }) => !OPEN_STATES.includes(state));
+  const transactionalIds = [...openMatches, ...otherMatches]
+    .slice(0, limit)
+    .map(({ transactionalId }) => transactionalId);
+
   const response = await client.toBroker(broker, DescribeTransactions, { transactionalIds });
-  const described = response.transactionStates
-    // It has expired since the first request.
+  const transactions = response.transactionStates
+    // An id can expire between the two requests.
     .filter(({ errorCode }) => errorCode !== Errors.TRANSACTIONAL_ID_NOT_FOUND)
-    .map((one) => transactionOf(checked(one, `transaction ${one.transactionalId}`)));
-  return { total: all.length, described };
+    .map((result) => toTransaction(checked(result, `transaction ${result.transactionalId}`)));
+  return { total: matches.length, described: transactions };
 }
 
-function transactionOf(
-  found: ResponseOf<typeof DescribeTransactions>['transactionStates'][number],
-) {
-  return {
-    transactionalId: found.transactionalId,
-    state: found.transactionState,
-    producerId: found.producerId,
-    epoch: found.producerEpoch,
-    startMs: found.transactionStartTimeMs,
-    timeoutMs: found.transactionTimeoutMs,
-    partitions: found.topics.flatMap(({ topic, partitions }) =>
-      partitions.map((partition) => ({ topic, partition })),
-    ),
-  };
-}
-
-/**
- * The open transaction that began at this offset, or undefined if it has ended. It has no id and no
- * `startMs` if no coordinator knows it, or if the caller may not describe it.
- */
+/** Finds the open transaction that began at `offset`. Returns undefined if it has ended. */
 export async function transactionAt(
   client: ClusterClient,
   { topic, partition, leader }: PartitionState,
   offset: Offset,
-): Promise<
-  { producerId: Transaction['producerId']; transactionalId?: string; startMs?: number } | undefined
-> {
+): Promise<OpenTransaction | undefined> {
   const topics = [{ name: topic, partitionIndexes: [partition] }];
   const response = await client.toBroker(leader, DescribeProducers, { topics });
   const { activeProducers } = checked(response.topics[0]?.partitions[0], `topic ${topic}`);
-  const { producerId } =
-    activeProducers.find((one) => Number(one.currentTxnStartOffset) === offset) ?? {};
-  if (producerId === undefined) return undefined;
-  const request = { stateFilters: [], producerIdFilters: [BigInt(producerId)] };
-  const [listed] = (await client.toAll(ListTransactions, request)).flatMap(
-    (one) => checked(one, 'transactions').transactionStates,
+  const producer = activeProducers.find(
+    ({ currentTxnStartOffset }) => Number(currentTxnStartOffset) === offset,
   );
-  return listed === undefined
-    ? { producerId }
-    : describeTransaction(client, listed.transactionalId);
+  if (producer === undefined) return undefined;
+
+  // The leader has only the producer id, which does not reveal the coordinator.
+  const request = { ...NO_FILTERS, producerIdFilters: [BigInt(producer.producerId)] };
+  const listResponses = await client.toAll(ListTransactions, request);
+  const [listing] = listResponses.flatMap(toListings);
+  if (listing === undefined) return { producerId: producer.producerId };
+  return describeTransaction(client, listing.transactionalId);
 }
 
-/** Sends InitProducerId as a new producer would, so it also fences the current producer. */
+/** Aborts a transaction with InitProducerId, as a new producer would. This fences the old one. */
 export async function abortTransaction(
   client: ClusterClient,
   { transactionalId: id, timeoutMs }: Transaction,
@@ -109,4 +122,26 @@ export async function abortTransaction(
   const request = { transactionalId: id, transactionTimeoutMs: timeoutMs };
   const response = await client.toCoordinator('transaction', id, InitProducerId, request);
   checked(response, `transaction ${id}`);
+}
+
+function toListings(response: ResponseOf<typeof ListTransactions>): TransactionListing[] {
+  return checked(response, 'transactions').transactionStates.map((result) => ({
+    transactionalId: result.transactionalId,
+    state: result.transactionState,
+    producerId: result.producerId,
+  }));
+}
+
+function toTransaction(result: DescribeResult): Transaction {
+  return {
+    transactionalId: result.transactionalId,
+    state: result.transactionState,
+    producerId: result.producerId,
+    epoch: result.producerEpoch,
+    startMs: result.transactionStartTimeMs,
+    timeoutMs: result.transactionTimeoutMs,
+    partitions: result.topics.flatMap(({ topic, partitions }) =>
+      partitions.map((partition) => ({ topic, partition })),
+    ),
+  };
 }

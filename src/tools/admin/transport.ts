@@ -1,20 +1,26 @@
-/** How a `ClusterClient` reaches the nodes of a cluster. */
+/**
+ * Defines how a `ClusterClient` reaches the nodes of a cluster, and implements that with sockets.
+ * `tools/node-transport.ts` has the transports for a client that runs inside a node.
+ */
 import { type Channel, type ChannelOptions, channelBuffers } from '../../client/channel';
 import { NetworkClient, type NodeAddress } from '../../client/network-client';
 import type { Platform } from '../../platform/platform';
 
+/** Sends requests to one node. */
 export type Connection = Pick<Channel, 'latestUsableVersion' | 'request'>;
 
 export interface Transport {
-  /** The bootstrap servers. These ids are negative, because the real ones are not known. */
+  /** The nodes to ask first. A negative id means that the real one is not known. */
   readonly bootstrap: readonly NodeAddress[];
-  /** Rejects with a ChannelError, as the requests of the connection do. */
+  /** Opens or reuses a connection. Rejects with a ChannelError, as its requests do. */
   connect(node: NodeAddress): Promise<Connection>;
+  /** Closes all connections. */
   close(): void;
 }
 
 export interface NetworkOptions extends Pick<ChannelOptions, 'tls' | 'sasl'> {
   readonly bootstrapServers: readonly { readonly host: string; readonly port: number }[];
+  /** The default is `ottla-cli`. */
   readonly clientId?: string | undefined;
   /** How long one request can take. */
   readonly timeoutMs: number;
@@ -23,7 +29,7 @@ export interface NetworkOptions extends Pick<ChannelOptions, 'tls' | 'sasl'> {
 /** After this time, the client tries the next broker. */
 const CONNECT_TIMEOUT_MS = 10_000;
 
-/** Keeps one connection to each node until it is closed. */
+/** Creates a transport that keeps one connection to each node until it is closed. */
 export function networkTransport(
   platform: Pick<Platform, 'clock' | 'network' | 'random'>,
   { bootstrapServers, timeoutMs, tls, sasl, clientId = 'ottla-cli' }: NetworkOptions,
@@ -41,7 +47,8 @@ export function networkTransport(
     },
   );
   return {
-    bootstrap: bootstrapServers.map(({ host, port }, at) => ({ id: -1 - at, host, port })),
+    // Connections are kept by node id, so each bootstrap server needs its own: -1, -2 and so on.
+    bootstrap: bootstrapServers.map(({ host, port }, index) => ({ id: -1 - index, host, port })),
     connect: (node) => network.channelTo(node),
     close: () => network.close(),
   };

@@ -1,30 +1,43 @@
 /**
- * Counts a group's unread messages for callers that see its fetches and wait until none is left. A
- * count of 0 must be certain, so any uncertainty makes the count unknown.
+ * Counts the unread messages of groups for the test helpers, which wait until none is left. A count
+ * of 0 must be certain, so any uncertainty makes the count unknown. Unlike `group-progress.ts`, it
+ * also uses what a test broker has observed of a group's fetches.
+ *
+ * It first plans which ranges to count for all groups, and then reads shared offsets only once.
  */
+
 import { chunksOf } from '../../base/chunks-of';
 import { groupBy } from '../../base/group-by';
 import type { NodeId, Offset, TopicPartition } from '../../base/ids';
+import { invariant } from '../../base/invariant';
 import { nextTurn } from '../../base/next-turn';
 import { eachInTurns } from '../../base/steps';
 import { compilePattern } from '../../protocol/patterns';
 import { type ClusterClient, partitionName } from './cluster-client';
-import { type GroupOffset, pendingOffsets } from './group-offsets';
+import { findPendingCommits, type GroupOffset } from './group-offsets';
 import { type PartitionLag, ProgressReader } from './group-progress';
-import { type GroupDescription, type GroupType, SETTLED_STATES, subscriptionOf } from './groups';
+import {
+  collectSubscribedTopics,
+  type GroupDescription,
+  type GroupType,
+  SETTLED_STATES,
+} from './groups';
 import {
   type Contents,
+  type CountOptions,
   type GroupPosition,
+  getUnreadRange,
   lagOfAll,
   type Range,
   unreadIn,
-  unreadRange,
 } from './lag';
 import { countRange, countRanges } from './overlapping-ranges';
 import { byPartition, type LeaderPartitionState, logEndOffsets, partitionsOf } from './partitions';
 import type { LogRange } from './record-counter';
+import { sumBy } from './sum-by';
 import { listTopics } from './topics';
 
+/** How far a group has read one partition. */
 export interface PartitionProgress extends TopicPartition {
   readonly committed: Offset | null;
   readonly end: Offset;
@@ -41,6 +54,7 @@ export interface PartitionProgress extends TopicPartition {
 export interface ReadStart extends TopicPartition {
   /** Where the group began to read. This offset counts until the group commits one. */
   readonly offset: Offset | undefined;
+  /** The offsets that the group has passed without fetching them. */
   readonly skipped: readonly Range[];
 }
 
@@ -54,120 +68,204 @@ export interface ReadingGroup {
   readonly readsAborted: boolean;
 }
 
-/** What to count in one partition for one group. */
-interface CountPlan {
-  readonly row: Omit<PartitionProgress, 'unread' | 'skipped'>;
-  /** False if only earlier members have read the topic. It would stay unread forever. */
-  readonly isWanted: boolean;
-  readonly skipped: readonly LogRange[];
-  /** Undefined if the topic is not wanted, or if the row has an `unknownReason`. */
-  readonly unread?: { readonly position: GroupPosition; readonly range: LogRange };
+/** The progress of a group in each partition, and the sums. */
+export interface GroupBacklog {
+  readonly description: GroupDescription;
+  readonly lag: number | null;
+  /** Null if the group is rebalancing, reads no partition, or has one whose count is unknown. */
+  readonly unread: number | null;
+  readonly skipped: number;
+  readonly partitions: PartitionProgress[];
 }
 
-/** Few enough that a request stays short even if each group has many partitions. */
-const GROUPS_PER_REQUEST = 25;
-
-/** Splits groups into lists that fit into one request: they have the same type and coordinator. */
-export function batchesOf<Group extends { readonly coordinator: NodeId }>(
-  groups: readonly Group[],
-  typeOf: (group: Group) => GroupType,
-) {
-  const similar = groupBy(groups, (group) => `${group.coordinator} ${typeOf(group)}`);
-  return [...similar.values()]
-    .flatMap((list) => chunksOf(list, GROUPS_PER_REQUEST))
-    .map((batch) => {
-      const first = batch[0] as Group;
-      return { coordinator: first.coordinator, type: typeOf(first), groups: batch };
-    });
+/** Groups that fit into one request. */
+export interface GroupBatch<Group> {
+  readonly coordinator: NodeId;
+  readonly type: GroupType;
+  readonly groups: Group[];
 }
 
-/**
- * The unread and the skipped messages of each group, in any order.
- *
- * The caller must read the committed offsets first, and this function then reads the ends. So it
- * also counts what a consumer has written before its commit, such as a retry. Messages count even
- * if consumers cannot see them yet because of a slow follower.
- */
-export async function unreadOfGroups(client: ClusterClient, groups: readonly ReadingGroup[]) {
-  const { clock } = client.platform;
-  const located = await readPartitions(client, groups);
-  const logEnds = new Map<string, Offset>();
-  const planned: { description: GroupDescription; readsAborted: boolean; plans: CountPlan[] }[] =
-    [];
-  for (const batch of batchesOf(located, ({ description }) => description.type)) {
-    const partitions = batch.groups.flatMap((group) => group.partitions);
-    await addLogEnds(client, partitions, logEnds);
-    const pending =
-      batch.type === 'share'
-        ? undefined
-        : await pendingOffsets(client, batch.coordinator, batch.groups);
-    for (const group of batch.groups) {
-      const { groupId, description, readsAborted } = group;
-      planned.push({
-        description,
-        readsAborted,
-        plans: planCounts(group, logEnds, pending?.get(groupId)),
-      });
-    }
-    await nextTurn(clock);
-  }
-  const ranges = planned
-    .flatMap(({ plans }) => plans)
-    .flatMap(({ skipped, unread }) => (unread ? [...skipped, unread.range] : skipped));
-  const contents = await countRanges(client, ranges);
-  return eachInTurns(clock, planned, ({ description, readsAborted, plans }) => {
-    const partitions = plans.map((plan) => progressOf(plan, contents, readsAborted));
-    const isKnown =
-      SETTLED_STATES.includes(description.state) &&
-      plans.some(({ isWanted }) => isWanted) &&
-      partitions.every(({ unread }) => unread !== null);
-    const total = (field: 'unread' | 'skipped') =>
-      partitions.reduce((sum, row) => sum + (row[field] ?? 0), 0);
-    const unread = isKnown ? total('unread') : null;
-    return {
-      description,
-      lag: lagOfAll(partitions),
-      unread,
-      skipped: total('skipped'),
-      partitions,
-    };
-  });
-}
+type ExistingPartition = PartitionLag & LeaderPartitionState;
 
 interface GroupWithPartitions extends ReadingGroup {
   readonly groupId: string;
   /** The subscription or, if there is none, the topics that the group has read. */
   readonly topics: ReadonlySet<string>;
-  /** Those of `topics`, and those with a commit. */
-  readonly partitions: readonly (PartitionLag & LeaderPartitionState)[];
+  /** The partitions of `topics`, and those with a commit. */
+  readonly partitions: readonly ExistingPartition[];
 }
 
-async function readPartitions(client: ClusterClient, groups: readonly ReadingGroup[]) {
+/** What decides the plan for a partition, besides the group's offsets. */
+interface PartitionContext {
+  readonly logEnd: Offset;
+  readonly readStart: ReadStart | undefined;
+  readonly isShareGroup: boolean;
+  readonly isAssigned: boolean;
+  readonly hasPendingCommit: boolean;
+}
+
+/** How to get the unread count of a partition. */
+type UnreadPlan =
+  | { readonly kind: 'count'; readonly position: GroupPosition; readonly range: LogRange }
+  | { readonly kind: 'unknown'; readonly reason: string }
+  /** Only earlier members have read the topic. It counts as 0, or a wait would never end. */
+  | { readonly kind: 'unsubscribed' };
+
+interface PartitionPlan {
+  readonly state: ExistingPartition;
+  readonly unread: UnreadPlan;
+  readonly skippedRanges: readonly LogRange[];
+}
+
+interface GroupPlan {
+  readonly group: ReadingGroup;
+  readonly partitions: readonly PartitionPlan[];
+}
+
+/** With this limit, a request stays short even if each group has many partitions. */
+const GROUPS_PER_REQUEST = 25;
+
+/**
+ * Counts the unread and the skipped messages of each group, and returns them in any order.
+ *
+ * The caller must read the committed offsets first, and this function then reads the ends. So it
+ * also counts what a consumer has written before its commit, such as a retry. Messages count even
+ * if consumers cannot see them yet because of a slow follower.
+ */
+export async function unreadOfGroups(
+  client: ClusterClient,
+  groups: readonly ReadingGroup[],
+): Promise<GroupBacklog[]> {
+  const groupsWithPartitions = await readPartitions(client, groups);
+  const plans = await planGroups(client, groupsWithPartitions);
+  const ranges = plans.flatMap(({ partitions }) => partitions.flatMap(listRanges));
+  const contents = await countRanges(client, ranges);
+  return eachInTurns(client.platform.clock, plans, (plan) => toBacklog(plan, contents));
+}
+
+/** Splits groups into batches that fit into one request: with the same type and coordinator. */
+export function batchesOf<Group extends { readonly coordinator: NodeId }>(
+  groups: readonly Group[],
+  getType: (group: Group) => GroupType,
+): GroupBatch<Group>[] {
+  const groupsByTarget = groupBy(groups, (group) => `${group.coordinator} ${getType(group)}`);
+  const chunks = [...groupsByTarget.values()].flatMap((list) => chunksOf(list, GROUPS_PER_REQUEST));
+  return chunks.map((chunk) => {
+    const [firstGroup] = chunk;
+    invariant(firstGroup !== undefined, 'a chunk is never empty');
+    return { coordinator: firstGroup.coordinator, type: getType(firstGroup), groups: chunk };
+  });
+}
+
+/** Finds the topics that match one of the subscription patterns, which are in RE2 syntax. */
+export async function matchingTopics(
+  client: ClusterClient,
+  patterns: readonly string[],
+): Promise<Set<string>> {
+  if (patterns.length === 0) return new Set();
+
+  const { clock } = client.platform;
+  const topics = await listTopics(client);
+  const matchingNames = new Set<string>();
+  // Clients choose the patterns and one match can take milliseconds, so other work runs in between.
+  for (const pattern of patterns) {
+    await nextTurn(clock);
+    const { matches } = compilePattern(pattern);
+    await eachInTurns(clock, topics, ({ topic }) => {
+      if (matches(topic)) matchingNames.add(topic);
+    });
+  }
+  return matchingNames;
+}
+
+/** Counts the messages in a range. 0 is certain, and a large number can be an upper bound. */
+export async function countMessages(
+  client: ClusterClient,
+  partition: LeaderPartitionState,
+  range: Range,
+  logEnd: Offset,
+  options: CountOptions = {},
+): Promise<number> {
+  const contents = await countRange(client, { ...partition, ...range, logEnd });
+  return toMessageCount(range, contents, options);
+}
+
+/** Looks up the leader and calls `countMessages`. Returns 0 if the topic has no such partition. */
+export async function countMessagesIn(
+  client: ClusterClient,
+  { topic, partition }: TopicPartition,
+  range: Range,
+  logEnd: Offset,
+  options: CountOptions = {},
+): Promise<number> {
+  const partitions = await partitionsOf(client, topic);
+  const state = partitions.find((candidate) => candidate.partition === partition);
+  return state === undefined ? 0 : countMessages(client, state, range, logEnd, options);
+}
+
+async function readPartitions(
+  client: ClusterClient,
+  groups: readonly ReadingGroup[],
+): Promise<GroupWithPartitions[]> {
   const reader = new ProgressReader(client);
-  const located: GroupWithPartitions[] = [];
+  const results: GroupWithPartitions[] = [];
   for (const chunk of chunksOf(groups, GROUPS_PER_REQUEST)) {
-    const requested = [];
-    for (const group of chunk)
-      requested.push({ topics: await wantedTopics(client, group), ...group });
-    const progress = await reader.of(requested);
+    const groupsWithTopics = [];
+    for (const group of chunk) {
+      groupsWithTopics.push({ topics: await findTopicsToCount(client, group), ...group });
+    }
+    const chunkProgress = await reader.read(groupsWithTopics);
     if (reader.failure !== undefined) throw reader.failure;
-    for (const [index, group] of requested.entries()) {
-      const partitions = (progress[index]?.partitions ?? [])
-        .filter((state): state is PartitionLag & LeaderPartitionState => state.leader !== null)
+
+    for (const [index, group] of groupsWithTopics.entries()) {
+      const progress = chunkProgress[index];
+      invariant(progress !== undefined, 'the reader returns the progress of each group');
+      const partitions = progress.partitions
+        .filter((state): state is ExistingPartition => state.leader !== null)
         .filter(({ topic, committed }) => group.topics.has(topic) || committed !== null)
         .sort(byPartition);
-      located.push({ groupId: group.description.group, partitions, ...group });
+      results.push({ groupId: group.description.group, partitions, ...group });
     }
   }
-  return located;
+  return results;
 }
 
-async function wantedTopics(client: ClusterClient, { description, offsets, starts }: ReadingGroup) {
-  const patterns = new Set(description.members.flatMap((member) => member.subscribedPattern ?? []));
-  const matching = await matchingTopics(client, [...patterns]);
-  const subscribed = new Set([...subscriptionOf(description), ...matching]);
-  if (subscribed.size > 0) return subscribed;
+async function findTopicsToCount(
+  client: ClusterClient,
+  { description, offsets, starts }: ReadingGroup,
+): Promise<Set<string>> {
+  // A topic that was created after the last rebalance can match a pattern without being assigned.
+  const patterns = description.members
+    .map((member) => member.subscribedPattern)
+    .filter((pattern) => pattern !== null);
+  const patternTopics = await matchingTopics(client, [...new Set(patterns)]);
+
+  const subscribedTopics = new Set([...collectSubscribedTopics(description), ...patternTopics]);
+  if (subscribedTopics.size > 0) return subscribedTopics;
   return new Set([...offsets, ...starts].map(({ topic }) => topic));
+}
+
+async function planGroups(
+  client: ClusterClient,
+  groups: readonly GroupWithPartitions[],
+): Promise<GroupPlan[]> {
+  const logEnds = new Map<string, Offset>();
+  const plans: GroupPlan[] = [];
+  for (const batch of batchesOf(groups, ({ description }) => description.type)) {
+    const partitions = batch.groups.flatMap((group) => group.partitions);
+    await addLogEnds(client, partitions, logEnds);
+
+    // Share groups cannot commit in transactions.
+    const pendingCommits =
+      batch.type === 'share'
+        ? undefined
+        : await findPendingCommits(client, batch.coordinator, batch.groups);
+    for (const group of batch.groups) {
+      plans.push(planGroup(group, logEnds, pendingCommits?.get(group.groupId)));
+    }
+    await nextTurn(client.platform.clock);
+  }
+  return plans;
 }
 
 /** Reads the ends that `logEnds` does not have yet, so that all groups count up to the same end. */
@@ -176,104 +274,131 @@ async function addLogEnds(
   partitions: readonly LeaderPartitionState[],
   logEnds: Map<string, Offset>,
 ): Promise<void> {
-  const byName = new Map(partitions.map((state) => [partitionName(state), state]));
-  const missing = [...byName.values()].filter((state) => !logEnds.has(partitionName(state)));
-  for (const [name, offset] of await logEndOffsets(client, missing)) logEnds.set(name, offset);
+  const newPartitions = new Map<string, LeaderPartitionState>();
+  for (const partition of partitions) {
+    const name = partitionName(partition);
+    if (!logEnds.has(name)) newPartitions.set(name, partition);
+  }
+  const newEnds = await logEndOffsets(client, [...newPartitions.values()]);
+  for (const [name, offset] of newEnds) logEnds.set(name, offset);
 }
 
-/** `logEnds` and `pending` are by `partitionName`. */
-function planCounts(
-  { description, starts, topics, partitions }: GroupWithPartitions,
+/** Plans what to count for one group. `logEnds` and `pendingCommits` use partition names. */
+function planGroup(
+  group: GroupWithPartitions,
   logEnds: ReadonlyMap<string, Offset>,
-  pending: ReadonlySet<string> | undefined,
-): CountPlan[] {
-  const isShare = description.type === 'share';
-  const startsByName = new Map(starts.map((start) => [partitionName(start), start]));
-  const assigned = new Set(
-    description.members.flatMap((member) => member.assignment.map(partitionName)),
-  );
-  return partitions.map((state) => {
-    const { topic, partition, leader, start, lag } = state;
+  pendingCommits: ReadonlySet<string> = new Set(),
+): GroupPlan {
+  const { type, members } = group.description;
+  const startsByName = new Map(group.starts.map((start) => [partitionName(start), start]));
+  const assignedNames = new Set(members.flatMap((member) => member.assignment.map(partitionName)));
+
+  const partitions = group.partitions.map((state): PartitionPlan => {
+    if (!group.topics.has(state.topic)) {
+      return { state, unread: { kind: 'unsubscribed' }, skippedRanges: [] };
+    }
     const name = partitionName(state);
-    const committed = state.committed === null ? null : Number(state.committed);
-    const row = { topic, partition, committed, end: state.end ?? 0, lag };
-    if (!topics.has(topic)) return { row, isWanted: false, skipped: [] };
-    const logEnd = logEnds.get(name) ?? 0;
-    const rangeOf = (from: Offset, to: Offset) => ({ topic, partition, leader, logEnd, from, to });
-    // A share group can still get everything from its start offset on.
-    const skippedUpTo = isShare ? (committed ?? 0) : logEnd;
-    const skipped = (startsByName.get(name)?.skipped ?? []).map(({ from, to }) =>
-      rangeOf(Math.max(from, start ?? 0), Math.min(to, skippedUpTo)),
-    );
-    const unknown = (unknownReason: string) => ({
-      row: { ...row, unknownReason },
-      isWanted: true,
-      skipped,
-    });
-    if (pending?.has(name)) return unknown('its offset is in an open transaction');
-    const from = committed ?? startsByName.get(name)?.offset;
-    if (from === undefined)
-      return unknown(assigned.has(name) ? 'not fetched yet' : 'not assigned yet');
-    const shareLag = isShare && lag !== null ? lag + logEnd - row.end : undefined;
-    const position = { committed: from, start, end: logEnd, shareLag };
-    const range = unreadRange(position);
-    if (range === null) return unknown(`the offset ${from} is beyond the end`);
-    const unread = { position, range: rangeOf(range.from, range.to) };
-    return { row, isWanted: true, skipped, unread };
+    const context = {
+      logEnd: logEnds.get(name) ?? 0,
+      readStart: startsByName.get(name),
+      isShareGroup: type === 'share',
+      isAssigned: assignedNames.has(name),
+      hasPendingCommit: pendingCommits.has(name),
+    };
+    return {
+      state,
+      unread: planUnread(state, context),
+      skippedRanges: planSkipped(state, context),
+    };
+  });
+  return { group, partitions };
+}
+
+function planUnread(state: ExistingPartition, context: PartitionContext): UnreadPlan {
+  const { topic, partition, leader, committed, start, end, lag } = state;
+  const { logEnd, readStart, isShareGroup, isAssigned, hasPendingCommit } = context;
+  if (hasPendingCommit) return { kind: 'unknown', reason: 'its offset is in an open transaction' };
+
+  const offset = committed === null ? readStart?.offset : Number(committed);
+  if (offset === undefined) {
+    return { kind: 'unknown', reason: isAssigned ? 'not fetched yet' : 'not assigned yet' };
+  }
+
+  // The lag that a broker reports for a share group ends at the high watermark.
+  const unreplicatedOffsets = logEnd - (end ?? 0);
+  const shareLag = isShareGroup && lag !== null ? lag + unreplicatedOffsets : undefined;
+  const position = { committed: offset, start, end: logEnd, shareLag };
+  const range = getUnreadRange(position);
+  if (range === null) return { kind: 'unknown', reason: `the offset ${offset} is beyond the end` };
+  return { kind: 'count', position, range: { topic, partition, leader, logEnd, ...range } };
+}
+
+/** Clips the skipped ranges to the offsets that still exist and that the group will never get. */
+function planSkipped(
+  { topic, partition, leader, committed, start }: ExistingPartition,
+  { logEnd, readStart, isShareGroup }: PartitionContext,
+): LogRange[] {
+  if (readStart === undefined) return [];
+  // A share group can still get everything from its start offset on.
+  const skippedEnd = isShareGroup ? Number(committed ?? 0) : logEnd;
+  return readStart.skipped.map((range) => {
+    const from = Math.max(range.from, start ?? 0);
+    const to = Math.min(range.to, skippedEnd);
+    return { topic, partition, leader, logEnd, from, to };
   });
 }
 
-function progressOf(
-  plan: CountPlan,
+function listRanges({ skippedRanges, unread }: PartitionPlan): readonly LogRange[] {
+  return unread.kind === 'count' ? [...skippedRanges, unread.range] : skippedRanges;
+}
+
+function toBacklog(groupPlan: GroupPlan, contents: ReadonlyMap<LogRange, Contents>): GroupBacklog {
+  const { description, readsAborted } = groupPlan.group;
+  const partitions = groupPlan.partitions.map((plan) =>
+    toPartitionProgress(plan, contents, { countsAborted: readsAborted }),
+  );
+  const isUnreadKnown =
+    SETTLED_STATES.includes(description.state) &&
+    groupPlan.partitions.some(({ unread }) => unread.kind !== 'unsubscribed') &&
+    partitions.every(({ unread }) => unread !== null);
+  return {
+    description,
+    lag: lagOfAll(partitions),
+    unread: isUnreadKnown ? sumBy(partitions, ({ unread }) => unread ?? 0) : null,
+    skipped: sumBy(partitions, ({ skipped }) => skipped),
+    partitions,
+  };
+}
+
+function toPartitionProgress(
+  { state, unread, skippedRanges }: PartitionPlan,
   contents: ReadonlyMap<LogRange, Contents>,
-  readsAborted: boolean,
+  options: CountOptions,
 ): PartitionProgress {
-  let skipped = 0;
-  for (const range of plan.skipped) skipped += messagesIn(range, contents.get(range), readsAborted);
-  if (plan.unread === undefined) return { ...plan.row, unread: plan.isWanted ? null : 0, skipped };
-  const { position, range } = plan.unread;
-  const unread = unreadIn(position, contents.get(range), readsAborted)?.count ?? null;
-  return { ...plan.row, unread, skipped };
-}
+  const { topic, partition, lag } = state;
+  const committed = state.committed === null ? null : Number(state.committed);
+  const row = { topic, partition, committed, end: state.end ?? 0, lag };
+  const skipped = sumBy(skippedRanges, (range) =>
+    toMessageCount(range, contents.get(range), options),
+  );
 
-/** A topic that was created after the last rebalance is subscribed, but not assigned yet. */
-export async function matchingTopics(client: ClusterClient, patterns: readonly string[]) {
-  const existing = patterns.length > 0 ? await listTopics(client) : [];
-  const names = existing.map(({ topic }) => topic);
-  const { clock } = client.platform;
-  const matching = new Set<string>();
-  // The members choose the patterns, and one match can take milliseconds.
-  for (const source of patterns) {
-    await nextTurn(clock);
-    const { matches } = compilePattern(source);
-    await eachInTurns(clock, names, (name) => matches(name) && matching.add(name));
+  switch (unread.kind) {
+    case 'unsubscribed':
+      return { ...row, unread: 0, skipped };
+    case 'unknown':
+      return { ...row, unknownReason: unread.reason, unread: null, skipped };
+    case 'count': {
+      const result = unreadIn(unread.position, contents.get(unread.range), options);
+      return { ...row, unread: result?.count ?? null, skipped };
+    }
   }
-  return matching;
 }
 
-/** The messages in a range of a log. 0 is certain, and a large number can be an upper bound. */
-export async function countMessages(
-  client: ClusterClient,
-  led: LeaderPartitionState,
-  range: Range,
-  logEnd: Offset,
-  countsAborted = false,
-): Promise<number> {
-  return messagesIn(range, await countRange(client, { ...led, ...range, logEnd }), countsAborted);
-}
-
-/** Like `countMessages`, but looks up the leader. 0 if the topic has no such partition. */
-export async function countMessagesIn(
-  client: ClusterClient,
-  { topic, partition }: TopicPartition,
-  range: Range,
-  logEnd: Offset,
-  countsAborted = false,
-): Promise<number> {
-  const led = (await partitionsOf(client, topic)).find((one) => one.partition === partition);
-  return led === undefined ? 0 : countMessages(client, led, range, logEnd, countsAborted);
-}
-
-function messagesIn({ from, to }: Range, contents: Contents | undefined, countsAborted: boolean) {
-  return unreadIn({ committed: from, start: from, end: to }, contents, countsAborted)?.count ?? 0;
+/** Counts a range as if it were a whole log, with a group at its start. */
+function toMessageCount(
+  { from, to }: Range,
+  contents: Contents | undefined,
+  options: CountOptions,
+): number {
+  return unreadIn({ committed: from, start: from, end: to }, contents, options)?.count ?? 0;
 }

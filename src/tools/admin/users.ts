@@ -1,4 +1,5 @@
 /** Lists and changes the users that log in with SCRAM (KIP-554). */
+import { invariant } from '../../base/invariant';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../protocol/api';
 import { AlterUserScramCredentials } from '../../protocol/apis/alter-user-scram-credentials';
 import { DescribeUserScramCredentials } from '../../protocol/apis/describe-user-scram-credentials';
@@ -15,8 +16,7 @@ import { type ClusterClient, checked } from './cluster-client';
 export type Mechanism = ScramMechanism['name'];
 
 export const MECHANISMS: readonly Mechanism[] = SCRAM_MECHANISMS.map(({ name }) => name);
-export const isMechanism = (name: string): name is Mechanism =>
-  MECHANISMS.includes(name as Mechanism);
+const SALT_BYTES = 24;
 
 /** A client, or a node that sends to its own controller. */
 interface Sender {
@@ -36,54 +36,70 @@ export interface NewPassword {
   readonly iterations?: number | undefined;
 }
 
-/** All users in the order of the broker, or `only` this one, if it exists. */
-export async function listUsers(client: ClusterClient, only?: string): Promise<User[]> {
-  const users = only === undefined ? null : [{ name: only }];
-  const response = await client.toAny(DescribeUserScramCredentials, { users });
-  return checked(response, 'users')
-    .results.filter(({ errorCode }) => errorCode !== Errors.RESOURCE_NOT_FOUND)
-    .map((result) => ({
-      user: result.user,
-      credentials: checked(result, `user ${result.user}`).credentialInfos.map((info) => ({
-        mechanism: SCRAM_MECHANISMS.find(({ type }) => type === info.mechanism)?.name ?? 'UNKNOWN',
-        iterations: info.iterations,
-      })),
-    }));
+/** Returns whether `name` is a SCRAM mechanism, such as `SCRAM-SHA-256`. */
+export function isMechanism(name: string): name is Mechanism {
+  return MECHANISMS.some((mechanism) => mechanism === name);
 }
 
-/** Creates the user if necessary. Only a salted hash of the password is sent. */
+/** Lists all users in the order of the broker, or just `onlyUser` if that user exists. */
+export async function listUsers(client: ClusterClient, onlyUser?: string): Promise<User[]> {
+  const users = onlyUser === undefined ? null : [{ name: onlyUser }];
+  const response = await client.toAny(DescribeUserScramCredentials, { users });
+  const { results } = checked(response, 'users');
+
+  return results
+    .filter(({ errorCode }) => errorCode !== Errors.RESOURCE_NOT_FOUND)
+    .map((result) => {
+      const { user, credentialInfos } = checked(result, `user ${result.user}`);
+      const credentials = credentialInfos.map(({ mechanism, iterations }) => ({
+        mechanism: SCRAM_MECHANISMS.find(({ type }) => type === mechanism)?.name ?? 'UNKNOWN',
+        iterations,
+      }));
+      return { user, credentials };
+    });
+}
+
+/** Sets a password, and creates the user if necessary. Sends only a salted hash. */
 export async function setPassword(
   client: Sender & Pick<ClusterClient, 'platform'>,
   user: string,
   { mechanism, password, iterations = MIN_ITERATIONS }: NewPassword,
 ): Promise<void> {
   // The broker checks this too, but the hash for a huge number would take hours.
-  if (!(iterations >= MIN_ITERATIONS && iterations <= MAX_ITERATIONS)) {
+  const isInRange = iterations >= MIN_ITERATIONS && iterations <= MAX_ITERATIONS;
+  if (!isInRange) {
     const message = `the iterations must be from ${MIN_ITERATIONS} to ${MAX_ITERATIONS}`;
     throw new ApiError(Errors.UNACCEPTABLE_CREDENTIAL, message);
   }
-  const scram = scramOf(mechanism);
-  const salt = client.platform.random.bytes(24);
-  const salted = saltedPassword(scram, password, salt, iterations);
-  const upsertion = { name: user, mechanism: scram.type, iterations, salt, saltedPassword: salted };
-  await alter(client, user, { deletions: [], upsertions: [upsertion] });
+
+  const scram = getScramMechanism(mechanism);
+  const salt = client.platform.random.bytes(SALT_BYTES);
+  const hash = saltedPassword(scram, password, salt, iterations);
+  const upsertion = { name: user, mechanism: scram.type, iterations, salt, saltedPassword: hash };
+  await alterCredential(client, user, { deletions: [], upsertions: [upsertion] });
 }
 
-/** The error is RESOURCE_NOT_FOUND if there is none. Without a password, the user is gone. */
+/**
+ * Deletes a user's password for one mechanism. Deleting the last one deletes the user. Rejects with
+ * RESOURCE_NOT_FOUND if there is no such password.
+ */
 export async function deletePassword(
   client: ClusterClient,
   user: string,
   mechanism: Mechanism,
 ): Promise<void> {
-  const deletion = { name: user, mechanism: scramOf(mechanism).type };
-  await alter(client, user, { deletions: [deletion], upsertions: [] });
+  const deletion = { name: user, mechanism: getScramMechanism(mechanism).type };
+  await alterCredential(client, user, { deletions: [deletion], upsertions: [] });
 }
 
-const scramOf = (mechanism: Mechanism) =>
-  SCRAM_MECHANISMS.find(({ name }) => name === mechanism) as ScramMechanism;
+function getScramMechanism(mechanism: Mechanism): ScramMechanism {
+  const scram = SCRAM_MECHANISMS.find(({ name }) => name === mechanism);
+  invariant(scram !== undefined, 'each Mechanism is the name of a SCRAM mechanism');
+  return scram;
+}
 
-/** Kafka allows only one change for each user in a request. */
-async function alter(
+/** Sends a single change, because Kafka allows only one for each user in a request. */
+async function alterCredential(
   client: Sender,
   user: string,
   request: RequestDraft<typeof AlterUserScramCredentials>,

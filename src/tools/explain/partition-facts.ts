@@ -69,7 +69,7 @@ export async function collectPartitionFacts(
   const { client, connections, commits } = clientFacts;
   // In this order, a concurrent write looks neither unreplicated nor stable beyond the watermark.
   const logEnds = await logEndOffsets(client, states);
-  const stableRanges = await offsetRanges(client, states, true);
+  const stableRanges = await offsetRanges(client, states, { isReadCommitted: true });
   const highWatermarks = await listOffsets(client, states, LATEST, 'uncommitted');
   const readers = await findReaders(clientFacts, description, states, offsets);
   const lastCommits = new Map(commits?.partitions.map((commit) => [partitionName(commit), commit]));

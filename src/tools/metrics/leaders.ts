@@ -125,7 +125,10 @@ async function queryOffsets(
   const timestamp = field === 'start' ? EARLIEST : LATEST;
   const results = await offsetsOnLeader(client, leader, partitions, timestamp);
   if (scrape.isOver) return;
-  for (const [one, { errorCode, offset }] of results) {
+  for (const {
+    partition: one,
+    result: { errorCode, offset },
+  } of results) {
     if (errorCode === Errors.NONE) one[field] = offset;
   }
 }

@@ -13,7 +13,9 @@ const topic = '_schemas';
 const settings = { 'num.partitions': '3' };
 
 async function shapeOf(client: ClusterClient) {
-  const found = (await listTopics(client, true)).find((one) => one.topic === topic);
+  const found = (await listTopics(client, { withInternal: true })).find(
+    (one) => one.topic === topic,
+  );
   const configs = await describeConfigs(client, { type: 'topic', name: topic });
   const policy = configs.find(({ name }) => name === 'cleanup.policy')?.value;
   return [found?.partitions, found?.replicationFactor, policy];
@@ -34,11 +36,11 @@ describe('on one broker', () => {
   });
 
   test.each<[string, Parameters<typeof startBroker>[0], () => unknown]>([
-    ['a Metadata request', {}, () => client.metadata([topic], true)],
+    ['a Metadata request', {}, () => client.metadata([topic], { mayCreate: true })],
     [
       'a Metadata request to a strict broker',
       { strict: true },
-      () => client.metadata([topic], true),
+      () => client.metadata([topic], { mayCreate: true }),
     ],
     ['a CreateTopics request', {}, () => createTopics(client, [{ topic }])],
     ['produce()', {}, () => broker.produce(topic, [{ key: '{}', value: null }])],
@@ -63,6 +65,6 @@ test('in a cluster, a Metadata request creates three replicas', async () => {
   });
   const machine = new Machine(cluster.simulation, cluster.networks, 'host100', 100, DEFAULT_TRAITS);
   const client = clientOf(machine.boot(createLogger(() => {})).platform, [`${hostOf(2)}:9092`]);
-  await cluster.outcome(client.metadata([topic], true));
+  await cluster.outcome(client.metadata([topic], { mayCreate: true }));
   expect(await cluster.outcome(shapeOf(client))).toEqual([1, 3, 'compact']);
 });

@@ -167,7 +167,7 @@ class ShareReader implements Reader<Delivery> {
 
   async #findOrCreateTopic(): Promise<void> {
     const { topic, canCreateTopic } = this.options;
-    const metadata = await this.client.metadata([topic], canCreateTopic);
+    const metadata = await this.client.metadata([topic], { mayCreate: canCreateTopic });
     checked(metadata.topics[0], `topic ${topic}`);
     this.#hasFoundTopic = true;
   }

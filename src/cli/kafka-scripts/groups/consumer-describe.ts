@@ -129,8 +129,7 @@ async function fetchOffsetRows(
 
   // The leader epochs cost a request of their own, and only `--verbose` shows them.
   const commits = isVerbose ? await committedOffsets(client, description.group) : undefined;
-  const readsLogs = false;
-  const { partitions, failure } = await progressOf(client, description, readsLogs);
+  const { partitions, failure } = await progressOf(client, description, { readsLogs: false });
   if (failure !== undefined) throw failure;
 
   const rows: OffsetRow[] = [];

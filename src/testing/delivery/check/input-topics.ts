@@ -126,7 +126,7 @@ export class InputTopics implements Stage {
     // A committed transaction looks open until its markers are written, but its records must count.
     const countsUncommitted = log.hasOpenTransaction;
     const storedCount = await this.#nodes.attempt((client) =>
-      countMessagesIn(client, log, range, log.endOffset, countsUncommitted),
+      countMessagesIn(client, log, range, log.endOffset, { countsAborted: countsUncommitted }),
     );
     // Kafka Streams deletes records of its own topics, possibly since the offset was recorded.
     const deletedCount = range.from - offset;

@@ -102,7 +102,12 @@ export async function lookUp(
   found: (source: Source, offset: Offset, timestamp: bigint) => void,
 ): Promise<void> {
   const ask = async (leader: NodeId, led: readonly Source[]): Promise<void> => {
-    for (const [source, result] of await offsetsOnLeader(client, leader, led, timestamp)) {
+    for (const { partition: source, result } of await offsetsOnLeader(
+      client,
+      leader,
+      led,
+      timestamp,
+    )) {
       source.problem = result.errorCode === Errors.NONE ? undefined : errorName(result.errorCode);
       if (source.problem === undefined) found(source, result.offset, result.timestamp);
     }
