@@ -15,6 +15,7 @@ import {
 } from '../helpers/arguments';
 import {
   type EntryPoint,
+  type IntegerRange,
   listOptions,
   OPTIONS,
   type OptionDefinition,
@@ -22,7 +23,9 @@ import {
   PORT_RANGE,
 } from './table';
 import type { BrokerOptions } from './types';
+import { ANY_FREE_PORT, listPorts } from './values';
 
+/** How errors and the generated documents refer to each entry point. */
 export const ENTRY_POINT_NAMES: Readonly<Record<EntryPoint, string>> = {
   startBroker: 'startBroker()',
   startCluster: 'startCluster()',
@@ -33,22 +36,17 @@ export const ENTRY_POINT_NAMES: Readonly<Record<EntryPoint, string>> = {
 /** The size of a cluster of `startCluster()` without the option `nodes`. */
 export const DEFAULT_CLUSTER_NODES = 3;
 
-const inRange = ({ min, max }: typeof PORT_RANGE): Rule =>
-  rule(
-    `an integer from ${min} to ${max}`,
-    (value) => Number.isInteger(value) && Number(value) >= min && Number(value) <= max,
-  );
-
+const PORT = createRangeRule(PORT_RANGE);
 const STRINGS = rule('an array of non-empty strings', (value) => isArrayOf(NAME, value));
 
-const RULES: Readonly<Record<OptionType, Rule>> = {
+const RULES_BY_TYPE: Readonly<Record<OptionType, Rule>> = {
   boolean: BOOLEAN,
   integer: rule('an integer', Number.isSafeInteger),
   duration: MILLISECONDS,
   string: NAME,
   path: NAME,
   ports: rule('a number from 0 to 65535, or one for each node', (value) =>
-    isArrayOf(inRange(PORT_RANGE), [value].flat()),
+    isArrayOf(PORT, [value].flat()),
   ),
   list: STRINGS,
   lines: STRINGS,
@@ -64,39 +62,56 @@ const RULES: Readonly<Record<OptionType, Rule>> = {
   callback: rule('a function', (value) => typeof value === 'function'),
 };
 
-function chooseRule({ type, range, choices }: OptionDefinition): Rule {
-  if (range !== undefined) return inRange(range);
-  return choices === undefined ? RULES[type] : oneOf(choices);
-}
-
-/** The name with which an error starts. */
-const chooseErrorPrefix = (entryPoint: EntryPoint): string =>
-  entryPoint === 'command' || entryPoint === 'runner' ? 'ottla' : entryPoint;
-
-/** Throws an ArgumentError that names an option which is unknown, misplaced or invalid. */
+/** Checks each option by itself. Throws an ArgumentError if it is unknown, misplaced or invalid. */
 export function checkOptions(entryPoint: EntryPoint, options: unknown): void {
   const caller = chooseErrorPrefix(entryPoint);
   check(caller, 'options', options, OBJECT);
+
   for (const { name, entryPoints } of OPTIONS) {
-    if (entryPoints.includes(entryPoint) || !Object.hasOwn(options as object, name)) continue;
-    const places = entryPoints.map((place) => ENTRY_POINT_NAMES[place]).join(', ');
-    throw new ArgumentError(`${caller}: the option '${name}' is only for ${places}.`);
+    const isSet = Object.hasOwn(options as object, name);
+    if (isSet && !entryPoints.includes(entryPoint)) {
+      const places = entryPoints.map((entry) => ENTRY_POINT_NAMES[entry]).join(', ');
+      throw new ArgumentError(`${caller}: the option '${name}' is only for ${places}.`);
+    }
   }
+
   const rules = listOptions(entryPoint).map((option) => [option.name, chooseRule(option)]);
   checkFields(caller, 'options', options, Object.fromEntries(rules));
 }
 
-/** Throws an ArgumentError if one of these valid options would keep another from taking effect. */
+/**
+ * Checks that options which have passed `checkOptions` fit together. Throws an ArgumentError if one
+ * would keep another from taking effect.
+ */
 export function checkCombination(entryPoint: EntryPoint, options: BrokerOptions): void {
   const defaultNodes = entryPoint === 'startCluster' ? DEFAULT_CLUSTER_NODES : undefined;
   const conflict = findConflict(options, options.nodes ?? defaultNodes);
-  if (conflict !== undefined)
+  if (conflict !== undefined) {
     throw new ArgumentError(`${chooseErrorPrefix(entryPoint)}: ${conflict}`);
+  }
 }
 
-function findConflict(options: BrokerOptions, nodes: number | undefined): string | undefined {
+function chooseErrorPrefix(entryPoint: EntryPoint): string {
+  return entryPoint === 'command' || entryPoint === 'runner' ? 'ottla' : entryPoint;
+}
+
+function chooseRule({ type, range, choices }: OptionDefinition): Rule {
+  if (range !== undefined) return createRangeRule(range);
+  if (choices !== undefined) return oneOf(choices);
+  return RULES_BY_TYPE[type];
+}
+
+function createRangeRule({ min, max }: IntegerRange): Rule {
+  return rule(
+    `an integer from ${min} to ${max}`,
+    (value) => Number.isInteger(value) && Number(value) >= min && Number(value) <= max,
+  );
+}
+
+/** Describes the first conflict, if any. `nodeCount` is undefined if no cluster was requested. */
+function findConflict(options: BrokerOptions, nodeCount: number | undefined): string | undefined {
   const { controllers, registry, registryPort, registryUrl } = options;
-  if (controllers !== undefined && (nodes === undefined || controllers > nodes)) {
+  if (controllers !== undefined && (nodeCount === undefined || controllers > nodeCount)) {
     return `with ${controllers} 'controllers', set 'nodes' to at least ${controllers}.`;
   }
   if (registryUrl !== undefined && (registry === true || registryPort !== undefined)) {
@@ -117,16 +132,22 @@ function findConflict(options: BrokerOptions, nodes: number | undefined): string
       'a reset would delete the data of tests that run in other workers.'
     );
   }
-  return findPortConflict([options.port ?? 0].flat(), nodes ?? 1);
+  return findPortConflict(listPorts(options), nodeCount ?? 1);
 }
 
-function findPortConflict(ports: readonly number[], nodes: number): string | undefined {
+function findPortConflict(ports: readonly number[], nodeCount: number): string | undefined {
   if (ports.length === 1) {
-    const highest = PORT_RANGE.max + 1 - nodes;
-    if (ports.every((port) => port <= highest)) return undefined;
-    return `with ${nodes} nodes, 'port' must be a number from 0 to ${highest}, not ${ports}.`;
+    // The other nodes count up from this port, and the last one needs a valid port too.
+    const maxPort = PORT_RANGE.max + 1 - nodeCount;
+    if (ports.every((port) => port <= maxPort)) return undefined;
+    return `with ${nodeCount} nodes, 'port' must be a number from 0 to ${maxPort}, not ${ports}.`;
   }
-  const fixedPorts = ports.filter((port) => port !== 0);
-  if (ports.length === nodes && new Set(fixedPorts).size === fixedPorts.length) return undefined;
-  return `'port' needs one port, or a different one for each of ${nodes} 'nodes', not [${ports}].`;
+
+  const fixedPorts = ports.filter((port) => port !== ANY_FREE_PORT);
+  const areDistinct = new Set(fixedPorts).size === fixedPorts.length;
+  if (ports.length === nodeCount && areDistinct) return undefined;
+  return (
+    `'port' needs one port, or a different one for each of ${nodeCount} 'nodes', ` +
+    `not [${ports}].`
+  );
 }

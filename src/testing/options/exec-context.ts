@@ -1,14 +1,21 @@
-/** What `ottla exec` tells the test runners that its command starts. */
+/**
+ * In `ottla exec -- npm test`, both the command and a test runner's preset want to start a broker.
+ * The command describes its broker in an environment variable, so that the preset can use that one
+ * or start its own with the same options.
+ */
 import { environmentVariable } from '../../platform/process/host-process';
 import type { BrokerOptions } from './types';
 
+/** The JSON in the variable `OTTLA_EXEC_OPTIONS`. */
 export interface ExecContext {
-  /** Their paths are absolute. */
+  /** The options of `ottla exec`, with absolute paths. */
   readonly options: BrokerOptions;
+  /** The control port of the broker that `ottla exec` has started. */
   readonly controlUrl: string;
   readonly controlToken: string;
+  /** The id of the `ottla exec` process. */
   readonly pid: number;
-  /** That of the broker of `exec`, in milliseconds. */
+  /** The default timeout of that broker's helpers, in milliseconds. */
   readonly waitTimeout: number;
   /** The file in which all brokers count the records of the option `duplicate`. */
   readonly duplicatesFile: string;
@@ -18,7 +25,7 @@ export interface ExecContext {
   readonly bypassedFile: string;
 }
 
-/** Returns undefined if this process does not run under `ottla exec`. */
+/** Reads the context from the environment. Returns undefined outside of `ottla exec`. */
 export function readExecContext(): ExecContext | undefined {
   const json = environmentVariable('OTTLA_EXEC_OPTIONS');
   return json ? JSON.parse(json) : undefined;

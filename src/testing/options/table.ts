@@ -5,12 +5,15 @@
 import { CONSOLE_ENABLE, HTTP_PORT, REGISTRY_PORT, REGISTRY_URL } from '../../settings/http-port';
 
 /**
- * `command` is `ottla exec` and `ottla start --test`, which Python and Java run to start a broker.
- * `runner` is a preset, fixture or annotation.
+ * A way to start a test broker. `command` is `ottla exec` or `ottla start --test`, which Python and
+ * Java run. `runner` is a preset, fixture or annotation of a test runner.
  */
 export type EntryPoint = 'startBroker' | 'startCluster' | 'command' | 'runner';
 
-/** As a flag, a `list` is split at commas, whereas `lines` need one flag for each item. */
+/**
+ * Decides how an option is validated, declared and parsed from a flag. A `duration` is in
+ * milliseconds. The flag of a `list` is split at commas, whereas `lines` need a flag for each item.
+ */
 export type OptionType =
   | 'boolean'
   | 'integer'
@@ -26,30 +29,44 @@ export type OptionType =
   | 'reset'
   | 'callback';
 
+/** Both limits are inclusive. */
+export interface IntegerRange {
+  readonly min: number;
+  readonly max: number;
+}
+
+/** A row of the table. */
 export interface OptionDefinition {
+  /** The name in JavaScript, from which the flag is derived. */
   readonly name: string;
-  /** A `duration` is in milliseconds. */
   readonly type: OptionType;
-  /** For readers, because most defaults depend on other options. */
+  /** Describes the default in prose. It is no value, because most depend on other options. */
   readonly default: string;
+  /** The text for the reference and for the option's docstring. */
   readonly description: string;
+  /** The entry points that accept the option. The others reject it. */
   readonly entryPoints: readonly EntryPoint[];
   /** The limits of an `integer`. */
-  readonly range?: { readonly min: number; readonly max: number };
+  readonly range?: IntegerRange;
   /** The valid values of a `string`. */
   readonly choices?: readonly string[];
   /** The broker setting that gets the value. */
   readonly setting?: string;
-  /** A second flag for the option, which is the one that `ottla start` has. */
+  /** The flag that `ottla start` has for the same purpose, which is accepted too. */
   readonly flagAlias?: string;
 }
 
 const LIBRARY: readonly EntryPoint[] = ['startBroker', 'startCluster'];
 const COMMANDS: readonly EntryPoint[] = ['command', 'runner'];
 const EVERYWHERE = [...LIBRARY, ...COMMANDS];
-export const PORT_RANGE = { min: 0, max: 65_535 };
-const NODES_RANGE = { min: 1, max: 100 };
 
+/** The valid TCP ports, and 0 for any free port. */
+export const PORT_RANGE: IntegerRange = { min: 0, max: 65_535 };
+/** Kafka keeps node ids in signed 32-bit integers. */
+export const NODE_ID_RANGE: IntegerRange = { min: 0, max: 2 ** 31 - 1 };
+const NODES_RANGE: IntegerRange = { min: 1, max: 100 };
+
+/** All options, in the order in which the reference lists them. */
 export const OPTIONS: readonly OptionDefinition[] = [
   {
     name: 'topics',
@@ -107,7 +124,7 @@ export const OPTIONS: readonly OptionDefinition[] = [
     default: '1',
     description: 'The id of the first node. The others count up from it.',
     entryPoints: EVERYWHERE,
-    range: { min: 0, max: 2 ** 31 - 1 },
+    range: NODE_ID_RANGE,
     setting: 'node.id',
   },
   {
@@ -352,5 +369,7 @@ export const OPTIONS: readonly OptionDefinition[] = [
   },
 ];
 
-export const listOptions = (entryPoint: EntryPoint): OptionDefinition[] =>
-  OPTIONS.filter(({ entryPoints }) => entryPoints.includes(entryPoint));
+/** Returns the options that an entry point accepts. */
+export function listOptions(entryPoint: EntryPoint): OptionDefinition[] {
+  return OPTIONS.filter(({ entryPoints }) => entryPoints.includes(entryPoint));
+}

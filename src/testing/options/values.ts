@@ -1,4 +1,7 @@
-/** Converts options that can be written in several ways to one form. */
+/**
+ * Users can write some options in several ways, such as `users` as a list or as an object. These
+ * functions convert them to the one form with which the library and the commands start a broker.
+ */
 import { ArgumentError } from '../../base/argument-error';
 import { OperatorError } from '../../base/operator-error';
 import { closestSetting } from '../../settings/closest-setting';
@@ -9,16 +12,22 @@ import { check, rule } from '../helpers/arguments';
 import { OPTIONS } from './table';
 import type { BrokerOptions } from './types';
 
-const SETTING = rule('a string, a number, true or false', (value) =>
+/** The port number that asks for whichever port is free. */
+export const ANY_FREE_PORT = 0;
+
+const SETTING_VALUE = rule('a string, a number, true or false', (value) =>
   ['string', 'number', 'bigint', 'boolean'].includes(typeof value),
 );
 
-/** Throws an ArgumentError for a value such as `undefined`, whose string would be nonsense. */
+/**
+ * Converts the values of broker or topic settings to strings. For a value such as `undefined`,
+ * whose string would be nonsense, throws an ArgumentError that starts with `caller`.
+ */
 export function stringifySettings(caller: string, settings: object = {}): Map<string, string> {
   const strings = new Map<string, string>();
   for (const [name, value] of Object.entries(settings)) {
     // An array becomes a list with commas, as Kafka expects.
-    for (const item of [value].flat()) check(caller, `the setting ${name}`, item, SETTING);
+    for (const item of [value].flat()) check(caller, `the setting ${name}`, item, SETTING_VALUE);
     strings.set(name, String(value));
   }
   return strings;
@@ -30,39 +39,61 @@ export function stringifySettings(caller: string, settings: object = {}): Map<st
  * can contain settings of plug-ins.
  */
 export function collectSettings(options: BrokerOptions): Properties {
-  const given = stringifySettings('settings', options.settings);
-  const unknown = [...given.keys()].find((name) => !isKnownSetting(name));
-  if (unknown !== undefined) {
+  const explicitSettings = stringifySettings('settings', options.settings);
+  for (const name of explicitSettings.keys()) {
+    if (isKnownSetting(name)) continue;
     throw new OperatorError(
-      `Unknown broker setting '${unknown}'. The closest match is '${closestSetting(unknown)}'.`,
+      `Unknown broker setting '${name}'. The closest match is '${closestSetting(name)}'.`,
     );
   }
+  return merge(buildRegistryDefaults(options), explicitSettings, deriveSettings(options));
+}
+
+function buildRegistryDefaults({ registry, registryPort, host }: BrokerOptions): Properties {
   const defaults = new Map<string, string>();
-  if (options.registry || options.registryPort !== undefined) {
-    defaults.set(REGISTRY_PORT, '0');
-    if (options.host !== undefined) defaults.set(REGISTRY_HOST, options.host);
+  if (registry || registryPort !== undefined) {
+    defaults.set(REGISTRY_PORT, String(ANY_FREE_PORT));
+    if (host !== undefined) defaults.set(REGISTRY_HOST, host);
   }
-  const derived = new Map<string, string>();
+  return defaults;
+}
+
+/** Converts the options that are shorthands for a setting, such as `nodeId` for `node.id`. */
+function deriveSettings(options: BrokerOptions): Properties {
+  const settings = new Map<string, string>();
   for (const { name, setting } of OPTIONS) {
     const value: unknown = Reflect.get(options, name);
-    if (setting !== undefined && value !== undefined) derived.set(setting, String(value));
+    if (setting !== undefined && value !== undefined) settings.set(setting, String(value));
   }
-  return merge(defaults, given, derived);
+  return settings;
+}
+
+/** Returns the option `port` as a list: the port of each node, or only that of the first. */
+export function listPorts({ port }: BrokerOptions): number[] {
+  return [port ?? ANY_FREE_PORT].flat();
 }
 
 /**
  * Returns the password of each user, or undefined if one has to be generated. If a name occurs
- * twice, its last password counts. Throws an ArgumentError.
+ * twice, its last password counts. Throws an ArgumentError for `=password` and `name=`.
  */
 export function parseUsers(users: BrokerOptions['users'] = []): Map<string, string | undefined> {
   if (!Array.isArray(users)) return new Map(Object.entries(users));
+
   const passwords = new Map<string, string | undefined>();
-  for (const user of users as string[]) {
-    const [name = '', password] = user.split(/=(.*)/s);
+  for (const user of users) {
+    const { name, password } = parseUser(user);
     if (name === '' || password === '') {
       throw new ArgumentError("users: write each user as 'name' or 'name=password'.");
     }
     passwords.set(name, password ?? passwords.get(name));
   }
   return passwords;
+}
+
+/** Splits at the first `=`, because a password can contain more. */
+function parseUser(text: string): { name: string; password?: string } {
+  const separatorIndex = text.indexOf('=');
+  if (separatorIndex === -1) return { name: text };
+  return { name: text.slice(0, separatorIndex), password: text.slice(separatorIndex + 1) };
 }
