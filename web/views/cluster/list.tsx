@@ -1,24 +1,76 @@
-/** What the tabs for transactions, ACLs and quotas share: a list that the server filters. */
+/**
+ * What the tabs for transactions, ACLs and quotas share. Each shows a list that the server filters
+ * by the URL parameter `filter`, and a detail pane that the parameter `open` selects.
+ */
 import { formatNumber, plural } from '../../lib/format';
+import { info } from '../../lib/info';
 import { param, setParams } from '../../lib/route';
-import { Search } from '../../ui';
+import { Button, IfWritable, Search } from '../../ui';
 
-export const Filter = ({ label }: { label: string }) => (
-  <Search
-    label={label}
-    value={param('filter') ?? ''}
-    onInput={(filter) => setParams({ filter: filter || undefined }, { replace: true })}
-  />
-);
+/** The value of `open` that selects the form for a new entry instead of a row. */
+const CREATE_FORM_KEY = 'new';
 
-export function countOf(
-  { listed, total }: { listed: readonly unknown[]; total: number },
-  of: string,
-) {
-  if (listed.length === total) return plural(total, of);
-  return `${formatNumber(listed.length)} of ${plural(total, of)}. Search to see others.`;
+/** A search box that edits the URL parameter `filter`. */
+export function ListSearch({ label }: { label: string }) {
+  return (
+    <Search
+      label={label}
+      value={param('filter') ?? ''}
+      onInput={(text) => setParams({ filter: text || undefined }, { replace: true })}
+    />
+  );
 }
 
-/** The key of the row that is open, or `new`. */
-export const opened = () => param('open');
-export const open = (key?: string) => setParams({ open: key });
+interface ListToolbarProps {
+  searchLabel: string;
+  /** The text of the button that opens the form for a new entry. */
+  createLabel: string;
+}
+
+/** The toolbar of a list to which the user can add entries, unless the console is read-only. */
+export function ListToolbar({ searchLabel, createLabel }: ListToolbarProps) {
+  return (
+    <>
+      <ListSearch label={searchLabel} />
+      <span class="spacer" />
+      <IfWritable>
+        <Button icon="plus" onClick={() => openDetail(CREATE_FORM_KEY)}>
+          {createLabel}
+        </Button>
+      </IfWritable>
+    </>
+  );
+}
+
+interface TruncatedList {
+  /** The rows that the server sent. */
+  readonly listed: readonly unknown[];
+  /** How many rows match, including those beyond the server's limit. */
+  readonly total: number;
+}
+
+/** Counts the rows for the footer, and says if the server left some out. `noun` is singular. */
+export function formatRowCount({ listed, total }: TruncatedList, noun: string): string {
+  if (listed.length === total) return plural(total, noun);
+  return `${formatNumber(listed.length)} of ${plural(total, noun)}. Search to see others.`;
+}
+
+/** Returns the key of what the detail pane shows, or undefined if the pane is closed. */
+export function getDetailKey(): string | undefined {
+  return param('open');
+}
+
+/** Tells whether to show the form for a new entry. A read-only console ignores links to it. */
+export function isCreateFormOpen(): boolean {
+  return getDetailKey() === CREATE_FORM_KEY && !info().isReadOnly;
+}
+
+/** Opens the detail pane for the row with this key. */
+export function openDetail(key: string): void {
+  setParams({ open: key });
+}
+
+/** Closes the detail pane, whether it shows a row or the form for a new entry. */
+export function closeDetail(): void {
+  setParams({ open: undefined });
+}

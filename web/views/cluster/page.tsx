@@ -1,31 +1,61 @@
-/** The frame of all tabs of the Cluster view. */
+/** The frame that every tab of the Cluster view renders around its content. */
 import type { ComponentProps } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
 import { go, href, param } from '../../lib/route';
 import { Page, Tabs } from '../../ui';
 
-const TITLES = { nodes: 'Nodes', transactions: 'Transactions', acls: 'ACLs', quotas: 'Quotas' };
-type Tab = keyof typeof TITLES;
+const TABS = ['nodes', 'transactions', 'acls', 'quotas'] as const;
 
-export const currentTab = (): Tab =>
-  (Object.keys(TITLES) as Tab[]).find((one) => one === param('tab')) ?? 'nodes';
+/** A value of the URL parameter `tab`. */
+export type ClusterTab = (typeof TABS)[number];
 
-/** Each tab is a page of its own, so the title that had the focus is replaced. */
-let wasChosen = false;
+const DEFAULT_TAB: ClusterTab = 'nodes';
 
-export function ClusterPage({ children, ...page }: Omit<ComponentProps<typeof Page>, 'title'>) {
-  useLayoutEffect(() => {
-    if (wasChosen) document.querySelector<HTMLElement>('[role=tab][aria-selected=true]')?.focus();
-    wasChosen = false;
-  }, []);
-  const onChange = (next: Tab) => {
-    wasChosen = next !== currentTab();
-    go(href('cluster', { tab: next !== 'nodes' && next }));
-  };
+const TAB_TITLES: Record<ClusterTab, string> = {
+  nodes: 'Nodes',
+  transactions: 'Transactions',
+  acls: 'ACLs',
+  quotas: 'Quotas',
+};
+
+/**
+ * Switching tabs mounts a new page, which destroys the tab button that had the keyboard focus.
+ * This flag tells the new page to restore the focus, so it has to outlive the component.
+ */
+let shouldRestoreFocus = false;
+
+type ClusterPageProps = Omit<ComponentProps<typeof Page>, 'title'>;
+
+/** A `Page` with the title and the tab bar of the Cluster view. */
+export function ClusterPage({ children, ...pageProps }: ClusterPageProps) {
+  useLayoutEffect(restoreTabFocus, []);
+
   return (
-    <Page title="Cluster" {...page}>
-      <Tabs label="Parts of the cluster" tabs={TITLES} value={currentTab()} onChange={onChange} />
+    <Page title="Cluster" {...pageProps}>
+      <Tabs
+        label="Parts of the cluster"
+        tabs={TAB_TITLES}
+        value={getCurrentTab()}
+        onChange={switchTab}
+      />
       {children}
     </Page>
   );
+}
+
+/** Returns the tab that the URL names, or the default if it names none or an unknown one. */
+export function getCurrentTab(): ClusterTab {
+  return TABS.find((tab) => tab === param('tab')) ?? DEFAULT_TAB;
+}
+
+/** Navigates to a tab, and drops the search and the selection of the previous one. */
+function switchTab(tab: ClusterTab): void {
+  shouldRestoreFocus = tab !== getCurrentTab();
+  go(href('cluster', { tab: tab === DEFAULT_TAB ? undefined : tab }));
+}
+
+function restoreTabFocus(): void {
+  if (!shouldRestoreFocus) return;
+  shouldRestoreFocus = false;
+  document.querySelector<HTMLElement>('[role=tab][aria-selected=true]')?.focus();
 }

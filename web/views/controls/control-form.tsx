@@ -1,26 +1,42 @@
-/** A form that calls one method of the test controls. */
+/**
+ * Calls the broker's test controls, which inject faults, stop nodes and move the clock. Every form
+ * of the Controls view is a `ControlForm`.
+ */
 import type { ComponentProps } from 'preact';
 import type { ControlMethod } from '../../../src/tools/console/controls';
 import { post } from '../../lib/api';
 import { shellCommand } from '../../lib/format';
 import { announce, Form } from '../../ui';
 
-export const run = <T,>(method: ControlMethod, args: object) =>
-  post<T>('/controls/run', { method, args });
-
-type Props = Omit<ComponentProps<typeof Form>, 'onSubmit' | 'command'> & {
+interface ControlFormProps extends Omit<ComponentProps<typeof Form>, 'onSubmit' | 'command'> {
   method: ControlMethod;
+  /** The named arguments of the method, which the form sends as JSON. */
   args: object;
-  /** The sentence that confirms it, for the result of the method. */
-  done: (result: unknown) => string;
-};
+  /** Turns the method's result into the sentence that confirms the action. */
+  formatConfirmation: (result: unknown) => string;
+}
 
-export function ControlForm({ method, args, done, ...form }: Props) {
-  const data = shellCommand(['-d', JSON.stringify(args)]);
-  const command = `curl -H "Authorization: Bearer $OTTLA_TOKEN" "$OTTLA_URL/${method}" ${data}`;
-  const onSubmit = async () => {
-    announce(done(await run(method, args)));
-    form.onCancel?.();
+/**
+ * A form that calls one method of the test controls, and offers the equivalent `curl` command.
+ * After a successful call it closes itself through `onCancel`, if it has that prop.
+ */
+export function ControlForm({ method, args, formatConfirmation, ...formProps }: ControlFormProps) {
+  const handleSubmit = async () => {
+    const result = await callControl(method, args);
+    announce(formatConfirmation(result));
+    formProps.onCancel?.();
   };
-  return <Form {...form} command={command} onSubmit={onSubmit} />;
+
+  return <Form {...formProps} command={buildCurlCommand(method, args)} onSubmit={handleSubmit} />;
+}
+
+/** Calls a method of the test controls and returns its result. Rejects if the request fails. */
+export function callControl(method: ControlMethod, args: object): Promise<unknown> {
+  return post('/controls/run', { method, args });
+}
+
+function buildCurlCommand(method: ControlMethod, args: object): string {
+  // Only the body is escaped, because the user's shell must expand the two variables.
+  const bodyOption = shellCommand(['-d', JSON.stringify(args)]);
+  return `curl -H "Authorization: Bearer $OTTLA_TOKEN" "$OTTLA_URL/${method}" ${bodyOption}`;
 }

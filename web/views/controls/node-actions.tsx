@@ -1,72 +1,148 @@
-/** Kills, restarts, pauses and resumes a node, after it has shown what that will do. */
+/**
+ * The buttons that kill, restart, pause and resume a node through the test controls. They appear
+ * in the Controls view, and in the detail pane of a node in the Cluster view.
+ */
 import { useState } from 'preact/hooks';
 import type { ClusterNode, ClusterOverview } from '../../../src/tools/console/cluster/overview';
 import { plural } from '../../lib/format';
 import { Button, IfWritable } from '../../ui';
-import { activeControllerOf } from '../cluster/nodes';
+import { findActiveControllerId, isRunning } from '../cluster/nodes/node-labels';
 import { ControlForm } from './control-form';
 
-const ACTIONS = {
-  kill: { verb: 'Kill', done: 'Killed', what: 'Kills the node immediately, like SIGKILL.' },
-  pause: { verb: 'Pause', done: 'Paused', what: 'Freezes the node. Its connections stay open.' },
-  resume: { verb: 'Resume', done: 'Resumed', what: 'Resumes the paused node.' },
-  restart: { verb: 'Restart', done: 'Restarted', what: 'Starts the node again with its data.' },
+type NodeAction = 'kill' | 'pause' | 'resume' | 'restart';
+
+interface ActionTexts {
+  readonly label: string;
+  readonly description: string;
+  readonly formatConfirmation: (nodeId: number) => string;
+}
+
+const ACTION_TEXTS: Record<NodeAction, ActionTexts> = {
+  kill: {
+    label: 'Kill',
+    description: 'Kills the node immediately, like SIGKILL.',
+    formatConfirmation: (nodeId) => `Killed node ${nodeId}.`,
+  },
+  pause: {
+    label: 'Pause',
+    description: 'Freezes the node. Its connections stay open.',
+    formatConfirmation: (nodeId) => `Paused node ${nodeId}.`,
+  },
+  resume: {
+    label: 'Resume',
+    description: 'Resumes the paused node.',
+    formatConfirmation: (nodeId) => `Resumed node ${nodeId}.`,
+  },
+  restart: {
+    label: 'Restart',
+    description: 'Starts the node again with its data.',
+    formatConfirmation: (nodeId) => `Restarted node ${nodeId}.`,
+  },
 };
-type Method = keyof typeof ACTIONS;
 
-function methodsFor({ state }: ClusterNode): Method[] {
-  if (state === 'stopped') return ['restart'];
-  return state === 'paused' ? ['resume', 'kill'] : ['kill', 'pause', 'restart'];
+interface NodeActionsProps {
+  node: ClusterNode;
+  /** The whole cluster, from which the form predicts what happens while the node is down. */
+  overview: ClusterOverview;
 }
 
-/** What the cluster loses while this node is down. */
-function lossOf(node: ClusterNode, overview: ClusterOverview): string[] {
-  const others = overview.nodes.filter(({ id, state }) => id !== node.id && state === 'running');
-  if (others.length === 0)
-    return ['No other node is running, so clients cannot connect meanwhile.'];
-  const { leading = 0, irreplaceable = 0 } = node.replicas ?? {};
-  const voters = (nodes: ClusterOverview['nodes']) => nodes.filter(({ isVoter }) => isVoter).length;
-  if (overview.quorum.state !== 'active' || 2 * voters(others) <= voters(overview.nodes)) {
-    const led = plural(leading, 'partition');
-    return [`The controllers will have no quorum, so no other node can take over its ${led}.`];
-  }
-  const moving = leading - irreplaceable;
-  return [
-    moving > 0 && `Other nodes take over ${plural(moving, 'partition')}.`,
-    irreplaceable > 0 && `${plural(irreplaceable, 'partition')} will have no leader.`,
-    node.id === activeControllerOf(overview) && 'Another node becomes the active controller.',
-  ].filter((sentence) => sentence !== false);
-}
+/** Offers the actions that fit the node's state. Each shows its effect before it runs. */
+export function NodeActions({ node, overview }: NodeActionsProps) {
+  const [pendingAction, setPendingAction] = useState<NodeAction>();
 
-export function NodeActions({ node, overview }: { node: ClusterNode; overview: ClusterOverview }) {
-  const [method, setMethod] = useState<Method>();
-  const isUp = node.state !== 'stopped' && node.state !== 'paused';
   return (
     <IfWritable>
       <div class="row">
-        {methodsFor(node).map((one) => (
+        {listAvailableActions(node).map((action) => (
           <Button
-            key={one}
-            aria-label={`${ACTIONS[one].verb} node ${node.id}…`}
-            aria-pressed={one === method}
-            onClick={() => setMethod(one)}
+            key={action}
+            aria-label={`${ACTION_TEXTS[action].label} node ${node.id}…`}
+            aria-pressed={action === pendingAction}
+            onClick={() => setPendingAction(action)}
           >
-            {ACTIONS[one].verb}…
+            {ACTION_TEXTS[action].label}…
           </Button>
         ))}
       </div>
-      {method && (
-        <ControlForm
-          key={method}
-          method={method}
-          args={{ node: node.id }}
-          submit={`${ACTIONS[method].verb} node ${node.id}`}
-          effect={[ACTIONS[method].what, ...(isUp ? lossOf(node, overview) : [])].join(' ')}
-          isDestructive={isUp}
-          done={() => `${ACTIONS[method].done} node ${node.id}.`}
-          onCancel={() => setMethod(undefined)}
+      {pendingAction && (
+        <ConfirmationForm
+          key={pendingAction}
+          action={pendingAction}
+          node={node}
+          overview={overview}
+          onClose={() => setPendingAction(undefined)}
         />
       )}
     </IfWritable>
   );
+}
+
+function listAvailableActions({ state }: ClusterNode): NodeAction[] {
+  if (state === 'stopped') return ['restart'];
+  if (state === 'paused') return ['resume', 'kill'];
+  return ['kill', 'pause', 'restart'];
+}
+
+interface ConfirmationFormProps extends NodeActionsProps {
+  action: NodeAction;
+  /** Runs when the action has succeeded, or the user has cancelled it. */
+  onClose: () => void;
+}
+
+function ConfirmationForm({ action, node, overview, onClose }: ConfirmationFormProps) {
+  const { label, description, formatConfirmation } = ACTION_TEXTS[action];
+  const causesOutage = node.state !== 'stopped' && node.state !== 'paused';
+  const consequences = causesOutage ? describeOutage(node, overview) : [];
+
+  return (
+    <ControlForm
+      method={action}
+      args={{ node: node.id }}
+      submit={`${label} node ${node.id}`}
+      effect={[description, ...consequences].join(' ')}
+      isDestructive={causesOutage}
+      formatConfirmation={() => formatConfirmation(node.id)}
+      onCancel={onClose}
+    />
+  );
+}
+
+/** Returns sentences that say what happens to the cluster while `node` is down. */
+function describeOutage(node: ClusterNode, overview: ClusterOverview): string[] {
+  const remainingNodes = overview.nodes.filter(isRunning).filter(({ id }) => id !== node.id);
+  if (remainingNodes.length === 0) {
+    return ['No other node is running, so clients cannot connect meanwhile.'];
+  }
+
+  const ledCount = node.replicas?.leading ?? 0;
+  if (!canKeepQuorum(remainingNodes, overview)) {
+    const partitions = plural(ledCount, 'partition');
+    return [
+      `The controllers will have no quorum, so no other node can take over its ${partitions}.`,
+    ];
+  }
+
+  const leaderlessCount = node.replicas?.irreplaceable ?? 0;
+  const failoverCount = ledCount - leaderlessCount;
+  const sentences: string[] = [];
+  if (failoverCount > 0) {
+    sentences.push(`Other nodes take over ${plural(failoverCount, 'partition')}.`);
+  }
+  if (leaderlessCount > 0) {
+    sentences.push(`${plural(leaderlessCount, 'partition')} will have no leader.`);
+  }
+  if (node.id === findActiveControllerId(overview)) {
+    sentences.push('Another node becomes the active controller.');
+  }
+  return sentences;
+}
+
+/** Tells whether the controllers have a quorum now, and a majority of them will remain. */
+function canKeepQuorum(remainingNodes: readonly ClusterNode[], overview: ClusterOverview): boolean {
+  const hasMajority = countVoters(remainingNodes) > countVoters(overview.nodes) / 2;
+  return overview.quorum.state === 'active' && hasMajority;
+}
+
+function countVoters(nodes: readonly ClusterNode[]): number {
+  return nodes.filter(({ isVoter }) => isVoter).length;
 }

@@ -1,0 +1,59 @@
+/** Turns an ACL into a sentence for the user, and into the command that adds or removes it. */
+import type { Acl } from '../../../../src/tools/admin/acls';
+import { shellCommand, visible } from '../../../lib/format';
+import { info } from '../../../lib/info';
+
+/** The resource name or host with which an ACL matches every resource or host. */
+export const WILDCARD = '*';
+
+/** The options of kafka-acls.sh that name a resource. */
+const RESOURCE_OPTIONS: Record<Acl['resourceType'], string> = {
+  topic: '--topic',
+  group: '--group',
+  cluster: '--cluster',
+  transactionalId: '--transactional-id',
+  delegationToken: '--delegation-token',
+  user: '--user-principal',
+};
+
+/** Splits a term in camel case into words: `describeConfigs` becomes `describe configs`. */
+export function formatAclTerm(term: string): string {
+  return term.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+}
+
+/**
+ * Describes an ACL with invisible characters escaped, for example
+ * "Allows User:alice the operation read on the topic orders, from any host."
+ */
+export function describeAcl(acl: Acl): string {
+  const verb = acl.permission === 'allow' ? 'Allows' : 'Denies';
+  const operations =
+    acl.operation === 'all' ? 'all operations' : `the operation ${formatAclTerm(acl.operation)}`;
+  const resources = describeResources(acl);
+  const host = acl.host === WILDCARD ? 'any host' : acl.host;
+  return visible(`${verb} ${acl.principal} ${operations} on ${resources}, from ${host}.`);
+}
+
+function describeResources({ resourceType, patternType, name }: Acl): string {
+  if (resourceType === 'cluster') return 'the cluster';
+
+  const typeName = formatAclTerm(resourceType);
+  if (patternType === 'prefixed') return `every ${typeName} that starts with ${name}`;
+  if (name === WILDCARD) return `every ${typeName}`;
+  return `the ${typeName} ${name}`;
+}
+
+/**
+ * Builds the shell command that adds or removes exactly this ACL. It uses Kafka's script, because
+ * `ottla acls` cannot express every ACL.
+ */
+export function buildAclCommand(action: '--add' | '--remove', acl: Acl): string {
+  const words = ['kafka-acls.sh', '--bootstrap-server', info().bootstrapServers, action];
+  words.push(`--${acl.permission}-principal`, acl.principal);
+  words.push(`--${acl.permission}-host`, acl.host);
+  words.push('--operation', acl.operation);
+  words.push('--resource-pattern-type', acl.patternType);
+  words.push(RESOURCE_OPTIONS[acl.resourceType]);
+  if (acl.resourceType !== 'cluster') words.push(acl.name);
+  return shellCommand(words);
+}

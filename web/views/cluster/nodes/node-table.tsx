@@ -1,0 +1,59 @@
+/** The table of brokers and controllers that appears beside the diagram of the Cluster view. */
+import type { ClusterNode, ClusterOverview } from '../../../../src/tools/console/cluster/overview';
+import { setParams } from '../../../lib/route';
+import { type Column, Table } from '../../../ui';
+import { formatRoles, NodeAddress, NodeStateBadge, ReplicaCount } from './node-labels';
+
+const COUNT_COLUMN = { isNumber: true, isOptional: true };
+
+interface NodeTableProps {
+  overview: ClusterOverview;
+  /** The id of the node whose detail pane is open, as the URL spells it. */
+  selectedNodeId: string | undefined;
+}
+
+/** Lists the nodes with their states and replica counts. Opening a row shows its detail pane. */
+export function NodeTable({ overview, selectedNodeId }: NodeTableProps) {
+  return (
+    <Table
+      label="Nodes"
+      columns={buildColumns(overview)}
+      rows={overview.nodes}
+      keyOf={({ id }) => String(id)}
+      selected={selectedNodeId}
+      onOpen={({ id }) => setParams({ node: id })}
+      maxRows={8}
+    />
+  );
+}
+
+function buildColumns(overview: ClusterOverview): Column<ClusterNode>[] {
+  return [
+    { title: 'Node', width: 56, cell: ({ id }) => <strong>{id}</strong> },
+    { title: 'State', width: 104, cell: ({ state }) => <NodeStateBadge state={state} /> },
+    { title: 'Roles', cell: (node) => formatRoles(node, overview) },
+    {
+      title: 'Leads',
+      width: 68,
+      ...COUNT_COLUMN,
+      cell: (node) => <ReplicaCount node={node} state="leading" />,
+    },
+    {
+      title: 'Follows',
+      width: 68,
+      ...COUNT_COLUMN,
+      cell: (node) => <ReplicaCount node={node} state="following" />,
+    },
+    {
+      title: 'Out of sync',
+      width: 92,
+      ...COUNT_COLUMN,
+      cell: (node) => <ReplicaCount node={node} state="outOfSync" />,
+    },
+    {
+      title: 'Address',
+      isOptional: true,
+      cell: ({ address }) => <NodeAddress address={address} />,
+    },
+  ];
+}

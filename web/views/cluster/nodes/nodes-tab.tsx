@@ -1,0 +1,66 @@
+/** The first tab of the Cluster view: the cluster's health, its nodes and its partitions. */
+import { useRef } from 'preact/hooks';
+import { MAX_TOPIC_LENGTH } from '../../../../src/base/ids';
+import type { ClusterOverview } from '../../../../src/tools/console/cluster/overview';
+import { type Read, useRead } from '../../../lib/hooks';
+import { info } from '../../../lib/info';
+import { param } from '../../../lib/route';
+import { Loaded } from '../../../ui';
+import { ClusterPage } from '../page';
+import { Diagram } from './diagram';
+import { ClusterFacts, HealthBadges, OutageNotices } from './health';
+import { NodeDetail } from './node-detail';
+import { NodeTable } from './node-table';
+import { PartitionSection } from './partition-section';
+
+/** A console that runs inside a broker polls more often than one that connects from outside. */
+const IN_BROKER_POLL_INTERVAL_MS = 1000;
+const STANDALONE_POLL_INTERVAL_MS = 2000;
+
+/** Shows the overview of the cluster, and the detail pane of the node that the URL selects. */
+export function NodesTab() {
+  const read = useClusterOverview();
+  const selectedNodeId = param('node');
+  const node = read.data?.nodes.find(({ id }) => String(id) === selectedNodeId);
+
+  return (
+    <ClusterPage
+      toolbar={read.data && <HealthBadges overview={read.data} />}
+      detail={read.data && node && <NodeDetail key={node.id} node={node} overview={read.data} />}
+    >
+      <Loaded read={read}>
+        {(overview) => (
+          <>
+            <div class="cluster-top">
+              <Diagram overview={overview} selectedNodeId={selectedNodeId} />
+              <div class="stack">
+                <ClusterFacts overview={overview} />
+                <OutageNotices overview={overview} />
+                <NodeTable overview={overview} selectedNodeId={selectedNodeId} />
+              </div>
+            </div>
+            {overview.partitions && <PartitionSection partitions={overview.partitions} />}
+          </>
+        )}
+      </Loaded>
+    </ClusterPage>
+  );
+}
+
+/**
+ * Polls the overview with the URL's filter for partitions. It keeps the previous response while it
+ * loads one for a new filter. Otherwise the diagram and the search box would vanish on each key.
+ */
+function useClusterOverview(): Read<ClusterOverview> {
+  const query = {
+    // The server rejects a search that is longer than a topic name can be.
+    topic: param('topic')?.slice(0, MAX_TOPIC_LENGTH),
+    internal: param('internal') === 'true',
+  };
+  const intervalMs = info().isInBroker ? IN_BROKER_POLL_INTERVAL_MS : STANDALONE_POLL_INTERVAL_MS;
+  const { data, error } = useRead<ClusterOverview>('/cluster', query, intervalMs);
+
+  const latestOverview = useRef(data);
+  if (data !== undefined) latestOverview.current = data;
+  return { data: latestOverview.current, error };
+}

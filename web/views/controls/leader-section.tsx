@@ -1,0 +1,106 @@
+/** The section of the Controls view that moves the leadership of a partition to another node. */
+import { useState } from 'preact/hooks';
+import type { onePartition } from '../../../src/tools/console/cluster/overview';
+import type { ResponseOf } from '../../lib/api';
+import { visible } from '../../lib/format';
+import { type Read, useRead } from '../../lib/hooks';
+import { param, setParams } from '../../lib/route';
+import { Field, Section, Select, TextField } from '../../ui';
+import { ControlForm } from './control-form';
+
+type PartitionState = ResponseOf<typeof onePartition>;
+
+/**
+ * Shows the form that moves a leader. The topic and the partition are parameters of the URL, so
+ * that the Cluster view can link to a form that is already filled in.
+ */
+export function LeaderSection() {
+  const topic = param('topic') ?? '';
+  const partition = param('partition') ?? '0';
+  const partitionName = visible(`${topic}-${partition}`);
+  const partitionRead = usePartitionState(topic, partition);
+
+  // The user's choice lapses if that node becomes the leader or falls out of sync.
+  const [chosenId, setChosenId] = useState<number>();
+  const candidateIds = partitionRead.data ? listInSyncFollowers(partitionRead.data) : [];
+  const targetId = candidateIds.find((id) => id === chosenId) ?? candidateIds[0];
+
+  return (
+    <Section title="Leader">
+      <ControlForm
+        method="moveLeader"
+        args={{ topic, partition: Number(partition), to: targetId }}
+        submit="Move leader"
+        effect={describeMove(partitionRead, partitionName, targetId)}
+        isDisabled={partitionRead.data === undefined}
+        formatConfirmation={(leaderId) => `Node ${leaderId} leads ${partitionName}.`}
+      >
+        <div class="row">
+          <TextField
+            label="Topic"
+            value={topic}
+            onInput={(text) => setParams({ topic: text }, { replace: true })}
+            isRequired
+          />
+          <TextField
+            label="Partition"
+            min={0}
+            value={partition}
+            onInput={(text) => setParams({ partition: text }, { replace: true })}
+            isRequired
+          />
+          {targetId !== undefined && (
+            <TargetField nodeIds={candidateIds} value={targetId} onChange={setChosenId} />
+          )}
+        </div>
+      </ControlForm>
+    </Section>
+  );
+}
+
+interface TargetFieldProps {
+  /** The nodes that can become the leader. */
+  nodeIds: readonly number[];
+  value: number;
+  onChange: (nodeId: number) => void;
+}
+
+function TargetField({ nodeIds, value, onChange }: TargetFieldProps) {
+  const options = Object.fromEntries(nodeIds.map((id) => [id, `Node ${id}`]));
+  return (
+    <Field label="To">
+      <Select value={String(value)} options={options} onChange={(id) => onChange(Number(id))} />
+    </Field>
+  );
+}
+
+/** Polls the leader and the replicas of a partition, once the user has filled in both inputs. */
+function usePartitionState(topic: string, partition: string): Read<PartitionState> {
+  const isComplete = topic !== '' && partition !== '';
+  return useRead(isComplete ? '/cluster/partition' : undefined, { topic, partition });
+}
+
+function listInSyncFollowers({ isr, leader }: PartitionState): number[] {
+  return isr.filter((id) => id !== leader);
+}
+
+/** Says what the move will do, or why the read failed. Returns undefined before any response. */
+function describeMove(
+  { data, error }: Read<PartitionState>,
+  partitionName: string,
+  targetId: number | undefined,
+): string | undefined {
+  if (error) return visible(error.message);
+  if (data === undefined) return undefined;
+
+  if (targetId === undefined) {
+    return (
+      `${partitionName} has no other in-sync replica. A single broker imitates the move: ` +
+      'connected clients get NOT_LEADER_OR_FOLLOWER once.'
+    );
+  }
+  return (
+    `Moves the leader of ${partitionName} from node ${data.leader} to node ${targetId}, ` +
+    'which becomes its preferred leader.'
+  );
+}
