@@ -1,19 +1,24 @@
-/** What the most common client errors mean, and what to do. */
-import type { ErrorName } from '../../../src/protocol/errors';
+/**
+ * Explains the Kafka errors that clients get most often. A client's detail pane shows these
+ * sentences next to its failed requests.
+ */
+import type { ErrorName } from '../../../../src/protocol/errors';
 
-const NEEDS_ACL = 'The ACLs do not allow this. The denied operation says which ACL is needed.';
-const MOVED =
+const ACL_MISSING = 'The ACLs do not allow this. The denied operation says which ACL is needed.';
+const RETRY_ADVICE =
   'The client retries automatically. If this persists, check that all nodes are running.';
-const KICKED_OUT =
+const MEMBER_REMOVED =
   'This member was removed from the group. ' +
   'Poll more often, or raise max.poll.interval.ms and session.timeout.ms.';
-const NEW_SESSION =
+const SHARE_SESSION_ENDED =
   'The share session has ended, and its records were released. The client opens a new one.';
-const FENCED =
+const PRODUCER_REPLACED =
   'A newer producer has the same transactional.id, or the transaction timed out. ' +
   'Give each producer its own id.';
+const FALLBACK_ADVICE = "The client's log may have the broker's message about it.";
 
-const MEANINGS: Readonly<Partial<Record<ErrorName, string>>> = {
+const EXPLANATIONS: Readonly<Record<string, string>> = {
+  // Topics and records
   UNKNOWN_TOPIC_OR_PARTITION:
     'The topic or partition did not exist. Check the name, or create the topic.',
   UNKNOWN_TOPIC_ID:
@@ -29,17 +34,21 @@ const MEANINGS: Readonly<Partial<Record<ErrorName, string>>> = {
   INVALID_RECORD:
     'The broker rejected a record, for example one without a key in a compacted topic.',
   CORRUPT_MESSAGE: 'The batch is corrupt. Check the client and its compression library.',
+
+  // Availability
   NOT_ENOUGH_REPLICAS:
     'Too few replicas are in sync. Start the missing brokers, or lower min.insync.replicas.',
-  LEADER_NOT_AVAILABLE: `The partition had no leader. ${MOVED}`,
-  NOT_LEADER_OR_FOLLOWER: `This broker does not lead the partition. ${MOVED}`,
-  NOT_COORDINATOR: `Another broker is the coordinator. ${MOVED}`,
-  COORDINATOR_NOT_AVAILABLE: `There was no coordinator yet. ${MOVED}`,
-  COORDINATOR_LOAD_IN_PROGRESS: `The coordinator was still loading. ${MOVED}`,
+  LEADER_NOT_AVAILABLE: `The partition had no leader. ${RETRY_ADVICE}`,
+  NOT_LEADER_OR_FOLLOWER: `This broker does not lead the partition. ${RETRY_ADVICE}`,
+  NOT_COORDINATOR: `Another broker is the coordinator. ${RETRY_ADVICE}`,
+  COORDINATOR_NOT_AVAILABLE: `There was no coordinator yet. ${RETRY_ADVICE}`,
+  COORDINATOR_LOAD_IN_PROGRESS: `The coordinator was still loading. ${RETRY_ADVICE}`,
   REQUEST_TIMED_OUT: 'The broker could not finish in time. Check that all nodes are running.',
-  UNKNOWN_MEMBER_ID: KICKED_OUT,
-  ILLEGAL_GENERATION: KICKED_OUT,
-  FENCED_MEMBER_EPOCH: KICKED_OUT,
+
+  // Groups
+  UNKNOWN_MEMBER_ID: MEMBER_REMOVED,
+  ILLEGAL_GENERATION: MEMBER_REMOVED,
+  FENCED_MEMBER_EPOCH: MEMBER_REMOVED,
   FENCED_INSTANCE_ID: 'Another member has the same group.instance.id. Give each its own.',
   INCONSISTENT_GROUP_PROTOCOL:
     'The members have no assignor in common. Give all the same partition.assignment.strategy.',
@@ -50,21 +59,31 @@ const MEANINGS: Readonly<Partial<Record<ErrorName, string>>> = {
   INVALID_RECORD_STATE:
     'The member no longer held the record, so it can be delivered again. ' +
     'Acknowledge sooner, renew the lock, or raise share.record.lock.duration.ms of the group.',
-  SHARE_SESSION_NOT_FOUND: NEW_SESSION,
-  INVALID_SHARE_SESSION_EPOCH: NEW_SESSION,
+  SHARE_SESSION_NOT_FOUND: SHARE_SESSION_ENDED,
+  INVALID_SHARE_SESSION_EPOCH: SHARE_SESSION_ENDED,
   SHARE_SESSION_LIMIT_REACHED:
     'The broker has too many share consumers. Raise group.share.max.share.sessions.',
   STREAMS_INVALID_TOPOLOGY: "The broker rejected the topology. The client's log has the reason.",
-  PRODUCER_FENCED: FENCED,
-  INVALID_PRODUCER_EPOCH: FENCED,
+
+  // Idempotent and transactional producers
+  PRODUCER_FENCED: PRODUCER_REPLACED,
+  INVALID_PRODUCER_EPOCH: PRODUCER_REPLACED,
   OUT_OF_ORDER_SEQUENCE_NUMBER: 'An earlier batch of this producer is missing. Check its errors.',
+
+  // Authentication and authorization
   SASL_AUTHENTICATION_FAILED: 'The login failed. Check the user name and the password.',
   UNSUPPORTED_SASL_MECHANISM: 'The listener does not offer this mechanism. Check sasl.mechanism.',
-  TOPIC_AUTHORIZATION_FAILED: NEEDS_ACL,
-  GROUP_AUTHORIZATION_FAILED: NEEDS_ACL,
-  CLUSTER_AUTHORIZATION_FAILED: NEEDS_ACL,
-  TRANSACTIONAL_ID_AUTHORIZATION_FAILED: NEEDS_ACL,
-};
+  TOPIC_AUTHORIZATION_FAILED: ACL_MISSING,
+  GROUP_AUTHORIZATION_FAILED: ACL_MISSING,
+  CLUSTER_AUTHORIZATION_FAILED: ACL_MISSING,
+  TRANSACTIONAL_ID_AUTHORIZATION_FAILED: ACL_MISSING,
+} satisfies Partial<Record<ErrorName, string>>;
 
-export const meaningOf = (error: string): string =>
-  MEANINGS[error as ErrorName] ?? "The client's log may have the broker's message about it.";
+/**
+ * Says what an error means and what to do about it, given Kafka's name for it. For a rare error,
+ * or one without a name, it refers the user to the client's log.
+ */
+export function explainError(errorName: string | null): string {
+  if (errorName === null) return FALLBACK_ADVICE;
+  return EXPLANATIONS[errorName] ?? FALLBACK_ADVICE;
+}

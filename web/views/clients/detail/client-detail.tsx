@@ -1,0 +1,159 @@
+/** The detail pane of the Clients view, which opens when the user selects a client id. */
+import { formatNumber } from '../../../lib/format';
+import { useRead } from '../../../lib/hooks';
+import { param, setParams } from '../../../lib/route';
+import {
+  Age,
+  Badge,
+  Detail,
+  Empty,
+  Facts,
+  Loaded,
+  Name,
+  Notice,
+  Num,
+  Tabs,
+  Unknown,
+} from '../../../ui';
+import { MissingNodeNotices, UNKNOWN_SOFTWARE_REASON, UNKNOWN_USER_REASON } from '../labels';
+import type { Client, ClientActivity, ClientList, Denial, Rejection } from '../types';
+import { ConnectionsTab } from './connections-tab';
+import { ErrorsTab } from './errors-tab';
+import { RequestsTab } from './requests-tab';
+
+const TABS = ['requests', 'errors', 'connections'] as const;
+type Tab = (typeof TABS)[number];
+
+/** Removes the pane's state from the URL, to close it or to start afresh with another client. */
+export const CLEARED_DETAIL_PARAMS = {
+  clientId: null,
+  show: null,
+  node: null,
+  connection: null,
+  request: null,
+};
+
+interface ClientDetailProps {
+  clientId: string;
+  /** What the brokers report about all clients. It is undefined while it loads. */
+  list: ClientList | undefined;
+}
+
+/** Shows a summary of one client, and tabs for its requests, errors and connections. */
+export function ClientDetail({ clientId, list }: ClientDetailProps) {
+  const tab = TABS.find((name) => name === param('show')) ?? 'requests';
+  const connectionFilter = { node: param('node'), connection: param('connection') };
+  const read = useRead<ClientActivity>('/clients/requests', { clientId, ...connectionFilter });
+
+  const hasClientId = (entry: { clientId: string }) => entry.clientId === clientId;
+  const client = list?.clients.find(hasClientId);
+  const denials = list?.denials.filter(hasClientId) ?? [];
+  const rejections = list?.rejections.filter(hasClientId) ?? [];
+
+  const wasRejected = denials.length > 0 || rejections.length > 0;
+  const errorBadge = <ErrorBadge errorCount={client?.errors ?? 0} wasRejected={wasRejected} />;
+
+  return (
+    <Detail
+      label="Client"
+      title={<Name text={clientId} />}
+      onClose={() => setParams(CLEARED_DETAIL_PARAMS)}
+    >
+      {client && <ClientSummary client={client} />}
+      <MissingNodeNotices failures={read.data?.failures ?? []} />
+      <Tabs
+        label="Parts of the client"
+        value={tab}
+        tabs={{
+          requests: 'Requests',
+          errors: <>Errors {errorBadge}</>,
+          connections: 'Connections',
+        }}
+        onChange={(nextTab) => setParams({ show: nextTab === 'requests' ? null : nextTab })}
+      />
+      <Loaded read={read}>
+        {(activity) => (
+          <TabContent tab={tab} activity={activity} denials={denials} rejections={rejections} />
+        )}
+      </Loaded>
+    </Detail>
+  );
+}
+
+interface TabContentProps {
+  tab: Tab;
+  activity: ClientActivity;
+  denials: readonly Denial[];
+  rejections: readonly Rejection[];
+}
+
+function TabContent({ tab, activity, denials, rejections }: TabContentProps) {
+  const { requests, connections } = activity;
+  if (tab === 'errors') {
+    return <ErrorsTab requests={requests} denials={denials} rejections={rejections} />;
+  }
+  if (connections.length === 0) {
+    return (
+      <Empty title="No connection has this client id">
+        <p>The brokers keep only the most recently closed connections.</p>
+      </Empty>
+    );
+  }
+  if (tab === 'connections') return <ConnectionsTab connections={connections} />;
+  return <RequestsTab requests={requests} connections={connections} />;
+}
+
+interface ErrorBadgeProps {
+  /** How many requests of the client have failed. */
+  errorCount: number;
+  /** Whether a broker has denied an operation of the client, or rejected a connection. */
+  wasRejected: boolean;
+}
+
+function ErrorBadge({ errorCount, wasRejected }: ErrorBadgeProps) {
+  if (errorCount > 0) return <Badge tone="danger">{formatNumber(errorCount)}</Badge>;
+  if (wasRejected) return <Badge tone="danger">rejected</Badge>;
+  return null;
+}
+
+function ClientSummary({ client }: { client: Client }) {
+  return (
+    <>
+      <Facts
+        facts={{
+          Software: <NameList names={client.software} unknownReason={UNKNOWN_SOFTWARE_REASON} />,
+          User: <NameList names={client.principals} unknownReason={UNKNOWN_USER_REASON} />,
+          Address: <NameList names={client.hosts} />,
+          Requests: <Num value={client.requests} />,
+          'Last active': <Age ms={client.lastActiveMs} />,
+        }}
+      />
+      {client.hints.length > 0 && (
+        <Notice>
+          <ul class="client-hints" aria-label="Hints">
+            {client.hints.map((hint) => (
+              <li key={hint}>{hint}</li>
+            ))}
+          </ul>
+        </Notice>
+      )}
+    </>
+  );
+}
+
+interface NameListProps {
+  names: readonly string[];
+  /** The tooltip if there are no names. */
+  unknownReason?: string;
+}
+
+function NameList({ names, unknownReason = '' }: NameListProps) {
+  if (names.length === 0) return <Unknown why={unknownReason} />;
+  return (
+    <span class="row">
+      {names.map((name) => (
+        <Name key={name} text={name} />
+      ))}
+    </span>
+  );
+}

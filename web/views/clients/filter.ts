@@ -1,0 +1,90 @@
+/** Applies the search box and the checkboxes of the Clients view to the server's response. */
+import type { Client, ClientList, Denial, Rejection } from './types';
+
+/** Matches the client ids with which ottla's nodes connect to each other, such as `broker-1`. */
+const NODE_CLIENT_ID = /^(broker|raft-client)-\d+/;
+
+/** What the user has chosen in the toolbar. */
+export interface ClientFilter {
+  /** The text to find, ignoring case. The empty string matches everything. */
+  readonly search: string;
+  readonly showsOnlyErrors: boolean;
+  /** Whether to list the clients that the cluster's own nodes use. */
+  readonly showsNodeClients: boolean;
+}
+
+/** The rows of each tab, and the counts that the toolbar shows. */
+export interface FilteredLists {
+  /** The matching clients, with those of the cluster's own nodes last. */
+  readonly clients: readonly Client[];
+  readonly denials: readonly Denial[];
+  /** The matching failed logins and failed TLS handshakes. */
+  readonly failedLogins: readonly Rejection[];
+  readonly disconnections: readonly Rejection[];
+  /** Whether any client is connected or known, apart from hidden clients of nodes. */
+  readonly hasClients: boolean;
+  /** How many clients have errors, apart from hidden clients of nodes. */
+  readonly failingClientCount: number;
+  /** How many clients belong to nodes, whether they are hidden or not. */
+  readonly nodeClientCount: number;
+}
+
+/**
+ * Filters the response for all tabs. The lists are empty while `list` is undefined. The client
+ * whose detail pane is open, `selectedClientId`, is not hidden even if it belongs to a node.
+ */
+export function filterLists(
+  list: ClientList | undefined,
+  filter: ClientFilter,
+  selectedClientId: string | undefined,
+): FilteredLists {
+  const { clients = [], denials = [], rejections = [] } = list ?? {};
+  const { search } = filter;
+
+  // Any client can pose as a node, so a search must find such clients too.
+  const includesNodeClients = filter.showsNodeClients || search !== '';
+  const candidates = clients.filter(
+    (client) =>
+      includesNodeClients || client.clientId === selectedClientId || !isNodeClient(client),
+  );
+
+  const matchingClients = candidates.filter((client) => matchesClient(client, filter));
+  const matchingDenials = denials.filter(({ clientId, host, principal, name }) =>
+    containsText([clientId, host, principal, name], search),
+  );
+  const matchingRejections = rejections.filter(({ clientId, host, user, reason }) =>
+    containsText([clientId, host, user, reason], search),
+  );
+
+  return {
+    clients: moveNodeClientsLast(matchingClients),
+    denials: matchingDenials,
+    failedLogins: matchingRejections.filter(({ kind }) => kind !== 'closed'),
+    disconnections: matchingRejections.filter(({ kind }) => kind === 'closed'),
+    hasClients: candidates.length > 0,
+    failingClientCount: candidates.filter(({ errors }) => errors > 0).length,
+    nodeClientCount: clients.filter(isNodeClient).length,
+  };
+}
+
+function matchesClient(client: Client, filter: ClientFilter): boolean {
+  if (filter.showsOnlyErrors && client.errors === 0) return false;
+
+  const { clientId, software, principals, hosts } = client;
+  return containsText([clientId, ...software, ...principals, ...hosts], filter.search);
+}
+
+function containsText(fields: readonly (string | null)[], search: string): boolean {
+  const lowerCaseSearch = search.toLowerCase();
+  return fields.some((field) => field?.toLowerCase().includes(lowerCaseSearch));
+}
+
+function moveNodeClientsLast(clients: readonly Client[]): Client[] {
+  const applicationClients = clients.filter((client) => !isNodeClient(client));
+  return [...applicationClients, ...clients.filter(isNodeClient)];
+}
+
+/** Guesses from the names that a client reports whether it belongs to a node of the cluster. */
+function isNodeClient({ clientId, software }: Client): boolean {
+  return NODE_CLIENT_ID.test(clientId) && software.every((name) => name.startsWith('ottla '));
+}
