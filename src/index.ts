@@ -1,4 +1,7 @@
-/** The API of the package: starts a broker or a cluster inside the caller's process. */
+/**
+ * The public API of the npm package. `startBroker` and `startCluster` run ottla inside the caller's
+ * process, and `connectBroker` gives the same test helpers for a broker that runs elsewhere.
+ */
 
 export { connectBroker } from './testing/connect-broker';
 export type { RemoteBroker } from './testing/control/client';

@@ -9,74 +9,113 @@ import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import { startChild } from '../../platform/process/child-process';
 import { connect } from '../control/client';
 import { toJson } from '../helpers/arguments';
-import type { FromChild, SentError, StartedFields, ToChild } from './child-messages';
+import type { StartBrokerOptions } from '../options/types';
+import type {
+  ChildMessage,
+  EndingMessage,
+  ParentMessage,
+  SerializedError,
+  StartedFields,
+} from './child-messages';
 
-/** Node.js cannot run TypeScript sources, so they use the built file too. */
-const DIST = __filename.endsWith('.js') ? __dirname : join(__dirname, '../../../dist');
+/** The child needs the built file, even if this code runs from its TypeScript source in a test. */
+const DIST_DIR = __filename.endsWith('.js') ? __dirname : join(__dirname, '../../../dist');
+const CHILD_SCRIPT = join(DIST_DIR, 'testing/runners/broker-process.js');
 
-interface Options {
-  readonly control?: boolean;
-  readonly waitTimeout?: number;
-  readonly onLog?: (line: string) => void;
-}
+/**
+ * Starts a broker in a child process. Resolves with the members of a `RunningBroker`, some of which
+ * arrive as untyped JSON. If it rejects, the child has exited.
+ */
+export async function startBrokerInChild({
+  onLog,
+  ...otherOptions
+}: StartBrokerOptions): Promise<object> {
+  // `toJson` rejects the values that would silently get lost on the way to the child.
+  const options: StartBrokerOptions = JSON.parse(toJson('startBroker', otherOptions));
+  const brokerProcess = new BrokerProcess(onLog);
+  const stop = (): Promise<void> => brokerProcess.stop();
 
-/** Resolves with a `RunningBroker`. If it rejects, the child has exited. */
-export async function startBrokerInChild({ onLog, ...given }: Options): Promise<object> {
-  const options: Options = JSON.parse(toJson('startBroker', given));
-  const started = deferred<StartedFields>();
-  const failed = deferred<never>();
-  let ending: { readonly error?: SentError } | undefined;
-  const child = startChild<ToChild, FromChild>(
-    join(DIST, 'testing/runners/broker-process.js'),
-    (message) => {
-      if (message.type === 'started') started.resolve(message.fields);
-      else if (message.type === 'log') onLog?.(message.line);
-      else if (message.type === 'failed') failed.reject(errorOf(message.error));
-      else ending = message;
-    },
-  );
-  const ended = child.ended.then((reason) => {
-    if (ending !== undefined) return ending.error && errorOf(ending.error);
-    const error = new Error(`The broker process ${reason}.`);
-    failed.reject(error);
-    return error;
-  });
-  void ended.then(started.reject);
-
-  let stopped: Promise<void> | undefined;
-  const stop = (): Promise<void> => {
-    stopped ??= keepProcessAlive(async () => {
-      child.send({ type: 'stop' });
-      const error = await ended;
-      // If the child has died, there is nothing left to stop, and `failed` has the reason.
-      if (ending?.error !== undefined) throw error;
-    });
-    return stopped;
-  };
-
-  child.send({ type: 'start', options, sendsLog: onLog !== undefined });
-  const fields = await started.promise;
-  const remote = await connect(fields.controlUrl, {
+  const fields = await brokerProcess.start(options);
+  const remoteBroker = await connect(fields.controlUrl, {
     token: fields.controlToken,
     waitTimeout: options.waitTimeout,
   }).catch(async (error: unknown) => {
     await stop();
     throw error;
   });
-  const { OTTLA_URL, OTTLA_TOKEN, ...env } = remote.env;
-  return {
-    // JSON leaves out what is undefined.
+
+  const broker = {
+    // JSON leaves out the fields that are undefined, but every broker has these keys.
     httpUrl: undefined,
     consoleUrl: undefined,
     registryUrl: undefined,
     ...fields,
-    ...remote,
-    ...(options.control !== true && { controlUrl: undefined, controlToken: undefined, env }),
-    failed: failed.promise,
+    ...remoteBroker,
+    failed: brokerProcess.failed,
     stop,
     [Symbol.asyncDispose]: stop,
   };
+  if (options.control === true) return broker;
+
+  // The child always opens its control port, but this user has not asked to see it.
+  const { OTTLA_URL, OTTLA_TOKEN, ...env } = remoteBroker.env;
+  return { ...broker, controlUrl: undefined, controlToken: undefined, env };
 }
 
-const errorOf = (sent: SentError): Error =>
-  Object.assign(sent.name === 'TypeError' ? new TypeError() : new Error(), sent);
+/** Spawns the child, and turns its messages and its exit into promises. */
+class BrokerProcess {
+  readonly #startup = deferred<StartedFields>();
+  readonly #failure = deferred<never>();
+  readonly #child = startChild<ParentMessage, ChildMessage>(CHILD_SCRIPT, (message) =>
+    this.#onMessage(message),
+  );
+  readonly #exited = this.#child.ended.then((reason) => this.#onExit(reason));
+  /** The child's last message. A child that exits without it has crashed or was killed. */
+  #ending: EndingMessage | undefined;
+  #stopping: Promise<void> | undefined;
+
+  constructor(private readonly onLog: StartBrokerOptions['onLog']) {}
+
+  /** Rejects if the broker fails or its process dies. Never resolves. */
+  get failed(): Promise<never> {
+    return this.#failure.promise;
+  }
+
+  start(options: StartBrokerOptions): Promise<StartedFields> {
+    this.#child.send({ type: 'start', options, forwardsLog: this.onLog !== undefined });
+    return this.#startup.promise;
+  }
+
+  /** Resolves when the child has exited. If it has died before, only `failed` reports that. */
+  stop(): Promise<void> {
+    this.#stopping ??= keepProcessAlive(async () => {
+      this.#child.send({ type: 'stop' });
+      await this.#exited;
+      if (this.#ending?.error !== undefined) throw deserializeError(this.#ending.error);
+    });
+    return this.#stopping;
+  }
+
+  #onMessage(message: ChildMessage): void {
+    if (message.type === 'started') this.#startup.resolve(message.fields);
+    else if (message.type === 'log') this.onLog?.(message.line);
+    else if (message.type === 'failed') this.#failure.reject(deserializeError(message.error));
+    else this.#ending = message;
+  }
+
+  /** Fails a start that is still pending. After a successful start, that rejection is ignored. */
+  #onExit(reason: string): void {
+    if (this.#ending === undefined) {
+      const error = new Error(`The broker process ${reason}.`);
+      this.#failure.reject(error);
+      this.#startup.reject(error);
+    } else if (this.#ending.error !== undefined) {
+      this.#startup.reject(deserializeError(this.#ending.error));
+    }
+  }
+}
+
+function deserializeError(fields: SerializedError): Error {
+  const error = fields.name === 'TypeError' ? new TypeError() : new Error();
+  return Object.assign(error, fields);
+}

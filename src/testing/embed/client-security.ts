@@ -1,4 +1,7 @@
-/** The options `users`, `acls` and `tls` of embedded brokers, and what their clients need. */
+/**
+ * Implements the options `users`, `acls` and `tls` of embedded brokers. They become a
+ * `ClientAccess`, which configures the nodes, and a `ClientSecurity`, which configures clients.
+ */
 import {
   type ClientAccess,
   parseGrants,
@@ -11,45 +14,53 @@ import type { BrokerOptions } from '../options/types';
 import { parseUsers } from '../options/values';
 import type { ClientSecurity } from '../types';
 
-type Certificates = typeof import('../../platform/crypto/generate-certificate');
+type CertificateModule = typeof import('../../platform/crypto/generate-certificate');
 
-/** Undefined if clients need neither a password nor TLS. */
-export function clientAccess(
+const LOOPBACK_HOSTS = ['localhost', '127.0.0.1', '::1'];
+
+/**
+ * Parses the users and ACLs, and generates the missing passwords. With `tls`, also generates a
+ * certificate for `brokerHosts` and the loopback addresses. Returns undefined if clients need
+ * neither a password nor TLS.
+ */
+export function createClientAccess(
   { users, acls, tls = false }: BrokerOptions,
-  ownHosts: readonly string[],
+  brokerHosts: readonly string[],
   settings: Properties,
   platform: Platform,
 ): ClientAccess | undefined {
   const { clock, random } = platform;
-  const given = Array.from(
-    parseUsers(users),
-    ([user, password]) => [user, password ?? randomPassword(random)] as const,
-  );
-  const passwords = resolvePasswords(given, settings, platform);
+  const unresolvedPasswords = new Map<string, string>();
+  for (const [user, password] of parseUsers(users)) {
+    unresolvedPasswords.set(user, password ?? randomPassword(random));
+  }
+  const passwords = resolvePasswords([...unresolvedPasswords], settings, platform);
   const grants = parseGrants(acls, passwords);
   if (passwords.size === 0 && !tls) return undefined;
+
   const access = { passwords, grants, nodePassword: randomPassword(random) };
   if (!tls) return access;
-  const certificates: Certificates = require('../../platform/crypto/generate-certificate');
-  const hosts = [...new Set([...ownHosts, 'localhost', '127.0.0.1', '::1'])];
+
+  // Loading this only for TLS keeps the usual startup fast.
+  const certificates: CertificateModule = require('../../platform/crypto/generate-certificate');
+  const hosts = [...new Set([...brokerHosts, ...LOOPBACK_HOSTS])];
   return { ...access, certificate: certificates.generateCertificate(hosts, clock.wallMs()) };
 }
 
+/** Builds the field `security` of a broker, without the secrets that only the nodes need. */
 export function clientSecurity(access: ClientAccess | undefined): ClientSecurity {
-  const users = Object.fromEntries(access?.passwords ?? []);
+  const passwords = access?.passwords ?? new Map<string, string>();
   const ca = access?.certificate?.authority;
-  const [first] = access?.passwords ?? [];
+  const [firstUser] = passwords;
   return {
-    users,
+    users: Object.fromEntries(passwords),
     ca,
-    // A new object each time, because KafkaJS keeps the password in it.
-    get kafkajs() {
-      return {
-        ...(ca !== undefined && { ssl: { ca } }),
-        ...(first !== undefined && {
-          sasl: { mechanism: 'plain' as const, username: first[0], password: first[1] },
-        }),
-      };
+    // Each client gets a new object, because KafkaJS keeps the password in it.
+    get kafkajs(): ClientSecurity['kafkajs'] {
+      const tlsOptions = ca === undefined ? {} : { ssl: { ca } };
+      if (firstUser === undefined) return tlsOptions;
+      const [username, password] = firstUser;
+      return { ...tlsOptions, sasl: { mechanism: 'plain', username, password } };
     },
   };
 }

@@ -1,26 +1,39 @@
-/** The disks of a cluster without a data directory, and the account of their memory. */
+/**
+ * A cluster without a data directory keeps its files in memory, and all nodes share one limit.
+ * Replication is never refused, so the limit must leave room for slow or stopped followers to catch
+ * up. This file measures how much they still need.
+ */
 import type { NodeId } from '../../base/ids';
-import type { KafkaNode } from '../../broker/node';
 import { MemoryAccount } from '../../platform/disk/memory-account';
 import { MemoryDisk } from '../../platform/disk/memory-disk';
 import type { Disk } from '../../platform/platform';
+import type { SavedMetadata } from '../cluster';
 
-type Image = KafkaNode['quorum']['metadata']['image'];
+type MetadataImage = SavedMetadata['image'];
 
+/** The in-memory disks of all nodes. */
 export class ClusterMemory {
+  /** Counts the bytes on all disks against the limit. */
   readonly account: MemoryAccount;
   readonly #disks = new Map<NodeId, MemoryDisk>();
   /** The newest metadata so far. It is still needed while no node runs. */
-  #image: Image | undefined;
+  #image: MetadataImage | undefined;
 
-  /** `images` returns the metadata of the running nodes. */
+  /**
+   * @param listImages Returns the metadata of each running node.
+   * @param warn Tells the user that the memory is full.
+   */
   constructor(
-    private readonly images: () => readonly Image[],
+    private readonly listImages: () => readonly MetadataImage[],
     warn: (message: string) => void,
   ) {
-    this.account = new MemoryAccount({ warn, measureUnreplicated: () => this.#measure() });
+    this.account = new MemoryAccount({
+      warn,
+      measureUnreplicated: () => this.#measureUnreplicatedBytes(),
+    });
   }
 
+  /** Creates the disk of a node, which keeps it across restarts. */
   createDisk(nodeId: NodeId): Disk {
     const disk = new MemoryDisk({ account: this.account });
     this.#disks.set(nodeId, disk);
@@ -33,23 +46,43 @@ export class ClusterMemory {
     for (const disk of this.#disks.values()) disk.clear();
   }
 
-  /** Replication is never refused, so a slow or stopped follower needs room to catch up. */
-  #measure(): number {
+  #measureUnreplicatedBytes(): number {
     if (this.#disks.size === 1) return 0;
-    for (const image of this.images()) {
-      if (this.#image === undefined || image.offset > this.#image.offset) this.#image = image;
-    }
-    const sizes = new Map([...this.#disks].map(([nodeId, disk]) => [nodeId, disk.dirSizes()]));
+    this.#refreshImage();
+    if (this.#image === undefined) return 0;
+
+    const dirSizes = new Map<NodeId, ReadonlyMap<string, number>>();
+    for (const [nodeId, disk] of this.#disks) dirSizes.set(nodeId, disk.dirSizes());
+
     let missingBytes = 0;
-    for (const { name, partitions } of this.#image?.topics() ?? []) {
+    for (const { name, partitions } of this.#image.topics()) {
       for (let index = 0; index < partitions.length; index++) {
-        const { leader = -1, replicas = [] } = partitions.get(index) ?? {};
-        const sizeOn = (nodeId: NodeId) => sizes.get(nodeId)?.get(`${name}-${index}`) ?? 0;
-        const replicaSizes = replicas.filter((nodeId) => sizes.has(nodeId)).map(sizeOn);
-        const fullSize = sizes.has(leader) ? sizeOn(leader) : Math.max(...replicaSizes);
-        for (const size of replicaSizes) missingBytes += Math.max(fullSize - size, 0);
+        const partition = partitions.get(index);
+        if (partition === undefined) continue;
+        missingBytes += measureReplicaLag(partition, `${name}-${index}`, dirSizes);
       }
     }
     return missingBytes;
   }
+
+  #refreshImage(): void {
+    for (const image of this.listImages()) {
+      if (this.#image === undefined || image.offset > this.#image.offset) this.#image = image;
+    }
+  }
+}
+
+/**
+ * Sums up the bytes by which the replicas of a partition are smaller than its leader, or than the
+ * largest replica while there is no leader. `dirSizes` has the bytes by node and directory name.
+ */
+function measureReplicaLag(
+  { leader, replicas }: { readonly leader: NodeId; readonly replicas: readonly NodeId[] },
+  dirName: string,
+  dirSizes: ReadonlyMap<NodeId, ReadonlyMap<string, number>>,
+): number {
+  const getSize = (nodeId: NodeId): number => dirSizes.get(nodeId)?.get(dirName) ?? 0;
+  const replicaSizes = replicas.filter((nodeId) => dirSizes.has(nodeId)).map(getSize);
+  const fullSize = dirSizes.has(leader) ? getSize(leader) : Math.max(...replicaSizes);
+  return replicaSizes.reduce((sum, size) => sum + Math.max(fullSize - size, 0), 0);
 }

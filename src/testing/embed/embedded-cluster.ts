@@ -1,5 +1,7 @@
-/** The nodes behind `startBroker` and `startCluster`. A single broker is a cluster of one. */
-
+/**
+ * Owns the nodes that run inside this process, and the state that they share. `startBroker`,
+ * `startCluster` and some commands create one, and the test helpers use it as their `TestCluster`.
+ */
 import { ArgumentError } from '../../base/argument-error';
 import { deferred } from '../../base/deferred';
 import { isSystemTopic } from '../../base/ids';
@@ -25,23 +27,29 @@ import { LiveClients } from '../clients/live-clients';
 import type { SavedMetadata, TestCluster } from '../cluster';
 import { BrokerTime } from '../state/broker-time';
 import { Traffic } from '../traffic/traffic';
-import type { TopicOptions } from '../types';
 import { ClusterMemory } from './cluster-memory';
 import { ControlledShutdowns } from './controlled-shutdowns';
-import { EmbeddedNode, type EmbeddedSetup } from './embedded-node';
+import { type ClusterContext, EmbeddedNode, type EmbeddedSetup } from './embedded-node';
 import { NetworkPartitions } from './network-partitions';
-import { topicOptions } from './topics';
+import { parseTopics, type TopicList } from './topics';
 
-interface ClusterOptions {
+type SchemaClientModule = typeof import('../../tools/schemas/client');
+
+const CONSOLE_TOKEN_BYTES = 24;
+
+/** What applies to all nodes of a cluster. */
+export interface ClusterOptions {
+  /** Whether test helpers will work on the cluster. True by default. */
   readonly hasHelpers?: boolean;
   /** Each node gets a disk in memory instead of the platform's disk. */
   readonly isInMemory?: boolean;
-  /** The log is off by default, so the warning about the memory limit goes to standard error. */
+  /** Prints the warning about the memory limit to standard error, for callers without a log. */
   readonly printsWarnings?: boolean;
-  /** Its users and ACLs become part of the initial metadata. */
+  /** The users and ACLs that become part of the initial metadata. */
   readonly access?: ClientAccess | undefined;
 }
 
+/** One or more nodes. `TestCluster` documents the members that the helpers use. */
 export class EmbeddedCluster implements TestCluster {
   readonly nodes: readonly EmbeddedNode[];
   /** Rejects if a bug or a failed disk has stopped a node. Never resolves. */
@@ -54,51 +62,60 @@ export class EmbeddedCluster implements TestCluster {
   afterRestart: TestCluster['afterRestart'];
   readonly #networkPartitions = new NetworkPartitions();
   readonly #memory: ClusterMemory | undefined;
-  #initial: SavedMetadata | undefined;
+  /** Undefined until `start` has succeeded. */
+  #initialMetadata: SavedMetadata | undefined;
   #clusterId = '';
   #consoleToken: string | undefined;
   #externalRegistry: Send | undefined;
   #stopping: Promise<void> | undefined;
 
-  /** `platform` is the real one, which no kill or pause affects. */
+  /** Creates a node for each setup, without starting it. */
   constructor(
     readonly platform: Platform,
     setups: readonly Omit<EmbeddedSetup, 'disk'>[],
-    { hasHelpers = true, isInMemory, printsWarnings, access }: ClusterOptions = {},
+    options: ClusterOptions = {},
   ) {
-    const { promise, reject: failed } = deferred<never>();
-    this.failed = promise;
-    const networkPartitions = this.#networkPartitions;
-    const shutdowns = new ControlledShutdowns(() => this.#hasMajority);
-    const nodeIds = setups.map(({ plan }) => Number(idOf(plan)));
+    const { hasHelpers = true, isInMemory, access } = options;
+    const failure = deferred<never>();
+    this.failed = failure.promise;
     this.time = new BrokerTime(platform.clock);
     this.clients = new LiveClients(platform.clock, this.traffic);
     this.traffic.addStage(this.clients);
     if (hasHelpers) this.traffic.addStage(this.leftoverTopics);
+
     const initialAccess = loadInitialAccess(access, platform);
-    const shared = {
-      // A clock that can jump marks a broker for tests, whose default retention differs.
-      base: hasHelpers ? { ...platform, clock: this.time.clock } : platform,
+    const context: ClusterContext = {
+      // A node takes a clock that can jump as the sign of a test, and changes its default
+      // retention. So only clusters with helpers get that clock.
+      platform: hasHelpers ? { ...platform, clock: this.time.clock } : platform,
+      nodeIds: setups.map(({ plan }) => Number(idOf(plan))),
+      networkPartitions: this.#networkPartitions,
+      shutdowns: new ControlledShutdowns(() => this.#hasMajority),
       traffic: this.traffic,
-      beforeOutage: (nodeId: number) => this.clients.beforeOutage(nodeId),
-      beforeClients: async (node: KafkaNode) => {
+      beforeOutage: (nodeId) => this.clients.beforeOutage(nodeId),
+      beforeClients: async (node) => {
         // After a restart, a node finds the users and ACLs in the metadata log.
-        if (this.#initial === undefined) await initialAccess?.applyTo(node);
+        if (this.#initialMetadata === undefined) await initialAccess?.applyTo(node);
       },
-      afterRestart: async (nodeId: number) => this.afterRestart?.(nodeId),
+      afterRestart: async (nodeId) => this.afterRestart?.(nodeId),
       isStopped: () => this.isStopped,
+      onFailure: failure.reject,
     };
-    const options = { ...shared, nodeIds, networkPartitions, shutdowns, failed };
-    const warn = (fix: string): void => {
-      if (printsWarnings) printWarning(`ottla: ${MEMORY_FULL_EVENT}. ${fix}`);
-      else platform.log.error(MEMORY_FULL_EVENT, { fix });
-    };
-    const images = () => this.runningQuorums.map(({ metadata }) => metadata.image);
-    this.#memory = isInMemory ? new ClusterMemory(images, warn) : undefined;
+
+    this.#memory = isInMemory ? this.#createMemory(options) : undefined;
     this.nodes = setups.map((setup) => {
       const disk = this.#memory?.createDisk(Number(idOf(setup.plan))) ?? platform.disk;
-      return new EmbeddedNode({ ...setup, disk }, options);
+      return new EmbeddedNode({ ...setup, disk }, context);
     });
+  }
+
+  #createMemory({ printsWarnings }: ClusterOptions): ClusterMemory {
+    const listImages = () => this.runningQuorums.map(({ metadata }) => metadata.image);
+    const warn = (fix: string): void => {
+      if (printsWarnings) printWarning(`ottla: ${MEMORY_FULL_EVENT}. ${fix}`);
+      else this.platform.log.error(MEMORY_FULL_EVENT, { fix });
+    };
+    return new ClusterMemory(listImages, warn);
   }
 
   get memory(): MemoryAccount | undefined {
@@ -106,16 +123,15 @@ export class EmbeddedCluster implements TestCluster {
   }
 
   /** Starts all nodes and creates the topics. If it rejects, nothing stays open. */
-  async start(
-    topics: readonly (string | TopicOptions)[],
-    needsHttpPort = enablesHttpPort,
-  ): Promise<void> {
+  async start(topics: TopicList, needsHttpPort = enablesHttpPort): Promise<void> {
     try {
       await this.openHttpPorts(needsHttpPort);
       await Promise.all(this.nodes.map((node) => node.start()));
-      this.#clusterId = this.runningNode.broker?.clusterId ?? '';
+      const { broker } = this.runningNode;
+      invariant(broker !== undefined, 'a running node has an instance');
+      this.#clusterId = broker.clusterId;
       await this.createTopics(topics);
-      this.#initial = this.#metadataWith(topics);
+      this.#initialMetadata = this.#captureMetadata(topics);
     } catch (error) {
       await this.stop();
       throw error;
@@ -123,19 +139,21 @@ export class EmbeddedCluster implements TestCluster {
   }
 
   /**
-   * Opens the port of each node that has none, if `isWanted`, and the schema registries that the
-   * settings ask for. Rejects with an OperatorError.
+   * Opens the schema registries that the settings ask for, and the HTTP port of each node that
+   * needs one and has none yet. Rejects with an OperatorError if a port cannot be opened.
    */
-  async openHttpPorts(isWanted: (properties: Properties) => boolean): Promise<void> {
+  async openHttpPorts(needsHttpPort: (properties: Properties) => boolean): Promise<void> {
     for (const node of this.nodes) {
       const { nodeHost, properties } = node;
-      if (properties.has(REGISTRY_PORT)) await nodeHost.openRegistries(this.#portOptions(node));
-      if (isWanted(properties)) await nodeHost.openHttpPort(this.#portOptions(node));
+      if (properties.has(REGISTRY_PORT)) {
+        await nodeHost.openRegistries(this.#buildPortOptions(node));
+      }
+      if (needsHttpPort(properties)) await nodeHost.openHttpPort(this.#buildPortOptions(node));
     }
   }
 
-  #portOptions(node: EmbeddedNode): PortOptions {
-    this.#consoleToken ??= this.platform.random.bytes(24).toString('hex');
+  #buildPortOptions(node: EmbeddedNode): PortOptions {
+    this.#consoleToken ??= this.platform.random.bytes(CONSOLE_TOKEN_BYTES).toString('hex');
     return {
       platform: this.platform,
       properties: node.properties,
@@ -143,13 +161,19 @@ export class EmbeddedCluster implements TestCluster {
       embedded: {
         token: this.#consoleToken,
         running: () => this.running,
-        outage: () => node.outage,
-        bootstrapServers: () =>
-          this.nodes.flatMap(({ listeners }) => advertisedAddresses(listeners)[0] ?? []).join(','),
+        outage: () => node.outageMessage,
+        bootstrapServers: () => this.#advertisedAddresses.join(','),
         now: () => this.time.clock.wallMs(),
         controls: () => this.controls,
       },
     };
+  }
+
+  /** The first address that each node advertises. A node has none before its first start. */
+  get #advertisedAddresses(): string[] {
+    return this.nodes
+      .map(({ listeners }) => advertisedAddresses(listeners)[0])
+      .filter((address) => address !== undefined);
   }
 
   get ownRegistry(): RegistryPort | undefined {
@@ -157,16 +181,17 @@ export class EmbeddedCluster implements TestCluster {
   }
 
   get registryUrl(): string | undefined {
-    const external = () => this.nodes.map(({ properties }) => properties.get(REGISTRY_URL));
-    return this.ownRegistry?.url ?? external().find(Boolean);
+    const externalUrls = this.nodes.map(({ properties }) => properties.get(REGISTRY_URL));
+    return this.ownRegistry?.url ?? externalUrls.find(Boolean);
   }
 
   registry(): Send | undefined {
     const { ownRegistry, registryUrl } = this;
-    if (ownRegistry !== undefined || registryUrl === undefined) return ownRegistry?.send;
-    const {
-      httpSend,
-    }: typeof import('../../tools/schemas/client') = require('../../tools/schemas/client');
+    if (ownRegistry !== undefined) return ownRegistry.send;
+    if (registryUrl === undefined) return undefined;
+
+    // Few brokers need the client, so loading it here keeps startup fast.
+    const { httpSend }: SchemaClientModule = require('../../tools/schemas/client');
     this.#externalRegistry ??= httpSend(this.platform.network, registryUrl);
     return this.#externalRegistry;
   }
@@ -175,13 +200,14 @@ export class EmbeddedCluster implements TestCluster {
     return this.nodes.map(({ nodeHost }) => nodeHost.httpPort?.consoleUrl).find(Boolean);
   }
 
+  /** The id that clients see in the metadata. It is empty until the nodes have started. */
   get clusterId(): string {
     return this.#clusterId;
   }
 
   get initialMetadata(): SavedMetadata {
-    invariant(this.#initial !== undefined, 'the cluster has started');
-    return this.#initial;
+    invariant(this.#initialMetadata !== undefined, 'the cluster has started');
+    return this.#initialMetadata;
   }
 
   get isStopped(): boolean {
@@ -193,7 +219,7 @@ export class EmbeddedCluster implements TestCluster {
   }
 
   node(nodeId: number): EmbeddedNode {
-    const node = this.nodes.find((each) => each.nodeId === nodeId);
+    const node = this.nodes.find((candidate) => candidate.nodeId === nodeId);
     if (node === undefined) throw new ArgumentError(`The cluster has no node ${nodeId}.`);
     return node;
   }
@@ -209,7 +235,8 @@ export class EmbeddedCluster implements TestCluster {
     return this.nodes.find(({ broker }) => broker?.quorum.controller?.isActive === true);
   }
 
-  async createTopics(topics: readonly (string | TopicOptions)[]): Promise<void> {
+  /** Creates the topics through any running node. */
+  async createTopics(topics: TopicList): Promise<void> {
     await this.runningNode.createTopics(topics, this.leftoverTopics);
   }
 
@@ -218,6 +245,7 @@ export class EmbeddedCluster implements TestCluster {
     await Promise.all(this.nodes.map((node) => node.ensureRunning()));
   }
 
+  /** Ends all network partitions between the nodes. */
   heal(): void {
     for (const node of this.nodes) node.heal();
   }
@@ -228,40 +256,54 @@ export class EmbeddedCluster implements TestCluster {
   }
 
   get running(): KafkaNode[] {
-    return this.#running.filter(({ services }) => services.settings.hasRole('broker'));
+    return this.#runningInstances.filter(({ services }) => services.settings.hasRole('broker'));
   }
 
   get runningQuorums(): KafkaNode['quorum'][] {
-    return this.#running.map(({ quorum }) => quorum);
+    return this.#runningInstances.map(({ quorum }) => quorum);
   }
 
-  get #running(): KafkaNode[] {
-    return this.nodes.flatMap(({ state, broker }) =>
-      state === 'running' && broker ? [broker] : [],
-    );
+  /** Unlike `running`, this includes the nodes that are only controllers. */
+  get #runningInstances(): KafkaNode[] {
+    const instances: KafkaNode[] = [];
+    for (const { state, broker } of this.nodes) {
+      if (state === 'running' && broker !== undefined) instances.push(broker);
+    }
+    return instances;
   }
 
-  /** The newest metadata, without the topics that were in the data directory before. */
-  #metadataWith(topics: readonly (string | TopicOptions)[]): SavedMetadata {
+  /**
+   * Captures the newest metadata of any node, to which `reset()` returns. It restores only
+   * `initialTopics`, and not the topics that were in the data directory before.
+   */
+  #captureMetadata(initialTopics: TopicList): SavedMetadata {
     const image = this.runningQuorums
       .map((quorum) => quorum.controller?.machine?.state.image ?? quorum.metadata.image)
-      .reduce((newest, other) => (other.offset > newest.offset ? other : newest));
-    const names = topicOptions(topics).flatMap(({ topic }) => (isSystemTopic(topic) ? [] : topic));
-    return { image, topics: names.flatMap((name) => image.topicByName(name) ?? []) };
+      .reduce((newest, candidate) => (candidate.offset > newest.offset ? candidate : newest));
+    const topics = parseTopics(initialTopics)
+      .filter(({ topic }) => !isSystemTopic(topic))
+      .map(({ topic }) => image.topicByName(topic))
+      .filter((topic) => topic !== undefined);
+    return { image, topics };
   }
 
   get #hasMajority(): boolean {
     const controllers = this.nodes.filter(({ isController }) => isController);
-    return controllers.filter(({ isVoting }) => isVoting).length * 2 > controllers.length;
+    const voters = controllers.filter(({ isVoting }) => isVoting);
+    return voters.length > controllers.length / 2;
   }
 
   async #stop(): Promise<void> {
+    // A controlled shutdown needs nodes that can talk to each other.
     this.heal();
     for (const node of this.nodes) node.resume();
-    await Promise.all(this.nodes.map((node) => node.stop())).finally(() => {
+
+    try {
+      await Promise.all(this.nodes.map((node) => node.stop()));
+    } finally {
       this.#memory?.close();
-      return Promise.all(this.nodes.map(({ nodeHost }) => nodeHost.closePorts()));
-    });
+      await Promise.all(this.nodes.map(({ nodeHost }) => nodeHost.closePorts()));
+    }
     await this.platform.offload.close();
   }
 }

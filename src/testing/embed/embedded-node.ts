@@ -1,5 +1,8 @@
-/** A node inside this process that can be killed, paused, disconnected and restarted. */
-
+/**
+ * A node of an `EmbeddedCluster`, which a test can kill, pause, disconnect and restart. Each start
+ * creates a new `KafkaNode` in a new `VirtualProcess`, with the same ports and disk as before.
+ * Tests need not await these calls, so a stop or a kill can arrive at any point of a start.
+ */
 import { inspect } from 'node:util';
 import { ArgumentError } from '../../base/argument-error';
 import type { NodeId } from '../../base/ids';
@@ -12,19 +15,20 @@ import type { Disk, Platform } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';
 import { NodeHost } from '../../tools/endpoints/node-host';
 import type { LeftoverTopics } from '../clients/leftover-topics';
+import { ANY_FREE_PORT } from '../options/values';
 import type { Traffic } from '../traffic/traffic';
-import type { ClusterNode, TopicOptions } from '../types';
+import type { ClusterNode } from '../types';
 import type { ControlledShutdowns } from './controlled-shutdowns';
 import type { NetworkPartitions } from './network-partitions';
-import { processPlatform } from './process/platform';
+import { createProcessPlatform } from './process/platform';
 import { VirtualProcess } from './process/virtual-process';
-import { createTopics } from './topics';
+import { createTopics, type TopicList } from './topics';
 
 /** The configuration that a node keeps across restarts. */
 export interface EmbeddedSetup {
-  /** It must be complete. */
+  /** The node's id, roles, listeners and settings. The caller has filled in all defaults. */
   readonly plan: NodePlan;
-  /** The address to advertise for a listener that is bound to all interfaces. */
+  /** Returns the host to advertise for a listener that is bound to all interfaces. */
   readonly localHost: () => string;
   readonly disk: Disk;
   /** Formats the log directories, if the node cannot do that itself. Runs before each start. */
@@ -32,8 +36,9 @@ export interface EmbeddedSetup {
 }
 
 /** What the nodes of a cluster share. */
-interface NodeOptions {
-  readonly base: Platform;
+export interface ClusterContext {
+  /** The platform that each virtual process wraps. */
+  readonly platform: Platform;
   readonly nodeIds: readonly NodeId[];
   readonly networkPartitions: NetworkPartitions;
   readonly shutdowns: ControlledShutdowns;
@@ -42,44 +47,48 @@ interface NodeOptions {
   readonly beforeOutage: (nodeId: NodeId) => void;
   /** Called in each start, before the node opens its fixed ports for clients. */
   readonly beforeClients: (node: KafkaNode) => Promise<void>;
+  /** Called when a restarted node accepts clients. `restart` waits for the result. */
   readonly afterRestart: (nodeId: NodeId) => Promise<void>;
   /** Whether the whole cluster was stopped. */
   readonly isStopped: () => boolean;
   /** Called if a bug or a failed disk has stopped the node. */
-  readonly failed: (error: unknown) => void;
+  readonly onFailure: (error: unknown) => void;
 }
 
+/** A node across all of its restarts. `ClusterNode` documents the members that tests use. */
 export class EmbeddedNode implements ClusterNode {
   readonly nodeId: number;
-  /** Its ports stay open while the node is stopped, so the link to the console keeps working. */
+  /** Owns the HTTP ports. They stay open while the node is stopped, so that links keep working. */
   readonly nodeHost = new NodeHost();
   readonly isController: boolean;
   readonly properties: Properties;
   readonly #setup: EmbeddedSetup;
-  readonly #options: NodeOptions;
+  readonly #cluster: ClusterContext;
   #listeners: readonly BoundListener[] = [];
+  /** Set from the beginning of a start until a stop or a kill. */
   #process: VirtualProcess | undefined;
   /** The process before this one. Its ports may not be free yet. */
-  #previous: VirtualProcess | undefined;
+  #previousProcess: VirtualProcess | undefined;
+  /** Set from the end of a start until a stop or a kill. */
   #broker: KafkaNode | undefined;
-  /** The node is stopping, but still votes in the quorum. */
-  #isLeaving = false;
+  /** Whether the node is in its controlled shutdown, during which it still votes in the quorum. */
+  #isHandingOver = false;
   #stopping: Promise<void> | undefined;
-  /** Resolves when no startup is in progress. */
-  #starts: Promise<void> | undefined;
+  /** Resolves when all starts so far have ended, including the cancelled ones. */
+  #allStartsSettled: Promise<void> | undefined;
   /** The startup in progress, unless a stop or a kill has cancelled it. */
   #starting: Promise<void> | undefined;
-  /** How often the node was stopped or killed. */
+  /** Counts stops and kills, so that a start can tell whether one happened while it waited. */
   #stopCount = 0;
 
-  constructor(setup: EmbeddedSetup, options: NodeOptions) {
+  constructor(setup: EmbeddedSetup, cluster: ClusterContext) {
     const { plan } = setup;
     this.nodeId = Number(idOf(plan));
     this.isController = isController(plan);
     this.properties = toSettings(plan);
-    for (const { port } of plan.listeners) options.networkPartitions.addPort(this.nodeId, port);
+    for (const { port } of plan.listeners) cluster.networkPartitions.addPort(this.nodeId, port);
     this.#setup = setup;
-    this.#options = options;
+    this.#cluster = cluster;
   }
 
   /** The listeners for clients, from the first start on. */
@@ -103,13 +112,13 @@ export class EmbeddedNode implements ClusterNode {
     return this.nodeHost.registries[0]?.url;
   }
 
-  /** A node cannot tell by itself that a test has killed or paused it. */
-  get outage(): string | undefined {
+  /** Why health checks and metrics must fail. A killed or paused node cannot say so itself. */
+  get outageMessage(): string | undefined {
     if (this.#process === undefined) return 'This node is stopped.';
     return this.#process.isPaused ? 'This node is paused.' : undefined;
   }
 
-  /** Undefined while the node is stopped. Each start creates a new one. */
+  /** The running instance, or undefined while the node is stopped. Each start creates a new one. */
   get broker(): KafkaNode | undefined {
     return this.#broker;
   }
@@ -121,22 +130,22 @@ export class EmbeddedNode implements ClusterNode {
 
   /** Whether the node still votes in the quorum, if it is a controller. */
   get isVoting(): boolean {
-    return this.state === 'running' || this.#isLeaving;
+    return this.state === 'running' || this.#isHandingOver;
   }
 
   kill(): void {
     this.#cancelStart();
-    this.#options.beforeOutage(this.nodeId);
-    this.#previous = this.#process ?? this.#previous;
+    this.#cluster.beforeOutage(this.nodeId);
+    this.#previousProcess = this.#process ?? this.#previousProcess;
     // This also ends a process that is still stopping.
-    this.#previous?.kill();
+    this.#previousProcess?.kill();
     this.#process = undefined;
     this.#broker = undefined;
   }
 
   stop(): Promise<void> {
     this.#cancelStart();
-    this.#options.beforeOutage(this.nodeId);
+    this.#cluster.beforeOutage(this.nodeId);
     this.#stopping ??= keepProcessAlive(() => this.#stop()).finally(() => {
       this.#stopping = undefined;
     });
@@ -155,21 +164,25 @@ export class EmbeddedNode implements ClusterNode {
     this.#process = undefined;
     // A paused node could not stop.
     nodeProcess?.resume();
-    this.#previous = nodeProcess ?? this.#previous;
+    this.#previousProcess = nodeProcess ?? this.#previousProcess;
     if (broker !== undefined && nodeProcess !== undefined) {
-      const killed = new Promise<void>((resolve) => nodeProcess.addListener({ killed: resolve }));
-      this.#isLeaving = true;
-      await this.#options.shutdowns.join(() => Promise.race([killed, broker.controlledShutdown()]));
-      this.#isLeaving = false;
-      if (!nodeProcess.isKilled) await Promise.race([killed, broker.close()]);
+      await this.#shutDown(broker, nodeProcess);
     }
     nodeProcess?.kill();
   }
 
-  createTopics(
-    topics: readonly (string | TopicOptions)[],
-    leftovers: LeftoverTopics,
-  ): Promise<void> {
+  /** Hands the node's partitions over to other brokers, and then closes it. */
+  async #shutDown(broker: KafkaNode, nodeProcess: VirtualProcess): Promise<void> {
+    // A killed process runs no callbacks, so neither step would ever finish after a kill.
+    const killed = new Promise<void>((resolve) => nodeProcess.addListener({ onKill: resolve }));
+    this.#isHandingOver = true;
+    await this.#cluster.shutdowns.join(() => Promise.race([killed, broker.controlledShutdown()]));
+    this.#isHandingOver = false;
+    if (!nodeProcess.isKilled) await Promise.race([killed, broker.close()]);
+  }
+
+  /** Creates topics through this node. Fails with an OperatorError if it is or gets stopped. */
+  createTopics(topics: TopicList, leftovers: LeftoverTopics): Promise<void> {
     const broker = this.#broker;
     const nodeProcess = this.#process;
     if (broker === undefined || nodeProcess === undefined) {
@@ -183,75 +196,96 @@ export class EmbeddedNode implements ClusterNode {
 
   async restart(): Promise<void> {
     await this.start();
-    await this.#options.afterRestart(this.nodeId);
+    await this.#cluster.afterRestart(this.nodeId);
   }
 
-  /** Resolves when the node accepts clients. If it is running, it first stops cleanly. */
+  /**
+   * Starts the node, and resolves when it accepts clients. If it is running, it first stops
+   * cleanly. Calls that overlap share one start.
+   */
   start(): Promise<void> {
     if (this.#starting !== undefined) return this.#starting;
-    const starting = keepProcessAlive(() => this.#restart()).finally(() => {
+    const starting = keepProcessAlive(() => this.#stopAndStart()).finally(() => {
       if (this.#starting === starting) this.#starting = undefined;
     });
     this.#starting = starting;
-    this.#starts = Promise.allSettled([this.#starts, starting]).then(() => undefined);
+    this.#allStartsSettled = Promise.allSettled([this.#allStartsSettled, starting]).then(
+      () => undefined,
+    );
     return starting;
   }
 
   /** Resumes or restarts the node, if necessary. */
   async ensureRunning(): Promise<void> {
     this.resume();
-    await this.#starts;
+    await this.#allStartsSettled;
     if (this.state === 'stopped') await this.start();
   }
 
-  async #restart(): Promise<void> {
+  async #stopAndStart(): Promise<void> {
     const stopping = this.#process === undefined ? this.#stopping : this.stop();
     const stopCount = this.#stopCount;
-    const message = `Node ${this.nodeId} was stopped before it had started.`;
     if (stopping !== undefined) await stopping;
-    if (this.#stopCount !== stopCount) throw new OperatorError(message);
-    if (this.#options.isStopped())
+
+    if (this.#stopCount !== stopCount) throw new OperatorError(this.#cancelledStartMessage);
+    if (this.#cluster.isStopped()) {
       throw new OperatorError('A node cannot be restarted after stop().');
-    const nodeProcess = new VirtualProcess(this.#options.base.clock);
+    }
+    await this.#startProcess();
+  }
+
+  get #cancelledStartMessage(): string {
+    return `Node ${this.nodeId} was stopped before it had started.`;
+  }
+
+  async #startProcess(): Promise<void> {
+    const nodeProcess = new VirtualProcess(this.#cluster.platform.clock);
     // The new node keeps the variables of this scope alive, so none may refer to the old process.
-    const portsReleased = this.#previous?.cleanedUp();
+    const portsReleased = this.#previousProcess?.waitForCleanups();
     this.#process = nodeProcess;
+
     try {
       const broker = await nodeProcess.runUnlessKilled(async () => {
         await portsReleased;
-        return this.#startNode(nodeProcess);
-      }, message);
-      if (nodeProcess.isKilled) throw new OperatorError(message);
-      this.#broker = broker;
-      if (this.#previous?.isKilled) this.#previous = undefined;
-      const { settings } = broker.services;
-      this.#options.traffic.journal.limit = settings.get('ottla.request.journal.size');
-      this.#listeners = broker.listeners.filter(({ isForControllers }) => !isForControllers);
-      broker.failed.catch((error: unknown) => this.#onFailure(nodeProcess, error));
+        return this.#startBroker(nodeProcess);
+      }, this.#cancelledStartMessage);
+      if (nodeProcess.isKilled) throw new OperatorError(this.#cancelledStartMessage);
+      this.#onStarted(broker, nodeProcess);
     } catch (error) {
       nodeProcess.kill();
-      this.#previous = nodeProcess;
+      this.#previousProcess = nodeProcess;
       if (this.#process === nodeProcess) this.#process = undefined;
       throw error;
     }
   }
 
-  async #startNode(nodeProcess: VirtualProcess): Promise<KafkaNode> {
-    const { base, networkPartitions, traffic, beforeClients } = this.#options;
+  #onStarted(broker: KafkaNode, nodeProcess: VirtualProcess): void {
+    this.#broker = broker;
+    this.#listeners = broker.listeners.filter(({ isForControllers }) => !isForControllers);
+    if (this.#previousProcess?.isKilled) this.#previousProcess = undefined;
+
+    const { settings } = broker.services;
+    this.#cluster.traffic.journal.limit = settings.get('ottla.request.journal.size');
+    broker.failed.catch((error: unknown) => this.#onFailure(nodeProcess, error));
+  }
+
+  async #startBroker(nodeProcess: VirtualProcess): Promise<KafkaNode> {
+    const { networkPartitions, traffic, beforeClients } = this.#cluster;
     const { disk, format, plan, localHost } = this.#setup;
     // A listener keeps the free port that it had before, so that clients find the node.
-    const listeners = plan.listeners.map((listener) => ({
-      ...listener,
-      port: listener.port || (named(this.#listeners, listener.name)?.port ?? 0),
-    }));
-    const platform = processPlatform(
-      { ...base, disk },
+    const listeners = plan.listeners.map((listener) => {
+      if (listener.port !== ANY_FREE_PORT) return listener;
+      return { ...listener, port: named(this.#listeners, listener.name)?.port ?? ANY_FREE_PORT };
+    });
+    const platform = createProcessPlatform(
+      { ...this.#cluster.platform, disk },
       nodeProcess,
       this.nodeId,
       networkPartitions,
     );
+
     await format?.(platform);
-    nodeProcess.addListener({ killed: () => traffic.onNodeEnded(this.nodeId) });
+    nodeProcess.addListener({ onKill: () => traffic.onNodeEnded(this.nodeId) });
     return this.nodeHost.startNode({
       platform,
       interceptor: traffic,
@@ -270,26 +304,27 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   partition(...from: readonly number[]): void {
-    const unknown = from.filter((nodeId) => !this.#options.nodeIds.includes(nodeId));
-    if (unknown.length > 0) {
+    const { nodeIds, networkPartitions } = this.#cluster;
+    for (const peerId of from) {
+      if (nodeIds.includes(peerId)) continue;
       throw new ArgumentError(
-        `The cluster has no node ${inspect(unknown[0])}. Pass node ids, such as 1, 2.`,
+        `The cluster has no node ${inspect(peerId)}. Pass node ids, such as 1, 2.`,
       );
     }
-    for (const other of from.length === 0 ? this.#options.nodeIds : from) {
-      this.#options.networkPartitions.separate(this.nodeId, other);
-    }
+
+    const peerIds = from.length === 0 ? nodeIds : from;
+    for (const peerId of peerIds) networkPartitions.separate(this.nodeId, peerId);
   }
 
   heal(): void {
-    for (const other of this.#options.nodeIds)
-      this.#options.networkPartitions.heal(this.nodeId, other);
+    const { nodeIds, networkPartitions } = this.#cluster;
+    for (const peerId of nodeIds) networkPartitions.heal(this.nodeId, peerId);
   }
 
   #onFailure(nodeProcess: VirtualProcess, error: unknown): void {
     // After a kill, the node's work fails because it has lost its disk. That is not a bug.
     if (nodeProcess.isKilled) return;
     if (this.#process === nodeProcess) this.kill();
-    this.#options.failed(error);
+    this.#cluster.onFailure(error);
   }
 }

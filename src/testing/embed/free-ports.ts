@@ -1,30 +1,38 @@
 /** Finds free ports for the nodes of a cluster, which must know each other's ports in advance. */
 import type { ListeningSocket, Network, Random } from '../../platform/platform';
 
-/** These are lower than the ports that operating systems assign automatically. */
-const FIRST = 15_000;
-const COUNT = 15_000;
-const ATTEMPTS = 200;
+/**
+ * The candidates are below the ports that operating systems assign automatically, so no outgoing
+ * connection takes one before its node listens on it.
+ */
+const FIRST_CANDIDATE_PORT = 15_000;
+const CANDIDATE_COUNT = 15_000;
+const MAX_ATTEMPTS = 200;
 
-/** Returns `count` ports that are free at the moment. */
+/**
+ * Returns `count` different ports that are free at the moment. Rejects with the error of `listen`
+ * if it still fails after MAX_ATTEMPTS.
+ */
 export async function freePorts(
   network: Pick<Network, 'listen'>,
   random: Pick<Random, 'below'>,
   count: number,
 ): Promise<number[]> {
-  const held: ListeningSocket[] = [];
+  // The sockets stay open until the end, so that no port is chosen twice.
+  const sockets: ListeningSocket[] = [];
   try {
-    for (let attempt = 0; held.length < count; attempt++) {
-      const port = FIRST + random.below(COUNT);
+    for (let attempt = 0; sockets.length < count; attempt++) {
+      const port = FIRST_CANDIDATE_PORT + random.below(CANDIDATE_COUNT);
       try {
-        held.push(await network.listen({ host: '127.0.0.1', port }, rejectConnection));
+        sockets.push(await network.listen({ host: '127.0.0.1', port }, rejectConnection));
       } catch (error) {
-        if (attempt >= ATTEMPTS) throw error;
+        // The port is most likely in use, and the next attempt tries another one.
+        if (attempt >= MAX_ATTEMPTS) throw error;
       }
     }
-    return held.map(({ port }) => port);
+    return sockets.map(({ port }) => port);
   } finally {
-    for (const listening of held) await listening.close();
+    for (const socket of sockets) await socket.close();
   }
 }
 

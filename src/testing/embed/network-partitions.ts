@@ -1,11 +1,14 @@
-/** Simulates network partitions between the nodes of an embedded cluster. */
+/**
+ * Records the network partitions that a test has created between the nodes of an embedded cluster.
+ * Each node's `ProcessNetwork` enforces them on the connections that it opens.
+ */
 import type { NodeId } from '../../base/ids';
 
 /** Which nodes one node can reach. */
 export interface Reachability {
-  /** The node of the cluster that listens on the port. */
-  nodeAt(port: number): NodeId | undefined;
-  isCutOffFrom(node: NodeId): boolean;
+  /** Returns the node that listens on the port, or undefined for a server outside the cluster. */
+  findNodeByPort(port: number): NodeId | undefined;
+  isCutOffFrom(peerId: NodeId): boolean;
   /** Calls `listener` after each change. Returns a function that removes the listener. */
   onChange(listener: () => void): () => void;
 }
@@ -13,21 +16,23 @@ export interface Reachability {
 /** The nodes that cannot reach each other. Clients can reach all nodes. */
 export class NetworkPartitions {
   readonly #nodesByPort = new Map<number, NodeId>();
-  readonly #cuts = new Set<string>();
+  readonly #separatedPairs = new Set<string>();
   readonly #listeners = new Set<() => void>();
 
   get isEmpty(): boolean {
-    return this.#cuts.size === 0;
+    return this.#separatedPairs.size === 0;
   }
 
-  addPort(node: NodeId, port: number): void {
-    this.#nodesByPort.set(port, node);
+  /** Registers a listener. All nodes are on one machine, so its port identifies the node. */
+  addPort(nodeId: NodeId, port: number): void {
+    this.#nodesByPort.set(port, nodeId);
   }
 
-  reachabilityOf(own: NodeId): Reachability {
+  /** Returns the view of one node, which also reflects later changes. */
+  getReachability(nodeId: NodeId): Reachability {
     return {
-      nodeAt: (port) => this.#nodesByPort.get(port),
-      isCutOffFrom: (node) => this.#cuts.has(pairOf(own, node)),
+      findNodeByPort: (port) => this.#nodesByPort.get(port),
+      isCutOffFrom: (peerId) => this.#separatedPairs.has(toPairKey(nodeId, peerId)),
       onChange: (listener) => {
         this.#listeners.add(listener);
         return () => void this.#listeners.delete(listener);
@@ -36,13 +41,14 @@ export class NetworkPartitions {
   }
 
   /** Delays all data between the two nodes until `heal`. */
-  separate(one: NodeId, other: NodeId): void {
-    if (one !== other) this.#cuts.add(pairOf(one, other));
+  separate(nodeId: NodeId, peerId: NodeId): void {
+    if (nodeId !== peerId) this.#separatedPairs.add(toPairKey(nodeId, peerId));
     this.#notify();
   }
 
-  heal(one: NodeId, other: NodeId): void {
-    this.#cuts.delete(pairOf(one, other));
+  /** Reconnects the two nodes, which then receive the delayed data. */
+  heal(nodeId: NodeId, peerId: NodeId): void {
+    this.#separatedPairs.delete(toPairKey(nodeId, peerId));
     this.#notify();
   }
 
@@ -51,5 +57,7 @@ export class NetworkPartitions {
   }
 }
 
-const pairOf = (one: NodeId, other: NodeId): string =>
-  one < other ? `${one} ${other}` : `${other} ${one}`;
+/** The key is the same in either order, because a partition blocks both directions. */
+function toPairKey(nodeId: NodeId, peerId: NodeId): string {
+  return `${Math.min(nodeId, peerId)} ${Math.max(nodeId, peerId)}`;
+}

@@ -7,27 +7,31 @@ import { withClientAccess } from '../../broker/plan/client-access';
 import { completeSingleNode, withDefaultListener } from '../../broker/plan/complete-plans';
 import { type NodePlan, planOf } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/clock/keep-alive';
+import type { Disk } from '../../platform/platform';
 import { resolvePlaceholders } from '../../settings/config-providers';
 import { withFastDefaults } from '../../settings/differences';
 import { advertisedAddresses, hostAndPort } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';
 import { checkCombination, checkOptions } from '../options/check';
 import type { StartBrokerOptions } from '../options/types';
-import { collectSettings } from '../options/values';
+import { ANY_FREE_PORT, collectSettings, listPorts } from '../options/values';
 import type { ClientSecurity } from '../types';
 import { JOURNAL_SIZE, type WithHelpers, withHelpers } from '../with-helpers';
-import { clientAccess, clientSecurity } from './client-security';
+import { clientSecurity, createClientAccess } from './client-security';
 import { EmbeddedCluster } from './embedded-cluster';
-import { clusterOptionsFor, platformFor, type Running } from './shared';
+import { createPlatform, IN_MEMORY_DATA_DIR, type Running, toClusterOptions } from './start-common';
 import { planTopics } from './topics';
 
-/** A running broker. */
+/** The result of `startBroker()`: the broker's addresses, its controls and the test helpers. */
 export interface RunningBroker extends Running {
   /** The host to which clients connect. */
   readonly host: string;
   /** The port to which clients connect. */
   readonly port: number;
-  /** Has `/metrics`, `/livez` and `/readyz`. Undefined without `console` or `ottla.http.port`. */
+  /**
+   * The base URL of `/metrics`, `/livez` and `/readyz`. Undefined without the option `console` or
+   * `httpPort`.
+   */
   readonly httpUrl: string | undefined;
   /** The addresses that clients receive; see `advertised.listeners`. */
   readonly advertised: string[];
@@ -36,6 +40,10 @@ export interface RunningBroker extends Running {
   /**
    * Starts the broker again with the same port and data. If it is running, it first stops cleanly.
    * Resolves when it accepts clients. Rejects after `stop`.
+   *
+   * @example
+   * await broker.kill();
+   * await broker.restart();
    */
   restart(): Promise<void>;
   /** Pauses the broker, like SIGSTOP: connections stay open, but get no responses. */
@@ -48,6 +56,12 @@ export interface RunningBroker extends Running {
  * Starts a broker, by default in this process. Resolves when it accepts clients. The broker
  * installs no signal handlers, never exits the process, and does not keep it alive. If it cannot
  * start, for example because the port is in use, rejects with an Error that says why.
+ *
+ * @example
+ * const broker = await startBroker({ topics: ['orders:6'] });
+ * const kafka = new Kafka({ brokers: broker.brokers });
+ * // Run the test, and disconnect its clients.
+ * await broker.stop();
  */
 export function startBroker(options: StartBrokerOptions = {}): Promise<RunningBroker> {
   return keepProcessAlive(() => start(options));
@@ -56,46 +70,55 @@ export function startBroker(options: StartBrokerOptions = {}): Promise<RunningBr
 async function start(options: StartBrokerOptions): Promise<RunningBroker> {
   checkOptions('startBroker', options);
   checkCombination('startBroker', options);
-  if (options.process === true) {
-    const { startBrokerInChild }: typeof import('./broker-in-child') = require('./broker-in-child');
-    return (await startBrokerInChild(options)) as RunningBroker;
-  }
-  const platform = platformFor(options);
-  const { host = 'localhost', advertisedHost = host, dataDir } = options;
-  const nodeId = dataDir === undefined ? 1 : nodeIdOf(platform.disk, dataDir);
-  const settings = resolvePlaceholders(collectSettings(options), platform);
-  const access = clientAccess(options, [host, advertisedHost], settings, platform);
-  const given = new Map([
-    JOURNAL_SIZE,
-    ['node.id', String(nodeId)],
-    ['log.dirs', dataDir === undefined ? '/ottla' : resolve(dataDir)],
-    ...settings,
-  ]);
-  const use = dataDir === undefined ? 'tests with one broker in memory' : 'tests';
-  const open = planListener(withFastDefaults(given, use), options);
-  const plan = withClientAccess(completeSingleNode(open), access);
-  const cluster = new EmbeddedCluster(platform, [{ plan, localHost: () => 'localhost' }], {
-    ...clusterOptionsFor(options),
-    access,
-  });
+  if (options.process !== true) return startInThisProcess(options);
+
+  // Loading this only when it is needed keeps the usual startup fast.
+  const { startBrokerInChild }: typeof import('./broker-in-child') = require('./broker-in-child');
+  return (await startBrokerInChild(options)) as RunningBroker;
+}
+
+async function startInThisProcess(options: StartBrokerOptions): Promise<RunningBroker> {
+  const { host = 'localhost', advertisedHost = host, dataDir, logLevel = 'silent' } = options;
+  const platform = createPlatform(options);
+  const defaults = buildDefaultSettings(platform.disk, dataDir);
+  const userSettings = resolvePlaceholders(collectSettings(options), platform);
+  const access = createClientAccess(options, [host, advertisedHost], userSettings, platform);
+
+  const useCase = dataDir === undefined ? 'tests with one broker in memory' : 'tests';
+  const settings = withFastDefaults(new Map([...defaults, ...userSettings]), useCase);
+  const unsecuredPlan = completeSingleNode(planListener(settings, options));
+  const setup = { plan: withClientAccess(unsecuredPlan, access), localHost: () => 'localhost' };
+
+  const cluster = new EmbeddedCluster(platform, [setup], { ...toClusterOptions(options), access });
   await cluster.start(planTopics(options.topics));
-  if ((options.logLevel ?? 'silent') !== 'silent') {
-    void warnOfUnknownHosts(cluster.runningNode.listeners, platform.log);
-  }
+  if (logLevel !== 'silent') void warnOfUnknownHosts(cluster.runningNode.listeners, platform.log);
   return withHelpers(cluster, options, runningBroker(cluster, clientSecurity(access)));
 }
 
-/** Throws an ArgumentError if both an option and a setting say where the broker is. */
+/** A data directory from an earlier start decides the node's id. */
+function buildDefaultSettings(disk: Disk, dataDir: string | undefined): Properties {
+  const nodeId = dataDir === undefined ? 1 : nodeIdOf(disk, dataDir);
+  const logDir = dataDir === undefined ? IN_MEMORY_DATA_DIR : resolve(dataDir);
+  return new Map([JOURNAL_SIZE, ['node.id', String(nodeId)], ['log.dirs', logDir]]);
+}
+
+/**
+ * Plans a node that listens where the options say. Throws an ArgumentError if the setting
+ * `listeners` competes with them.
+ */
 function planListener(settings: Properties, options: StartBrokerOptions): NodePlan {
   const { host = 'localhost', advertisedHost } = options;
-  if (settings.has('listeners') && (options.port ?? options.host ?? advertisedHost) !== undefined) {
+  const hasAddressOption = (options.port ?? options.host ?? advertisedHost) !== undefined;
+  if (hasAddressOption && settings.has('listeners')) {
     throw new ArgumentError(
       "startBroker: with the setting listeners, remove 'port', 'host' and 'advertisedHost'.",
     );
   }
-  const [port = 0] = [options.port ?? []].flat();
+
+  const [port = ANY_FREE_PORT] = listPorts(options);
   const plan = withDefaultListener(planOf(settings), { host, port });
   if (advertisedHost === undefined) return plan;
+
   const endpoints = plan.advertised.length > 0 ? plan.advertised : plan.listeners;
   return {
     ...plan,
@@ -103,7 +126,7 @@ function planListener(settings: Properties, options: StartBrokerOptions): NodePl
   };
 }
 
-/** The broker of a single-node cluster, without the test helpers. */
+/** Builds the public object for a started cluster of one node. `withHelpers` completes it. */
 export function runningBroker(
   cluster: EmbeddedCluster,
   security: ClientSecurity,

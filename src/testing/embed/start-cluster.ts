@@ -4,8 +4,9 @@
  */
 
 import { resolve } from 'node:path';
+import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
-import { membersOf, newLocalCluster } from '../../broker/local-cluster';
+import { type LocalCluster, membersOf, newLocalCluster } from '../../broker/local-cluster';
 import { type ClientAccess, withClientAccess } from '../../broker/plan/client-access';
 import { defaultControllerCount } from '../../broker/plan/complete-plans';
 import { planOf, toSettings } from '../../broker/plan/node-plan';
@@ -16,31 +17,44 @@ import { withFastDefaults } from '../../settings/differences';
 import { withOwnHttpPort } from '../../settings/http-port';
 import { type Properties, withNodeId } from '../../settings/settings';
 import { checkCombination, checkOptions, DEFAULT_CLUSTER_NODES } from '../options/check';
+import { NODE_ID_RANGE } from '../options/table';
 import type { StartClusterOptions } from '../options/types';
-import { collectSettings } from '../options/values';
+import { ANY_FREE_PORT, collectSettings, listPorts } from '../options/values';
 import type { ClientSecurity, ClusterNode } from '../types';
 import { type HelperOptions, JOURNAL_SIZE, type WithHelpers, withHelpers } from '../with-helpers';
-import { clientAccess, clientSecurity } from './client-security';
+import { clientSecurity, createClientAccess } from './client-security';
 import { EmbeddedCluster } from './embedded-cluster';
+import type { EmbeddedSetup } from './embedded-node';
 import { freePorts } from './free-ports';
-import { clusterOptionsFor, platformFor, type Running } from './shared';
+import { createPlatform, IN_MEMORY_DATA_DIR, type Running, toClusterOptions } from './start-common';
 import { planTopics } from './topics';
 
-/** A running cluster. */
+/** The options that `startNodes` reads itself. The others reach it as settings or as access. */
+type StartNodesOptions = HelperOptions &
+  Pick<StartClusterOptions, 'nodes' | 'controllers' | 'port' | 'dataDir' | 'topics' | 'logLevel'>;
+
+/** The result of `startCluster()`: the cluster's addresses, its nodes and the test helpers. */
 export interface RunningCluster extends Running {
   /** All nodes, whether they are running or not. */
   readonly nodes: readonly ClusterNode[];
-  /** The node with this id. */
+  /** Returns the node with this id. Throws a TypeError if there is none. */
   node(nodeId: number): ClusterNode;
   /** The active controller; undefined while there is none. */
   readonly activeController: ClusterNode | undefined;
-  /** Reconnects all nodes. */
+  /** Reconnects all nodes that `partition()` has disconnected. */
   heal(): void;
 }
 
 /**
  * Starts a cluster in this process. Resolves when all brokers accept clients. The cluster installs
  * no signal handlers, never exits the process, and does not keep it alive.
+ *
+ * @example
+ * const cluster = await startCluster({ nodes: 3, topics: ['orders:6'] });
+ * cluster.node(2).kill();
+ * // Check that the application keeps working.
+ * await cluster.node(2).restart();
+ * await cluster.stop();
  */
 export function startCluster(options: StartClusterOptions = {}): Promise<RunningCluster> {
   return keepProcessAlive(() => start(options));
@@ -49,52 +63,62 @@ export function startCluster(options: StartClusterOptions = {}): Promise<Running
 async function start(options: StartClusterOptions): Promise<RunningCluster> {
   checkOptions('startCluster', options);
   checkCombination('startCluster', options);
-  const base = platformFor(options);
-  const settings = resolvePlaceholders(collectSettings(options), base);
-  const access = clientAccess(options, [], settings, base);
-  return startNodes(base, options, withFastDefaults(settings, 'tests'), access);
+
+  const platform = createPlatform(options);
+  const settings = resolvePlaceholders(collectSettings(options), platform);
+  const access = createClientAccess(options, [], settings, platform);
+  return startNodes(platform, options, withFastDefaults(settings, 'tests'), access);
 }
 
 /** Like `startCluster`, for a caller that has already read the settings and generated passwords. */
 export async function startNodes(
-  base: Platform,
-  options: HelperOptions &
-    Pick<StartClusterOptions, 'nodes' | 'controllers' | 'port' | 'dataDir' | 'topics' | 'logLevel'>,
+  platform: Platform,
+  options: StartNodesOptions,
   settings: Properties,
   access: ClientAccess | undefined,
 ): Promise<RunningCluster> {
-  const {
-    nodes = DEFAULT_CLUSTER_NODES,
-    controllers = defaultControllerCount(nodes),
-    dataDir,
-  } = options;
-  const ports = await portsOf(base, nodes, [options.port ?? 0].flat());
-  const shared = new Map([...settings].filter(([name]) => !/^(node|broker)\.id$/.test(name)));
-  const dir = dataDir === undefined ? '/ottla' : resolve(dataDir);
-  const firstId = firstIdOf(settings, nodes);
-  const local = newLocalCluster(base.random, {
-    controllers,
+  const { nodes: nodeCount = DEFAULT_CLUSTER_NODES, dataDir } = options;
+  const ports = await choosePorts(platform, nodeCount, listPorts(options));
+  const firstId = parseFirstNodeId(settings, nodeCount);
+  const layout = newLocalCluster(platform.random, {
+    controllers: options.controllers ?? defaultControllerCount(nodeCount),
     firstId,
     ports,
-    dataDir: (nodeId) => (dataDir === undefined ? dir : `${dir}/node-${nodeId}`),
+    dataDir: (nodeId) => resolveNodeDir(dataDir, nodeId),
   });
-  const httpPorts = new Set<number>();
-  const cluster = new EmbeddedCluster(
-    base,
-    membersOf(local).map(({ plan, format }) => {
-      const own = [JOURNAL_SIZE, ...withOwnHttpPort(shared, httpPorts)];
-      const all = new Map([...toSettings(plan), ...own]);
-      return {
-        plan: withClientAccess(planOf(all), access),
-        localHost: () => 'localhost',
-        format,
-      };
-    }),
-    { ...clusterOptionsFor(options), access },
-  );
-  if (dataDir !== undefined) claimDir(base, `${dir}/node-${firstId}`);
+
+  const setups = planNodes(layout, settings, access);
+  const cluster = new EmbeddedCluster(platform, setups, { ...toClusterOptions(options), access });
+  if (dataDir !== undefined) claimDir(platform, resolveNodeDir(dataDir, firstId));
   await cluster.start(planTopics(options.topics));
-  return withHelpers(cluster, options, running(cluster, clientSecurity(access)));
+  return withHelpers(cluster, options, toRunningCluster(cluster, clientSecurity(access)));
+}
+
+/** Applies the user's settings to each node, except that each has its own id and HTTP ports. */
+function planNodes(
+  layout: LocalCluster,
+  settings: Properties,
+  access: ClientAccess | undefined,
+): Omit<EmbeddedSetup, 'disk'>[] {
+  const sharedSettings = new Map(settings);
+  sharedSettings.delete('node.id');
+  sharedSettings.delete('broker.id');
+
+  const takenHttpPorts = new Set<number>();
+  return membersOf(layout).map(({ plan, format }) => {
+    const overrides = withOwnHttpPort(sharedSettings, takenHttpPorts);
+    const nodeSettings = new Map([...toSettings(plan), JOURNAL_SIZE, ...overrides]);
+    return {
+      plan: withClientAccess(planOf(nodeSettings), access),
+      localHost: () => 'localhost',
+      format,
+    };
+  });
+}
+
+/** In memory, each node has its own disk, so all can use the same path. */
+function resolveNodeDir(dataDir: string | undefined, nodeId: number): string {
+  return dataDir === undefined ? IN_MEMORY_DATA_DIR : `${resolve(dataDir)}/node-${nodeId}`;
 }
 
 /** Creates the directory at once, so that clusters which start together notice each other. */
@@ -108,26 +132,47 @@ function claimDir({ disk }: Platform, nodeDir: string): void {
   disk.makeDir(nodeDir);
 }
 
-function firstIdOf(settings: Properties, brokers: number): number {
-  const id = withNodeId(settings).get('node.id')?.trim() ?? '1';
-  const maxId = 2 ** 31 - brokers;
-  if (/^\d+$/.test(id) && Number(id) <= maxId) return Number(id);
-  throw new OperatorError(`node.id must be a number from 0 to ${maxId}, not '${id}'.`);
+function parseFirstNodeId(settings: Properties, nodeCount: number): number {
+  const text = withNodeId(settings).get('node.id')?.trim() ?? '1';
+  // The other nodes count up from this id, and the last one needs a valid id too.
+  const maxId = NODE_ID_RANGE.max + 1 - nodeCount;
+  if (/^\d+$/.test(text) && Number(text) <= maxId) return Number(text);
+  throw new OperatorError(`node.id must be a number from 0 to ${maxId}, not '${text}'.`);
 }
 
-/**
- * For each node, the port for clients and then the one for controllers. `given` has the port for
- * clients of each node, or only that of the first one. 0 stands for a free port.
- */
-async function portsOf({ network, random }: Platform, brokers: number, given: readonly number[]) {
-  const [first = 0] = given;
-  const wanted = Array.from({ length: brokers }, (_, at) => given[at] ?? (first && first + at));
-  const free = await freePorts(network, random, 2 * brokers);
-  const spare = free.filter((port) => !wanted.includes(port));
-  return wanted.flatMap((port) => [port || spare.pop(), spare.pop()] as number[]);
+/** Returns two ports for each node: the one for clients, and then the one for controllers. */
+async function choosePorts(
+  { network, random }: Platform,
+  nodeCount: number,
+  requestedPorts: readonly number[],
+): Promise<number[]> {
+  const clientPorts = expandPorts(requestedPorts, nodeCount);
+  const candidates = await freePorts(network, random, 2 * nodeCount);
+  const sparePorts = candidates.filter((port) => !clientPorts.includes(port));
+  const takeSparePort = (): number => {
+    const port = sparePorts.pop();
+    invariant(port !== undefined, 'each requested port displaces at most one spare port');
+    return port;
+  };
+
+  const ports: number[] = [];
+  for (const clientPort of clientPorts) {
+    ports.push(clientPort === ANY_FREE_PORT ? takeSparePort() : clientPort);
+    ports.push(takeSparePort());
+  }
+  return ports;
 }
 
-function running(
+/** Returns a port for each node. If only the first one has a port, the others count up from it. */
+function expandPorts(requestedPorts: readonly number[], nodeCount: number): number[] {
+  const [firstPort = ANY_FREE_PORT] = requestedPorts;
+  return Array.from({ length: nodeCount }, (_, index) => {
+    const defaultPort = firstPort === ANY_FREE_PORT ? ANY_FREE_PORT : firstPort + index;
+    return requestedPorts[index] ?? defaultPort;
+  });
+}
+
+function toRunningCluster(
   cluster: EmbeddedCluster,
   security: ClientSecurity,
 ): Omit<RunningCluster, keyof WithHelpers> {

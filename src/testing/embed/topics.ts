@@ -1,4 +1,4 @@
-/** The option `topics`, and the helper `createTopics`. */
+/** Parses and creates the topics that users pass to the option `topics` or to `createTopics()`. */
 import { OperatorError } from '../../base/operator-error';
 import type { KafkaNode } from '../../broker/node';
 import type { PlannedTopic } from '../../broker/plan/node-plan';
@@ -19,36 +19,54 @@ import { isClusterFailure } from '../helpers/failures';
 import { stringifySettings } from '../options/values';
 import type { TopicOptions } from '../types';
 
-type Topics = readonly (string | TopicOptions)[];
+/** Topics as users write them. A string like `orders:6` includes the number of partitions. */
+export type TopicList = readonly (string | TopicOptions)[];
 
 const CREATE_TIMEOUT_MS = 60_000;
-const IF_IT_EXISTS =
+const EXISTING_TOPIC_ADVICE =
   'Set the option ifNotExists, or call reset() with the option deleteTopics between tests.';
+
 const TOPICS = rule("an array like ['orders:6', { topic: 'invoices' }]", Array.isArray);
+/** Accepts a name, optionally followed by a colon and a positive number of partitions. */
 const TOPIC_STRING = rule("a string like 'orders' or 'orders:6'", (value) =>
   /^[^:]+(:0*[1-9]\d*)?$/.test(String(value)),
 );
-const OPTION_NAMES: OptionNames<TopicOptions> = {
+/** Kafka's protocol has a signed 16-bit field for the replication factor. */
+const FITS_INT16 = rule('below 2^15', (value) => Number(value) < 2 ** 15);
+const POSITIVE_INTEGER = integer(1);
+const TOPIC_RULES: OptionNames<TopicOptions> = {
   topic: NAME,
   partitions: int32(1),
-  replicationFactor: (value) =>
-    integer(1)(value) ?? (Number(value) < 2 ** 15 ? undefined : 'below 2^15'),
+  replicationFactor: (value) => POSITIVE_INTEGER(value) ?? FITS_INT16(value),
   settings: rule("an object like { 'retention.ms': 1000 }", isObject),
   ifNotExists: BOOLEAN,
 };
 
-/** Checks the topics, and parses strings like `orders:6,invoices` as `--topics` does. */
-export function topicOptions(topics: Topics): TopicOptions[] {
-  check('topics', 'topics', topics, TOPICS);
-  const all = Array.from(topics).flatMap((entry) =>
-    typeof entry === 'string' ? entry.split(',').map((text) => parseTopic(text.trim())) : [entry],
-  );
-  for (const topic of all) {
-    checkFields('topics', 'topic', topic, OPTION_NAMES);
-    check('topics', "the field 'topic'", topic.topic, NAME);
-    stringifySettings('topics', topic.settings);
+/**
+ * Converts the topics to objects. As with `--topics`, a string can have several, such as
+ * `orders:6,invoices`. Throws an ArgumentError if one is invalid.
+ */
+export function parseTopics(entries: TopicList): TopicOptions[] {
+  check('topics', 'topics', entries, TOPICS);
+  const topics: TopicOptions[] = [];
+  for (const entry of entries) {
+    if (typeof entry === 'string') {
+      for (const text of entry.split(',')) topics.push(parseTopic(text.trim()));
+    } else {
+      topics.push(entry);
+    }
   }
-  return all;
+
+  for (const topic of topics) checkTopic(topic);
+  return topics;
+}
+
+function checkTopic(topic: TopicOptions): void {
+  checkFields('topics', 'topic', topic, TOPIC_RULES);
+  // `checkFields` skips missing fields, but this one is required.
+  check('topics', "the field 'topic'", topic.topic, NAME);
+  // The conversion throws for an invalid value.
+  stringifySettings('topics', topic.settings);
 }
 
 function parseTopic(text: string): TopicOptions {
@@ -61,9 +79,9 @@ function parseTopic(text: string): TopicOptions {
  * Returns the topics to create at startup. If a name occurs twice, the later fields win. A topic
  * that exists stays as it is, so that the same options work again with the same data directory.
  */
-export function planTopics(topics: Topics = []): PlannedTopic[] {
+export function planTopics(topics: TopicList = []): PlannedTopic[] {
   const topicsByName = new Map<string, PlannedTopic>();
-  for (const topic of topicOptions(topics)) {
+  for (const topic of parseTopics(topics)) {
     const earlier = topicsByName.get(topic.topic);
     const settings = stringifySettings('topics', { ...earlier?.settings, ...topic.settings });
     topicsByName.set(topic.topic, {
@@ -76,23 +94,30 @@ export function planTopics(topics: Topics = []): PlannedTopic[] {
   return [...topicsByName.values()];
 }
 
-/** Rejects with an Error that names the topic that could not be created, and the reason. */
+/**
+ * Asks the controller, through `node`, to create the topics. Rejects with an OperatorError that
+ * names the topic that could not be created, and the reason. If that topic exists because a reset
+ * could not delete it, `leftovers` supplies the explanation.
+ */
 export async function createTopics(
   node: KafkaNode,
-  topics: Topics,
+  topics: TopicList,
   leftovers?: LeftoverTopics,
 ): Promise<void> {
-  const newTopics = topicOptions(topics).map((topic) => ({
+  const newTopics = parseTopics(topics).map((topic) => ({
     ...topic,
     settings: stringifySettings('topics', topic.settings),
   }));
   if (newTopics.length === 0) return;
+
   const client = { toController: node.sendToController.bind(node), timeoutMs: CREATE_TIMEOUT_MS };
   await admin.createTopics(client, newTopics).catch((error: unknown) => {
     if (!isClusterFailure(error)) throw error;
     const { message } = error;
-    const existing = newTopics.find(({ topic }) => message.includes(`'${topic}' already exists`));
-    const advice = existing && (leftovers?.explain(existing.topic) ?? IF_IT_EXISTS);
-    throw new OperatorError(advice ? `${message} ${advice}` : message, { cause: error });
+    const duplicate = newTopics.find(({ topic }) => message.includes(`'${topic}' already exists`));
+    if (duplicate === undefined) throw new OperatorError(message, { cause: error });
+
+    const advice = leftovers?.explain(duplicate.topic) ?? EXISTING_TOPIC_ADVICE;
+    throw new OperatorError(`${message} ${advice}`, { cause: error });
   });
 }

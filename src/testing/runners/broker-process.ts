@@ -1,6 +1,15 @@
-/** The entry point of the child process of `startBroker({ process: true })`. */
-import { type RunningBroker, startBroker } from '../../index';
-import type { ChildEnvelope, FromChild, SentError, ToChild } from '../embed/child-messages';
+/**
+ * The entry point of the child process of `startBroker({ process: true })`. It starts and stops an
+ * ordinary broker when its parent, `embed/broker-in-child.ts`, says so.
+ */
+import { type RunningBroker, type StartBrokerOptions, startBroker } from '../../index';
+import type {
+  ChildEnvelope,
+  ChildMessage,
+  EndingMessage,
+  ParentMessage,
+  SerializedError,
+} from '../embed/child-messages';
 
 let broker: RunningBroker | undefined;
 
@@ -8,38 +17,47 @@ let broker: RunningBroker | undefined;
 process.on('disconnect', () => process.exit());
 // Ctrl-C reaches all processes of a terminal, but the parent may still need its broker to clean up.
 process.on('SIGINT', () => undefined);
-process.on('message', (message: ToChild) => {
-  handleMessage(message).catch((error: Error) => end({ error: plain(error) }));
+process.on('message', (message: ParentMessage) => {
+  handleMessage(message).catch((error: Error) => {
+    sendAndExit({ type: 'ending', error: serializeError(error) });
+  });
 });
 
-async function handleMessage(message: ToChild): Promise<void> {
-  if (message.type === 'stop') {
+async function handleMessage(message: ParentMessage): Promise<void> {
+  if (message.type === 'start') {
+    const { options, forwardsLog } = message;
+    await start(forwardsLog ? { ...options, onLog: forwardLogLine } : options);
+  } else {
     await broker?.stop();
-    return end({});
+    sendAndExit({ type: 'ending' });
   }
-  const onLog = (line: string) => send({ type: 'log', line });
-  const { options, sendsLog } = message;
-  broker = await startBroker({
-    ...options,
-    ...(sendsLog && { onLog }),
-    control: true,
-    process: false,
-  });
-  broker.failed.catch((error: Error) => send({ type: 'failed', error: plain(error) }));
+}
+
+async function start(options: StartBrokerOptions): Promise<void> {
+  // The parent calls the helpers through the control port.
+  broker = await startBroker({ ...options, control: true, process: false });
+  broker.failed.catch((error: Error) => send({ type: 'failed', error: serializeError(error) }));
   send({ type: 'started', fields: broker });
 }
 
-/** This fails only if the parent is gone. The event `disconnect` then follows. */
-function send(message: FromChild, afterwards = (): void => undefined): void {
-  process.send?.({ ottla: message } satisfies ChildEnvelope, afterwards);
+function forwardLogLine(line: string): void {
+  send({ type: 'log', line });
 }
 
-function end(result: { readonly error?: SentError }): void {
-  send({ type: 'ending', ...result }, () => process.exit());
+/**
+ * Always passes a callback, so that a failure does not become an `error` event. Sending fails only
+ * if the parent is gone, and the event `disconnect` then ends this process.
+ */
+function send(message: ChildMessage, onSent = (): void => undefined): void {
+  process.send?.({ ottla: message } satisfies ChildEnvelope, onSent);
 }
 
-/** These three fields are not enumerable, so JSON would leave them out. */
-function plain(error: Error): SentError {
+function sendAndExit(message: EndingMessage): void {
+  send(message, () => process.exit());
+}
+
+function serializeError(error: Error): SerializedError {
+  // These three fields are not enumerable, so JSON would leave them out.
   const { name, message, stack = message } = error;
   return { ...error, name, message, stack };
 }

@@ -1,13 +1,20 @@
-/** The clock of a virtual process. It stops while the process is paused. */
-import { after, type MonotonicMs, monotonicMs } from '../../../base/times';
+/**
+ * The clock of a virtual process. Its timers wait during a pause and end with a kill. Like the real
+ * clock after SIGSTOP, it treats a long pause as a gap: monotonic time leaves most of it out, so
+ * that the node's timeouts do not all expire when it resumes.
+ */
+import { after, type MonotonicMs, monotonicMs, type WallMs } from '../../../base/times';
 import { type Clock, type Timer, TOLERATED_LATENESS_MS } from '../../../platform/platform';
 import type { VirtualProcess } from './virtual-process';
 
+/** Wraps the `base` clock, which keeps running for the other nodes. */
 export class ProcessClock implements Clock {
   readonly #gapListeners = new Set<(gapMs: number) => void>();
-  /** On the base clock, timers would keep a killed process in memory until they are due. */
+  /** The pending timers. A kill cancels them, or they would keep the process in memory. */
   readonly #timers = new Set<Timer>();
+  /** When the current pause began, on the base clock. Undefined while the process runs. */
   #pausedAtMs: MonotonicMs | undefined;
+  /** How far earlier pauses have put monotonic time behind that of the base clock. */
   #skippedMs = 0;
 
   constructor(
@@ -16,8 +23,8 @@ export class ProcessClock implements Clock {
   ) {
     const stopListening = base.onGap((gapMs) => this.nodeProcess.run(() => this.#reportGap(gapMs)));
     nodeProcess.addListener({
-      pauseChanged: (isPaused) => (isPaused ? this.#pause() : this.#resume()),
-      killed: () => {
+      onPauseChange: (isPaused) => (isPaused ? this.#pause() : this.#resume()),
+      onKill: () => {
         stopListening();
         for (const timer of this.#timers) timer.cancel();
       },
@@ -25,45 +32,51 @@ export class ProcessClock implements Clock {
   }
 
   monotonicMs(): MonotonicMs {
-    return monotonicMs((this.#pausedAtMs ?? this.base.monotonicMs()) - this.#skippedMs);
+    const baseMs = this.#pausedAtMs ?? this.base.monotonicMs();
+    return monotonicMs(baseMs - this.#skippedMs);
   }
 
   preciseMs(): number {
     return this.base.preciseMs();
   }
 
-  wallMs() {
+  wallMs(): WallMs {
     return this.base.wallMs();
   }
 
-  get shift() {
+  get shift(): Clock['shift'] {
     return this.base.shift;
   }
 
   setTimer(delayMs: number, callback: () => void): Timer {
     const dueMs = after(this.monotonicMs(), delayMs);
-    let onBase: Timer | undefined;
-    const timer = {
+    let baseTimer: Timer | undefined;
+    const timer: Timer = {
       cancel: () => {
         this.#timers.delete(timer);
-        onBase?.cancel();
+        baseTimer?.cancel();
       },
     };
-    const fire = (): void => {
-      if (!this.#timers.has(timer)) return;
-      const leftMs = dueMs - this.monotonicMs();
-      if (leftMs > 0) arm(leftMs);
-      else {
-        this.#timers.delete(timer);
-        callback();
-      }
-    };
-    const arm = (leftMs: number): void => {
-      onBase = this.base.setTimer(leftMs, () => this.nodeProcess.run(fire));
-    };
     if (this.nodeProcess.isKilled) return timer;
+
+    const schedule = (waitMs: number): void => {
+      baseTimer = this.base.setTimer(waitMs, () => this.nodeProcess.run(fireIfDue));
+    };
+    const fireIfDue = (): void => {
+      // The timer may have been cancelled while a pause delayed this call.
+      if (!this.#timers.has(timer)) return;
+      // After a pause, the base timer fires too early for this clock.
+      const remainingMs = dueMs - this.monotonicMs();
+      if (remainingMs > 0) {
+        schedule(remainingMs);
+        return;
+      }
+      this.#timers.delete(timer);
+      callback();
+    };
+
     this.#timers.add(timer);
-    arm(delayMs);
+    schedule(delayMs);
     return timer;
   }
 

@@ -1,22 +1,21 @@
-/** The disk of a virtual process. After a kill, the process cannot change files any more. */
+/**
+ * The disk of a virtual process. Code of a killed node can still be running, and must not touch the
+ * files that the next start uses. So after a kill, synchronous calls throw, and asynchronous ones
+ * never settle.
+ */
 import type { Disk, DiskFile, DiskLock } from '../../../platform/platform';
 import type { VirtualProcess } from './virtual-process';
 
-export function processDisk(disk: Disk, nodeProcess: VirtualProcess): Disk {
-  const files = new Set<DiskFile>();
-  const locks = new Set<DiskLock>();
-  const unsubscribes = new Set<() => void>();
-  nodeProcess.addListener({
-    killed: () => {
-      for (const file of files) file.close();
-      for (const lock of locks) lock.unlock();
-      for (const stop of unsubscribes) stop();
-    },
-  });
-  const ifAlive = <Value>(act: () => Value): Value => {
-    if (nodeProcess.isKilled) throw new Error('the node was killed');
-    return act();
-  };
+/** What a process holds, and the operating system would release if a real one were killed. */
+interface Resources {
+  readonly files: Set<DiskFile>;
+  readonly locks: Set<DiskLock>;
+  readonly unsubscribeCallbacks: Set<() => void>;
+}
+
+/** Wraps `disk` for one process. A kill closes its files and releases its locks. */
+export function createProcessDisk(disk: Disk, nodeProcess: VirtualProcess): Disk {
+  const { files, locks, unsubscribeCallbacks } = trackResources(nodeProcess);
   return {
     descriptorLimit: disk.descriptorLimit,
     hasPageCache: disk.hasPageCache,
@@ -24,64 +23,89 @@ export function processDisk(disk: Disk, nodeProcess: VirtualProcess): Disk {
     syncDurations: disk.syncDurations,
     resolve: (path) => disk.resolve(path),
     onShortage: (relieve) => {
-      const stop = disk.onShortage(relieve);
-      unsubscribes.add(stop);
-      return stop;
+      const unsubscribe = disk.onShortage(relieve);
+      unsubscribeCallbacks.add(unsubscribe);
+      return unsubscribe;
     },
-    assertCanOpen: (count) => ifAlive(() => disk.assertCanOpen(count)),
+    assertCanOpen: (count) => runIfAlive(nodeProcess, () => disk.assertCanOpen(count)),
     open: (path, mode) => {
-      const file = ifAlive(() => disk.open(path, mode));
+      const file = runIfAlive(nodeProcess, () => disk.open(path, mode));
       files.add(file);
-      return processFile(file, nodeProcess, ifAlive, () => files.delete(file));
+      return createProcessFile(file, nodeProcess, () => files.delete(file));
     },
-    exists: (path) => ifAlive(() => disk.exists(path)),
-    readFile: (path) => ifAlive(() => disk.readFile(path)),
-    list: (path) => ifAlive(() => disk.list(path)),
-    makeDir: (path) => ifAlive(() => disk.makeDir(path)),
-    makePrivate: (path) => ifAlive(() => disk.makePrivate?.(path) ?? true),
-    rename: (from, to) => ifAlive(() => disk.rename(from, to)),
-    remove: (path) => ifAlive(() => disk.remove(path)),
-    removeDir: (path) => ifAlive(() => disk.removeDir(path)),
-    syncDir: (path) => later(nodeProcess, () => disk.syncDir(path)),
-    syncFileSystem: (path) => later(nodeProcess, async () => disk.syncFileSystem?.(path) ?? false),
-    replace: (path, bytes) => later(nodeProcess, () => disk.replace(path, bytes)),
-    space: (path) => ifAlive(() => disk.space(path)),
+    exists: (path) => runIfAlive(nodeProcess, () => disk.exists(path)),
+    readFile: (path) => runIfAlive(nodeProcess, () => disk.readFile(path)),
+    list: (path) => runIfAlive(nodeProcess, () => disk.list(path)),
+    makeDir: (path) => runIfAlive(nodeProcess, () => disk.makeDir(path)),
+    makePrivate: (path) => runIfAlive(nodeProcess, () => disk.makePrivate?.(path) ?? true),
+    rename: (from, to) => runIfAlive(nodeProcess, () => disk.rename(from, to)),
+    remove: (path) => runIfAlive(nodeProcess, () => disk.remove(path)),
+    removeDir: (path) => runIfAlive(nodeProcess, () => disk.removeDir(path)),
+    syncDir: (path) => runAsync(nodeProcess, () => disk.syncDir(path)),
+    syncFileSystem: (path) =>
+      runAsync(nodeProcess, async () => disk.syncFileSystem?.(path) ?? false),
+    replace: (path, bytes) => runAsync(nodeProcess, () => disk.replace(path, bytes)),
+    space: (path) => runIfAlive(nodeProcess, () => disk.space(path)),
     lock: (path) => {
-      const lock = ifAlive(() => disk.lock(path));
+      const lock = runIfAlive(nodeProcess, () => disk.lock(path));
       if (lock !== undefined) locks.add(lock);
       return lock;
     },
   };
 }
 
-/** It has no `writeInBackground`, because such a write could outlive a kill and the next start. */
-function processFile(
+/** Returns empty sets, whose contents are released when the process is killed. */
+function trackResources(nodeProcess: VirtualProcess): Resources {
+  const resources: Resources = {
+    files: new Set(),
+    locks: new Set(),
+    unsubscribeCallbacks: new Set(),
+  };
+  nodeProcess.addListener({
+    onKill: () => {
+      for (const file of resources.files) file.close();
+      for (const lock of resources.locks) lock.unlock();
+      for (const unsubscribe of resources.unsubscribeCallbacks) unsubscribe();
+    },
+  });
+  return resources;
+}
+
+/** The wrapper omits `writeInBackground`, because such a write could outlive a kill. */
+function createProcessFile(
   file: DiskFile,
   nodeProcess: VirtualProcess,
-  ifAlive: <Value>(act: () => Value) => Value,
-  onRelease: () => void,
+  onClose: () => void,
 ): DiskFile {
   return {
     path: file.path,
     read: (into, offset, length, position) =>
-      ifAlive(() => file.read(into, offset, length, position)),
-    load: (position, length) => later(nodeProcess, async () => file.load?.(position, length)),
-    write: (parts, position) => ifAlive(() => file.write(parts, position)),
-    truncate: (length) => ifAlive(() => file.truncate(length)),
-    length: () => ifAlive(() => file.length()),
-    sync: () => later(nodeProcess, () => file.sync()),
+      runIfAlive(nodeProcess, () => file.read(into, offset, length, position)),
+    load: (position, length) => runAsync(nodeProcess, async () => file.load?.(position, length)),
+    write: (parts, position) => runIfAlive(nodeProcess, () => file.write(parts, position)),
+    truncate: (length) => runIfAlive(nodeProcess, () => file.truncate(length)),
+    length: () => runIfAlive(nodeProcess, () => file.length()),
+    sync: () => runAsync(nodeProcess, () => file.sync()),
     close: () => {
-      onRelease();
+      onClose();
       file.close();
     },
   };
 }
 
-/** Completes the operation on the disk, but notifies the process only if it is alive. */
-function later<Value>(nodeProcess: VirtualProcess, act: () => Promise<Value>): Promise<Value> {
+function runIfAlive<Value>(nodeProcess: VirtualProcess, operation: () => Value): Value {
+  if (nodeProcess.isKilled) throw new Error('the node was killed');
+  return operation();
+}
+
+/** An operation that has begun always completes, but only a running process gets its result. */
+function runAsync<Value>(
+  nodeProcess: VirtualProcess,
+  operation: () => Promise<Value>,
+): Promise<Value> {
   return new Promise((resolve, reject) => {
     if (nodeProcess.isKilled) return;
-    act().then(
+    operation().then(
       (value) => nodeProcess.run(() => resolve(value)),
       (error: unknown) => nodeProcess.run(() => reject(error)),
     );

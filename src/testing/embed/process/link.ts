@@ -1,19 +1,30 @@
-/** A connection of a virtual process. While it is blocked, no data passes in either direction. */
+/**
+ * A connection of a virtual process. A pause or a network partition blocks it: it then stops
+ * reading, and queues writes and events in their order. As with TCP, data is delayed but not lost.
+ */
 import type { ConnectOptions, Link, LinkOwner } from '../../../platform/platform';
 import type { VirtualProcess } from './virtual-process';
 
+/** Stands between a node and a real connection, as the node's `Link` and the real one's owner. */
 export class ProcessLink implements Link, LinkOwner {
+  /** The real connection. Undefined while an outgoing link has been blocked from the start. */
   #base: Link | undefined;
+  /** The node's handler. Undefined before it has accepted the link, and after the close. */
   #owner: LinkOwner | undefined;
+  /** The destination of an outgoing link, for the time before `#base` exists. */
   #remote = { address: '', port: 0 };
   /** The calls and events that were queued while the link was blocked. */
-  #held: (() => void)[] = [];
-  /** The socket requests the buffer for its first read immediately, even without an owner yet. */
+  #queuedActions: (() => void)[] = [];
+  /**
+   * The socket requests the buffer for its first read immediately. If there is no owner to ask yet,
+   * it gets this one, and `received` copies the byte to the owner.
+   */
   #firstByte: Uint8Array | undefined;
-  #isPaused = false;
+  #isPausedByOwner = false;
   #isDestroyed = false;
   #isKilled = false;
 
+  /** The link calls `onRelease` when it has ended and needs no more calls of `update`. */
   constructor(
     private readonly nodeProcess: VirtualProcess,
     private readonly isBlocked: () => boolean,
@@ -21,48 +32,51 @@ export class ProcessLink implements Link, LinkOwner {
   ) {}
 
   /** Connects as soon as the link is not blocked. */
-  connecting(
+  connect(
     { host, port }: ConnectOptions,
     owner: LinkOwner,
-    connect: (owner: LinkOwner) => Link,
+    openBase: (owner: LinkOwner) => Link,
   ): void {
     this.#remote = { address: host, port };
     this.#owner = owner;
-    this.#pass(() => {
-      this.#base = connect(this);
-      if (this.#isPaused) this.#base.pause();
+    this.#runWhenUnblocked(() => {
+      this.#base = openBase(this);
+      if (this.#isPausedByOwner) this.#base.pause();
     });
   }
 
   /** Accepts a connection as soon as the link is not blocked. */
-  accepted(base: Link, accept: (link: Link) => LinkOwner): void {
+  accept(base: Link, createOwner: (link: Link) => LinkOwner): void {
     this.#base = base;
     if (this.isBlocked()) base.pause();
-    this.#pass(() => {
-      this.#owner = accept(this);
-      if (!this.#isPaused) base.resume();
+    this.#runWhenUnblocked(() => {
+      this.#owner = createOwner(this);
+      if (!this.#isPausedByOwner) base.resume();
     });
   }
 
-  /** Call this when the result of `isBlocked` may have changed. */
+  /** Stops reading, or runs the queued actions. Call it whenever `isBlocked` may have changed. */
   update(): void {
     if (this.isBlocked()) {
       this.#base?.pause();
       return;
     }
-    const held = this.#held;
-    this.#held = [];
-    for (const action of held) this.#pass(action);
-    if (!this.#isPaused && !this.isBlocked()) this.#base?.resume();
+
+    const actions = this.#queuedActions;
+    this.#queuedActions = [];
+    for (const action of actions) this.#runWhenUnblocked(action);
+    if (!this.#isPausedByOwner && !this.isBlocked()) this.#base?.resume();
   }
 
-  /** The process was killed: the other side loses the connection. */
-  break(): void {
+  /** Drops the connection of a killed process. Only the other side notices. */
+  kill(): void {
     this.#isKilled = true;
-    this.#held = [];
+    this.#queuedActions = [];
     this.#base?.destroy();
     this.onRelease();
   }
+
+  // The node calls the following members of `Link`.
 
   get remoteAddress(): string {
     return this.#base?.remoteAddress ?? this.#remote.address;
@@ -89,39 +103,43 @@ export class ProcessLink implements Link, LinkOwner {
   }
 
   write(bytes: Uint8Array, written?: (error?: Error) => void): void {
-    const onWritten = written && ((error?: Error) => this.#pass(() => written(error)));
-    this.#pass(() => this.#base?.write(bytes, onWritten));
+    const onWritten = written && ((error?: Error) => this.#runWhenUnblocked(() => written(error)));
+    this.#runWhenUnblocked(() => this.#base?.write(bytes, onWritten));
   }
 
   pause(): void {
-    this.#isPaused = true;
+    this.#isPausedByOwner = true;
     this.#base?.pause();
   }
 
   resume(): void {
-    this.#isPaused = false;
+    this.#isPausedByOwner = false;
     if (!this.isBlocked()) this.#base?.resume();
   }
 
   end(): void {
-    this.#pass(() => this.#base?.end());
+    this.#runWhenUnblocked(() => this.#base?.end());
   }
 
-  destroy(how?: 'reset'): void {
+  destroy(mode?: 'reset'): void {
     if (this.#isDestroyed) return;
     this.#isDestroyed = true;
     const base = this.#base;
     if (base !== undefined && !this.isBlocked()) {
-      base.destroy(how);
+      base.destroy(mode);
       return;
     }
-    // The other side learns this when the link is not blocked any more.
-    this.#held = base === undefined ? [] : [() => base.destroy()];
-    this.nodeProcess.runLater(() => this.#closedOnce(undefined));
+
+    // The owner sees the close in the next turn, but the other side only once the block has ended.
+    this.#queuedActions = [];
+    if (base !== undefined) this.#queuedActions.push(() => base.destroy());
+    this.nodeProcess.runLater(() => this.#reportClosed(undefined));
   }
 
+  // The real connection calls the following members of `LinkOwner`.
+
   opened(): void {
-    this.#pass(() => this.#owner?.opened?.(this));
+    this.#runWhenUnblocked(() => this.#owner?.opened?.(this));
   }
 
   buffer(): Uint8Array {
@@ -138,24 +156,26 @@ export class ProcessLink implements Link, LinkOwner {
   }
 
   ended(): void {
-    this.#pass(() => this.#owner?.ended());
+    this.#runWhenUnblocked(() => this.#owner?.ended());
   }
 
   closed(error?: Error): void {
-    this.#pass(() => this.#closedOnce(error));
+    this.#runWhenUnblocked(() => this.#reportClosed(error));
   }
 
-  #closedOnce(error: Error | undefined): void {
+  /** Tells the owner only once, although both `destroy` and the real connection can call this. */
+  #reportClosed(error: Error | undefined): void {
     const owner = this.#owner;
     this.#owner = undefined;
-    if (this.#held.length === 0) this.onRelease();
+    // A queued `destroy` still needs a call of `update`.
+    if (this.#queuedActions.length === 0) this.onRelease();
     if (!this.#isKilled) owner?.closed(error);
   }
 
-  /** Runs `action` as soon as the link is not blocked. */
-  #pass(action: () => void): void {
+  /** Runs `action` now, unless the link is blocked or earlier actions are still queued. */
+  #runWhenUnblocked(action: () => void): void {
     if (this.#isKilled) return;
-    if (this.isBlocked() || this.#held.length > 0) this.#held.push(action);
+    if (this.isBlocked() || this.#queuedActions.length > 0) this.#queuedActions.push(action);
     else action();
   }
 }

@@ -15,24 +15,22 @@ import type { Reachability } from '../network-partitions';
 import { ProcessLink } from './link';
 import type { VirtualProcess } from './virtual-process';
 
+/** Wraps the `base` network, and tracks the connections and ports of one process. */
 export class ProcessNetwork implements Network {
   readonly #links = new Set<ProcessLink>();
-  readonly #listening = new Set<ListeningSocket>();
+  readonly #listeningSockets = new Set<ListeningSocket>();
 
   constructor(
     private readonly base: Network,
     private readonly nodeProcess: VirtualProcess,
-    private readonly reach: Reachability,
+    private readonly reachability: Reachability,
   ) {
-    const update = (): void => {
-      for (const link of [...this.#links]) link.update();
-    };
-    const stopListening = reach.onChange(update);
+    const unsubscribe = reachability.onChange(() => this.#updateLinks());
     nodeProcess.addListener({
-      pauseChanged: update,
-      killed: () => {
-        stopListening();
-        this.#break();
+      onPauseChange: () => this.#updateLinks(),
+      onKill: () => {
+        unsubscribe();
+        this.#closeAll();
       },
     });
   }
@@ -46,12 +44,10 @@ export class ProcessNetwork implements Network {
   }
 
   connect(options: ConnectOptions, owner: LinkOwner): Link {
-    const { nodeProcess, reach } = this;
-    const node = reach.nodeAt(options.port);
-    const isBlocked = (): boolean =>
-      nodeProcess.isPaused || (node !== undefined && reach.isCutOffFrom(node));
-    const link = this.#add(isBlocked);
-    link.connecting(options, owner, (inner) => this.base.connect(options, inner));
+    const peerId = this.reachability.findNodeByPort(options.port);
+    const isCutOff = (): boolean => peerId !== undefined && this.reachability.isCutOffFrom(peerId);
+    const link = this.#createLink(() => this.nodeProcess.isPaused || isCutOff());
+    link.connect(options, owner, (baseOwner) => this.base.connect(options, baseOwner));
     return link;
   }
 
@@ -64,29 +60,36 @@ export class ProcessNetwork implements Network {
     accept: (link: Link) => LinkOwner,
   ): Promise<ListeningSocket> {
     const { nodeProcess } = this;
-    const listening = await this.base.listen(options, (base) => {
-      const link = this.#add(() => nodeProcess.isPaused);
-      link.accepted(base, accept);
+    const socket = await this.base.listen(options, (baseLink) => {
+      // Only the connecting side knows both nodes, so that side enforces network partitions.
+      const link = this.#createLink(() => nodeProcess.isPaused);
+      link.accept(baseLink, accept);
       return link;
     });
-    if (nodeProcess.isKilled) await listening.close();
-    this.#listening.add(listening);
-    const { host, port } = listening;
+    // A kill during the wait above could not close this socket yet.
+    if (nodeProcess.isKilled) await socket.close();
+    this.#listeningSockets.add(socket);
+
     const close = async (): Promise<void> => {
-      this.#listening.delete(listening);
-      await listening.close();
+      this.#listeningSockets.delete(socket);
+      await socket.close();
     };
-    return { host, port, close };
+    return { host: socket.host, port: socket.port, close };
   }
 
-  #add(isBlocked: () => boolean): ProcessLink {
+  #createLink(isBlocked: () => boolean): ProcessLink {
     const link = new ProcessLink(this.nodeProcess, isBlocked, () => void this.#links.delete(link));
     this.#links.add(link);
     return link;
   }
 
-  #break(): void {
-    for (const link of [...this.#links]) link.break();
-    for (const listening of this.#listening) listening.close().catch(() => undefined);
+  #updateLinks(): void {
+    for (const link of [...this.#links]) link.update();
+  }
+
+  #closeAll(): void {
+    for (const link of [...this.#links]) link.kill();
+    // A killed process cannot handle an error. If a port stays open, the next start reports it.
+    for (const socket of this.#listeningSockets) socket.close().catch(() => undefined);
   }
 }

@@ -5,19 +5,22 @@
 import { OperatorError } from '../../../base/operator-error';
 import type { Clock } from '../../../platform/platform';
 
+/** Lets the clock, disk and network of a process follow its state. */
 export interface ProcessListener {
   /** The process was paused or resumed. */
-  pauseChanged?(isPaused: boolean): void;
+  onPauseChange?(isPaused: boolean): void;
   /** The process was killed. */
-  killed?(): void;
+  onKill?(): void;
 }
 
+/** The state of one run of a node. A kill is final, so a restart needs a new process. */
 export class VirtualProcess {
   readonly #clock: Pick<Clock, 'nextTurn'>;
   readonly #listeners = new Set<ProcessListener>();
   /** Work that continues after the process was killed, such as closing a port. */
   readonly #cleanups = new Set<Promise<unknown>>();
-  #held: (() => void)[] = [];
+  /** The callbacks that became due during the current pause. */
+  #queuedActions: (() => void)[] = [];
   #isKilled = false;
   #isPaused = false;
 
@@ -34,25 +37,26 @@ export class VirtualProcess {
     return this.#isPaused;
   }
 
+  /** Notifies the listener of all later pauses, resumptions and the kill. */
   addListener(listener: ProcessListener): void {
     this.#listeners.add(listener);
   }
 
   /**
-   * The result of `work`, which runs in this process. If the process is killed before, rejects with
-   * an Error with this `message`.
+   * Runs `work` and returns its result. The work of a killed process may never finish, so a kill
+   * rejects the result with an OperatorError that has this `message`.
    */
   runUnlessKilled<T>(work: () => Promise<T>, message: string): Promise<T> {
     return new Promise((resolve, reject) => {
-      const listener = { killed: () => reject(new OperatorError(message)) };
-      if (this.#isKilled) listener.killed();
+      const listener = { onKill: () => reject(new OperatorError(message)) };
+      if (this.#isKilled) listener.onKill();
       this.#listeners.add(listener);
-      const done = () => this.#listeners.delete(listener);
-      work().then(resolve, reject).finally(done);
+      const removeListener = () => this.#listeners.delete(listener);
+      work().then(resolve, reject).finally(removeListener);
     });
   }
 
-  /** Waits for `work`, which continues even if the process is killed. */
+  /** Returns the result of `work`, which outlasts a kill. `waitForCleanups` waits for it too. */
   async trackCleanup<T>(work: Promise<T>): Promise<T> {
     this.#cleanups.add(work);
     try {
@@ -62,15 +66,15 @@ export class VirtualProcess {
     }
   }
 
-  /** After a kill: resolves when the next process can use the ports. */
-  async cleanedUp(): Promise<void> {
+  /** Resolves when the tracked work has ended. After a kill, the ports are then free again. */
+  async waitForCleanups(): Promise<void> {
     await Promise.allSettled(this.#cleanups);
   }
 
-  /** Runs `action` now. If the process is paused, waits until `resume`; if it was killed, never. */
+  /** Runs `action` now. A paused process queues it until `resume`, and a killed one drops it. */
   run(action: () => void): void {
     if (this.#isKilled) return;
-    if (this.#isPaused) this.#held.push(action);
+    if (this.#isPaused) this.#queuedActions.push(action);
     else action();
   }
 
@@ -79,28 +83,29 @@ export class VirtualProcess {
     this.#clock.nextTurn(() => this.run(action));
   }
 
-  /** Like SIGKILL: files stay as they are, and connections break. */
+  /** Ends the process, like SIGKILL: files stay as they are, and connections break. */
   kill(): void {
     if (this.#isKilled) return;
     this.#isKilled = true;
-    this.#held = [];
-    for (const { killed } of [...this.#listeners]) killed?.();
+    this.#queuedActions = [];
+    for (const { onKill } of [...this.#listeners]) onKill?.();
   }
 
-  /** Like SIGSTOP. */
+  /** Stops running callbacks until `resume`, like SIGSTOP. */
   pause(): void {
     if (this.#isKilled || this.#isPaused) return;
     this.#isPaused = true;
-    for (const { pauseChanged } of this.#listeners) pauseChanged?.(true);
+    for (const { onPauseChange } of this.#listeners) onPauseChange?.(true);
   }
 
-  /** Like SIGCONT. Handles data from connections before timers, as `Clock` requires. */
+  /** Ends a pause, like SIGCONT. */
   resume(): void {
     if (this.#isKilled || !this.#isPaused) return;
     this.#isPaused = false;
-    const held = this.#held;
-    this.#held = [];
-    for (const { pauseChanged } of this.#listeners) pauseChanged?.(false);
-    for (const action of held) this.runLater(action);
+    const actions = this.#queuedActions;
+    this.#queuedActions = [];
+    for (const { onPauseChange } of this.#listeners) onPauseChange?.(false);
+    // `Clock` requires that data from connections is handled before timers, so these wait a turn.
+    for (const action of actions) this.runLater(action);
   }
 }

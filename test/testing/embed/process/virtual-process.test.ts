@@ -2,7 +2,7 @@ import { connect } from 'node:net';
 import { nodePlatform } from '../../../../src/platform/node';
 import type { Link, Platform } from '../../../../src/platform/platform';
 import { NetworkPartitions } from '../../../../src/testing/embed/network-partitions';
-import { processPlatform } from '../../../../src/testing/embed/process/platform';
+import { createProcessPlatform } from '../../../../src/testing/embed/process/platform';
 import { VirtualProcess } from '../../../../src/testing/embed/process/virtual-process';
 import { eventually } from '../../../support/eventually';
 import { TestWorld } from '../../../support/world';
@@ -24,7 +24,7 @@ class Nodes {
   readonly closed: string[] = [];
 
   #node(index: 0 | 1): Platform {
-    return processPlatform(this.machine, this.lives[index], index + 1, this.faults);
+    return createProcessPlatform(this.machine, this.lives[index], index + 1, this.faults);
   }
 
   /** Connects the first node to the second. */
@@ -88,7 +88,7 @@ describe('a paused process', () => {
         return accept(link);
       }),
     );
-    const { network } = processPlatform(real, life, 1, new NetworkPartitions());
+    const { network } = createProcessPlatform(real, life, 1, new NetworkPartitions());
     const into = Buffer.alloc(100, '?');
     let received = '';
     const { host, port } = await network.listen({ host: '127.0.0.1', port: 0 }, () => ({
