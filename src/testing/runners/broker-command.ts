@@ -7,92 +7,133 @@ import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
 import type { RunnerOptions } from '../../index';
 import { childEnvironment } from '../../platform/process/child-isolation';
 import type { ReadyLine } from '../control/api';
 
-const COMMAND = join(__dirname, '../../ottla.js');
+const CLI_SCRIPT = join(__dirname, '../../ottla.js');
 
+/** What `Object.prototype.toString` returns for the values that JSON does not distort. */
+const JSON_TYPE_TAGS = new Set(
+  ['Object', 'Array', 'String', 'Number', 'Boolean', 'Undefined'].map((type) => `[object ${type}]`),
+);
+
+/** One invocation of a test runner, with all of its workers. */
 export interface TestRun {
   /** The name of the test runner. */
   readonly runner: 'jest' | 'vitest' | 'node:test';
-  /** It is the same in all workers of one run. */
+  /** All workers of a run have the same id, by which they find a shared broker. */
   readonly id: string;
   /** False if there is one worker, or if the runner does not say. */
   readonly hasSeveralWorkers: boolean;
 }
 
+/** A started `ottla start --test`. */
 export interface BrokerCommand {
   readonly child: ChildProcess;
+  /** The first line of its output, with the addresses of the broker. */
   readonly readyLine: ReadyLine;
+  /** Whether other workers may use the same broker. */
+  readonly isShared: boolean;
 }
 
 /** The commands of this thread, by their options as JSON. */
 const commands = new Map<string, BrokerCommand>();
 
 /** Starts a command, unless an earlier test file has left one with these options. */
-export async function ensureCommand(options: RunnerOptions, run: TestRun) {
+export async function ensureCommand(
+  options: RunnerOptions,
+  run: TestRun,
+): Promise<{ readyLine: ReadyLine; isReused: boolean }> {
   const key = stringifyOptions(options);
-  const existing = commands.get(key);
-  if (existing !== undefined && isRunning(existing)) return { ...existing, isReused: true };
+  const cachedCommand = commands.get(key);
+  if (cachedCommand !== undefined && isRunning(cachedCommand)) {
+    return { readyLine: cachedCommand.readyLine, isReused: true };
+  }
+
   // The broker of the previous project may have the same fixed port.
-  for (const [otherOptions, other] of commands) {
-    if (!JSON.parse(otherOptions).shared) await stopCommand(other);
+  for (const previousCommand of commands.values()) {
+    if (!previousCommand.isShared) await stopCommand(previousCommand);
   }
   const command = await startCommand(options, run);
   commands.set(key, command);
-  return { ...command, isReused: false };
+  return { readyLine: command.readyLine, isReused: false };
 }
 
-/** A clean stop names the clients that are still connected, which would keep the runner alive. */
+/**
+ * Stops the commands of `ensureCommand`. They would also exit with this process, but a clean stop
+ * names the clients that are still connected, which would keep the runner alive.
+ */
 export async function stopCommands(): Promise<void> {
   await Promise.all(Array.from(commands.values(), stopCommand));
 }
 
 /**
- * The command validates the options, and combines them with those of `ottla exec`. It does not keep
- * this process alive, and exits with it. Rejects with the command's own message.
+ * Starts a command, and resolves when its broker is ready. The command validates the options, and
+ * combines them with those of `ottla exec`. It does not keep this process alive, and exits with it.
+ * If it cannot start, rejects with the command's own message.
  */
 export async function startCommand(options: RunnerOptions, run: TestRun): Promise<BrokerCommand> {
-  const args = [COMMAND, 'start', '--test', `--runner=${run.runner}`];
+  const child = spawn(process.execPath, buildArguments(options, run), {
+    env: buildEnvironment(options),
+    // The child shares our standard error. A pipe would fill up while this process is blocked.
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
+  await once(child, 'spawn');
+  const line = await readFirstLine(child.stdout);
+
+  // Neither the child nor its pipes may keep this process alive.
+  child.stdout.destroy();
+  (child.stdin as Socket).unref?.();
+  child.unref();
+
+  if (line === undefined) throw new Error('ottla: the broker exited as it started.');
+  const readyLine = JSON.parse(line);
+  if (!readyLine.ready) throw new Error(readyLine.error);
+  return { child, readyLine, isShared: options.shared === true };
+}
+
+function buildArguments(options: RunnerOptions, run: TestRun): string[] {
+  const args = [CLI_SCRIPT, 'start', '--test', `--runner=${run.runner}`];
   if (run.hasSeveralWorkers) args.push('--several-workers');
   if (options.shared) args.push(`--shared=${run.id}`);
+  return args;
+}
+
+function buildEnvironment(options: RunnerOptions): NodeJS.ProcessEnv {
   // These runners do not capture the log, and many tests cause warnings on purpose.
   const defaults = options.logFile === undefined ? { logLevel: 'error' } : {};
-  const env = {
+  return {
     ...childEnvironment(),
     OTTLA_OPTIONS: stringifyOptions(options),
     OTTLA_DEFAULT_OPTIONS: JSON.stringify(defaults),
   };
-  // The child shares our standard error. A pipe would fill up while this process is blocked.
-  const child = spawn(process.execPath, args, { env, stdio: ['pipe', 'pipe', 'inherit'] });
-  await once(child, 'spawn');
-  const lines = createInterface({ input: child.stdout });
-  const { value: line } = await lines[Symbol.asyncIterator]().next();
-  child.stdout.destroy();
-  (child.stdin as Socket).unref?.();
-  child.unref();
-  if (line === undefined) throw new Error('ottla: the broker exited as it started.');
-  const readyLine = JSON.parse(line);
-  if (!readyLine.ready) throw new Error(readyLine.error);
-  return { child, readyLine };
+}
+
+/** Resolves with undefined if the stream ends without a line. */
+async function readFirstLine(input: Readable): Promise<string | undefined> {
+  const lines = createInterface({ input })[Symbol.asyncIterator]();
+  const { value } = await lines.next();
+  return value;
 }
 
 /**
- * JSON would drop a function or an undefined password, and turn a Map into `{}`. As null, the
- * command refuses them.
+ * Serializes the options without hiding mistakes. Plain JSON would drop a function or an undefined
+ * password, and turn a Map into `{}`. Such values become null instead, which the command rejects.
  */
 function stringifyOptions(options: RunnerOptions): string {
-  return JSON.stringify(options, function (this: unknown, _, value: unknown) {
-    if (value === undefined && (this === options.users || this === options.settings)) return null;
+  return JSON.stringify(options, function (this: unknown, _key, value: unknown) {
+    const isPasswordOrSetting = this === options.users || this === options.settings;
+    if (value === undefined && isPasswordOrSetting) return null;
     if (typeof value === 'bigint') return String(value);
-    const type = Object.prototype.toString.call(value);
-    return / (Object|Array|String|Number|Boolean|Undefined)]/.test(type) ? value : null;
+    return JSON_TYPE_TAGS.has(Object.prototype.toString.call(value)) ? value : null;
   });
 }
 
-const isRunning = ({ child }: BrokerCommand): boolean =>
-  child.exitCode === null && child.signalCode === null;
+function isRunning({ child }: BrokerCommand): boolean {
+  return child.exitCode === null && child.signalCode === null;
+}
 
 /** Resolves when the command has exited. A shared broker exits only after its last worker. */
 async function stopCommand(command: BrokerCommand): Promise<void> {
@@ -100,6 +141,7 @@ async function stopCommand(command: BrokerCommand): Promise<void> {
   const { child } = command;
   child.ref();
   // Writing fails only if the child is exiting already.
-  child.stdin?.on('error', () => undefined).end('stop\n');
+  child.stdin?.on('error', () => undefined);
+  child.stdin?.end('stop\n');
   await once(child, 'exit');
 }

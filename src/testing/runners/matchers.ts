@@ -1,4 +1,7 @@
-/** The matchers for Jest and Vitest. docs/reference/test-helpers.md explains them with examples. */
+/**
+ * The matchers for Jest and Vitest. Each one calls a helper of the broker, and converts its error
+ * to a failed assertion. They also notice a missing `await`, with which a test would always pass.
+ */
 import { inspect } from 'node:util';
 import type {
   ExpectOptions,
@@ -16,6 +19,7 @@ type JsonOptions = MatcherOptions<'json'> & {
   readonly as: 'json';
 };
 
+/** The last argument of a matcher: the options of `expectMessages()`, except `where`. */
 export interface MatcherOptions<As extends Decoding = Decoding>
   extends Omit<ExpectOptions<As>, 'where'> {
   /**
@@ -25,24 +29,44 @@ export interface MatcherOptions<As extends Decoding = Decoding>
   readonly during?: number;
 }
 
-/** For `expect(broker)`. Always await them. `where` is the option of `messages()`. */
+/** The matchers of `expect(broker)`. Always await them. */
 export interface BrokerMatchers {
-  /** Waits for a matching message. After `.not`, the topic must exist and must not get one. */
+  /**
+   * Waits for a matching message. After `.not`, the topic must exist and must not get one.
+   *
+   * @param where The fields that the message must have, or a predicate, as in `messages()`.
+   * @example
+   * await expect(broker).toHaveMessage('invoices', { key: 'alice', value: { cents: 250 } });
+   * await expect(broker).not.toHaveMessage('dead-letters');
+   */
   toHaveMessage<As extends Decoding = 'buffer'>(
     topic: string,
     where?: Where<As>,
     options?: MatcherOptions<As>,
   ): Promise<void>;
-  /** The same with a type for the values, which is not checked: `toHaveMessage<Order>(…)`. */
+  /**
+   * Waits for a matching message whose value is JSON. The type `Value` is not checked at run time.
+   *
+   * @example
+   * await expect(broker).toHaveMessage<Order>('orders', ({ value }) => value.cents > 100, {
+   *   as: 'json',
+   * });
+   */
   toHaveMessage<Value>(topic: string, where: JsonWhere<Value>, options: JsonOptions): Promise<void>;
-  /** Waits for `count` matching messages, and fails if there are more. */
+  /**
+   * Waits for `count` matching messages, and fails if there are more. It does not allow `.not`.
+   *
+   * @param where The fields that the messages must have, or a predicate, as in `messages()`.
+   * @example
+   * await expect(broker).toHaveMessageCount('invoices', 2, { key: 'alice' });
+   */
   toHaveMessageCount<As extends Decoding = 'buffer'>(
     topic: string,
     count: number,
     where?: Where<As>,
     options?: MatcherOptions<As>,
   ): Promise<void>;
-  /** The same with a type for the values, which is not checked. */
+  /** Waits for exactly `count` matching JSON messages. `Value` is not checked at run time. */
   toHaveMessageCount<Value>(
     topic: string,
     count: number,
@@ -54,30 +78,50 @@ export interface BrokerMatchers {
 /** What Jest and Vitest pass to a matcher as `this`. */
 interface MatcherState {
   readonly isNot?: boolean;
-  /** Only Jest has it. It distinguishes concurrent tests. */
+  /** Tells concurrent tests apart. Only Jest provides it. */
   readonly currentConcurrentTestName?: () => string | undefined;
 }
 
 type Broker = Pick<TestHelpers, 'expectMessages' | 'waitForMessages'>;
-type WhereAndOptions = [where?: Where<Decoding>, options?: MatcherOptions];
-type Result = { readonly pass: boolean; message(): string };
 
-/** How the errors of the helpers start. The user has called a matcher instead. */
-const HELPER_CALL = /^(expectMessages|waitForMessages)(\('.*?', \d+\))?/;
+/** These are rest arguments, so that an omitted `where` differs from one that is undefined. */
+type OptionalArguments = [where?: Where<Decoding>, options?: MatcherOptions];
 
-/** The calls of matchers that have not finished. */
-const running = new Set<{ readonly text: string; readonly test: string | undefined }>();
+interface MatcherResult {
+  readonly pass: boolean;
+  message(): string;
+}
 
-/** The argument for `expect.extend`. */
+interface PendingCall {
+  /** The call as errors show it, such as `expect(broker).toHaveMessage('orders')`. */
+  readonly callText: string;
+  readonly concurrentTestName: string | undefined;
+}
+
+/** Matches the start of a helper's error, such as `expectMessages('orders', 2)`. */
+const HELPER_PREFIX = /^(expectMessages|waitForMessages)(\('.*?', \d+\))?/;
+
+const pendingCalls = new Set<PendingCall>();
+
+/** The implementation of `BrokerMatchers`, for `expect.extend`. */
 export const matchers = {
-  toHaveMessage(this: MatcherState, broker: unknown, topic: string, ...rest: WhereAndOptions) {
-    const text = `expect(broker).${this.isNot ? 'not.' : ''}toHaveMessage(${inspect(topic)})`;
-    checkBroker(text, broker);
-    const options = optionsOf(text, rest);
-    if (this.isNot) return track(this, text, () => broker.expectMessages(topic, 0, options));
-    // One message is enough, so this neither watches nor waits for idle.
-    const { during, groups, ignoreGroups, ignoreTopics, ...others } = options;
-    return track(this, text, () => broker.waitForMessages(topic, 1, others));
+  toHaveMessage(
+    this: MatcherState,
+    broker: unknown,
+    topic: string,
+    ...rest: OptionalArguments
+  ): Promise<MatcherResult> {
+    const matcherName = this.isNot ? 'not.toHaveMessage' : 'toHaveMessage';
+    const callText = `expect(broker).${matcherName}(${inspect(topic)})`;
+    checkBroker(callText, broker);
+    const options = toHelperOptions(callText, rest);
+    if (this.isNot) {
+      return runMatcher(this, callText, () => broker.expectMessages(topic, 0, options));
+    }
+
+    // One message is enough, so the options for ruling out further messages do not apply.
+    const { during, groups, ignoreGroups, ignoreTopics, ...waitOptions } = options;
+    return runMatcher(this, callText, () => broker.waitForMessages(topic, 1, waitOptions));
   },
 
   toHaveMessageCount(
@@ -85,80 +129,99 @@ export const matchers = {
     broker: unknown,
     topic: string,
     count: number,
-    ...rest: WhereAndOptions
-  ) {
-    const text = `expect(broker).toHaveMessageCount(${inspect(topic)}, ${inspect(count)})`;
-    checkBroker(text, broker);
+    ...rest: OptionalArguments
+  ): Promise<MatcherResult> {
+    const callText = `expect(broker).toHaveMessageCount(${inspect(topic)}, ${inspect(count)})`;
+    checkBroker(callText, broker);
     if (this.isNot) {
-      throw new TypeError(`${text}: with .not it would pass too early. Assert the exact count.`);
+      throw new TypeError(
+        `${callText}: with .not it would pass too early. Assert the exact count.`,
+      );
     }
-    const options = optionsOf(text, rest);
-    return track(this, text, () => broker.expectMessages(topic, count, options));
+    const options = toHelperOptions(callText, rest);
+    return runMatcher(this, callText, () => broker.expectMessages(topic, count, options));
   },
 };
 
 /**
- * Call it after each test, or without `state` after all. A matcher that still runs could not fail
- * its test, so this throws. A test that `hasFailed` may have timed out while it awaited one.
+ * Throws if a matcher is still running, because it could no longer fail its test. Call it after
+ * each test with that test's `state`, and after the whole file without one.
  */
-export function checkAllAwaited(state?: MatcherState, hasFailed = false): void {
-  const test = state?.currentConcurrentTestName?.();
-  const forgotten = [...running].filter((call) => state === undefined || call.test === test);
-  for (const call of forgotten) running.delete(call);
-  if (forgotten.length === 0) return;
-  const strings = forgotten.map(({ text }) => text).join(' and ');
-  const advice = hasFailed
+export function checkAllAwaited(state?: MatcherState, { hasTestFailed = false } = {}): void {
+  const testName = state?.currentConcurrentTestName?.();
+  const abandonedCalls = [...pendingCalls].filter(
+    (call) => state === undefined || call.concurrentTestName === testName,
+  );
+  if (abandonedCalls.length === 0) return;
+  for (const call of abandonedCalls) pendingCalls.delete(call);
+
+  const callList = abandonedCalls.map(({ callText }) => callText).join(' and ');
+  // A failed test may have timed out while it correctly awaited the matcher.
+  const advice = hasTestFailed
     ? 'To see why it failed, give the test a longer timeout than the matcher.'
     : "Is an 'await' missing?";
-  throw new Error(`The test ended before ${strings}. ${advice}`);
+  throw new Error(`The test ended before ${callList}. ${advice}`);
 }
 
-/** `wait` rejects if the expectation fails. It has already taken `.not` into account. */
-async function track(
+/** Awaits `callHelper`, which must reject if the assertion, including any `.not`, fails. */
+async function runMatcher(
   state: MatcherState,
-  text: string,
-  wait: () => Promise<unknown>,
-): Promise<Result> {
-  const call = { text, test: state.currentConcurrentTestName?.() };
-  running.add(call);
-  const [outcome] = await Promise.allSettled([failureMessageOf(text, wait())]);
-  // If the call is gone, its test has already failed. A second failure would hit the next test.
-  const isAwaited = running.delete(call);
-  if (isAwaited && outcome.status === 'rejected') throw outcome.reason;
-  const problem = isAwaited && outcome.status === 'fulfilled' ? outcome.value : undefined;
-  const holds = problem === undefined;
-  return { pass: state.isNot ? !holds : holds, message: () => `${text}\n\n${problem}` };
-}
+  callText: string,
+  callHelper: () => Promise<unknown>,
+): Promise<MatcherResult> {
+  const call = { callText, concurrentTestName: state.currentConcurrentTestName?.() };
+  pendingCalls.add(call);
 
-function checkBroker(text: string, broker: unknown): asserts broker is Broker {
-  if (typeof (broker as Partial<Broker> | undefined)?.waitForMessages === 'function') return;
-  throw new TypeError(`${text}: expect() needs a broker, not ${inspect(broker, { depth: 0 })}.`);
-}
-
-function optionsOf(text: string, given: WhereAndOptions): ExpectOptions {
-  const [where = {}, options = {}] = given;
-  // A variable that is undefined by mistake would match every message.
-  if (given.length > 0 && given[0] === undefined) {
-    throw new TypeError(`${text}: the fields are undefined. To match any message, pass {}.`);
+  let failure: string | undefined;
+  try {
+    await callHelper();
+  } catch (error) {
+    // If the call is gone, its test has already failed. A second failure would hit the next test.
+    if (pendingCalls.has(call)) failure = describeFailure(callText, error as Error);
+  } finally {
+    pendingCalls.delete(call);
   }
+
+  const hasSucceeded = failure === undefined;
+  // The runner inverts `pass` after `.not`, which the helper has already taken into account.
+  const pass = state.isNot ? !hasSucceeded : hasSucceeded;
+  return { pass, message: () => `${callText}\n\n${failure}` };
+}
+
+/**
+ * Returns the message for a failed assertion, and throws any other error, such as that for an
+ * invalid option. Neither names the helper, because the user has called a matcher.
+ */
+function describeFailure(callText: string, error: Error): string {
+  const { name, message } = error;
+  if (name === 'WrongCountError') return message;
+  if (name === 'TimeoutError') {
+    return message.replace(HELPER_PREFIX, '').replace(/^ timed/, 'Timed');
+  }
+  if (!HELPER_PREFIX.test(message)) throw error;
+
+  // This needs a new error, because the stack of the old one also has the helper's name.
+  const matcherMessage = callText + message.replace(HELPER_PREFIX, '');
+  throw name === 'TypeError' ? new TypeError(matcherMessage) : new Error(matcherMessage);
+}
+
+function checkBroker(callText: string, broker: unknown): asserts broker is Broker {
+  if (typeof (broker as Partial<Broker> | undefined)?.waitForMessages === 'function') return;
+  throw new TypeError(
+    `${callText}: expect() needs a broker, not ${inspect(broker, { depth: 0 })}.`,
+  );
+}
+
+function toHelperOptions(callText: string, args: OptionalArguments): ExpectOptions {
+  // A variable that is undefined by mistake would match every message.
+  if (args.length > 0 && args[0] === undefined) {
+    throw new TypeError(`${callText}: the fields are undefined. To match any message, pass {}.`);
+  }
+  const [where = {}, options = {}] = args;
   if (typeof options !== 'object' || options === null || 'where' in options) {
-    throw new TypeError(`${text}: pass the fields first, and then options like { timeout: 1000 }.`);
+    throw new TypeError(
+      `${callText}: pass the fields first, and then options like { timeout: 1000 }.`,
+    );
   }
   return { ...options, where };
-}
-
-/** Undefined if the wait succeeds. Rethrows errors that are not about the count. */
-async function failureMessageOf(text: string, wait: Promise<unknown>): Promise<string | undefined> {
-  try {
-    await wait;
-    return undefined;
-  } catch (error) {
-    const { name, message } = error as Error;
-    if (name === 'WrongCountError') return message;
-    if (name === 'TimeoutError')
-      return message.replace(HELPER_CALL, '').replace(/^ timed/, 'Timed');
-    if (!HELPER_CALL.test(message)) throw error;
-    // The old error also has the helper's name in its stack.
-    throw new (name === 'TypeError' ? TypeError : Error)(text + message.replace(HELPER_CALL, ''));
-  }
 }

@@ -1,46 +1,67 @@
 /** `ottla/node-test`: a broker for a test file of Node's own test runner. */
 import { after, afterEach, beforeEach } from 'node:test';
 import type { RemoteBroker, RunnerOptions } from '../../index';
-import { startCommand } from './broker-command';
-import { connectTo, prepareTest, RESET_TIMEOUT_MS, setCurrentBroker } from './test-broker';
-import { testChecks } from './test-checks';
+import { startCommand, type TestRun } from './broker-command';
+import { connectToCommand, prepareTest, RESET_TIMEOUT_MS, setCurrentBroker } from './test-broker';
+import { installTestChecks } from './test-checks';
 
-let checks: ReturnType<typeof testChecks> | undefined;
+/** A file can call `useBroker` several times, but needs the checks only once. */
+let hasCheckHooks = false;
 
 /**
  * Starts a broker for this test file and puts its address into `process.env`. Call it before you
  * define tests. The broker exits with the process. With `shared`, the files that run at the same
  * time use one broker. Rejects if an option is invalid (docs/reference/options.md).
+ *
+ * @example
+ * const broker = await useBroker({ topics: ['orders'], resetBeforeEach: true });
+ *
+ * test('an order reaches Kafka', async () => {
+ *   await placeOrder('tea');
+ *   await broker.waitForMessages('orders', 1);
+ * });
  */
 export async function useBroker(options: RunnerOptions = {}): Promise<RemoteBroker> {
-  if (checks === undefined) {
-    checks = testChecks();
-    beforeEach(checks.beforeEach);
-    afterEach(checks.afterEach);
-    afterFile(checks.afterAll);
-  }
-  // `node --test` runs each file in a child process.
-  const id = String(process.env.NODE_TEST_CONTEXT ? process.ppid : process.pid);
-  const starting = startCommand(options, { runner: 'node:test', id, hasSeveralWorkers: false })
-    .then(({ readyLine }) => connectTo(readyLine))
-    .then(setCurrentBroker);
-  // The hook also runs for subtests, which need the data of the test that contains them.
-  let outerTest: AbortSignal | undefined;
-  const prepare = async ({ signal }: { readonly signal: AbortSignal }): Promise<void> => {
-    if (outerTest?.aborted === false) return;
-    outerTest = signal;
-    await prepareTest(await starting, options);
-  };
-  beforeEach(prepare, { timeout: RESET_TIMEOUT_MS });
-  return starting;
+  // CommonJS files define tests without awaiting this call, so the hooks cannot wait for the start.
+  addCheckHooks();
+  const brokerPromise = startBrokerForFile(options);
+  addPrepareHook(brokerPromise, options);
+  return brokerPromise;
 }
 
-/** If a hook throws, node:test skips the user's hooks, so their clients would never stop. */
-function afterFile(check: () => Promise<void>): void {
-  after(() =>
-    check().catch(({ message }: Error) => {
-      process.stderr.write(`ottla: ${message}\n`);
-      process.exitCode = 1;
-    }),
-  );
+async function startBrokerForFile(options: RunnerOptions): Promise<RemoteBroker> {
+  // `node --test` runs each file in a child process, so the parent identifies the run.
+  const runnerPid = process.env.NODE_TEST_CONTEXT ? process.ppid : process.pid;
+  const run: TestRun = { runner: 'node:test', id: String(runnerPid), hasSeveralWorkers: false };
+  const { readyLine } = await startCommand(options, run);
+  return setCurrentBroker(await connectToCommand(readyLine));
+}
+
+function addCheckHooks(): void {
+  if (hasCheckHooks) return;
+  hasCheckHooks = true;
+
+  const checks = installTestChecks();
+  beforeEach(checks.beforeEach);
+  afterEach(checks.afterEach);
+  // If this hook threw, node:test would skip the user's hooks, and their clients would never stop.
+  after(() => checks.afterAll().catch(failFile));
+}
+
+function failFile({ message }: Error): void {
+  process.stderr.write(`ottla: ${message}\n`);
+  process.exitCode = 1;
+}
+
+function addPrepareHook(brokerPromise: Promise<RemoteBroker>, options: RunnerOptions): void {
+  // node:test aborts the signal of a test when that test ends.
+  let outerTestSignal: AbortSignal | undefined;
+  const prepare = async ({ signal }: { readonly signal: AbortSignal }): Promise<void> => {
+    // The hook also runs for subtests, which need the data of the test that contains them.
+    const isSubtest = outerTestSignal !== undefined && !outerTestSignal.aborted;
+    if (isSubtest) return;
+    outerTestSignal = signal;
+    await prepareTest(await brokerPromise, options);
+  };
+  beforeEach(prepare, { timeout: RESET_TIMEOUT_MS });
 }

@@ -1,4 +1,7 @@
-/** What the integrations of all test runners have in common. */
+/**
+ * Keeps the broker of the current test file, and prepares it for each test. The integrations of
+ * Jest, Vitest and node:test all use it.
+ */
 import { connectBroker, type RemoteBroker, type RunnerOptions } from '../../index';
 import type { ReadyLine } from '../control/api';
 import { PLUMBING } from '../plumbing';
@@ -14,15 +17,13 @@ export const RESET_TIMEOUT_MS = 120_000;
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
- * The timeout of tests or hooks if the user has set none. An assertion waits for its messages and
+ * How many waits of the helpers fit into a test's timeout. An assertion waits for its messages and
  * then for idle, and the test must outlast both to fail with our explanation.
  */
-export function runnerTimeout(runnerDefault: number, waitTimeout: number) {
-  return Math.min(Math.max(3 * waitTimeout, runnerDefault), MAX_TIMER_MS);
-}
+const WAITS_PER_TEST = 3;
 
 /** A test that does not await one of these would pass whatever its result is. */
-const WAITS = [
+const WAITING_HELPERS = [
   'waitForMessages',
   'expectMessages',
   'waitForGroup',
@@ -32,34 +33,58 @@ const WAITS = [
   'rebalance',
 ] as const;
 
-export const connectTo = ({ controlUrl, controlToken, waitTimeout }: ReadyLine) =>
-  connectBroker(controlUrl, { token: controlToken, waitTimeout });
+/** The broker is kept in a global, because test runners load a module several times. */
+const CURRENT_BROKER = Symbol.for('ottla.broker');
+const globals = globalThis as { [CURRENT_BROKER]?: RemoteBroker };
 
-/** A global, because test runners load a module several times. */
-const CURRENT = Symbol.for('ottla.broker');
-const globals = globalThis as { [CURRENT]?: RemoteBroker };
+/** Connects to the broker of the `ottla start --test` that has printed this line. */
+export function connectToCommand(readyLine: ReadyLine): Promise<RemoteBroker> {
+  const { controlUrl, controlToken, waitTimeout } = readyLine;
+  return connectBroker(controlUrl, { token: controlToken, waitTimeout });
+}
 
-/** The broker of this test file; undefined before `setCurrentBroker`. */
-export const currentBroker = (): RemoteBroker | undefined => globals[CURRENT];
+/** Returns the broker of this test file, or undefined before `setCurrentBroker`. */
+export function getCurrentBroker(): RemoteBroker | undefined {
+  return globals[CURRENT_BROKER];
+}
 
-/** Exposes the broker to the tests, and through `process.env` to the application. */
+/**
+ * Exposes the broker to the tests, and through `process.env` to the application. Returns the same
+ * broker, whose helpers now fail a test that misuses them.
+ */
 export function setCurrentBroker(broker: RemoteBroker): RemoteBroker {
-  broker.redeliver = requireRedelivery(broker);
-  for (const name of WAITS) {
-    const wait = broker[name] as (...values: unknown[]) => Promise<never>;
-    broker[name] = (...values: unknown[]) => {
-      const subject = typeof values[0] === 'string' ? `'${values[0]}'` : '';
-      return requireAwait(`${name}(${subject})`, wait(...values));
-    };
-  }
-  globals[CURRENT] = broker;
+  addChecksToHelpers(broker);
+  globals[CURRENT_BROKER] = broker;
   Object.assign(process.env, broker.env);
   return broker;
 }
 
-/** What a preset does before each test. Other tests may be using a shared broker. */
-export async function prepareTest(broker: RemoteBroker, options: RunnerOptions = {}) {
-  const { resetBeforeEach: reset } = options;
-  if (reset) await broker.reset(reset === true ? {} : reset);
-  if (!options.shared) await broker[PLUMBING].startTest();
+function addChecksToHelpers(broker: RemoteBroker): void {
+  broker.redeliver = requireRedelivery(broker);
+  for (const name of WAITING_HELPERS) {
+    // The helpers differ in their signatures, and the wrapper passes everything through.
+    const helper = broker[name] as (...args: unknown[]) => Promise<never>;
+    broker[name] = (...args: unknown[]) => requireAwait(formatCall(name, args), helper(...args));
+  }
+}
+
+function formatCall(helperName: string, [topicOrGroup]: readonly unknown[]): string {
+  return typeof topicOrGroup === 'string' ? `${helperName}('${topicOrGroup}')` : `${helperName}()`;
+}
+
+/** Resets the broker if the options ask for it, and tells it that a new test begins. */
+export async function prepareTest(
+  broker: RemoteBroker,
+  options: RunnerOptions = {},
+): Promise<void> {
+  const { resetBeforeEach, shared } = options;
+  if (resetBeforeEach) await broker.reset(resetBeforeEach === true ? {} : resetBeforeEach);
+  // A shared broker may be in the middle of another worker's test.
+  if (!shared) await broker[PLUMBING].startTest();
+}
+
+/** Returns the timeout of tests or hooks in milliseconds, for users who have set none. */
+export function chooseRunnerTimeout(runnerDefaultMs: number, waitTimeoutMs: number): number {
+  const timeoutMs = Math.max(WAITS_PER_TEST * waitTimeoutMs, runnerDefaultMs);
+  return Math.min(timeoutMs, MAX_TIMER_MS);
 }

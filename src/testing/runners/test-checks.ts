@@ -5,7 +5,17 @@ import { PLUMBING } from '../plumbing';
 /** Throws or rejects if the test has made a mistake. */
 type Check = () => unknown;
 
-/** A global, because the library calls it for each fault, and runners load a module many times. */
+/** The functions that a runner must call from its hooks. The last two reject if a check fails. */
+interface CheckHooks {
+  beforeEach(): void;
+  afterEach(): Promise<void>;
+  afterAll(): Promise<void>;
+}
+
+/**
+ * The key of the function that registers a check. It is a global, because the separately bundled
+ * library calls it for each fault, and because runners load a module several times.
+ */
 const CHECK_AFTER_TEST = Symbol.for('ottla.checkAfterTest');
 const globals = globalThis as { [CHECK_AFTER_TEST]?: (check: Check) => void };
 
@@ -13,53 +23,69 @@ const globals = globalThis as { [CHECK_AFTER_TEST]?: (check: Check) => void };
  * Starts to collect checks, and returns the hooks that run them. What happens outside of these
  * hooks, for example in `beforeAll`, is checked at the end of the file.
  */
-export function testChecks() {
-  const ofFile: Check[] = [];
-  const ofTest: Check[] = [];
+export function installTestChecks(): CheckHooks {
+  const fileChecks: Check[] = [];
+  const testChecks: Check[] = [];
   // With subtests, several tests run at once. The last one to end runs the checks.
-  let runningTests = 0;
-  globals[CHECK_AFTER_TEST] = (check) => void (runningTests > 0 ? ofTest : ofFile).push(check);
+  let runningTestCount = 0;
+
+  globals[CHECK_AFTER_TEST] = (check) => {
+    if (runningTestCount > 0) testChecks.push(check);
+    else fileChecks.push(check);
+  };
+
   return {
-    beforeEach(): void {
-      runningTests += 1;
+    beforeEach() {
+      runningTestCount += 1;
     },
-    async afterEach(): Promise<void> {
+    async afterEach() {
       // A runner also calls this if an earlier hook has failed and `beforeEach` did not run.
-      runningTests = Math.max(0, runningTests - 1);
-      if (runningTests === 0) await runAll(ofTest);
+      runningTestCount = Math.max(0, runningTestCount - 1);
+      if (runningTestCount === 0) await drainChecks(testChecks);
     },
-    afterAll: (): Promise<void> => runAll(ofFile),
+    afterAll: () => drainChecks(fileChecks),
   };
 }
 
-async function runAll(checks: Check[]): Promise<void> {
-  const outcomes = await Promise.allSettled(checks.splice(0).map(async (check) => check()));
-  const problems = outcomes
-    .flatMap((outcome): Error[] => (outcome.status === 'rejected' ? [outcome.reason] : []))
+/** Empties the queue and runs its checks. Rejects with one error that lists all failures. */
+async function drainChecks(queue: Check[]): Promise<void> {
+  const checks = queue.splice(0);
+  const outcomes = await Promise.allSettled(checks.map(async (check) => check()));
+
+  const messages: string[] = [];
+  for (const outcome of outcomes) {
+    if (outcome.status === 'fulfilled') continue;
+    const error: Error = outcome.reason;
     // The test has stopped a broker in another process, which has then printed its unused faults.
-    .filter(({ name }) => name !== 'NoResponseError');
-  if (problems.length > 0) throw new Error(problems.map(({ message }) => message).join('\n'));
+    if (error.name === 'NoResponseError') continue;
+    messages.push(error.message);
+  }
+  if (messages.length > 0) throw new Error(messages.join('\n'));
 }
 
-/** Returns the same result as `wait`. The test fails if it never uses that result. */
-export function requireAwait<Result>(call: string, wait: Promise<Result>): Promise<Result> {
+/** Wraps a promise, so that the test fails if it never awaits it. The error shows `callText`. */
+export function requireAwait<Result>(callText: string, promise: Promise<Result>): Promise<Result> {
   let isAwaited = false;
-  // `await` calls `then` only for a subclass.
-  class Watched<Value> extends Promise<Value> {
+  // `await` bypasses the method `then` of a plain promise, but calls that of a subclass.
+  class WatchedPromise<Value> extends Promise<Value> {
     // biome-ignore lint/suspicious/noThenProperty: It is a promise.
-    override then<A, B>(...handlers: Parameters<Promise<Value>['then']>): Promise<A | B> {
+    override then<Fulfilled = Value, Rejected = never>(
+      onFulfilled?: ((value: Value) => Fulfilled | PromiseLike<Fulfilled>) | null,
+      onRejected?: ((reason: unknown) => Rejected | PromiseLike<Rejected>) | null,
+    ): Promise<Fulfilled | Rejected> {
       isAwaited = true;
-      return super.then(...handlers) as Promise<A | B>;
+      return super.then(onFulfilled, onRejected);
     }
   }
-  const watched = Watched.resolve(wait);
+
+  const watchedPromise = WatchedPromise.resolve(promise);
   globals[CHECK_AFTER_TEST]?.(() => {
     if (isAwaited) return;
-    // Its timeout would otherwise fail a later test.
-    watched.catch(() => undefined);
-    throw new Error(`The test did not wait for ${call}. Is an 'await' missing?`);
+    // If the abandoned call times out, its unhandled rejection would fail a later test.
+    watchedPromise.catch(() => undefined);
+    throw new Error(`The test did not wait for ${callText}. Is an 'await' missing?`);
   });
-  return watched;
+  return watchedPromise;
 }
 
 /**

@@ -2,7 +2,7 @@
 import { runInThisContext } from 'node:vm';
 import type { RemoteBroker, RunnerOptions } from '../../index';
 import type { TestRun } from './broker-command';
-import { connectTo } from './test-broker';
+import { connectToCommand } from './test-broker';
 
 // A runner can give each test file a sandbox with new globals and modules. The commands outlive
 // it, and must not keep it in memory, so Node.js itself loads their module.
@@ -10,13 +10,18 @@ const realProcess: NodeJS.Process = runInThisContext('process');
 const realRequire = realProcess.getBuiltinModule('node:module').createRequire(__filename);
 const commands: typeof import('./broker-command') = realRequire('./broker-command');
 
-/** Returns a broker for the next test file. Unless it is shared, it is clean. */
+/**
+ * Starts a broker for the next test file, or reuses that of the previous file. Unless the broker is
+ * shared with other workers, a reset first removes what that file has left.
+ */
 export async function provideBroker(options: RunnerOptions, run: TestRun): Promise<RemoteBroker> {
   const { readyLine, isReused } = await commands.ensureCommand(options, run);
-  const broker = await connectTo(readyLine);
-  if (isReused && !options.shared)
+  const broker = await connectToCommand(readyLine);
+  if (isReused && !options.shared) {
     await broker.reset({ deleteTopics: true, deleteSubjects: 'own' });
+  }
   return broker;
 }
 
+/** Stops the brokers that `provideBroker` has started in this thread. */
 export const stopBrokers = commands.stopCommands;

@@ -4,7 +4,7 @@
  */
 import { connectBroker, type GuaranteeCheck, type Sink, startBroker } from '../../../src';
 import { deferred } from '../../../src/base/deferred';
-import { testChecks } from '../../../src/testing/runners/test-checks';
+import { installTestChecks } from '../../../src/testing/runners/test-checks';
 import { LONG_TIMEOUT } from '../state/support';
 import { order, startService, TOPICS, type Tools } from './services';
 
@@ -278,7 +278,7 @@ describe('checkGuarantee with a sink', () => {
   });
 
   test("a preset's hook undoes block when a test times out", async () => {
-    const hooks = testChecks();
+    const hooks = installTestChecks();
     const blocked = deferred<Table>();
     const resumed = deferred();
     hooks.beforeEach();

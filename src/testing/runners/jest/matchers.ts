@@ -4,21 +4,23 @@ import { hasTestFailed } from './state';
 
 export type { BrokerMatchers, MatcherOptions } from '../matchers';
 
-// The types of `@types/jest`.
+// This declares the matchers for users of `@types/jest`.
 declare global {
   namespace jest {
     interface Matchers<R> extends BrokerMatchers {}
   }
 }
 
-// The types of `@jest/globals`. `expect` is an optional peer dependency, so that pnpm links it.
+// This declares them for users of `@jest/globals`, whose types come from the package `expect`.
+// That package is an optional peer dependency of ottla, so that pnpm links it.
 declare module 'expect' {
   interface Matchers<R> extends BrokerMatchers {}
 }
 
+// Jest itself provides this module. Unlike the globals, it also exists with `injectGlobals: false`.
 const { afterAll, afterEach, expect } = require('@jest/globals');
 
 expect.extend(matchers);
-afterEach(() => checkAllAwaited(expect.getState(), hasTestFailed()));
+afterEach(() => checkAllAwaited(expect.getState(), { hasTestFailed: hasTestFailed() }));
 // Jest runs no `afterEach` for concurrent tests.
 afterAll(() => checkAllAwaited());

@@ -2,14 +2,16 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { threadId } from 'node:worker_threads';
+import type { JestRun } from './state';
 
 // Jest loads this file in its main process, whose environment the workers inherit.
-process.env.OTTLA_JEST_RUN = JSON.stringify({ id: randomUUID(), pid: process.pid, threadId });
+const run: JestRun = { id: randomUUID(), pid: process.pid, threadId };
+process.env.OTTLA_JEST_RUN = JSON.stringify(run);
 
 module.exports = {
   setupFiles: [join(__dirname, 'setup-file.js')],
   setupFilesAfterEnv: [join(__dirname, 'hooks.js'), join(__dirname, 'matchers.js')],
-  // This is for projects with `automock`.
+  // In a project with `automock`, Jest would otherwise replace ottla's own modules with mocks.
   unmockedModulePathPatterns: ['/node_modules/ottla/'],
   globalTeardown: join(__dirname, 'global-teardown.js'),
 };

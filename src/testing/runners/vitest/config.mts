@@ -1,9 +1,12 @@
-/** `ottla/vitest/config`. It is separate, because a configuration must not import `vitest`. */
+/**
+ * The module `ottla/vitest/config`, with the plugin for Vitest. It is separate from `ottla/vitest`,
+ * because a configuration file must not import `vitest`.
+ */
 import { fileURLToPath } from 'node:url';
 import type { RunnerOptions } from '../../../index.js';
 import { readExecContext } from '../../options/exec-context.js';
 import { STRICT_WAIT_TIMEOUT_MS, WAIT_TIMEOUT_MS } from '../../wait-timeout.js';
-import { runnerTimeout } from '../test-broker.js';
+import { chooseRunnerTimeout } from '../test-broker.js';
 
 /** Vitest's defaults. */
 const TEST_TIMEOUT_MS = 5000;
@@ -19,8 +22,14 @@ interface UserConfig {
 }
 
 /**
- * A plugin that gives each test file a broker, and puts its address into `process.env` before the
- * application is loaded.
+ * Creates a plugin that gives each test file a broker, and puts its address into `process.env`
+ * before the application is loaded. Unless you have set timeouts for tests and hooks, it raises
+ * them above those of the helpers.
+ *
+ * @example
+ * export default defineConfig({
+ *   plugins: [ottla({ topics: ['orders'], resetBeforeEach: true })],
+ * });
  */
 export function ottla(options: RunnerOptions = {}): {
   /** The name of the plugin. */
@@ -28,33 +37,37 @@ export function ottla(options: RunnerOptions = {}): {
   /** Vite's hook, which returns the settings that the plugin adds to those of the user. */
   config(user: object): object;
 } {
-  const test = {
+  return {
+    name: 'ottla',
+    config: (userConfig: UserConfig) => ({ test: buildTestConfig(options, userConfig) }),
+  };
+}
+
+function buildTestConfig(options: RunnerOptions, { test = {} }: UserConfig): object {
+  const waitTimeoutMs = predictWaitTimeout(options, { ...process.env, ...test.env });
+  return {
     // Otherwise the projects of Vitest 5 miss these settings, even with `extends: true`.
     sharedViteServer: false,
     provide: { ottlaOptions: options },
-    globalSetup: [pathOf('global-setup.mjs')],
-    setupFiles: [pathOf('setup-file.mjs')],
+    globalSetup: [resolveSibling('global-setup.mjs')],
+    setupFiles: [resolveSibling('setup-file.mjs')],
+    // Timeouts on the command line still win, because Vitest applies them afterwards.
+    testTimeout: test.testTimeout ?? chooseRunnerTimeout(TEST_TIMEOUT_MS, waitTimeoutMs),
+    hookTimeout: test.hookTimeout ?? chooseRunnerTimeout(HOOK_TIMEOUT_MS, waitTimeoutMs),
   };
-  const config = ({ test: own = {} }: UserConfig) => {
-    // Under `ottla exec`, the brokers get one of the two.
-    const waitTimeout = Math.max(
-      waitTimeoutOf(options, { ...process.env, ...own.env }),
-      readExecContext()?.waitTimeout ?? 0,
-    );
-    // Vitest applies its command line afterwards.
-    const {
-      testTimeout = runnerTimeout(TEST_TIMEOUT_MS, waitTimeout),
-      hookTimeout = runnerTimeout(HOOK_TIMEOUT_MS, waitTimeout),
-    } = own;
-    return { test: { ...test, testTimeout, hookTimeout } };
-  };
-  return { name: 'ottla', config };
 }
 
-/** The `waitTimeout` that the brokers will have. They reject an invalid one when they start. */
-function waitTimeoutOf({ waitTimeout, strict }: RunnerOptions, env: NodeJS.ProcessEnv): number {
-  const byDefault = strict ? STRICT_WAIT_TIMEOUT_MS : WAIT_TIMEOUT_MS;
-  return waitTimeout ?? Number(env.OTTLA_WAIT_TIMEOUT || byDefault);
+/**
+ * Returns the longest `waitTimeout` that the brokers can have, in milliseconds. None exists yet
+ * that could be asked. They reject an invalid value when they start, so this does not.
+ */
+function predictWaitTimeout(options: RunnerOptions, env: NodeJS.ProcessEnv): number {
+  const defaultMs = options.strict ? STRICT_WAIT_TIMEOUT_MS : WAIT_TIMEOUT_MS;
+  const configuredMs = options.waitTimeout ?? Number(env.OTTLA_WAIT_TIMEOUT || defaultMs);
+  // Under `ottla exec`, the brokers may get that command's timeout instead.
+  return Math.max(configuredMs, readExecContext()?.waitTimeout ?? 0);
 }
 
-const pathOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
+function resolveSibling(fileName: string): string {
+  return fileURLToPath(new URL(fileName, import.meta.url));
+}

@@ -4,13 +4,16 @@ import type { TestProject } from 'vitest/node';
 import type { TestRun } from '../broker-command.js';
 import { provideBroker, stopBrokers } from '../worker-brokers.js';
 
-export default async function globalSetup(project: TestProject): Promise<() => Promise<void>> {
+/** Vitest calls this in its main process before any test, and the returned function at the end. */
+export default async function setUpProject(project: TestProject): Promise<() => Promise<void>> {
   const hasSeveralWorkers = Number(project.vitest.config.maxWorkers) > 1;
   const run: TestRun = { runner: 'vitest', id: randomUUID(), hasSeveralWorkers };
   project.provide('ottlaRun', run);
+
   const { ottlaOptions } = project.getProvidedContext();
   if (ottlaOptions.shared) {
     const { brokers, bootstrapServers, env, waitTimeout } = await provideBroker(ottlaOptions, run);
+    // Only plain data can reach the workers, so each of them connects to the broker again.
     project.provide('ottla', { brokers, bootstrapServers, env, waitTimeout });
   }
   return stopBrokers;

@@ -1,8 +1,8 @@
-/** `ottla/vitest` as test files import it. */
-import { test as base, inject, type TestAPI } from 'vitest';
+/** The module `ottla/vitest`, from which test files import a `test` that provides the broker. */
+import { test as baseTest, inject, type TestAPI } from 'vitest';
 import type { RemoteBroker, RunnerOptions } from '../../../index.js';
 import type { TestRun } from '../broker-command.js';
-import { currentBroker, setCurrentBroker } from '../test-broker.js';
+import { getCurrentBroker, setCurrentBroker } from '../test-broker.js';
 import { provideBroker } from '../worker-brokers.js';
 
 // Loading this file adds the matchers, also without the plugin.
@@ -14,7 +14,7 @@ declare module 'vitest' {
     ottla: Pick<RemoteBroker, 'brokers' | 'bootstrapServers' | 'env' | 'waitTimeout'> | undefined;
     /** The options of the plugin in `ottla/vitest/config`. */
     ottlaOptions: RunnerOptions;
-    /** Not part of the API. */
+    /** Describes the run to ottla's setup file. It is not part of the public API. */
     ottlaRun: TestRun;
   }
 }
@@ -27,11 +27,18 @@ interface Fixtures {
 /**
  * Vitest's `test` with the fixture `broker`. It is the broker of the plugin in
  * `ottla/vitest/config`. Without the plugin, the first test starts one with default options.
+ *
+ * @example
+ * test('an order reaches Kafka', async ({ broker }) => {
+ *   await placeOrder('tea');
+ *   await expect(broker).toHaveMessage('orders');
+ * });
  */
-export const test: TestAPI<Fixtures> = base.extend<Fixtures>({
+export const test: TestAPI<Fixtures> = baseTest.extend<Fixtures>({
   // biome-ignore lint/correctness/noEmptyPattern: Vitest finds a fixture's dependencies here.
   broker: async ({}, use) => {
-    await use(currentBroker() ?? (await startWithoutPlugin()));
+    const broker = getCurrentBroker() ?? (await startWithoutPlugin());
+    await use(broker);
   },
 });
 
@@ -42,6 +49,7 @@ async function startWithoutPlugin(): Promise<RemoteBroker> {
       "This project lacks ottla's plugin. Add it to the project, or set extends: true.",
     );
   }
+
   const run: TestRun = { runner: 'vitest', id: String(process.pid), hasSeveralWorkers: false };
   return setCurrentBroker(await provideBroker({}, run));
 }

@@ -9,16 +9,18 @@ declare module 'vitest' {
 }
 
 /**
- * Importing this file calls it. With `isolate: false`, Vitest loads the file only once for several
- * test files. Then call it in a setup file, so that each test file notices a missing `await`.
+ * Adds the matchers to `expect`, and hooks that fail a test which does not await one. Importing
+ * this module already does that. But with `isolate: false`, Vitest loads it only once for several
+ * test files. Then call this function in a setup file, so that each test file gets the hooks.
  */
 export function addMatchers(): void {
   expect.extend(matchers);
   afterEach(({ task }) => {
     // Vitest does not tell a matcher which of several concurrent tests has called it.
-    if (!task.concurrent) checkAllAwaited({}, task.result?.state === 'fail');
+    if (task.concurrent) return;
+    checkAllAwaited({}, { hasTestFailed: task.result?.state === 'fail' });
   });
-  // So a missing `await` in the last concurrent tests makes their file fail.
+  // This catches a missing `await` in concurrent tests at the end of a file, and fails the file.
   afterAll(() => checkAllAwaited());
 }
 

@@ -1,28 +1,35 @@
-/** Gives a test file its broker, before Vitest loads the application. */
+/**
+ * The plugin runs this before each test file, and so before Vitest loads the application. It
+ * provides the broker, and registers the hooks that prepare it and check each test for mistakes.
+ */
 import { afterAll, afterEach, beforeEach, inject } from 'vitest';
 import { connectBroker, type RemoteBroker } from '../../../index.js';
 import { prepareTest, RESET_TIMEOUT_MS, setCurrentBroker } from '../test-broker.js';
-import { testChecks } from '../test-checks.js';
+import { installTestChecks } from '../test-checks.js';
 import { provideBroker } from '../worker-brokers.js';
 import { addMatchers } from './matchers.mjs';
 
 addMatchers();
 
 const options = inject('ottlaOptions');
-const broker = setCurrentBroker(await findBroker());
-const checks = testChecks();
+const broker = setCurrentBroker(await connectOrStartBroker());
+const checks = installTestChecks();
 
-// We cannot tell which of several concurrent tests has made a call. So their file fails.
+// Vitest does not say which of several concurrent tests has made a call. So their mistakes are
+// checked in `afterAll`, and fail the whole file.
 beforeEach(async ({ task }) => {
   if (!task.concurrent) checks.beforeEach();
   if (!task.concurrent || options.resetBeforeEach) await prepareTest(broker, options);
 }, RESET_TIMEOUT_MS);
-afterEach(({ task }) => (task.concurrent ? undefined : checks.afterEach()), RESET_TIMEOUT_MS);
+afterEach(async ({ task }) => {
+  if (!task.concurrent) await checks.afterEach();
+}, RESET_TIMEOUT_MS);
 afterAll(() => checks.afterAll(), RESET_TIMEOUT_MS);
 
-function findBroker(): Promise<RemoteBroker> {
-  const shared = options.shared ? inject('ottla') : undefined;
-  if (shared === undefined) return provideBroker(options, inject('ottlaRun'));
-  const { env, waitTimeout } = shared;
+/** Connects to the shared broker of `global-setup.mts`, or else uses that of this worker. */
+function connectOrStartBroker(): Promise<RemoteBroker> {
+  const sharedBroker = options.shared ? inject('ottla') : undefined;
+  if (sharedBroker === undefined) return provideBroker(options, inject('ottlaRun'));
+  const { env, waitTimeout } = sharedBroker;
   return connectBroker(env.OTTLA_URL, { token: env.OTTLA_TOKEN, waitTimeout });
 }
