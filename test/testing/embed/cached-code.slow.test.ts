@@ -104,7 +104,8 @@ describe('a plain start', () => {
       expect(own).toEqual([`${name}.js`]);
       expect(files).not.toContain('pino.js');
       expect(builtins).toContain('net');
-      const unwanted = ['tls', 'http', 'dns', 'cluster', 'child_process', 'worker_threads'];
+      // `listen` itself loads dns, cluster and child_process.
+      const unwanted = ['tls', 'http', 'worker_threads'];
       expect(unwanted.filter((module) => builtins.includes(module))).toEqual([]);
     },
   );
