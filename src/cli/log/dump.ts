@@ -1,7 +1,10 @@
-/** `ottla log dump`: the contents of a file as entries, and entries as text. */
+/**
+ * Implements `ottla log dump`. A reader for each type of file turns its contents into entries,
+ * which are plain objects. They are then printed as tables or as JSON lines.
+ */
 import { isUtf8 } from 'node:buffer';
 import { basename, dirname, resolve } from 'node:path';
-import { METADATA_TOPIC } from '../../base/ids';
+import { METADATA_TOPIC, type Offset } from '../../base/ids';
 import * as batch from '../../protocol/records/batch';
 import { parsePartitionDir } from '../../storage/files/names';
 import { decodeEpochs } from '../../storage/log/leader-epochs';
@@ -12,17 +15,18 @@ import { hasProducerId, leaderEpoch } from '../../storage/segment/batch-header';
 import { table, timeOf } from '../admin/command';
 import { ExitError, USAGE } from '../shared/output';
 import {
+  describeReadError,
   disk,
-  problemOf,
   readBatches,
   readOffsetIndex,
   readProducerSnapshot,
   readTimeIndex,
   readTransactionIndex,
 } from './files';
-import { type DecodedRecord, decodeBatch } from './records';
+import { type DecodedRecord, decodeBatch, isLegacyBatch } from './records';
 
 export interface DumpOptions {
+  /** Prints one JSON object for each entry instead of tables. */
   readonly json?: boolean | undefined;
   /** Shows the headers of batches instead of their records. */
   readonly batches?: boolean | undefined;
@@ -30,85 +34,133 @@ export interface DumpOptions {
   readonly topic?: string | undefined;
 }
 
-type Report = (problem: string) => void;
-type Reader = (path: string, options: DumpOptions, report: Report) => Iterable<object>;
+type ReportProblem = (problem: string) => void;
+type Row = Record<string, string | undefined>;
 
-const READERS: readonly (readonly [RegExp, Reader])[] = [
-  [/\.(log|checkpoint)$/, segmentEntries],
-  [/\.index$/, readOffsetIndex],
-  [/\.timeindex$/, readTimeIndex],
-  [/\.txnindex$/, readTransactionIndex],
-  [/\.snapshot$/, readProducerSnapshot],
-  [/^leader-epoch-checkpoint$/, (path) => decodeEpochs(disk.readFile(path))],
-  [/-offset-checkpoint$/, checkpointEntries],
-  [/^partition\.metadata$/, (path) => [{ topicId: decodePartitionMetadata(disk.readFile(path)) }]],
-  [/^meta\.properties$/, (path) => [{ ...readMetaProperties(disk, dirname(path)) }]],
-  [
-    /^(quorum-state|\.kafka_cleanshutdown)$/,
-    (path) => [{ ...JSON.parse(`${disk.readFile(path)}`) }],
-  ],
+interface FileReader {
+  readonly fileName: RegExp;
+  read(path: string, options: DumpOptions, report: ReportProblem): Iterable<object>;
+}
+
+const READERS: readonly FileReader[] = [
+  { fileName: /\.(log|checkpoint)$/, read: readSegment },
+  { fileName: /\.index$/, read: readOffsetIndex },
+  { fileName: /\.timeindex$/, read: readTimeIndex },
+  { fileName: /\.txnindex$/, read: readTransactionIndex },
+  { fileName: /\.snapshot$/, read: readProducerSnapshot },
+  { fileName: /^leader-epoch-checkpoint$/, read: (path) => decodeEpochs(disk.readFile(path)) },
+  { fileName: /-offset-checkpoint$/, read: readOffsetCheckpoint },
+  {
+    fileName: /^partition\.metadata$/,
+    read: (path) => [{ topicId: decodePartitionMetadata(disk.readFile(path)) }],
+  },
+  {
+    fileName: /^meta\.properties$/,
+    read: (path) => [{ ...readMetaProperties(disk, dirname(path)) }],
+  },
+  {
+    fileName: /^(quorum-state|\.kafka_cleanshutdown)$/,
+    read: (path) => [{ ...JSON.parse(disk.readFile(path).toString()) }],
+  },
 ];
 
-/** A segment does not fit into memory as a string, so each table has at most about this size. */
-const TABLE_ROWS = 1000;
-const TABLE_CHARACTERS = 1024 * 1024;
-/** One long cell would make all rows wide. Only the last column is never cut. */
-const CELL_CHARACTERS = 200;
+/** A broker appends one of these to the name of a file while it writes or deletes it. */
+const TEMPORARY_SUFFIX = /\.(deleted|cleaned|swap|part|tmp)$/;
 
-/** Yields the text for a file, as far as it can be read. Throws ExitError for an unknown type. */
-export function* dumpFile(file: string, options: DumpOptions, report: Report): Generator<string> {
-  const name = basename(file).replace(/\.(deleted|cleaned|swap|part|tmp)$/, '');
-  const read = READERS.find(([pattern]) => pattern.test(name))?.[1];
-  if (read === undefined) {
-    const advice = 'Name files of a log directory, for example ottla-data/orders-0/*.log.';
-    throw new ExitError(
-      USAGE,
-      `ottla: ${file} is not a segment, index, snapshot or checkpoint. ${advice}`,
-    );
-  }
-  const entries = untilCorruption(() => read(file, options, report), report);
+/** A segment does not fit into memory as a string, so each table has at most about this size. */
+const MAX_TABLE_ROWS = 1000;
+const MAX_TABLE_CHARACTERS = 1024 * 1024;
+/** One long cell would make all rows wide. Only the last column is never truncated. */
+const MAX_CELL_CHARACTERS = 200;
+
+/**
+ * Yields the output for a file, as far as it can be read, and passes any corruption to `report`.
+ * Throws ExitError if the file's name is not one that a broker uses.
+ */
+export function* dumpFile(
+  file: string,
+  options: DumpOptions,
+  report: ReportProblem,
+): Generator<string> {
+  const entries = readUntilCorruption(findReader(file), file, options, report);
   if (options.json === true) {
-    for (const entry of entries) yield JSON.stringify(plain({ file, ...entry }));
+    for (const entry of entries) yield JSON.stringify(toJsonValue({ file, ...entry }));
   } else {
     yield `${file}:`;
-    yield* tables(entries);
+    yield* formatTables(entries);
   }
 }
 
-function* untilCorruption(read: () => Iterable<object>, report: Report): Generator<object> {
+function findReader(file: string): FileReader {
+  const name = basename(file).replace(TEMPORARY_SUFFIX, '');
+  const reader = READERS.find(({ fileName }) => fileName.test(name));
+  if (reader !== undefined) return reader;
+  throw new ExitError(
+    USAGE,
+    `ottla: ${file} is not a segment, index, snapshot or checkpoint. ` +
+      'Name files of a log directory, for example ottla-data/orders-0/*.log.',
+  );
+}
+
+function* readUntilCorruption(
+  reader: FileReader,
+  path: string,
+  options: DumpOptions,
+  report: ReportProblem,
+): Generator<object> {
   try {
-    yield* read();
+    yield* reader.read(path, options, report);
   } catch (error) {
-    report(problemOf(error));
+    report(describeReadError(error));
   }
 }
 
-function checkpointEntries(path: string): object[] {
+function readOffsetCheckpoint(path: string): object[] {
   return Array.from(decodeOffsets(disk.readFile(path)), ([key, offset]) => {
     const [topic, partition] = key.split(' ');
     return { topic, partition: Number(partition), offset };
   });
 }
 
-function* segmentEntries(path: string, options: DumpOptions, report: Report): Generator<object> {
-  const ofDir = parsePartitionDir(basename(dirname(resolve(path))))?.topic ?? '';
-  const topic = basename(path).includes('.checkpoint') ? METADATA_TOPIC : (options.topic ?? ofDir);
+function* readSegment(
+  path: string,
+  options: DumpOptions,
+  report: ReportProblem,
+): Generator<object> {
+  const topic = findTopic(path, options);
   for (const { position, bytes } of readBatches(path)) {
     const { records, problem } = decodeBatch(bytes, topic);
     if (problem !== undefined) report(`the batch at position ${position} ${problem}`);
-    const header = { position, ...headerOf(bytes), isValid: problem === undefined };
-    if (options.batches === true) yield header;
-    else if (options.json === true) yield { ...header, records };
-    else if (records.length === 0)
+
+    const header = { position, ...readHeader(bytes), isValid: problem === undefined };
+    if (options.batches === true) {
+      yield header;
+    } else if (options.json === true) {
+      yield { ...header, records };
+    } else if (records.length === 0) {
+      // A table has a row for each record, so this batch would otherwise be invisible.
       yield { offset: header.lastOffset, type: 'batch', value: header };
-    else yield* records.map((record) => recordRow(record, bytes));
+    } else {
+      yield* records.map((record) => toRecordEntry(record, bytes));
+    }
   }
 }
 
-function headerOf(bytes: Buffer) {
+/** Returns the topic that decides how records are decoded, or '' if it is unknown. */
+function findTopic(path: string, options: DumpOptions): string {
+  const isMetadataSnapshot = basename(path).includes('.checkpoint');
+  if (isMetadataSnapshot) return METADATA_TOPIC;
+  const dirName = basename(dirname(resolve(path)));
+  return options.topic ?? parsePartitionDir(dirName)?.topic ?? '';
+}
+
+function readHeader(bytes: Buffer): { readonly lastOffset: Offset } & Record<string, unknown> {
   const magic = batch.magic(bytes, 0);
-  if (magic < 2)
+  if (isLegacyBatch(bytes)) {
+    // These formats store the last offset where the current one has the base offset.
     return { lastOffset: batch.baseOffset(bytes, 0), sizeInBytes: bytes.length, magic };
+  }
+  // Other fields of the entry already show these three in a more readable form.
   const {
     position: _position,
     attributes: _attributes,
@@ -118,63 +170,73 @@ function headerOf(bytes: Buffer) {
   return header;
 }
 
-const recordRow = (
-  { offset, timestamp, type, key, headers, value }: DecodedRecord,
-  bytes: Buffer,
-) => ({
-  offset,
-  time: timeOf(timestamp),
-  epoch: leaderEpoch(bytes, 0),
-  producer: hasProducerId(bytes, 0) ? batch.exactProducerId(bytes, 0) : undefined,
-  type,
-  key,
-  headers: headers.length > 0 ? headers : undefined,
-  value,
-});
+function toRecordEntry(record: DecodedRecord, batchBytes: Buffer): object {
+  return {
+    offset: record.offset,
+    time: timeOf(record.timestamp),
+    epoch: leaderEpoch(batchBytes, 0),
+    producer: hasProducerId(batchBytes, 0) ? batch.exactProducerId(batchBytes, 0) : undefined,
+    type: record.type,
+    key: record.key,
+    headers: record.headers.length > 0 ? record.headers : undefined,
+    value: record.value,
+  };
+}
 
-type Row = Record<string, string | undefined>;
-
-function* tables(entries: Iterable<object>): Generator<string> {
-  const rows: Row[] = [];
-  let characters = 0;
+function* formatTables(entries: Iterable<object>): Generator<string> {
+  let rows: Row[] = [];
+  let characterCount = 0;
   for (const entry of entries) {
-    const cells = Object.entries(entry).map(([name, value], at, all) => {
-      const text = textOf(plain(value));
-      characters += text?.length ?? 0;
-      const isCut = at < all.length - 1 && text !== undefined && text.length > CELL_CHARACTERS;
-      return [name, isCut ? `${text.slice(0, CELL_CHARACTERS)}…` : text];
-    });
-    rows.push(Object.fromEntries(cells));
-    if (rows.length < TABLE_ROWS && characters < TABLE_CHARACTERS) continue;
-    yield tableOf(rows.splice(0));
-    characters = 0;
+    const row: Row = {};
+    const lastColumn = Object.keys(entry).at(-1);
+    for (const [column, value] of Object.entries(entry)) {
+      const text = formatCell(value);
+      characterCount += text?.length ?? 0;
+      row[column] = column === lastColumn ? text : truncateCell(text);
+    }
+    rows.push(row);
+
+    if (rows.length >= MAX_TABLE_ROWS || characterCount >= MAX_TABLE_CHARACTERS) {
+      yield formatRows(rows);
+      rows = [];
+      characterCount = 0;
+    }
   }
-  if (rows.length > 0) yield tableOf(rows);
+  if (rows.length > 0) yield formatRows(rows);
 }
 
-/** Leaves out the columns that no row uses. */
-function tableOf(rows: readonly Row[]): string {
-  const names = rows
-    .map(Object.keys)
-    .reduce((most, next) => (next.length > most.length ? next : most));
-  return table(
-    rows,
-    names.filter((name) => rows.some((row) => row[name] !== undefined)),
-  );
+/** Formats a table with the columns of its widest row, except those that no row has a value for. */
+function formatRows(rows: readonly Row[]): string {
+  let columns: string[] = [];
+  for (const rowColumns of rows.map(Object.keys)) {
+    if (rowColumns.length > columns.length) columns = rowColumns;
+  }
+  const usedColumns = columns.filter((column) => rows.some((row) => row[column] !== undefined));
+  return table(rows, usedColumns);
 }
 
-const textOf = (value: unknown): string | undefined =>
-  typeof value === 'string' ? value : JSON.stringify(value);
+function formatCell(value: unknown): string | undefined {
+  const jsonValue = toJsonValue(value);
+  return typeof jsonValue === 'string' ? jsonValue : JSON.stringify(jsonValue);
+}
+
+function truncateCell(text: string | undefined): string | undefined {
+  if (text === undefined || text.length <= MAX_CELL_CHARACTERS) return text;
+  return `${text.slice(0, MAX_CELL_CHARACTERS)}…`;
+}
 
 /** Bytes become a string, or `{ base64 }` if not UTF-8. Numbers beyond 2^53 become strings. */
-function plain(value: unknown): unknown {
-  if (typeof value === 'bigint')
+function toJsonValue(value: unknown): unknown {
+  if (typeof value === 'bigint') {
     return Number.isSafeInteger(Number(value)) ? Number(value) : `${value}`;
+  }
   if (typeof value !== 'object' || value === null) return value;
   if (ArrayBuffer.isView(value)) {
     const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
     return isUtf8(bytes) ? bytes.toString() : { base64: bytes.toString('base64') };
   }
-  if (Symbol.iterator in value) return Array.from(value as Iterable<unknown>, plain);
-  return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, plain(part)]));
+  if (Symbol.iterator in value) return Array.from(value as Iterable<unknown>, toJsonValue);
+  return Object.fromEntries(
+    Object.entries(value).map(([name, field]) => [name, toJsonValue(field)]),
+  );
 }

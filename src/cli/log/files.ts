@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import type { Offset } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
-import { systemErrorCode } from '../../base/system-error';
+import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { nodeDisk } from '../../platform/disk/node-disk';
 import { MalformedFrameError } from '../../protocol/errors';
 import { BATCH_OVERHEAD } from '../../protocol/records/batch';
@@ -16,28 +16,47 @@ import { type IndexEntries, MemoryIndexEntries } from '../../storage/segment/ind
 import { OFFSET_ENTRY_BYTES, TIME_ENTRY_BYTES } from '../../storage/segment/indexes';
 import { abortedAt, TRANSACTION_ENTRY_BYTES } from '../../storage/segment/transaction-index';
 
+/** The real disk, from which `ottla log` only reads. */
 export const disk = nodeDisk();
 
-/** Returns the message of an error that a corrupt or unreadable file caused. Throws all others. */
-export function problemOf(error: unknown): string {
-  const kinds = [OperatorError, CorruptRecordError, MalformedFrameError, SyntaxError];
-  const isCorruption = kinds.some((kind) => error instanceof kind);
-  if (!isCorruption && systemErrorCode(error) === undefined) throw error;
-  return (error as Error).message;
+/** The entry of an offset index: where in the segment the batch with this last offset begins. */
+export interface OffsetIndexEntry {
+  readonly offset: Offset;
+  readonly position: number;
 }
 
-/** The complete batches of a file. Throws CorruptLogError where something else follows them. */
+/** The entry of a time index: the greatest timestamp up to this offset, in milliseconds. */
+export interface TimeIndexEntry {
+  readonly timestamp: number;
+  readonly offset: Offset;
+}
+
+const CORRUPTION_ERRORS = [OperatorError, CorruptRecordError, MalformedFrameError, SyntaxError];
+const INT32_BYTES = 4;
+const INT64_BYTES = 8;
+/** Comparing whole pages is much faster than looking at each byte of an index's padding. */
+const ZERO_PAGE = Buffer.alloc(4096);
+
+/** Returns the message of an error that a corrupt or unreadable file caused. Throws all others. */
+export function describeReadError(error: unknown): string {
+  const isCorruption = CORRUPTION_ERRORS.some((errorClass) => error instanceof errorClass);
+  if (!isCorruption && systemErrorCode(error) === undefined) throw error;
+  return errorMessage(error);
+}
+
+/** Yields the complete batches of a file. Throws CorruptLogError if something else follows them. */
 export function* readBatches(path: string): Generator<{ position: number; bytes: Buffer }> {
   const file = disk.open(path, 'read');
   try {
     const end = file.length();
-    const head = Buffer.alloc(BATCH_OVERHEAD);
+    const header = Buffer.alloc(BATCH_OVERHEAD);
     for (let position = 0; position < end; ) {
-      file.read(head, 0, head.length, position);
-      const size = batchSizeAt(head, 0, end - position);
+      file.read(header, 0, header.length, position);
+      const size = batchSizeAt(header, 0, end - position);
       if (size === TORN || size === CORRUPT) {
+        const state = size === TORN ? 'incomplete' : 'invalid';
         throw new CorruptLogError(
-          `the batch at position ${position} is ${size === TORN ? 'incomplete' : 'invalid'}: ` +
+          `the batch at position ${position} is ${state}: ` +
             `the last ${end - position} bytes cannot be read`,
         );
       }
@@ -51,58 +70,69 @@ export function* readBatches(path: string): Generator<{ position: number; bytes:
   }
 }
 
-export const readOffsetIndex = (path: string) =>
-  readIndex(path, OFFSET_ENTRY_BYTES, (entries, at, baseOffset) => ({
-    offset: baseOffset + entries.int32(at, 0),
-    position: entries.int32(at, 4),
+/** Yields the entries of an offset index. Throws CorruptLogError if the last is incomplete. */
+export function readOffsetIndex(path: string): Generator<OffsetIndexEntry> {
+  return readIndex(path, OFFSET_ENTRY_BYTES, (entries, slot, baseOffset) => ({
+    offset: baseOffset + entries.int32(slot, 0),
+    position: entries.int32(slot, INT32_BYTES),
   }));
+}
 
-export const readTimeIndex = (path: string) =>
-  readIndex(path, TIME_ENTRY_BYTES, (entries, at, baseOffset) => ({
-    timestamp: entries.int64(at, 0),
-    offset: baseOffset + entries.int32(at, 8),
+/** Yields the entries of a time index. Throws CorruptLogError if the last is incomplete. */
+export function readTimeIndex(path: string): Generator<TimeIndexEntry> {
+  return readIndex(path, TIME_ENTRY_BYTES, (entries, slot, baseOffset) => ({
+    timestamp: entries.int64(slot, 0),
+    offset: baseOffset + entries.int32(slot, INT64_BYTES),
   }));
+}
 
-/** Throws CorruptLogError at an entry with an unknown version or an incomplete one. */
+/**
+ * Yields the aborted transactions of a segment. Throws CorruptLogError at an entry that is
+ * incomplete or has an unknown version.
+ */
 export function* readTransactionIndex(path: string): Generator<AbortedTransaction> {
   // Unlike the other indexes, this one is never filled with zeros in advance.
   const bytes = disk.readFile(path);
   const entries = new MemoryIndexEntries(TRANSACTION_ENTRY_BYTES, bytes);
-  for (let at = 0; at < entries.count; at++) {
-    const version = bytes.readInt16BE(at * TRANSACTION_ENTRY_BYTES);
-    if (version !== 0) throw new CorruptLogError(`entry ${at} has the unknown version ${version}`);
-    yield abortedAt(entries, at);
+  for (let slot = 0; slot < entries.count; slot++) {
+    const version = bytes.readInt16BE(slot * TRANSACTION_ENTRY_BYTES);
+    if (version !== 0) {
+      throw new CorruptLogError(`entry ${slot} has the unknown version ${version}`);
+    }
+    yield abortedAt(entries, slot);
   }
-  if (bytes.length % TRANSACTION_ENTRY_BYTES === 0) return;
-  throw new CorruptLogError('the last entry is incomplete');
+  requireCompleteEntries(bytes, TRANSACTION_ENTRY_BYTES);
 }
 
-/** Throws CorruptLogError after the last complete entry if more bytes follow. */
 function* readIndex<Entry>(
   path: string,
   entryBytes: number,
-  entryAt: (entries: IndexEntries, at: number, baseOffset: Offset) => Entry,
+  decodeEntry: (entries: IndexEntries, slot: number, baseOffset: Offset) => Entry,
 ): Generator<Entry> {
   const bytes = disk.readFile(path);
   const entries = new MemoryIndexEntries(entryBytes, bytes);
-  entries.truncate(Math.ceil(lengthWithoutZeros(bytes) / entryBytes));
+  entries.truncate(Math.ceil(findPaddingStart(bytes) / entryBytes));
+  // A renamed file has no base offset in its name. Its offsets then stay relative.
   const baseOffset = Number.parseInt(basename(path), 10) || 0;
-  for (let at = 0; at < entries.count; at++) yield entryAt(entries, at, baseOffset);
+  for (let slot = 0; slot < entries.count; slot++) yield decodeEntry(entries, slot, baseOffset);
+  requireCompleteEntries(bytes, entryBytes);
+}
+
+function requireCompleteEntries(bytes: Buffer, entryBytes: number): void {
   if (bytes.length % entryBytes !== 0) throw new CorruptLogError('the last entry is incomplete');
 }
 
-const ZEROS = Buffer.alloc(4096);
-
-/** Kafka fills the indexes of active segments with 10 MiB of zeros. */
-function lengthWithoutZeros(bytes: Buffer): number {
+/** Returns where the trailing zeros begin. Kafka pads the indexes of active segments to 10 MiB. */
+function findPaddingStart(bytes: Buffer): number {
   let end = bytes.length;
-  while (end >= ZEROS.length && ZEROS.compare(bytes, end - ZEROS.length, end) === 0) {
-    end -= ZEROS.length;
+  while (end >= ZERO_PAGE.length && ZERO_PAGE.compare(bytes, end - ZERO_PAGE.length, end) === 0) {
+    end -= ZERO_PAGE.length;
   }
   while (bytes[end - 1] === 0) end--;
   return end;
 }
 
+/** Returns the producers in a snapshot. Throws CorruptLogError if it cannot be decoded. */
 export function readProducerSnapshot(path: string): readonly ProducerStateEntry[] {
   const states = decodeSnapshot(disk.readFile(path));
   if (states !== undefined) return states;

@@ -1,28 +1,38 @@
-/** What `ottla log verify` has checked and found. */
-import { problemOf } from './files';
+/** Collects the result of `ottla log verify`, which continues after a problem . */
+
+import { systemErrorCode } from '../../base/system-error';
+import { describeReadError } from './files';
 
 /** A single corruption can invalidate all entries of an index. */
-const PROBLEMS_PER_FILE = 10;
+const MAX_PROBLEMS_PER_FILE = 10;
 
+/** The amount of data that was checked, and the problems in the order of their discovery. */
 export class Findings {
   readonly checked = { logs: 0, segments: 0, batches: 0, records: 0 };
   readonly problems: { readonly file: string; readonly problem: string }[] = [];
-  readonly #counts = new Map<string, number>();
+  readonly #problemCountByFile = new Map<string, number>();
 
+  /** Records a problem. Beyond the limit for one file, a single line stands for all others. */
   add(file: string, problem: string): void {
-    const count = this.#counts.get(file) ?? 0;
-    this.#counts.set(file, count + 1);
-    if (count < PROBLEMS_PER_FILE) this.problems.push({ file, problem });
-    if (count === PROBLEMS_PER_FILE) this.problems.push({ file, problem: 'more problems follow' });
+    const count = this.#problemCountByFile.get(file) ?? 0;
+    this.#problemCountByFile.set(file, count + 1);
+    if (count < MAX_PROBLEMS_PER_FILE) this.problems.push({ file, problem });
+    if (count === MAX_PROBLEMS_PER_FILE) {
+      this.problems.push({ file, problem: 'more problems follow' });
+    }
   }
 
-  /** Returns undefined, and adds the problem, if the file is missing or corrupt. */
+  hasProblem(file: string): boolean {
+    return this.#problemCountByFile.has(file);
+  }
+
+  /** Calls `read`. If the file is missing or corrupt, records that and returns undefined. */
   read<Contents>(file: string, read: (file: string) => Contents): Contents | undefined {
     try {
       return read(file);
     } catch (error) {
-      const problem = problemOf(error);
-      this.add(file, problem.startsWith('ENOENT') ? 'the file is missing' : problem);
+      const isMissing = systemErrorCode(error) === 'ENOENT';
+      this.add(file, isMissing ? 'the file is missing' : describeReadError(error));
       return undefined;
     }
   }

@@ -12,75 +12,83 @@ import type * as Share from '../../share/coordinator/records';
 import { type RecordTable, recordCodec } from '../../state-machine/record-codec';
 import { hasValidCrc } from '../../storage/segment/batch-header';
 import { TRANSACTION_RECORDS } from '../../transaction/records';
-import { problemOf } from './files';
+import { describeReadError } from './files';
 
-interface Contents {
+interface RecordContents {
   /** For example `commit` or `OffsetCommit`. Without a type, key and value are bytes. */
   readonly type?: string;
   readonly key: unknown;
   readonly value: unknown;
 }
 
-export interface DecodedRecord extends Contents, Pick<BatchRecord, 'timestamp' | 'headers'> {
+/** A record whose key and value are decoded if the broker itself wrote them. */
+export interface DecodedRecord extends RecordContents, Pick<BatchRecord, 'timestamp' | 'headers'> {
   readonly offset: Offset;
 }
 
-type Decoder = (record: BatchRecord) => Contents;
+type Decoder = (record: BatchRecord) => RecordContents;
 
-const asBytes: Decoder = ({ key, value }) => ({ key, value });
+const keepBytes: Decoder = ({ key, value }) => ({ key, value });
 
-const asControl: Decoder = (record) => {
+const decodeControlRecord: Decoder = (record) => {
   const { type, ...value } = parseControlRecord(record);
   return { type, key: null, value: 'message' in value ? value.message : value };
 };
 
-function coordinatorDecoder(table: RecordTable): Decoder {
+function createCoordinatorDecoder(table: RecordTable): Decoder {
   const codec = recordCodec(table);
   return (record) => {
     const decoded = codec.decode(record.key, record.value);
-    return decoded.kind === 'record' ? (decoded.record as Contents) : asBytes(record);
+    return decoded.kind === 'record' ? (decoded.record as RecordContents) : keepBytes(record);
   };
 }
 
 /** Every command loads this file, so the code of share groups loads with their first record. */
 let shareDecoder: Decoder | undefined;
-const asShareState: Decoder = (record) => {
+const decodeShareRecord: Decoder = (record) => {
   const { SHARE_RECORDS }: typeof Share = require('../../share/coordinator/records');
-  shareDecoder ??= coordinatorDecoder(SHARE_RECORDS);
+  shareDecoder ??= createCoordinatorDecoder(SHARE_RECORDS);
   return shareDecoder(record);
 };
 
-const DECODERS: ReadonlyMap<string, Decoder> = new Map([
+const DECODERS_BY_TOPIC: ReadonlyMap<string, Decoder> = new Map([
   [METADATA_TOPIC, ({ value }) => ({ key: null, ...decodeMetadataRecord(value ?? NO_BYTES) })],
-  ['__consumer_offsets', coordinatorDecoder(GROUP_RECORDS)],
-  ['__transaction_state', coordinatorDecoder(TRANSACTION_RECORDS)],
-  ['__share_group_state', asShareState],
+  ['__consumer_offsets', createCoordinatorDecoder(GROUP_RECORDS)],
+  ['__transaction_state', createCoordinatorDecoder(TRANSACTION_RECORDS)],
+  ['__share_group_state', decodeShareRecord],
 ]);
 
 export interface DecodedBatch {
   /** The records that could be decoded. */
   readonly records: readonly DecodedRecord[];
-  /** Continues the sentence "The batch …". */
+  /** What is wrong with the batch, such as "has a wrong CRC". The caller adds its position. */
   readonly problem: string | undefined;
 }
 
-export function decodeBatch(stored: Buffer, topic: string): DecodedBatch {
+/** Whether a batch has message format 0 or 1, which Kafka wrote before 0.11 (KIP-98). */
+export function isLegacyBatch(bytes: Buffer): boolean {
+  return batch.magic(bytes, 0) < 2;
+}
+
+/** Decodes as many records as possible, even with a wrong CRC. Corruption does not throw. */
+export function decodeBatch(storedBytes: Buffer, topic: string): DecodedBatch {
   const records: DecodedRecord[] = [];
-  const problem = hasValidCrc(stored, 0, stored.length) ? undefined : 'has a wrong CRC';
+  const problem = hasValidCrc(storedBytes, 0, storedBytes.length) ? undefined : 'has a wrong CRC';
   try {
-    const bytes = batch.magic(stored, 0) < 2 ? storedMessageToBatch(stored) : stored;
-    const decode = batch.isControl(bytes, 0) ? asControl : (DECODERS.get(topic) ?? asBytes);
-    let least = 0;
+    const bytes = isLegacyBatch(storedBytes) ? storedMessageToBatch(storedBytes) : storedBytes;
+    const decodeData = DECODERS_BY_TOPIC.get(topic) ?? keepBytes;
+    const decode = batch.isControl(bytes, 0) ? decodeControlRecord : decodeData;
+    let minOffsetDelta = 0;
     for (const record of readRecords(bytes)) {
       const { offset, offsetDelta, timestamp, headers } = record;
       records.push({ offset, timestamp, ...decode(record), headers });
-      if (offsetDelta < least || offsetDelta > batch.lastOffsetDelta(bytes, 0)) {
+      if (offsetDelta < minOffsetDelta || offsetDelta > batch.lastOffsetDelta(bytes, 0)) {
         throw new CorruptRecordError(`offset ${offset} is out of order`);
       }
-      least = offsetDelta + 1;
+      minOffsetDelta = offsetDelta + 1;
     }
   } catch (error) {
-    return { records, problem: problem ?? `has an invalid record: ${problemOf(error)}` };
+    return { records, problem: problem ?? `has an invalid record: ${describeReadError(error)}` };
   }
   return { records, problem };
 }

@@ -1,105 +1,151 @@
 /** Compares the three indexes of a segment with its batches. */
 import type { Offset } from '../../base/ids';
 import { type SegmentSuffix, segmentPath } from '../../storage/files/names';
+import type { AbortedTransaction } from '../../storage/producers/ongoing-transactions';
 import * as header from '../../storage/segment/batch-header';
-import { disk, readOffsetIndex, readTimeIndex, readTransactionIndex } from './files';
+import {
+  disk,
+  type OffsetIndexEntry,
+  readOffsetIndex,
+  readTimeIndex,
+  readTransactionIndex,
+  type TimeIndexEntry,
+} from './files';
 import type { Findings } from './findings';
-import type { Abort } from './verify-producers';
+import { isLegacyBatch } from './records';
+import type { AbortMarker } from './verify-producers';
 
-/** The batches confirm the entries of an index in order. The first one that remains is wrong. */
-class Entries<Entry> {
-  #confirmed = 0;
+interface IndexedSegment {
+  readonly partitionDir: string;
+  readonly baseOffset: Offset;
+  /** False if recovery will rebuild the indexes, so that entries may be missing. */
+  readonly hasCompleteIndexes: boolean;
+}
+
+/**
+ * Checks the indexes of one segment. Pass each batch to `add`, and then call `finish`. The batches
+ * confirm the entries of each index in order, so the first entry that remains is wrong.
+ */
+export class IndexCheck {
+  readonly #offsetIndex: IndexCursor<OffsetIndexEntry>;
+  readonly #timeIndex: IndexCursor<TimeIndexEntry>;
+  readonly #transactionIndex: IndexCursor<AbortedTransaction>;
+  /** The greatest timestamp of the batches so far, or -1 if none had one. */
+  #maxTimestamp = -1;
+  /** The offset of the first abort marker that the transaction index lacks. */
+  #unindexedAbortOffset: Offset | undefined;
 
   constructor(
-    readonly file: string,
-    /** Undefined if there is nothing to compare. */
-    readonly all: readonly Entry[] | undefined,
-  ) {}
-
-  get next(): Entry | undefined {
-    return this.all?.[this.#confirmed];
+    private readonly findings: Findings,
+    private readonly segment: IndexedSegment,
+  ) {
+    this.#offsetIndex = this.#load('.index', readOffsetIndex);
+    this.#timeIndex = this.#load('.timeindex', readTimeIndex);
+    this.#transactionIndex = this.#load('.txnindex', readTransactionIndex);
   }
 
-  confirm(matches: (entry: Entry) => boolean): boolean {
-    const isMatch = this.next !== undefined && matches(this.next);
-    if (isMatch) this.#confirmed++;
-    return isMatch;
+  /** Confirms the entries for the batch at `position`. `abort` is set if it is an abort marker. */
+  add(position: number, bytes: Buffer, abort: AbortMarker | undefined): void {
+    const lastOffset = header.lastOffset(bytes, 0);
+    this.#offsetIndex.confirm(
+      (entry) => entry.position === position && entry.offset === lastOffset,
+    );
+    this.#confirmTimestamp(bytes, lastOffset);
+    if (abort !== undefined) this.#confirmAbort(abort, lastOffset);
+  }
+
+  /** Reports the first wrong entry of each index, or else an entry that it lacks. */
+  finish(): void {
+    this.#reportUnconfirmed(this.#offsetIndex);
+
+    this.#reportUnconfirmed(this.#timeIndex);
+    const indexedTimestamp = this.#timeIndex.entries?.at(-1)?.timestamp ?? 0;
+    if (indexedTimestamp < this.#maxTimestamp) {
+      this.#reportMissing(
+        this.#timeIndex,
+        `the index lacks the greatest timestamp, ${this.#maxTimestamp}`,
+      );
+    }
+
+    this.#reportUnconfirmed(this.#transactionIndex);
+    if (this.#unindexedAbortOffset !== undefined) {
+      this.#reportMissing(
+        this.#transactionIndex,
+        `the index lacks the transaction that was aborted at offset ${this.#unindexedAbortOffset}`,
+      );
+    }
+  }
+
+  #load<Entry>(suffix: SegmentSuffix, read: (file: string) => Iterable<Entry>): IndexCursor<Entry> {
+    const { partitionDir, baseOffset, hasCompleteIndexes } = this.segment;
+    const file = segmentPath(partitionDir, baseOffset, suffix);
+    // A segment gets its transaction index only with its first abort marker.
+    const isOptional = !hasCompleteIndexes || suffix === '.txnindex';
+    if (isOptional && !disk.exists(file)) return new IndexCursor(file, []);
+    const entries = this.findings.read(file, () => [...read(file)]);
+    return new IndexCursor(file, entries);
+  }
+
+  #confirmTimestamp(bytes: Buffer, lastOffset: Offset): void {
+    if (isLegacyBatch(bytes)) {
+      // Kafka indexes the timestamps of message format 1, which storage does not read.
+      this.#timeIndex.confirm((entry) => entry.offset <= lastOffset);
+      return;
+    }
+    const timestamp = header.maxTimestamp(bytes, 0);
+    if (timestamp < this.#maxTimestamp) return;
+    this.#maxTimestamp = timestamp;
+    const isInBatch = (offset: Offset) =>
+      offset >= header.baseOffset(bytes, 0) && offset <= lastOffset;
+    this.#timeIndex.confirm((entry) => entry.timestamp === timestamp && isInBatch(entry.offset));
+  }
+
+  #confirmAbort(abort: AbortMarker, markerOffset: Offset): void {
+    // An offset before the last gap cannot be checked, because its batch may be gone.
+    const isPlausible = (indexedOffset: Offset, logOffset: Offset | undefined): boolean =>
+      indexedOffset === logOffset || (indexedOffset >= 0 && indexedOffset < abort.gapEndOffset);
+    const isIndexed = this.#transactionIndex.confirm(
+      (entry) =>
+        entry.lastOffset === markerOffset &&
+        entry.producerId === abort.producerId &&
+        isPlausible(entry.firstOffset, abort.firstOffset) &&
+        isPlausible(entry.lastStableOffset, abort.lastStableOffset),
+    );
+    if (!isIndexed && abort.firstOffset !== undefined) this.#unindexedAbortOffset ??= markerOffset;
+  }
+
+  #reportUnconfirmed({ file, nextEntry }: IndexCursor<object>): void {
+    if (nextEntry === undefined) return;
+    this.findings.add(
+      file,
+      `the index entry ${JSON.stringify(nextEntry)} does not match the segment`,
+    );
+  }
+
+  #reportMissing(index: IndexCursor<object>, problem: string): void {
+    const isReported = index.entries === undefined || index.nextEntry !== undefined;
+    if (this.segment.hasCompleteIndexes && !isReported) this.findings.add(index.file, problem);
   }
 }
 
-export class IndexCheck {
-  readonly #offsets;
-  readonly #times;
-  readonly #aborts;
-  #maxTimestamp = -1;
-  #unindexedAbort: Offset | undefined;
+/** The entries of an index file, and how many of them the batches have confirmed. */
+class IndexCursor<Entry> {
+  #confirmedCount = 0;
 
-  /** `isComplete` is false if recovery will rebuild the indexes. Then entries may be missing. */
   constructor(
-    private readonly findings: Findings,
-    path: string,
-    baseOffset: Offset,
-    private readonly isComplete: boolean,
-  ) {
-    const load = <Entry>(suffix: SegmentSuffix, read: (file: string) => Iterable<Entry>) => {
-      const file = segmentPath(path, baseOffset, suffix);
-      const isOptional = !isComplete || suffix === '.txnindex';
-      return new Entries(
-        file,
-        isOptional && !disk.exists(file) ? [] : findings.read(file, () => [...read(file)]),
-      );
-    };
-    this.#offsets = load('.index', readOffsetIndex);
-    this.#times = load('.timeindex', readTimeIndex);
-    this.#aborts = load('.txnindex', readTransactionIndex);
+    readonly file: string,
+    /** Undefined if the file could not be read. */
+    readonly entries: readonly Entry[] | undefined,
+  ) {}
+
+  get nextEntry(): Entry | undefined {
+    return this.entries?.[this.#confirmedCount];
   }
 
-  add(position: number, bytes: Buffer, abort: Abort | undefined): void {
-    const lastOffset = header.lastOffset(bytes, 0);
-    const timestamp = header.maxTimestamp(bytes, 0);
-    this.#offsets.confirm((entry) => entry.position === position && entry.offset === lastOffset);
-    if (header.recordCount(bytes, 0) < 0) {
-      // Kafka indexes the timestamps of message format 1, which storage does not read.
-      this.#times.confirm((entry) => entry.offset <= lastOffset);
-    } else if (timestamp >= this.#maxTimestamp) {
-      this.#maxTimestamp = timestamp;
-      const isInBatch = (offset: Offset) =>
-        offset >= header.baseOffset(bytes, 0) && offset <= lastOffset;
-      this.#times.confirm((entry) => entry.timestamp === timestamp && isInBatch(entry.offset));
-    }
-    if (abort === undefined) return;
-    const matches = (saved: Offset, seen: Offset | undefined): boolean =>
-      saved === seen || (saved >= 0 && saved < abort.seenFrom);
-    const isIndexed = this.#aborts.confirm(
-      (entry) =>
-        entry.lastOffset === lastOffset &&
-        entry.producerId === abort.producerId &&
-        matches(entry.firstOffset, abort.firstOffset) &&
-        matches(entry.lastStableOffset, abort.lastStableOffset),
-    );
-    if (!isIndexed && abort.firstOffset !== undefined) this.#unindexedAbort ??= lastOffset;
-  }
-
-  /** Call it after the last batch. */
-  finish(): void {
-    const indexedTimestamp = this.#times.all?.at(-1)?.timestamp ?? 0;
-    const abort = this.#unindexedAbort;
-    this.#report(this.#offsets, false);
-    this.#report(
-      this.#times,
-      indexedTimestamp < this.#maxTimestamp && `the greatest timestamp, ${this.#maxTimestamp}`,
-    );
-    this.#report(
-      this.#aborts,
-      abort !== undefined && `the transaction that was aborted at offset ${abort}`,
-    );
-  }
-
-  #report({ file, all, next }: Entries<object>, missing: string | false): void {
-    if (next !== undefined) {
-      this.findings.add(file, `the index entry ${JSON.stringify(next)} does not match the segment`);
-    } else if (missing !== false && this.isComplete && all !== undefined) {
-      this.findings.add(file, `the index lacks ${missing}`);
-    }
+  /** Moves past the next entry if it matches, and returns whether it did. */
+  confirm(matches: (entry: Entry) => boolean): boolean {
+    const isMatch = this.nextEntry !== undefined && matches(this.nextEntry);
+    if (isMatch) this.#confirmedCount++;
+    return isMatch;
   }
 }

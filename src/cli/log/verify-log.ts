@@ -11,7 +11,7 @@ import { decodeEpochs, EPOCH_FILE, LeaderEpochCache } from '../../storage/log/le
 import * as header from '../../storage/segment/batch-header';
 import { disk, readBatches } from './files';
 import type { Findings } from './findings';
-import { type DecodedRecord, decodeBatch } from './records';
+import { type DecodedRecord, decodeBatch, isLegacyBatch } from './records';
 import { IndexCheck } from './verify-indexes';
 import { ProducerCheck } from './verify-producers';
 
@@ -26,7 +26,7 @@ interface LogToVerify {
   readonly onRecord: (record: DecodedRecord) => void;
 }
 
-/** Returns the end offset, or undefined if the end of the log is corrupt. */
+/** Adds a log's problems to `findings`. Returns its end offset, unless its end is corrupt. */
 export function verifyLog(findings: Findings, log: LogToVerify): Offset | undefined {
   findings.checked.logs++;
   return findings.read(log.path, () => new LogCheck(findings, log).run());
@@ -40,6 +40,7 @@ class LogCheck {
   #epochs: LeaderEpochCache | undefined;
   /** Undefined before the first segment and after corruption. */
   #nextOffset: Offset | undefined;
+  /** The leader epoch of the previous batch, or -1 if it had none. */
   #leaderEpoch = -1;
   #mayHaveGaps: boolean;
 
@@ -48,74 +49,99 @@ class LogCheck {
     private readonly log: LogToVerify,
   ) {
     this.#files = disk.list(log.path).flatMap(({ name }) => parseSegmentFile(name) ?? []);
-    this.#producers = new ProducerCheck(findings, log.path, this.#offsetsOf('.snapshot'));
+    this.#producers = new ProducerCheck(findings, log.path, this.#listBaseOffsets('.snapshot'));
     this.#mayHaveGaps = log.mayBeCompacted;
     this.#epochFile = join(log.path, EPOCH_FILE);
-    this.#epochs = findings.read(this.#epochFile, (file) => {
-      const bytes = disk.exists(file) ? disk.readFile(file) : undefined;
-      const entries = bytes?.length ? decodeEpochs(bytes) : [];
-      const epochs = new LeaderEpochCache(entries);
-      if (epochs.entries.length === entries.length) return epochs;
-      findings.add(file, 'epochs and offsets do not increase from line to line');
-      return undefined;
-    });
+    this.#epochs = findings.read(this.#epochFile, (file) => this.#readEpochs(file));
   }
 
   run(): Offset | undefined {
-    const { findings, log } = this;
-    const isClean = log.recoveryPoint === Number.POSITIVE_INFINITY;
-    const bases = this.#offsetsOf('.log');
+    const baseOffsets = this.#listBaseOffsets('.log');
     // The next startup finishes a compaction that was interrupted. Until then, files do not match.
     const isSwapping = this.#files.some(({ state }) => state === '.swap');
-    // Each startup recovers the metadata log, and Kafka can leave its last indexes incomplete.
-    const isClosed = isClean && log.topic !== METADATA_TOPIC;
-    for (const [at, baseOffset] of bases.entries()) {
-      const isFlushed = (bases[at + 1] ?? Number.POSITIVE_INFINITY) < log.recoveryPoint;
+    for (const [index, baseOffset] of baseOffsets.entries()) {
       const indexes = isSwapping
         ? undefined
-        : new IndexCheck(findings, log.path, baseOffset, isClosed || isFlushed);
+        : this.#loadIndexes(baseOffset, baseOffsets[index + 1]);
       this.#checkSegment(baseOffset, indexes);
     }
-    const endOffset = bases.length === 0 ? 0 : this.#nextOffset;
+
+    const endOffset = baseOffsets.length === 0 ? 0 : this.#nextOffset;
     this.#producers.finish(endOffset);
-    if (!isClean) return endOffset;
-    const indexed = SEGMENT_SUFFIXES.flatMap((suffix) => this.#offsetsOf(suffix));
-    for (const offset of new Set(indexed)) {
-      const file = segmentPath(log.path, offset, '.log');
-      if (!disk.exists(file)) findings.add(file, 'the file is missing, but its index exists');
-    }
-    const last = this.#epochs?.entries.at(-1);
-    if (last !== undefined && endOffset !== undefined && last.startOffset > endOffset) {
-      findings.add(
-        this.#epochFile,
-        `epoch ${last.epoch} starts after the end of the log, ${endOffset}`,
-      );
+    if (this.#hadCleanShutdown()) {
+      this.#checkIndexesHaveSegments();
+      if (endOffset !== undefined) this.#checkLastEpoch(endOffset);
     }
     return endOffset;
   }
 
-  #offsetsOf(wanted: SegmentSuffix): Offset[] {
-    return this.#files.flatMap(({ offset, suffix, state }) =>
-      suffix === wanted && state === '' ? [offset] : [],
+  #hadCleanShutdown(): boolean {
+    return this.log.recoveryPoint === Number.POSITIVE_INFINITY;
+  }
+
+  /** Each startup recovers the metadata log, and Kafka can leave its last indexes incomplete. */
+  #needsRecovery(): boolean {
+    return !this.#hadCleanShutdown() || this.log.topic === METADATA_TOPIC;
+  }
+
+  #readEpochs(file: string): LeaderEpochCache | undefined {
+    const bytes = disk.exists(file) ? disk.readFile(file) : Buffer.alloc(0);
+    const entries = bytes.length > 0 ? decodeEpochs(bytes) : [];
+    // The cache drops the entries that are out of order.
+    const epochs = new LeaderEpochCache(entries);
+    if (epochs.entries.length === entries.length) return epochs;
+    this.findings.add(file, 'epochs and offsets do not increase from line to line');
+    return undefined;
+  }
+
+  #loadIndexes(baseOffset: Offset, nextBaseOffset: Offset | undefined): IndexCheck {
+    const isFlushed = nextBaseOffset !== undefined && nextBaseOffset < this.log.recoveryPoint;
+    const hasCompleteIndexes = isFlushed || !this.#needsRecovery();
+    return new IndexCheck(this.findings, {
+      partitionDir: this.log.path,
+      baseOffset,
+      hasCompleteIndexes,
+    });
+  }
+
+  #checkIndexesHaveSegments(): void {
+    const baseOffsets = SEGMENT_SUFFIXES.flatMap((suffix) => this.#listBaseOffsets(suffix));
+    for (const baseOffset of new Set(baseOffsets)) {
+      const file = segmentPath(this.log.path, baseOffset, '.log');
+      if (!disk.exists(file)) this.findings.add(file, 'the file is missing, but its index exists');
+    }
+  }
+
+  #checkLastEpoch(endOffset: Offset): void {
+    const entry = this.#epochs?.entries.at(-1);
+    if (entry === undefined || entry.startOffset <= endOffset) return;
+    this.findings.add(
+      this.#epochFile,
+      `epoch ${entry.epoch} starts after the end of the log, ${endOffset}`,
     );
+  }
+
+  /** Leaves out the files with a temporary suffix, such as `.deleted`. */
+  #listBaseOffsets(suffix: SegmentSuffix): Offset[] {
+    return this.#files
+      .filter((file) => file.suffix === suffix && file.state === '')
+      .map((file) => file.offset);
   }
 
   #checkSegment(baseOffset: Offset, indexes: IndexCheck | undefined): void {
     const { findings, log } = this;
     const file = segmentPath(log.path, baseOffset, '.log');
-    const problemsBefore = findings.problems.length;
     findings.checked.segments++;
-    this.#continueAt(baseOffset, (problem) => findings.add(file, `the segment ${problem}`));
+    this.#checkContinuity(baseOffset, (problem) => findings.add(file, `the segment ${problem}`));
     const isReadable = findings.read(file, () => {
       for (const { position, bytes } of readBatches(file)) {
         this.#checkBatch(file, position, bytes, indexes);
       }
       return true;
     });
-    if (isReadable === undefined) this.#skipCorruption();
+    if (!isReadable) this.#skipCorruption();
     // If the segment is corrupt, mismatches with its indexes are expected.
-    if (findings.problems.slice(problemsBefore).every((found) => found.file !== file))
-      indexes?.finish();
+    if (!findings.hasProblem(file)) indexes?.finish();
   }
 
   #checkBatch(
@@ -136,27 +162,31 @@ class LogCheck {
       this.#skipCorruption();
       return;
     }
+
     // In the formats 0 and 1, a batch has only its last offset.
-    const isLegacy = header.recordCount(bytes, 0) < 0;
-    if (!isLegacy) this.#continueAt(baseOffset, report);
+    if (!isLegacyBatch(bytes)) this.#checkContinuity(baseOffset, report);
     this.#nextOffset = header.lastOffset(bytes, 0) + 1;
     // Compaction removes records without a key, so it has not reached this offset.
-    if (!header.isControl(bytes, 0) && records.some(({ key }) => key === null))
+    if (!header.isControl(bytes, 0) && records.some(({ key }) => key === null)) {
       this.#mayHaveGaps = false;
+    }
+
     records.forEach(log.onRecord);
     this.#checkEpoch(bytes, report);
     const abort = this.#producers.add(bytes, report);
     indexes?.add(position, bytes, abort);
   }
 
-  #continueAt(offset: Offset, report: (problem: string) => void): void {
-    const expected = this.#nextOffset ?? offset;
+  #checkContinuity(offset: Offset, report: (problem: string) => void): void {
+    const expectedOffset = this.#nextOffset ?? offset;
     this.#nextOffset = offset;
-    if (offset === expected) return;
+    if (offset === expectedOffset) return;
     this.#producers.reset();
-    if (offset < expected) report(`is out of order: the next offset is ${expected}`);
-    else if (!this.#mayHaveGaps)
-      report(`follows a gap: the offsets ${expected} to ${offset - 1} are missing`);
+    if (offset < expectedOffset) {
+      report(`is out of order: the next offset is ${expectedOffset}`);
+    } else if (!this.#mayHaveGaps) {
+      report(`follows a gap: the offsets ${expectedOffset} to ${offset - 1} are missing`);
+    }
   }
 
   #skipCorruption(): void {
@@ -169,16 +199,16 @@ class LogCheck {
     const offset = header.lastOffset(bytes, 0);
     if (epoch < this.#leaderEpoch) report(`has leader epoch ${epoch} after ${this.#leaderEpoch}`);
     this.#leaderEpoch = epoch;
-    const { startOffset, recoveryPoint, topic } = this.log;
-    if (this.#epochs === undefined || epoch < 0 || offset < startOffset || offset >= recoveryPoint)
-      return;
-    const saved = this.#epochs.epochForOffset(offset);
-    // The file begins at the start offset, which is not always in a checkpoint.
-    const isStartKnown = recoveryPoint === Number.POSITIVE_INFINITY && topic !== METADATA_TOPIC;
-    if (saved === epoch || (saved === undefined && !isStartKnown)) return;
+
+    const isCheckpointed = offset >= this.log.startOffset && offset < this.log.recoveryPoint;
+    if (this.#epochs === undefined || epoch < 0 || !isCheckpointed) return;
+    const savedEpoch = this.#epochs.epochForOffset(offset);
+    if (savedEpoch === epoch) return;
+    // The file begins at the log start offset, whose checkpoint can lag until recovery.
+    if (savedEpoch === undefined && this.#needsRecovery()) return;
     this.findings.add(
       this.#epochFile,
-      `offset ${offset} has leader epoch ${epoch} in the log, but ${saved ?? 'none'} here`,
+      `offset ${offset} has leader epoch ${epoch} in the log, but ${savedEpoch ?? 'none'} here`,
     );
     this.#epochs = undefined;
   }

@@ -8,15 +8,15 @@ import * as header from '../../storage/segment/batch-header';
 import { readProducerSnapshot } from './files';
 import type { Findings } from './findings';
 
-/** An abort marker. */
-export interface Abort {
+/** What the log says about an aborted transaction, for comparison with the transaction index. */
+export interface AbortMarker {
   readonly producerId: ProducerId;
   /** The first record that was seen of the transaction. Undefined if there was none. */
   readonly firstOffset: Offset | undefined;
   /** Where the oldest other transaction that was seen begins, or else the next offset. */
   readonly lastStableOffset: Offset;
   /** No batch is missing from here on. A transaction can begin earlier without being seen. */
-  readonly seenFrom: Offset;
+  readonly gapEndOffset: Offset;
 }
 
 /** What the batches since the last gap say about a producer. */
@@ -25,96 +25,125 @@ interface Producer {
   readonly lastSequence: number | undefined;
 }
 
+/** Checks the producers of one log. Pass each batch to `add`, and then call `finish`. */
 export class ProducerCheck {
   readonly #producers = new Map<ProducerId, Producer>();
   /** The first record that was seen of each open transaction, oldest first. */
-  readonly #openSince = new Map<ProducerId, Offset>();
-  #seenFrom: Offset | undefined;
+  readonly #transactionStarts = new Map<ProducerId, Offset>();
+  #gapEndOffset: Offset | undefined;
 
   constructor(
     private readonly findings: Findings,
-    private readonly path: string,
+    private readonly partitionDir: string,
     /** The offsets of the snapshots that are still to be checked, ascending. */
-    private readonly snapshots: Offset[],
+    private snapshotOffsets: readonly Offset[],
   ) {}
 
-  /** Batches are missing here due to compaction or corruption. They could be from any producer. */
+  /** Forgets all producers at a gap in the log, because any of them can have lost batches there. */
   reset(): void {
     this.#producers.clear();
-    this.#openSince.clear();
-    this.#seenFrom = undefined;
+    this.#transactionStarts.clear();
+    this.#gapEndOffset = undefined;
   }
 
-  add(bytes: Buffer, report: (problem: string) => void): Abort | undefined {
+  /** Checks the epoch and the sequence of the next batch. Describes it if it is an abort marker. */
+  add(bytes: Buffer, report: (problem: string) => void): AbortMarker | undefined {
     const baseOffset = header.baseOffset(bytes, 0);
     this.#checkSnapshotsUpTo(baseOffset);
-    this.#seenFrom ??= baseOffset;
+    this.#gapEndOffset ??= baseOffset;
     if (!header.hasProducerId(bytes, 0)) return undefined;
-    // Compaction has emptied the batch, which may have begun a transaction.
-    if (batch.recordCount(bytes, 0) === 0) this.#seenFrom = header.lastOffset(bytes, 0) + 1;
+
+    const isEmpty = batch.recordCount(bytes, 0) === 0;
+    // Compaction has emptied such a batch, which may have begun a transaction.
+    if (isEmpty) this.#gapEndOffset = header.lastOffset(bytes, 0) + 1;
     const producerId = batch.producerId(bytes, 0);
-    const epoch = batch.producerEpoch(bytes, 0);
-    const before = this.#producers.get(producerId);
-    if (before !== undefined && epoch < before.epoch) {
-      report(`has epoch ${epoch} of producer ${producerId} after epoch ${before.epoch}`);
+    this.#updateProducer(producerId, bytes, report);
+
+    const firstOffset = this.#transactionStarts.get(producerId);
+    if (!batch.isControl(bytes, 0)) {
+      const startsTransaction =
+        batch.isTransactional(bytes, 0) && !isEmpty && firstOffset === undefined;
+      if (startsTransaction) this.#transactionStarts.set(producerId, baseOffset);
+      return undefined;
     }
-    const lastSequence = before?.epoch === epoch ? before.lastSequence : undefined;
+
+    this.#transactionStarts.delete(producerId);
+    if (transactionMarkerOf(bytes, 0)?.type !== 'abort') return undefined;
+    const [oldestStart] = this.#transactionStarts.values();
+    const lastStableOffset = oldestStart ?? baseOffset + 1;
+    return { producerId, firstOffset, lastStableOffset, gapEndOffset: this.#gapEndOffset };
+  }
+
+  /** Checks the remaining snapshots. `endOffset` is undefined if the end of the log is corrupt. */
+  finish(endOffset: Offset | undefined): void {
+    this.#checkSnapshotsUpTo(endOffset ?? Number.POSITIVE_INFINITY);
+    for (const offset of this.snapshotOffsets) {
+      const file = segmentPath(this.partitionDir, offset, '.snapshot');
+      this.findings.add(file, `the producer snapshot is after the end of the log, ${endOffset}`);
+    }
+  }
+
+  #updateProducer(producerId: ProducerId, bytes: Buffer, report: (problem: string) => void): void {
+    const epoch = batch.producerEpoch(bytes, 0);
+    const producer = this.#producers.get(producerId);
+    if (producer !== undefined && epoch < producer.epoch) {
+      report(`has epoch ${epoch} of producer ${producerId} after epoch ${producer.epoch}`);
+    }
+
+    // Each epoch has its own sequence numbers, and markers have none.
+    const lastSequence = producer?.epoch === epoch ? producer.lastSequence : undefined;
     if (batch.isControl(bytes, 0)) {
       this.#producers.set(producerId, { epoch, lastSequence });
-      const firstOffset = this.#openSince.get(producerId);
-      this.#openSince.delete(producerId);
-      if (transactionMarkerOf(bytes, 0)?.type !== 'abort') return undefined;
-      const [lastStableOffset = baseOffset + 1] = this.#openSince.values();
-      return { producerId, firstOffset, lastStableOffset, seenFrom: this.#seenFrom };
+      return;
     }
     const sequence = batch.baseSequence(bytes, 0);
     // Coordinators always write 0, and a producer that has expired may start again.
     if (sequence > 0 && lastSequence !== undefined && sequence !== lastSequence + 1) {
       report(`has sequence ${sequence} of producer ${producerId} after ${lastSequence}`);
     }
-    const opens = batch.isTransactional(bytes, 0) && batch.recordCount(bytes, 0) > 0;
-    if (opens && !this.#openSince.has(producerId)) this.#openSince.set(producerId, baseOffset);
     this.#producers.set(producerId, { epoch, lastSequence: batch.lastSequence(bytes, 0) });
-    return undefined;
   }
 
-  /** `endOffset` is undefined if the end of the log is corrupt. */
-  finish(endOffset: Offset | undefined): void {
-    this.#checkSnapshotsUpTo(endOffset ?? Number.POSITIVE_INFINITY);
-    for (const offset of this.snapshots) {
-      const file = segmentPath(this.path, offset, '.snapshot');
-      this.findings.add(file, `the producer snapshot is after the end of the log, ${endOffset}`);
+  #checkSnapshotsUpTo(maxOffset: Offset): void {
+    for (const offset of this.snapshotOffsets) {
+      if (offset > maxOffset) return;
+      this.#checkSnapshot(segmentPath(this.partitionDir, offset, '.snapshot'));
+      this.snapshotOffsets = this.snapshotOffsets.slice(1);
     }
   }
 
-  #checkSnapshotsUpTo(offset: Offset): void {
-    while (this.snapshots[0] !== undefined && this.snapshots[0] <= offset) {
-      const file = segmentPath(this.path, this.snapshots.shift() as Offset, '.snapshot');
-      const states = this.findings.read(file, readProducerSnapshot);
-      if (states === undefined) continue;
-      const saved = new Map(states.map((state) => [state.producerId, state]));
-      for (const [id, producer] of this.#producers) {
-        const difference = differenceOf(producer, this.#openSince.get(id), saved.get(id));
-        if (difference !== undefined) this.findings.add(file, `producer ${id} ${difference}`);
-        // It has expired, so the broker accepted any sequence from it afterwards.
-        else if (!saved.has(id)) this.#producers.delete(id);
+  #checkSnapshot(file: string): void {
+    const states = this.findings.read(file, readProducerSnapshot);
+    if (states === undefined) return;
+    const statesById = new Map(states.map((state) => [state.producerId, state]));
+    for (const [id, producer] of this.#producers) {
+      const difference = this.#findDifference(id, producer, statesById.get(id));
+      if (difference !== undefined) {
+        this.findings.add(file, difference);
+      } else if (!statesById.has(id)) {
+        // The producer had expired, so the broker accepted any sequence from it afterwards.
+        this.#producers.delete(id);
       }
     }
   }
-}
 
-function differenceOf(
-  { epoch, lastSequence }: Producer,
-  openSince: Offset | undefined,
-  saved: ProducerStateEntry | undefined,
-): string | undefined {
-  if (openSince !== undefined && (saved?.currentTxnFirstOffset ?? -1) < 0) {
-    return `has an open transaction at offset ${openSince} in the log, but none here`;
+  /** Describes how a producer in the log differs from its `state` in a snapshot, if it does. */
+  #findDifference(
+    id: ProducerId,
+    { epoch, lastSequence }: Producer,
+    state: ProducerStateEntry | undefined,
+  ): string | undefined {
+    const start = this.#transactionStarts.get(id);
+    const isOpenInSnapshot = state !== undefined && state.currentTxnFirstOffset >= 0;
+    if (start !== undefined && !isOpenInSnapshot) {
+      return `producer ${id} has an open transaction at offset ${start} in the log, but none here`;
+    }
+    if (state === undefined) return undefined;
+    if (state.producerEpoch !== epoch) {
+      return `producer ${id} has epoch ${epoch} in the log, but ${state.producerEpoch} here`;
+    }
+    const savedSequence = lastSequenceOf(state) ?? lastSequence;
+    if (lastSequence === undefined || savedSequence === lastSequence) return undefined;
+    return `producer ${id} has sequence ${lastSequence} in the log, but ${savedSequence} here`;
   }
-  if (saved === undefined) return undefined;
-  if (saved.producerEpoch !== epoch)
-    return `has epoch ${epoch} in the log, but ${saved.producerEpoch} here`;
-  const savedSequence = lastSequenceOf(saved) ?? lastSequence;
-  if (lastSequence === undefined || savedSequence === lastSequence) return undefined;
-  return `has sequence ${lastSequence} in the log, but ${savedSequence} here`;
 }

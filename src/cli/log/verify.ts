@@ -1,6 +1,11 @@
 /** `ottla log verify`: finds the logs in a directory, and compares them with its checkpoints. */
 import { basename, dirname, join, resolve } from 'node:path';
-import { METADATA_PARTITION, METADATA_TOPIC } from '../../base/ids';
+import {
+  METADATA_PARTITION,
+  METADATA_TOPIC,
+  type Offset,
+  type TopicPartition,
+} from '../../base/ids';
 import type { RecordValue } from '../../metadata/records/metadata-record';
 import { parsePartitionDir, parseSegmentFile } from '../../storage/files/names';
 import {
@@ -24,7 +29,7 @@ import { Findings } from './findings';
 import { type DecodedRecord, decodeBatch } from './records';
 import { verifyLog } from './verify-log';
 
-const CHECKPOINTS = [
+const CHECKPOINT_FILES = [
   RECOVERY_POINT_FILE,
   START_OFFSET_FILE,
   HIGH_WATERMARK_FILE,
@@ -32,18 +37,19 @@ const CHECKPOINTS = [
 ];
 
 /**
- * `path` is a partition's directory, a log directory, or contains log directories. Else throws
- * ExitError.
+ * Verifies all logs in `path`, which is a partition's directory, a log directory, or the parent of
+ * log directories. Throws ExitError if it is none of these.
  */
 export function verify(path: string): Findings {
   const findings = new Findings();
-  if (disk.list(path).some(({ name }) => parseSegmentFile(name) !== undefined)) {
+  const isPartitionDir = disk.list(path).some(({ name }) => parseSegmentFile(name) !== undefined);
+  if (isPartitionDir) {
     new DirCheck(dirname(resolve(path)), findings).checkPartition(basename(resolve(path)));
     return findings;
   }
-  const dirs = [path, ...subdirs(path).map((name) => join(path, name))].filter((dir) =>
-    [META_PROPERTIES_FILE, RECOVERY_POINT_FILE].some((name) => disk.exists(join(dir, name))),
-  );
+
+  const subdirs = listSubdirs(path).map((name) => join(path, name));
+  const dirs = [path, ...subdirs].filter(isLogDir);
   if (dirs.length === 0) {
     throw new ExitError(
       USAGE,
@@ -54,13 +60,28 @@ export function verify(path: string): Findings {
   return findings;
 }
 
-const subdirs = (path: string): string[] =>
-  disk.list(path).flatMap(({ name, isDir }) => (isDir ? [name] : []));
+function isLogDir(path: string): boolean {
+  return [META_PROPERTIES_FILE, RECOVERY_POINT_FILE].some((name) => disk.exists(join(path, name)));
+}
 
+function listSubdirs(path: string): string[] {
+  return disk
+    .list(path)
+    .filter(({ isDir }) => isDir)
+    .map(({ name }) => name);
+}
+
+function readCheckpoint(file: string): OffsetCheckpoint | undefined {
+  const bytes = disk.readFile(file);
+  // Kafka creates these files empty.
+  return bytes.length === 0 ? undefined : decodeOffsets(bytes);
+}
+
+/** Checks the partitions of one log directory. */
 class DirCheck {
-  readonly #isClean: boolean;
+  readonly #hadCleanShutdown: boolean;
   readonly #checkpoints = new Map<string, OffsetCheckpoint | undefined>();
-  /** From the metadata log, if it is in this directory. */
+  /** The id of each topic according to the metadata log, if that is in this directory. */
   readonly #topicIds = new Map<string, string>();
   readonly #compactedTopics = new Set<string>();
   #compactsByDefault = false;
@@ -69,16 +90,10 @@ class DirCheck {
     private readonly path: string,
     private readonly findings: Findings,
   ) {
-    this.#isClean = disk.exists(join(path, CLEAN_SHUTDOWN_FILE));
-    for (const name of CHECKPOINTS) {
+    this.#hadCleanShutdown = disk.exists(join(path, CLEAN_SHUTDOWN_FILE));
+    for (const name of CHECKPOINT_FILES) {
       const file = join(path, name);
-      if (!disk.exists(file)) continue;
-      const read = (bytes: Buffer) => (bytes.length === 0 ? undefined : decodeOffsets(bytes));
-      // Kafka creates these files empty.
-      this.#checkpoints.set(
-        name,
-        findings.read(file, () => read(disk.readFile(file))),
-      );
+      if (disk.exists(file)) this.#checkpoints.set(name, findings.read(file, readCheckpoint));
     }
   }
 
@@ -87,64 +102,90 @@ class DirCheck {
     findings.read(join(path, META_PROPERTIES_FILE), (file) => {
       if (readMetaProperties(disk, path) === undefined) findings.add(file, 'the file is missing');
     });
-    const names = new Set(
-      subdirs(path).filter((name) => parsePartitionDir(name)?.state === 'current'),
-    );
-    if (names.delete(METADATA_PARTITION)) this.checkPartition(METADATA_PARTITION);
-    for (const name of names) this.checkPartition(name);
-    if (!this.#isClean) return;
-    // A directory's name can have a suffix, as in `Orders-0+1`.
-    const found = new Set(
-      [...names].flatMap((name) => parsePartitionDir(name) ?? []).map(checkpointKey),
-    );
-    for (const key of this.#checkpoints.get(RECOVERY_POINT_FILE)?.keys() ?? []) {
-      if (found.has(key)) continue;
-      findings.add(join(path, key.replace(' ', '-')), "the partition's directory is missing");
-    }
+
+    const names = listSubdirs(path).filter((name) => parsePartitionDir(name)?.state === 'current');
+    // The metadata log comes first, because it has the ids and the settings of the other topics.
+    if (names.includes(METADATA_PARTITION)) this.checkPartition(METADATA_PARTITION);
+    const dataDirNames = names.filter((name) => name !== METADATA_PARTITION);
+    for (const name of dataDirNames) this.checkPartition(name);
+    if (this.#hadCleanShutdown) this.#checkNoPartitionIsMissing(dataDirNames);
   }
 
-  checkPartition(name: string): void {
-    const path = join(this.path, name);
-    const { topic, partition } = parsePartitionDir(name) ?? { topic: '', partition: 0 };
-    const offsetIn = (file: string) =>
-      this.#checkpoints.get(file)?.get(checkpointKey({ topic, partition }));
+  checkPartition(dirName: string): void {
+    const path = join(this.path, dirName);
+    // A directory that the user has renamed matches no topic and no checkpoint.
+    const partition = parsePartitionDir(dirName) ?? { topic: '', partition: 0 };
+    const { topic } = partition;
     if (topic === METADATA_TOPIC) this.#checkQuorumFiles(path);
-    const isKnown = this.#topicIds.has(topic) && !this.#compactsByDefault;
+
+    const recoveryPoint = this.#findRecoveryPoint(partition);
     const endOffset = verifyLog(this.findings, {
       path,
       topic,
-      recoveryPoint: this.#isClean
-        ? Number.POSITIVE_INFINITY
-        : (offsetIn(RECOVERY_POINT_FILE) ?? 0),
-      startOffset: offsetIn(START_OFFSET_FILE) ?? 0,
-      mayBeCompacted:
-        !isKnown || this.#compactedTopics.has(topic) || offsetIn(CLEANER_OFFSET_FILE) !== undefined,
+      recoveryPoint,
+      startOffset: this.#findCheckpoint(START_OFFSET_FILE, partition) ?? 0,
+      mayBeCompacted: this.#mayBeCompacted(partition),
       onRecord: (record) => this.#trackMetadata(record),
     });
-    if (this.#isClean || offsetIn(RECOVERY_POINT_FILE)) this.#checkTopicId(path, topic);
-    if (endOffset === undefined) return;
-    // After a crash, only the recovery point guarantees that records exist.
-    const promises = this.#isClean ? CHECKPOINTS : [RECOVERY_POINT_FILE];
-    const broken = promises.find((file) => (offsetIn(file) ?? 0) > endOffset);
-    if (broken === undefined) return;
-    this.findings.add(
-      path,
-      `the log ends at offset ${endOffset}, but ${broken} has ${offsetIn(broken)}`,
+    // A crash can lose the topic id of a log that was never flushed.
+    if (recoveryPoint !== 0) this.#checkTopicId(path, topic);
+    if (endOffset !== undefined) this.#checkEndOffset(path, partition, endOffset);
+  }
+
+  #findCheckpoint(fileName: string, partition: TopicPartition): Offset | undefined {
+    return this.#checkpoints.get(fileName)?.get(checkpointKey(partition));
+  }
+
+  #findRecoveryPoint(partition: TopicPartition): Offset {
+    if (this.#hadCleanShutdown) return Number.POSITIVE_INFINITY;
+    return this.#findCheckpoint(RECOVERY_POINT_FILE, partition) ?? 0;
+  }
+
+  #mayBeCompacted(partition: TopicPartition): boolean {
+    const areSettingsKnown = this.#topicIds.has(partition.topic);
+    return (
+      !areSettingsKnown ||
+      this.#compactsByDefault ||
+      this.#compactedTopics.has(partition.topic) ||
+      this.#findCheckpoint(CLEANER_OFFSET_FILE, partition) !== undefined
     );
+  }
+
+  #checkNoPartitionIsMissing(dirNames: readonly string[]): void {
+    // A directory's name can have a suffix, as in `Orders-0+1`, so names cannot be compared.
+    const partitions = dirNames.map(parsePartitionDir).filter((dir) => dir !== undefined);
+    const existingKeys = new Set(partitions.map(checkpointKey));
+    for (const key of this.#checkpoints.get(RECOVERY_POINT_FILE)?.keys() ?? []) {
+      if (existingKeys.has(key)) continue;
+      const missingDir = join(this.path, key.replace(' ', '-'));
+      this.findings.add(missingDir, "the partition's directory is missing");
+    }
+  }
+
+  #checkEndOffset(path: string, partition: TopicPartition, endOffset: Offset): void {
+    // After a crash, only the recovery point guarantees that records exist.
+    const fileNames = this.#hadCleanShutdown ? CHECKPOINT_FILES : [RECOVERY_POINT_FILE];
+    for (const fileName of fileNames) {
+      const offset = this.#findCheckpoint(fileName, partition) ?? 0;
+      if (offset <= endOffset) continue;
+      this.findings.add(path, `the log ends at offset ${endOffset}, but ${fileName} has ${offset}`);
+      return;
+    }
   }
 
   #checkTopicId(path: string, topic: string): void {
     this.findings.read(join(path, PARTITION_METADATA_FILE), (file) => {
       const id = decodePartitionMetadata(disk.readFile(file));
-      const expected = this.#topicIds.get(topic) ?? id;
-      if (id === expected) return;
-      this.findings.add(file, `the topic id is ${id}, but the metadata log has ${expected}`);
+      const expectedId = this.#topicIds.get(topic) ?? id;
+      if (id === expectedId) return;
+      this.findings.add(file, `the topic id is ${id}, but the metadata log has ${expectedId}`);
     });
   }
 
   #checkQuorumFiles(path: string): void {
     for (const { name } of disk.list(path)) {
       this.findings.read(join(path, name), (file) => {
+        // `read` reports the SyntaxError of a corrupt file.
         if (name === 'quorum-state') JSON.parse(`${disk.readFile(file)}`);
         if (name.endsWith('.checkpoint')) this.#checkMetadataSnapshot(file);
       });
@@ -155,14 +196,17 @@ class DirCheck {
     let lastType: string | undefined;
     for (const { position, bytes } of readBatches(file)) {
       const { records, problem } = decodeBatch(bytes, METADATA_TOPIC);
-      if (problem === undefined) for (const record of records) this.#trackMetadata(record);
-      else this.findings.add(file, `the batch at position ${position} ${problem}`);
+      if (problem === undefined) {
+        for (const record of records) this.#trackMetadata(record);
+      } else {
+        this.findings.add(file, `the batch at position ${position} ${problem}`);
+      }
       lastType = records.at(-1)?.type;
     }
     if (lastType !== 'snapshot-footer') this.findings.add(file, 'the snapshot has no footer');
   }
 
-  /** A topic that was compacted at any time can have gaps. */
+  /** Records the ids of topics, and which were compacted at any time and so can have gaps. */
   #trackMetadata({ type, value }: DecodedRecord): void {
     if (type === 'TopicRecord') {
       const { name, topicId } = value as RecordValue<'TopicRecord'>;
