@@ -1,40 +1,63 @@
-/** What the running coordinators know about groups, without sending a request. */
+/**
+ * Answers questions about groups from the memory of the running coordinators. `GroupReads` asks
+ * them while it handles a request, so it cannot send requests of its own and wait.
+ */
 import type { Offset, Uuid } from '../../base/ids';
 import type { TestableNode } from '../../broker/testable-node';
+import type { Coordinators } from '../../tools/observer/group-reads';
+import type { GroupCoordinator } from '../state/running-nodes';
 
-export class ClusterView {
-  constructor(private readonly running: () => readonly TestableNode[]) {}
+/** A read-only view of the group coordinators on all running nodes. */
+export class ClusterView implements Coordinators {
+  constructor(private readonly listRunningNodes: () => readonly TestableNode[]) {}
 
-  /** False if the group's coordinator has no such member, or no such group. */
+  /** Returns false only if the group's coordinator is known not to have the member. */
   mayHaveMember(groupId: string, memberId: string): boolean {
-    const terms = this.#termsOf(groupId);
-    if (terms.length === 0) return true;
-    return terms.some(
+    const coordinators = findCoordinators(this.listRunningNodes(), groupId);
+    if (coordinators.length === 0) return true;
+    return coordinators.some(
       ({ runner, decider }) =>
         runner.phase !== 'leading' || decider.live.find(groupId)?.members.has(memberId),
     );
   }
 
-  /** False also if no coordinator has loaded the group's partition of `__consumer_offsets`. */
+  /**
+   * Whether the share group has not initialized any partition of the topic yet. Returns false if
+   * the group has another type, or if no coordinator has loaded it.
+   */
   isNewToShareGroup(groupId: string, topicId: Uuid): boolean {
-    const [term] = this.#termsOf(groupId);
-    if (term?.runner.phase !== 'leading') return false;
-    const { state, share } = term.decider;
+    const [coordinator] = findCoordinators(this.listRunningNodes(), groupId);
+    if (coordinator?.runner.phase !== 'leading') return false;
+
+    const { state, share } = coordinator.decider;
     const group = share.find(groupId);
     if (group === undefined) return !state.has(groupId);
-    return !group.topics.get(topicId)?.initialized.length;
+    const topic = group.topics.get(topicId);
+    return topic === undefined || topic.initialized.length === 0;
   }
 
-  committedOffset(groupId: string, topic: string, index: number): Offset | undefined {
-    const [term] = this.#termsOf(groupId);
-    const committed = term?.decider.state.offsets.get(groupId, topic, index);
-    return committed && Number(committed.offset);
+  /** Returns the group's offset, or undefined if it has none or its coordinator is not running. */
+  committedOffset(groupId: string, topic: string, partition: number): Offset | undefined {
+    const [coordinator] = findCoordinators(this.listRunningNodes(), groupId);
+    const commit = coordinator?.decider.state.offsets.get(groupId, topic, partition);
+    return commit === undefined ? undefined : Number(commit.offset);
   }
+}
 
-  /** There can be several, because a disconnected node does not know that it was replaced. */
-  #termsOf(groupId: string) {
-    return this.running()
-      .map(({ brokerRole: { groups } }) => groups.terms.get(groups.partitionFor(groupId) ?? -1))
-      .filter((term) => term !== undefined);
+/**
+ * Finds the coordinators of a group, which need not exist. There can be several, because a
+ * disconnected node does not know that it was replaced.
+ */
+export function findCoordinators(
+  nodes: readonly TestableNode[],
+  groupId: string,
+): GroupCoordinator[] {
+  const coordinators: GroupCoordinator[] = [];
+  for (const { brokerRole } of nodes) {
+    const partition = brokerRole.groups.partitionFor(groupId);
+    if (partition === undefined) continue;
+    const coordinator = brokerRole.groups.terms.get(partition);
+    if (coordinator !== undefined) coordinators.push(coordinator);
   }
+  return coordinators;
 }

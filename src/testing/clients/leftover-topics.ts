@@ -1,4 +1,7 @@
-/** Reports which client caused a topic to exist although a test has tried to delete it. */
+/**
+ * Explains why a topic still exists although a test has tried to delete it. The cause is a client
+ * that was left open, and the next test would only see TOPIC_ALREADY_EXISTS.
+ */
 import { BoundedMap } from '../../base/bounded-map';
 import type { Uuid } from '../../base/ids';
 import { whenReady } from '../../base/when-ready';
@@ -10,43 +13,45 @@ import { Errors } from '../../protocol/errors';
 import { EncodedResponse } from '../../server/forwarding/encoded-response';
 import { decodeForwarded } from '../../server/response-errors';
 import { observerOf } from '../../tools/observer/observer';
+import { formatClients } from '../traffic/client-connection';
 import type { ClientRequest, Stage } from '../traffic/traffic';
 
-type Response = ResponseDraft<typeof CreateTopics>;
+type CreateTopicsResponse = ResponseDraft<typeof CreateTopics>;
+type TopicResult = CreateTopicsResponse['topics'][number];
 
 const MAX_TOPICS = 1000;
-const MAX_LISTED = 10;
 
+/** Remembers the topics that a reset had to keep, and adds the reason to errors of CreateTopics. */
 export class LeftoverTopics implements Stage {
   readonly type = 'clients';
-  /** By topic id, because the readers say nothing about a later topic with the same name. */
-  readonly #readers = new BoundedMap<Uuid, string>(MAX_TOPICS);
-  readonly #printed = new BoundedMap<string, true>(MAX_TOPICS);
+  /** The key is the id, because the readers say nothing about a later topic with the same name. */
+  readonly #readersByTopicId = new BoundedMap<Uuid, string>(MAX_TOPICS);
+  readonly #printedTopics = new BoundedMap<string, true>(MAX_TOPICS);
 
-  constructor(private readonly running: () => readonly TestableNode[]) {}
+  constructor(private readonly listRunningNodes: () => readonly TestableNode[]) {}
 
-  /** A reset or a restore would have deleted the topic, if it had no readers. */
+  /** Records that a reset or a restore has kept the topic only because of these readers. */
   onKept(topicId: Uuid, readers: readonly string[]): void {
-    const more = readers.length > MAX_LISTED ? ` and ${readers.length - MAX_LISTED} more` : '';
-    this.#readers.setNewest(topicId, readers.slice(0, MAX_LISTED).join(', ') + more);
+    this.#readersByTopicId.setNewest(topicId, formatClients(readers));
   }
 
   /** Whether a reset or a restore could not delete the topic, because a consumer was open. */
   wasKept(topicId: Uuid): boolean {
-    return this.#readers.has(topicId);
+    return this.#readersByTopicId.has(topicId);
   }
 
-  /** Undefined unless a client is known to be the reason that the topic exists. */
+  /** Says which client made the topic exist, and what to do. Returns undefined if none is known. */
   explain(name: string): string | undefined {
-    for (const { services } of this.running()) {
+    for (const { services } of this.listRunningNodes()) {
       const topic = services.image().topicByName(name);
-      const readers = topic && this.#readers.get(topic.id);
+      const readers = topic && this.#readersByTopicId.get(topic.id);
       if (readers !== undefined) {
         return (
           `It was not deleted between tests, because a consumer was still open (${readers}). ` +
           'Close that consumer at the end of its test, or create the topic only once.'
         );
       }
+
       const { autoCreated, deleted } = observerOf(services);
       const clientId = autoCreated.get(name);
       if (clientId !== undefined && deleted.has(name)) {
@@ -60,28 +65,43 @@ export class LeftoverTopics implements Stage {
     return undefined;
   }
 
-  handle({ entry, request, services }: ClientRequest, next: () => unknown): unknown {
-    if (entry.api !== 'CreateTopics') return next();
-    return whenReady(next(), (result) => {
-      if (!entry.topics.some((name) => this.explain(name))) return result;
-      // A controller on another node responds with bytes.
-      const response = (
-        result instanceof EncodedResponse
-          ? decodeForwarded(request.handler.api, entry.version, result)
-          : result
-      ) as Response | undefined;
-      const topics = response?.topics.map((topic) => this.#withReason(topic));
-      return topics && !services.settings.get('ottla.strict') ? { ...response, topics } : result;
-    });
+  handle(call: ClientRequest, next: () => unknown): unknown {
+    if (call.entry.api !== 'CreateTopics') return next();
+    return whenReady(next(), (result) => this.#explainErrors(call, result));
   }
 
-  /** Also prints the reason, because clients such as KafkaJS do not show the broker's message. */
-  #withReason(topic: Response['topics'][number]) {
-    const reason = topic.errorCode === Errors.TOPIC_ALREADY_EXISTS && this.explain(topic.name);
-    if (!reason) return topic;
+  #explainErrors(call: ClientRequest, result: unknown): unknown {
+    const hasLeftover = call.entry.topics.some((name) => this.explain(name) !== undefined);
+    if (!hasLeftover) return result;
+    const response = decodeResponse(call, result);
+    if (response === undefined) return result;
+
+    const topics = response.topics.map((topic) => this.#explainError(topic));
+    // A strict broker prints the reasons too, but responds with Kafka's messages.
+    return call.services.settings.get('ottla.strict') ? result : { ...response, topics };
+  }
+
+  /** Adds the reason to the message, and prints it once, because KafkaJS and others hide it. */
+  #explainError(topic: TopicResult): TopicResult {
+    if (topic.errorCode !== Errors.TOPIC_ALREADY_EXISTS) return topic;
+    const reason = this.explain(topic.name);
+    if (reason === undefined) return topic;
+
     const errorMessage = `Topic '${topic.name}' already exists. ${reason}`;
-    if (!this.#printed.has(topic.name)) printWarning(`ottla: ${errorMessage}`);
-    this.#printed.set(topic.name, true);
+    if (!this.#printedTopics.has(topic.name)) printWarning(`ottla: ${errorMessage}`);
+    this.#printedTopics.set(topic.name, true);
     return { ...topic, errorMessage };
   }
+}
+
+/** A controller on another node responds with bytes, and the local one with an object. */
+function decodeResponse(
+  { request, entry }: ClientRequest,
+  result: unknown,
+): CreateTopicsResponse | undefined {
+  const response =
+    result instanceof EncodedResponse
+      ? decodeForwarded(request.handler.api, entry.version, result)
+      : result;
+  return response as CreateTopicsResponse | undefined;
 }

@@ -13,27 +13,37 @@ import type { DeleteGroups } from '../../protocol/apis/delete-groups';
 import { Errors } from '../../protocol/errors';
 import type { MemberIds } from '../../tools/observer/consumer-connection';
 import type { Names } from '../../tools/observer/request-names';
-import { partitionKey } from '../state/broker-time';
+import { toPartitionKey } from '../state/broker-time';
 import type { ConnectionStatus } from '../traffic/client-connection';
 import type { ClientRequest, Stage, Traffic } from '../traffic/traffic';
 
-type DeletedGroups = ResponseDraft<typeof DeleteGroups>;
+type DeleteGroupsResponse = ResponseDraft<typeof DeleteGroups>;
+
+/** The fields that the membership requests of all group protocols share. */
+export interface MembershipRequest extends MemberIds {
+  /** It is 0 to join and negative to leave (KIP-848). The classic protocol does not have it. */
+  readonly memberEpoch?: number;
+}
 
 /** Beyond this number, the transactional id that was used first is forgotten. */
 const MAX_PRODUCERS = 10_000;
 /** How long a ShareFetch may delay an injected fault. Clients let it wait for 500 ms. */
 const MAX_SHARE_FETCH_MS = 5000;
 
+/** The stage of `Traffic` that hides the effects of `reset()` and `advanceTime()` from clients. */
 export class LiveClients implements Stage {
   readonly type = 'clients';
-  /** By `partitionKey`, the offset up to which the last reset has removed the records. */
+  /** By `toPartitionKey`, the offset up to which the last reset has removed the records. */
   readonly removedUpTo = new Map<string, Offset>();
-  /** `topicsOfReconnecting` when the last reset began. Such a member may rejoin as a new one. */
-  returning: ReadonlyMap<string, ReadonlySet<string>> = new Map();
-  /** Set by a reset, and called for each request to join a group. */
+  /**
+   * By group id, the topics of the members that were reconnecting when the last reset began. They
+   * are kept here because such a member may rejoin with a new id.
+   */
+  reconnectingTopicsAtReset: ReadonlyMap<string, ReadonlySet<string>> = new Map();
+  /** A reset sets this hook, which runs before each request to join a group. */
   onJoin: ((groupId: string) => void) | undefined;
   /** The latest connection of each transactional id to its coordinator. */
-  readonly #producers = new BoundedMap<string, Readonly<ConnectionStatus>>(MAX_PRODUCERS);
+  readonly #producerConnections = new BoundedMap<string, Readonly<ConnectionStatus>>(MAX_PRODUCERS);
   readonly #shareFetches = new Set<Promise<unknown>>();
 
   constructor(
@@ -41,21 +51,23 @@ export class LiveClients implements Stage {
     private readonly traffic: Traffic,
   ) {}
 
+  /** Whether the producer is connected, or is expected to reconnect after a dropped connection. */
   isProducerRunning(transactionalId: string): boolean {
-    const connection = this.#producers.get(transactionalId);
+    const connection = this.#producerConnections.get(transactionalId);
     if (connection === undefined) return false;
     return connection.isOpen || connection.wasDropped;
   }
 
-  /** The transactional ids of the running producers. It forgets the others to stay cheap. */
-  runningProducers(): string[] {
-    for (const transactionalId of this.#producers.keys()) {
-      if (!this.isProducerRunning(transactionalId)) this.#producers.delete(transactionalId);
+  /** Lists the transactional ids of the running producers. It forgets the others to stay cheap. */
+  listRunningProducers(): string[] {
+    for (const transactionalId of this.#producerConnections.keys()) {
+      if (!this.isProducerRunning(transactionalId))
+        this.#producerConnections.delete(transactionalId);
     }
-    return [...this.#producers.keys()];
+    return [...this.#producerConnections.keys()];
   }
 
-  /** Waits for the ShareFetch requests that are running now. */
+  /** Waits for the pending ShareFetch requests, which a fault that is injected now cannot hit. */
   async endShareFetches(): Promise<void> {
     const { promise: timeout, resolve } = deferred();
     const timer = this.clock.setTimer(MAX_SHARE_FETCH_MS, resolve);
@@ -63,7 +75,7 @@ export class LiveClients implements Stage {
     timer.cancel();
   }
 
-  /** Call it before a node stops. */
+  /** Marks the connections of a node that is about to stop, so their clients count as running. */
   beforeOutage(nodeId: number): void {
     for (const connection of this.traffic.connections.values()) {
       if (connection.nodeId === nodeId) this.traffic.consumers.onDropped(connection);
@@ -73,19 +85,17 @@ export class LiveClients implements Stage {
   handle(call: ClientRequest, next: () => unknown): unknown {
     switch (call.entry.api) {
       case 'Fetch':
-        call.request.session.removedUpTo = this.#removedUpTo;
-        break;
-      case 'ShareFetch': {
-        const response = Promise.resolve(next());
-        this.#shareFetches.add(response);
-        return response.finally(() => this.#shareFetches.delete(response));
-      }
+        // A consumer with a backlog then skips the removed records without OFFSET_OUT_OF_RANGE.
+        call.request.session.removedUpTo = this.#getRemovedUpTo;
+        return next();
+      case 'ShareFetch':
+        return this.#trackShareFetch(next());
       case 'Produce':
-        return this.#onProduce(call, next());
+        return this.#trackWrite(call, next());
       case 'OffsetFetch':
       case 'OffsetCommit':
         call.connection.onOffsetRequest(call.request.body as Names, call.services.image());
-        break;
+        return next();
       case 'JoinGroup':
       case 'LeaveGroup':
       case 'SyncGroup':
@@ -93,43 +103,58 @@ export class LiveClients implements Stage {
       case 'ConsumerGroupHeartbeat':
       case 'ShareGroupHeartbeat':
       case 'StreamsGroupHeartbeat':
-        return this.#onMember(call, next);
+        return this.#handleMembership(call, next);
       case 'DeleteGroups':
-        return whenReady(next() as DeletedGroups, (response) => this.#onGroupsDeleted(response));
+        return whenReady(next() as DeleteGroupsResponse, (response) =>
+          this.#onGroupsDeleted(response),
+        );
       case 'InitProducerId':
       case 'AddPartitionsToTxn':
       case 'EndTxn':
         this.#trackProducer(call);
+        return next();
+      default:
+        return next();
     }
-    return next();
   }
 
-  readonly #removedUpTo = (log: LogId): Offset =>
-    this.removedUpTo.size === 0 ? 0 : (this.removedUpTo.get(partitionKey(log)) ?? 0);
+  readonly #getRemovedUpTo = (log: LogId): Offset => {
+    // This runs for each fetched partition, so it builds a key only if there can be an entry.
+    if (this.removedUpTo.size === 0) return 0;
+    return this.removedUpTo.get(toPartitionKey(log)) ?? 0;
+  };
 
-  #onProduce({ entry }: ClientRequest, result: unknown): unknown {
+  #trackShareFetch(result: unknown): Promise<unknown> {
+    const response = Promise.resolve(result);
+    this.#shareFetches.add(response);
+    return response.finally(() => this.#shareFetches.delete(response));
+  }
+
+  #trackWrite({ entry }: ClientRequest, result: unknown): unknown {
     if (!types.isPromise(result)) return result;
     this.traffic.pendingWrites.add(entry);
     return result.finally(() => this.traffic.pendingWrites.delete(entry));
   }
 
-  #onMember(call: ClientRequest, next: () => unknown): unknown {
+  #handleMembership(call: ClientRequest, next: () => unknown): unknown {
     const { request, services, entry } = call;
-    const body = request.body as MemberIds & { readonly memberEpoch?: number };
+    const body = request.body as MembershipRequest;
     const { groupId, memberEpoch } = body;
     const connection = call.connection.status;
     this.traffic.lastMemberRequests.set(groupId, { timeMs: this.clock.monotonicMs(), connection });
     if (entry.api === 'JoinGroup' || memberEpoch === 0) this.onJoin?.(groupId);
-    const result = next();
-    return whenReady(result as { errorCode?: number }, (response) => {
-      // `advanceTime` can remove a member and then its group. GROUP_ID_NOT_FOUND would be fatal.
-      const isGone = response.errorCode === Errors.GROUP_ID_NOT_FOUND && (memberEpoch ?? 0) > 0;
-      if (!isGone || !services.settings.isLenient('hidden-unknown-group')) return response;
+
+    const hasJoined = memberEpoch !== undefined && memberEpoch > 0;
+    return whenReady(next() as { errorCode?: number }, (response) => {
+      if (!hasJoined || response.errorCode !== Errors.GROUP_ID_NOT_FOUND) return response;
+      if (!services.settings.isLenient('hidden-unknown-group')) return response;
+      // `advanceTime` can remove a member and then its group. GROUP_ID_NOT_FOUND would be fatal for
+      // the client, but after UNKNOWN_MEMBER_ID it rejoins.
       return request.handler.api.errorResponse(body, Errors.UNKNOWN_MEMBER_ID, request.apiVersion);
     });
   }
 
-  #onGroupsDeleted(response: DeletedGroups): DeletedGroups {
+  #onGroupsDeleted(response: DeleteGroupsResponse): DeleteGroupsResponse {
     for (const { groupId, errorCode } of response.results) {
       if (!errorCode) this.traffic.lastMemberRequests.delete(groupId);
     }
@@ -137,8 +162,8 @@ export class LiveClients implements Stage {
   }
 
   #trackProducer({ request, connection }: ClientRequest): void {
-    const body = request.body as { transactionalId?: string; v3AndBelowTransactionalId?: string };
+    const body = request.body as Names;
     const transactionalId = body.transactionalId ?? body.v3AndBelowTransactionalId;
-    if (transactionalId) this.#producers.set(transactionalId, connection.status);
+    if (transactionalId) this.#producerConnections.set(transactionalId, connection.status);
   }
 }

@@ -5,52 +5,85 @@
 import { inspect } from 'node:util';
 import { ArgumentError } from '../../base/argument-error';
 import { parseDurationMs } from '../../base/times';
-import { changeAll, findBlocker, type StatePart } from './part';
+import { type AdvanceMode, changeAll, findBlocker, type StatePart } from './part';
 import type { RunningNodes } from './running-nodes';
 
-const MAX_DURATION_MS = 1000 * 365 * 86_400_000;
+const YEAR_MS = 365 * 24 * 60 * 60 * 1000;
+const MAX_DURATION_MS = 1000 * YEAR_MS;
+/** Even if a deadline is overdue, a step must make progress. */
+const MIN_STEP_MS = 1;
 
-/** Whole milliseconds. Throws a TypeError for anything but a duration of 0 to 1000 years. */
+/** Lets the time pass for all parts. Resolves when they have done the work that became due. */
+export async function advanceTime(
+  nodes: RunningNodes,
+  parts: readonly StatePart[],
+  durationMs: number,
+  mode: AdvanceMode,
+): Promise<void> {
+  // Work that is already due must happen before the clock moves.
+  await advanceToNextDeadline(nodes, parts, 0, mode);
+  await nodes.runWhenReady(
+    () => findBlocker(parts),
+    () => changeAll(parts, (part) => part.advanceOnce?.(durationMs)),
+  );
+
+  // Connections close before sessions end. A member whose session has ended looks for its
+  // coordinator immediately, and KafkaJS stops permanently if the connection closes during that.
+  if (mode.endsSessions) closeIdleConnections(nodes, durationMs);
+
+  let remainingMs = durationMs;
+  while (remainingMs > 0) {
+    remainingMs -= await advanceToNextDeadline(nodes, parts, remainingMs, mode);
+  }
+}
+
+/**
+ * Converts a number of milliseconds, or a string such as `'1h 30m'`, to whole milliseconds. Throws
+ * ArgumentError for anything but a duration of 0 to 1000 years.
+ */
 export function parseDuration(duration: unknown): number {
-  const ms = typeof duration === 'string' ? parseDurationMs(duration) : duration;
-  if (typeof ms === 'number' && ms >= 0 && ms <= MAX_DURATION_MS) return Math.round(ms);
+  const durationMs = typeof duration === 'string' ? parseDurationMs(duration) : duration;
+  if (typeof durationMs === 'number' && durationMs >= 0 && durationMs <= MAX_DURATION_MS) {
+    return Math.round(durationMs);
+  }
   throw new ArgumentError(
     `${inspect(duration)} is not a duration: use a number of milliseconds, or a string ` +
       "such as '90s', '1h 30m' or '8d'. Time only moves forward, by at most 1000 years.",
   );
 }
 
-export async function advanceTime(
+/** Takes one step of at most `maxStepMs`, and returns its length. */
+async function advanceToNextDeadline(
   nodes: RunningNodes,
   parts: readonly StatePart[],
-  durationMs: number,
-  endsSessions: boolean,
-): Promise<void> {
-  const blocker = () => findBlocker(parts);
-  /** Advances to the next deadline, but at most by `maxMs`. Returns the time that has passed. */
-  const step = async (maxMs: number): Promise<number> => {
-    let stepMs = maxMs;
-    await nodes.when(blocker, () => {
-      for (const dueMs of parts.flatMap((part) => [...(part.deadlines?.(endsSessions) ?? [])])) {
-        stepMs = Math.min(stepMs, Math.max(dueMs, 1));
-      }
-      return changeAll(parts, (part) => part.advance?.(stepMs, endsSessions));
-    });
-    for (const part of parts) await nodes.when(blocker, () => part.runDueTasks?.());
+  maxStepMs: number,
+  mode: AdvanceMode,
+): Promise<number> {
+  const findPartBlocker = () => findBlocker(parts);
+  const elapsedMs = await nodes.runWhenReady(findPartBlocker, async () => {
+    const stepMs = Math.min(maxStepMs, findNextDeadlineMs(parts, mode));
+    await changeAll(parts, (part) => part.advance?.(stepMs, mode));
     return stepMs;
-  };
-  // Work that is already due must happen before the clock moves.
-  await step(0);
-  await nodes.when(blocker, () => changeAll(parts, (part) => part.advanceOnce?.(durationMs)));
-  // Connections close before sessions end. A member whose session has ended looks for its
-  // coordinator immediately, and kafkajs stops permanently if the connection closes during that.
-  if (endsSessions) closeIdleConnections(nodes, durationMs);
-  for (let leftMs = durationMs; leftMs > 0; ) leftMs -= await step(leftMs);
+  });
+  for (const part of parts) await nodes.runWhenReady(findPartBlocker, () => part.runDueTasks?.());
+  return elapsedMs;
+}
+
+/** Returns the time until the earliest deadline, or Infinity if no part has one. */
+function findNextDeadlineMs(parts: readonly StatePart[], mode: AdvanceMode): number {
+  let earliestMs = Infinity;
+  for (const part of parts) {
+    for (const dueInMs of part.listDeadlines?.(mode) ?? []) {
+      earliestMs = Math.min(earliestMs, dueInMs);
+    }
+  }
+  return Math.max(earliestMs, MIN_STEP_MS);
 }
 
 function closeIdleConnections(nodes: RunningNodes, idleMs: number): void {
-  for (const { connections, services } of nodes.all) {
+  for (const { connections, services } of nodes.brokers) {
     const maxIdleMs = services.settings.get('connections.max.idle.ms');
+    // A negative value turns the limit off.
     if (maxIdleMs < 0 || idleMs < maxIdleMs) continue;
     for (const connection of connections) {
       if (connection.session.listenerType === 'broker') connection.destroy();

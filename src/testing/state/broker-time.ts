@@ -10,15 +10,19 @@ import type { Clock, LogId, TimeShift } from '../../platform/platform';
 
 /** The records that a partition got between two jumps of the clock. */
 interface Period {
+  /** The offset after the last of these records. */
   readonly endOffset: Offset;
+  /** How far the brokers were ahead of the real time during the period. */
   readonly aheadMs: number;
-  /** In the time of the brokers. */
+  /** The wall time of the brokers just before the jump that ended the period. */
   readonly endedAtMs: number;
 }
 
+/** The state of the clock. It is immutable, so a snapshot needs no copy. */
 export interface TimeState {
+  /** How far the brokers are ahead of the real time now. */
   readonly aheadMs: number;
-  /** By partition, oldest first. */
+  /** The periods of each partition, oldest first, by `toPartitionKey`. */
   readonly periods: ReadonlyMap<string, readonly Period[]>;
 }
 
@@ -26,54 +30,66 @@ export const REAL_TIME: TimeState = { aheadMs: 0, periods: new Map() };
 
 type OffsetRange = LogId & { readonly startOffset: Offset; readonly endOffset: Offset };
 
+/** The wall time that all nodes of a cluster share, and the history of its jumps. */
 export class BrokerTime implements TimeShift {
   /** The clock for the nodes. Its timers and its monotonic time are the real ones. */
   readonly clock: Clock;
   state = REAL_TIME;
 
-  constructor(real: Clock) {
-    this.clock = { ...real, wallMs: () => wallMs(real.wallMs() + this.aheadMs), shift: this };
+  constructor(realClock: Clock) {
+    this.clock = {
+      ...realClock,
+      wallMs: () => wallMs(realClock.wallMs() + this.aheadMs),
+      shift: this,
+    };
   }
 
   get aheadMs(): number {
     return this.state.aheadMs;
   }
 
-  periodsOf(partition: LogId): readonly Period[] {
-    return this.state.periods.get(partitionKey(partition)) ?? [];
+  listPeriods(partition: LogId): readonly Period[] {
+    return this.state.periods.get(toPartitionKey(partition)) ?? [];
   }
 
+  /** Converts the timestamp of the record at `offset` to the time of the brokers. */
   brokerTimeOf(partition: LogId, offset: Offset, timestamp: number): number {
-    const period = this.#periodOf(partition, offset);
-    const shifted = timestamp + (period ?? this).aheadMs;
+    const period = this.#findPeriod(partition, offset);
+    const shiftedTimestamp = timestamp + (period?.aheadMs ?? this.aheadMs);
+    const periodEndMs = period?.endedAtMs ?? this.clock.wallMs();
     // If the result is in the future, the record already had the time of the brokers.
-    return shifted > (period?.endedAtMs ?? this.clock.wallMs()) ? timestamp : shifted;
+    return shiftedTimestamp > periodEndMs ? timestamp : shiftedTimestamp;
   }
 
+  /** Returns the latest time of the brokers at which the record can have been appended. */
   latestAppendTimeOf(partition: LogId, offset: Offset): number {
-    const period = this.#periodOf(partition, offset);
+    const period = this.#findPeriod(partition, offset);
     // The append came before the jump, so a jump by exactly the retention must delete the record.
     return period === undefined ? this.clock.wallMs() : period.endedAtMs - 1;
   }
 
-  /** Undefined if the record was appended after the last jump. */
-  #periodOf(partition: LogId, offset: Offset): Period | undefined {
-    return this.periodsOf(partition).find(({ endOffset }) => offset < endOffset);
+  /** Returns undefined if the record was appended after the last jump. */
+  #findPeriod(partition: LogId, offset: Offset): Period | undefined {
+    return this.listPeriods(partition).find(({ endOffset }) => offset < endOffset);
   }
 
-  /** `logs` are those of the leaders of all partitions. */
-  jump(durationMs: number, logs: Iterable<OffsetRange>): void {
+  /** Moves the clock forward, and ends the current period. It needs the logs of all partitions. */
+  jump(durationMs: number, leaderLogs: Iterable<OffsetRange>): void {
     const { aheadMs } = this;
     const endedAtMs = this.clock.wallMs();
-    const periods = new Map<string, readonly Period[]>();
-    for (const log of logs) {
+    const periodsByPartition = new Map<string, readonly Period[]>();
+    for (const log of leaderLogs) {
       const { startOffset, endOffset } = log;
-      const kept = this.periodsOf(log).filter((period) => period.endOffset >= startOffset);
-      if (endOffset > (kept.at(-1)?.endOffset ?? 0)) kept.push({ endOffset, aheadMs, endedAtMs });
-      periods.set(partitionKey(log), kept);
+      const periods = this.listPeriods(log).filter((period) => period.endOffset >= startOffset);
+      const hasNewRecords = endOffset > (periods.at(-1)?.endOffset ?? 0);
+      if (hasNewRecords) periods.push({ endOffset, aheadMs, endedAtMs });
+      periodsByPartition.set(toPartitionKey(log), periods);
     }
-    this.state = { aheadMs: aheadMs + durationMs, periods };
+    this.state = { aheadMs: aheadMs + durationMs, periods: periodsByPartition };
   }
 }
 
-export const partitionKey = ({ topicId, partition }: LogId): string => `${topicId}-${partition}`;
+/** Identifies a partition in a map. It uses the topic's id, because a name can be used again. */
+export function toPartitionKey({ topicId, partition }: LogId): string {
+  return `${topicId}-${partition}`;
+}

@@ -1,8 +1,7 @@
 /**
- * `reset`, `snapshot`, `restore` and `advanceTime`. Each of them loops over the parts of the state
- * in `parts/`. A reset restores the state that the parts had at the start: read `#restore` first.
+ * Implements `reset`, `snapshot`, `restore` and `advanceTime`, each as a loop over the parts of the
+ * state in `parts/`. A reset restores the initial state of the parts, so read `#restore` first.
  */
-
 import { ArgumentError } from '../../base/argument-error';
 import { isSystemTopic, SCHEMAS_TOPIC } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
@@ -13,9 +12,15 @@ import type { TestCluster } from '../cluster';
 import { BOOLEAN, checkFields, MILLISECONDS, rule } from '../helpers/arguments';
 import type { IdleWaits } from '../idle/idle-waits';
 import { advanceTime, parseDuration } from './advance-time';
-import { groupsOf, removeReconnectingOnJoin } from './coordinated-groups';
+import { type CoordinatedGroup, groupsOf, removeReconnectingOnJoin } from './coordinated-groups';
 import { ForcedRejoin } from './forced-rejoin';
-import { changeAll, findBlocker, type KeepsTopic, type StatePart } from './part';
+import {
+  changeAll,
+  findBlocker,
+  findRestoreBlocker,
+  type StatePart,
+  type TopicFilter,
+} from './part';
 import { createParts } from './parts';
 import { type Blocker, RunningNodes } from './running-nodes';
 import type { AdvanceTimeOptions, ResetOptions, Snapshot, StateHelpers } from './types';
@@ -24,13 +29,21 @@ const MAX_SNAPSHOTS = 100;
 const MAX_SNAPSHOT_BYTES = 2 ** 30;
 /** A reset keeps the snapshots, so they must leave most of the memory limit to the topics. */
 const SNAPSHOT_MEMORY_SHARE = 1 / 4;
-/** From `socket.end()` of a client in this process until the broker has closed the connection. */
+/** The turns of the event loop from `socket.end()` in this process until the broker has closed. */
 const TURNS_TO_CLOSE = 4;
 /** By default, librdkafka lets a Fetch wait for 500 ms. Brokers for tests shorten that to 50. */
 const MAX_FETCH_WAIT_MS = 600;
+const POLL_INTERVAL_MS = 1;
+const SNAPSHOT_ID_BYTES = 8;
 const RESET_OPTIONS = {
-  deleteTopics: rule("true, false or 'new'", (value) => value === 'new' || !BOOLEAN(value)),
-  deleteSubjects: rule("true, false or 'own'", (value) => value === 'own' || !BOOLEAN(value)),
+  deleteTopics: rule(
+    "true, false or 'new'",
+    (value) => value === 'new' || typeof value === 'boolean',
+  ),
+  deleteSubjects: rule(
+    "true, false or 'own'",
+    (value) => value === 'own' || typeof value === 'boolean',
+  ),
   quietPeriod: MILLISECONDS,
 };
 
@@ -42,6 +55,15 @@ interface SavedState {
   readonly replicatedBytes: number;
 }
 
+interface RestorePlan {
+  /** A reset has no snapshot, and restores the initial state. */
+  readonly snapshot?: SavedState;
+  /** Selects the topics that stay although the restored state does not have them. */
+  readonly shouldKeepTopic: TopicFilter;
+  readonly quietPeriodMs?: number | undefined;
+}
+
+/** Runs the operations of `StateHelpers` one after another, and keeps the snapshots. */
 export class ClusterState implements StateHelpers {
   readonly #nodes: RunningNodes;
   readonly #parts: readonly StatePart[];
@@ -50,7 +72,7 @@ export class ClusterState implements StateHelpers {
   readonly #maxSnapshotBytes: number;
   #snapshotBytes = 0;
   #hasWarnedOfAcls = false;
-  #previous: Promise<unknown> = Promise.resolve();
+  #lastOperation: Promise<unknown> = Promise.resolve();
 
   constructor(
     private readonly cluster: TestCluster,
@@ -70,73 +92,64 @@ export class ClusterState implements StateHelpers {
         'reset: deleteSubjects does not change an external registry, because others may use it.',
       );
     }
+
     const { deleteTopics } = options;
-    const keepsTopic: KeepsTopic = (name) =>
+    const shouldKeepTopic: TopicFilter = (name) =>
       deleteTopics === 'new' ? traffic.topicsBeforeTest.has(name) : !deleteTopics;
-    await this.#inOrder(async () => {
-      await this.#restore(undefined, keepsTopic, options.quietPeriod);
+    await this.#enqueue(async () => {
+      await this.#restore({ shouldKeepTopic, quietPeriodMs: options.quietPeriod });
       // An unused registry has no topic, and has not loaded its code.
-      const isUsed = this.#nodes.image.topicByName(SCHEMAS_TOPIC) !== undefined;
-      if (options.deleteSubjects && isUsed) await ownRegistry?.deleteSubjects();
+      const isRegistryUsed = this.#nodes.image.topicByName(SCHEMAS_TOPIC) !== undefined;
+      if (options.deleteSubjects && isRegistryUsed) await ownRegistry?.deleteSubjects();
     });
   }
 
   async snapshot(): Promise<Snapshot> {
-    const id = this.cluster.platform.random.bytes(8).toString('hex');
-    const save = () => this.#nodes.when(this.#blocker, () => this.#save());
-    this.#keep(id, await this.#inOrder(save));
+    const id = this.cluster.platform.random.bytes(SNAPSHOT_ID_BYTES).toString('hex');
+    const state = await this.#enqueue(() =>
+      this.#nodes.runWhenReady(this.#findBlocker, () => this.#save()),
+    );
+    this.#storeSnapshot(id, state);
     return { id };
   }
 
   async restore(snapshot: Snapshot): Promise<void> {
-    const saved = this.#snapshots.get(snapshot?.id);
-    if (saved === undefined) {
+    // A caller without types can pass undefined.
+    const state = this.#snapshots.get(snapshot?.id);
+    if (state === undefined) {
       throw new ArgumentError(
         'This broker has no such snapshot: pass the result of `await snapshot()`. Only the last ' +
           `${MAX_SNAPSHOTS} snapshots are kept, up to ${this.#maxSnapshotBytes} bytes in all.`,
       );
     }
-    this.#keep(snapshot.id, saved);
-    await this.#inOrder(() => this.#restore(saved, () => false));
+    this.#storeSnapshot(snapshot.id, state);
+    await this.#enqueue(() => this.#restore({ snapshot: state, shouldKeepTopic: () => false }));
   }
 
   async advanceTime(duration: number | string, options: AdvanceTimeOptions = {}): Promise<void> {
     const durationMs = parseDuration(duration);
     checkFields('advanceTime', 'options', options, { sessions: BOOLEAN });
-    const endsSessions = options.sessions === true;
-    await this.#inOrder(() => advanceTime(this.#nodes, this.#parts, durationMs, endsSessions));
+    const mode = { endsSessions: options.sessions === true };
+    await this.#enqueue(() => advanceTime(this.#nodes, this.#parts, durationMs, mode));
   }
 
-  /** Without a snapshot, this is a reset. */
-  async #restore(
-    snapshot: SavedState | undefined,
-    keepsTopic: KeepsTopic,
-    quietPeriodMs?: number,
-  ): Promise<void> {
-    const { clients, traffic, platform } = this.cluster;
+  async #restore(plan: RestorePlan): Promise<void> {
+    const { clients, traffic } = this.cluster;
     await this.#waitForPendingCloses();
-    clients.returning = traffic.consumers.reconnectingTopicsByGroup;
+    clients.reconnectingTopicsAtReset = traffic.consumers.reconnectingTopicsByGroup;
+
     // All replicas get their new logs in the same turn, so every node must take part.
     await this.cluster.repair();
     // This removes the faults and holds, which could keep a service from finishing or rejoining.
     traffic.onReset?.();
-    await this.#nodes.until(() => fencedNode(this.#nodes) ?? this.#blocker());
-    await this.idle.beforeReset(quietPeriodMs);
-    if (snapshot) this.#assertRoom('restore', snapshot.replicatedBytes - this.#replicatedBytes());
-    traffic.reset();
-    const running = groupsOf(this.#nodes, this.cluster).filter((group) => group.running.length > 0);
-    removeReconnectingOnJoin(running, this.cluster);
-    // Kafka Streams must drop its stores. The broker itself has the positions of a share group.
-    const rejoining = running.filter((group) =>
-      snapshot ? group.type !== 'share' : group.isKafkaStreams,
-    );
-    const rejoin = new ForcedRejoin(rejoining, platform.clock, traffic.reads);
-    if (rejoining.length > 0) traffic.addStage(rejoin);
-    try {
-      await rejoin.run(() => this.#replaceState(snapshot, keepsTopic));
-    } finally {
-      traffic.removeStage(rejoin);
+    await this.#nodes.waitUntilReady(() => describeFencedNode(this.#nodes) ?? this.#findBlocker());
+    await this.idle.beforeReset(plan.quietPeriodMs);
+    if (plan.snapshot !== undefined) {
+      this.#checkMemory('restore', plan.snapshot.replicatedBytes - this.#countReplicatedBytes());
     }
+
+    traffic.reset();
+    await this.#replaceStateDuringRejoin(plan);
     // The next test must not find the requests that clients have sent in the meantime.
     traffic.journal.clear();
   }
@@ -148,29 +161,46 @@ export class ClusterState implements StateHelpers {
       for (let turn = 0; turn < TURNS_TO_CLOSE; turn++) await nextTurn(platform.clock);
     };
     await readSockets();
-    let uncertain = traffic.consumers.possiblyClosedConnections;
-    if (uncertain.length === 0) return;
-    for (let ms = 0; uncertain.length > 0 && ms < MAX_FETCH_WAIT_MS; ms++) {
-      await platform.clock.sleep(1);
-      uncertain = traffic.consumers.possiblyClosedConnections.filter((connection) =>
-        uncertain.includes(connection),
-      );
+
+    // The broker does not read these sockets until their waiting Fetch has ended.
+    let connections = traffic.consumers.possiblyClosedConnections;
+    if (connections.length === 0) return;
+    let waitedMs = 0;
+    while (connections.length > 0 && waitedMs < MAX_FETCH_WAIT_MS) {
+      await platform.clock.sleep(POLL_INTERVAL_MS);
+      waitedMs += POLL_INTERVAL_MS;
+      const unreadConnections = new Set(traffic.consumers.possiblyClosedConnections);
+      connections = connections.filter((connection) => unreadConnections.has(connection));
     }
     await readSockets();
   }
 
-  async #replaceState(snapshot: SavedState | undefined, keepsTopic: KeepsTopic): Promise<void> {
-    const nodes = this.#nodes;
-    const parts = this.#parts;
-    const savedOf = (part: StatePart) => (snapshot ? snapshot.byPart.get(part) : part.initial);
+  async #replaceStateDuringRejoin(plan: RestorePlan): Promise<void> {
+    const { traffic, platform } = this.cluster;
+    const groups = groupsOf(this.#nodes, this.cluster).filter((group) => group.hasRunningMembers);
+    removeReconnectingOnJoin(groups, this.cluster);
+
+    const rejoiningGroups = groups.filter((group) => mustRejoin(group, plan));
+    const rejoin = new ForcedRejoin(rejoiningGroups, platform.clock, traffic.reads);
+    if (rejoiningGroups.length > 0) traffic.addStage(rejoin);
+    try {
+      await rejoin.run(() => this.#replaceState(plan));
+    } finally {
+      traffic.removeStage(rejoin);
+    }
+  }
+
+  async #replaceState({ snapshot, shouldKeepTopic }: RestorePlan): Promise<void> {
+    const getSaved = (part: StatePart) => (snapshot ? snapshot.byPart.get(part) : part.initial);
     if (snapshot === undefined) this.#warnOfRemovedAcls();
-    for (const part of parts) await part.prepare?.(savedOf(part), keepsTopic);
-    await nodes.when(
-      () => findBlocker(parts, true) ?? laggingReplica(nodes),
-      () => changeAll(parts, (part) => part.restore(savedOf(part))),
+
+    for (const part of this.#parts) await part.prepare?.(getSaved(part), shouldKeepTopic);
+    await this.#nodes.runWhenReady(
+      () => findRestoreBlocker(this.#parts) ?? describeLaggingReplica(this.#nodes),
+      () => changeAll(this.#parts, (part) => part.restore(getSaved(part))),
     );
     // The coordinators still have to read their new logs.
-    await nodes.until(this.#blocker);
+    await this.#nodes.waitUntilReady(this.#findBlocker);
   }
 
   /** A suite that creates its ACLs once would lose them without notice. */
@@ -186,25 +216,29 @@ export class ClusterState implements StateHelpers {
     );
   }
 
-  readonly #blocker = (): Blocker => findBlocker(this.#parts);
+  readonly #findBlocker = (): Blocker => findBlocker(this.#parts);
 
   #save(): SavedState {
     const sizeInBytes = this.#nodes.usedTopicLogs.reduce((sum, log) => sum + log.sizeInBytes, 0);
     if (sizeInBytes > this.#maxSnapshotBytes) {
-      const fix = sizeInBytes > MAX_SNAPSHOT_BYTES ? '' : ' With dataDir, it holds 1 GiB.';
-      throw new OperatorError(
+      const problem =
         `The topics have ${sizeInBytes} bytes. ` +
-          `A snapshot holds at most ${this.#maxSnapshotBytes}.${fix}`,
+        `A snapshot holds at most ${this.#maxSnapshotBytes}.`;
+      const fitsWithDataDir = sizeInBytes <= MAX_SNAPSHOT_BYTES;
+      throw new OperatorError(
+        fitsWithDataDir ? `${problem} With dataDir, it holds 1 GiB.` : problem,
       );
     }
+
     // Beyond the maximum, older snapshots make room.
     const remainingBytes = this.#maxSnapshotBytes - this.#snapshotBytes;
-    this.#assertRoom('snapshot', Math.min(sizeInBytes, remainingBytes));
+    this.#checkMemory('snapshot', Math.min(sizeInBytes, remainingBytes));
+
     const byPart = new Map(this.#parts.map((part) => [part, part.save()]));
-    return { byPart, sizeInBytes, replicatedBytes: this.#replicatedBytes() };
+    return { byPart, sizeInBytes, replicatedBytes: this.#countReplicatedBytes() };
   }
 
-  #replicatedBytes(): number {
+  #countReplicatedBytes(): number {
     let bytes = 0;
     for (const { topic, log, isLeader, registration } of this.#nodes.replicas) {
       if (!isLeader || isSystemTopic(topic)) continue;
@@ -213,43 +247,51 @@ export class ClusterState implements StateHelpers {
     return bytes;
   }
 
-  #assertRoom(helper: string, addedBytes: number): void {
+  #checkMemory(helper: string, addedBytes: number): void {
     const { memory } = this.cluster;
     if (memory === undefined || addedBytes <= 0 || memory.hasRoomFor(addedBytes)) return;
     throw new OperatorError(`${helper}: the records do not fit. ${memory.limitMessage}`);
   }
 
   /** Marks the snapshot as the most recently used, and drops old ones beyond the limits. */
-  #keep(id: string, saved: SavedState): void {
+  #storeSnapshot(id: string, state: SavedState): void {
     const snapshots = this.#snapshots;
     snapshots.delete(id);
-    snapshots.set(id, saved);
+    snapshots.set(id, state);
+
     let bytes = [...snapshots.values()].reduce((sum, { sizeInBytes }) => sum + sizeInBytes, 0);
-    for (const [oldest, { sizeInBytes }] of snapshots) {
+    for (const [oldestId, { sizeInBytes }] of snapshots) {
       if (snapshots.size <= MAX_SNAPSHOTS && bytes <= this.#maxSnapshotBytes) break;
-      snapshots.delete(oldest);
+      snapshots.delete(oldestId);
       bytes -= sizeInBytes;
     }
     this.cluster.memory?.add(bytes - this.#snapshotBytes);
     this.#snapshotBytes = bytes;
   }
 
-  /** Starts `work` when the calls before it have ended, whether they failed or not. */
-  #inOrder<T>(work: () => Promise<T>): Promise<T> {
-    const result = keepProcessAlive(() => this.#previous.then(work, work));
-    this.#previous = result;
+  /** Starts `operation` when the calls before it have ended, whether they failed or not. */
+  #enqueue<T>(operation: () => Promise<T>): Promise<T> {
+    const result = keepProcessAlive(() => this.#lastOperation.then(operation, operation));
+    this.#lastOperation = result;
     return result;
   }
 }
 
-function fencedNode({ all, image }: RunningNodes): Blocker {
-  const fenced = all.find(({ nodeId }) => image.broker(nodeId)?.isFenced !== false);
-  return fenced && `node ${fenced.nodeId} is fenced`;
+function mustRejoin(group: CoordinatedGroup, { snapshot }: RestorePlan): boolean {
+  // In a reset, positions stay valid. Only Kafka Streams has to drop its state stores.
+  if (snapshot === undefined) return group.isKafkaStreams;
+  // Members must rewind to the restored offsets. The positions of a share group are in the broker.
+  return group.type !== 'share';
 }
 
-function laggingReplica(nodes: RunningNodes): Blocker {
-  const lagging = nodes.replicas.find(
+function describeFencedNode({ brokers, image }: RunningNodes): Blocker {
+  const node = brokers.find(({ nodeId }) => image.broker(nodeId)?.isFenced !== false);
+  return node && `node ${node.nodeId} is fenced`;
+}
+
+function describeLaggingReplica(nodes: RunningNodes): Blocker {
+  const partition = nodes.replicas.find(
     ({ registration }) => registration?.isr.length !== registration?.replicas.length,
   );
-  return lagging && `a replica of ${lagging.topic}-${lagging.index} is not in sync`;
+  return partition && `a replica of ${partition.topic}-${partition.index} is not in sync`;
 }

@@ -1,5 +1,7 @@
-/** The groups as their coordinators know them, and which of their members are running. */
-
+/**
+ * Combines what the coordinators know about groups with which clients are still running. A
+ * coordinator alone cannot tell, because it keeps an exited member until its session times out.
+ */
 import type { ClassicGroup } from '../../group/classic/group';
 import type { ConsumerGroup } from '../../group/consumer/group';
 import type { Group } from '../../group/group';
@@ -9,100 +11,23 @@ import { CONSUMER_PROTOCOL_TYPE, decodeSubscribedTopics } from '../../protocol/c
 import { MalformedFrameError } from '../../protocol/errors';
 import { type MemberIds, memberKey } from '../../tools/observer/consumer-connection';
 import type { TestCluster } from '../cluster';
-import { RunningNodes } from './running-nodes';
-
-export type Coordinator = Omit<RunningNodes['groupCoordinators'][number], 'nowMs'>;
+import { type GroupCoordinator, RunningNodes } from './running-nodes';
 
 /** The name of the assignor of Kafka Streams in the classic protocol. */
 const STREAMS_ASSIGNOR = 'stream';
 /** Only KafkaJS has an assignor with this name. It does not report its own name (KIP-511). */
 const KAFKAJS_ASSIGNOR = 'RoundRobinAssigner';
 
-/** All groups, also those without running members, or only those of `groupIds` that exist. */
-export function groupsOf(
-  nodes: RunningNodes,
-  { traffic }: TestCluster,
-  groupIds?: readonly string[],
-): CoordinatedGroup[] {
-  const { connected, reconnecting } = traffic.consumers.members;
-  const keys = new Set([...connected, ...reconnecting]);
-  return nodes.groupCoordinators.flatMap((term) => {
-    const { state } = term.decider;
-    const existing = groupIds?.filter((groupId) => state.has(groupId)) ?? state.groupIds();
-    return Array.from(existing, (groupId) => new CoordinatedGroup(term, groupId, keys));
-  });
-}
-
-/** The ids of the groups that have a member, even if it is pending or its client has exited. */
-export function* groupsWithMembers(nodes: RunningNodes): Iterable<string> {
-  for (const { state, live } of nodes.groupCoordinators.map(({ decider }) => decider)) {
-    for (const groupId of state.groupIds()) {
-      const group = live.find(groupId);
-      const pending = group?.type === 'classic' ? (group as ClassicGroup).pendingMembers.size : 0;
-      if (pending > 0 || group?.members.size) yield groupId;
-    }
-  }
-}
-
-/** Undefined if the group does not exist, or if its coordinator is not running. */
-export function findGroup(cluster: TestCluster, groupId: string): CoordinatedGroup | undefined {
-  if (cluster.running.length === 0) return undefined;
-  const nodes = new RunningNodes(() => cluster.running, cluster.platform.clock);
-  return groupsOf(nodes, cluster, [groupId])[0];
-}
-
-/**
- * The topics in which a running client has a position, or is about to get one. Each has the names
- * of its readers, like `client "shop"` and `group "billing"`.
- */
-export function topicsInUse(nodes: RunningNodes, cluster: TestCluster): Map<string, Set<string>> {
-  const readers = new Map<string, Set<string>>();
-  const add = (kind: string, id: string, topics: Iterable<string>): void => {
-    const name = `${kind} ${JSON.stringify(id)}`;
-    for (const topic of topics) readers.set(topic, new Set(readers.get(topic)).add(name));
-  };
-  for (const { clientId, topics } of cluster.traffic.consumers.listClientTopics()) {
-    add('client', clientId, topics);
-  }
-  for (const [id, topics] of cluster.clients.returning) add('group', id, topics);
-  for (const { groupId, topics } of groupsOf(nodes, cluster)) add('group', groupId, topics);
-  return readers;
-}
-
-/**
- * A client may have exited during an outage, and its member would delay the next test. So the first
- * join after the reset removes the group's members that have not reconnected.
- */
-export function removeReconnectingOnJoin(
-  groups: readonly CoordinatedGroup[],
-  cluster: TestCluster,
-): void {
-  const { clients, traffic } = cluster;
-  const byId = new Map(groups.map((group) => [group.groupId, group]));
-  clients.onJoin = (groupId) => {
-    const group = byId.get(groupId);
-    if (group === undefined) return;
-    byId.delete(groupId);
-    // The next test may have killed the node. Its coordinator cannot write any more.
-    if (findGroup(cluster, groupId)?.coordinator.runner !== group.coordinator.runner) return;
-    const { connected, reconnecting } = traffic.consumers.members;
-    for (const memberId of group.running) {
-      const key = memberKey({ groupId, memberId });
-      if (reconnecting.has(key) && !connected.has(key))
-        removeMember(group.coordinator, { groupId, memberId });
-    }
-  };
-}
-
+/** A group with the members and subscriptions that it had when this object was created. */
 export class CoordinatedGroup {
-  readonly groupId: string;
   readonly type: Group['type'];
-  /** The ids of its members, including pending members (KIP-394). */
-  readonly running: string[] = [];
-  readonly gone: string[] = [];
+  /** The ids of the members whose clients are running, including pending members (KIP-394). */
+  readonly running: readonly string[];
+  /** The ids of the members whose clients have disconnected without leaving the group. */
+  readonly gone: readonly string[];
   /** The topics that the running members subscribe to. They need not exist. */
-  readonly subscribed: string[] = [];
-  /** The same, with the changelogs of a streams group. */
+  readonly subscribed: readonly string[] = [];
+  /** The subscribed topics, and the changelogs of a streams group. */
   readonly topics: readonly string[];
   /** The regular expressions that its members subscribe to (KIP-848). */
   readonly patterns: readonly string[];
@@ -113,68 +38,175 @@ export class CoordinatedGroup {
 
   /** `runningKeys` has the `memberKey` of each member whose client is running. */
   constructor(
-    readonly coordinator: Coordinator,
-    groupId: string,
+    readonly coordinator: GroupCoordinator,
+    readonly groupId: string,
     runningKeys: ReadonlySet<string>,
   ) {
-    const { state, live } = coordinator.decider;
-    const classic = live.classicGroup(groupId);
-    const withEpochs = state.epochGroup(groupId);
-    this.groupId = groupId;
-    this.type = withEpochs?.type ?? 'classic';
-    const members = [...(classic?.members.values() ?? [])];
-    const memberIds = classic && [...classic.members.keys(), ...classic.pendingMembers.keys()];
-    for (const memberId of memberIds ?? withEpochs?.members.keys() ?? []) {
+    // The classic protocol has generations. All newer ones have epochs (KIP-848).
+    const classicGroup = coordinator.decider.live.classicGroup(groupId);
+    const epochGroup = coordinator.decider.state.epochGroup(groupId);
+    this.type = epochGroup?.type ?? 'classic';
+
+    const isRunning = (memberId: string): boolean => {
       // A client may learn its id only from the response to its first join.
-      const isNew = classic?.members.get(memberId)?.isNew === true;
-      const isRunning = isNew || runningKeys.has(memberKey({ groupId, memberId }));
-      (isRunning ? this.running : this.gone).push(memberId);
+      const isNew = classicGroup?.members.get(memberId)?.isNew === true;
+      return isNew || runningKeys.has(memberKey({ groupId, memberId }));
+    };
+    const members = (classicGroup ?? epochGroup)?.members;
+    const pendingIds = classicGroup?.pendingMembers.keys() ?? [];
+    const memberIds = members === undefined ? [] : [...members.keys(), ...pendingIds];
+    this.running = memberIds.filter(isRunning);
+    this.gone = memberIds.filter((memberId) => !isRunning(memberId));
+    this.hasPendingMember = this.running.some((id) => classicGroup?.pendingMembers.has(id));
+
+    if (classicGroup !== undefined) {
+      const topics = this.running.flatMap((memberId) => readSubscription(classicGroup, memberId));
+      this.subscribed = [...new Set(topics)];
+    } else if (epochGroup !== undefined && this.hasRunningMembers) {
+      this.subscribed = [...epochGroup.subscribedTopics.keys()];
     }
-    if (this.running.length > 0) {
-      const names = classic ? topicsOf(classic, this.running) : withEpochs?.subscribedTopics.keys();
-      this.subscribed = [...new Set(names)];
-    }
-    const isStreams = this.type === 'streams' && this.running.length > 0;
-    this.topics = isStreams ? (withEpochs as StreamsGroup).topology.topics : this.subscribed;
-    this.isKafkaStreams =
-      isStreams || members.some(({ protocols }) => protocols[0]?.name === STREAMS_ASSIGNOR);
-    this.isKafkaJs = classic?.protocolName === KAFKAJS_ASSIGNOR;
-    this.patterns = this.type === 'consumer' ? (withEpochs as ConsumerGroup).regexes.keys() : [];
-    this.hasPendingMember = this.running.some((id) => classic?.pendingMembers.has(id));
+    const runsTopology = this.type === 'streams' && this.hasRunningMembers;
+    this.topics = runsTopology ? (epochGroup as StreamsGroup).topology.topics : this.subscribed;
+    this.patterns = this.type === 'consumer' ? (epochGroup as ConsumerGroup).regexes.keys() : [];
+
+    this.isKafkaStreams = runsTopology || hasStreamsAssignor(classicGroup);
+    this.isKafkaJs = classicGroup?.protocolName === KAFKAJS_ASSIGNOR;
   }
 
+  get hasRunningMembers(): boolean {
+    return this.running.length > 0;
+  }
+
+  /** The topics in which the group has a committed offset now. */
   get committedTopics(): string[] {
     const { offsets } = this.coordinator.decider.state;
     return Array.from(offsets.ofGroup(this.groupId), ([topic]) => topic);
   }
 
-  /** An offset in an open transaction does not count. */
+  /** Returns the current committed offset, if any. One in an open transaction does not count. */
   committedOffset(topic: string, partition: number): bigint | undefined {
     return this.coordinator.decider.state.offsets.get(this.groupId, topic, partition)?.offset;
   }
 }
 
-function topicsOf({ protocolType, members }: ClassicGroup, memberIds: readonly string[]) {
-  if (protocolType !== CONSUMER_PROTOCOL_TYPE) return [];
-  return memberIds.flatMap((memberId) => {
-    const [protocol] = members.get(memberId)?.protocols ?? [];
-    try {
-      return protocol === undefined ? [] : decodeSubscribedTopics(protocol.metadata);
-    } catch (error) {
-      // Only the members must be able to read their metadata.
-      if (error instanceof MalformedFrameError) return [];
-      throw error;
-    }
+/** Lists all groups, even those without running members, or only those of `groupIds` that exist. */
+export function groupsOf(
+  nodes: RunningNodes,
+  { traffic }: TestCluster,
+  groupIds?: readonly string[],
+): CoordinatedGroup[] {
+  const { connected, reconnecting } = traffic.consumers.members;
+  const runningKeys = new Set([...connected, ...reconnecting]);
+  return nodes.groupCoordinators.flatMap((coordinator) => {
+    const { state } = coordinator.decider;
+    const existingIds = groupIds?.filter((groupId) => state.has(groupId)) ?? state.groupIds();
+    return Array.from(existingIds, (id) => new CoordinatedGroup(coordinator, id, runningKeys));
   });
 }
 
-/** Expires the member's session, if the group still has it. */
-export function removeMember({ decider, runner }: Coordinator, ids: MemberIds): unknown {
-  const { groupId, memberId } = ids;
+/** Yields the ids of the groups with a member, even if it is pending or its client has exited. */
+export function* groupsWithMembers(nodes: RunningNodes): Iterable<string> {
+  for (const { decider } of nodes.groupCoordinators) {
+    for (const groupId of decider.state.groupIds()) {
+      const group = decider.live.find(groupId);
+      if (group !== undefined && hasMembers(group)) yield groupId;
+    }
+  }
+}
+
+/** Returns the group, or undefined if it does not exist or its coordinator is not running. */
+export function findGroup(cluster: TestCluster, groupId: string): CoordinatedGroup | undefined {
+  if (cluster.running.length === 0) return undefined;
+  const nodes = new RunningNodes(() => cluster.running, cluster.platform.clock);
+  return groupsOf(nodes, cluster, [groupId])[0];
+}
+
+/**
+ * Finds the topics in which a running client has a position, or is about to get one. Maps each to
+ * the names of its readers, such as `client "shop"` and `group "billing"`.
+ */
+export function findReadersByTopic(
+  nodes: RunningNodes,
+  cluster: TestCluster,
+): Map<string, Set<string>> {
+  const readersByTopic = new Map<string, Set<string>>();
+  const addReader = (kind: 'client' | 'group', id: string, topics: Iterable<string>): void => {
+    for (const topic of topics) {
+      const readers = readersByTopic.get(topic) ?? new Set<string>();
+      readers.add(`${kind} ${JSON.stringify(id)}`);
+      readersByTopic.set(topic, readers);
+    }
+  };
+
+  for (const { clientId, topics } of cluster.traffic.consumers.listClientTopics()) {
+    addReader('client', clientId, topics);
+  }
+  for (const [groupId, topics] of cluster.clients.reconnectingTopicsAtReset) {
+    addReader('group', groupId, topics);
+  }
+  for (const { groupId, topics } of groupsOf(nodes, cluster)) addReader('group', groupId, topics);
+  return readersByTopic;
+}
+
+/**
+ * Makes the next join of each group remove its members that have not reconnected by then. Their
+ * clients may have exited during an outage, and would delay the test after a reset.
+ */
+export function removeReconnectingOnJoin(
+  groups: readonly CoordinatedGroup[],
+  cluster: TestCluster,
+): void {
+  const remainingGroups = new Map(groups.map((group) => [group.groupId, group]));
+  cluster.clients.onJoin = (groupId) => {
+    const group = remainingGroups.get(groupId);
+    if (group === undefined) return;
+    remainingGroups.delete(groupId);
+    // The next test may have killed the node. Its coordinator cannot write any more.
+    if (findGroup(cluster, groupId)?.coordinator.runner !== group.coordinator.runner) return;
+
+    const { connected, reconnecting } = cluster.traffic.consumers.members;
+    for (const memberId of group.running) {
+      const key = memberKey({ groupId, memberId });
+      if (reconnecting.has(key) && !connected.has(key)) {
+        removeMember(group.coordinator, { groupId, memberId });
+      }
+    }
+  };
+}
+
+/** Ends the member's session now, if the group still has it. The result may be a promise. */
+export function removeMember(
+  { decider, runner }: GroupCoordinator,
+  { groupId, memberId }: MemberIds,
+): unknown {
   if (decider.live.classicGroup(groupId) === undefined) {
     return runner.timers.expireNow(sessionTimer(groupId, memberId));
   }
-  // A session does not expire while its JoinGroup is pending.
+  // A classic session does not expire while its JoinGroup is pending, so the member leaves instead.
   const members = [{ memberId, groupInstanceId: null, reason: 'a test expired its session' }];
-  return runner.request((ticket, now) => decider.classic.leave(groupId, members, ticket, now));
+  return runner.request((ticket, time) => decider.classic.leave(groupId, members, ticket, time));
+}
+
+function hasMembers(group: Group): boolean {
+  if (group.members.size > 0) return true;
+  return group.type === 'classic' && (group as ClassicGroup).pendingMembers.size > 0;
+}
+
+function hasStreamsAssignor(group: ClassicGroup | undefined): boolean {
+  if (group === undefined) return false;
+  return [...group.members.values()].some(
+    ({ protocols }) => protocols[0]?.name === STREAMS_ASSIGNOR,
+  );
+}
+
+function readSubscription(group: ClassicGroup, memberId: string): readonly string[] {
+  const protocol = group.members.get(memberId)?.protocols[0];
+  if (group.protocolType !== CONSUMER_PROTOCOL_TYPE || protocol === undefined) return [];
+  try {
+    return decodeSubscribedTopics(protocol.metadata);
+  } catch (error) {
+    // The broker accepts any metadata, because only the members must be able to read it.
+    if (error instanceof MalformedFrameError) return [];
+    throw error;
+  }
 }

@@ -8,30 +8,44 @@ import { printWarning } from '../../platform/process/host-process';
 import { Errors } from '../../protocol/errors';
 import { type MemberIds, memberKey } from '../../tools/observer/consumer-connection';
 import type { GroupReads } from '../../tools/observer/group-reads';
+import type { MembershipRequest } from '../clients/live-clients';
 import type { ClientRequest, Stage } from '../traffic/traffic';
 import { type CoordinatedGroup, removeMember } from './coordinated-groups';
 
-/** Time for the next heartbeat of a member, and for its last Fetch. Most need 3 s and 5 s. */
-const JOIN_MS = 15_000;
+/** This covers a member's next heartbeat and its last Fetch, which mostly take 3 s and 5 s. */
+const JOIN_TIMEOUT_MS = 15_000;
 /** With Kafka's settings, the assignments take several heartbeats. */
-const ASSIGNMENT_MS = 25_000;
-/** A paused consumer sends no Fetch. */
-const FIRST_FETCH_MS = 3000;
-const POLL_MS = 2;
-const MEMBER_APIS = /^(JoinGroup|SyncGroup|(\w+Group)?Heartbeat)$/;
+const ASSIGNMENT_TIMEOUT_MS = 25_000;
+/** This is short, because a paused consumer never sends a Fetch. */
+const FIRST_FETCH_TIMEOUT_MS = 3000;
+const POLL_INTERVAL_MS = 2;
+const MEMBERSHIP_APIS = [
+  'JoinGroup',
+  'SyncGroup',
+  'Heartbeat',
+  'ConsumerGroupHeartbeat',
+  'ShareGroupHeartbeat',
+  'StreamsGroupHeartbeat',
+];
+/** A streams group stays `NotReady` as long as a source topic is missing. */
+const SETTLED_STATES = ['Stable', 'Empty', 'NotReady'];
+const STUCK_HINT = 'Its handler may be stuck, or the application no longer polls it.';
 
 interface Member extends MemberIds {
   readonly group: CoordinatedGroup;
   /** The member has received the error that makes it revoke its partitions. */
   isFenced: boolean;
+  /** The member waits in a join, so its handler has finished and has made its last commit. */
   isJoining: boolean;
 }
 
+/** Fences the running members of some groups, and holds their joins until the state is replaced. */
 export class ForcedRejoin implements Stage {
   readonly type = 'rejoin';
   /** The members that have not rejoined yet, by `memberKey`. */
   readonly #members = new Map<string, Member>();
-  readonly #hold = deferred();
+  /** The held joins continue when this resolves. */
+  readonly #joinsReleased = deferred();
 
   constructor(
     private readonly groups: readonly CoordinatedGroup[],
@@ -40,9 +54,9 @@ export class ForcedRejoin implements Stage {
   ) {
     for (const group of groups) {
       const { groupId, coordinator } = group;
-      const joined = coordinator.decider.live.classicGroup(groupId)?.members;
+      const classicMembers = coordinator.decider.live.classicGroup(groupId)?.members;
       for (const memberId of group.running) {
-        const isJoining = joined?.get(memberId)?.awaitingJoin !== undefined;
+        const isJoining = classicMembers?.get(memberId)?.awaitingJoin !== undefined;
         const member = { groupId, memberId, group, isJoining, isFenced: false };
         this.#members.set(memberKey(member), member);
       }
@@ -52,74 +66,100 @@ export class ForcedRejoin implements Stage {
   /** Calls `replaceState` while the members wait in their joins. Resolves when they read again. */
   async run(replaceState: () => Promise<void>): Promise<void> {
     try {
-      await this.#until(JOIN_MS, () => this.#missing.every(({ isJoining }) => isJoining));
+      await this.#pollUntil(JOIN_TIMEOUT_MS, () =>
+        this.#awaitedMembers.every(({ isJoining }) => isJoining),
+      );
       await replaceState();
-      // Such a member would block the others, and its next commit would undo the restored one.
-      for (const member of this.#missing.filter(({ isJoining }) => !isJoining)) {
-        warn(`${member.memberId} of group ${member.groupId}`, 'did not rejoin');
-        await removeMember(member.group.coordinator, member);
-      }
+      await this.#removeStuckMembers();
     } finally {
-      this.#hold.resolve();
+      this.#joinsReleased.resolve();
     }
-    const unstable = () => this.groups.filter((group) => !this.#isStable(group));
-    await this.#until(ASSIGNMENT_MS, () => unstable().length === 0);
-    for (const { groupId } of unstable()) warn(`group ${groupId}`, 'got no assignment');
-    await this.#until(FIRST_FETCH_MS, () =>
-      this.groups.every(({ groupId }) => this.reads.haveAllFetched(groupId, true)),
-    );
+    await this.#waitForAssignments();
+    await this.#waitForFirstFetches();
   }
 
   handle(call: ClientRequest, next: () => unknown): unknown {
-    return MEMBER_APIS.test(call.entry.api) ? this.#onMember(call, next) : next();
+    return MEMBERSHIP_APIS.includes(call.entry.api) ? this.#handleMembership(call, next) : next();
   }
 
-  async #onMember(call: ClientRequest, next: () => unknown): Promise<unknown> {
-    const { handler, body, apiVersion } = call.request;
-    const { api } = call.entry;
-    const { memberEpoch, ...ids } = body as MemberIds & { readonly memberEpoch?: number };
-    const member = this.#members.get(memberKey(ids));
-    if (member === undefined || (memberEpoch ?? 0) < 0) return next();
-    if (api === 'JoinGroup' || memberEpoch === 0) {
+  async #handleMembership(
+    { request, entry }: ClientRequest,
+    next: () => unknown,
+  ): Promise<unknown> {
+    const body = request.body as MembershipRequest;
+    const { memberEpoch } = body;
+    const member = this.#members.get(memberKey(body));
+    const isClassic = memberEpoch === undefined;
+    const isLeaving = !isClassic && memberEpoch < 0;
+    if (member === undefined || isLeaving) return next();
+
+    const startsJoin = entry.api === 'JoinGroup' || memberEpoch === 0;
+    if (startsJoin) {
       member.isJoining = true;
-      await this.#hold.promise;
+      await this.#joinsReleased.promise;
     } else if (!member.isFenced || !member.isJoining) {
       member.isFenced = true;
       // After REBALANCE_IN_PROGRESS, a cooperative member would keep its partitions.
-      const error = memberEpoch ? Errors.FENCED_MEMBER_EPOCH : Errors.ILLEGAL_GENERATION;
-      return handler.api.errorResponse(body, error, apiVersion);
+      const errorCode = isClassic ? Errors.ILLEGAL_GENERATION : Errors.FENCED_MEMBER_EPOCH;
+      return request.handler.api.errorResponse(body, errorCode, request.apiVersion);
     }
+
     const response = await next();
-    if (api === 'SyncGroup' || memberEpoch === 0) this.#members.delete(memberKey(ids));
+    const completesJoin = entry.api === 'SyncGroup' || memberEpoch === 0;
+    if (completesJoin) this.#members.delete(memberKey(member));
     return response;
   }
 
-  /** A member that has left its group does not come back. */
-  get #missing(): Member[] {
+  /** The members that still have to rejoin. One that has left its group does not come back. */
+  get #awaitedMembers(): Member[] {
     return [...this.#members.values()].filter(({ group, groupId, memberId }) =>
       group.coordinator.decider.live.find(groupId)?.members.has(memberId),
     );
   }
 
-  #isStable({ groupId, coordinator }: CoordinatedGroup): boolean {
-    if (this.#missing.some((member) => member.groupId === groupId)) return false;
-    const state = coordinator.decider.live.find(groupId)?.state ?? 'Empty';
-    // A streams group is not ready as long as a source topic is missing.
-    return ['Stable', 'Empty', 'NotReady'].includes(state);
+  /** A stuck member would block the others, and its next commit would undo the restored one. */
+  async #removeStuckMembers(): Promise<void> {
+    const stuckMembers = this.#awaitedMembers.filter(({ isJoining }) => !isJoining);
+    for (const member of stuckMembers) {
+      printWarning(
+        `ottla: the reset continued without ${member.memberId} of group ${member.groupId}, ` +
+          `which did not rejoin. ${STUCK_HINT}`,
+      );
+      await removeMember(member.group.coordinator, member);
+    }
   }
 
-  /** Also returns on a timeout, or when the coordinators have stopped. */
-  async #until(maxMs: number, isDone: () => boolean): Promise<void> {
-    const untilMs = this.clock.monotonicMs() + maxMs;
+  async #waitForAssignments(): Promise<void> {
+    const listUnsettledGroups = () => this.groups.filter((group) => !this.#isSettled(group));
+    await this.#pollUntil(ASSIGNMENT_TIMEOUT_MS, () => listUnsettledGroups().length === 0);
+    for (const { groupId } of listUnsettledGroups()) {
+      printWarning(
+        `ottla: the reset continued without group ${groupId}, ` +
+          `which got no assignment. ${STUCK_HINT}`,
+      );
+    }
+  }
+
+  #waitForFirstFetches(): Promise<void> {
+    // A Fetch names no group. Here, one that could also be from another group is good enough.
+    const mayGuess = true;
+    return this.#pollUntil(FIRST_FETCH_TIMEOUT_MS, () =>
+      this.groups.every(({ groupId }) => this.reads.haveAllFetched(groupId, mayGuess)),
+    );
+  }
+
+  #isSettled({ groupId, coordinator }: CoordinatedGroup): boolean {
+    if (this.#awaitedMembers.some((member) => member.groupId === groupId)) return false;
+    const group = coordinator.decider.live.find(groupId);
+    return group === undefined || SETTLED_STATES.includes(group.state);
+  }
+
+  /** Also resolves after the timeout, or when the coordinators have stopped. */
+  async #pollUntil(timeoutMs: number, isDone: () => boolean): Promise<void> {
+    const deadlineMs = this.clock.monotonicMs() + timeoutMs;
     const isRunning = ({ coordinator }: CoordinatedGroup) => coordinator.runner.phase !== 'closed';
-    while (!isDone() && this.groups.some(isRunning) && this.clock.monotonicMs() < untilMs) {
-      await this.clock.sleep(POLL_MS);
+    while (!isDone() && this.groups.some(isRunning) && this.clock.monotonicMs() < deadlineMs) {
+      await this.clock.sleep(POLL_INTERVAL_MS);
     }
   }
 }
-
-const warn = (who: string, problem: string): void =>
-  printWarning(
-    `ottla: the reset continued without ${who}, which ${problem}. Its handler may be stuck, or ` +
-      'the application no longer polls it.',
-  );

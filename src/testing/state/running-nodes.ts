@@ -1,8 +1,12 @@
-/** Lists the partitions and coordinators of all running nodes, and waits until they are ready. */
-
+/**
+ * Gives the test helpers direct access to the partitions and coordinators of all running nodes, and
+ * lets them wait until those are ready for a change.
+ */
+import { deferred } from '../../base/deferred';
 import { isSystemTopic } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { OperatorError } from '../../base/operator-error';
+import type { MonotonicMs } from '../../base/times';
 import type { TestableNode } from '../../broker/testable-node';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Clock } from '../../platform/platform';
@@ -11,52 +15,74 @@ import type { NamedTimers } from '../../state-machine/timers';
 import type { Log } from '../../storage/log/log';
 import type { Transaction } from '../../transaction/transaction';
 
-const TIMEOUT_MS = 30_000;
+const READY_TIMEOUT_MS = 30_000;
 /** Most waits are short. So a wait checks in this many turns of the event loop before it sleeps. */
 const EAGER_TURNS = 200;
-const PAUSE_MS = 10;
+const POLL_INTERVAL_MS = 10;
 
-/** What an operation has to wait for, as a sentence; undefined if there is nothing. */
+/** What an operation has to wait for, such as `node 2 is fenced`, or undefined if it can run. */
 export type Blocker = string | undefined;
 
+type BrokerRole = TestableNode['brokerRole'];
+type MapValue<Entries> = Entries extends ReadonlyMap<number, infer Value> ? Value : never;
+
+/**
+ * The coordinator of one partition of `__consumer_offsets`. Its `decider` has the state and the
+ * rules, and its `runner` writes the decisions and runs the timers.
+ */
+export type GroupCoordinator = MapValue<BrokerRole['groups']['terms']>;
+/** The coordinator of one partition of `__transaction_state`, with the same two fields. */
+export type TransactionCoordinator = MapValue<BrokerRole['transactions']['coordinator']['terms']>;
+
+/** A coordinator with the current time of its node. Each node has its own monotonic time. */
+type WithTime<Coordinator> = Coordinator & { readonly nowMs: MonotonicMs };
+
+/** The brokers that are neither stopped nor paused. Without one, each getter throws. */
 export class RunningNodes {
   constructor(
-    private readonly running: () => readonly TestableNode[],
+    private readonly listRunningNodes: () => readonly TestableNode[],
     private readonly clock: Clock,
   ) {}
 
-  /** Throws if there is none. */
-  get all(): readonly [TestableNode, ...TestableNode[]] {
-    const [first, ...others] = this.running();
-    if (first === undefined)
+  get brokers(): readonly [TestableNode, ...TestableNode[]] {
+    const [firstNode, ...otherNodes] = this.listRunningNodes();
+    if (firstNode === undefined) {
       throw new OperatorError('No broker is running: restart or resume one first.');
-    return [first, ...others];
+    }
+    return [firstNode, ...otherNodes];
   }
 
+  /** The metadata of the first broker. The others can be ahead of it or behind it. */
   get image(): MetadataImage {
-    return this.all[0].quorum.metadata.image;
+    return this.brokers[0].quorum.metadata.image;
   }
 
   get replicas(): Partition[] {
-    return this.all.flatMap(({ replicas }) => [...replicas.all()]);
+    return this.brokers.flatMap(({ replicas }) => [...replicas.all()]);
   }
 
   get leaderLogs(): Log[] {
-    return this.replicas.flatMap(({ isLeader, log }) => (isLeader && log ? [log] : []));
+    const leaders = this.replicas.filter(({ isLeader }) => isLeader);
+    return leaders.map(({ log }) => log).filter((log) => log !== undefined);
   }
 
-  /** The leaders' logs that have records, without those of internal topics and `_schemas`. */
+  /** The leaders' logs that have no records now, although they may have had some. */
+  get emptyLogs(): Log[] {
+    return this.leaderLogs.filter(({ startOffset, endOffset }) => startOffset === endOffset);
+  }
+
+  /** The leaders' logs that were written to, without those of internal topics and `_schemas`. */
   get usedTopicLogs(): Log[] {
     return this.leaderLogs.filter(({ topic, endOffset }) => endOffset > 0 && !isSystemTopic(topic));
   }
 
-  get groupCoordinators() {
-    return this.all.flatMap((node) => withTime(node, node.brokerRole.groups.terms));
+  get groupCoordinators(): WithTime<GroupCoordinator>[] {
+    return this.brokers.flatMap((node) => addTime(node, node.brokerRole.groups.terms));
   }
 
-  get transactionCoordinators() {
-    return this.all.flatMap((node) =>
-      withTime(node, node.brokerRole.transactions.coordinator.terms),
+  get transactionCoordinators(): WithTime<TransactionCoordinator>[] {
+    return this.brokers.flatMap((node) =>
+      addTime(node, node.brokerRole.transactions.coordinator.terms),
     );
   }
 
@@ -66,66 +92,81 @@ export class RunningNodes {
     ]);
   }
 
-  /** Leaves out the ids that no coordinator has. */
+  /** Looks up transactions, and leaves out the ids that no coordinator has. */
   findTransactions(transactionalIds: readonly string[]): Transaction[] {
-    return this.transactionCoordinators.flatMap(({ decider }) =>
-      transactionalIds.flatMap((id) => decider.context.state.get(id) ?? []),
-    );
+    return this.transactionCoordinators
+      .flatMap(({ decider }) => transactionalIds.map((id) => decider.context.state.get(id)))
+      .filter((transaction) => transaction !== undefined);
   }
 
-  /** Waits until there is no blocker, and calls `act` before anything else can happen. */
-  async when<T>(getBlocker: () => Blocker, act: () => T | Promise<T>): Promise<T> {
+  /**
+   * Polls until there is no blocker, and then calls `action` synchronously, so that no new blocker
+   * can appear in between. On a timeout, it rejects with an OperatorError that names the blocker.
+   */
+  async runWhenReady<T>(findBlocker: () => Blocker, action: () => T | Promise<T>): Promise<T> {
     const { clock } = this;
-    const deadlineMs = clock.monotonicMs() + TIMEOUT_MS;
+    const deadlineMs = clock.monotonicMs() + READY_TIMEOUT_MS;
     for (let turn = 0; ; turn++) {
-      const blocker = getBlocker();
-      if (blocker === undefined) return act();
+      const blocker = findBlocker();
+      if (blocker === undefined) return action();
       if (clock.monotonicMs() > deadlineMs) {
-        throw new OperatorError(`The brokers were not ready within ${TIMEOUT_MS} ms: ${blocker}.`);
+        throw new OperatorError(
+          `The brokers were not ready within ${READY_TIMEOUT_MS} ms: ${blocker}.`,
+        );
       }
-      await (turn < EAGER_TURNS ? nextTurn(clock) : clock.sleep(PAUSE_MS));
+      if (turn < EAGER_TURNS) await nextTurn(clock);
+      else await clock.sleep(POLL_INTERVAL_MS);
     }
   }
 
-  until(getBlocker: () => Blocker): Promise<void> {
-    return this.when(getBlocker, () => undefined);
+  waitUntilReady(findBlocker: () => Blocker): Promise<void> {
+    return this.runWhenReady(findBlocker, () => undefined);
   }
 
-  /** Waits for the work. Rejects if a node is killed or paused, because its work never ends. */
-  finish(work: readonly Promise<unknown>[]): Promise<unknown> {
-    if (work.length === 0) return Promise.resolve();
-    const started = this.all;
-    return new Promise((resolve, reject) => {
-      const check = (): void => {
-        const lost = started.find((node) => !this.running().includes(node));
-        if (lost === undefined) timer = this.clock.setTimer(PAUSE_MS, check);
-        else
-          reject(
-            new OperatorError(`Node ${lost.nodeId} was stopped or paused during the operation.`),
-          );
-      };
-      let timer = this.clock.setTimer(PAUSE_MS, check);
-      Promise.all(work)
-        .finally(() => timer.cancel())
-        .then(resolve, reject);
-    });
+  /** Waits for tasks of the nodes. Rejects if a node stops or pauses, as its tasks never end. */
+  async waitForTasks(tasks: readonly Promise<unknown>[]): Promise<void> {
+    if (tasks.length === 0) return;
+    const initialNodes = this.brokers;
+    const outage = deferred<never>();
+    const checkNodes = (): void => {
+      const lostNode = initialNodes.find((node) => !this.listRunningNodes().includes(node));
+      if (lostNode === undefined) {
+        timer = this.clock.setTimer(POLL_INTERVAL_MS, checkNodes);
+        return;
+      }
+      const message = `Node ${lostNode.nodeId} was stopped or paused during the operation.`;
+      outage.reject(new OperatorError(message));
+    };
+
+    let timer = this.clock.setTimer(POLL_INTERVAL_MS, checkNodes);
+    try {
+      await Promise.race([Promise.all(tasks), outage.promise]);
+    } finally {
+      timer.cancel();
+    }
   }
 }
 
-/** Adds the monotonic time of the node, because each node has its own. */
-function withTime<Term>({ services }: TestableNode, terms: ReadonlyMap<number, Term>) {
+function addTime<Coordinator>(
+  { services }: TestableNode,
+  coordinators: ReadonlyMap<number, Coordinator>,
+): WithTime<Coordinator>[] {
   const nowMs = services.clock.monotonicMs();
-  return Array.from(terms.values(), (term) => ({ ...term, nowMs }));
+  return Array.from(coordinators.values(), (coordinator) => ({ ...coordinator, nowMs }));
 }
 
 /**
- * Each time the timer `name` fires, a coordinator checks some of its entries for expiry. This
- * function fires the timer until the scan is complete, or its `position` no longer changes.
+ * Completes a coordinator's scan for expired entries, which covers only some of them each time its
+ * timer fires. It stops when the scan has no position any more, or makes no progress.
  */
-export function finishExpiry(timers: NamedTimers, name: string, position: () => unknown): void {
-  let before: unknown;
+export function finishExpiry(
+  timers: NamedTimers,
+  timerName: string,
+  getPosition: () => unknown,
+): void {
+  let previousPosition: unknown;
   do {
-    before = position();
-    timers.expireNow(name);
-  } while (position() !== undefined && position() !== before);
+    previousPosition = getPosition();
+    timers.expireNow(timerName);
+  } while (getPosition() !== undefined && getPosition() !== previousPosition);
 }

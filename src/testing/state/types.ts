@@ -1,6 +1,9 @@
 /** The test helpers that change the whole broker or cluster. See docs/reference/test-helpers.md. */
 
-/** Calls run one after another. They reject with a TypeError if an argument is invalid. */
+/**
+ * Resets, saves and restores the state of a broker, and moves its clock. Calls run one after
+ * another. They reject with a TypeError if an argument is invalid.
+ */
 export interface StateHelpers {
   /**
    * Empties all topics, and deletes the groups and transactions of clients that have disconnected.
@@ -9,23 +12,36 @@ export interface StateHelpers {
    * topics that they read continue. All other topics start at offset 0 again.
    *
    * It first waits until the running groups are idle, but does not fail if they stay busy.
+   *
+   * @example
+   * afterEach(() => broker.reset());
    */
   reset(options?: ResetOptions): Promise<void>;
   /**
    * Saves topics, records, committed offsets, settings, ACLs, quotas, users and the clock.
    * Open transactions are saved as aborted. The last 100 snapshots that were used are kept, as long
    * as they have at most 1 GiB together.
+   *
+   * @example
+   * await broker.produce('customers', [{ key: 'alice', value: { plan: 'free' } }]);
+   * const snapshot = await broker.snapshot();
    */
   snapshot(): Promise<Snapshot>;
   /**
    * Returns to a snapshot, which can be restored many times. Running members join their groups
    * again, and the promise resolves when they read from the restored offsets.
+   *
+   * @example
+   * beforeEach(() => broker.restore(snapshot));
    */
   restore(snapshot: Snapshot): Promise<void>;
   /**
    * Moves the clock of the brokers forward by milliseconds, or by a string such as `'8d'` or
    * `'1h 30m'` (`ms`, `s`, `m`, `h`, `d`, `w`). Resolves when transaction timeouts, compaction,
    * retention and the expiry of offsets have happened, in the order in which they became due.
+   *
+   * @example
+   * await broker.advanceTime('8d');
    */
   advanceTime(duration: number | string, options?: AdvanceTimeOptions): Promise<void>;
 }

@@ -17,7 +17,7 @@ import {
   topicName,
   topicsOf,
 } from '../../tools/observer/request-names';
-import { partitionKey } from '../state/broker-time';
+import { toPartitionKey } from '../state/broker-time';
 
 type ShareFetchRequest = RequestOf<typeof ShareFetch>;
 
@@ -53,7 +53,7 @@ export class ClientConnection {
   readonly status: ConnectionStatus = { isOpen: true, wasDropped: false };
   /** A fault has removed partitions from the broker's copy of the share session. */
   isShareSessionTrimmed = false;
-  /** The partitions that the client believes to be in its share session, by `partitionKey`. */
+  /** The partitions that the client believes to be in its share session, by `toPartitionKey`. */
   readonly #shareSession = new Map<string, SharePartition>();
 
   constructor(
@@ -96,14 +96,14 @@ export class ClientConnection {
     // Removals come last, because a request can both acknowledge and forget a partition.
     for (const { topicId, partitions } of request.forgottenTopicsData) {
       for (const partition of partitions) {
-        this.#shareSession.delete(partitionKey({ topicId, partition }));
+        this.#shareSession.delete(toPartitionKey({ topicId, partition }));
       }
     }
 
     if (!this.isShareSessionTrimmed) return;
     this.isShareSessionTrimmed = false;
     const missingTopics = this.listSharePartitions(image)
-      .filter((partition) => !requestedPartitions.has(partitionKey(partition)))
+      .filter((partition) => !requestedPartitions.has(toPartitionKey(partition)))
       .map(({ topicId, partition }) => ({
         topicId,
         partitions: [{ partitionIndex: partition, acknowledgementBatches: [] }],
@@ -144,7 +144,7 @@ function findExistingPartitions(
     for (const { partitionIndex } of partitions) {
       if (partitionIndex < 0 || partitionIndex >= partitionCount) continue;
       const partition = { topicId, partition: partitionIndex };
-      partitionsByKey.set(partitionKey(partition), partition);
+      partitionsByKey.set(toPartitionKey(partition), partition);
     }
   }
   return partitionsByKey;

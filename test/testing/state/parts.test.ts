@@ -22,7 +22,7 @@ test('time stops at the deadline of each part, and tasks run when all parts have
       initial: undefined,
       save: () => undefined,
       restore: () => undefined,
-      deadlines: () => (nowMs < deadlineMs ? [deadlineMs - nowMs] : []),
+      listDeadlines: () => (nowMs < deadlineMs ? [deadlineMs - nowMs] : []),
       async advance(stepMs) {
         await Promise.resolve();
         nowMs += stepMs;
@@ -31,7 +31,7 @@ test('time stops at the deadline of each part, and tasks run when all parts have
     };
   };
   const nodes = new RunningNodes(() => [], nodePlatform({}).clock);
-  await advanceTime(nodes, [partWith('a', 70), partWith('b', 30)], 100, false);
+  await advanceTime(nodes, [partWith('a', 70), partWith('b', 30)], 100, { endsSessions: false });
   expect(events).toEqual([0, 30, 70, 100].flatMap((atMs) => [`a ${atMs}`, `b ${atMs}`]));
 });
 

@@ -215,8 +215,8 @@ describe('a member of a KIP-848 group', () => {
     atEnd(() => channel.close());
     await broker.groups(LONG_TIMEOUT);
     // The reset calls this after it has begun, and before it changes anything.
-    const { until } = RunningNodes.prototype;
-    jest.spyOn(RunningNodes.prototype, 'until').mockImplementationOnce(async function (
+    const { waitUntilReady } = RunningNodes.prototype;
+    jest.spyOn(RunningNodes.prototype, 'waitUntilReady').mockImplementationOnce(async function (
       this: RunningNodes,
       ...values
     ) {
@@ -225,7 +225,7 @@ describe('a member of a KIP-848 group', () => {
         memberId: 'm',
         memberEpoch: -1,
       });
-      return until.apply(this, values);
+      return waitUntilReady.apply(this, values);
     });
     await broker.reset({ quietPeriod: 0 });
     expect(await broker.groups()).toMatchObject([{ partitions: [{ committedOffset: 1 }] }]);

@@ -1,19 +1,32 @@
-/** The wall time of the brokers. */
+/** The part of the state that is the wall time of the brokers. Only `advanceTime` shifts it. */
 import { isInternalTopic } from '../../../base/ids';
 import type { TestCluster } from '../../cluster';
 import { REAL_TIME, type TimeState } from '../broker-time';
 import type { StatePart } from '../part';
 import type { RunningNodes } from '../running-nodes';
 
-export const clockPart = (nodes: RunningNodes, { time }: TestCluster): StatePart<TimeState> => ({
-  initial: REAL_TIME,
-  save: () => time.state,
-  restore(saved) {
-    time.state = saved;
-  },
-  advance(stepMs) {
+/** Saves, restores and moves the cluster's `BrokerTime`. A reset returns to the real time. */
+export class ClockPart implements StatePart<TimeState> {
+  readonly initial = REAL_TIME;
+
+  constructor(
+    private readonly nodes: RunningNodes,
+    private readonly cluster: TestCluster,
+  ) {}
+
+  save(): TimeState {
+    return this.cluster.time.state;
+  }
+
+  restore(state: TimeState): void {
+    this.cluster.time.state = state;
+  }
+
+  advance(stepMs: number): void {
     // Retention deletes only whole segments. So old and new records must not share a segment.
-    for (const { topic, log } of nodes.replicas) if (!isInternalTopic(topic)) log?.roll();
-    time.jump(stepMs, nodes.leaderLogs);
-  },
-});
+    for (const { topic, log } of this.nodes.replicas) {
+      if (!isInternalTopic(topic)) log?.roll();
+    }
+    this.cluster.time.jump(stepMs, this.nodes.leaderLogs);
+  }
+}

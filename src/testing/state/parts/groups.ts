@@ -1,7 +1,11 @@
-/** The groups. A snapshot has their offsets and the topics of share groups, but no members. */
+/**
+ * The part of the state that the group coordinators have. A snapshot has the committed offsets and
+ * the topics of share groups, but no members: running members stay, and the others are removed.
+ */
+import { chunksOf } from '../../../base/chunks-of';
 import { OFFSETS_TOPIC, ZERO_UUID } from '../../../base/ids';
 import { OperatorError } from '../../../base/operator-error';
-import { after, type WallMs } from '../../../base/times';
+import { after, type MonotonicMs, type WallMs } from '../../../base/times';
 import { removeAllOffsets } from '../../../group/expiration';
 import type { GroupDecision } from '../../../group/group';
 import { offsetRecord } from '../../../group/offset-record';
@@ -11,162 +15,210 @@ import type * as ShareRecords from '../../../group/share/record';
 import type { GroupState } from '../../../group/state';
 import { EXPIRATION_TIMER } from '../../../group/timers';
 import { combine } from '../../../group/update';
+import { NO_LEADER_EPOCH } from '../../../protocol/records/batch';
 import { emptyDecision, respond } from '../../../state-machine/machine';
 import type { NamedTimers } from '../../../state-machine/timers';
 import type { Log } from '../../../storage/log/log';
+import { findCoordinators } from '../../clients/cluster-view';
 import type { TestCluster } from '../../cluster';
+import { type CoordinatedGroup, groupsOf, removeMember } from '../coordinated-groups';
+import type { AdvanceMode, StatePart } from '../part';
 import {
-  type CoordinatedGroup,
-  type Coordinator,
-  groupsOf,
-  removeMember,
-} from '../coordinated-groups';
-import type { StatePart } from '../part';
-import { finishExpiry, type RunningNodes } from '../running-nodes';
+  type Blocker,
+  finishExpiry,
+  type GroupCoordinator,
+  type RunningNodes,
+} from '../running-nodes';
 import { isInTransaction } from './logs';
 
 /** Keeps each batch far below `max.message.bytes`. */
 const MAX_RECORDS_PER_WRITE = 100;
+/** The `expireTimestampMs` of an offset that has no retention time of its own. */
+const NO_EXPIRY = -1n;
 
 /** The records of each group, by its id. */
 type SavedGroups = ReadonlyMap<string, readonly GroupRecord[]>;
 
-export const groupsPart = (nodes: RunningNodes, cluster: TestCluster): StatePart<SavedGroups> => ({
-  initial: new Map(),
+/**
+ * Restores the groups by writing records through their coordinators. The coordinators keep running,
+ * because a new one would return errors to the members.
+ */
+export class GroupsPart implements StatePart<SavedGroups> {
+  readonly initial: SavedGroups = new Map();
 
-  blocker() {
-    const loading = nodes.all.find(({ brokerRole }) => !brokerRole.groups.isLoaded);
-    return loading && `node ${loading.nodeId} is loading its groups`;
-  },
+  constructor(
+    private readonly nodes: RunningNodes,
+    private readonly cluster: TestCluster,
+  ) {}
 
-  save() {
-    const saved = new Map<string, readonly GroupRecord[]>();
-    for (const { state } of nodes.groupCoordinators.map(({ decider }) => decider)) {
-      for (const groupId of state.groupIds())
-        saved.set(groupId, [...persistentRecords(state, groupId)]);
-    }
-    return saved;
-  },
+  findBlocker(): Blocker {
+    const node = this.nodes.brokers.find(({ brokerRole }) => !brokerRole.groups.isLoaded);
+    return node && `node ${node.nodeId} is loading its groups`;
+  }
 
-  /** The coordinators keep running, because a new one would return errors to the members. */
-  async restore(saved) {
-    const nowMs = cluster.time.clock.wallMs();
-    const groups = groupsOf(nodes, cluster);
-    const writes = abortTransactions(nodes);
-    for (const group of groups) writes.push(...clear(group));
-    const running = groups.filter((group) => group.running.length > 0);
-    const sharing = new Set(
-      running.flatMap(({ type, groupId }) => (type === 'share' ? groupId : [])),
-    );
-    const isRunning = new Set(running.map(({ groupId }) => groupId));
-    const emptyLogs = nodes.leaderLogs.filter((log) => log.startOffset === log.endOffset);
-    const reading = [
-      ...cluster.clients.returning,
-      ...running.map(({ groupId, subscribed }) => [groupId, new Set(subscribed)] as const),
-    ];
-    // Without a commit, a member that looks up the latest offset too late would skip records.
-    const commits = reading.map(([groupId, topics]) => {
-      const logs = emptyLogs.filter(({ topic }) => topics.has(topic));
-      return [groupId, logs.map((log) => commitAtStart(groupId, log, nowMs))] as const;
-    });
-    for (const [groupId, records] of [...commits, ...saved]) {
-      const fitting = records.filter(({ type }) =>
-        type === 'OffsetCommit' ? !sharing.has(groupId) : !isRunning.has(groupId),
-      );
-      for (const { groups } of nodes.all.map(({ brokerRole }) => brokerRole)) {
-        const coordinator = groups.terms.get(groups.partitionFor(groupId) ?? -1);
-        if (coordinator !== undefined) writes.push(...write(coordinator, fitting));
+  save(): SavedGroups {
+    const savedGroups = new Map<string, readonly GroupRecord[]>();
+    for (const { decider } of this.nodes.groupCoordinators) {
+      for (const groupId of decider.state.groupIds()) {
+        savedGroups.set(groupId, [...saveGroup(decider.state, groupId)]);
       }
     }
-    await nodes.finish(writes);
-  },
+    return savedGroups;
+  }
 
-  *deadlines(endsSessions) {
-    if (!endsSessions) return;
-    for (const { runner, nowMs } of nodes.groupCoordinators) {
-      for (const [, atMs] of memberTimers(runner.timers)) yield atMs - nowMs;
+  async restore(savedGroups: SavedGroups): Promise<void> {
+    const groups = groupsOf(this.nodes, this.cluster);
+    const writes = abortOffsetTransactions(this.nodes);
+    for (const group of groups) writes.push(...clearGroup(group));
+
+    const runningGroups = groups.filter((group) => group.hasRunningMembers);
+    const runningGroupsById = new Map(runningGroups.map((group) => [group.groupId, group]));
+    const startCommits = this.#buildStartCommits(runningGroups);
+    // The saved offsets come last, so that they replace the commits at the start.
+    for (const [groupId, records] of [...startCommits, ...savedGroups]) {
+      const runningGroup = runningGroupsById.get(groupId);
+      const restorableRecords = records.filter((record) => canRestore(record, runningGroup));
+      for (const coordinator of findCoordinators(this.nodes.brokers, groupId)) {
+        writes.push(...writeRecords(coordinator, restorableRecords));
+      }
     }
-  },
+    await this.nodes.waitForTasks(writes);
+  }
 
-  advance(stepMs, endsSessions) {
+  *listDeadlines({ endsSessions }: AdvanceMode): Iterable<number> {
     if (!endsSessions) return;
-    for (const { runner, nowMs } of nodes.groupCoordinators) {
+    for (const { runner, nowMs } of this.nodes.groupCoordinators) {
+      for (const { deadlineMs } of listMemberTimers(runner.timers)) yield deadlineMs - nowMs;
+    }
+  }
+
+  advance(stepMs: number, { endsSessions }: AdvanceMode): void {
+    if (!endsSessions) return;
+    for (const { runner, nowMs } of this.nodes.groupCoordinators) {
       const { timers } = runner;
-      for (const [name, atMs] of memberTimers(timers)) timers.set(name, after(atMs, -stepMs));
-      for (const [name, atMs] of memberTimers(timers)) if (atMs <= nowMs) timers.expireNow(name);
+      // The monotonic clock does not jump, so the deadlines move closer instead.
+      for (const { name, deadlineMs } of listMemberTimers(timers)) {
+        timers.set(name, after(deadlineMs, -stepMs));
+      }
+      for (const { name, deadlineMs } of listMemberTimers(timers)) {
+        if (deadlineMs <= nowMs) timers.expireNow(name);
+      }
     }
-  },
+  }
 
-  runDueTasks() {
-    for (const { decider, runner } of nodes.groupCoordinators) {
+  runDueTasks(): void {
+    for (const { decider, runner } of this.nodes.groupCoordinators) {
       finishExpiry(runner.timers, EXPIRATION_TIMER, () => decider.expiration);
     }
-  },
-});
+  }
 
-/** The timers of sessions and rebalances, and when they expire. */
-const memberTimers = (timers: NamedTimers) =>
-  timers.deadlines().filter(([name]) => name !== EXPIRATION_TIMER);
+  /**
+   * Builds a commit at the start of each empty log that a group reads. Without it, a member that
+   * looks up the latest offset too late would skip the first records of the next test.
+   */
+  #buildStartCommits(runningGroups: readonly CoordinatedGroup[]): SavedGroups {
+    const topicsByGroup = new Map(this.cluster.clients.reconnectingTopicsAtReset);
+    for (const group of runningGroups) {
+      const reconnectingTopics = topicsByGroup.get(group.groupId) ?? [];
+      topicsByGroup.set(group.groupId, new Set([...reconnectingTopics, ...group.subscribed]));
+    }
 
-/** The offsets of open transactions are removed, so these must not block the log. */
-function abortTransactions(nodes: RunningNodes): Promise<unknown>[] {
-  return nodes.all.flatMap(({ brokerRole: { groups }, replicas }) =>
-    groups
-      .partitions()
-      .flatMap((index) =>
-        (replicas.get(OFFSETS_TOPIC, index)?.log?.activeProducers() ?? [])
-          .filter(isInTransaction)
-          .map((producer) => groups.completeTransaction(index, { ...producer, outcome: 'abort' })),
-      ),
-  );
+    const nowMs = this.cluster.time.clock.wallMs();
+    const { emptyLogs } = this.nodes;
+    const commitsByGroup = new Map<string, GroupRecord[]>();
+    for (const [groupId, topics] of topicsByGroup) {
+      const logs = emptyLogs.filter(({ topic }) => topics.has(topic));
+      const commits = logs.map((log) => buildStartCommit(groupId, log, nowMs));
+      commitsByGroup.set(groupId, commits);
+    }
+    return commitsByGroup;
+  }
 }
 
-/** Removes the offsets and the members that are gone, and the group if no member is running. */
-function clear({ coordinator, groupId, running, gone }: CoordinatedGroup): Promise<unknown>[] {
-  const { decider } = coordinator;
-  for (const memberId of gone) removeMember(coordinator, { groupId, memberId });
-  const writes = write(coordinator, removeAllOffsets(decider.state.offsets, groupId));
-  if (running.length === 0) {
-    const removal = decider.handlerOf(groupId).remove(groupId, 'a test reset the group', {});
-    writes.push(applyDecision(coordinator, removal));
-  } else if (decider.live.find(groupId)?.state === 'Stable')
-    decider.live.rebalances.remove(groupId);
-  return writes;
+/** A running group keeps its metadata and takes only offsets, of which a share group has none. */
+function canRestore(record: GroupRecord, runningGroup: CoordinatedGroup | undefined): boolean {
+  if (runningGroup === undefined) return true;
+  return record.type === 'OffsetCommit' && runningGroup.type !== 'share';
 }
 
-function write(coordinator: Coordinator, all: readonly GroupRecord[]): Promise<unknown>[] {
-  const writes = [];
-  for (let at = 0; at < all.length; at += MAX_RECORDS_PER_WRITE) {
-    const records = all.slice(at, at + MAX_RECORDS_PER_WRITE);
-    writes.push(applyDecision(coordinator, { ...emptyDecision, records }));
+/** Lists the timers of sessions and rebalances. */
+function listMemberTimers(timers: NamedTimers): { name: string; deadlineMs: MonotonicMs }[] {
+  return timers
+    .deadlines()
+    .map(([name, deadlineMs]) => ({ name, deadlineMs }))
+    .filter(({ name }) => name !== EXPIRATION_TIMER);
+}
+
+/** A reset removes the offsets of open transactions, so these must not keep blocking the log. */
+function abortOffsetTransactions(nodes: RunningNodes): Promise<unknown>[] {
+  const writes: Promise<unknown>[] = [];
+  for (const { brokerRole, replicas } of nodes.brokers) {
+    const { groups } = brokerRole;
+    for (const index of groups.partitions()) {
+      const producers = replicas.get(OFFSETS_TOPIC, index)?.log?.activeProducers() ?? [];
+      for (const producer of producers.filter(isInTransaction)) {
+        writes.push(groups.completeTransaction(index, { ...producer, outcome: 'abort' }));
+      }
+    }
   }
   return writes;
 }
 
+/** Removes the offsets and the disconnected members, and the group if no member is running. */
+function clearGroup(group: CoordinatedGroup): Promise<void>[] {
+  const { coordinator, groupId } = group;
+  const { decider } = coordinator;
+  for (const memberId of group.gone) removeMember(coordinator, { groupId, memberId });
+
+  const writes = writeRecords(coordinator, removeAllOffsets(decider.state.offsets, groupId));
+  if (!group.hasRunningMembers) {
+    const removal = decider.handlerOf(groupId).remove(groupId, 'a test reset the group', {});
+    writes.push(applyDecision(coordinator, removal));
+  } else if (decider.live.find(groupId)?.state === 'Stable') {
+    // The next test must not see the rebalances of this one in the group's history.
+    decider.live.rebalances.remove(groupId);
+  }
+  return writes;
+}
+
+function writeRecords(
+  coordinator: GroupCoordinator,
+  records: readonly GroupRecord[],
+): Promise<void>[] {
+  return Array.from(chunksOf(records, MAX_RECORDS_PER_WRITE), (chunk) =>
+    applyDecision(coordinator, { ...emptyDecision, records: chunk }),
+  );
+}
+
 /** Changes the state immediately, and resolves when the records are committed. */
-async function applyDecision({ runner }: Coordinator, decision: GroupDecision): Promise<void> {
+async function applyDecision({ runner }: GroupCoordinator, decision: GroupDecision): Promise<void> {
   const result = await runner.request((ticket) => combine([decision, respond(ticket, undefined)]));
   if (result.kind === 'response') return;
   throw new OperatorError(`A group coordinator cannot write: ${result.rejection}.`);
 }
 
-const commitAtStart = (groupId: string, log: Log, commitTimestampMs: WallMs): GroupRecord =>
-  offsetRecord(groupId, log.topic, log.partition, {
+function buildStartCommit(groupId: string, log: Log, commitTimestampMs: WallMs): GroupRecord {
+  return offsetRecord(groupId, log.topic, log.partition, {
     offset: BigInt(log.startOffset),
     topicId: log.topicId ?? ZERO_UUID,
     commitTimestampMs,
-    ...{ leaderEpoch: -1, metadata: '', expireTimestampMs: -1n },
+    leaderEpoch: NO_LEADER_EPOCH,
+    metadata: '',
+    expireTimestampMs: NO_EXPIRY,
   });
+}
 
-/** What remains of a group without its members. */
-function* persistentRecords(state: GroupState, groupId: string): Iterable<GroupRecord> {
+/** Yields the records that describe a group without its members. */
+function* saveGroup(state: GroupState, groupId: string): Iterable<GroupRecord> {
   for (const [topic, partitions] of state.offsets.ofGroup(groupId)) {
     for (const [index, offset] of partitions) yield offsetRecord(groupId, topic, index, offset);
   }
+
   const group = state.epochGroup(groupId);
   if (group?.type !== 'share') return;
   // Without these, the group would replace the restored states of its records with new ones.
   const { epoch, metadataHash, topics } = group as ShareGroup;
+  // The code of share groups loads only when one exists.
   const { topicsRecord }: typeof ShareRecords = require('../../../group/share/record');
   yield { type: 'ShareGroupMetadata', key: { groupId }, value: { epoch, metadataHash } };
   yield topicsRecord(groupId, topics);

@@ -1,17 +1,21 @@
-/** The list of all parts with state, and the check that none is missing. */
+/**
+ * Lists the parts of the state that `reset`, `snapshot`, `restore` and `advanceTime` work on, and
+ * lets the compiler check that they cover everything that a node has.
+ */
+import type { TestableNode } from '../../../broker/testable-node';
 import type { ImageParts } from '../../../metadata/image/image';
 import type { Services } from '../../../server/services';
-import type { SavedReads } from '../../../tools/observer/group-reads';
+import type { GroupReads, SavedReads } from '../../../tools/observer/group-reads';
 import { observerOf } from '../../../tools/observer/observer';
 import type { TestCluster } from '../../cluster';
 import type { StatePart } from '../part';
 import type { RunningNodes } from '../running-nodes';
-import { clockPart } from './clock';
-import { groupsPart } from './groups';
-import { logsPart } from './logs';
-import { metadataPart } from './metadata';
-import { shareStatePart } from './record-states';
-import { transactionsPart } from './transactions';
+import { ClockPart } from './clock';
+import { GroupsPart } from './groups';
+import { LogsPart } from './logs';
+import { MetadataPart } from './metadata';
+import { ShareStatePart } from './share-state';
+import { TransactionsPart } from './transactions';
 
 /**
  * The order matters. The clock comes first, because other parts read it. A transaction must time
@@ -19,44 +23,54 @@ import { transactionsPart } from './transactions';
  * after the logs, because they look at the new logs.
  */
 const PARTS = {
-  clock: clockPart,
-  metadata: metadataPart,
-  transactions: transactionsPart,
-  logs: logsPart,
-  groups: groupsPart,
-  shareState: shareStatePart,
-  reads: (_nodes, { traffic: { reads } }): StatePart<SavedReads> => ({
-    initial: [],
-    save: () => reads.save(),
-    restore: (saved) => reads.restore(saved),
-  }),
-  quotas: (nodes): StatePart<undefined> => ({
-    initial: undefined,
-    save: () => undefined,
-    restore() {
-      for (const node of nodes.all) node.resetQuotaUsage();
-    },
-  }),
-  activity: (nodes): StatePart<undefined> => ({
-    initial: undefined,
-    save: () => undefined,
-    restore() {
-      for (const { services, quorum } of nodes.all) {
-        services.counters.reset();
-        observerOf(services).reset();
-        quorum.uncleanElections = 0;
-      }
-    },
-  }),
+  clock: (nodes, cluster) => new ClockPart(nodes, cluster),
+  metadata: (nodes, cluster) => new MetadataPart(nodes, cluster),
+  transactions: (nodes, cluster) => new TransactionsPart(nodes, cluster),
+  logs: (nodes, cluster) => new LogsPart(nodes, cluster),
+  groups: (nodes, cluster) => new GroupsPart(nodes, cluster),
+  shareState: (nodes, cluster) => new ShareStatePart(nodes, cluster),
+  reads: (_nodes, cluster) => createReadsPart(cluster.traffic.reads),
+  quotas: (nodes) => createUnsavedPart(nodes, (node) => node.resetQuotaUsage()),
+  activity: (nodes) => createUnsavedPart(nodes, resetActivity),
 } satisfies Record<string, (nodes: RunningNodes, cluster: TestCluster) => StatePart>;
 
+/** Creates all parts of a cluster, in the order in which each operation must visit them. */
 export function createParts(nodes: RunningNodes, cluster: TestCluster): StatePart[] {
   return Object.values(PARTS).map((create) => create(nodes, cluster));
 }
 
+/** Creates the part that knows which records each group has read. */
+function createReadsPart(reads: GroupReads): StatePart<SavedReads> {
+  return {
+    initial: [],
+    save: () => reads.save(),
+    restore: (savedReads) => reads.restore(savedReads),
+  };
+}
+
+/** Creates a part that a snapshot does not include. Both a reset and a restore clear it. */
+function createUnsavedPart(
+  nodes: RunningNodes,
+  clear: (node: TestableNode) => void,
+): StatePart<undefined> {
+  return {
+    initial: undefined,
+    save: () => undefined,
+    restore() {
+      for (const node of nodes.brokers) clear(node);
+    },
+  };
+}
+
+function resetActivity({ services, quorum }: TestableNode): void {
+  services.counters.reset();
+  observerOf(services).reset();
+  quorum.uncleanElections = 0;
+}
+
 /**
- * Declares which part restores each service of a node and each field of the metadata. A new
- * coordinator is a new service, so it does not compile until it has a row here.
+ * Declares which part restores each service of a node and each field of the metadata. Only the
+ * compiler reads this table: a new service, such as a coordinator, is an error until it has a row.
  */
 // biome-ignore format: a table
 ({

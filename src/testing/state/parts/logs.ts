@@ -1,4 +1,7 @@
-/** The records in the topics of users, and what their partitions know about producers. */
+/**
+ * The part of the state that is in the logs of the users' topics: their records, and what they know
+ * about producers. A restore changes all replicas directly, because replication cannot express it.
+ */
 import { isInternalTopic, isSystemTopic, type Offset } from '../../../base/ids';
 import { nextTurn } from '../../../base/next-turn';
 import { type WallMs, wallMs } from '../../../base/times';
@@ -12,16 +15,22 @@ import { StorageError } from '../../../storage/errors';
 import type { ActiveProducer, Log } from '../../../storage/log/log';
 import type { ProducerStateEntry } from '../../../storage/producers/state-manager';
 import type { TestCluster } from '../../cluster';
-import { partitionKey } from '../broker-time';
-import { topicsInUse } from '../coordinated-groups';
+import { toPartitionKey } from '../broker-time';
+import { findReadersByTopic } from '../coordinated-groups';
 import type { StatePart } from '../part';
-import type { RunningNodes } from '../running-nodes';
+import type { Blocker, RunningNodes } from '../running-nodes';
 
 /**
  * Saved batches get producer ids that no client has. Otherwise a restored log would expect the
  * sequence number that a producer had at the time of the snapshot.
  */
 const PRODUCER_ID_SHIFT = 2 ** 32;
+/** The producer of the marker that ends a gap. Neither a client nor a saved batch has its id. */
+const GAP_PRODUCER = { producerId: PRODUCER_ID_SHIFT - 1, producerEpoch: 0, coordinatorEpoch: 0 };
+/** The `currentTxnFirstOffset` of a producer without an open transaction. */
+const NO_TRANSACTION = -1;
+/** Older formats of batches have no producer id. */
+const MIN_MAGIC_WITH_PRODUCER = 2;
 const END_OF_TIME = wallMs(Number.MAX_SAFE_INTEGER);
 
 export interface SavedLog {
@@ -32,108 +41,150 @@ export interface SavedLog {
   readonly segments: readonly Buffer[];
 }
 
-/** The keys are from `partitionKey`. An empty log has no entry. */
+/** The logs by `toPartitionKey`. One that was never written to has no entry. */
 export type SavedLogs = ReadonlyMap<string, SavedLog>;
 
-export const logsPart = (nodes: RunningNodes, cluster: TestCluster): StatePart<SavedLogs> => ({
-  initial: new Map(),
+/**
+ * Saves and restores the logs, and runs retention and compaction when time passes. The offsets of a
+ * log that is in use continue after a restore. Every other log is replaced with a new one.
+ */
+export class LogsPart implements StatePart<SavedLogs> {
+  readonly initial: SavedLogs = new Map();
 
-  blocker() {
-    const { all, image } = nodes;
+  constructor(
+    private readonly nodes: RunningNodes,
+    private readonly cluster: TestCluster,
+  ) {}
+
+  findBlocker(): Blocker {
+    const { brokers, image } = this.nodes;
     for (const { name, partitions } of image.topics()) {
       for (let index = 0; index < partitions.length; index++) {
-        const isLed = all.some(({ replicas }) => replicas.get(name, index)?.isLeader);
-        if (!isLed) return `${name}-${index} has no running leader`;
+        const hasLeader = brokers.some(({ replicas }) => replicas.get(name, index)?.isLeader);
+        if (!hasLeader) return `${name}-${index} has no running leader`;
       }
     }
     return undefined;
-  },
+  }
 
-  restoreBlocker() {
-    const busy = nodes.replicas.find(({ log }) => log && log.reportedEndOffset < log.endOffset);
-    return busy && `${busy.topic}-${busy.index} is being written`;
-  },
-
-  save() {
-    const nowMs = cluster.time.clock.wallMs();
-    return new Map(nodes.usedTopicLogs.map((log) => [partitionKey(log), saveRecords(log, nowMs)]));
-  },
-
-  async restore(saved) {
-    const inUse = topicsInUse(nodes, cluster);
-    const nowMs = cluster.time.clock.wallMs();
-    /** The ends of the logs whose offsets must not decrease, by `partitionKey`. */
-    const ends = new Map<string, Offset>();
-    const producers = new Map<string, readonly ProducerStateEntry[]>();
-    const running = nodes.findTransactions(cluster.clients.runningProducers());
-    const runningIds = new Set(running.map(({ producerId }) => producerId));
-    cluster.clients.removedUpTo.clear();
-    for (const log of nodes.usedTopicLogs) {
-      const key = partitionKey(log);
-      producers.set(
-        key,
-        [...log.producers.all()].filter(({ producerId }) => runningIds.has(producerId)),
-      );
-      // A producer that still waits for the followers would get an error from a new log.
-      if (!inUse.has(log.topic) && log.highWatermark === log.endOffset) continue;
-      ends.set(key, log.endOffset);
-      cluster.clients.removedUpTo.set(key, saved.get(key)?.startOffset ?? log.endOffset);
-    }
-    if (cluster.memory !== undefined && saved.size > 0) freeRecords(nodes);
-    replaceLogs(
-      nodes,
-      (replica) => !isSystemTopic(replica.topic) && !ends.has(keyOf(replica)),
-      saved,
+  findRestoreBlocker(): Blocker {
+    const replica = this.nodes.replicas.find(
+      ({ log }) => log !== undefined && log.reportedEndOffset < log.endOffset,
     );
-    for (const replica of nodes.replicas) {
-      const key = keyOf(replica);
-      const endOffset = ends.get(key);
-      if (endOffset !== undefined) continueLog(replica, endOffset, saved.get(key), nowMs);
-      // A log that has only seen a producer's marker would reject its next sequence number.
-      for (const state of producers.get(key) ?? []) {
-        replica.log?.producers.put({
-          ...state,
-          batches: [...state.batches],
-          currentTxnFirstOffset: -1,
-        });
-      }
-    }
-    if ([...saved.values()].some(({ startOffset }) => startOffset > 0)) {
+    return replica && `${replica.topic}-${replica.index} is being written`;
+  }
+
+  save(): SavedLogs {
+    const nowMs = this.cluster.time.clock.wallMs();
+    return new Map(
+      this.nodes.usedTopicLogs.map((log) => [toPartitionKey(log), saveLog(log, nowMs)]),
+    );
+  }
+
+  async restore(savedLogs: SavedLogs): Promise<void> {
+    this.#restoreReplicas(savedLogs);
+
+    if ([...savedLogs.values()].some(({ startOffset }) => startOffset > 0)) {
       // A node that is killed loses its start offsets unless it has written a checkpoint.
-      const dirs = nodes.all.flatMap(({ logs }) => logs.dirs);
-      await nodes.finish(dirs.map((dir) => dir.checkpointsCleaned()));
+      const dirs = this.nodes.brokers.flatMap(({ logs }) => logs.dirs);
+      await this.nodes.waitForTasks(dirs.map((dir) => dir.checkpointsCleaned()));
     }
+
     // A follower may just have sent a Fetch with an offset of the old log. If new records arrived
     // first, the leader would think that the follower has them. So wait for that Fetch: Node.js
     // reads its sockets at least once in two turns.
-    await nextTurn(cluster.time.clock);
-    await nextTurn(cluster.time.clock);
-  },
+    await nextTurn(this.cluster.time.clock);
+    await nextTurn(this.cluster.time.clock);
+  }
 
-  *deadlines() {
+  *listDeadlines(): Iterable<number> {
     // A tombstone begins to age when it is first compacted. So pause when a compaction is due.
-    const nowMs = cluster.time.clock.wallMs();
-    for (const log of nodes.leaderLogs.filter(({ settings }) => settings.isCompacting)) {
-      for (const { endedAtMs } of cluster.time.periodsOf(log)) {
-        const dueMs = endedAtMs + log.settings.minCompactionLagMs - nowMs;
-        if (dueMs > 0) yield dueMs;
+    const { time } = this.cluster;
+    const nowMs = time.clock.wallMs();
+    for (const log of this.nodes.leaderLogs.filter(({ settings }) => settings.isCompacting)) {
+      for (const { endedAtMs } of time.listPeriods(log)) {
+        const dueInMs = endedAtMs + log.settings.minCompactionLagMs - nowMs;
+        if (dueInMs > 0) yield dueInMs;
       }
     }
-  },
+  }
 
-  async runDueTasks() {
+  async runDueTasks(): Promise<void> {
+    const { nodes } = this;
     // By itself, the cleaner waits until a log has enough new records. A test writes too few.
-    const forced = nodes.replicas.flatMap(({ topic, log }) =>
-      log?.settings.isCompacting && !isInternalTopic(topic) ? [log] : [],
-    );
-    await nodes.finish(nodes.all.map(({ logs }) => logs.compactNow(forced)));
-    const nowMs = cluster.time.clock.wallMs();
+    const logsToCompact: Log[] = [];
+    for (const { topic, log } of nodes.replicas) {
+      if (log?.settings.isCompacting && !isInternalTopic(topic)) logsToCompact.push(log);
+    }
+    await nodes.waitForTasks(nodes.brokers.map(({ logs }) => logs.compactNow(logsToCompact)));
+
+    const nowMs = this.cluster.time.clock.wallMs();
     for (const { log } of nodes.replicas) {
       log?.deleteOldSegments(nowMs);
       log?.removeExpiredProducers(nowMs);
     }
-  },
-});
+  }
+
+  #restoreReplicas(savedLogs: SavedLogs): void {
+    const { clients, memory, time } = this.cluster;
+    const endOffsets = this.#findEndOffsetsToKeep();
+    const producers = this.#findRunningProducers();
+    clients.removedUpTo.clear();
+    for (const [key, endOffset] of endOffsets) {
+      clients.removedUpTo.set(key, savedLogs.get(key)?.startOffset ?? endOffset);
+    }
+
+    if (memory !== undefined && savedLogs.size > 0) freeRecords(this.nodes);
+    const needsNewLog = (replica: Partition) =>
+      !isSystemTopic(replica.topic) && !endOffsets.has(toReplicaKey(replica));
+    replaceLogs(this.nodes, needsNewLog, savedLogs);
+
+    const nowMs = time.clock.wallMs();
+    for (const replica of this.nodes.replicas) {
+      const key = toReplicaKey(replica);
+      const endOffset = endOffsets.get(key);
+      if (endOffset !== undefined) continueLog(replica, endOffset, savedLogs.get(key), nowMs);
+      restoreSequences(replica, producers.get(key) ?? []);
+    }
+  }
+
+  /** Returns the ends of the logs whose offsets must not decrease, by `toPartitionKey`. */
+  #findEndOffsetsToKeep(): Map<string, Offset> {
+    const readersByTopic = findReadersByTopic(this.nodes, this.cluster);
+    const endOffsets = new Map<string, Offset>();
+    for (const log of this.nodes.usedTopicLogs) {
+      // A producer that still waits for the followers would get an error from a new log.
+      const isReplicating = log.highWatermark !== log.endOffset;
+      if (isReplicating || readersByTopic.has(log.topic)) {
+        endOffsets.set(toPartitionKey(log), log.endOffset);
+      }
+    }
+    return endOffsets;
+  }
+
+  /** Returns what each log knows about the running transactional producers, by `toPartitionKey`. */
+  #findRunningProducers(): Map<string, ProducerStateEntry[]> {
+    const transactions = this.nodes.findTransactions(this.cluster.clients.listRunningProducers());
+    const runningIds = new Set(transactions.map(({ producerId }) => producerId));
+    const producersByLog = new Map<string, ProducerStateEntry[]>();
+    for (const log of this.nodes.usedTopicLogs) {
+      const producers = [...log.producers.all()].filter(({ producerId }) =>
+        runningIds.has(producerId),
+      );
+      producersByLog.set(toPartitionKey(log), producers);
+    }
+    return producersByLog;
+  }
+}
+
+/** A log that has only seen a producer's marker would reject its next sequence number. */
+function restoreSequences({ log }: Partition, producers: readonly ProducerStateEntry[]): void {
+  for (const producer of producers) {
+    const batches = [...producer.batches];
+    // An open transaction would block the consumers of the next test.
+    log?.producers.put({ ...producer, batches, currentTxnFirstOffset: NO_TRANSACTION });
+  }
+}
 
 /** The memory may not suffice for the old and the restored records at the same time. */
 function freeRecords({ replicas }: RunningNodes): void {
@@ -143,11 +194,14 @@ function freeRecords({ replicas }: RunningNodes): void {
   }
 }
 
-const keyOf = ({ topicId, index }: Partition): string =>
-  partitionKey({ topicId, partition: index });
+function toReplicaKey({ topicId, index }: Partition): string {
+  return toPartitionKey({ topicId, partition: index });
+}
 
-export const isInTransaction = ({ currentTxnFirstOffset }: ActiveProducer): boolean =>
-  currentTxnFirstOffset >= 0;
+/** Whether the producer has an open transaction in the log that has listed it. */
+export function isInTransaction({ currentTxnFirstOffset }: ActiveProducer): boolean {
+  return currentTxnFirstOffset >= 0;
+}
 
 /** Gives the selected replicas their saved log, or else an empty one that starts at offset 0. */
 export function replaceLogs(
@@ -156,13 +210,16 @@ export function replaceLogs(
   logs: SavedLogs,
 ): void {
   // Only the leader can tell whether a partition is empty. A follower may be behind.
-  const used = new Set(nodes.leaderLogs.filter(({ endOffset }) => endOffset > 0).map(partitionKey));
-  for (const { replicas } of nodes.all) {
+  const usedLogs = nodes.leaderLogs.filter(({ endOffset }) => endOffset > 0);
+  const usedKeys = new Set(usedLogs.map(toPartitionKey));
+  for (const { replicas } of nodes.brokers) {
     for (const replica of [...replicas.all()].filter(isSelected)) {
-      const key = keyOf(replica);
-      const saved = logs.get(key);
-      if (saved === undefined && !used.has(key)) continue;
-      replicas.recreate(replica, (log) => saved && fillLog(log, saved));
+      const key = toReplicaKey(replica);
+      const savedLog = logs.get(key);
+      if (savedLog === undefined && !usedKeys.has(key)) continue;
+      replicas.recreate(replica, (log) => {
+        if (savedLog !== undefined) fillLog(log, savedLog);
+      });
     }
   }
 }
@@ -174,51 +231,59 @@ export function replaceLogs(
 function continueLog(
   replica: Partition,
   endOffset: Offset,
-  saved: SavedLog | undefined,
+  savedLog: SavedLog | undefined,
   timestampMs: WallMs,
 ): void {
   const { log, leaderEpoch } = replica;
   if (log === undefined) throw new StorageError(`${replica.topic}-${replica.index} is offline`);
+
   const { settings } = log;
   // By default, the files of deleted segments stay for a minute. They would fill the memory.
   log.updateSettings({ ...settings, fileDeleteDelayMs: 0 });
-  log.truncateFullyAndStartAt(saved?.startOffset ?? endOffset);
+  log.truncateFullyAndStartAt(savedLog?.startOffset ?? endOffset);
   log.updateSettings(settings);
-  if (saved !== undefined) fillLog(log, saved);
-  if (log.endOffset < endOffset) {
-    // A log cannot end with a gap. So it ends with a marker, which all clients skip.
-    const producer = { producerId: PRODUCER_ID_SHIFT - 1, producerEpoch: 0, coordinatorEpoch: 0 };
-    const marker = buildTransactionMarker({ ...producer, type: 'commit', timestampMs });
-    log.appendAsFollower(segmentOf([marker], endOffset - 1, log));
-    log.setHighWatermark(endOffset);
-    log.removeExpiredProducers(END_OF_TIME);
-  }
+
+  if (savedLog !== undefined) fillLog(log, savedLog);
+  if (log.endOffset < endOffset) appendGap(log, endOffset, timestampMs);
   if (replica.isLeader) log.startEpoch(leaderEpoch);
+  // The waiting requests must look at the log again, but the replica keeps its role.
   replica.watchers.changed(ANY_CHANGE & ~Change.role);
 }
 
-/** The copy ends with an abort marker for each open transaction. */
-function saveRecords(log: Log, nowMs: WallMs): SavedLog {
+/** A log cannot end with a gap. So a transaction marker follows it, which all clients skip. */
+function appendGap(log: Log, endOffset: Offset, timestampMs: WallMs): void {
+  const marker = buildTransactionMarker({ ...GAP_PRODUCER, type: 'commit', timestampMs });
+  log.appendAsFollower(buildSegment([marker], endOffset - 1, log));
+  log.setHighWatermark(endOffset);
+  log.removeExpiredProducers(END_OF_TIME);
+}
+
+/** Copies a log. The copy ends with an abort marker for each open transaction. */
+function saveLog(log: Log, nowMs: WallMs): SavedLog {
   const { startOffset, endOffset } = log;
   const segments: Buffer[] = [];
-  for (let offset = startOffset; offset < endOffset; ) {
+  let offset = startOffset;
+  while (offset < endOffset) {
     // One read returns at most one segment.
-    const read = log.readBytes(offset, { maxBytes: log.sizeInBytes });
-    if (read === undefined || read.bytes.length === 0) break;
-    segments.push(read.bytes);
-    offset = read.nextOffset;
+    const segment = log.readBytes(offset, { maxBytes: log.sizeInBytes });
+    if (segment === undefined || segment.bytes.length === 0) break;
+    segments.push(segment.bytes);
+    offset = segment.nextOffset;
   }
+
   const markers = log
     .activeProducers()
     .filter(isInTransaction)
     .map((producer) => buildTransactionMarker({ ...producer, type: 'abort', timestampMs: nowMs }));
+  // An empty active segment is saved too, so that the one before it is restored as closed.
   const isRolled = log.positionOf(endOffset).position === 0;
-  if (isRolled || markers.length > 0) segments.push(segmentOf(markers, endOffset, log));
+  if (isRolled || markers.length > 0) segments.push(buildSegment(markers, endOffset, log));
+
   for (const bytes of segments) shiftProducerIds(bytes);
   return { startOffset, firstDirtyOffset: log.segments.firstDirtyOffset, segments };
 }
 
-/** `log` must be empty. */
+/** Appends the saved segments to `log`, which must be empty. */
 function fillLog(log: Log, { startOffset, firstDirtyOffset, segments }: SavedLog): void {
   if (startOffset > log.startOffset) log.truncateFullyAndStartAt(startOffset);
   for (const bytes of segments) {
@@ -235,18 +300,18 @@ function fillLog(log: Log, { startOffset, firstDirtyOffset, segments }: SavedLog
   log.removeExpiredProducers(END_OF_TIME);
 }
 
-/** A log for a coordinator that has only these records. It can replace `log`. */
-export function logOfRecords(
+/** Builds a replacement for the log of a coordinator, with only these records in it. */
+export function buildSavedLog(
   records: readonly { readonly key: Uint8Array; readonly value: Uint8Array | null }[],
   log: Log,
   timestamp: WallMs,
 ): SavedLog {
   const batches = records.map((record) => buildBatch([{ timestamp, ...record }], {}));
-  return { startOffset: 0, segments: [segmentOf(batches, 0, log)] };
+  return { startOffset: 0, segments: [buildSegment(batches, 0, log)] };
 }
 
 /** Joins batches of one record each, and numbers them from `baseOffset` on. */
-function segmentOf(batches: readonly Buffer[], baseOffset: Offset, log: Log): Buffer {
+function buildSegment(batches: readonly Buffer[], baseOffset: Offset, log: Log): Buffer {
   for (const [index, bytes] of batches.entries()) {
     batch.setBaseOffset(bytes, 0, baseOffset + index);
     batch.setLeaderEpoch(bytes, 0, log.latestEpoch ?? 0);
@@ -255,8 +320,9 @@ function segmentOf(batches: readonly Buffer[], baseOffset: Offset, log: Log): Bu
 }
 
 function shiftProducerIds(bytes: Buffer): void {
-  for (let at = 0; at < bytes.length; at += batch.sizeInBytes(bytes, at)) {
-    if (batch.magic(bytes, at) < 2 || !batch.hasProducerId(bytes, at)) continue;
-    batch.setProducerId(bytes, at, batch.producerId(bytes, at) + PRODUCER_ID_SHIFT);
+  for (let position = 0; position < bytes.length; position += batch.sizeInBytes(bytes, position)) {
+    if (batch.magic(bytes, position) < MIN_MAGIC_WITH_PRODUCER) continue;
+    if (!batch.hasProducerId(bytes, position)) continue;
+    batch.setProducerId(bytes, position, batch.producerId(bytes, position) + PRODUCER_ID_SHIFT);
   }
 }

@@ -1,9 +1,9 @@
 /**
- * The metadata: topics, settings, features, quotas, ACLs, users and tokens. To restore it, the
- * controller writes records that undo the changes. Brokers and leaders stay as they are.
+ * The part of the state that is in the metadata: topics, settings, features, quotas, ACLs, users
+ * and tokens. The registrations of brokers and the leaders of partitions are not restored.
  */
-
 import { isSystemTopic } from '../../../base/ids';
+import { invariant } from '../../../base/invariant';
 import { removeExpiredTokens } from '../../../controller/requests/delegation-tokens';
 import { METADATA_VERSION } from '../../../metadata/features';
 import { RESOURCE_TYPES, resourceOfKey } from '../../../metadata/image/config-resources';
@@ -19,148 +19,187 @@ import {
 } from '../../../metadata/records/conversion';
 import { type MetadataRecord, metadataRecord } from '../../../metadata/records/metadata-record';
 import type { SavedMetadata, TestCluster } from '../../cluster';
-import { topicsInUse } from '../coordinated-groups';
-import type { StatePart } from '../part';
-import type { RunningNodes } from '../running-nodes';
+import { findReadersByTopic } from '../coordinated-groups';
+import type { StatePart, TopicFilter } from '../part';
+import type { Blocker, RunningNodes } from '../running-nodes';
 
-export const metadataPart = (
-  nodes: RunningNodes,
-  cluster: TestCluster,
-): StatePart<SavedMetadata> => ({
-  initial: cluster.initialMetadata,
+type Entries<Value> = ReadonlyMap<string, Value> | ShardedMap<Value>;
 
-  blocker() {
-    const { all, image } = nodes;
-    const other = all.find(({ quorum }) => quorum.metadata.image.offset !== image.offset);
-    return other && `node ${other.nodeId} has not caught up with the metadata`;
-  },
+/** An entry that has changed since it was saved. A value is undefined where it is absent. */
+interface Difference<Value> {
+  readonly key: string;
+  readonly currentValue: Value | undefined;
+  readonly savedValue: Value | undefined;
+}
 
-  save() {
-    const { image } = nodes;
-    return { image, topics: [...image.topics()].filter(({ name }) => !isSystemTopic(name)) };
-  },
+/** The schema version of the metadata records that this file builds itself. */
+const RECORD_VERSION = 0;
+const DISABLED_FEATURE_LEVEL = 0;
 
-  async prepare(wanted, keepsTopic) {
-    const inUse = topicsInUse(nodes, cluster);
-    const savedByName = new Map(wanted.topics.map((topic) => [topic.name, topic]));
-    // A topic in use is not created again, because clients take minutes to notice that.
-    const staying = [...nodes.image.topics()].filter(({ name, id }) => {
-      const savedId = savedByName.get(name)?.id;
-      if (savedId === undefined)
-        return !isSystemTopic(name) && (keepsTopic(name) || inUse.has(name));
-      // The records of a snapshot belong to the id of their topic.
-      return inUse.has(name) && (id === savedId || wanted === this.initial);
-    });
-    for (const { name, id } of staying) {
-      if (savedByName.has(name) || keepsTopic(name)) continue;
-      cluster.leftoverTopics.onKept(id, [...(inUse.get(name) ?? [])]);
-    }
-    const byName = new Map([
-      ...savedByName,
-      ...staying.map((topic) => [topic.name, topic] as const),
-    ]);
-    const topics = [...byName.values()];
-    const kept = new Set(topics.map(({ id }) => id));
-    for (const { topic, topicId, log } of nodes.replicas) {
-      if (kept.has(topicId) || isSystemTopic(topic)) continue;
+/** Restores the metadata by letting the controller write records that undo the changes. */
+export class MetadataPart implements StatePart<SavedMetadata> {
+  readonly initial: SavedMetadata;
+
+  constructor(
+    private readonly nodes: RunningNodes,
+    private readonly cluster: TestCluster,
+  ) {
+    this.initial = cluster.initialMetadata;
+  }
+
+  findBlocker(): Blocker {
+    const { brokers, image } = this.nodes;
+    const node = brokers.find(({ quorum }) => quorum.metadata.image.offset !== image.offset);
+    return node && `node ${node.nodeId} has not caught up with the metadata`;
+  }
+
+  save(): SavedMetadata {
+    const { image } = this.nodes;
+    return { image, topics: listUserTopics(image) };
+  }
+
+  async prepare(saved: SavedMetadata, shouldKeepTopic: TopicFilter): Promise<void> {
+    const topics = this.#chooseTopics(saved, shouldKeepTopic);
+    const topicIds = new Set(topics.map(({ id }) => id));
+    for (const { topic, topicId, log } of this.nodes.replicas) {
+      if (topicIds.has(topicId) || isSystemTopic(topic)) continue;
       // By default, the files of a deleted topic stay for a minute. They would fill the memory.
       log?.updateSettings({ ...log.settings, fileDeleteDelayMs: 0 });
     }
+
     // A re-created topic keeps its id. In a single write, the brokers would miss its deletion.
-    await write(nodes, cluster, (image) => deletionRecords(image, topics));
-    await write(nodes, cluster, (image) => restoringRecords(image, wanted, topics));
-  },
+    await this.#write((image) => buildDeletionRecords(image, topics));
+    await this.#write((image) => [
+      ...buildFeatureRecords(image, saved.image),
+      ...buildTopicRecords(image, topics),
+      ...buildConfigRecords(image, saved),
+      ...buildQuotaRecords(image, saved.image),
+      ...buildSecurityRecords(image, saved.image),
+    ]);
+  }
 
-  // The records need several turns to reach all nodes, so `prepare` has done the work.
-  restore: () => undefined,
+  restore(): void {
+    // The records need several turns to reach all nodes, so `prepare` has done the work.
+  }
 
-  async runDueTasks() {
-    if (nodes.image.tokensById.size === 0) return;
-    await write(
-      nodes,
-      cluster,
-      (image) => removeExpiredTokens(image, cluster.time.clock.wallMs()).records,
-    );
-  },
-});
+  async runDueTasks(): Promise<void> {
+    if (this.nodes.image.tokensById.size === 0) return;
+    const { clock } = this.cluster.time;
+    await this.#write((image) => removeExpiredTokens(image, clock.wallMs()).records);
+  }
 
-/** Lets the active controller write the records, and waits until all nodes have applied them. */
-function write(
-  nodes: RunningNodes,
-  cluster: TestCluster,
-  recordsFor: (newest: MetadataImage) => readonly MetadataRecord[],
-): Promise<void> {
-  let written: { readonly by: unknown; readonly offset: number } | undefined;
-  return nodes.until(() => {
-    const { all } = nodes;
-    const [active, former] = cluster.runningQuorums.filter(
-      ({ controller }) => controller?.isActive,
-    );
-    const controller = active?.controller;
-    const machine = controller?.machine;
-    if (machine === undefined || former !== undefined) return 'there is no active controller';
-    // After an election the records may be lost, so the new controller writes what is missing.
-    if (written?.by !== machine) {
-      const before = machine.state.image;
-      const records = recordsFor(before);
-      if (records.length > 0) controller?.write(records);
-      const { offset } = machine.state.image;
-      if (offset < before.offset + records.length) return 'the metadata log rejects records';
-      written = { by: machine, offset };
+  /**
+   * Returns the topics that must exist afterwards. A topic that has readers stays as it is, because
+   * clients take minutes to notice a re-created one. `leftoverTopics` learns of the unwanted ones.
+   */
+  #chooseTopics(saved: SavedMetadata, shouldKeepTopic: TopicFilter): Topic[] {
+    const isReset = saved === this.initial;
+    const readersByTopic = findReadersByTopic(this.nodes, this.cluster);
+    const topicsByName = new Map(saved.topics.map((topic) => [topic.name, topic]));
+    for (const topic of this.nodes.image.topics()) {
+      const readers = readersByTopic.get(topic.name);
+      const savedTopic = topicsByName.get(topic.name);
+      if (savedTopic !== undefined) {
+        // The records of a snapshot belong to the id of their topic.
+        const canStay = isReset || topic.id === savedTopic.id;
+        if (canStay && readers !== undefined) topicsByName.set(topic.name, topic);
+        continue;
+      }
+
+      if (isSystemTopic(topic.name)) continue;
+      if (shouldKeepTopic(topic.name)) {
+        topicsByName.set(topic.name, topic);
+      } else if (readers !== undefined) {
+        topicsByName.set(topic.name, topic);
+        this.cluster.leftoverTopics.onKept(topic.id, [...readers]);
+      }
     }
-    const { offset } = written;
-    const late = all.find(({ quorum }) => quorum.metadata.appliedOffset < offset);
-    return late && `node ${late.nodeId} does not have the newest metadata`;
-  });
-}
+    return [...topicsByName.values()];
+  }
 
-/** Deletes the topics that are new, or have other partitions or replicas than before. */
-function deletionRecords(current: MetadataImage, topics: readonly Topic[]): MetadataRecord[] {
-  const replicasOf = ({ partitions }: Topic) =>
-    Array.from(partitions.entries(), ([, { replicas }]) => [...replicas].sort().join()).join(' ');
-  const wanted = new Map(topics.map((topic) => [topic.id, replicasOf(topic)]));
-  return [...current.topics()]
-    .filter((topic) => !isSystemTopic(topic.name) && wanted.get(topic.id) !== replicasOf(topic))
-    .map(({ id }) => metadataRecord('RemoveTopicRecord', 0, { topicId: id }));
-}
+  /** Lets the active controller write the records, and waits until all nodes have applied them. */
+  #write(buildRecords: (image: MetadataImage) => readonly MetadataRecord[]): Promise<void> {
+    let lastWrite: { readonly machine: object; readonly offset: number } | undefined;
+    return this.nodes.waitUntilReady(() => {
+      const { brokers } = this.nodes;
+      const activeQuorums = this.cluster.runningQuorums.filter(
+        (quorum) => quorum.controller?.isActive,
+      );
+      // If there are two, one of them has not noticed yet that it was replaced.
+      const controller = activeQuorums.length === 1 ? activeQuorums[0]?.controller : undefined;
+      if (controller?.machine === undefined) return 'there is no active controller';
+      const { machine } = controller;
 
-/** Creates the missing `topics`, and restores the rest. Unsaved topics keep their settings. */
-function restoringRecords(
-  current: MetadataImage,
-  saved: SavedMetadata,
-  topics: readonly Topic[],
-): MetadataRecord[] {
-  return [
-    ...featureRecords(current, saved.image),
-    ...topicRecords(current, topics),
-    ...configRecords(current, saved),
-    ...quotaRecords(current, saved.image),
-    ...accessRecords(current, saved.image),
-  ];
-}
+      // After an election the records may be lost, so the new controller writes what is missing.
+      if (lastWrite?.machine !== machine) {
+        const oldImage = machine.state.image;
+        const records = buildRecords(oldImage);
+        if (records.length > 0) controller.write(records);
+        const { offset } = machine.state.image;
+        if (offset < oldImage.offset + records.length) return 'the metadata log rejects records';
+        lastWrite = { machine, offset };
+      }
 
-function* featureRecords(current: MetadataImage, saved: MetadataImage): Iterable<MetadataRecord> {
-  for (const [name, featureLevel = 0] of differences(current.features, saved.features)) {
-    // This version cannot be downgraded, because the log may have records that need the newer one.
-    if (name === METADATA_VERSION) continue;
-    yield metadataRecord('FeatureLevelRecord', 0, { name, featureLevel });
+      const { offset } = lastWrite;
+      const node = brokers.find(({ quorum }) => quorum.metadata.appliedOffset < offset);
+      return node && `node ${node.nodeId} does not have the newest metadata`;
+    });
   }
 }
 
-function* topicRecords(current: MetadataImage, topics: readonly Topic[]): Iterable<MetadataRecord> {
+function listUserTopics(image: MetadataImage): Topic[] {
+  return [...image.topics()].filter(({ name }) => !isSystemTopic(name));
+}
+
+/** Deletes each topic that is not in `topics`, or has other partitions or replicas there. */
+function buildDeletionRecords(current: MetadataImage, topics: readonly Topic[]): MetadataRecord[] {
+  const assignmentsById = new Map(topics.map((topic) => [topic.id, formatAssignment(topic)]));
+  return listUserTopics(current)
+    .filter((topic) => assignmentsById.get(topic.id) !== formatAssignment(topic))
+    .map(({ id }) => metadataRecord('RemoveTopicRecord', RECORD_VERSION, { topicId: id }));
+}
+
+/** Returns a string such as `1,2 2,3`, which does not depend on the order of the replicas. */
+function formatAssignment({ partitions }: Topic): string {
+  const replicaLists = Array.from(partitions.entries(), ([, { replicas }]) => [...replicas].sort());
+  return replicaLists.map((replicas) => replicas.join(',')).join(' ');
+}
+
+function* buildFeatureRecords(
+  current: MetadataImage,
+  saved: MetadataImage,
+): Iterable<MetadataRecord> {
+  for (const { key: name, savedValue } of findDifferences(current.features, saved.features)) {
+    // This version cannot be downgraded, because the log may have records that need the newer one.
+    if (name === METADATA_VERSION) continue;
+    const featureLevel = savedValue ?? DISABLED_FEATURE_LEVEL;
+    yield metadataRecord('FeatureLevelRecord', RECORD_VERSION, { name, featureLevel });
+  }
+}
+
+/** Creates those of `topics` that are missing, with all their replicas in sync. */
+function* buildTopicRecords(
+  current: MetadataImage,
+  topics: readonly Topic[],
+): Iterable<MetadataRecord> {
   for (const { name, id: topicId, partitions } of topics) {
-    const existing = current.topicByName(name);
-    if (existing?.id === topicId) continue;
-    // A client has created it automatically since the deletion.
-    if (existing !== undefined)
-      yield metadataRecord('RemoveTopicRecord', 0, { topicId: existing.id });
-    yield metadataRecord('TopicRecord', 0, { name, topicId });
+    const existingTopic = current.topicByName(name);
+    if (existingTopic?.id === topicId) continue;
+    if (existingTopic !== undefined) {
+      // A client has created it automatically since the deletion.
+      yield metadataRecord('RemoveTopicRecord', RECORD_VERSION, { topicId: existingTopic.id });
+    }
+
+    yield metadataRecord('TopicRecord', RECORD_VERSION, { name, topicId });
     for (const [index, partition] of partitions.entries()) {
-      const { replicas } = partition;
       const registration = {
         ...partition,
-        ...{ isr: replicas, addingReplicas: [], removingReplicas: [], elr: [], lastKnownElr: [] },
-        leader: replicas[0] ?? NO_LEADER,
+        isr: partition.replicas,
+        addingReplicas: [],
+        removingReplicas: [],
+        elr: [],
+        lastKnownElr: [],
+        leader: partition.replicas[0] ?? NO_LEADER,
         // Clients ignore an epoch that is lower than one they have seen. The offset of the metadata
         // log is always high enough, because each new epoch adds a record to that log.
         leaderEpoch: current.offset,
@@ -170,58 +209,82 @@ function* topicRecords(current: MetadataImage, topics: readonly Topic[]): Iterab
   }
 }
 
-function* configRecords(current: MetadataImage, saved: SavedMetadata): Iterable<MetadataRecord> {
-  const changed = differences(current.overridesByResource, saved.image.overridesByResource);
-  for (const [key, wanted, actual] of changed) {
-    const { type, name: resourceName } = resourceOfKey(key);
+function* buildConfigRecords(
+  current: MetadataImage,
+  saved: SavedMetadata,
+): Iterable<MetadataRecord> {
+  const resources = findDifferences(current.overridesByResource, saved.image.overridesByResource);
+  for (const resource of resources) {
+    const { type, name: resourceName } = resourceOfKey(resource.key);
+    // A topic that stays although it was not saved keeps its settings.
     if (type === 'topic' && !saved.topics.some(({ name }) => name === resourceName)) continue;
-    const resourceType = RESOURCE_TYPES[type];
-    for (const [name, value = null] of differences(actual, wanted)) {
-      yield metadataRecord('ConfigRecord', 0, { resourceType, resourceName, name, value });
+    for (const { key, savedValue } of findDifferences(resource.currentValue, resource.savedValue)) {
+      yield metadataRecord('ConfigRecord', RECORD_VERSION, {
+        resourceType: RESOURCE_TYPES[type],
+        resourceName,
+        name: key,
+        value: savedValue ?? null,
+      });
     }
   }
 }
 
-function* quotaRecords(current: MetadataImage, saved: MetadataImage): Iterable<MetadataRecord> {
-  for (const [, wanted, actual] of differences(current.quotasByEntity, saved.quotasByEntity)) {
-    const parts = (wanted ?? actual)?.entity ?? [];
-    const entity = parts.map(({ type, name }) => ({ entityType: type, entityName: name }));
-    for (const [key, limit] of differences(actual?.limits, wanted?.limits)) {
-      const remove = limit === undefined;
-      yield metadataRecord('ClientQuotaRecord', 0, { entity, key, value: limit ?? 0, remove });
+function* buildQuotaRecords(
+  current: MetadataImage,
+  saved: MetadataImage,
+): Iterable<MetadataRecord> {
+  const quotas = findDifferences(current.quotasByEntity, saved.quotasByEntity);
+  for (const { currentValue, savedValue } of quotas) {
+    const quota = savedValue ?? currentValue;
+    invariant(quota !== undefined, 'a difference has a value on at least one side');
+    const entity = quota.entity.map(({ type, name }) => ({ entityType: type, entityName: name }));
+    for (const limit of findDifferences(currentValue?.limits, savedValue?.limits)) {
+      yield metadataRecord('ClientQuotaRecord', RECORD_VERSION, {
+        entity,
+        key: limit.key,
+        value: limit.savedValue ?? 0,
+        remove: limit.savedValue === undefined,
+      });
     }
   }
 }
 
-function* accessRecords(current: MetadataImage, saved: MetadataImage): Iterable<MetadataRecord> {
-  for (const [id, acl] of differences(current.aclsById, saved.aclsById)) {
-    yield acl ? aclRecord(acl) : metadataRecord('RemoveAccessControlEntryRecord', 0, { id });
+/** Restores the ACLs, the SCRAM credentials and the delegation tokens. */
+function* buildSecurityRecords(
+  current: MetadataImage,
+  saved: MetadataImage,
+): Iterable<MetadataRecord> {
+  for (const { key, savedValue } of findDifferences(current.aclsById, saved.aclsById)) {
+    if (savedValue !== undefined) yield aclRecord(savedValue);
+    else yield metadataRecord('RemoveAccessControlEntryRecord', RECORD_VERSION, { id: key });
   }
-  for (const [, wanted, actual] of differences(current.scramByKey, saved.scramByKey)) {
-    if (wanted !== undefined) yield scramRecord(wanted);
-    else if (actual !== undefined) {
-      const { user: name, mechanism } = actual;
-      yield metadataRecord('RemoveUserScramCredentialRecord', 0, { name, mechanism });
+
+  const credentials = findDifferences(current.scramByKey, saved.scramByKey);
+  for (const { currentValue, savedValue } of credentials) {
+    if (savedValue !== undefined) {
+      yield scramRecord(savedValue);
+    } else if (currentValue !== undefined) {
+      const { user: name, mechanism } = currentValue;
+      yield metadataRecord('RemoveUserScramCredentialRecord', RECORD_VERSION, { name, mechanism });
     }
   }
-  for (const [tokenId, token] of differences(current.tokensById, saved.tokensById)) {
-    yield token
-      ? tokenRecord(token)
-      : metadataRecord('RemoveDelegationTokenRecord', 0, { tokenId });
+
+  for (const { key, savedValue } of findDifferences(current.tokensById, saved.tokensById)) {
+    if (savedValue !== undefined) yield tokenRecord(savedValue);
+    else yield metadataRecord('RemoveDelegationTokenRecord', RECORD_VERSION, { tokenId: key });
   }
 }
-
-type Entries<Value> = ReadonlyMap<string, Value> | ShardedMap<Value> | undefined;
 
 /** Yields the entries to remove, and then those to add or change. */
-function* differences<Value>(
-  actual: Entries<Value>,
-  wanted: Entries<Value>,
-): Iterable<[key: string, wanted: Value | undefined, actual: Value | undefined]> {
-  for (const [key, value] of actual ?? []) {
-    if (wanted?.get(key) === undefined) yield [key, undefined, value];
+function* findDifferences<Value>(
+  current: Entries<Value> = new Map(),
+  saved: Entries<Value> = new Map(),
+): Iterable<Difference<Value>> {
+  for (const [key, currentValue] of current) {
+    if (saved.get(key) === undefined) yield { key, currentValue, savedValue: undefined };
   }
-  for (const [key, value] of wanted ?? []) {
-    if (!isSame(actual?.get(key), value)) yield [key, value, actual?.get(key)];
+  for (const [key, savedValue] of saved) {
+    const currentValue = current.get(key);
+    if (!isSame(currentValue, savedValue)) yield { key, currentValue, savedValue };
   }
 }

@@ -1,7 +1,6 @@
 /**
- * The transactions. A reset aborts the open ones whose producers have disconnected. All
- * transactional ids keep their epochs, or a running producer would get a fatal error. So there is
- * nothing to save.
+ * The part of the state that the transaction coordinators have. A snapshot saves nothing of it:
+ * all transactional ids keep their epochs, or a running producer would get a fatal error.
  */
 import { OperatorError } from '../../../base/operator-error';
 import { after } from '../../../base/times';
@@ -9,108 +8,138 @@ import { EXPIRATION_TIMER, TIMEOUT_CHECK_TIMER } from '../../../transaction/time
 import { isEnding, NO_PARTITIONS, type Transaction } from '../../../transaction/transaction';
 import { TransactionUpdate } from '../../../transaction/update';
 import type { TestCluster } from '../../cluster';
-import type { StatePart } from '../part';
-import { type Blocker, finishExpiry, type RunningNodes } from '../running-nodes';
+import type { AdvanceMode, StatePart } from '../part';
+import {
+  type Blocker,
+  finishExpiry,
+  type RunningNodes,
+  type TransactionCoordinator,
+} from '../running-nodes';
+
+/** The `readsAt` of a decision whose response depends on no earlier record. */
+const NO_OFFSET = -1;
 
 /** The reset removes the records of the transaction, so it needs no abort markers. */
 const ABORTED = { status: 'CompleteAbort', partitions: NO_PARTITIONS, clientVersion: 0 } as const;
 
-export const transactionsPart = (
-  nodes: RunningNodes,
-  { time, clients }: TestCluster,
-): StatePart<undefined> => ({
-  initial: undefined,
+/** Aborts the transactions of disconnected producers in a reset, and lets transactions age. */
+export class TransactionsPart implements StatePart<undefined> {
+  readonly initial = undefined;
 
-  blocker() {
-    const loading = nodes.all.find((node) => !node.brokerRole.transactions.coordinator.isLoaded);
-    if (loading !== undefined) return `node ${loading.nodeId} is loading its transactions`;
-    const ending = nodes.unfinishedTransactions.find(isEnding);
-    return ending && `the transaction of ${ending.transactionalId} is ending`;
-  },
+  constructor(
+    private readonly nodes: RunningNodes,
+    private readonly cluster: TestCluster,
+  ) {}
 
-  save: () => undefined,
+  findBlocker(): Blocker {
+    const node = this.nodes.brokers.find(
+      ({ brokerRole }) => !brokerRole.transactions.coordinator.isLoaded,
+    );
+    if (node !== undefined) return `node ${node.nodeId} is loading its transactions`;
+    const transaction = this.nodes.unfinishedTransactions.find(isEnding);
+    return transaction && `the transaction of ${transaction.transactionalId} is ending`;
+  }
 
-  restore() {
-    const updatedAtMs = time.clock.wallMs();
-    return change(nodes, 'a test reset the broker', (before) => {
-      if (before.status === 'Ongoing' && !clients.isProducerRunning(before.transactionalId)) {
-        return { ...before, ...ABORTED, updatedAtMs };
+  save(): undefined {
+    return undefined;
+  }
+
+  restore(): Promise<void> {
+    const updatedAtMs = this.cluster.time.clock.wallMs();
+    return this.#updateAll('a test reset the broker', (transaction) => {
+      if (transaction.status === 'Ongoing' && !this.#hasRunningProducer(transaction)) {
+        return { ...transaction, ...ABORTED, updatedAtMs };
       }
       // A reset undoes `advanceTime`. An id that was last used in the future would expire late.
-      return before.updatedAtMs > updatedAtMs ? { ...before, updatedAtMs } : undefined;
+      return transaction.updatedAtMs > updatedAtMs ? { ...transaction, updatedAtMs } : transaction;
     });
-  },
+  }
 
-  *deadlines() {
-    for (const { decider, nowMs } of nodes.transactionCoordinators) {
-      for (const atMs of decider.context.live.deadlines.values()) yield atMs + 1 - nowMs;
+  *listDeadlines(): Iterable<number> {
+    for (const { decider, nowMs } of this.nodes.transactionCoordinators) {
+      for (const deadlineMs of decider.context.live.deadlines.values()) {
+        // A transaction times out only after its deadline, not at it.
+        yield deadlineMs + 1 - nowMs;
+      }
     }
-  },
+  }
 
-  async advance(stepMs, endsSessions) {
-    for (const { decider } of nodes.transactionCoordinators) {
+  async advance(stepMs: number, { endsSessions }: AdvanceMode): Promise<void> {
+    // The monotonic clock does not jump, so the deadlines move closer instead.
+    for (const { decider } of this.nodes.transactionCoordinators) {
       const { live } = decider.context;
-      for (const [transactionalId, atMs] of [...live.deadlines]) {
-        live.apply({ kind: 'deadline', transactionalId, deadlineMs: after(atMs, -stepMs) });
+      for (const [transactionalId, deadlineMs] of [...live.deadlines]) {
+        live.apply({ kind: 'deadline', transactionalId, deadlineMs: after(deadlineMs, -stepMs) });
       }
     }
     if (endsSessions || stepMs === 0) return;
+
     // A connected producer counts as active, so its transactional id must not expire.
-    const updatedAtMs = time.clock.wallMs();
-    await change(nodes, 'time has passed', (before) =>
-      clients.isProducerRunning(before.transactionalId) ? { ...before, updatedAtMs } : undefined,
+    const updatedAtMs = this.cluster.time.clock.wallMs();
+    await this.#updateAll('time has passed', (transaction) =>
+      this.#hasRunningProducer(transaction) ? { ...transaction, updatedAtMs } : transaction,
     );
-  },
-
-  runDueTasks() {
-    // An id can expire only after the markers of its last transaction have been written.
-    return nodes.until(() => expire(nodes) ?? this.blocker?.());
-  },
-});
-
-/** Removes the ids that have expired, and begins to abort the transactions that have timed out. */
-function expire(nodes: RunningNodes): Blocker {
-  for (const { decider, runner, nowMs } of nodes.transactionCoordinators) {
-    const { live } = decider.context;
-    finishExpiry(runner.timers, EXPIRATION_TIMER, () => live.expiration);
-    runner.timers.expireNow(TIMEOUT_CHECK_TIMER);
-    for (const [transactionalId, atMs] of live.deadlines) {
-      if (atMs < nowMs) return `the transaction of ${transactionalId} cannot be aborted`;
-    }
   }
-  return undefined;
+
+  runDueTasks(): Promise<void> {
+    // This repeats, because an id can expire only after its last markers have been written.
+    return this.nodes.waitUntilReady(() => {
+      const abortBlocker = this.#expireTransactions();
+      return abortBlocker ?? this.findBlocker();
+    });
+  }
+
+  #hasRunningProducer({ transactionalId }: Transaction): boolean {
+    return this.cluster.clients.isProducerRunning(transactionalId);
+  }
+
+  /**
+   * Removes the ids that have expired, and begins to abort the transactions that have timed out.
+   * Returns a blocker if such a transaction remains.
+   */
+  #expireTransactions(): Blocker {
+    for (const { decider, runner, nowMs } of this.nodes.transactionCoordinators) {
+      const { live } = decider.context;
+      finishExpiry(runner.timers, EXPIRATION_TIMER, () => live.expiration);
+      runner.timers.expireNow(TIMEOUT_CHECK_TIMER);
+      for (const [transactionalId, deadlineMs] of live.deadlines) {
+        if (deadlineMs < nowMs) return `the transaction of ${transactionalId} cannot be aborted`;
+      }
+    }
+    return undefined;
+  }
+
+  /** Calls `update` for each transaction, and writes the result if it is a new object. */
+  async #updateAll(
+    reason: string,
+    update: (transaction: Transaction) => Transaction,
+  ): Promise<void> {
+    const writes: Promise<void>[] = [];
+    for (const coordinator of this.nodes.transactionCoordinators) {
+      for (const oldState of coordinator.decider.context.state.all()) {
+        const newState = update(oldState);
+        if (newState === oldState) continue;
+        writes.push(writeTransition(coordinator, oldState, newState, reason));
+      }
+    }
+    await this.nodes.waitForTasks(writes);
+  }
 }
 
-/** Writes what `changed` returns for each transaction, unless it is undefined. */
-async function change(
-  nodes: RunningNodes,
-  reason: string,
-  changed: (before: Transaction) => Transaction | undefined,
-): Promise<void> {
-  const writes: Promise<void>[] = [];
-  for (const coordinator of nodes.transactionCoordinators) {
-    for (const before of coordinator.decider.context.state.all()) {
-      const next = changed(before);
-      if (next !== undefined) writes.push(write(coordinator, before, next, reason));
-    }
-  }
-  await nodes.finish(writes);
-}
-
-async function write(
-  { decider, runner }: RunningNodes['transactionCoordinators'][number],
-  before: Transaction,
-  next: Transaction,
+async function writeTransition(
+  { decider, runner }: TransactionCoordinator,
+  oldState: Transaction,
+  newState: Transaction,
   reason: string,
 ): Promise<void> {
-  const result = await runner.request((ticket, now) => {
-    const update = new TransactionUpdate(decider.context, now);
-    update.transition(before, next, reason);
+  const result = await runner.request((ticket, time) => {
+    const update = new TransactionUpdate(decider.context, time);
+    update.transition(oldState, newState, reason);
     update.respond(ticket, undefined);
-    return update.decision(-1);
+    return update.decision(NO_OFFSET);
   });
   if (result.kind === 'response') return;
   throw new OperatorError(
-    `The coordinator of ${before.transactionalId} cannot write: ${result.rejection}.`,
+    `The coordinator of ${oldState.transactionalId} cannot write: ${result.rejection}.`,
   );
 }
