@@ -24,7 +24,7 @@ import { IdleRequests } from './idle-requests';
 import { createEntry, Journal, type OpenEntry } from './journal';
 
 /** The client ids with which brokers connect to each other, on the listener of clients. */
-const BROKER_CLIENT_ID = /^broker-\d+-(fetcher|transaction|share)-/;
+const BROKER_CLIENT_ID = /^broker-\d+-(fetcher-|transaction-|share-|offsets$)/;
 const MAX_GROUPS = 10_000;
 
 /** A request of a client, before its handler has run. */

@@ -17,6 +17,7 @@ import {
   producerOf,
   TARGETS,
   type Target,
+  threeBrokers,
   toT,
 } from './support';
 
@@ -212,6 +213,15 @@ describe.each(ALL)('on %s', (_, start) => {
     await consumer.acknowledge(deliveries, 'accept');
     await target.waitForIdle('g', LONG_TIMEOUT);
   });
+});
+
+test('a broker that asks another for end offsets does not count as a client', async () => {
+  // Each broker leads one partition, so the coordinator has to ask the other two.
+  const cluster = await threeBrokers({ settings: { ...settings, 'num.partitions': 3 } });
+  await memberOf(cluster);
+  await cluster.groups(LONG_TIMEOUT);
+  const clientIds = (await cluster.requests()).map(({ clientId }) => clientId);
+  expect(clientIds.filter((id) => id.startsWith('broker-'))).toEqual([]);
 });
 
 test('the journal keeps each ShareFetch with records, but only the latest empty one', async () => {
