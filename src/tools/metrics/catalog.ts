@@ -4,24 +4,27 @@
  * docs/guides/monitoring.md.
  */
 
+/** The definition of a metric. `Labels` lets the compiler check the number of label values. */
 export interface Metric<Labels extends readonly string[] = readonly string[]> {
   readonly type: 'counter' | 'gauge' | 'histogram' | 'untyped';
   readonly help: string;
   readonly labels: Labels;
 }
 
-const ofType =
+/** Returns a function that defines a metric of this type from its help text and label names. */
+const createMetricFactory =
   (type: Metric['type']) =>
   <const Labels extends readonly string[]>(help: string, ...labels: Labels): Metric<Labels> => ({
     type,
     help,
     labels,
   });
-const counter = ofType('counter');
-const gauge = ofType('gauge');
-const histogram = ofType('histogram');
-const untyped = ofType('untyped');
+const counter = createMetricFactory('counter');
+const gauge = createMetricFactory('gauge');
+const histogram = createMetricFactory('histogram');
+const untyped = createMetricFactory('untyped');
 
+/** The labels of a metric that has a series for each partition. */
 const PARTITION = ['topic', 'partition'] as const;
 
 // biome-ignore format: a table
@@ -199,11 +202,12 @@ const NODE = {
     '1 if series are missing because the response has reached its size limit.'),
 };
 
+/** All metrics by name. A scrape can contain no others. */
 export const METRICS = { ...BROKER, ...CLUSTER, ...LEADER, ...COORDINATOR, ...CONTROLLER, ...NODE };
 
 export type MetricName = keyof typeof METRICS;
 
-/** The metrics by the nodes that report them. */
+/** Groups the metrics for the guide. Each key is the sentence that says who reports them. */
 export const REPORTERS: Readonly<Record<string, Readonly<Record<string, Metric>>>> = {
   'Each broker reports these about itself.': BROKER,
   'The unfenced broker with the lowest id reports these for the whole cluster.': CLUSTER,

@@ -1,12 +1,17 @@
-/** Writes series in the text format of Prometheus. */
+/**
+ * Writes series in the text format of Prometheus. The `*-series.ts` files add the values of a
+ * scrape, and this file groups them by metric, escapes their labels and limits the total size.
+ */
 import { createHash } from 'node:crypto';
 import { METRICS, type Metric, type MetricName } from './catalog';
 
 type LabelValue = string | number;
-type ValuesFor<Labels> = { [At in keyof Labels]: LabelValue };
+type ValuesFor<Labels> = { [Index in keyof Labels]: LabelValue };
+/** One value for each label that the catalog declares for the metric. */
 type LabelValues<Name extends MetricName> = ValuesFor<(typeof METRICS)[Name]['labels']> &
   readonly LabelValue[];
 
+/** The measurements behind a histogram. */
 export interface Durations {
   readonly totalMs: number;
   /** The count for each bound, then that of the slower ones. Each duration is in one bucket. */
@@ -17,20 +22,28 @@ export interface Durations {
 interface Family {
   readonly labels: readonly string[];
   readonly chunks: Buffer[];
+  /** The lines that have not been encoded into a chunk yet. */
   text: string;
 }
 
 const CHUNK_LENGTH = 16 * 1024;
+/** A group id can have 32,767 bytes, and is repeated for each partition. */
+const MAX_LABEL_LENGTH = 1000;
+const HASH_LENGTH = 32;
+/** Matches the usual label values, which need no escaping. */
+const PLAIN_LABEL = /^[\w.:-]*$/;
+/** Lone surrogates have no UTF-8, parsers fail on NUL, and U+FFFD marks a changed value. */
+const UNSAFE_CHARACTERS = /[\p{Surrogate}\0\uFFFD]/gu;
 
-/** Takes series in any order. The caller adds each only once. */
+/** Builds the body of one scrape. It takes series in any order, but each only once. */
 export class Exposition {
   readonly #families = new Map<MetricName, Family>();
   /** Caches the last label that needed escaping. The series of a group follow each other. */
-  #escaped = { value: '', text: '' };
-  #bytes = 0;
+  #lastEscaped = { value: '', text: '' };
+  #encodedBytes = 0;
 
   constructor(
-    private readonly options: {
+    readonly options: {
       /** Whether to keep the series that have the label `partition`. */
       readonly hasPartitions: boolean;
       /** Beyond this size, series with labels are left out. */
@@ -38,40 +51,46 @@ export class Exposition {
     },
   ) {}
 
+  /** Whether the size limit is reached, so that further series with labels are dropped. */
   get isFull(): boolean {
-    return this.#bytes >= this.options.maxBytes;
+    return this.#encodedBytes >= this.options.maxBytes;
   }
 
-  /** An undefined value is unknown, and gives no series. An empty label is left out. */
+  /** Adds a series, unless the value is undefined, which means unknown. Omits empty labels. */
   add<Name extends MetricName>(
     name: Name,
     value: number | boolean | undefined,
     ...labels: LabelValues<Name>
   ): void {
-    const family = value === undefined ? undefined : this.#familyOf(name, labels);
-    if (family !== undefined) this.#write(family, name, this.#pairs(family, labels), Number(value));
+    if (value === undefined) return;
+    const family = this.#openFamily(name, labels);
+    if (family === undefined) return;
+    this.#write(family, name, this.#formatLabels(family, labels), Number(value));
   }
 
+  /** Adds the series of a histogram, in seconds and with cumulative buckets. */
   addHistogram<Name extends MetricName>(
     name: Name,
     boundsMs: readonly number[],
     { buckets, totalMs }: Durations,
     ...labels: LabelValues<Name>
   ): void {
-    const family = this.#familyOf(name, labels);
+    const family = this.#openFamily(name, labels);
     if (family === undefined) return;
-    const pairs = this.#pairs(family, labels);
+    const pairs = this.#formatLabels(family, labels);
+    const labelPrefix = pairs === '' ? '' : `${pairs},`;
+    const upperBounds = [...boundsMs.map((boundMs) => boundMs / 1000), '+Inf'];
+
     let count = 0;
-    for (const [at, boundMs] of [...boundsMs, undefined].entries()) {
-      count += buckets[at] ?? 0;
-      const bound = `le="${boundMs === undefined ? '+Inf' : boundMs / 1000}"`;
-      this.#write(family, `${name}_bucket`, pairs === '' ? bound : `${pairs},${bound}`, count);
+    for (const [index, upperBound] of upperBounds.entries()) {
+      count += buckets[index] ?? 0;
+      this.#write(family, `${name}_bucket`, `${labelPrefix}le="${upperBound}"`, count);
     }
     this.#write(family, `${name}_sum`, pairs, totalMs / 1000);
     this.#write(family, `${name}_count`, pairs, count);
   }
 
-  /** The whole text, in chunks of about 16 KiB. */
+  /** Returns the whole body, in chunks of about 16 KiB. Call it once, after the last series. */
   finish(): Buffer[] {
     this.add('ottla_scrape_truncated', this.isFull);
     return [...this.#families.values()].flatMap(({ chunks, text }) =>
@@ -79,10 +98,12 @@ export class Exposition {
     );
   }
 
-  #familyOf(name: MetricName, values: readonly LabelValue[]): Family | undefined {
+  /** Returns the family for a series, creating it if necessary, or undefined to drop the series. */
+  #openFamily(name: MetricName, values: readonly LabelValue[]): Family | undefined {
     const { type, help, labels }: Metric = METRICS[name];
     if (this.isFull && values.length > 0) return undefined;
     if (!this.options.hasPartitions && labels.includes('partition')) return undefined;
+
     let family = this.#families.get(name);
     if (family === undefined) {
       family = { labels, chunks: [], text: `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n` };
@@ -91,48 +112,46 @@ export class Exposition {
     return family;
   }
 
-  #pairs({ labels }: Family, values: readonly LabelValue[]): string {
+  #formatLabels({ labels }: Family, values: readonly LabelValue[]): string {
     let pairs = '';
-    for (let at = 0; at < values.length; at++) {
-      const value = values[at] as LabelValue;
-      if (value === '') continue;
+    for (let index = 0; index < labels.length; index++) {
+      const value = values[index];
+      if (value === undefined || value === '') continue;
       const text = typeof value === 'number' ? value : this.#escape(value);
-      pairs += `${pairs === '' ? '' : ','}${labels[at]}="${text}"`;
+      if (pairs !== '') pairs += ',';
+      pairs += `${labels[index]}="${text}"`;
     }
     return pairs;
   }
 
   #escape(value: string): string {
-    if (value.length <= MAX_LABEL_LENGTH && PLAIN.test(value)) return value;
-    if (this.#escaped.value !== value) this.#escaped = { value, text: labelText(value) };
-    return this.#escaped.text;
+    if (value.length <= MAX_LABEL_LENGTH && PLAIN_LABEL.test(value)) return value;
+    if (this.#lastEscaped.value !== value) this.#lastEscaped = { value, text: escapeLabel(value) };
+    return this.#lastEscaped.text;
   }
 
   #write(family: Family, name: string, pairs: string, value: number): void {
     family.text += pairs === '' ? `${name} ${value}\n` : `${name}{${pairs}} ${value}\n`;
     if (family.text.length < CHUNK_LENGTH) return;
+
     const chunk = Buffer.from(family.text);
     family.chunks.push(chunk);
     family.text = '';
-    this.#bytes += chunk.length;
+    this.#encodedBytes += chunk.length;
   }
 }
 
-/** A group id can have 32,767 bytes, and is repeated for each partition. */
-const MAX_LABEL_LENGTH = 1000;
-const PLAIN = /^[\w.:-]*$/;
-/** Lone surrogates have no UTF-8, and parsers trip over NUL. */
-const UNSAFE = /[\p{Surrogate}\0\uFFFD]/gu;
-
 /**
- * Different values must give different labels, or a series would appear twice. So a value that must
- * be changed ends with U+FFFD and its hash, and no value with that character stays as it is.
+ * Escapes a label value. Different values must give different labels, or a series would appear
+ * twice. So a value that loses characters ends with U+FFFD and its hash, and no value with that
+ * character stays as it is.
  */
-function labelText(value: string): string {
+function escapeLabel(value: string): string {
   let text = value;
-  if (value.length > MAX_LABEL_LENGTH || value.search(UNSAFE) >= 0) {
-    const hash = createHash('sha256').update(value, 'utf16le').digest('hex').slice(0, 32);
-    text = `${value.slice(0, MAX_LABEL_LENGTH).replace(UNSAFE, '\uFFFD')}\uFFFD${hash}`;
+  if (value.length > MAX_LABEL_LENGTH || value.search(UNSAFE_CHARACTERS) >= 0) {
+    const hash = createHash('sha256').update(value, 'utf16le').digest('hex').slice(0, HASH_LENGTH);
+    const prefix = value.slice(0, MAX_LABEL_LENGTH).replace(UNSAFE_CHARACTERS, '\uFFFD');
+    text = `${prefix}\uFFFD${hash}`;
   }
-  return text.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n');
+  return text.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n');
 }

@@ -1,4 +1,7 @@
-/** Queries partition leaders for the offsets and timestamps that the lag metrics need. */
+/**
+ * Queries partition leaders for the offsets and timestamps that the lag metrics need. A slow or
+ * dead broker must not fail the scrape, so whatever does not arrive in time stays unknown.
+ */
 import type { LeaderEpoch, NodeId, Offset, TopicPartition } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import type { Timer } from '../../platform/platform';
@@ -9,14 +12,32 @@ import { inspect } from '../admin/inspect';
 import { EARLIEST, LATEST, offsetsOnLeader } from '../admin/partitions';
 import { MAX_AGE_POSITIONS } from '../observer/reports/inspection';
 
-/** A partition that groups read. `Leaders.query` fills in what it can find out. */
-export interface ReadPartition extends TopicPartition {
+/** A partition that groups read. `LeaderClient.fillPartitions` sets its offsets and ages. */
+export interface ConsumedPartition extends TopicPartition {
   readonly currentLeaderEpoch: LeaderEpoch;
-  /** The log start offset and the high watermark. */
+  /** The log start offset, or null if it is unknown. */
   start: Offset | null;
+  /** The high watermark, or null if it is unknown. */
   end: Offset | null;
-  /** By committed offset: the age of the next batch. Only for offsets that are behind. */
+  /**
+   * The age of the next batch after each committed offset. The caller adds the keys. A value stays
+   * undefined if it is unknown, or if the offset has no lag.
+   */
   readonly agesMs: Map<Offset, number | undefined>;
+}
+
+/** A committed offset in a partition. */
+interface Position {
+  readonly partition: ConsumedPartition;
+  readonly offset: Offset;
+}
+
+/** What a scrape waits for: a leader, or the offsets of all share groups. */
+type Target = NodeId | 'share groups';
+
+/** Tells work that is still running that the scrape has continued without it. */
+interface Deadline {
+  readonly hasPassed: boolean;
 }
 
 /** Prometheus waits 10 s by default, and a scrape may have to wait for the previous one. */
@@ -25,111 +46,114 @@ const TIMEOUT_MS = 2_000;
 const PARTITIONS_PER_REQUEST = 250;
 const GROUPS_PER_REQUEST = 20;
 
-export class Leaders {
+/** Sends the requests of a node's scrapes, with at most one in flight for each target. */
+export class LeaderClient {
   /** Leaders that have not responded to an earlier scrape yet. They are skipped in this one. */
-  readonly #busy = new Set<Target>();
+  readonly #busyTargets = new Set<Target>();
 
   constructor(private readonly client: ClusterClient) {}
 
-  /** Changes nothing after it has resolved, which is within two seconds. */
-  async query(byLeader: ReadonlyMap<NodeId, readonly ReadPartition[]>): Promise<void> {
-    await this.#inTime((scrape) =>
-      Promise.all(
-        Array.from(byLeader, ([leader, partitions]) =>
-          this.#unlessBusy(leader, () => this.#queryOne(leader, partitions, scrape)),
-        ),
-      ),
-    );
+  /**
+   * Sets the offsets and ages of the partitions to what their leaders report. It resolves within
+   * two seconds, and changes nothing after that.
+   */
+  async fillPartitions(byLeader: ReadonlyMap<NodeId, readonly ConsumedPartition[]>): Promise<void> {
+    await this.#runWithDeadline((deadline) => {
+      const queries = Array.from(byLeader, ([leader, partitions]) =>
+        this.#runUnlessBusy(leader, () => this.#queryLeader(leader, partitions, deadline)),
+      );
+      return Promise.all(queries);
+    });
   }
 
-  /** What the coordinator of these share groups can collect within two seconds. */
-  async shareOffsets(coordinator: NodeId, groupIds: readonly string[]): Promise<GroupOffsets[]> {
+  /** Returns the offsets of those share groups that the coordinator reports within two seconds. */
+  async fetchShareOffsets(
+    coordinator: NodeId,
+    groupIds: readonly string[],
+  ): Promise<GroupOffsets[]> {
     const { client } = this;
-    const found: GroupOffsets[] = [];
-    if (groupIds.length === 0) return found;
-    await this.#inTime((scrape) =>
-      this.#unlessBusy('share groups', async () => {
-        for (const some of inParts(groupIds, GROUPS_PER_REQUEST, scrape)) {
+    const offsets: GroupOffsets[] = [];
+    if (groupIds.length === 0) return offsets;
+    await this.#runWithDeadline((deadline) =>
+      this.#runUnlessBusy('share groups', async () => {
+        for (const batch of batchUntilDeadline(groupIds, GROUPS_PER_REQUEST, deadline)) {
           await nextTurn(client.platform.clock);
-          found.push(...(await offsetsOfGroups(client, coordinator, 'share', some)));
+          offsets.push(...(await offsetsOfGroups(client, coordinator, 'share', batch)));
         }
       }),
     );
-    // A late response would still be added to `found`.
-    return [...found];
+    // Return a copy, because a late response would still be added to the original.
+    return [...offsets];
   }
 
   close(): void {
     this.client.close();
   }
 
-  async #inTime(run: (scrape: Scrape) => Promise<unknown>): Promise<void> {
-    const scrape = { isOver: false };
+  /** Resolves when `run` has finished or the time is up, whichever comes first. */
+  async #runWithDeadline(run: (deadline: Deadline) => Promise<unknown>): Promise<void> {
+    const deadline = { hasPassed: false };
     let timer: Timer | undefined;
     try {
       await new Promise((resolve, reject) => {
         timer = this.client.platform.clock.setTimer(TIMEOUT_MS, () => resolve(undefined));
-        run(scrape).then(resolve, reject);
+        run(deadline).then(resolve, reject);
       });
     } finally {
       timer?.cancel();
-      scrape.isOver = true;
+      deadline.hasPassed = true;
     }
   }
 
-  async #unlessBusy(target: Target, run: () => Promise<void>): Promise<void> {
-    if (this.#busy.has(target)) return;
-    this.#busy.add(target);
+  async #runUnlessBusy(target: Target, run: () => Promise<void>): Promise<void> {
+    if (this.#busyTargets.has(target)) return;
+    this.#busyTargets.add(target);
     try {
+      // This tells the client the current addresses of the brokers.
       await this.client.metadata([]);
       await run();
     } catch (error) {
       // The lag stays unknown. Other metrics show that the leader is gone.
       if (!isRequestError(error)) throw error;
     } finally {
-      this.#busy.delete(target);
+      this.#busyTargets.delete(target);
     }
   }
 
-  async #queryOne(leader: NodeId, all: readonly ReadPartition[], scrape: Scrape): Promise<void> {
+  async #queryLeader(
+    leader: NodeId,
+    partitions: readonly ConsumedPartition[],
+    deadline: Deadline,
+  ): Promise<void> {
     const { client } = this;
-    // First all offsets, because the ages matter less if the time runs out.
-    for (const partitions of inParts(all, PARTITIONS_PER_REQUEST, scrape)) {
+    // All offsets come first, because the ages matter less if the time runs out.
+    for (const batch of batchUntilDeadline(partitions, PARTITIONS_PER_REQUEST, deadline)) {
       await nextTurn(client.platform.clock);
-      await queryOffsets(client, leader, partitions, 'start', scrape);
+      await queryOffsets(client, leader, batch, 'start', deadline);
       await nextTurn(client.platform.clock);
-      await queryOffsets(client, leader, partitions, 'end', scrape);
+      await queryOffsets(client, leader, batch, 'end', deadline);
     }
-    for (const positions of inParts(positionsBehind(all), MAX_AGE_POSITIONS, scrape)) {
+
+    const laggingPositions = findLaggingPositions(partitions);
+    for (const positions of batchUntilDeadline(laggingPositions, MAX_AGE_POSITIONS, deadline)) {
       await nextTurn(client.platform.clock);
-      await queryAges(client, leader, positions, scrape);
+      await queryAges(client, leader, positions, deadline);
     }
   }
 }
-
-type Target = NodeId | 'share groups';
-
-interface Scrape {
-  readonly isOver: boolean;
-}
-
-type Position = readonly [ReadPartition, Offset];
 
 async function queryOffsets(
   client: ClusterClient,
   leader: NodeId,
-  partitions: readonly ReadPartition[],
+  partitions: readonly ConsumedPartition[],
   field: 'start' | 'end',
-  scrape: Scrape,
+  deadline: Deadline,
 ): Promise<void> {
   const timestamp = field === 'start' ? EARLIEST : LATEST;
   const results = await offsetsOnLeader(client, leader, partitions, timestamp);
-  if (scrape.isOver) return;
-  for (const {
-    partition: one,
-    result: { errorCode, offset },
-  } of results) {
-    if (errorCode === Errors.NONE) one[field] = offset;
+  if (deadline.hasPassed) return;
+  for (const { partition, result } of results) {
+    if (result.errorCode === Errors.NONE) partition[field] = result.offset;
   }
 }
 
@@ -137,34 +161,42 @@ async function queryAges(
   client: ClusterClient,
   leader: NodeId,
   requested: readonly Position[],
-  scrape: Scrape,
+  deadline: Deadline,
 ): Promise<void> {
-  const positions = requested.map(([{ topic, partition }, offset]) => ({
+  const positions = requested.map(({ partition: { topic, partition }, offset }) => ({
     topic,
     partition,
     offset,
   }));
   const result = await inspect(client, leader, { kind: 'recordAges', positions });
-  if (scrape.isOver) return;
-  for (const [at, [{ agesMs }, offset]] of requested.entries()) {
-    agesMs.set(offset, result?.agesMs[at] ?? undefined);
+  if (deadline.hasPassed) return;
+  for (const [index, { partition, offset }] of requested.entries()) {
+    partition.agesMs.set(offset, result?.agesMs[index] ?? undefined);
   }
 }
 
-function* positionsBehind(partitions: readonly ReadPartition[]): Generator<Position> {
+function* findLaggingPositions(partitions: readonly ConsumedPartition[]): Generator<Position> {
   for (const partition of partitions) {
-    const { agesMs, end } = partition;
-    for (const offset of agesMs.keys()) if (offset < (end ?? 0)) yield [partition, offset];
+    const endOffset = partition.end ?? 0;
+    for (const offset of partition.agesMs.keys()) {
+      if (offset < endOffset) yield { partition, offset };
+    }
   }
 }
 
-function* inParts<Item>(items: Iterable<Item>, size: number, scrape: Scrape): Generator<Item[]> {
-  let part: Item[] = [];
+/** Splits the items into batches lazily, and stops once the deadline has passed. */
+function* batchUntilDeadline<Item>(
+  items: Iterable<Item>,
+  batchSize: number,
+  deadline: Deadline,
+): Generator<Item[]> {
+  let batch: Item[] = [];
   for (const item of items) {
-    if (part.push(item) < size) continue;
-    yield part;
-    if (scrape.isOver) return;
-    part = [];
+    batch.push(item);
+    if (batch.length < batchSize) continue;
+    yield batch;
+    if (deadline.hasPassed) return;
+    batch = [];
   }
-  if (part.length > 0 && !scrape.isOver) yield part;
+  if (batch.length > 0 && !deadline.hasPassed) yield batch;
 }

@@ -1,4 +1,7 @@
-/** The metrics of one node: what a scrape collects, and in which order. */
+/**
+ * Serves the metrics of one node. It decides what a scrape collects and in which order, and spreads
+ * the work over turns of the event loop, so that clients are not delayed.
+ */
 import { nextTurn } from '../../base/next-turn';
 import { inTurns, type Steps } from '../../base/steps';
 import type { KafkaNode } from '../../broker/node';
@@ -8,33 +11,39 @@ import { ClusterClient } from '../admin/cluster-client';
 import type { HttpResponse } from '../http/types';
 import { nodeTransport } from '../node-transport';
 import { Exposition } from './exposition';
-import { groupSeries, lagSeries, partitionLagSeries, transactionSeries } from './group-series';
-import { Leaders } from './leaders';
+import { addGroupSeries, addTransactionSeries } from './group-series';
+import { addPartitionLagSeries, addTopicLagSeries } from './lag-series';
+import { LeaderClient } from './leaders';
 import {
-  addDeliveries,
-  addDisk,
-  addProcess,
-  addQuorum,
+  addConnectionSeries,
+  addDeliverySeries,
+  addDiskSeries,
+  addProcessSeries,
+  addQuorumSeries,
+  addRequestSeries,
+  addTrafficSeries,
   type LoopTotals,
   type RaftTotals,
-  requestSeries,
-  trafficSeries,
 } from './node-series';
-import { clusterSeries, controllerSeries, replicaSeries } from './partition-series';
+import { addClusterSeries, addControllerSeries, addReplicaSeries } from './partition-series';
 import { RecentTotals } from './recent-totals';
 import { SharedScrapes } from './shared-scrapes';
 
 /** About 700,000 series. 10,000 partitions that one group reads need 11 MiB. */
 const MAX_SCRAPE_BYTES = 64 * 1024 * 1024;
+/** The limit for all bodies that slow readers keep in memory. */
+const MAX_HELD_BYTES = 2 * MAX_SCRAPE_BYTES;
+/** Requests to other brokers are not retried, because the next scrape comes soon. */
+const RETRY_TIMEOUT_MS = 0;
 const HEADERS = { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' };
 
-/** Create it at the first scrape of a node that has started, and close it when the node stops. */
+/** Responds to the scrapes of a node. Create it after the node starts, and close it with it. */
 export class NodeMetrics {
   readonly #node: KafkaNode;
   readonly #process = new ProcessMonitor();
   readonly #clock: Clock;
   readonly #scrapes: SharedScrapes;
-  readonly #leaders: Leaders;
+  readonly #leaders: LeaderClient;
   readonly #loopTotals: LoopTotals;
   readonly #raftTotals: RaftTotals;
 
@@ -44,16 +53,16 @@ export class NodeMetrics {
     const { startedAtMs } = node.quorum.raftClient.counters;
     this.#node = node;
     this.#clock = platform.clock;
-    this.#scrapes = new SharedScrapes(platform.clock, () => this.#collect(), 2 * MAX_SCRAPE_BYTES);
-    // Nothing is retried: the next scrape comes soon.
-    this.#leaders = new Leaders(new ClusterClient(platform, nodeTransport(node), 0));
+    this.#scrapes = new SharedScrapes(platform.clock, () => this.#collect(), MAX_HELD_BYTES);
+    const client = new ClusterClient(platform, nodeTransport(node), RETRY_TIMEOUT_MS);
+    this.#leaders = new LeaderClient(client);
     this.#loopTotals = new RecentTotals(clock, startedAtMs);
     this.#raftTotals = new RecentTotals(clock, startedAtMs);
   }
 
-  /** The response to `GET /metrics`. Its values are not older than the call. */
+  /** Returns the response to `GET /metrics`. Its values are not older than the call. */
   async scrape(): Promise<HttpResponse> {
-    return { status: 200, headers: HEADERS, body: await this.#scrapes.next() };
+    return { status: 200, headers: HEADERS, body: await this.#scrapes.scrape() };
   }
 
   close(): void {
@@ -66,32 +75,44 @@ export class NodeMetrics {
     const { settings } = node.services;
     const hasPartitions = settings.get('ottla.metrics.per.partition');
     const out = new Exposition({ hasPartitions, maxBytes: MAX_SCRAPE_BYTES });
-    const run = <Result>(steps: Steps<Result>) => inTurns(this.#clock, steps);
+
     // The first scrape may just have spent a turn on loading this module.
     await nextTurn(this.#clock);
-    addProcess(out, await this.#process.read(), this.#loopTotals);
-    addDisk(out, node);
-    addQuorum(out, node, this.#raftTotals);
-    await run(requestSeries(out, node));
-    if (settings.hasRole('controller')) await run(controllerSeries(out, node));
-    if (!settings.hasRole('broker')) return out.finish();
+    addProcessSeries(out, await this.#process.read(), this.#loopTotals);
+    addDiskSeries(out, node);
+    addQuorumSeries(out, node, this.#raftTotals);
+    addConnectionSeries(out, node);
+    await this.#run(addRequestSeries(out, node));
+    if (settings.hasRole('controller')) await this.#run(addControllerSeries(out, node));
+    if (settings.hasRole('broker')) await this.#addBrokerSeries(out);
+    return out.finish();
+  }
 
+  async #addBrokerSeries(out: Exposition): Promise<void> {
+    const node = this.#node;
     const image = node.services.image();
     const { hasSession } = node.brokerRole;
-    addDeliveries(out, node);
-    await run(replicaSeries(out, node, image, hasSession));
-    await run(trafficSeries(out, node, image));
-    // Without a session, other brokers have taken over and report the remaining series.
-    if (!hasSession) return out.finish();
+    addDeliverySeries(out, node);
+    await this.#run(addReplicaSeries(out, node, image, { includesOffsets: hasSession }));
+    await this.#run(addTrafficSeries(out, node, image));
+    // If this broker has lost its session with the controller, other brokers have taken over and
+    // report the remaining series.
+    if (!hasSession) return;
 
-    await run(clusterSeries(out, node.nodeId, image));
-    await run(transactionSeries(out, node));
-    const commits = await run(groupSeries(out, node, image));
-    const shareGroupIds = [...commits.shareGroups.keys()];
-    await run(commits.addShareGroups(await this.#leaders.shareOffsets(node.nodeId, shareGroupIds)));
-    await this.#leaders.query(commits.byLeader);
-    await run(lagSeries(out, commits));
-    if (hasPartitions) await run(partitionLagSeries(out, commits));
-    return out.finish();
+    await this.#run(addClusterSeries(out, node.nodeId, image));
+    await this.#run(addTransactionSeries(out, node));
+    const snapshot = await this.#run(addGroupSeries(out, node, image));
+
+    const shareGroupIds = [...snapshot.shareSubscriptions.keys()];
+    const shareOffsets = await this.#leaders.fetchShareOffsets(node.nodeId, shareGroupIds);
+    await this.#run(snapshot.addShareGroups(shareOffsets));
+    await this.#leaders.fillPartitions(snapshot.partitionsByLeader);
+    await this.#run(addTopicLagSeries(out, snapshot));
+    // These are the most numerous series. They come last, so that the size limit drops them first.
+    if (out.options.hasPartitions) await this.#run(addPartitionLagSeries(out, snapshot));
+  }
+
+  #run<Result>(steps: Steps<Result>): Promise<Result> {
+    return inTurns(this.#clock, steps);
   }
 }

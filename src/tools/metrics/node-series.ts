@@ -1,4 +1,7 @@
-/** The series about the node itself: its process, its part in the quorum, and its requests. */
+/**
+ * Adds the series about the node itself to a scrape: its process, its part in the quorum, its
+ * connections and its requests. `catalog.ts` says what each metric means.
+ */
 import { isInternalTopic } from '../../base/ids';
 import type { Steps } from '../../base/steps';
 import type { KafkaNode } from '../../broker/node';
@@ -11,16 +14,43 @@ import { ApiCounters, DURATION_BOUNDS_MS, TopicCounters } from '../../server/cou
 import type { Exposition } from './exposition';
 import type { RecentTotals } from './recent-totals';
 
+/** The recent idle and busy time of the event loop. */
 export type LoopTotals = RecentTotals<'idleMs' | 'activeMs'>;
+/** The recent activity in the metadata log. */
 export type RaftTotals = RecentTotals<
   'appendedRecords' | 'fetchedRecords' | 'commits' | 'commitMs'
 >;
 
-export function addProcess(out: Exposition, usage: ProcessUsage, recent: LoopTotals): void {
-  const { growthOf } = recent.update(usage);
-  const idle = ratio(growthOf('idleMs'), growthOf('idleMs') + growthOf('activeMs'));
-  out.add('kafka_network_socketserver_networkprocessoravgidle_percent', idle);
-  out.add('kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent', idle);
+interface SoftwareCount {
+  readonly name: string;
+  readonly version: string;
+  count: number;
+}
+
+interface ConnectionCounts {
+  readonly byListener: ReadonlyMap<string, number>;
+  readonly bySoftware: readonly SoftwareCount[];
+}
+
+/**
+ * These APIs, with one error each, have series from the start, so that panels and alerts have data.
+ * Other APIs and errors get their series when they first occur.
+ */
+const INITIAL_ERROR_BY_API = new Map<string, ErrorName>([
+  ['Produce', 'NOT_ENOUGH_REPLICAS'],
+  ['Fetch', 'OFFSET_OUT_OF_RANGE'],
+]);
+
+/** Clients choose the name of their software, and each name becomes a series. */
+const MAX_SOFTWARE_NAMES = 100;
+const MAX_SOFTWARE_BYTES = 64;
+
+/** Adds the CPU, memory and I/O usage of the process, and the load of its event loop. */
+export function addProcessSeries(out: Exposition, usage: ProcessUsage, recent: LoopTotals): void {
+  const { getGrowth } = recent.update(usage);
+  const idleRatio = divideOrZero(getGrowth('idleMs'), getGrowth('idleMs') + getGrowth('activeMs'));
+  out.add('kafka_network_socketserver_networkprocessoravgidle_percent', idleRatio);
+  out.add('kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent', idleRatio);
   out.add('kafka_server_kafkaserver_linux_disk_read_bytes', usage.diskReadBytes);
   out.add('kafka_server_kafkaserver_linux_disk_write_bytes', usage.diskWrittenBytes);
   out.add('process_cpu_seconds_total', usage.cpuMs / 1000);
@@ -31,14 +61,16 @@ export function addProcess(out: Exposition, usage: ProcessUsage, recent: LoopTot
   out.add('nodejs_eventloop_lag_p99_seconds', usage.loopDelayMs / 1000);
 }
 
-export function addDisk(out: Exposition, { services: { disk } }: KafkaNode): void {
+/** Adds the limit of open files and the durations of fsync. */
+export function addDiskSeries(out: Exposition, { services: { disk } }: KafkaNode): void {
   // A disk in memory never syncs.
   const { descriptorLimit, syncDurations = new SyncDurations() } = disk;
   if (Number.isFinite(descriptorLimit)) out.add('process_max_fds', descriptorLimit);
   out.addHistogram('ottla_fsync_duration_seconds', SYNC_BOUNDS_MS, syncDurations);
 }
 
-export function addQuorum(out: Exposition, { quorum }: KafkaNode, recent: RaftTotals): void {
+/** Adds the node's state in the metadata quorum, and its traffic with the quorum. */
+export function addQuorumSeries(out: Exposition, { quorum }: KafkaNode, recent: RaftTotals): void {
   const { election, isVoter, highWatermark, endOffset, counters } = quorum.raftClient;
   const { state, epoch, leaderId = -1, votedId = -1 } = election;
   const isObserver = state === 'follower' && !isVoter;
@@ -50,11 +82,12 @@ export function addQuorum(out: Exposition, { quorum }: KafkaNode, recent: RaftTo
   out.add('kafka_server_raftmetrics_high_watermark', highWatermark === 0 ? -1 : highWatermark);
   out.add('kafka_server_raftmetrics_log_end_offset', endOffset);
 
-  const { seconds, growthOf } = recent.update(counters);
-  const latencyMs = ratio(growthOf('commitMs'), growthOf('commits'));
-  const rateOf = (name: 'appendedRecords' | 'fetchedRecords') => ratio(growthOf(name), seconds);
-  out.add('kafka_server_raftmetrics_append_records_rate', rateOf('appendedRecords'));
-  out.add('kafka_server_raftmetrics_fetch_records_rate', rateOf('fetchedRecords'));
+  const { seconds, getGrowth } = recent.update(counters);
+  const latencyMs = divideOrZero(getGrowth('commitMs'), getGrowth('commits'));
+  const appendRate = divideOrZero(getGrowth('appendedRecords'), seconds);
+  const fetchRate = divideOrZero(getGrowth('fetchedRecords'), seconds);
+  out.add('kafka_server_raftmetrics_append_records_rate', appendRate);
+  out.add('kafka_server_raftmetrics_fetch_records_rate', fetchRate);
   out.add('kafka_server_raftmetrics_commit_latency_avg', latencyMs);
 
   const { requests, responses, sentBytes, receivedBytes } = quorum.channelCounters;
@@ -64,70 +97,81 @@ export function addQuorum(out: Exposition, { quorum }: KafkaNode, recent: RaftTo
   out.add('kafka_server_raftchannelmetrics_incoming_byte_total', receivedBytes);
 }
 
-const ratio = (part: number, whole: number): number => (whole > 0 ? part / whole : 0);
+const divideOrZero = (part: number, whole: number): number => (whole > 0 ? part / whole : 0);
 
-/** These exist from the start, so that panels and alerts have a series. Others come with use. */
-const ALWAYS_LISTED = new Map<string, ErrorName>([
-  ['Produce', 'NOT_ENOUGH_REPLICAS'],
-  ['Fetch', 'OFFSET_OUT_OF_RANGE'],
-]);
-
-/** Clients choose the name of their software, and each name becomes a series. */
-const MAX_SOFTWARE_NAMES = 100;
-const MAX_SOFTWARE_BYTES = 64;
-
-/** Counts the open connections. Software beyond the limit has the name and version `other`. */
-export function countConnections({ connections }: KafkaNode) {
-  const byListener = new Map<string, number>();
-  const bySoftware = new Map<string, { name: string; version: string; count: number }>();
-  for (const { session } of connections) {
-    const { listener, clientSoftwareName, clientSoftwareVersion, isConsole } = session;
-    if (isConsole) continue;
-    byListener.set(listener, (byListener.get(listener) ?? 0) + 1);
-    let name = truncate(clientSoftwareName, MAX_SOFTWARE_BYTES);
-    let version = truncate(clientSoftwareVersion, MAX_SOFTWARE_BYTES);
-    if (bySoftware.size >= MAX_SOFTWARE_NAMES && !bySoftware.has(`${name} ${version}`)) {
-      name = version = 'other';
-    }
-    const software = bySoftware.get(`${name} ${version}`) ?? { name, version, count: 0 };
-    software.count += 1;
-    bySoftware.set(`${name} ${version}`, software);
-  }
-  return { byListener, bySoftware: [...bySoftware.values()] };
-}
-
-export function* requestSeries(out: Exposition, node: KafkaNode): Steps {
-  const { counters, listeners } = node;
+/** Adds the number of open connections by listener and by client software. */
+export function addConnectionSeries(out: Exposition, node: KafkaNode): void {
   const { byListener, bySoftware } = countConnections(node);
-  for (const { name } of listeners) {
+  // Kafka has a series for each network thread, and a node has only one.
+  const networkProcessor = 0;
+  for (const { name } of node.listeners) {
     const count = byListener.get(name) ?? 0;
-    out.add('kafka_server_socket_server_metrics_connection_count', count, name, 0);
+    out.add('kafka_server_socket_server_metrics_connection_count', count, name, networkProcessor);
   }
   for (const { name, version, count } of bySoftware) {
     out.add('ottla_connections', count, name, version);
   }
-  const unused = [...ALWAYS_LISTED.keys()].map((name) => new ApiCounters(name));
-  const apis = new Map([...unused, ...counters.apis].map((api) => [api.name, api]));
+}
+
+/** Counts the open connections. Software beyond the limit has the name and version `other`. */
+export function countConnections({ connections }: KafkaNode): ConnectionCounts {
+  const byListener = new Map<string, number>();
+  const bySoftware = new Map<string, SoftwareCount>();
+  for (const { session } of connections) {
+    const { listener, clientSoftwareName, clientSoftwareVersion, isConsole } = session;
+    if (isConsole) continue;
+    byListener.set(listener, (byListener.get(listener) ?? 0) + 1);
+
+    let name = truncate(clientSoftwareName, MAX_SOFTWARE_BYTES);
+    let version = truncate(clientSoftwareVersion, MAX_SOFTWARE_BYTES);
+    if (bySoftware.size >= MAX_SOFTWARE_NAMES && !bySoftware.has(`${name} ${version}`)) {
+      name = 'other';
+      version = 'other';
+    }
+    const key = `${name} ${version}`;
+    const software = bySoftware.get(key) ?? { name, version, count: 0 };
+    software.count += 1;
+    bySoftware.set(key, software);
+  }
+  return { byListener, bySoftware: [...bySoftware.values()] };
+}
+
+/** Adds the request durations and the error counts of each API. */
+export function* addRequestSeries(out: Exposition, { counters }: KafkaNode): Steps {
+  const apis = new Map<string, ApiCounters>();
+  for (const name of INITIAL_ERROR_BY_API.keys()) apis.set(name, new ApiCounters(name));
+  for (const api of counters.apis) apis.set(api.name, api);
+
   for (const [name, api] of apis) {
     yield;
     out.addHistogram('ottla_request_duration_seconds', DURATION_BOUNDS_MS, api, name);
-    const listed = ALWAYS_LISTED.get(name);
-    const errors = new Map<ErrorName, number>(listed && [[listed, 0]]);
-    // All codes that this release does not know have the same name.
-    for (const [code, count] of api.errors) {
-      errors.set(errorName(code), count + (errors.get(errorName(code)) ?? 0));
+    for (const [error, count] of countErrorsByName(api)) {
+      out.add('ottla_request_errors_total', count, name, error);
     }
-    for (const [error, count] of errors) out.add('ottla_request_errors_total', count, name, error);
   }
 }
 
-export function addDeliveries(out: Exposition, { counters, brokerRole }: KafkaNode): void {
+function countErrorsByName(api: ApiCounters): Map<ErrorName, number> {
+  const counts = new Map<ErrorName, number>();
+  const initialError = INITIAL_ERROR_BY_API.get(api.name);
+  if (initialError !== undefined) counts.set(initialError, 0);
+  for (const [code, count] of api.errors) {
+    // All codes that this release does not know have the same name, so their counts add up.
+    const name = errorName(code);
+    counts.set(name, (counts.get(name) ?? 0) + count);
+  }
+  return counts;
+}
+
+/** Adds what has happened to the records that this broker delivered to share groups. */
+export function addDeliverySeries(out: Exposition, { counters, brokerRole }: KafkaNode): void {
   const { acknowledged, lockTimeouts, deadLetters, lostDeadLetters } = counters.deliveries;
   // As in Kafka, gaps are left out, because they are not records.
-  const { accept: Accept, release: Release, reject: Reject, renew: Renew } = acknowledged;
-  for (const [type, count] of Object.entries({ Accept, Release, Reject, Renew })) {
-    out.add('kafka_server_sharegroupmetrics_recordacknowledgements_total', count, type);
-  }
+  const ackMetric = 'kafka_server_sharegroupmetrics_recordacknowledgements_total';
+  out.add(ackMetric, acknowledged.accept, 'Accept');
+  out.add(ackMetric, acknowledged.release, 'Release');
+  out.add(ackMetric, acknowledged.reject, 'Reject');
+  out.add(ackMetric, acknowledged.renew, 'Renew');
   out.add('kafka_server_sharepartitionmetrics_acquisitionlocktimeout_total', lockTimeouts);
   out.add('kafka_server_sharegroupmetrics_deadletterqueuerecordcount_count', deadLetters);
   out.add('ottla_lost_dead_letters_total', lostDeadLetters);
@@ -136,33 +180,33 @@ export function addDeliveries(out: Exposition, { counters, brokerRole }: KafkaNo
   out.add('kafka_server_sharesessioncache_sharesessionscount', sessions);
 }
 
-const TOPIC_COUNTERS = [
-  ['bytesin', 'bytesIn'],
-  ['bytesout', 'bytesOut'],
-  ['messagesin', 'messagesIn'],
-  ['totalproducerequests', 'produceRequests'],
-  ['failedproducerequests', 'failedProduceRequests'],
-  ['totalfetchrequests', 'fetchRequests'],
-  ['failedfetchrequests', 'failedFetchRequests'],
-] as const;
-const TOPIC_METRICS = TOPIC_COUNTERS.map(
-  ([name, field]) => [`kafka_server_brokertopicmetrics_${name}_total`, field] as const,
-);
+/** Adds the bytes, records and requests of each topic, and their totals without a topic label. */
+export function* addTrafficSeries(out: Exposition, node: KafkaNode, image: MetadataImage): Steps {
+  const { counters, nodeId } = node;
+  addTopicCounters(out, '', counters.allTopics());
 
-/** A topic has its counters as soon as it has a replica here, so `rate()` sees its first use. */
-export function* trafficSeries(out: Exposition, node: KafkaNode, image: MetadataImage): Steps {
-  const { counters } = node;
-  const add = (topic: string, counts: Readonly<TopicCounters>): void => {
-    for (const [name, field] of TOPIC_METRICS) out.add(name, counts[field], topic);
-  };
-  add('', counters.allTopics());
-  const unused = new TopicCounters();
+  const zeroCounts = new TopicCounters();
   for (const { name, partitions } of image.topics()) {
     yield;
     // Coordinators' writes are not counted.
     if (isInternalTopic(name)) continue;
     const counts = counters.topics.get(name);
-    const isHere = () => [...partitions].some(({ replicas }) => replicas.includes(node.nodeId));
-    if (counts !== undefined || isHere()) add(name, counts ?? unused);
+    if (counts !== undefined) {
+      addTopicCounters(out, name, counts);
+    } else if ([...partitions].some(({ replicas }) => replicas.includes(nodeId))) {
+      // An unused topic with a replica here reports zeros, so that `rate()` sees its first use.
+      addTopicCounters(out, name, zeroCounts);
+    }
   }
+}
+
+function addTopicCounters(out: Exposition, topic: string, counts: Readonly<TopicCounters>): void {
+  const prefix = 'kafka_server_brokertopicmetrics';
+  out.add(`${prefix}_bytesin_total`, counts.bytesIn, topic);
+  out.add(`${prefix}_bytesout_total`, counts.bytesOut, topic);
+  out.add(`${prefix}_messagesin_total`, counts.messagesIn, topic);
+  out.add(`${prefix}_totalproducerequests_total`, counts.produceRequests, topic);
+  out.add(`${prefix}_failedproducerequests_total`, counts.failedProduceRequests, topic);
+  out.add(`${prefix}_totalfetchrequests_total`, counts.fetchRequests, topic);
+  out.add(`${prefix}_failedfetchrequests_total`, counts.failedFetchRequests, topic);
 }

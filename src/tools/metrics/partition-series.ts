@@ -1,64 +1,93 @@
-/** The series of topics and partitions. They follow one image, so none appears twice. */
+/**
+ * Adds the series of topics and partitions to a scrape. Each loop follows one immutable metadata
+ * image, so no series appears twice even though the loop pauses between partitions.
+ */
 import type { NodeId } from '../../base/ids';
 import type { Steps } from '../../base/steps';
 import type { KafkaNode } from '../../broker/node';
 import type { MetadataImage } from '../../metadata/image/image';
 import { NO_LEADER } from '../../metadata/image/topics';
+import type { Partition } from '../../replication/partition/partition';
 import { hostAndPort } from '../../settings/listeners';
 import type { Exposition } from './exposition';
 
 /** The replicas on this broker. Without a session, another broker may report the same offsets. */
-export function* replicaSeries(
+interface ReplicaCounts {
+  replicas: number;
+  leaders: number;
+  underReplicated: number;
+  underMinIsr: number;
+}
+
+/**
+ * Adds the series of the replicas on this broker. `includesOffsets` adds the offsets of those that
+ * it leads. Turn that off if another broker may have taken over and report the same series.
+ */
+export function* addReplicaSeries(
   out: Exposition,
   { nodeId, replicas }: KafkaNode,
   image: MetadataImage,
-  hasSession: boolean,
+  { includesOffsets }: { readonly includesOffsets: boolean },
 ): Steps {
-  const count = { replicas: 0, leaders: 0, underReplicated: 0, underMinIsr: 0 };
+  const counts: ReplicaCounts = { replicas: 0, leaders: 0, underReplicated: 0, underMinIsr: 0 };
   for (const { name, id, partitions } of image.topics()) {
+    // A topic without a log on this broker gets no series for its size.
     let topicBytes: number | undefined;
     for (const [index, registration] of partitions.entries()) {
       yield;
-      const partition = registration.replicas.includes(nodeId) && replicas.get(name, index);
-      if (!partition || partition.topicId !== id) continue;
-      const { log, leaderState, isLeader, isUnderMinIsr, settings } = partition;
-      const replicaCount = isLeader ? (partition.registration?.replicas.length ?? 0) : 0;
-      const minIsr = leaderState?.effectiveMinIsr(settings.minInsyncReplicas);
-      const isrSize = leaderState?.isr.size ?? 0;
-      count.replicas += 1;
-      if (isLeader) count.leaders += 1;
-      if (isrSize < replicaCount) count.underReplicated += 1;
-      if (isUnderMinIsr) count.underMinIsr += 1;
-      out.add('kafka_cluster_partition_atminisr', isrSize === minIsr, name, index);
-      out.add('kafka_cluster_partition_underminisr', isUnderMinIsr, name, index);
-      out.add('kafka_cluster_partition_replicascount', replicaCount, name, index);
+      if (!registration.replicas.includes(nodeId)) continue;
+      const partition = replicas.get(name, index);
+      if (partition?.topicId !== id) continue;
+      addIsrSeries(out, partition, counts);
+
+      const { log, isLeader } = partition;
       if (log === undefined) continue;
       const { sizeInBytes } = log;
       topicBytes = (topicBytes ?? 0) + sizeInBytes;
       out.add('kafka_log_log_size', sizeInBytes, name, index);
-      if (!isLeader || !hasSession) continue;
+      if (!isLeader || !includesOffsets) continue;
       out.add('kafka_topic_partition_current_offset', log.highWatermark, name, index);
       out.add('kafka_topic_partition_oldest_offset', log.startOffset, name, index);
     }
     out.add('ottla_topic_size_bytes', topicBytes, name);
   }
-  out.add('kafka_server_replicamanager_partitioncount', count.replicas);
-  out.add('kafka_server_replicamanager_leadercount', count.leaders);
-  out.add('kafka_server_replicamanager_underreplicatedpartitions', count.underReplicated);
-  out.add('kafka_server_replicamanager_underminisrpartitioncount', count.underMinIsr);
-  const offline = replicas.dirs.filter(({ isOffline }) => isOffline);
-  out.add('kafka_log_logmanager_offlinelogdirectorycount', offline.length);
+
+  out.add('kafka_server_replicamanager_partitioncount', counts.replicas);
+  out.add('kafka_server_replicamanager_leadercount', counts.leaders);
+  out.add('kafka_server_replicamanager_underreplicatedpartitions', counts.underReplicated);
+  out.add('kafka_server_replicamanager_underminisrpartitioncount', counts.underMinIsr);
+  const offlineDirs = replicas.dirs.filter(({ isOffline }) => isOffline);
+  out.add('kafka_log_logmanager_offlinelogdirectorycount', offlineDirs.length);
 }
 
-/** The whole cluster, if this is the unfenced broker with the lowest id. */
-export function* clusterSeries(out: Exposition, nodeId: NodeId, image: MetadataImage): Steps {
+/** Adds the replication state of one partition, and counts it. Followers report 0. */
+function addIsrSeries(out: Exposition, partition: Partition, counts: ReplicaCounts): void {
+  const { topic, index, leaderState, isLeader, isUnderMinIsr, settings } = partition;
+  const replicaCount = isLeader ? (partition.registration?.replicas.length ?? 0) : 0;
+  const minIsr = leaderState?.effectiveMinIsr(settings.minInsyncReplicas);
+  const isrSize = leaderState?.isr.size ?? 0;
+  out.add('kafka_cluster_partition_atminisr', isrSize === minIsr, topic, index);
+  out.add('kafka_cluster_partition_underminisr', isUnderMinIsr, topic, index);
+  out.add('kafka_cluster_partition_replicascount', replicaCount, topic, index);
+
+  counts.replicas += 1;
+  if (isLeader) counts.leaders += 1;
+  if (isrSize < replicaCount) counts.underReplicated += 1;
+  if (isUnderMinIsr) counts.underMinIsr += 1;
+}
+
+/** Adds the series about the whole cluster, if this is the unfenced broker with the lowest id. */
+export function* addClusterSeries(out: Exposition, nodeId: NodeId, image: MetadataImage): Steps {
   const brokers = [...image.brokers.values()].filter(({ isFenced }) => !isFenced);
-  if (Math.min(...brokers.map(({ id }) => id)) !== nodeId) return;
+  const lowestId = Math.min(...brokers.map(({ id }) => id));
+  if (lowestId !== nodeId) return;
+
   out.add('kafka_brokers', brokers.length);
   for (const { id, endpoints } of brokers) {
-    const [first] = endpoints;
-    out.add('kafka_broker_info', 1, id, first === undefined ? '' : hostAndPort(first));
+    const [endpoint] = endpoints;
+    out.add('kafka_broker_info', 1, id, endpoint === undefined ? '' : hostAndPort(endpoint));
   }
+
   for (const { name, partitions } of image.topics()) {
     out.add('kafka_topic_partitions', partitions.length, name);
     for (const [index, { leader, replicas, isr }] of partitions.entries()) {
@@ -73,17 +102,22 @@ export function* clusterSeries(out: Exposition, nodeId: NodeId, image: MetadataI
   }
 }
 
-/** Dashboards add these up, so only the active controller counts the partitions. */
-export function* controllerSeries(out: Exposition, { quorum }: KafkaNode): Steps {
+/** Adds a controller's series. Dashboards sum them, so only the active one counts partitions. */
+export function* addControllerSeries(out: Exposition, { quorum }: KafkaNode): Steps {
   const isActive = quorum.activeController !== undefined;
-  let offline = 0;
-  for (const { partitions } of isActive ? quorum.metadata.image.topics() : []) {
+  const offlineCount = isActive ? yield* countOfflinePartitions(quorum.metadata.image) : 0;
+  out.add('kafka_controller_kafkacontroller_activecontrollercount', isActive);
+  out.add('kafka_controller_kafkacontroller_offlinepartitionscount', offlineCount);
+  out.add('kafka_controller_controllerstats_uncleanleaderelections_total', quorum.uncleanElections);
+}
+
+function* countOfflinePartitions(image: MetadataImage): Steps<number> {
+  let count = 0;
+  for (const { partitions } of image.topics()) {
     for (const { leader } of partitions) {
-      if (leader === NO_LEADER) offline += 1;
+      if (leader === NO_LEADER) count += 1;
       yield;
     }
   }
-  out.add('kafka_controller_kafkacontroller_activecontrollercount', isActive);
-  out.add('kafka_controller_kafkacontroller_offlinepartitionscount', offline);
-  out.add('kafka_controller_controllerstats_uncleanleaderelections_total', quorum.uncleanElections);
+  return count;
 }

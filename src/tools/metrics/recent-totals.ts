@@ -1,18 +1,28 @@
-/** Turns totals into recent averages, for the few names that Kafka reports as such. */
+/**
+ * Measures how much counters have grown recently. Prometheus normally derives rates itself, but
+ * Kafka reports a few metrics as recent averages, and dashboards expect them in that form.
+ */
 import type { Clock } from '../../platform/platform';
 
 /** Kafka averages over 30 to 60 seconds. */
 const WINDOW_MS = 30_000;
 
 interface Sample<Name extends string> {
-  readonly atMs: number;
+  readonly takenAtMs: number;
   /** Undefined at the start, when all are 0. */
   readonly totals: Readonly<Record<Name, number>> | undefined;
 }
 
+/** The time from an earlier sample until now. */
+interface Period<Name extends string> {
+  readonly seconds: number;
+  /** Returns how much a total has grown in the period. */
+  readonly getGrowth: (name: Name) => number;
+}
+
 /**
- * Needs no timer: it keeps the totals of two earlier scrapes. So the period is longer if
- * scrapes are rare, and the first one begins at `startedAtMs`.
+ * Keeps the totals of two earlier scrapes, so it needs no timer. The period is therefore longer if
+ * scrapes are rare. The first one begins at `startedAtMs`, a monotonic time.
  */
 export class RecentTotals<Name extends string> {
   #older: Sample<Name>;
@@ -22,21 +32,22 @@ export class RecentTotals<Name extends string> {
     private readonly clock: Pick<Clock, 'monotonicMs'>,
     startedAtMs: number,
   ) {
-    this.#older = { atMs: startedAtMs, totals: undefined };
+    this.#older = { takenAtMs: startedAtMs, totals: undefined };
     this.#newer = this.#older;
   }
 
-  /** How much each total has grown in the period that ends now. */
-  update(totals: Readonly<Record<Name, number>>) {
+  /** Takes the current totals, and returns the period that ends now. */
+  update(totals: Readonly<Record<Name, number>>): Period<Name> {
     const nowMs = this.clock.monotonicMs();
-    if (nowMs - this.#newer.atMs >= WINDOW_MS) {
+    if (nowMs - this.#newer.takenAtMs >= WINDOW_MS) {
       this.#older = this.#newer;
-      this.#newer = { atMs: nowMs, totals: { ...totals } };
+      this.#newer = { takenAtMs: nowMs, totals: { ...totals } };
     }
-    const from = this.#older;
+
+    const baseline = this.#older;
     return {
-      seconds: (nowMs - from.atMs) / 1000,
-      growthOf: (name: Name): number => totals[name] - (from.totals?.[name] ?? 0),
+      seconds: (nowMs - baseline.takenAtMs) / 1000,
+      getGrowth: (name) => totals[name] - (baseline.totals?.[name] ?? 0),
     };
   }
 }

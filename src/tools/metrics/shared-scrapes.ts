@@ -11,59 +11,69 @@ interface ScrapeBody {
   /** Undefined after eviction. */
   chunks: readonly Buffer[] | undefined;
   readonly bytes: number;
-  readers: number;
+  readerCount: number;
 }
 
+/**
+ * Runs at most one collection of the metrics at a time, and streams its result to each reader. If
+ * the bodies being read exceed `maxHeldBytes`, it evicts the oldest ones.
+ */
 export class SharedScrapes {
   readonly #collect: () => Promise<ScrapeBody>;
   /** The bodies that are being read, the oldest first. */
-  readonly #held = new Set<ScrapeBody>();
+  readonly #heldBodies = new Set<ScrapeBody>();
 
   constructor(
     private readonly clock: Pick<Clock, 'nextTurn'>,
     collect: () => Promise<readonly Buffer[]>,
     private readonly maxHeldBytes: number,
   ) {
-    this.#collect = coalesceCalls(async () => {
+    const collectBody = async (): Promise<ScrapeBody> => {
       const chunks = await collect();
-      return { chunks, bytes: chunks.reduce((sum, { length }) => sum + length, 0), readers: 0 };
-    }, false);
+      const bytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+      return { chunks, bytes, readerCount: 0 };
+    };
+    const isFailureFinal = false;
+    this.#collect = coalesceCalls(collectBody, isFailureFinal);
   }
 
   /**
-   * All calls during one collection share the next one. Reading fails with an HttpError if newer
-   * bodies need the memory.
+   * Resolves with a body that is not older than the call: all calls during one collection share the
+   * next one. Reading it fails with an HttpError if newer bodies need the memory.
    */
-  async next(): Promise<AsyncIterable<Buffer>> {
+  async scrape(): Promise<AsyncIterable<Buffer>> {
     return this.#read(await this.#collect());
   }
 
-  async *#read(text: ScrapeBody): AsyncGenerator<Buffer> {
-    text.readers += 1;
-    this.#hold(text);
+  async *#read(body: ScrapeBody): AsyncGenerator<Buffer> {
+    body.readerCount += 1;
+    this.#hold(body);
     try {
-      for (let at = 0; ; at++) {
-        if (at % CHUNKS_PER_TURN === 0) await nextTurn(this.clock);
-        if (text.chunks === undefined)
+      for (let index = 0; ; index++) {
+        if (index % CHUNKS_PER_TURN === 0) await nextTurn(this.clock);
+        // A local reference to the chunks would keep an evicted body in memory.
+        if (body.chunks === undefined) {
           throw new HttpError(503, 'The metrics were read too slowly.');
-        const chunk = text.chunks[at];
+        }
+        const chunk = body.chunks[index];
         if (chunk === undefined) return;
         yield chunk;
       }
     } finally {
-      text.readers -= 1;
-      if (text.readers === 0) this.#held.delete(text);
+      body.readerCount -= 1;
+      if (body.readerCount === 0) this.#heldBodies.delete(body);
     }
   }
 
+  /** Counts a body against the memory limit, and evicts older ones until the rest fits. */
   #hold(newest: ScrapeBody): void {
-    this.#held.add(newest);
-    let bytes = [...this.#held].reduce((sum, text) => sum + text.bytes, 0);
-    for (const text of this.#held) {
-      if (bytes <= this.maxHeldBytes || text === newest) return;
-      text.chunks = undefined;
-      bytes -= text.bytes;
-      this.#held.delete(text);
+    this.#heldBodies.add(newest);
+    let bytes = [...this.#heldBodies].reduce((sum, body) => sum + body.bytes, 0);
+    for (const body of this.#heldBodies) {
+      if (bytes <= this.maxHeldBytes || body === newest) return;
+      body.chunks = undefined;
+      bytes -= body.bytes;
+      this.#heldBodies.delete(body);
     }
   }
 }

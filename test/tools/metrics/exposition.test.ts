@@ -58,8 +58,8 @@ test('a recent average ignores what happened more than a minute ago', () => {
   const recent = new RecentTotals<'records'>({ monotonicMs: () => nowMs } as Clock, 0);
   const periods = [15, 30, 45, 60, 75].map((second) => {
     nowMs = second * 1000;
-    const { seconds, growthOf } = recent.update({ records: 100 });
-    return `${growthOf('records')} in ${seconds}`;
+    const { seconds, getGrowth } = recent.update({ records: 100 });
+    return `${getGrowth('records')} in ${seconds}`;
   });
   expect(periods).toEqual(['100 in 15', '100 in 30', '100 in 45', '0 in 30', '0 in 45']);
 });
@@ -81,7 +81,7 @@ describe('scrapes', () => {
     const collect = async () => Array<Buffer>(2).fill(Buffer.from(`${++count}`));
     const scrapes = new SharedScrapes({ nextTurn }, collect, maxHeldBytes);
     return async () => {
-      const pieces = (await scrapes.next())[Symbol.asyncIterator]();
+      const pieces = (await scrapes.scrape())[Symbol.asyncIterator]();
       return async () => (await pieces.next()).value?.toString();
     };
   }

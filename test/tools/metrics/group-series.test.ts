@@ -1,7 +1,7 @@
 import type { KafkaNode } from '../../../src/broker/node';
 import type { MetadataImage } from '../../../src/metadata/image/image';
 import { Exposition } from '../../../src/tools/metrics/exposition';
-import { groupSeries } from '../../../src/tools/metrics/group-series';
+import { addGroupSeries } from '../../../src/tools/metrics/group-series';
 
 test('a subscription to many missing topics is not looked up in one step', () => {
   const subscribedTopics = new Set(Array.from({ length: 1000 }, (_, at) => `missing-${at}`));
@@ -14,7 +14,7 @@ test('a subscription to many missing topics is not looked up in one step', () =>
   const node = { brokerRole: { groups: { terms } } } as unknown as KafkaNode;
   const topicByName = jest.fn();
   const out = new Exposition({ hasPartitions: true, maxBytes: Infinity });
-  const steps = groupSeries(out, node, { topicByName } as unknown as MetadataImage);
+  const steps = addGroupSeries(out, node, { topicByName } as unknown as MetadataImage);
   let [most, all] = [0, 0];
   for (let isDone = false; !isDone; topicByName.mockClear()) {
     isDone = steps.next().done === true;
