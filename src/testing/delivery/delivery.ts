@@ -223,7 +223,7 @@ export class Delivery implements DeliveryCalls {
     const timeout = Math.min(wait.timeout, FIRST_FETCH_TIMEOUT_MS);
     const acceptsAmbiguousFetch = true;
     await waitFor({ ...wait, timeout }, (isLastAttempt) => {
-      if (isLastAttempt || reads.haveAllFetched(groupId, acceptsAmbiguousFetch)) return;
+      if (isLastAttempt || reads.haveAllFetched(groupId, { acceptsAmbiguousFetch })) return;
       throw new NotReadyError();
     });
   }

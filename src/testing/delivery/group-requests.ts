@@ -43,10 +43,10 @@ export function formatPositions(positions: readonly Position[]): string {
 /** Lists the partitions of a Fetch, including those that only its session names (KIP-227). */
 export function listFetchedPartitions({ connection, traffic }: ClientRequest): FetchedPartition[] {
   if (connection.consumer === undefined) return [];
-  return Array.from(connection.consumer.fetching(), ([topic, partition, progress, { offset }]) => ({
+  return Array.from(connection.consumer.fetching(), ({ topic, partition, progress, position }) => ({
     topic,
     partition,
-    offset,
+    offset: position.offset,
     groupIds: traffic.reads.groupsOf(progress),
   }));
 }

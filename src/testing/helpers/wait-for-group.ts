@@ -41,7 +41,8 @@ export function waitForGroup(
     stableSinceMs ??= nowMs;
     const stableForMs = nowMs - stableSinceMs;
     const acceptsAmbiguousFetch = stableForMs >= AMBIGUOUS_FETCH_MS;
-    const isReading = reads.haveAllFetched(groupId, acceptsAmbiguousFetch) && group.unread !== null;
+    const isReading =
+      reads.haveAllFetched(groupId, { acceptsAmbiguousFetch }) && group.unread !== null;
     if (isReading || isLast || stableForMs >= fetchTimeoutMs) return group;
     throw new NotReadyError(groupSummary(group));
   });

@@ -142,9 +142,10 @@ export class ForcedRejoin implements Stage {
 
   #waitForFirstFetches(): Promise<void> {
     // A Fetch names no group. Here, one that could also be from another group is good enough.
-    const mayGuess = true;
     return this.#pollUntil(FIRST_FETCH_TIMEOUT_MS, () =>
-      this.groups.every(({ groupId }) => this.reads.haveAllFetched(groupId, mayGuess)),
+      this.groups.every(({ groupId }) =>
+        this.reads.haveAllFetched(groupId, { acceptsAmbiguousFetch: true }),
+      ),
     );
   }
 

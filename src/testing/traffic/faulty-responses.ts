@@ -135,8 +135,8 @@ function failFetch(
 
   // In a session, the real response omits the partitions without news. Those must fail too.
   const indexesByTopic = new Map<string, number[]>();
-  for (const [topic, index] of call.connection.consumer?.fetching() ?? []) {
-    if (isHit(topic)) addTo(indexesByTopic, topic, index);
+  for (const { topic, partition } of call.connection.consumer?.fetching() ?? []) {
+    if (isHit(topic)) addTo(indexesByTopic, topic, partition);
   }
   const failedTopics = Array.from(indexesByTopic, ([topic, indexes]) => ({
     topic,

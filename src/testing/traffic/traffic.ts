@@ -255,7 +255,7 @@ function isFromNode({ session, clientId }: InFlightRequest): boolean {
  */
 function addSessionTopics({ request, services, connection, entry }: ClientRequest): void {
   if (entry.api === 'Fetch' && (request.body as RequestOf<typeof Fetch>).sessionEpoch > 0) {
-    const topics = Array.from(connection.consumer?.fetching() ?? [], ([topic]) => topic);
+    const topics = Array.from(connection.consumer?.fetching() ?? [], ({ topic }) => topic);
     entry.topics = [...new Set(topics)];
   } else if (entry.api === 'ShareFetch') {
     const image = services.image();

@@ -10,17 +10,27 @@ import type { ObservedRequest } from '../../server/client-observer';
 import { EncodedResponse } from '../../server/forwarding/encoded-response';
 import type { Session } from '../../server/session';
 import { hostAndPort, isSameAddress } from '../../settings/listeners';
-import { clientNameOf } from './failure-log';
-import { IncidentLog, shorten } from './incident-log';
+import { IncidentLog, shorten, toClientName } from './incident-log';
 import type { AdvertisedAddress, Occurrences } from './reports/evidence';
 import { groupsOf, type Names } from './request-names';
 
 const MAX_ORIGINS = 1000;
 
-const originOf = ({ listener, clientHost }: Session): string => `${listener} ${clientHost}`;
+/** The broker to which a response directs a client. */
+interface Destination {
+  readonly nodeId: number;
+  readonly host: string;
+  readonly port: number;
+  /** The topic that the client looked up, if any. */
+  readonly topic?: string | undefined;
+}
 
+/**
+ * Collects the evidence from which `explain` detects a wrong `advertised.listeners`. An origin is a
+ * listener together with the host of a client, as `LISTENER host`.
+ */
 export class AdvertisedAddressLog {
-  /** Their times are monotonic. */
+  /** The addresses that clients were directed to, with monotonic times. */
   readonly entries = new IncidentLog<Omit<AdvertisedAddress, keyof Occurrences | 'isOpen'>>();
   /** The origins of closed connections that got past bootstrapping, oldest first. */
   readonly #closedOrigins = new BoundedMap<string, true>(MAX_ORIGINS);
@@ -30,55 +40,67 @@ export class AdvertisedAddressLog {
     private readonly openSessions: ReadonlyMap<Session, unknown>,
   ) {}
 
+  /** The origins from which a connection, open or closed, got past bootstrapping. */
   get activeOrigins(): string[] {
-    const open = [...this.openSessions.keys()].filter(({ isBootstrapping }) => !isBootstrapping);
-    return [...new Set([...this.#closedOrigins.keys(), ...open.map(originOf)])];
+    const origins = new Set(this.#closedOrigins.keys());
+    for (const session of this.openSessions.keys()) {
+      if (!session.isBootstrapping) origins.add(formatOrigin(session));
+    }
+    return [...origins];
   }
 
-  /** Call it only for connections that are still bootstrapping. */
+  /** Records the address in a response. The connection must still be bootstrapping. */
   onResponse({ handler, session, body }: ObservedRequest, response: unknown, nowMs: number): void {
     const { local, listener, authenticator } = session;
     if (local === undefined || authenticator?.hasAuthenticated === false) return;
     if (response === undefined || response instanceof EncodedResponse) return;
-    const target = this.#destinationIn(handler.api.name, body as Names, response);
-    if (target === undefined) return;
-    const isOwn = target.nodeId === this.nodeId;
-    if (isOwn && isSameAddress(target, local)) return;
+
+    const destination = this.#findDestination(handler.api.name, body as Names, response);
+    if (destination === undefined) return;
+    const isThisNode = destination.nodeId === this.nodeId;
+    // The client is connected to this very address, so it can reach it.
+    if (isThisNode && isSameAddress(destination, local)) return;
+
     const [group] = groupsOf(body as Names);
     const advertised = {
-      ...clientNameOf(session),
+      ...toClientName(session),
       listener,
-      nodeId: target.nodeId,
-      address: hostAndPort(target),
-      localAddress: isOwn ? hostAndPort(local) : null,
-      topic: target.topic ?? null,
+      nodeId: destination.nodeId,
+      address: hostAndPort(destination),
+      localAddress: isThisNode ? hostAndPort(local) : null,
+      topic: destination.topic ?? null,
       group: group === undefined ? null : shorten(group),
     };
-    this.entries.add(originOf(session), advertised, nowMs);
+    this.entries.add(formatOrigin(session), advertised, nowMs);
   }
 
   onClosed(session: Session): void {
     if (session.isBootstrapping) return;
-    this.#closedOrigins.setNewest(originOf(session), true);
+    this.#closedOrigins.setNewest(formatOrigin(session), true);
   }
 
   /** The broker to which the response directs the client, if the client needs to connect to one. */
-  #destinationIn(
-    api: string,
-    request: Names,
-    response: unknown,
-  ): { nodeId: number; host: string; port: number; topic?: string | undefined } | undefined {
+  #findDestination(api: string, request: Names, response: unknown): Destination | undefined {
     if (api === 'FindCoordinator') {
-      const found = response as ResponseDraft<typeof FindCoordinator>;
-      const { errorCode, nodeId = -1, host = '', port = 0 } = found.coordinators?.[0] ?? found;
-      return errorCode ? undefined : { nodeId, host, port };
+      return findCoordinator(response as ResponseDraft<typeof FindCoordinator>);
     }
-    // Health checks list all topics.
+    // A request for all topics does not count, because health checks send those.
     if (api !== 'Metadata' || !request.topics) return undefined;
+
     const { brokers, topics } = response as ResponseDraft<typeof Metadata>;
     const [topic] = topics;
-    const id = topic === undefined ? this.nodeId : topic.partitions[0]?.leaderId;
-    const broker = brokers.find(({ nodeId }) => nodeId === id);
-    return broker && { ...broker, topic: topic?.name ?? undefined };
+    const brokerId = topic === undefined ? this.nodeId : topic.partitions[0]?.leaderId;
+    const broker = brokers.find(({ nodeId }) => nodeId === brokerId);
+    if (broker === undefined) return undefined;
+    const { nodeId, host, port } = broker;
+    return { nodeId, host, port, topic: topic?.name ?? undefined };
   }
 }
+
+function findCoordinator(response: ResponseDraft<typeof FindCoordinator>): Destination | undefined {
+  // Before version 4, the response has the fields of its only coordinator at the top level.
+  const { errorCode, nodeId = -1, host = '', port = 0 } = response.coordinators?.[0] ?? response;
+  return errorCode ? undefined : { nodeId, host, port };
+}
+
+const formatOrigin = ({ listener, clientHost }: Session): string => `${listener} ${clientHost}`;

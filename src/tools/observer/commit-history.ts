@@ -1,4 +1,7 @@
-/** Records who committed the offsets of each group, and when. */
+/**
+ * Records who committed the offsets of each group, and when. The coordinator stores only the latest
+ * offset, but `explain` also needs the member that committed it and the offset before that.
+ */
 import type { Offset } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { ResponseDraft } from '../../protocol/api';
@@ -8,14 +11,20 @@ import type { ObservedRequest } from '../../server/client-observer';
 import { shorten } from './incident-log';
 import { groupsOf, type NamedTopic, type Names, topicName } from './request-names';
 
-/** Beyond these limits, the oldest group is evicted. Together they allow about 20 MB. */
+/**
+ * Memory is measured as a weight, in which a partition counts 1. Beyond this total, which is about
+ * 20 MB, the oldest groups are evicted.
+ */
+const MAX_TOTAL_WEIGHT = 100_000;
+/** A group of this weight records no further partitions. */
+const MAX_GROUP_WEIGHT = 5000;
 const MAX_GROUPS = 2000;
-const MAX_PARTITIONS = 100_000;
-const MAX_PER_GROUP = 5000;
-const MAX_GROUP_LENGTH = 1000;
+const EMPTY_GROUP_WEIGHT = MAX_TOTAL_WEIGHT / MAX_GROUPS;
+/** A group with a longer id starts at the maximum weight. */
+const MAX_GROUP_ID_LENGTH = 1000;
 
 /** What OffsetCommit and TxnOffsetCommit have in common. */
-interface Commit {
+interface CommitRequest {
   readonly groupId: string;
   readonly memberId: string;
   readonly topics: readonly (NamedTopic & {
@@ -23,32 +32,39 @@ interface Commit {
   })[];
 }
 
-/** `Commits` and `PartitionCommit` explain the fields. Times are monotonic. */
+/** What is known about the committed offset of one partition. */
 interface PartitionCommits {
+  /** -1 if the group has no offset, and null if it is unknown. */
   offset: Offset | null;
+  /** The member that committed last. Empty for a client that is not a member. */
   memberId: string;
+  /** The value of `offset` before that member's first commit. */
   previousOffset: Offset | null;
 }
 
 class GroupCommits {
+  /** The monotonic time of the latest commit. Null if this broker has seen none. */
   lastMs: number | null = null;
   lastClientId = '';
+  /** False if the latest commit came from a tool, or from a consumer that uses `assign()`. */
   isByMember = false;
+  /** The keys are the topic name and the partition index. */
   readonly topics = new Map<string, Map<number, PartitionCommits>>();
-  size = 0;
+  weight = 0;
 }
 
+/** The latest commits of the groups that this broker coordinates, within a memory limit. */
 export class CommitHistory {
   readonly #groups = new Map<string, GroupCommits>();
-  #size = 0;
+  #totalWeight = 0;
 
-  constructor(private readonly image: () => MetadataImage) {}
+  constructor(private readonly getImage: () => MetadataImage) {}
 
-  of(groupId: string): Readonly<GroupCommits> | undefined {
+  get(groupId: string): Readonly<GroupCommits> | undefined {
     return this.#groups.get(groupId);
   }
 
-  /** Call it for successful responses. */
+  /** Records the offsets of a request that has succeeded. `nowMs` is monotonic. */
   onSuccess(request: ObservedRequest, response: unknown, nowMs: number): void {
     const { name } = request.handler.api;
     if (name === 'OffsetCommit' || name === 'TxnOffsetCommit') this.#onCommit(request, nowMs);
@@ -57,29 +73,32 @@ export class CommitHistory {
     }
   }
 
-  /** Call it with each response to DeleteGroups, even if it has errors. */
+  /** Removes the deleted groups. A response with errors can still have deleted some. */
   onGroupsDeleted({ results }: ResponseDraft<typeof DeleteGroups>): void {
     for (const { groupId, errorCode } of results) {
       if (errorCode) continue;
-      this.#size -= this.#groups.get(groupId)?.size ?? 0;
+      this.#totalWeight -= this.#groups.get(groupId)?.weight ?? 0;
       this.#groups.delete(groupId);
     }
   }
 
   #onCommit({ body, session }: ObservedRequest, nowMs: number): void {
-    const { groupId, memberId: fullId, topics } = body as Commit;
-    const group = this.#groupOf(groupId);
-    const memberId = shorten(fullId);
+    const { groupId, memberId: fullMemberId, topics } = body as CommitRequest;
+    const group = this.#getOrCreateGroup(groupId);
+    const memberId = shorten(fullMemberId);
     for (const topic of topics) {
-      const name = topicName(topic, this.image());
+      const name = topicName(topic, this.getImage());
       for (const { partitionIndex, committedOffset } of topic.partitions) {
-        const commits = this.#partitionOf(group, name, partitionIndex);
+        const commits = this.#getOrCreatePartition(group, name, partitionIndex);
         if (commits === undefined) continue;
-        if (commits.memberId !== memberId)
-          Object.assign(commits, { memberId, previousOffset: commits.offset });
+        if (commits.memberId !== memberId) {
+          commits.memberId = memberId;
+          commits.previousOffset = commits.offset;
+        }
         commits.offset = Number(committedOffset);
       }
     }
+
     group.lastMs = nowMs;
     group.lastClientId = shorten(session.clientId);
     group.isByMember = memberId !== '';
@@ -90,48 +109,57 @@ export class CommitHistory {
     const [groupId] = groupsOf(body as Names);
     const topics = response.groups?.[0]?.topics ?? response.topics ?? [];
     if (groupId === undefined || topics.length === 0) return;
-    const group = this.#groupOf(groupId);
+    const group = this.#getOrCreateGroup(groupId);
     for (const topic of topics) {
-      const name = topicName(topic, this.image());
+      const name = topicName(topic, this.getImage());
       for (const { partitionIndex, committedOffset } of topic.partitions) {
-        const commits = this.#partitionOf(group, name, partitionIndex);
+        const commits = this.#getOrCreatePartition(group, name, partitionIndex);
         const offset = Number(committedOffset);
         if (commits === undefined || commits.offset === offset) continue;
-        Object.assign(commits, { offset, previousOffset: offset });
+        commits.offset = offset;
+        commits.previousOffset = offset;
       }
     }
   }
 
-  #groupOf(groupId: string): GroupCommits {
-    if (this.#size > MAX_PARTITIONS) this.#evictOldest();
+  #getOrCreateGroup(groupId: string): GroupCommits {
+    if (this.#totalWeight > MAX_TOTAL_WEIGHT) this.#evictOldest();
     let group = this.#groups.get(groupId);
     if (group !== undefined) return group;
+
     group = new GroupCommits();
-    // The group itself counts as several partitions, which limits the number of groups too.
-    group.size = groupId.length > MAX_GROUP_LENGTH ? MAX_PER_GROUP : MAX_PARTITIONS / MAX_GROUPS;
+    group.weight = groupId.length > MAX_GROUP_ID_LENGTH ? MAX_GROUP_WEIGHT : EMPTY_GROUP_WEIGHT;
     this.#groups.set(groupId, group);
-    this.#size += group.size;
+    this.#totalWeight += group.weight;
     return group;
   }
 
   #evictOldest(): void {
-    for (const [oldest, { size }] of this.#groups) {
-      this.#groups.delete(oldest);
-      this.#size -= size;
-      if (this.#size <= MAX_PARTITIONS) return;
+    for (const [groupId, { weight }] of this.#groups) {
+      this.#groups.delete(groupId);
+      this.#totalWeight -= weight;
+      if (this.#totalWeight <= MAX_TOTAL_WEIGHT) return;
     }
   }
 
   /** Undefined if the topic does not exist, or if the group has reached its limit. */
-  #partitionOf(group: GroupCommits, topic: string, index: number): PartitionCommits | undefined {
-    const ofTopic = group.topics.get(topic);
-    let commits = ofTopic?.get(index);
-    if (commits !== undefined || group.size >= MAX_PER_GROUP) return commits;
-    if (this.image().topicByName(topic) === undefined) return undefined;
-    commits = { offset: null, memberId: '', previousOffset: null };
-    group.topics.set(topic, (ofTopic ?? new Map()).set(index, commits));
-    group.size += 1;
-    this.#size += 1;
+  #getOrCreatePartition(
+    group: GroupCommits,
+    topic: string,
+    index: number,
+  ): PartitionCommits | undefined {
+    let partitions = group.topics.get(topic);
+    const existing = partitions?.get(index);
+    if (existing !== undefined) return existing;
+    if (group.weight >= MAX_GROUP_WEIGHT) return undefined;
+    if (this.getImage().topicByName(topic) === undefined) return undefined;
+
+    const commits: PartitionCommits = { offset: null, memberId: '', previousOffset: null };
+    partitions ??= new Map();
+    partitions.set(index, commits);
+    group.topics.set(topic, partitions);
+    group.weight += 1;
+    this.#totalWeight += 1;
     return commits;
   }
 }

@@ -1,4 +1,8 @@
-/** What one connection has done as a consumer. All times are monotonic. */
+/**
+ * What one connection has done as a consumer: its group membership, its fetches and its failed
+ * lookups. `ConsumerTracker` updates this state, and `explain` and the test helpers read it. All
+ * times are monotonic.
+ */
 import type { TopicPartition } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import type { RequestOf } from '../../protocol/api';
@@ -8,23 +12,34 @@ import type { AclClient } from '../../security/authorizer/authorizer';
 import type { FetchPosition, PartitionProgress } from './partition-progress';
 import { MAX_TRACED_ID, type Trace } from './reports/consumer-traces';
 
-const MAX_GROUP_LENGTH = 1000;
-const MAX_MEMBERS = 20;
+const MAX_GROUP_ID_LENGTH = 1000;
+const MAX_RECENT_MEMBERS = 20;
+/** The `isolationLevel` of a Fetch with `read_committed`. */
+const READ_COMMITTED = 1;
 
+/** Identifies a member across all groups. */
 export interface MemberIds {
   readonly groupId: string;
   readonly memberId: string;
 }
 
+/** A fault that a test has injected into the requests of clients. */
 export interface InjectedFault {
   readonly name: string;
   readonly isOver: boolean;
 }
 
-/** Copies the characters, because a slice would keep the whole string in memory. */
-export const limitLength = (text: string, max = MAX_TRACED_ID): string =>
-  text.length > max ? [...text.slice(0, max)].join('') : text;
+/** A partition that a connection currently fetches. */
+interface FetchedPartition extends TopicPartition {
+  readonly progress: PartitionProgress;
+  readonly position: FetchPosition;
+}
 
+/** Truncates a string. It copies the characters, as a slice would keep all of them in memory. */
+export const limitLength = (text: string, maxLength = MAX_TRACED_ID): string =>
+  text.length > maxLength ? [...text.slice(0, maxLength)].join('') : text;
+
+/** Returns a key of bounded length for a member, for use in maps and sets. */
 export const memberKey = ({ groupId, memberId }: MemberIds): string =>
   JSON.stringify([limitLength(groupId), limitLength(memberId)]);
 
@@ -40,17 +55,19 @@ export const memberKey = ({ groupId, memberId }: MemberIds): string =>
  */
 class Membership {
   state: 'none' | 'non-member' | 'member' | 'classic-member' = 'none';
+  /** Null if it has named no group, or one whose id is too long to keep. */
   groupId: string | null = null;
   /** Empty until the coordinator has assigned an id. */
   memberId: string | null = null;
-  /** The `memberKey` of its latest members. Some clients share a connection among consumers. */
+  /** The keys of its latest members. Some clients share a connection among consumers. */
   recentMembers: readonly string[] = [];
   /** The coordinator's latest error code for `groupId`. */
   errorCode: number = Errors.NONE;
   hasCommitted = false;
+  /** The latest statuses that the coordinator sent to a streams group member (KIP-1071). */
   statuses: Trace['statuses'] = [];
 
-  /** Null if the connection has only used the group as a tool does. */
+  /** The group in which it consumes. Null if it has only used the group as a tool does. */
   get consumedGroupId(): string | null {
     return this.state === 'non-member' ? null : this.groupId;
   }
@@ -64,18 +81,19 @@ class Membership {
     if (this.state === 'none') this.state = 'non-member';
   }
 
-  becomeMember(groupId: string, memberId: string, isClassic: boolean): void {
-    this.state = isClassic ? 'classic-member' : 'member';
+  becomeMember(groupId: string, memberId: string, state: 'member' | 'classic-member'): void {
+    this.state = state;
     if (groupId === this.groupId && memberId === this.memberId) return;
     this.setGroup(groupId);
     this.memberId = limitLength(memberId);
     const members = new Set([memberKey({ groupId, memberId }), ...this.recentMembers]);
-    this.recentMembers = [...members].slice(0, MAX_MEMBERS);
+    this.recentMembers = [...members].slice(0, MAX_RECENT_MEMBERS);
   }
 
   onMemberIdAssigned(memberId: string): void {
     if (this.groupId === null) return;
-    this.becomeMember(this.groupId, memberId, this.state === 'classic-member');
+    const state = this.state === 'classic-member' ? 'classic-member' : 'member';
+    this.becomeMember(this.groupId, memberId, state);
   }
 
   leaveClassicGroup(): void {
@@ -84,7 +102,7 @@ class Membership {
 
   setGroup(groupId: string): void {
     if (groupId === this.groupId) return;
-    this.groupId = groupId.length > MAX_GROUP_LENGTH ? null : groupId;
+    this.groupId = groupId.length > MAX_GROUP_ID_LENGTH ? null : groupId;
     this.errorCode = Errors.NONE;
   }
 
@@ -107,18 +125,19 @@ class FetchState {
   minBytes = 0;
   maxWaitMs = 0;
   isReadCommitted = false;
-  /** 0 before the first response. */
+  /** The time of the latest response, or 0 before the first. */
   respondedMs = 0;
   throttledUntilMs: number | null = null;
-  /** Until a partition returns an error, one without records cannot change any state. */
+  /** Whether any partition has had an error. Until then, the tracker skips empty partitions. */
   hasSeenError = false;
 
   becomeWaiting(request: RequestOf<typeof Fetch>): void {
     this.state = 'waiting';
-    if (request.sessionEpoch <= 0) this.generation += 1;
+    const isFullFetch = request.sessionEpoch <= 0;
+    if (isFullFetch) this.generation += 1;
     this.minBytes = request.minBytes;
     this.maxWaitMs = request.maxWaitMs;
-    this.isReadCommitted = request.isolationLevel === 1;
+    this.isReadCommitted = request.isolationLevel === READ_COMMITTED;
   }
 
   onResponse(throttleTimeMs: number | undefined, nowMs: number): void {
@@ -128,10 +147,14 @@ class FetchState {
   }
 }
 
+/** The consumer state of one connection. It can outlive the connection. */
 export class ConsumerConnection {
   readonly membership = new Membership();
   readonly fetches = new FetchState();
-  /** By topic and partition. Only `ConsumerTracker` adds to it, because all share one limit. */
+  /**
+   * The progress by topic name and partition index. Only `ConsumerTracker` adds to it, because all
+   * connections share one limit.
+   */
   readonly topics = new Map<string, Map<number, PartitionProgress>>();
   /** False if a limit has kept partitions out of `topics`. */
   isComplete = true;
@@ -162,18 +185,22 @@ export class ConsumerConnection {
 
   /** The topics for which its latest fetch got TOPIC_AUTHORIZATION_FAILED. */
   get deniedTopics(): string[] {
-    // An ACL covers a whole topic, so it is enough to check one partition.
-    return [...this.topics].flatMap(([topic, partitions]) =>
-      partitions.values().next().value?.isDenied ? topic : [],
-    );
+    const deniedTopics: string[] = [];
+    for (const [topic, partitions] of this.topics) {
+      // An ACL covers a whole topic, so it is enough to check one partition.
+      const [firstPartition] = partitions.values();
+      if (firstPartition?.isDenied) deniedTopics.push(topic);
+    }
+    return deniedTopics;
   }
 
-  /** The partitions that its latest Fetch requests, by name or through the fetch session. */
-  *fetching(): Generator<[topic: string, index: number, PartitionProgress, FetchPosition]> {
+  /** Yields the partitions that its latest Fetch requests, by name or through the fetch session. */
+  *fetching(): Generator<FetchedPartition> {
     for (const [topic, partitions] of this.topics) {
-      for (const [index, progress] of partitions) {
-        const { fetch } = progress;
-        if (fetch?.generation === this.fetches.generation) yield [topic, index, progress, fetch];
+      for (const [partition, progress] of partitions) {
+        const position = progress.fetch;
+        if (position?.generation !== this.fetches.generation) continue;
+        yield { topic, partition, progress, position };
       }
     }
   }

@@ -20,69 +20,91 @@ import { Errors } from '../../protocol/errors';
 import type { ObservedRequest } from '../../server/client-observer';
 import { EncodedResponse } from '../../server/forwarding/encoded-response';
 import type { Session } from '../../server/session';
-import { ConsumerConnection, type InjectedFault, limitLength } from './consumer-connection';
+import {
+  ConsumerConnection,
+  type InjectedFault,
+  limitLength,
+  type MemberIds,
+} from './consumer-connection';
 import { PartitionProgress } from './partition-progress';
-import { groupsOf, isFromFollower, type Names, topicName } from './request-names';
+import { GROUP_KEY_TYPE, groupsOf, isFromFollower, type Names, topicName } from './request-names';
 
-/** For all connections together, about 40 MB. */
+/** The limit for all connections together. This many partitions need about 40 MB. */
 const MAX_PARTITIONS = 200_000;
 /** A Fetch is handled in one turn. Tracking more partitions would make that turn too long. */
 const MAX_FETCHED_PARTITIONS = 20_000;
 /** A rejected consumer often exits, so its state outlives the connection. */
-const MAX_CLOSED = 200;
+const MAX_CLOSED_CONNECTIONS = 200;
+/** A closed connection with more partitions than this keeps none of them. */
 const MAX_CLOSED_PARTITIONS = 200;
-const MAX_LOOKED_UP = 20;
+const MAX_LOOKUP_TOPICS = 20;
 const MAX_STATUS_LENGTH = 400;
-const LATEST = -1n;
+/** The timestamp with which ListOffsets asks for the end of the log. */
+const LATEST_TIMESTAMP = -1n;
 
 const JAVA_CLIENT = 'apache-kafka-java';
+/** Matches the names of the APIs on which a consumer depends. */
+const CONSUMER_APIS = /Fetch|Group|Heartbeat|Coordinator|Offset|Metadata/;
 
+/** The fields that the heartbeats of consumer, share and streams groups can have. */
+type Heartbeat = Partial<
+  RequestOf<typeof ConsumerGroupHeartbeat> & RequestOf<typeof StreamsGroupHeartbeat>
+>;
+type HeartbeatResponse = Partial<ResponseDraft<typeof StreamsGroupHeartbeat>>;
+
+/** Keeps a `ConsumerConnection` for each open or recently closed connection of a consumer. */
 export class ConsumerTracker {
   readonly #open = new Map<Session, ConsumerConnection>();
+  /** The closed connections that had a group or a problem, the oldest first. */
   #closed: ConsumerConnection[] = [];
-  /** These have only fetched. They have their own list, so that they evict no rejected client. */
+  /** The closed connections that only fetched. In `#closed`, they would evict rejected clients. */
   #closedFetchers: ConsumerConnection[] = [];
   /** The sum of `partitionCount` over the open connections. */
   #partitionCount = 0;
 
   constructor(
     private readonly clock: Pick<Clock, 'monotonicMs'>,
-    private readonly image: () => MetadataImage,
+    private readonly getImage: () => MetadataImage,
     private readonly openSessions: ReadonlyMap<Session, unknown>,
   ) {}
 
-  get all(): ConsumerConnection[] {
-    return [...this.#open.values(), ...this.#closed, ...this.#closedFetchers];
+  /** Returns the open and the recently closed connections, the most recently opened first. */
+  listNewestFirst(): ConsumerConnection[] {
+    const consumers = [...this.#open.values(), ...this.#closed, ...this.#closedFetchers];
+    return consumers.sort((left, right) => right.openedMs - left.openedMs);
   }
 
-  /** Undefined unless the connection is open and has sent a request that consumers send. */
+  /** Returns the state of an open connection, if it has sent a request that consumers send. */
   of(session: Session): ConsumerConnection | undefined {
     return this.#open.get(session);
   }
 
-  /** Call it before the handler runs. */
+  /** Records what a request shows about its connection. Call it before the handler runs. */
   onRequest(request: ObservedRequest): void {
     const { body } = request;
     const { name } = request.handler.api;
     switch (name) {
       case 'Fetch':
-        this.#onFetch(request, body as RequestOf<typeof Fetch>, this.image());
+        this.#onFetch(request, body as RequestOf<typeof Fetch>, this.getImage());
         break;
       case 'FindCoordinator': {
         const { keyType, key, coordinatorKeys } = body as RequestOf<typeof FindCoordinator>;
-        if (keyType === 0) this.#track(request).membership.onGroupNamed(coordinatorKeys[0] ?? key);
+        if (keyType !== GROUP_KEY_TYPE) break;
+        this.#track(request).membership.onGroupNamed(coordinatorKeys[0] ?? key);
         break;
       }
       case 'JoinGroup':
       case 'SyncGroup':
-      case 'Heartbeat':
+      case 'Heartbeat': {
+        const { groupId, memberId } = body as MemberIds;
+        this.#track(request).membership.becomeMember(groupId, memberId, 'classic-member');
+        break;
+      }
       case 'ShareGroupHeartbeat':
       case 'StreamsGroupHeartbeat':
       case 'ConsumerGroupHeartbeat': {
-        const { groupId, memberId } = body as { groupId: string; memberId: string };
-        const { membership } = this.#track(request);
-        const isClassic = name === 'JoinGroup' || name === 'SyncGroup' || name === 'Heartbeat';
-        membership.becomeMember(groupId, memberId, isClassic);
+        const { groupId, memberId } = body as MemberIds;
+        this.#track(request).membership.becomeMember(groupId, memberId, 'member');
         break;
       }
       case 'LeaveGroup':
@@ -110,20 +132,22 @@ export class ConsumerTracker {
     }
   }
 
-  /** Call it with the response that the client gets, after faults and quotas. */
+  /** Records a response. Pass the one that the client gets, after faults and quotas. */
   onResponse(request: ObservedRequest, response: unknown, nowMs: number): void {
     const { name } = request.handler.api;
     if (response === undefined || response instanceof EncodedResponse) return;
     if (name === 'Metadata') this.#onMetadata(request, response as ResponseDraft<typeof Metadata>);
     if (name === 'ListOffsets') {
-      this.#onListOffsets(request, response as ResponseDraft<typeof ListOffsets>, this.image());
+      this.#onListOffsets(request, response as ResponseDraft<typeof ListOffsets>, this.getImage());
     }
+
     const consumer = this.#open.get(request.session);
     if (consumer === undefined) return;
     if (name === 'Fetch') {
       this.#onFetchResponse(consumer, response as ResponseDraft<typeof Fetch>, nowMs);
       return;
     }
+
     const { membership } = consumer;
     const { errorCode = Errors.NONE, memberId } = response as HeartbeatResponse;
     if (memberId) membership.onMemberIdAssigned(memberId);
@@ -151,10 +175,10 @@ export class ConsumerTracker {
     }
   }
 
-  /** An injected fault applies to the request. */
+  /** Records that an injected fault applies to the request. */
   onFault(request: ObservedRequest, fault: InjectedFault): void {
     const api = request.handler.api.name;
-    if (/Fetch|Group|Heartbeat|Coordinator|Offset|Metadata/.test(api)) {
+    if (CONSUMER_APIS.test(api)) {
       this.#track(request).lastFault = { fault, api };
     }
   }
@@ -166,12 +190,16 @@ export class ConsumerTracker {
     this.#open.delete(session);
     this.#partitionCount -= partitionCount;
     consumer.close(this.clock.monotonicMs());
+
     const hasGroup = membership.memberId !== null || membership.consumedGroupId !== null;
     const isRelevant = hasGroup || failedLookup || lastFault || consumer.deniedTopics.length > 0;
-    if (!isRelevant && consumer.fetches.generation === 0) return;
+    const hasFetched = consumer.fetches.generation > 0;
+    if (!isRelevant && !hasFetched) return;
+
     if (partitionCount > MAX_CLOSED_PARTITIONS) consumer.topics.clear();
-    const closed = isRelevant ? this.#closed : this.#closedFetchers;
-    if (closed.push(consumer) > MAX_CLOSED) closed.shift();
+    const history = isRelevant ? this.#closed : this.#closedFetchers;
+    history.push(consumer);
+    if (history.length > MAX_CLOSED_CONNECTIONS) history.shift();
   }
 
   /** Clears the history. The open connections keep their groups and their fetch sessions. */
@@ -181,7 +209,7 @@ export class ConsumerTracker {
     for (const consumer of this.#open.values()) {
       consumer.reset();
       for (const [topic, { size }] of consumer.topics) {
-        if (this.image().topicByName(topic) !== undefined) continue;
+        if (this.getImage().topicByName(topic) !== undefined) continue;
         consumer.topics.delete(topic);
         this.#partitionCount -= size;
       }
@@ -195,13 +223,16 @@ export class ConsumerTracker {
     const nowMs = request.receivedAtMs;
     fetches.becomeWaiting(body);
     for (const topic of body.forgottenTopicsData) {
-      const known = consumer.topics.get(topicName(topic, image));
-      for (const index of topic.partitions) known?.get(index)?.fetch?.removeFromSession(nowMs);
+      const trackedPartitions = consumer.topics.get(topicName(topic, image));
+      for (const index of topic.partitions) {
+        trackedPartitions?.get(index)?.fetch?.removeFromSession(nowMs);
+      }
     }
-    let remaining = MAX_FETCHED_PARTITIONS;
+
+    let partitionBudget = MAX_FETCHED_PARTITIONS;
     for (const topic of body.topics) {
-      remaining -= topic.partitions.length;
-      if (remaining < 0) {
+      partitionBudget -= topic.partitions.length;
+      if (partitionBudget < 0) {
         consumer.isComplete = false;
         return;
       }
@@ -219,17 +250,17 @@ export class ConsumerTracker {
     nowMs: number,
   ): void {
     fetches.onResponse(response.throttleTimeMs, nowMs);
-    let remaining = MAX_FETCHED_PARTITIONS;
+    let partitionBudget = MAX_FETCHED_PARTITIONS;
     for (const topic of response.responses) {
-      remaining -= topic.partitions.length;
-      if (remaining < 0) return;
-      let known: Map<number, PartitionProgress> | undefined;
+      partitionBudget -= topic.partitions.length;
+      if (partitionBudget < 0) return;
+      let trackedPartitions: Map<number, PartitionProgress> | undefined;
       for (const { partitionIndex, errorCode, records, highWatermark } of topic.partitions) {
         if (errorCode) fetches.hasSeenError = true;
         // Most partitions of most responses are empty.
         if (!fetches.hasSeenError && !records?.length) continue;
-        known ??= topics.get(topicName(topic, this.image()));
-        const progress = known?.get(partitionIndex);
+        trackedPartitions ??= topics.get(topicName(topic, this.getImage()));
+        const progress = trackedPartitions?.get(partitionIndex);
         if (progress === undefined) continue;
         const { fetch } = progress;
         progress.isDenied = errorCode === Errors.TOPIC_AUTHORIZATION_FAILED;
@@ -240,9 +271,11 @@ export class ConsumerTracker {
   }
 
   #onShareFetch(consumer: ConsumerConnection, response: ResponseDraft<typeof ShareFetch>): void {
-    const image = this.image();
+    const image = this.getImage();
     for (const topic of response.responses.slice(0, MAX_FETCHED_PARTITIONS)) {
-      consumer.hasAcquired ||= topic.partitions.some((one) => one.acquiredRecords.length > 0);
+      consumer.hasAcquired ||= topic.partitions.some(
+        ({ acquiredRecords }) => acquiredRecords.length > 0,
+      );
       // An ACL covers a whole topic, so it is enough to track one partition.
       const isDenied = topic.partitions[0]?.errorCode === Errors.TOPIC_AUTHORIZATION_FAILED;
       if (!isDenied && consumer.topics.size === 0) continue;
@@ -251,18 +284,23 @@ export class ConsumerTracker {
     }
   }
 
+  /** Remembers a lookup that failed for some topic, until a later lookup finds that topic. */
   #onMetadata(request: ObservedRequest, { topics }: ResponseDraft<typeof Metadata>): void {
     if (topics.every(({ errorCode }) => errorCode === Errors.NONE)) {
       const consumer = this.#open.get(request.session);
-      const failed = consumer?.failedLookup?.failed[0];
-      if (failed && topics.some(({ name }) => name === failed)) consumer.failedLookup = undefined;
+      const failedTopic = consumer?.failedLookup?.failed[0];
+      if (failedTopic && topics.some(({ name }) => name === failedTopic)) {
+        consumer.failedLookup = undefined;
+      }
       return;
     }
-    const names = (isFound: boolean) =>
-      limitTopics(
-        topics.filter((one) => (one.errorCode === Errors.NONE) === isFound).map(({ name }) => name),
-      );
-    this.#track(request).failedLookup = { failed: names(false), found: names(true) };
+
+    const failedTopics = topics.filter(({ errorCode }) => errorCode !== Errors.NONE);
+    const foundTopics = topics.filter(({ errorCode }) => errorCode === Errors.NONE);
+    this.#track(request).failedLookup = {
+      failed: limitTopics(failedTopics.map(({ name }) => name)),
+      found: limitTopics(foundTopics.map(({ name }) => name)),
+    };
   }
 
   #onListOffsets(
@@ -270,21 +308,23 @@ export class ConsumerTracker {
     response: ResponseDraft<typeof ListOffsets>,
     image: MetadataImage,
   ): void {
-    const requested = (request.body as RequestOf<typeof ListOffsets>).topics;
+    const requestedTopics = (request.body as RequestOf<typeof ListOffsets>).topics;
     // The handler responds in the order of the request.
-    for (const [at, { name, partitions }] of response.topics.entries()) {
-      for (const [index, found] of partitions.entries()) {
-        const offset = Number(found.oldStyleOffsets?.[0] ?? found.offset ?? -1);
-        if (found.errorCode || offset < 0) continue;
+    for (const [topicIndex, { name, partitions }] of response.topics.entries()) {
+      for (const [index, result] of partitions.entries()) {
+        const offset = Number(result.oldStyleOffsets?.[0] ?? result.offset ?? -1);
+        if (result.errorCode || offset < 0) continue;
+
         const consumer = this.#track(request);
-        const { timestamp, currentLeaderEpoch = -1 } = requested[at]?.partitions[index] ?? {};
-        const isLatest = timestamp === LATEST;
+        const lookup = requestedTopics[topicIndex]?.partitions[index];
+        const isLatest = lookup?.timestamp === LATEST_TIMESTAMP;
         // Consumers that can look up a position long before they fetch send the leader epoch.
-        const hasEpoch = currentLeaderEpoch >= 0;
+        const hasEpoch = lookup !== undefined && lookup.currentLeaderEpoch >= 0;
         if (!isLatest && !hasEpoch && consumer.membership.memberId === null) continue;
-        const progress = this.#trackPartition(consumer, name, found.partitionIndex, image);
+        const progress = this.#trackPartition(consumer, name, result.partitionIndex, image);
         progress?.onListedOffset(offset, isLatest);
-        // Some admin clients send it too. Only Java's consumer waits for `poll` before it fetches.
+        // The epoch alone proves no consumer, because some admin clients send it too. Only Java's
+        // consumer needs this state, because it waits for `poll` before it fetches.
         const isJava = request.session.clientSoftwareName === JAVA_CLIENT;
         if (hasEpoch && isJava) progress?.becomePositioned();
       }
@@ -296,12 +336,16 @@ export class ConsumerTracker {
     response: ResponseDraft<typeof OffsetFetch>,
     nowMs: number,
   ): void {
-    const image = this.image();
-    for (const named of response.groups?.[0]?.topics ?? response.topics ?? []) {
-      const topic = topicName(named, image);
-      const count = image.topicByName(topic)?.partitions.length ?? Infinity;
-      for (const { partitionIndex: partition, committedOffset, errorCode } of named.partitions) {
-        if (partition >= count) consumer.missingPartition = { topic, partition };
+    const image = this.getImage();
+    // From version 8 on, the response lists the topics inside each group.
+    const responseTopics = response.groups?.[0]?.topics ?? response.topics ?? [];
+    for (const responseTopic of responseTopics) {
+      const topic = topicName(responseTopic, image);
+      // A missing topic is another problem than a missing partition, so it has no upper bound.
+      const partitionCount = image.topicByName(topic)?.partitions.length ?? Infinity;
+      for (const result of responseTopic.partitions) {
+        const { partitionIndex: partition, committedOffset, errorCode } = result;
+        if (partition >= partitionCount) consumer.missingPartition = { topic, partition };
         if (errorCode || consumer.membership.memberId === null) continue;
         const progress = this.#trackPartition(consumer, topic, partition, image);
         progress?.onCommittedOffset(Number(committedOffset), nowMs);
@@ -313,6 +357,7 @@ export class ConsumerTracker {
   #track({ session, clientId, receivedAtMs }: ObservedRequest): ConsumerConnection {
     let consumer = this.#open.get(session);
     if (consumer !== undefined) return consumer;
+
     const client = { principal: session.principal, clientHost: session.clientHost };
     consumer = new ConsumerConnection(limitLength(clientId ?? ''), client, receivedAtMs);
     // Nothing would remove a closed connection, and unauthenticated clients must not use memory.
@@ -323,39 +368,41 @@ export class ConsumerTracker {
     return consumer;
   }
 
-  /** Undefined if the partition does not exist, or if the limit is reached. */
+  /**
+   * Returns the progress in a partition, and creates it if necessary. Returns undefined if the
+   * partition does not exist, or if the limit is reached.
+   */
   #trackPartition(
     consumer: ConsumerConnection,
     topic: string,
     index: number,
     image: MetadataImage,
   ): PartitionProgress | undefined {
-    const ofTopic = consumer.topics.get(topic);
-    const known = ofTopic?.get(index);
-    if (known !== undefined) return known;
-    if (index < 0 || index >= (image.topicByName(topic)?.partitions.length ?? 0)) return undefined;
+    let partitions = consumer.topics.get(topic);
+    const existing = partitions?.get(index);
+    if (existing !== undefined) return existing;
+
+    const partitionCount = image.topicByName(topic)?.partitions.length ?? 0;
+    if (index < 0 || index >= partitionCount) return undefined;
     if (this.#partitionCount >= MAX_PARTITIONS || !consumer.isComplete) {
       consumer.isComplete = false;
       return undefined;
     }
-    const added = new PartitionProgress();
-    consumer.topics.set(topic, (ofTopic ?? new Map()).set(index, added));
+
+    const progress = new PartitionProgress();
+    partitions ??= new Map();
+    partitions.set(index, progress);
+    consumer.topics.set(topic, partitions);
     this.#partitionCount += 1;
-    return added;
+    return progress;
   }
 }
-
-/** The fields that the heartbeats of consumer, share and streams groups can have. */
-type Heartbeat = Partial<
-  RequestOf<typeof ConsumerGroupHeartbeat> & RequestOf<typeof StreamsGroupHeartbeat>
->;
-type HeartbeatResponse = Partial<ResponseDraft<typeof StreamsGroupHeartbeat>>;
 
 function onHeartbeat(
   consumer: ConsumerConnection,
   request: Heartbeat,
   response: HeartbeatResponse,
-) {
+): void {
   const { memberEpoch, subscribedTopicNames, topology } = request;
   const { errorCode = Errors.NONE, status } = response;
   consumer.membership.errorCode = errorCode;
@@ -364,15 +411,18 @@ function onHeartbeat(
     const failed = limitTopics(subscribedTopicNames ?? sources ?? []);
     consumer.failedLookup = { failed, found: [] };
   }
+
   // The heartbeat with which an application leaves must not erase the status that made it leave.
-  if (!status || (memberEpoch ?? 0) < 0) return;
+  const isLeaving = memberEpoch !== undefined && memberEpoch < 0;
+  if (!status || isLeaving) return;
   consumer.membership.statuses = status.map(({ statusCode, statusDetail }) => ({
     code: statusCode,
     detail: limitLength(statusDetail, MAX_STATUS_LENGTH),
   }));
 }
 
+/** Keeps the first few topic names, without those that are too long to be valid. */
 const limitTopics = (names: readonly (string | null | undefined)[]): string[] =>
   names
-    .slice(0, MAX_LOOKED_UP)
+    .slice(0, MAX_LOOKUP_TOPICS)
     .filter((name): name is string => typeof name === 'string' && name.length <= MAX_TOPIC_LENGTH);

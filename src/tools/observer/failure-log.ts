@@ -6,44 +6,51 @@ import type { MetadataImage } from '../../metadata/image/image';
 import type { RequestOf } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
 import { Errors } from '../../protocol/errors';
-import { formatPrincipal } from '../../security/principal';
 import type { ObservedRequest } from '../../server/client-observer';
 import type { FirstError } from '../../server/response-errors';
 import type { Session } from '../../server/session';
-import { IncidentLog, shorten } from './incident-log';
-import type {
-  ClientName,
-  Departure,
-  Failure,
-  Occurrences,
-  RecoveryState,
-} from './reports/evidence';
+import { IncidentLog, IncidentRateLimit, shorten, toClientName } from './incident-log';
+import type { Departure, Failure, Occurrences, RecoveryState } from './reports/evidence';
 import { groupsOf, isFromFollower, type NamedTopic, type Names, topicName } from './request-names';
 
-/** The requests of producers and consumers. `consumer-tracker.ts` tracks Metadata. */
+/**
+ * Matches the APIs of producers (Produce, InitProducerId, EndTxn…) and of consumers (Fetch,
+ * OffsetCommit, JoinGroup…). Metadata is left out, because `ConsumerTracker` records its errors.
+ */
 const TRACKED_APIS =
   /^Produce|ProducerId$|Txn$|(Fetch|Acknowledge|Commit|Coordinator|Group|Heartbeat)$/;
 /** The requests with which members join and leave. */
 const MEMBERSHIP_APIS: ReadonlySet<string> = new Set([
   'JoinGroup',
   'LeaveGroup',
-  ...['Consumer', 'Share', 'Streams'].map((kind) => `${kind}GroupHeartbeat`),
+  'ConsumerGroupHeartbeat',
+  'ShareGroupHeartbeat',
+  'StreamsGroupHeartbeat',
 ]);
 /** These are normal steps of the protocol. */
 const EXPECTED_ERRORS: readonly number[] = [
   Errors.MEMBER_ID_REQUIRED,
   Errors.REBALANCE_IN_PROGRESS,
 ];
-const MAX_PER_CONNECTION = 20;
-const MAX_PER_MS = 20;
+const MAX_ENTRIES_PER_CONNECTION = 20;
+const MAX_ENTRIES_PER_MS = 20;
+/**
+ * A member that leaves after this share of its poll interval may have exceeded the interval. It is
+ * below 1, because the client's timer may start a moment before the response to its join.
+ */
+const POLL_TIMEOUT_RATIO = 0.9;
 
-type Stored<Report> = Omit<Report, keyof Occurrences | keyof RecoveryState>;
-/** `api` is the API whose success counts as a recovery. */
-type TrackedEntry = Partial<RecoveryState> & {
+/** A log entry that later requests on the same connection can mark as recovered. */
+interface TrackedEntry extends Partial<RecoveryState> {
+  /** The API whose success counts as a recovery. */
   api: string;
   topic: string | null;
+  /** The connection on which the incident last occurred. */
   connectionId?: number;
-};
+}
+
+/** The stored form of a report. The log adds the count and the times. */
+type Stored<Report> = Omit<Report, keyof Occurrences | keyof RecoveryState> & TrackedEntry;
 
 /** The fields that the requests of members can have. */
 interface MemberFields extends Names {
@@ -54,82 +61,92 @@ interface MemberFields extends Names {
   readonly members?: readonly { readonly reason: string | null }[];
 }
 
-export const clientNameOf = (session: Session): ClientName => ({
-  clientId: shorten(session.clientId),
-  host: session.clientHost,
-  principal: shorten(formatPrincipal(session.principal)),
-});
+interface FailedRequest {
+  readonly api: string;
+  readonly code: number;
+  readonly topic: string | undefined;
+  readonly body?: MemberFields;
+  readonly errorMessage?: string | null | undefined;
+}
 
+interface Join {
+  readonly joinedMs: number;
+  /** The member's `max.poll.interval.ms`, or -1 if it is unknown. */
+  readonly pollIntervalMs: number;
+}
+
+/** The recent errors of clients and departures of members on one node. All times are monotonic. */
 export class FailureLog {
-  /** Their times are monotonic. */
-  readonly errors = new IncidentLog<Stored<Failure> & TrackedEntry>();
-  readonly departures = new IncidentLog<Stored<Departure> & TrackedEntry>();
+  readonly errors = new IncidentLog<Stored<Failure>>();
+  readonly departures = new IncidentLog<Stored<Departure>>();
   readonly #entriesBySession = new Map<Session, Set<TrackedEntry>>();
-  readonly #joins = new WeakMap<Session, { atMs: number; pollIntervalMs: number }>();
-  #invalid: { connectionId: number; code: number; reason: string } | undefined;
-  #lastMs = 0;
-  #countThisMs = 0;
+  readonly #joins = new WeakMap<Session, Join>();
+  readonly #rateLimit = new IncidentRateLimit(MAX_ENTRIES_PER_MS);
+  #lastInvalidBatch: { connectionId: number; code: number; reason: string } | undefined;
 
   constructor(
-    private readonly image: () => MetadataImage,
+    private readonly getImage: () => MetadataImage,
     private readonly openSessions: ReadonlyMap<Session, unknown>,
   ) {}
 
-  onResponse(request: ObservedRequest, result: unknown, error: FirstError | undefined, ms: number) {
+  /** Records the error in a response, or else the recovery, join or departure that it shows. */
+  onResponse(
+    request: ObservedRequest,
+    result: unknown,
+    error: FirstError | undefined,
+    nowMs: number,
+  ): void {
+    if (error !== undefined) {
+      this.#onError(request, result, error, nowMs);
+      return;
+    }
     const { session } = request;
     const api = request.handler.api.name;
-    const body = request.body as MemberFields;
-    if (error === undefined) {
-      if (api === 'Produce') return;
-      this.onSuccess(session, api, undefined);
-      if (MEMBERSHIP_APIS.has(api)) this.#trackMembership(session, api, body, ms);
-    } else if (TRACKED_APIS.test(api) && !EXPECTED_ERRORS.includes(error.code)) {
-      if (api === 'Fetch' && isFromFollower(request.body as RequestOf<typeof Fetch>)) return;
-      const topic = error.topic && topicName(error.topic as NamedTopic, this.image());
-      const { errorMessage } = result as { errorMessage?: string | null };
-      this.add(session, { api, code: error.code, topic, body, errorMessage }, ms);
+    // A producer recovers per topic, so the observer calls `onSuccess` for each appended batch.
+    if (api === 'Produce') return;
+    this.onSuccess(session, api, undefined);
+    if (MEMBERSHIP_APIS.has(api)) {
+      this.#trackMembership(session, api, request.body as MemberFields, nowMs);
     }
   }
 
-  /** A Produce response does not always say why a batch is invalid, so its handler reports it. */
+  /** Keeps the reason for the error that follows, because a Produce response may not have it. */
   onInvalidBatch({ connectionId }: Session, code: number, reason: string): void {
-    this.#invalid = { connectionId, code, reason };
+    this.#lastInvalidBatch = { connectionId, code, reason };
   }
 
-  add(
-    session: Session,
-    failed: Pick<Failure, 'api' | 'code'> & {
-      readonly topic: string | undefined;
-      readonly body?: MemberFields;
-      readonly errorMessage?: string | null | undefined;
-    },
-    nowMs: number,
-  ): void {
-    if (!this.#shouldRecord(session, nowMs)) return;
-    const { api, code, topic, body = {}, errorMessage } = failed;
-    const [group, instanceId] = [groupsOf(body)[0], body.groupInstanceId ?? body.instanceId];
+  /** Records an error of an authenticated client, unless errors arrive too fast. */
+  add(session: Session, request: FailedRequest, nowMs: number): void {
+    const isAdmitted = this.#tryAdmit(session, nowMs);
+    if (!isAdmitted) return;
+
+    const { api, code, topic, body = {}, errorMessage } = request;
+    const group = groupsOf(body)[0];
+    const instanceId = body.groupInstanceId ?? body.instanceId;
     const failure = {
-      ...clientNameOf(session),
+      ...toClientName(session),
       api,
       code,
-      topic: topic ? shorten(topic) : null,
-      group: group ? shorten(group) : null,
-      instanceId: instanceId ? shorten(instanceId) : null,
+      topic: shortenOrNull(topic),
+      group: shortenOrNull(group),
+      instanceId: shortenOrNull(instanceId),
     };
-    const invalid = this.#invalid;
-    const isInvalid = invalid?.connectionId === session.connectionId && invalid.code === code;
     const entry = this.errors.add(`${failure.host} ${failure.clientId}`, failure, nowMs);
-    this.#trackRecovery(session, entry, isInvalid ? invalid.reason : errorMessage);
+
+    const batch = this.#lastInvalidBatch;
+    const isCausedByBatch = batch?.connectionId === session.connectionId && batch.code === code;
+    this.#trackRecovery(session, entry, isCausedByBatch ? batch.reason : errorMessage);
   }
 
-  /** Without a topic, it counts for all topics. */
+  /** Marks the session's entries for this API as recovered. An undefined topic matches all. */
   onSuccess(session: Session, api: string, topic: string | undefined): void {
-    const entries =
-      this.#entriesBySession.size === 0 ? undefined : this.#entriesBySession.get(session);
+    // Usually no connection has failed, and checking the size is cheaper than a lookup.
+    if (this.#entriesBySession.size === 0) return;
+    const entries = this.#entriesBySession.get(session);
     if (entries === undefined) return;
     for (const entry of entries) {
-      const isSame = entry.api === api && (topic === undefined || topic === entry.topic);
-      if (isSame && entry.connectionId === session.connectionId) entry.hasRecovered = true;
+      const isMatch = entry.api === api && (topic === undefined || topic === entry.topic);
+      if (isMatch && entry.connectionId === session.connectionId) entry.hasRecovered = true;
     }
   }
 
@@ -146,52 +163,77 @@ export class FailureLog {
     this.#entriesBySession.clear();
   }
 
+  #onError(request: ObservedRequest, result: unknown, error: FirstError, nowMs: number): void {
+    const api = request.handler.api.name;
+    if (!TRACKED_APIS.test(api) || EXPECTED_ERRORS.includes(error.code)) return;
+    if (api === 'Fetch' && isFromFollower(request.body as RequestOf<typeof Fetch>)) return;
+
+    const body = request.body as MemberFields;
+    const topic = error.topic && topicName(error.topic as NamedTopic, this.getImage());
+    const { errorMessage } = result as { errorMessage?: string | null };
+    this.add(request.session, { api, code: error.code, topic, body, errorMessage }, nowMs);
+  }
+
   #trackMembership(session: Session, api: string, body: MemberFields, nowMs: number): void {
+    // A heartbeat joins the group with epoch 0, and leaves it with a negative epoch (KIP-848).
     const epoch = body.memberEpoch;
     if (api === 'JoinGroup' || epoch === 0) {
       // Consumers send `max.poll.interval.ms` as their rebalance timeout.
-      this.#joins.set(session, { atMs: nowMs, pollIntervalMs: body.rebalanceTimeoutMs ?? -1 });
-    } else if ((api === 'LeaveGroup' || (epoch ?? 0) < 0) && this.#shouldRecord(session, nowMs)) {
-      const { atMs = nowMs, pollIntervalMs = -1 } = this.#joins.get(session) ?? {};
-      // The client's clock may have started a moment before the response to its join.
-      const isLate = pollIntervalMs > 0 && nowMs - atMs >= 0.9 * pollIntervalMs;
-      const departure = {
-        ...clientNameOf(session),
-        api: api === 'LeaveGroup' ? 'JoinGroup' : api,
-        topic: null,
-        group: shorten(body.groupId ?? ''),
-        pollIntervalMs: isLate ? pollIntervalMs : null,
-      };
-      const entry = this.departures.add(departure.group, departure, nowMs);
-      this.#trackRecovery(session, entry, body.members?.[0]?.reason);
+      this.#joins.set(session, { joinedMs: nowMs, pollIntervalMs: body.rebalanceTimeoutMs ?? -1 });
+    } else if (api === 'LeaveGroup' || (epoch !== undefined && epoch < 0)) {
+      this.#addDeparture(session, api, body, nowMs);
     }
   }
 
-  /** Unauthenticated clients must not use memory, and a flood of errors must not delay others. */
-  #shouldRecord(session: Session, nowMs: number): boolean {
-    if (session.listenerType !== 'broker' || session.local === undefined) return false;
-    if (session.authenticator?.hasAuthenticated === false) return false;
-    this.#countThisMs = nowMs === this.#lastMs ? this.#countThisMs + 1 : 1;
-    this.#lastMs = nowMs;
-    return this.#countThisMs <= MAX_PER_MS;
+  #addDeparture(session: Session, api: string, body: MemberFields, nowMs: number): void {
+    const isAdmitted = this.#tryAdmit(session, nowMs);
+    if (!isAdmitted) return;
+
+    const join = this.#joins.get(session);
+    const rejoinApi = api === 'LeaveGroup' ? 'JoinGroup' : api;
+    const departure = {
+      ...toClientName(session),
+      api: rejoinApi,
+      topic: null,
+      group: shorten(body.groupId ?? ''),
+      pollIntervalMs: join && hasPollIntervalElapsed(join, nowMs) ? join.pollIntervalMs : null,
+    };
+    const entry = this.departures.add(departure.group, departure, nowMs);
+    this.#trackRecovery(session, entry, body.members?.[0]?.reason);
   }
 
+  /** Returns whether to record an incident of this session, and counts it for the rate limit. */
+  #tryAdmit(session: Session, nowMs: number): boolean {
+    if (session.listenerType !== 'broker' || session.local === undefined) return false;
+    // Unauthenticated clients must not use memory.
+    if (session.authenticator?.hasAuthenticated === false) return false;
+    return this.#rateLimit.tryAcquire(nowMs);
+  }
+
+  /** Ties the entry to the session, whose next success or closing then updates it. */
   #trackRecovery(session: Session, entry: TrackedEntry, detail: string | null | undefined): void {
-    const isOpen = this.openSessions.has(session);
-    Object.assign(entry, {
-      recurrences: (entry.recurrences ?? 0) + (entry.hasRecovered ? 1 : 0),
-      hasRecovered: false,
-      isOpen,
-      connectionId: session.connectionId,
-      detail: detail ? shorten(detail) : null,
-    });
-    if (!isOpen) return;
+    entry.recurrences ??= 0;
+    if (entry.hasRecovered) entry.recurrences += 1;
+    entry.hasRecovered = false;
+    entry.isOpen = this.openSessions.has(session);
+    entry.connectionId = session.connectionId;
+    entry.detail = shortenOrNull(detail);
+    if (!entry.isOpen) return;
+
     const entries = this.#entriesBySession.get(session) ?? new Set();
-    this.#entriesBySession.set(session, entries.add(entry));
-    const [oldest = entry] = entries;
-    if (entries.size <= MAX_PER_CONNECTION) return;
-    // Its recovery is no longer tracked, so treat it as closed.
-    oldest.isOpen = false;
-    entries.delete(oldest);
+    entries.add(entry);
+    this.#entriesBySession.set(session, entries);
+    for (const oldest of entries) {
+      if (entries.size <= MAX_ENTRIES_PER_CONNECTION) break;
+      // Its recovery is no longer tracked, so treat it as closed.
+      oldest.isOpen = false;
+      entries.delete(oldest);
+    }
   }
 }
+
+const hasPollIntervalElapsed = ({ joinedMs, pollIntervalMs }: Join, nowMs: number): boolean =>
+  pollIntervalMs > 0 && nowMs - joinedMs >= POLL_TIMEOUT_RATIO * pollIntervalMs;
+
+const shortenOrNull = (text: string | null | undefined): string | null =>
+  text ? shorten(text) : null;

@@ -1,39 +1,49 @@
-/** A bounded log of incidents, such as ACL denials. A repeated incident only updates its entry. */
+/**
+ * A bounded log of incidents, such as ACL denials or rejected connections. Any client can cause
+ * incidents, so this file also has the limits on their size and their rate.
+ */
 import { truncate } from '../../protocol/truncate';
+import { formatPrincipal } from '../../security/principal';
+import type { Session } from '../../server/session';
 import type { Denial, Rejection, Repeated } from './reports/client-activity';
+import type { ClientName } from './reports/evidence';
 
+/** The fields that identify an ACL denial in the log. */
 export type DeniedOperation = Omit<Denial, keyof Repeated | 'isAllowedNow' | 'deniedBy'>;
+/** The fields that identify a rejected connection in the log. */
 export type RejectedClient = Omit<Rejection, keyof Repeated>;
 
 const MAX_INCIDENTS = 500;
-/** One source cannot evict the incidents of all others. */
+/** Keeps one source from evicting the incidents of all others. */
 const MAX_PER_SOURCE = 100;
-/** Enough for every valid topic name. */
+/** Every valid topic name fits into this length. */
 const MAX_STRING_BYTES = 300;
 
-/** Limits the length of a string that a client has chosen. */
-export function shorten(text: string): string {
-  const start = truncate(text, MAX_STRING_BYTES);
-  return start.length < text.length ? `${start}…` : start;
-}
+/** An incident with the number and the times of its occurrences. */
+type Counted<Incident> = Incident & Repeated;
 
 interface Entry<Incident> {
   readonly source: string;
-  readonly incident: Incident & Repeated;
+  readonly incident: Counted<Incident>;
 }
 
+/** Keeps the most recent incidents. Equal incidents share one entry, which counts them. */
 export class IncidentLog<Incident extends object> {
-  /** By the JSON of the incident. Both maps start with the least recent incident. */
+  /** The key is the JSON of the incident. The least recent incident comes first. */
   readonly #entries = new Map<string, Entry<Incident>>();
+  /** The keys of each source, in the same order as `#entries`. */
   readonly #keysBySource = new Map<string, Set<string>>();
 
-  /** The latest first. */
-  list(): (Incident & Repeated)[] {
+  /** Returns the incidents, the latest first. */
+  list(): Counted<Incident>[] {
     return Array.from(this.#entries.values(), ({ incident }) => incident).reverse();
   }
 
-  /** The strings in `incident` must have passed `shorten`, and must determine `source`. */
-  add(source: string, incident: Incident, nowMs: number): Incident & Repeated {
+  /**
+   * Counts an occurrence and returns the stored incident. `source` says who caused it, and must be
+   * the same for equal incidents. The caller must `shorten` the strings in `incident`.
+   */
+  add(source: string, incident: Incident, nowMs: number): Counted<Incident> {
     const key = JSON.stringify(incident);
     const entry = this.#entries.get(key) ?? {
       source,
@@ -41,12 +51,16 @@ export class IncidentLog<Incident extends object> {
     };
     entry.incident.count += 1;
     entry.incident.lastMs = nowMs;
+
+    // Removing the key first moves it to the end of the eviction order.
     this.#remove(key);
-    const keys = this.#keysBySource.get(source) ?? new Set();
-    this.#keysBySource.set(source, keys.add(key));
+    const sourceKeys = this.#keysBySource.get(source) ?? new Set();
+    sourceKeys.add(key);
+    this.#keysBySource.set(source, sourceKeys);
     this.#entries.set(key, entry);
-    if (keys.size > MAX_PER_SOURCE) this.#removeFirst(keys);
-    else if (this.#entries.size > MAX_INCIDENTS) this.#removeFirst(this.#entries);
+
+    if (sourceKeys.size > MAX_PER_SOURCE) this.#removeFirst(sourceKeys.keys());
+    else if (this.#entries.size > MAX_INCIDENTS) this.#removeFirst(this.#entries.keys());
     return entry.incident;
   }
 
@@ -55,8 +69,8 @@ export class IncidentLog<Incident extends object> {
     this.#keysBySource.clear();
   }
 
-  #removeFirst(from: { keys(): Iterator<string> }): void {
-    this.#remove(from.keys().next().value);
+  #removeFirst(keys: Iterator<string>): void {
+    this.#remove(keys.next().value);
   }
 
   #remove(key: string): void {
@@ -68,3 +82,31 @@ export class IncidentLog<Incident extends object> {
     if (keys?.size === 0) this.#keysBySource.delete(source);
   }
 }
+
+/** Limits the incidents per millisecond, so that recording a flood does not delay other clients. */
+export class IncidentRateLimit {
+  #currentMs = 0;
+  #count = 0;
+
+  constructor(private readonly maxPerMs: number) {}
+
+  /** Counts an incident, and returns whether it is within the limit. */
+  tryAcquire(nowMs: number): boolean {
+    this.#count = nowMs === this.#currentMs ? this.#count + 1 : 1;
+    this.#currentMs = nowMs;
+    return this.#count <= this.maxPerMs;
+  }
+}
+
+/** Limits the length of a string that a client has chosen. A shortened string ends with `…`. */
+export function shorten(text: string): string {
+  const start = truncate(text, MAX_STRING_BYTES);
+  return start.length < text.length ? `${start}…` : start;
+}
+
+/** Returns the fields that name the client of a session in an incident. */
+export const toClientName = (session: Session): ClientName => ({
+  clientId: shorten(session.clientId),
+  host: session.clientHost,
+  principal: shorten(formatPrincipal(session.principal)),
+});

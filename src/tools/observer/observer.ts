@@ -1,4 +1,8 @@
-/** Records what clients do on one node, for `explain`, the console and the test helpers. */
+/**
+ * Records what clients do on one node, for `explain`, the console and the test helpers. The broker
+ * calls the observer for every connection and request, and the observer passes each event on to the
+ * logs and trackers in this directory. The handlers in `queries/` read them.
+ */
 import { BoundedMap } from '../../base/bounded-map';
 import { invariant } from '../../base/invariant';
 import type { ObservedNode } from '../../broker/node';
@@ -13,31 +17,39 @@ import type { ClientRejection, Session } from '../../server/session';
 import { AdvertisedAddressLog } from './advertised-address-log';
 import type { CommitHistory } from './commit-history';
 import { ConsumerTracker } from './consumer-tracker';
-import { clientNameOf, FailureLog } from './failure-log';
-import { type DeniedOperation, IncidentLog, type RejectedClient, shorten } from './incident-log';
+import { FailureLog } from './failure-log';
+import {
+  type DeniedOperation,
+  IncidentLog,
+  IncidentRateLimit,
+  type RejectedClient,
+  shorten,
+  toClientName,
+} from './incident-log';
 import type { LastWrite } from './queries/query';
 import type { RequestLog } from './request-log';
 
 /** One request can name 50,000 resources. Recording every denial would delay other clients. */
 const MAX_DENIALS_PER_REQUEST = 100;
 const MAX_DENIALS_PER_MS = 50;
-const MAX_AUTO_CREATED = 1000;
-const MAX_DELETED = 1000;
+const MAX_AUTO_CREATED_TOPICS = 1000;
+const MAX_DELETED_TOPICS = 1000;
 
 /** Runs for every response. Comparisons are cheaper than a lookup in a Set. */
-const concernsCommits = (api: string): boolean =>
+const isCommittedOffsetApi = (api: string): boolean =>
   api === 'OffsetCommit' || api === 'TxnOffsetCommit' || api === 'OffsetFetch';
 
-/** Pass this to `startNode`. */
+/** Creates the observer of a node. Pass this function to `startNode`. */
 export const createObserver = (node: ObservedNode): ClientObserver => new Observer(node);
 
-/** The observer of a node that was started with `createObserver`, or of its services. */
+/** Returns the observer of a node, or of its services. The node must use `createObserver`. */
 export function observerOf({ observer }: { observer: ClientObserver | undefined }): Observer {
   // `instanceof` would fail if a test runner has loaded this file again (`jest.resetModules()`).
   invariant(observer !== undefined, 'the node was started with createObserver');
   return observer as Observer;
 }
 
+/** Owns all that one node knows about its clients. `ClientObserver` documents the events. */
 export class Observer implements ClientObserver {
   /** The open connections, including those of consoles, and when each was opened (wall time). */
   readonly sessions = new Map<Session, number>();
@@ -46,28 +58,31 @@ export class Observer implements ClientObserver {
   readonly addresses: AdvertisedAddressLog;
   readonly denials = new IncidentLog<DeniedOperation>();
   readonly rejections = new IncidentLog<RejectedClient>();
-  /** By the name of the topic. */
+  /** The latest write to each topic, by topic name. */
   readonly writes = new Map<string, LastWrite>();
   /** The topics that were most recently auto-created, with the id of the client that asked. */
-  readonly autoCreated = new BoundedMap<string, string>(MAX_AUTO_CREATED);
+  readonly autoCreated = new BoundedMap<string, string>(MAX_AUTO_CREATED_TOPICS);
   /** The topics that were most recently deleted. They may exist again. */
-  readonly deleted = new BoundedMap<string, true>(MAX_DELETED);
-  /** Undefined until the first request that `concernsCommits`. */
+  readonly deleted = new BoundedMap<string, true>(MAX_DELETED_TOPICS);
+  /** Undefined until a client first commits or fetches offsets, which keeps start-up fast. */
   commits: CommitHistory | undefined;
-  /** Lets the console clear its own history. */
+  /** `reset` calls this, so that the console can clear its own history. */
   onReset: (() => void) | undefined;
   /** Undefined until `enableRequestLog`. */
   #requestLog: RequestLog | undefined;
-  /** Undefined until the first denial, which saves a lookup for each request. */
-  #denialsOfRequest: WeakMap<Session, number> | undefined;
-  #lastDenialMs = 0;
-  #denialsThisMs = 0;
+  /**
+   * The number of denials in the current request of each session. It is undefined until the first
+   * denial, which saves a lookup for each request.
+   */
+  #denialCounts: WeakMap<Session, number> | undefined;
+  readonly #denialRate = new IncidentRateLimit(MAX_DENIALS_PER_MS);
 
   constructor(private readonly node: ObservedNode) {
-    const image = () => node.metadata.image;
-    this.consumers = new ConsumerTracker(node.clock, image, this.sessions);
-    this.failures = new FailureLog(image, this.sessions);
+    const getImage = () => node.metadata.image;
+    this.consumers = new ConsumerTracker(node.clock, getImage, this.sessions);
+    this.failures = new FailureLog(getImage, this.sessions);
     this.addresses = new AdvertisedAddressLog(node.settings.nodeId, this.sessions);
+
     node.metadata.subscribe((_image, { deletedTopics }) => {
       for (const { name } of deletedTopics.values()) {
         this.writes.delete(name);
@@ -77,13 +92,14 @@ export class Observer implements ClientObserver {
     });
   }
 
-  /** From now on, keeps the latest requests of each connection. */
+  /** Returns the log of each connection's latest requests. The first call starts the logging. */
   enableRequestLog(): RequestLog {
     if (this.#requestLog !== undefined) return this.#requestLog;
+
     const { clock, metadata, settings } = this.node;
-    const loaded: typeof import('./request-log') = require('./request-log');
-    const createsTopics = () => settings.get('auto.create.topics.enable');
-    this.#requestLog = new loaded.RequestLog(clock, () => metadata.image, createsTopics);
+    const lazyModule: typeof import('./request-log') = require('./request-log');
+    const canAutoCreateTopics = () => settings.get('auto.create.topics.enable');
+    this.#requestLog = new lazyModule.RequestLog(clock, () => metadata.image, canAutoCreateTopics);
     for (const [session, openedMs] of this.sessions) this.#requestLog.onOpened(session, openedMs);
     return this.#requestLog;
   }
@@ -104,7 +120,7 @@ export class Observer implements ClientObserver {
 
   onRequest(request: ObservedRequest): void {
     const { session } = request;
-    this.#denialsOfRequest?.delete(session);
+    this.#denialCounts?.delete(session);
     if (!session.isConsole) this.consumers.onRequest(request);
   }
 
@@ -117,9 +133,10 @@ export class Observer implements ClientObserver {
     nowMs: number,
   ): void {
     const { name } = request.handler.api;
+    // Produce says nothing about consumers, so the hottest path skips the tracker's lookup.
     if (name !== 'Produce') this.consumers.onResponse(request, sent, nowMs);
     this.failures.onResponse(request, result, error, nowMs);
-    if (error === undefined && concernsCommits(name)) {
+    if (error === undefined && isCommittedOffsetApi(name)) {
       this.commits ??= this.#createCommitHistory();
       this.commits.onSuccess(request, result, nowMs);
     }
@@ -131,22 +148,24 @@ export class Observer implements ClientObserver {
   }
 
   #createCommitHistory(): CommitHistory {
-    const loaded: typeof import('./commit-history') = require('./commit-history');
-    return new loaded.CommitHistory(() => this.node.metadata.image);
+    const lazyModule: typeof import('./commit-history') = require('./commit-history');
+    return new lazyModule.CommitHistory(() => this.node.metadata.image);
   }
 
-  /** Includes the records of the console and the test helpers, because consumers get them too. */
+  /** Records a write. Those of the console and the test helpers count, as consumers get them. */
   onAppended({ session, receivedAtMs }: RequestContext, topic: string, batch: Buffer): void {
     this.#requestLog?.onAppended(session, recordCount(batch, 0), hasProducerId(batch, 0));
-    let writes = this.writes.get(topic);
-    if (writes === undefined) {
+
+    let lastWrite = this.writes.get(topic);
+    if (lastWrite === undefined) {
+      // Nothing would remove the entry of a topic that is already deleted.
       if (this.node.metadata.image.topicByName(topic) === undefined) return;
-      writes = { lastMs: receivedAtMs, lastClientId: session.clientId };
-      this.writes.set(topic, writes);
+      lastWrite = { lastMs: receivedAtMs, lastClientId: session.clientId };
+      this.writes.set(topic, lastWrite);
     }
     // A request that has waited may have been overtaken by a later one.
-    writes.lastMs = Math.max(writes.lastMs, receivedAtMs);
-    writes.lastClientId = session.clientId;
+    lastWrite.lastMs = Math.max(lastWrite.lastMs, receivedAtMs);
+    lastWrite.lastClientId = session.clientId;
     this.failures.onSuccess(session, 'Produce', topic);
   }
 
@@ -163,15 +182,16 @@ export class Observer implements ClientObserver {
   }
 
   onDenied(session: Session, operation: AclOperation, { type, name }: Resource): void {
-    this.#denialsOfRequest ??= new WeakMap();
-    const count = this.#denialsOfRequest.get(session) ?? 0;
+    this.#denialCounts ??= new WeakMap();
+    const count = this.#denialCounts.get(session) ?? 0;
     if (count === MAX_DENIALS_PER_REQUEST) return;
-    this.#denialsOfRequest.set(session, count + 1);
+    this.#denialCounts.set(session, count + 1);
+
     const nowMs = this.node.clock.wallMs();
-    this.#denialsThisMs = nowMs === this.#lastDenialMs ? this.#denialsThisMs + 1 : 1;
-    this.#lastDenialMs = nowMs;
-    if (this.#denialsThisMs > MAX_DENIALS_PER_MS) return;
-    const denied = { ...clientNameOf(session), operation, resourceType: type, name: shorten(name) };
+    const isWithinLimit = this.#denialRate.tryAcquire(nowMs);
+    if (!isWithinLimit) return;
+
+    const denied = { ...toClientName(session), operation, resourceType: type, name: shorten(name) };
     this.denials.add(`${denied.host} ${denied.principal}`, denied, nowMs);
   }
 
@@ -191,7 +211,7 @@ export class Observer implements ClientObserver {
 
   inspect(query: Uint8Array, session: Session): Promise<Uint8Array | null> {
     const { runQuery }: typeof import('./queries/run-query') = require('./queries/run-query');
-    return runQuery(query, { session, services: this.node.services(), observed: this });
+    return runQuery(query, { session, services: this.node.services(), observer: this });
   }
 
   /** Clears the history. Keeps the open connections, `autoCreated` and `deleted`. */
@@ -204,8 +224,10 @@ export class Observer implements ClientObserver {
     this.addresses.entries.clear();
     this.denials.clear();
     this.rejections.clear();
-    if (this.#requestLog === undefined) return;
-    this.#requestLog = undefined;
-    this.enableRequestLog();
+
+    if (this.#requestLog !== undefined) {
+      this.#requestLog = undefined;
+      this.enableRequestLog();
+    }
   }
 }

@@ -1,10 +1,16 @@
-/** How one connection reads one partition. All times are monotonic. */
+/**
+ * Tracks how one connection reads one partition: which offsets it has looked up, fetched and
+ * received. `ConsumerTracker` updates this state for each partition of every Fetch, so the updates
+ * normally allocate nothing. All times are monotonic.
+ */
 import type { Offset } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import { Errors } from '../../protocol/errors';
 import type { FetchTrace } from './reports/consumer-traces';
 
-const NONE = -1;
+const NO_OFFSET = -1;
+/** The generation of a partition that has left the fetch session. No session has this value. */
+const NO_GENERATION = -1;
 
 /**
  * The position of a connection that has fetched the partition.
@@ -17,32 +23,38 @@ const NONE = -1;
  */
 export class FetchPosition {
   state: 'fetching' | 'out-of-range' = 'fetching';
+  /** The offset of the first Fetch. */
   first: Offset;
+  /** Whether a response has had records. */
   hasReceived = false;
+  /** The offset of the latest Fetch beyond the received records, as after a seek. */
   jumpedTo: Offset | null = null;
   /** When a Fetch last named the partition, or removed it from the fetch session. */
   lastFetchMs: number;
   /** The high watermark in the latest response with records. No later record was received. */
   receivedUpTo: Offset = 0;
+  /** The latest offset from which it received records more than once, and how often. */
   repeated: FetchTrace['repeated'] = null;
+  /** The latest offset for which it got OFFSET_OUT_OF_RANGE. */
   outOfRangeOffset: Offset | null = null;
   /** The offset of the latest Fetch that returned records. */
-  #lastServed: Offset = NONE;
+  #lastServedOffset: Offset = NO_OFFSET;
 
   constructor(
     /** The offset of the latest Fetch. */
     public offset: Offset,
     readonly firstFetchMs: number,
-    /** See `FetchState.generation`. */
+    /** The number of the fetch session that has the partition. Each full Fetch starts one. */
     public generation: number,
   ) {
     this.first = offset;
     this.lastFetchMs = firstFetchMs;
   }
 
+  /** Records a further Fetch that names the partition. */
   moveTo(offset: Offset, nowMs: number, generation: number): void {
     // A client can send -1 before it has a position.
-    if (this.state === 'out-of-range' || offset < this.offset || this.first === NONE) {
+    if (this.state === 'out-of-range' || offset < this.offset || this.first === NO_OFFSET) {
       this.#restartAt(offset);
     } else if (offset > this.offset && offset > this.receivedUpTo) {
       this.jumpedTo = offset;
@@ -53,25 +65,31 @@ export class FetchPosition {
     invariant(this.first <= offset, 'a fetch at a lower offset is a restart');
   }
 
+  /** Records that an incremental Fetch has dropped the partition from its session (KIP-227). */
   removeFromSession(nowMs: number): void {
-    this.generation = NONE;
+    this.generation = NO_GENERATION;
     this.lastFetchMs = nowMs;
   }
 
   onResponse(errorCode: number | undefined): void {
-    this.state = errorCode === Errors.OFFSET_OUT_OF_RANGE ? 'out-of-range' : 'fetching';
-    if (this.state === 'out-of-range') this.outOfRangeOffset = this.offset < 0 ? null : this.offset;
+    if (errorCode === Errors.OFFSET_OUT_OF_RANGE) {
+      this.state = 'out-of-range';
+      this.outOfRangeOffset = this.offset < 0 ? null : this.offset;
+    } else {
+      this.state = 'fetching';
+    }
   }
 
+  /** Records that the response to the latest Fetch has records. */
   onRecords(highWatermark: Offset): void {
     const { offset } = this;
     this.hasReceived = true;
     this.receivedUpTo = highWatermark;
-    if (offset <= this.#lastServed) {
-      const count = this.repeated?.offset === offset ? this.repeated.count + 1 : 2;
-      this.repeated = { offset, count };
+    if (offset <= this.#lastServedOffset) {
+      const earlierCount = this.repeated?.offset === offset ? this.repeated.count : 1;
+      this.repeated = { offset, count: earlierCount + 1 };
     }
-    this.#lastServed = offset;
+    this.#lastServedOffset = offset;
   }
 
   #restartAt(offset: Offset): void {
@@ -86,6 +104,7 @@ export class FetchPosition {
 class OffsetLookups {
   /** When a member first requested the committed offset. */
   requestedMs: number | null = null;
+  /** Whether a response said that the group has no committed offset. */
   hadNoOffset = false;
   /** The result of the first request for the latest offset. */
   latest: Offset | null = null;
@@ -93,6 +112,7 @@ class OffsetLookups {
   first: Offset | null = null;
 }
 
+/** The offset lookups and the fetch position of one connection in one partition. */
 export class PartitionProgress {
   /**
    * - `unknown`: nothing proves that the connection consumes the partition.
@@ -110,21 +130,25 @@ export class PartitionProgress {
     return this.#state !== 'unknown';
   }
 
+  /** The fetch position, or undefined if there is no Fetch to report. */
   get fetch(): FetchPosition | undefined {
     return typeof this.#state === 'string' ? undefined : this.#state;
   }
 
+  /** Records the result of an OffsetFetch. `offset` is negative if the group has none. */
   onCommittedOffset(offset: Offset, nowMs: number): void {
     this.lookups.requestedMs ??= nowMs;
     if (offset < 0) this.lookups.hadNoOffset = true;
     else this.lookups.first ??= offset;
   }
 
+  /** Records the result of a ListOffsets. `isLatest` says that it asked for the end of the log. */
   onListedOffset(offset: Offset, isLatest: boolean): void {
     this.lookups.first ??= offset;
     if (isLatest) this.lookups.latest ??= offset;
   }
 
+  /** Marks the connection as a consumer of the partition, even if it has not fetched yet. */
   becomePositioned(): void {
     if (this.#state === 'unknown') this.#state = 'positioned';
   }

@@ -30,8 +30,12 @@ const MAX_FAILURES = 10;
 const MAX_DETAILED_CONNECTIONS = 1_000;
 /** The limit for closed connections with errors, and separately for those without. */
 const MAX_CLOSED = 100;
+/** An entry names at most this many topics. */
 const MAX_TOPICS = 3;
-/** Below `TOLERATED_LATENESS_MS`, so the wall clock is read again after a pause. */
+/**
+ * How long a reading of the wall clock is reused. This is below `TOLERATED_LATENESS_MS`, so the
+ * clock is read again after the process has paused.
+ */
 const MAX_WALL_AGE_MS = 100;
 
 const isHeartbeat = ({ name }: AnyApi): boolean =>
@@ -69,9 +73,10 @@ const TRANSIENT_ERRORS: ReadonlySet<number> = new Set([
   Errors.OFFSET_NOT_AVAILABLE,
   Errors.NOT_CONTROLLER,
 ]);
-/** They count as failures if they last longer than this. */
+/** Transient errors count as failures if they last longer than this. */
 const MAX_RETRY_MS = 10_000;
 
+/** The totals and latest requests of one connection. `ConnectionSummary` explains the totals. */
 class ConnectionLog {
   requests = 0;
   errors = 0;
@@ -86,12 +91,12 @@ class ConnectionLog {
   /** The latest series of transient errors, in monotonic time. */
   firstRetryMs = -Infinity;
   lastRetryMs = -Infinity;
-  /** A ring buffer: the next request replaces the one at `#next`. */
+  /** A ring buffer: the next request replaces the one at `#nextIndex`. */
   readonly recent: LoggedRequest[] = [];
-  #next = 0;
-  /** The oldest first. */
+  #nextIndex = 0;
+  /** The failed requests, the oldest first. */
   readonly failures: LoggedRequest[] = [];
-  /** The entries for idle requests since the last other one. */
+  /** Empty fetches and heartbeats each share one entry, until another request comes between. */
   idleFetch: LoggedRequest | undefined;
   heartbeat: LoggedRequest | undefined;
   /** Most requests name the same topic as the one before, so their entries share this list. */
@@ -99,15 +104,21 @@ class ConnectionLog {
 
   constructor(
     readonly openedMs: number,
+    /** False if the connection keeps only its totals. */
     readonly isDetailed: boolean,
   ) {}
 
   add(entry: LoggedRequest, api: AnyApi): void {
-    this.recent[this.#next] = entry;
-    this.#next = (this.#next + 1) % MAX_REQUESTS;
-    if (!entry.isIdle) this.idleFetch = this.heartbeat = undefined;
-    else if (isHeartbeat(api)) this.heartbeat = entry;
-    else this.idleFetch = entry;
+    this.recent[this.#nextIndex] = entry;
+    this.#nextIndex = (this.#nextIndex + 1) % MAX_REQUESTS;
+    if (!entry.isIdle) {
+      this.idleFetch = undefined;
+      this.heartbeat = undefined;
+    } else if (isHeartbeat(api)) {
+      this.heartbeat = entry;
+    } else {
+      this.idleFetch = entry;
+    }
   }
 
   /** Returns an equal entry if there is one, and otherwise adds and returns `entry`. */
@@ -121,12 +132,15 @@ class ConnectionLog {
         other.group === group &&
         other.topics[0] === topics[0],
     );
-    const [kept = entry] = index < 0 ? [] : this.failures.splice(index, 1);
-    if (this.failures.push(kept) > MAX_FAILURES) this.failures.shift();
-    return kept;
+    const failure = this.failures[index] ?? entry;
+    if (index >= 0) this.failures.splice(index, 1);
+    this.failures.push(failure);
+    if (this.failures.length > MAX_FAILURES) this.failures.shift();
+    return failure;
   }
 }
 
+/** A connection with its latest requests. `recent` has those that did not fail, in no order. */
 export interface LoggedConnection {
   readonly summary: ConnectionSummary;
   readonly log: {
@@ -135,7 +149,9 @@ export interface LoggedConnection {
   };
 }
 
+/** Logs the requests of all open connections, and keeps the logs of recently closed ones. */
 export class RequestLog {
+  /** The wall time at which logging started. */
   readonly sinceMs: number;
   readonly #open = new Map<Session, ConnectionLog>();
   readonly #closed: LoggedConnection[] = [];
@@ -148,18 +164,18 @@ export class RequestLog {
 
   constructor(
     private readonly clock: Pick<Clock, 'wallMs'>,
-    private readonly image: () => MetadataImage,
-    private readonly createsTopics: () => boolean,
+    private readonly getImage: () => MetadataImage,
+    private readonly canAutoCreateTopics: () => boolean,
   ) {
     this.sinceMs = clock.wallMs();
   }
 
-  /** The closed connections, then the open ones from the oldest on. */
-  *connections(): Generator<LoggedConnection> {
+  /** Yields the closed connections, then the open ones from the oldest on. Skips consoles. */
+  *listConnections(): Generator<LoggedConnection> {
     yield* this.#closedWithProblem;
     yield* this.#closed;
     for (const [session, log] of this.#open) {
-      if (!session.isConsole) yield { summary: summaryOf(session, log, null), log };
+      if (!session.isConsole) yield { summary: summarizeConnection(session, log, null), log };
     }
   }
 
@@ -179,12 +195,14 @@ export class RequestLog {
     if (log === undefined) return;
     this.#open.delete(session);
     if (log.isDetailed) this.#detailedCount -= 1;
+
     // Health checks connect and leave. A rejected client is listed among the rejections.
     if (session.isConsole || (log.requests === 0 && session.clientId === '')) return;
     const hasProblem = log.errors > 0 || log.closeReason !== null;
     const closed = hasProblem ? this.#closedWithProblem : this.#closed;
-    const summary = summaryOf(session, log, this.clock.wallMs());
-    if (closed.push({ summary, log }) > MAX_CLOSED) closed.shift();
+    const summary = summarizeConnection(session, log, this.clock.wallMs());
+    closed.push({ summary, log });
+    if (closed.length > MAX_CLOSED) closed.shift();
   }
 
   onAppended(session: Session, recordCount: number, hasProducerId: boolean): void {
@@ -195,6 +213,7 @@ export class RequestLog {
     if (!hasProducerId) log.batchesWithoutProducerId += 1;
   }
 
+  /** Adds a finished request to the totals and to the latest requests of its connection. */
   onResponse(
     request: ObservedRequest,
     response: unknown,
@@ -204,22 +223,26 @@ export class RequestLog {
   ): void {
     const log = this.#open.get(request.session);
     if (log === undefined) return;
+
     if (monotonicMs - this.#wallReadAtMs > MAX_WALL_AGE_MS) {
       this.#wallMs = this.clock.wallMs();
       this.#wallReadAtMs = monotonicMs;
     }
     const nowMs = this.#wallMs + (monotonicMs - this.#wallReadAtMs);
+
     log.lastRequestMs = nowMs;
     log.requests += 1;
     log.requestBytes += request.sizeInBytes;
     log.responseBytes += responseBytes;
-    const isFailure = error !== undefined && this.#isFailure(log, request, error.code, monotonicMs);
+    let isFailure = false;
+    if (error !== undefined) isFailure = this.#trackError(log, request, error.code, monotonicMs);
     if (isFailure) log.errors += 1;
     if (request.handler.api.name === 'Produce') {
       log.acks = (request.body as RequestOf<typeof Produce>).acks;
     }
     if (!log.isDetailed) return;
-    const entry = this.#entryFor(log, request, response, error, isFailure, nowMs);
+
+    const entry = this.#findOrAddEntry(log, request, response, error, isFailure, nowMs);
     entry.sequence = this.#requestCount++;
     entry.count += 1;
     entry.lastMs = nowMs;
@@ -228,22 +251,24 @@ export class RequestLog {
     entry.responseBytes = responseBytes;
   }
 
-  #isFailure(log: ConnectionLog, request: ObservedRequest, code: number, nowMs: number): boolean {
+  /** Returns whether an error counts as a failure, and tracks how long transient errors last. */
+  #trackError(log: ConnectionLog, request: ObservedRequest, code: number, nowMs: number): boolean {
     const { name } = request.handler.api;
     if (EXPECTED_ERRORS.has(code) || FALLBACK_ERRORS[name] === code) return false;
-    const isCreating =
+    const isCreatingTopic =
       name === 'Metadata' &&
       code === Errors.UNKNOWN_TOPIC_OR_PARTITION &&
       (request.body as RequestOf<typeof Metadata>).allowAutoTopicCreation &&
-      this.createsTopics();
-    if (!isCreating && !TRANSIENT_ERRORS.has(code)) return true;
+      this.canAutoCreateTopics();
+    if (!isCreatingTopic && !TRANSIENT_ERRORS.has(code)) return true;
+
     if (nowMs - log.lastRetryMs > MAX_RETRY_MS) log.firstRetryMs = nowMs;
     log.lastRetryMs = nowMs;
     return nowMs - log.firstRetryMs > MAX_RETRY_MS;
   }
 
-  /** The entry of earlier, equivalent requests, or a new one. */
-  #entryFor(
+  /** Returns the entry of earlier, equivalent requests, or adds a new one. */
+  #findOrAddEntry(
     log: ConnectionLog,
     { session, handler: { api }, apiVersion, body }: ObservedRequest,
     response: unknown,
@@ -251,16 +276,22 @@ export class RequestLog {
     isFailure: boolean,
     nowMs: number,
   ): LoggedRequest {
-    const fetched = error === undefined ? fetchedTopics(api, body, response) : undefined;
-    const isIdle = fetched === undefined ? !error && isHeartbeat(api) : fetched.length === 0;
-    const earlier = fetched === undefined ? log.heartbeat : log.idleFetch;
-    if (isIdle && earlier !== undefined) return earlier;
-    const failed = error?.topic === undefined ? undefined : [error.topic as NamedTopic];
-    // Reading fields that a request does not have is slow.
-    const produced = api.name === 'Produce' && (body as RequestOf<typeof Produce>).topicData;
-    const topics = failed ?? (produced || (fetched?.length ? fetched : topicsOf(body as Names)));
+    const fetchTopics =
+      error === undefined ? findActiveFetchTopics(api, body, response) : undefined;
+    const isFetch = fetchTopics !== undefined;
+    const isIdle = isFetch ? fetchTopics.length === 0 : !error && isHeartbeat(api);
+    const idleEntry = isFetch ? log.idleFetch : log.heartbeat;
+    if (isIdle && idleEntry !== undefined) return idleEntry;
+
+    // Produce and Fetch bypass the general lookups, because reading absent fields is slow.
+    let topics: readonly NamedTopic[];
+    if (error?.topic !== undefined) topics = [error.topic as NamedTopic];
+    else if (api.name === 'Produce') topics = (body as RequestOf<typeof Produce>).topicData;
+    else if (fetchTopics?.length) topics = fetchTopics;
+    else topics = topicsOf(body as Names);
     const hasNoGroup = api.name === 'Fetch' || api.name === 'Produce';
     const group = hasNoGroup ? undefined : groupsOf(body as Names)[0];
+
     const entry: LoggedRequest = {
       connectionId: session.connectionId,
       api: api.name,
@@ -276,7 +307,7 @@ export class RequestLog {
       error: error === undefined ? null : errorName(error.code),
       isFailure,
       isIdle,
-      topics: this.#namesOf(topics, log),
+      topics: this.#resolveTopicNames(topics, log),
       moreTopics: Math.max(0, topics.length - MAX_TOPICS),
       group: group === undefined ? null : shorten(group),
     };
@@ -285,25 +316,32 @@ export class RequestLog {
     return entry;
   }
 
-  /** Leaves out the ids that belong to no topic. */
-  #namesOf(topics: readonly NamedTopic[], log: ConnectionLog): readonly string[] {
+  /** Returns the names of the first few topics, without the ids that belong to no topic. */
+  #resolveTopicNames(topics: readonly NamedTopic[], log: ConnectionLog): readonly string[] {
     const { lastTopics } = log;
-    const isOne = topics.length === 1 && lastTopics.length === 1;
-    if (isOne && topicName(topics[0] as NamedTopic, this.image()) === lastTopics[0]) {
+    const isSingleTopic = topics.length === 1 && lastTopics.length === 1;
+    if (isSingleTopic && topicName(topics[0] as NamedTopic, this.getImage()) === lastTopics[0]) {
       return lastTopics;
     }
-    const first = topics.length > MAX_TOPICS ? topics.slice(0, MAX_TOPICS) : topics;
-    const names = first.map((topic) => shorten(topicName(topic, this.image())));
+    const firstTopics = topics.length > MAX_TOPICS ? topics.slice(0, MAX_TOPICS) : topics;
+    const names = firstTopics.map((topic) => shorten(topicName(topic, this.getImage())));
     log.lastTopics = names.filter((name) => name !== '');
     return log.lastTopics;
   }
 }
 
-/** Undefined unless the request is a fetch. Empty if it had nothing to do. */
-function fetchedTopics(api: AnyApi, request: unknown, response: unknown) {
-  if (api.name === 'Fetch') return topicsWithRecords(response);
+/**
+ * Returns the topics in which a fetch received or acknowledged records. Returns undefined if the
+ * request is neither a Fetch nor a ShareFetch.
+ */
+function findActiveFetchTopics(
+  api: AnyApi,
+  request: unknown,
+  response: unknown,
+): readonly NamedTopic[] | undefined {
+  if (api.name === 'Fetch') return filterTopicsWithRecords(response);
   if (api.name !== 'ShareFetch') return undefined;
-  const withRecords = topicsWithRecords(response);
+  const withRecords = filterTopicsWithRecords(response);
   if (withRecords.length > 0) return withRecords;
   return (request as RequestOf<typeof ShareFetch>).topics.filter(({ partitions }) =>
     partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0),
@@ -319,14 +357,14 @@ function hasRecords({ partitions }: FetchedTopic): boolean {
   return false;
 }
 
-/** In the usual cases, it allocates nothing. */
-function topicsWithRecords(response: unknown): readonly FetchedTopic[] {
+/** Most responses have at most one topic, and for those this function allocates nothing. */
+function filterTopicsWithRecords(response: unknown): readonly FetchedTopic[] {
   const topics = (response as ResponseDraft<typeof Fetch> | undefined)?.responses ?? NO_TOPICS;
-  if (topics.length !== 1) return topics.length === 0 ? NO_TOPICS : topics.filter(hasRecords);
-  return hasRecords(topics[0] as FetchedTopic) ? topics : NO_TOPICS;
+  if (topics.length === 1) return hasRecords(topics[0] as FetchedTopic) ? topics : NO_TOPICS;
+  return topics.length === 0 ? NO_TOPICS : topics.filter(hasRecords);
 }
 
-function summaryOf(
+function summarizeConnection(
   session: Session,
   log: ConnectionLog,
   closedMs: number | null,

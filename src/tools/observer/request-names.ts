@@ -1,4 +1,7 @@
-/** The topics, groups and transactional ids that a request of any API names. */
+/**
+ * Extracts the topics, groups and transactional ids from a request of any API. Kafka's APIs and
+ * their versions use different fields for the same thing, and this file hides those differences.
+ */
 import type { MetadataImage } from '../../metadata/image/image';
 import type { RequestOf } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
@@ -13,14 +16,13 @@ export type NamedTopic =
       readonly topicId?: string | undefined;
     };
 
-/** Empty if no topic has the id. */
-export const topicName = (named: NamedTopic, image: MetadataImage): string =>
-  typeof named === 'string'
-    ? named
-    : named.name ||
-      named.topic ||
-      named.topicName ||
-      (image.topicById(named.topicId ?? '')?.name ?? '');
+/** Returns the name of a topic. Returns an empty string for an id that belongs to no topic. */
+export function topicName(topic: NamedTopic, image: MetadataImage): string {
+  if (typeof topic === 'string') return topic;
+  const name = topic.name || topic.topic || topic.topicName;
+  if (name) return name;
+  return image.topicById(topic.topicId ?? '')?.name ?? '';
+}
 
 /** The fields that hold names in the requests of any API. Fields that were not sent are empty. */
 export interface Names {
@@ -34,40 +36,63 @@ export interface Names {
   readonly groupsNames?: readonly string[];
   readonly transactionalId?: string | null;
   readonly v3AndBelowTransactionalId?: string;
-  /** FindCoordinator: 0 for groups, 1 for transactional ids. */
+  /** In FindCoordinator, this says what `key` and `coordinatorKeys` name. */
   readonly keyType?: number;
   readonly key?: string;
   readonly coordinatorKeys?: readonly string[];
 }
 
-/** A request can only name one of these if its API has one of the fields. */
+/** For each kind of name, the fields of which an API needs one to carry such a name. */
 export const NAME_FIELDS = {
   topic: ['topicData', 'topics', 'topicNames', 'v3AndBelowTopics'],
   group: ['groupId', 'groups', 'groupIds', 'groupsNames', 'keyType'],
   transactionalId: ['transactionalId', 'v3AndBelowTransactionalId', 'keyType'],
 } satisfies Record<string, (keyof Names)[]>;
 
+/** The `keyType` with which FindCoordinator looks up groups. */
+export const GROUP_KEY_TYPE = 0;
+const TRANSACTION_KEY_TYPE = 1;
+
+/** All empty results share this array, which saves an allocation per request. */
 const NONE: readonly never[] = [];
 
-export function topicsOf(names: Names): readonly NamedTopic[] {
-  if (names.topics?.length) return names.topics;
-  const topics = names.topicData ?? names.topicNames ?? names.v3AndBelowTopics;
-  return topics ?? names.groups?.flatMap((group) => (group as Names).topics ?? NONE) ?? NONE;
+/** Returns the topics in a request. */
+export function topicsOf(request: Names): readonly NamedTopic[] {
+  if (request.topics?.length) return request.topics;
+  const topics = request.topicData ?? request.topicNames ?? request.v3AndBelowTopics;
+  return topics ?? request.groups?.flatMap(getGroupTopics) ?? NONE;
 }
 
-export function groupsOf(names: Names): readonly string[] {
-  if (names.groupId) return [names.groupId];
-  const ids = names.groups?.map((one) => (typeof one === 'string' ? one : (one.groupId ?? '')));
-  return ids ?? names.groupIds ?? names.groupsNames ?? keysOf(names, 0);
+/** Returns the ids of the groups in a request. */
+export function groupsOf(request: Names): readonly string[] {
+  if (request.groupId) return [request.groupId];
+  if (request.groups) return request.groups.map(getGroupId);
+  return request.groupIds ?? request.groupsNames ?? getCoordinatorKeys(request, GROUP_KEY_TYPE);
 }
 
+/** Returns the first transactional id in a request, or null if it has none. */
+export function transactionalIdOf(request: Names): string | null {
+  const transactionalId = request.transactionalId || request.v3AndBelowTransactionalId;
+  return transactionalId || getCoordinatorKeys(request, TRANSACTION_KEY_TYPE)[0] || null;
+}
+
+/** Whether a replica sent the Fetch. From version 15 on, its id is in `replicaState` (KIP-903). */
 export const isFromFollower = ({ replicaId, replicaState }: RequestOf<typeof Fetch>): boolean =>
   replicaId >= 0 || replicaState.replicaId >= 0;
 
-export const transactionalIdOf = (names: Names): string | null =>
-  names.transactionalId || names.v3AndBelowTransactionalId || keysOf(names, 1)[0] || null;
+/** An OffsetFetch for several groups lists the topics inside each group. */
+function getGroupTopics(group: string | Names): readonly NamedTopic[] {
+  if (typeof group === 'string') return NONE;
+  return group.topics ?? NONE;
+}
 
-function keysOf({ keyType, key, coordinatorKeys = NONE }: Names, type: number): readonly string[] {
-  if (keyType !== type) return NONE;
-  return key ? [key] : coordinatorKeys;
+function getGroupId(group: string | Names): string {
+  if (typeof group === 'string') return group;
+  return group.groupId ?? '';
+}
+
+function getCoordinatorKeys(request: Names, keyType: number): readonly string[] {
+  if (request.keyType !== keyType) return NONE;
+  if (request.key) return [request.key];
+  return request.coordinatorKeys ?? NONE;
 }

@@ -76,7 +76,7 @@ describe('the latest requests', () => {
         const finished = { ...request, sizeInBytes: 0, receivedAtMs: 0 };
         log.onResponse(finished, {}, 0, 1000 * second, { code, topic: undefined });
       }
-      return [...log.connections()].at(-1)?.summary.errors;
+      return [...log.listConnections()].at(-1)?.summary.errors;
     };
     const lasting = [0, 4, 8, 12, 16];
     const creating = { topics: [], allowAutoTopicCreation: true };

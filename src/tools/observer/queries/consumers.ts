@@ -1,4 +1,8 @@
-/** The query `consumers`: the state of the connections that may belong to a group. */
+/**
+ * Handles the query `consumers`, from which `explain` learns what a group's consumers are doing. It
+ * turns the live state of `ConsumerTracker` into JSON traces.
+ */
+import type { TopicPartition } from '../../../base/ids';
 import { nextTurn } from '../../../base/next-turn';
 import { Errors } from '../../../protocol/errors';
 import { formatPrincipal } from '../../../security/principal';
@@ -6,113 +10,181 @@ import type { Services } from '../../../server/services';
 import type { ConsumerConnection } from '../consumer-connection';
 import type { FetchPosition } from '../partition-progress';
 import type { Denial, FetchTrace, PartitionTrace, Trace } from '../reports/consumer-traces';
-import { type QueryHandler, visibilityFor } from './query';
+import {
+  authorizeClientQuery,
+  type QueryArguments,
+  type QueryHandler,
+  readStrings,
+  toAgeMs,
+  type Visibility,
+} from './query';
 
 const MAX_TRACES = 1000;
+/** The limit for connections that a result includes only because a request of theirs failed. */
 const MAX_REJECTED = 50;
 const MAX_PARTITIONS = 5000;
-const MAX_DENIALS = 5;
+const MAX_DENIALS_PER_TRACE = 5;
 /** How many connections and topics one turn of the event loop processes. */
 const STEPS_PER_TURN = 2000;
 /** A client that is throttled all the time still gets a response now and then. */
 const THROTTLE_GRACE_MS = 2000;
 
-export const consumers: QueryHandler<'consumers'> = async (query, context) => {
-  const { session, services, observed } = context;
-  const { isPrivileged, canSee } = visibilityFor(session);
-  const { clock } = services;
-  const clientIds = new Set(Array.isArray(query.clientIds) ? query.clientIds : []);
-  const topics = new Set(Array.isArray(query.topics) ? query.topics : []);
-  const traces: Trace[] = [];
-  let [isComplete, remaining, rejected, steps] = [true, MAX_PARTITIONS, 0, 0];
-  // The newest come first, so the limits leave out the oldest.
-  for (const consumer of observed.consumers.all.sort(
-    (one, other) => other.openedMs - one.openedMs,
-  )) {
+type ConnectionTrace = Omit<Trace, 'partitions'>;
+
+/** Reports the connections that the query selects. The limits leave out the oldest ones. */
+export const reportConsumers: QueryHandler<'consumers'> = async (query, context) => {
+  const { session, services, observer } = context;
+  const collector = new TraceCollector(query, authorizeClientQuery(session), services);
+  let steps = 0;
+  for (const consumer of observer.consumers.listNewestFirst()) {
     steps += 1 + consumer.topics.size + (consumer.failedLookup?.failed.length ?? 0);
     if (steps > STEPS_PER_TURN) {
       steps = 0;
-      await nextTurn(clock);
+      await nextTurn(services.clock);
     }
-    const trace = traceOf(consumer, services);
-    const named = [
-      ...(consumer.failedLookup?.failed ?? []),
-      ...trace.foundTopics,
-      ...consumer.deniedTopics,
-    ];
-    if (trace.missingPartition !== null) named.push(trace.missingPartition.topic);
-    if (!canSee('group', trace.namedGroup) || !named.every((topic) => canSee('topic', topic)))
-      continue;
-    const isOfGroup = trace.namedGroup !== null && trace.namedGroup === query.group;
-    const isOfClient = clientIds.has(consumer.clientId);
-    if (isOfClient && !consumer.isComplete) isComplete = false;
-    const used = [...(isOfGroup || isOfClient ? consumer.topics.keys() : [])].filter(
-      (topic) => (topics.has(topic) || topics.size === 0) && canSee('topic', topic),
-    );
-    const isRejected = trace.denials.length + trace.missingTopics.length > 0 || trace.fault;
-    if (!isOfGroup && used.length === 0 && !(isRejected && rejected++ < MAX_REJECTED)) continue;
-    const size = used.reduce((sum, topic) => sum + (consumer.topics.get(topic)?.size ?? 0), 0);
-    if (size > remaining || traces.length === MAX_TRACES) {
-      isComplete = false;
-      continue;
-    }
-    remaining -= size;
-    const partitions = used.flatMap((topic) => partitionsOf(consumer, topic, clock.monotonicMs()));
-    // The message of a status can name any topic.
-    traces.push({ ...trace, partitions, statuses: isPrivileged ? trace.statuses : [] });
+    collector.addIfSelected(consumer);
   }
-  return { nowMs: clock.wallMs(), traces, isComplete };
+  const { traces, isComplete } = collector;
+  return { nowMs: services.clock.wallMs(), traces, isComplete };
 };
 
-const ago = (thenMs: number | null, nowMs: number) => (thenMs === null ? null : nowMs - thenMs);
+/** Collects the traces for one query, within the limits of a result. */
+class TraceCollector {
+  readonly traces: Trace[] = [];
+  isComplete = true;
+  readonly #clientIds: ReadonlySet<string>;
+  readonly #topics: ReadonlySet<string>;
+  #partitionCount = 0;
+  #rejectedCount = 0;
 
-function traceOf(consumer: ConsumerConnection, services: Services): Omit<Trace, 'partitions'> {
+  constructor(
+    private readonly query: QueryArguments,
+    private readonly visibility: Visibility,
+    private readonly services: Services,
+  ) {
+    this.#clientIds = new Set(readStrings(query, 'clientIds'));
+    this.#topics = new Set(readStrings(query, 'topics'));
+  }
+
+  addIfSelected(consumer: ConsumerConnection): void {
+    const trace = traceConnection(consumer, this.services);
+    if (!this.#isVisible(consumer, trace)) return;
+
+    const matchesGroup = trace.namedGroup !== null && trace.namedGroup === this.query.group;
+    const matchesClient = this.#clientIds.has(consumer.clientId);
+    if (matchesClient && !consumer.isComplete) this.isComplete = false;
+
+    const topics = matchesGroup || matchesClient ? this.#selectTopics(consumer) : [];
+    if (matchesGroup || topics.length > 0) {
+      this.#add(consumer, trace, topics);
+    } else if (isRejected(trace) && this.#rejectedCount < MAX_REJECTED) {
+      this.#rejectedCount += 1;
+      this.#add(consumer, trace, []);
+    }
+  }
+
+  /** Whether the caller may see the group and all topics that the trace can name. */
+  #isVisible(consumer: ConsumerConnection, trace: ConnectionTrace): boolean {
+    const { canSee } = this.visibility;
+    const failedTopics = consumer.failedLookup?.failed ?? [];
+    const topics = [...failedTopics, ...trace.foundTopics, ...consumer.deniedTopics];
+    if (trace.missingPartition !== null) topics.push(trace.missingPartition.topic);
+    return canSee('group', trace.namedGroup) && topics.every((topic) => canSee('topic', topic));
+  }
+
+  #selectTopics(consumer: ConsumerConnection): string[] {
+    return [...consumer.topics.keys()]
+      .filter((topic) => this.#topics.size === 0 || this.#topics.has(topic))
+      .filter((topic) => this.visibility.canSee('topic', topic));
+  }
+
+  #add(consumer: ConsumerConnection, trace: ConnectionTrace, topics: readonly string[]): void {
+    let partitionCount = this.#partitionCount;
+    for (const topic of topics) partitionCount += consumer.topics.get(topic)?.size ?? 0;
+    if (partitionCount > MAX_PARTITIONS || this.traces.length === MAX_TRACES) {
+      this.isComplete = false;
+      return;
+    }
+    this.#partitionCount = partitionCount;
+
+    const nowMs = this.services.clock.monotonicMs();
+    const partitions = topics.flatMap((topic) => tracePartitions(consumer, topic, nowMs));
+    // The message of a status can name any topic.
+    const statuses = this.visibility.isPrivileged ? trace.statuses : [];
+    this.traces.push({ ...trace, partitions, statuses });
+  }
+}
+
+const isRejected = ({ denials, missingTopics, fault }: ConnectionTrace): boolean =>
+  denials.length > 0 || missingTopics.length > 0 || fault !== null;
+
+function traceConnection(consumer: ConsumerConnection, services: Services): ConnectionTrace {
   const { clientId, client, membership, fetches, failedLookup, lastFault } = consumer;
-  const { memberId, consumedGroupId: group } = membership;
   const { minBytes, maxWaitMs, throttledUntilMs } = fetches;
   const nowMs = services.clock.monotonicMs();
-  const denied: Denial[] = [
-    ...(group !== null && membership.errorCode === Errors.GROUP_AUTHORIZATION_FAILED
-      ? [{ operation: 'read', type: 'group', name: group } as const]
-      : []),
-    ...(failedLookup?.failed ?? []).map(
-      (name) => ({ operation: 'describe', type: 'topic', name }) as const,
-    ),
-    ...consumer.deniedTopics.map((name) => ({ operation: 'read', type: 'topic', name }) as const),
-  ];
-  // Check again, so that a denial is not reported after somebody has added the ACL.
-  const denials = denied
-    .filter((one) => services.authorizer?.isAllowed(client, one.operation, one) === false)
-    .slice(0, MAX_DENIALS);
-  const missing = consumer.missingPartition;
-  const sizeOf = (topic: string) => services.image().topicByName(topic)?.partitions.length ?? 0;
   const isMissing = (topic: string) => services.image().topicByName(topic) === undefined;
+  const hasActiveFault = lastFault !== undefined && !lastFault.fault.isOver;
+
+  // Check again, so that a denial is not reported after somebody has added the ACL.
+  const possibleDenials = listPossibleDenials(consumer);
+  const denials = possibleDenials.filter(
+    (denial) => services.authorizer?.isAllowed(client, denial.operation, denial) === false,
+  );
+
   return {
     clientId,
     host: client.clientHost,
     principal: formatPrincipal(client.principal),
     ageMs: nowMs - consumer.openedMs,
-    closedAgoMs: ago(consumer.closedMs, nowMs),
-    group,
+    closedAgoMs: toAgeMs(consumer.closedMs, nowMs),
+    group: membership.consumedGroupId,
     namedGroup: membership.groupId,
-    memberId,
-    denials,
-    isAllowedNow: denied[0]?.type === 'group' && denials[0]?.type !== 'group',
+    memberId: membership.memberId,
+    denials: denials.slice(0, MAX_DENIALS_PER_TRACE),
+    isAllowedNow: possibleDenials.some(isGroupDenial) && !denials.some(isGroupDenial),
     missingTopics: failedLookup?.failed.filter(isMissing) ?? [],
     foundTopics: failedLookup?.found ?? [],
     isReadCommitted: fetches.isReadCommitted,
     isThrottled: throttledUntilMs !== null && nowMs < throttledUntilMs + THROTTLE_GRACE_MS,
     hasCommitted: membership.hasCommitted,
-    missingPartition: missing && missing.partition >= sizeOf(missing.topic) ? missing : null,
+    missingPartition: findMissingPartition(consumer, services),
     waitingFetch: fetches.state === 'waiting' ? { minBytes, maxWaitMs } : null,
     hasAcquired: consumer.hasAcquired,
     statuses: membership.statuses,
-    fault:
-      lastFault?.fault.isOver === false ? { name: lastFault.fault.name, api: lastFault.api } : null,
+    fault: hasActiveFault ? { name: lastFault.fault.name, api: lastFault.api } : null,
   };
 }
 
-function partitionsOf(
+/** Returns the operations of the connection that failed, possibly for lack of an ACL. */
+function listPossibleDenials(consumer: ConsumerConnection): Denial[] {
+  const { consumedGroupId, errorCode } = consumer.membership;
+  const denials: Denial[] = [];
+  if (consumedGroupId !== null && errorCode === Errors.GROUP_AUTHORIZATION_FAILED) {
+    denials.push({ operation: 'read', type: 'group', name: consumedGroupId });
+  }
+  for (const name of consumer.failedLookup?.failed ?? []) {
+    denials.push({ operation: 'describe', type: 'topic', name });
+  }
+  for (const name of consumer.deniedTopics) {
+    denials.push({ operation: 'read', type: 'topic', name });
+  }
+  return denials;
+}
+
+const isGroupDenial = ({ type }: Denial): boolean => type === 'group';
+
+/** Returns the nonexistent partition that the connection asked for, unless it exists by now. */
+function findMissingPartition(
+  { missingPartition }: ConsumerConnection,
+  services: Services,
+): TopicPartition | null {
+  if (missingPartition === null) return null;
+  const topic = services.image().topicByName(missingPartition.topic);
+  const exists = topic !== undefined && missingPartition.partition < topic.partitions.length;
+  return exists ? null : missingPartition;
+}
+
+function tracePartitions(
   consumer: ConsumerConnection,
   topic: string,
   nowMs: number,
@@ -120,21 +192,22 @@ function partitionsOf(
   return Array.from(consumer.topics.get(topic) ?? [], ([partition, { lookups, fetch }]) => ({
     topic,
     partition,
-    offsetRequestedAgoMs: ago(lookups.requestedMs, nowMs),
+    offsetRequestedAgoMs: toAgeMs(lookups.requestedMs, nowMs),
     hadNoOffset: lookups.hadNoOffset,
     latest: lookups.latest,
     lookedUp: lookups.first,
-    fetch: fetch === undefined ? null : fetchTraceOf(consumer, fetch, nowMs),
+    fetch: fetch === undefined ? null : traceFetch(consumer, fetch, nowMs),
   }));
 }
 
-function fetchTraceOf(
+function traceFetch(
   { fetches }: ConsumerConnection,
   position: FetchPosition,
   nowMs: number,
 ): FetchTrace {
   const { first, offset, hasReceived, receivedUpTo, repeated, jumpedTo } = position;
   const isInSession = position.generation === fetches.generation;
+  // An incremental Fetch covers all partitions of its session without naming them (KIP-227).
   const fetchedMs = Math.max(position.lastFetchMs, isInSession ? fetches.respondedMs : 0);
   return {
     first,

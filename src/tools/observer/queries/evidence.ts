@@ -1,94 +1,204 @@
-/** The query `evidence`: rejections, writes and commits that may show why a group gets nothing. */
+/**
+ * Handles the query `evidence`. It selects from the observer's logs the errors, writes and commits
+ * that may show `explain` why a group gets nothing.
+ */
 import { Errors } from '../../../protocol/errors';
+import { parsePrincipal } from '../../../security/principal';
 import type { Services } from '../../../server/services';
 import { shorten } from '../incident-log';
 import type { Repeated } from '../reports/client-activity';
 import { RECENT_MS } from '../reports/consumer-traces';
-import type { Commits, Evidence, Failure, RecoveryState } from '../reports/evidence';
-import { type QueryContext, type QueryHandler, visibilityFor } from './query';
+import type {
+  AdvertisedAddress,
+  Commits,
+  Departure,
+  Evidence,
+  Failure,
+  PartitionCommit,
+  RecoveryState,
+  Writes,
+} from '../reports/evidence';
+import {
+  authorizeClientQuery,
+  type QueryArguments,
+  type QueryContext,
+  type QueryHandler,
+  readStrings,
+  toAgeMs,
+  type Visibility,
+} from './query';
 
+/** The limit for each list of incidents or groups in the result. */
 const MAX_ENTRIES = 50;
-const MAX_TOPICS = 200;
+const MAX_QUERY_TOPICS = 200;
 const MAX_OTHER_TOPICS = 3;
-const WRITE_APIS = /^Produce$|^AddPartitionsToTxn$/;
+/** These need Write on a topic. The other APIs in the failure log need Read. */
+const WRITE_APIS: ReadonlySet<string> = new Set(['Produce', 'AddPartitionsToTxn']);
 
-export const evidence: QueryHandler<'evidence'> = (query, context) => {
-  const { session, services, observed } = context;
-  const { isPrivileged, canSee } = visibilityFor(session);
-  const { clock } = services;
-  const nowMs = clock.monotonicMs();
-  const group =
-    typeof query.group === 'string' && canSee('group', query.group) ? query.group : null;
-  const topics = new Set(
-    (Array.isArray(query.topics) ? query.topics.slice(0, MAX_TOPICS) : []).filter(
-      (name) => typeof name === 'string' && canSee('topic', name),
-    ),
-  );
-  const shortGroup = group && shorten(group);
-  // Without topics, the caller looks for the clients that belong to no group.
-  const isWanted = (entry: { topic: string | null; group: string | null }) =>
-    (entry.group === null ||
-      entry.group === shortGroup ||
-      (query.group === null && isPrivileged)) &&
-    (entry.topic === null || topics.has(entry.topic) || topics.size === 0) &&
-    canSee('topic', entry.topic);
+/** What a query asks about, reduced to the names that its caller may see. */
+interface Scope extends Visibility {
+  readonly group: string | null;
+  readonly topics: ReadonlySet<string>;
+  readonly matches: (incident: Pick<Failure, 'topic' | 'group'>) => boolean;
+  /** The monotonic time from which the ages count. */
+  readonly nowMs: number;
+}
 
-  const failures = recent(observed.failures.errors.list().filter(isWanted), nowMs)
-    .filter((failure) => !isAllowedNow(failure, services))
-    // The broker's message about a group can name any topic.
-    .map((failure) => ({
-      ...failure,
-      ...recoveryStateOf(failure, isPrivileged || failure.api === 'Produce'),
-    }));
-  const departures = observed.failures.departures.list().filter(isWanted);
-  const written = Array.from(observed.writes, ([topic, writes]) => ({ topic, writes }));
-  const others = written
-    .filter(({ topic, writes }) => !topics.has(topic) && nowMs - writes.lastMs < RECENT_MS)
-    .sort((first, second) => second.writes.lastMs - first.writes.lastMs)
-    .slice(0, MAX_ENTRIES)
-    .filter(({ topic }) => canSee('topic', topic))
-    .slice(0, MAX_OTHER_TOPICS);
-  const bootstrapping = new Set(
-    [...observed.sessions.keys()]
-      .filter(({ isBootstrapping }) => isBootstrapping)
-      .map(({ clientHost, clientId }) => `${clientHost} ${shorten(clientId)}`),
-  );
+/** Reports the evidence about a group and its topics. It needs Describe on the cluster. */
+export const reportEvidence: QueryHandler<'evidence'> = (query, context) => {
+  const scope = resolveScope(query, context);
   return {
-    nowMs: clock.wallMs(),
-    failures,
-    departures: recent(departures, nowMs).map((entry) => ({
-      ...entry,
-      ...recoveryStateOf(entry, true),
-    })),
-    rejections: isPrivileged ? rejectionsOf(context) : [],
-    advertisedAddresses: recent(observed.addresses.entries.list().filter(isWanted), nowMs).map(
-      (to) => ({
-        ...to,
-        isOpen: bootstrapping.has(`${to.host} ${to.clientId}`),
-      }),
-    ),
-    activeOrigins: observed.addresses.activeOrigins,
-    writes: [...written.filter(({ topic }) => topics.has(topic)), ...others].map(
-      ({ topic, writes }) => ({
-        topic,
-        lastAgoMs: nowMs - writes.lastMs,
-        lastClientId: shorten(writes.lastClientId),
-      }),
-    ),
-    usedGroups: query.group === null ? usedGroups(context).filter((id) => canSee('group', id)) : [],
-    commits: group === null ? null : commitsOf(group, topics, context),
+    nowMs: context.services.clock.wallMs(),
+    failures: listFailures(scope, context),
+    departures: listDepartures(scope, context),
+    rejections: scope.isPrivileged ? listRejections(context) : [],
+    advertisedAddresses: listAdvertisedAddresses(scope, context),
+    activeOrigins: context.observer.addresses.activeOrigins,
+    writes: listWrites(scope, context),
+    usedGroups: query.group === null ? listUsedGroups(scope, context) : [],
+    commits: findCommits(scope, context),
   };
 };
 
-function usedGroups({ observed }: QueryContext): string[] {
-  const groups = observed.consumers.all
-    .filter(({ isOpen, membership }) => isOpen || membership.memberId !== null)
-    .sort((one, other) => other.openedMs - one.openedMs)
-    .flatMap(({ membership }) => membership.groupId ?? []);
-  return [...new Set(groups)].slice(0, MAX_ENTRIES);
+function resolveScope(query: QueryArguments, { session, services }: QueryContext): Scope {
+  const { isPrivileged, canSee } = authorizeClientQuery(session);
+  const group =
+    typeof query.group === 'string' && canSee('group', query.group) ? query.group : null;
+  const requestedTopics = readStrings(query, 'topics').slice(0, MAX_QUERY_TOPICS);
+  const topics = new Set(requestedTopics.filter((topic) => canSee('topic', topic)));
+
+  const loggedGroup = group === null ? null : shorten(group);
+  const acceptsAnyGroup = query.group === null && isPrivileged;
+  const matchesGroup = (id: string | null) => id === null || id === loggedGroup || acceptsAnyGroup;
+  // Without topics, the caller looks for the clients that belong to no group.
+  const matchesTopic = (name: string | null) =>
+    name === null || topics.has(name) || (topics.size === 0 && canSee('topic', name));
+  return {
+    isPrivileged,
+    canSee,
+    group,
+    topics,
+    matches: (incident) => matchesGroup(incident.group) && matchesTopic(incident.topic),
+    nowMs: services.clock.monotonicMs(),
+  };
 }
 
-function recent<Entry extends Repeated>(entries: readonly Entry[], nowMs: number) {
+function listFailures(scope: Scope, { observer, services }: QueryContext): Failure[] {
+  const failures = observer.failures.errors.list().filter(scope.matches);
+  return selectRecent(failures, scope.nowMs)
+    .map(fillRecoveryState)
+    .filter((failure) => !isAllowedNow(failure, services))
+    .map((failure) => {
+      // The broker's message about a group can name any topic.
+      const canSeeDetail = scope.isPrivileged || failure.api === 'Produce';
+      return canSeeDetail ? failure : { ...failure, detail: null };
+    });
+}
+
+/** Whether the failure was an ACL denial for which somebody has added the ACL since. */
+function isAllowedNow(failure: Failure, { authorizer }: Services): boolean {
+  const { code, api, topic, group, principal, host } = failure;
+  const client = { principal: parsePrincipal(principal), clientHost: host };
+  if (code === Errors.TOPIC_AUTHORIZATION_FAILED && topic !== null) {
+    const operation = WRITE_APIS.has(api) ? 'write' : 'read';
+    return authorizer?.isAllowed(client, operation, { type: 'topic', name: topic }) ?? true;
+  }
+  if (code === Errors.GROUP_AUTHORIZATION_FAILED && group !== null) {
+    return authorizer?.isAllowed(client, 'read', { type: 'group', name: group }) ?? true;
+  }
+  return false;
+}
+
+function listDepartures({ matches, nowMs }: Scope, { observer }: QueryContext): Departure[] {
+  const departures = observer.failures.departures.list().filter(matches);
+  return selectRecent(departures, nowMs).map(fillRecoveryState);
+}
+
+/** Leaves out the clients that have connected successfully since their rejection. */
+function listRejections({ observer, services }: QueryContext): Evidence['rejections'] {
+  const openedMsByClient = new Map<string, number>();
+  for (const [{ listener, clientHost, clientId, isBootstrapping }, openedMs] of observer.sessions) {
+    if (isBootstrapping) continue;
+    openedMsByClient.set(toClientKey(listener, clientHost, clientId), openedMs);
+    // A client that fails in a handshake has no id yet.
+    openedMsByClient.set(toClientKey(listener, clientHost, ''), openedMs);
+  }
+
+  // Unlike the other incidents, rejections have wall times.
+  const nowMs = services.clock.wallMs();
+  return selectRecent(observer.rejections.list(), nowMs).filter((rejection) => {
+    const { listener, host, clientId, reason, lastAgoMs } = rejection;
+    // A producer with acks=0 is already among the failures, together with its topic.
+    if (reason.includes('acks=0')) return false;
+    const openedMs = openedMsByClient.get(toClientKey(listener, host, clientId)) ?? 0;
+    return openedMs < nowMs - lastAgoMs;
+  });
+}
+
+const toClientKey = (listener: string, host: string, clientId: string): string =>
+  `${listener} ${host} ${clientId}`;
+
+function listAdvertisedAddresses(scope: Scope, { observer }: QueryContext): AdvertisedAddress[] {
+  const bootstrappingClients = new Set<string>();
+  for (const { isBootstrapping, clientHost, clientId } of observer.sessions.keys()) {
+    if (isBootstrapping) bootstrappingClients.add(`${clientHost} ${shorten(clientId)}`);
+  }
+
+  const entries = observer.addresses.entries.list().filter(scope.matches);
+  return selectRecent(entries, scope.nowMs).map((entry) => ({
+    ...entry,
+    isOpen: bootstrappingClients.has(`${entry.host} ${entry.clientId}`),
+  }));
+}
+
+/** Returns the latest write to each topic of the query, then those to a few other topics. */
+function listWrites({ topics, canSee, nowMs }: Scope, { observer }: QueryContext): Writes[] {
+  const writes = Array.from(observer.writes, ([topic, { lastMs, lastClientId }]) => ({
+    topic,
+    lastAgoMs: nowMs - lastMs,
+    lastClientId,
+  }));
+  const requestedWrites = writes.filter(({ topic }) => topics.has(topic));
+  const otherWrites = writes
+    .filter(({ topic, lastAgoMs }) => !topics.has(topic) && lastAgoMs < RECENT_MS)
+    .sort((left, right) => left.lastAgoMs - right.lastAgoMs)
+    // This bounds the number of ACL checks.
+    .slice(0, MAX_ENTRIES)
+    .filter(({ topic }) => canSee('topic', topic))
+    .slice(0, MAX_OTHER_TOPICS);
+  return [...requestedWrites, ...otherWrites].map((write) => ({
+    ...write,
+    lastClientId: shorten(write.lastClientId),
+  }));
+}
+
+/** Returns the groups that open connections and former members have named. */
+function listUsedGroups({ canSee }: Scope, { observer }: QueryContext): string[] {
+  const groupIds = new Set<string>();
+  for (const { isOpen, membership } of observer.consumers.listNewestFirst()) {
+    const { groupId, memberId } = membership;
+    if (groupId !== null && (isOpen || memberId !== null)) groupIds.add(groupId);
+  }
+  return [...groupIds].slice(0, MAX_ENTRIES).filter((groupId) => canSee('group', groupId));
+}
+
+function findCommits({ group, topics, nowMs }: Scope, { observer }: QueryContext): Commits | null {
+  if (group === null) return null;
+  const history = observer.commits?.get(group);
+  if (history === undefined) return null;
+
+  const partitions: PartitionCommit[] = [];
+  for (const topic of topics) {
+    for (const [partition, { memberId, previousOffset }] of history.topics.get(topic) ?? []) {
+      partitions.push({ topic, partition, memberId, previousOffset });
+    }
+  }
+  const { lastMs, lastClientId, isByMember } = history;
+  return { lastAgoMs: toAgeMs(lastMs, nowMs), lastClientId, isByMember, partitions };
+}
+
+/** Keeps the recent entries, up to the limit, and replaces their times with ages. */
+function selectRecent<Entry extends Repeated>(entries: readonly Entry[], nowMs: number) {
   return entries
     .filter(({ lastMs }) => nowMs - lastMs < RECENT_MS)
     .slice(0, MAX_ENTRIES)
@@ -99,60 +209,10 @@ function recent<Entry extends Repeated>(entries: readonly Entry[], nowMs: number
     }));
 }
 
-function recoveryStateOf(entry: Partial<RecoveryState>, hasDetail: boolean): RecoveryState {
+/** The recovery fields are optional in the log, because they do not identify an incident. */
+function fillRecoveryState<Entry extends Partial<RecoveryState>>(
+  entry: Entry,
+): Entry & RecoveryState {
   const { isOpen = false, hasRecovered = false, recurrences = 0, detail = null } = entry;
-  return { isOpen, hasRecovered, recurrences, detail: hasDetail ? detail : null };
-}
-
-/** Check again, so that a denial is not reported after somebody has added the ACL. */
-function isAllowedNow(
-  failure: Omit<Failure, keyof RecoveryState>,
-  { authorizer }: Services,
-): boolean {
-  const { code, api, topic, group, principal, host } = failure;
-  const [type = '', ...name] = principal.split(':');
-  const client = { principal: { type, name: name.join(':') }, clientHost: host };
-  if (code === Errors.TOPIC_AUTHORIZATION_FAILED && topic !== null) {
-    const operation = WRITE_APIS.test(api) ? 'write' : 'read';
-    return authorizer?.isAllowed(client, operation, { type: 'topic', name: topic }) ?? true;
-  }
-  if (code !== Errors.GROUP_AUTHORIZATION_FAILED || group === null) return false;
-  return authorizer?.isAllowed(client, 'read', { type: 'group', name: group }) ?? true;
-}
-
-function rejectionsOf({ observed, services }: QueryContext): Evidence['rejections'] {
-  const nowMs = services.clock.wallMs();
-  const newest = new Map<string, number>();
-  for (const [{ listener, clientHost, clientId, isBootstrapping }, openedMs] of observed.sessions) {
-    if (isBootstrapping) continue;
-    // A client that fails in a handshake has no id yet.
-    for (const id of [clientId, '']) newest.set(`${listener} ${clientHost} ${id}`, openedMs);
-  }
-  return recent(observed.rejections.list(), nowMs).filter(
-    ({ listener, host, clientId, reason, lastAgoMs }) =>
-      // Such a producer is among the failures, together with its topic.
-      !reason.includes('acks=0') &&
-      (newest.get(`${listener} ${host} ${clientId}`) ?? 0) < nowMs - lastAgoMs,
-  );
-}
-
-function commitsOf(
-  group: string,
-  topics: Set<string>,
-  { observed, services }: QueryContext,
-): Commits | null {
-  const history = observed.commits?.of(group);
-  if (history === undefined) return null;
-  const nowMs = services.clock.monotonicMs();
-  return {
-    lastAgoMs: history.lastMs === null ? null : nowMs - history.lastMs,
-    lastClientId: history.lastClientId,
-    isByMember: history.isByMember,
-    partitions: [...topics].flatMap((topic) =>
-      Array.from(history.topics.get(topic) ?? [], ([partition, entry]) => {
-        const { memberId, previousOffset } = entry;
-        return { topic, partition, memberId, previousOffset };
-      }),
-    ),
-  };
+  return { ...entry, isOpen, hasRecovered, recurrences, detail };
 }

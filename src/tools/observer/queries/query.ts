@@ -1,4 +1,7 @@
-/** What the query handlers share. Anyone who can connect can send any JSON. */
+/**
+ * The types, argument checks and ACL checks that the query handlers share. Anyone who can connect
+ * can send any JSON as a query, so a handler must not trust its arguments.
+ */
 import { ApiError, Errors } from '../../../protocol/errors';
 import { CLUSTER } from '../../../security/authorizer/operations';
 import { formatPrincipal } from '../../../security/principal';
@@ -19,10 +22,10 @@ export interface LastWrite {
 }
 
 /** The fields of a query, not yet validated. */
-export type Arguments = Readonly<Record<string, unknown>>;
+export type QueryArguments = Readonly<Record<string, unknown>>;
 
-/** The part of `Observer` that queries read. */
-export interface Observed {
+/** The part of `Observer` that queries read. Importing the class itself would create a cycle. */
+export interface ObserverState {
   readonly sessions: ReadonlyMap<Session, number>;
   readonly consumers: ConsumerTracker;
   readonly failures: FailureLog;
@@ -34,10 +37,11 @@ export interface Observed {
   enableRequestLog(): RequestLog;
 }
 
+/** What a handler works with. `session` is the connection of the caller. */
 export interface QueryContext {
   readonly session: Session;
   readonly services: Services;
-  readonly observed: Observed;
+  readonly observer: ObserverState;
 }
 
 /**
@@ -45,30 +49,51 @@ export interface QueryContext {
  * the size of its result. It rejects a query by throwing an ApiError.
  */
 export type QueryHandler<Kind extends InspectionKind> = (
-  query: Arguments,
+  query: QueryArguments,
   context: QueryContext,
 ) => QueryResult<Kind> | Promise<QueryResult<Kind>>;
 
-/** Throws INVALID_REQUEST if the field is not a string. */
-export function requireString(query: Arguments, field: string): string {
+/** Returns a field of the query. Throws INVALID_REQUEST if it is not a string. */
+export function requireString(query: QueryArguments, field: string): string {
   const value = query[field];
   if (typeof value === 'string') return value;
   throw new ApiError(Errors.INVALID_REQUEST, `The query needs the string "${field}".`);
 }
 
+/** Returns the strings in a field of the query. A field that is no array has none. */
+export function readStrings(query: QueryArguments, field: string): string[] {
+  const value = query[field];
+  return Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
+}
+
+/** Throws GROUP_AUTHORIZATION_FAILED unless the caller may describe the group. */
+export function authorizeGroup(session: Session, groupId: string): void {
+  if (!session.isAllowed('describe', { type: 'group', name: groupId })) {
+    throw new ApiError(Errors.GROUP_AUTHORIZATION_FAILED);
+  }
+}
+
 /**
- * Requests can name any topic or group, so they are visible only to callers who could learn all
- * names anyway: users who may change ACLs, and other nodes.
+ * Whether the caller may see text that can name any topic or group, such as the requests of others.
+ * Only those who could learn all names anyway may: users who can change ACLs, and nodes.
  */
 export const canSeeAll = (session: Session): boolean =>
   session.isAllowedSilently('alter', CLUSTER) ||
   session.isAllowedSilently('clusterAction', CLUSTER);
 
+/** Which names a result may reveal to its caller. */
+export interface Visibility {
+  /** Whether the caller may see all names. */
+  readonly isPrivileged: boolean;
+  /** Whether the result may name this topic or group. True for null, which names nothing. */
+  readonly canSee: (type: 'topic' | 'group', name: string | null) => boolean;
+}
+
 /**
- * For results that show the clients of other users. Throws without Describe on the cluster.
- * `canSee` says whether the result may name a topic or a group.
+ * Authorizes a query that shows the clients of other users, and returns what its result may name.
+ * Throws CLUSTER_AUTHORIZATION_FAILED unless the caller may describe the cluster.
  */
-export function visibilityFor(session: Session) {
+export function authorizeClientQuery(session: Session): Visibility {
   if (!session.isAllowedSilently('describe', CLUSTER)) {
     const message = `${formatPrincipal(session.principal)} needs Describe on the cluster.`;
     throw new ApiError(Errors.CLUSTER_AUTHORIZATION_FAILED, message);
@@ -78,3 +103,7 @@ export function visibilityFor(session: Session) {
     name === null || isPrivileged || session.isAllowedSilently('describe', { type, name });
   return { isPrivileged, canSee };
 }
+
+/** Converts an optional point in time to its age. Both times must come from the same clock. */
+export const toAgeMs = (timeMs: number | null, nowMs: number): number | null =>
+  timeMs === null ? null : nowMs - timeMs;

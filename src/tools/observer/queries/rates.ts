@@ -1,17 +1,16 @@
-/** The query `rates`: how much went into and out of each topic that the client may describe. */
-import type { TopicTotals } from '../reports/inspection';
+/** Handles the query `rates`. It reports totals, and the caller derives rates from two results. */
+import type { TopicTraffic } from '../reports/inspection';
 import type { QueryHandler } from './query';
 
 const MAX_TOPICS = 10_000;
 
-export const rates: QueryHandler<'rates'> = (_query, { session, services }) => {
-  const topics: TopicTotals['topics'][number][] = [];
-  let isTruncated = false;
+/** Reports how much went into and out of each topic that the caller may describe. */
+export const reportRates: QueryHandler<'rates'> = (_query, { session, services }) => {
+  const topics: TopicTraffic[] = [];
   for (const [topic, { messagesIn, bytesIn, bytesOut }] of services.counters.topics) {
     if (!session.isAllowedSilently('describe', { type: 'topic', name: topic })) continue;
-    isTruncated = topics.length === MAX_TOPICS;
-    if (isTruncated) break;
+    if (topics.length === MAX_TOPICS) return { topics, isTruncated: true };
     topics.push({ topic, messagesIn, bytesIn, bytesOut });
   }
-  return { topics, isTruncated };
+  return { topics, isTruncated: false };
 };

@@ -1,14 +1,12 @@
-/** The timeline of a group's rebalances. Only its coordinator has it. */
-import { ApiError, Errors } from '../../../protocol/errors';
+/** Handles the query `rebalances`, with which tools show when and why a group has rebalanced. */
 import { respond } from '../../../state-machine/machine';
-import { type QueryHandler, requireString } from './query';
+import { authorizeGroup, type QueryHandler, requireString } from './query';
 
-export const rebalances: QueryHandler<'rebalances'> = (query, { session, services }) => {
+/** Reports the timeline of a group's rebalances. Only the group's coordinator has it. */
+export const reportRebalances: QueryHandler<'rebalances'> = (query, { session, services }) => {
   const groupId = requireString(query, 'groupId');
-  if (!session.isAllowed('describe', { type: 'group', name: groupId })) {
-    throw new ApiError(Errors.GROUP_AUTHORIZATION_FAILED);
-  }
-  return services.groups.request(groupId, (all, ticket) =>
-    respond(ticket, all.timelineOf(groupId)),
+  authorizeGroup(session, groupId);
+  return services.groups.request(groupId, (groups, ticket) =>
+    respond(ticket, groups.timelineOf(groupId)),
   );
 };

@@ -1,22 +1,29 @@
-/** Which members of a share group hold which records, and which records the group has archived. */
-import { ApiError, Errors } from '../../../protocol/errors';
-import { MAX_LOCKS, type ShareLock } from '../reports/inspection';
-import { type QueryHandler, requireString } from './query';
+/**
+ * Handles the query `recordLocks`: which members of a share group (KIP-932) hold which records, and
+ * which records the group has archived. Kafka's own APIs do not expose this.
+ */
+import type { Session } from '../../../server/session';
+import { type ArchivedRecords, MAX_LOCKS, type ShareLock } from '../reports/inspection';
+import { authorizeGroup, type QueryContext, type QueryHandler, requireString } from './query';
 
-export const recordLocks: QueryHandler<'recordLocks'> = (query, { session, services }) => {
+/** Reports on the partitions that this broker leads, in topics that the caller may describe. */
+export const reportRecordLocks: QueryHandler<'recordLocks'> = (query, context) => {
   const groupId = requireString(query, 'groupId');
-  if (!session.isAllowed('describe', { type: 'group', name: groupId })) {
-    throw new ApiError(Errors.GROUP_AUTHORIZATION_FAILED);
-  }
+  authorizeGroup(context.session, groupId);
+  return { locks: listLocks(groupId, context), archived: listArchived(groupId, context) };
+};
+
+function listLocks(groupId: string, { session, services }: QueryContext): ShareLock[] {
   const nowMs = services.clock.monotonicMs();
-  const canSee = (name: string) => session.isAllowedSilently('describe', { type: 'topic', name });
   const locks: ShareLock[] = [];
-  for (const led of services.share.leader.partitions) {
-    const { key, records } = led;
-    if (key.groupId !== groupId || records === undefined || locks.length >= MAX_LOCKS) continue;
-    const { topic } = led.partition;
-    if (!canSee(topic)) continue;
-    const { rules } = led;
+  for (const sharePartition of services.share.leader.partitions) {
+    if (locks.length >= MAX_LOCKS) break;
+    const { key, records } = sharePartition;
+    if (key.groupId !== groupId || records === undefined) continue;
+    const { topic } = sharePartition.partition;
+    if (!canDescribeTopic(session, topic)) continue;
+
+    const { rules } = sharePartition;
     for (const lock of records.locks.slice(0, MAX_LOCKS - locks.length)) {
       const { memberId, firstOffset, lastOffset, deliveryCount } = lock;
       const remainingMs = lock.lockedUntilMs - nowMs;
@@ -33,11 +40,20 @@ export const recordLocks: QueryHandler<'recordLocks'> = (query, { session, servi
       });
     }
   }
-  const archived = [...services.share.leader.givenUp.values()]
-    .filter((one) => one.groupId === groupId)
-    .flatMap(({ topicId, partition, count, lastOffset }) => {
-      const topic = services.image().topicById(topicId)?.name;
-      return topic !== undefined && canSee(topic) ? { topic, partition, count, lastOffset } : [];
-    });
-  return { locks, archived };
-};
+  return locks;
+}
+
+function listArchived(groupId: string, { session, services }: QueryContext): ArchivedRecords[] {
+  const archived: ArchivedRecords[] = [];
+  for (const entry of services.share.leader.givenUp.values()) {
+    if (entry.groupId !== groupId) continue;
+    const { topicId, partition, count, lastOffset } = entry;
+    const topic = services.image().topicById(topicId)?.name;
+    if (topic === undefined || !canDescribeTopic(session, topic)) continue;
+    archived.push({ topic, partition, count, lastOffset });
+  }
+  return archived;
+}
+
+const canDescribeTopic = (session: Session, name: string): boolean =>
+  session.isAllowedSilently('describe', { type: 'topic', name });

@@ -1,45 +1,57 @@
 /** Runs the queries of `reports/inspection.ts`. A broker loads this file for the first query. */
 import { ApiError, Errors } from '../../../protocol/errors';
 import type { InspectionKind } from '../reports/inspection';
-import { clients, requests } from './clients';
-import { consumers } from './consumers';
-import { evidence } from './evidence';
-import type { Arguments, QueryContext, QueryHandler } from './query';
-import { rates } from './rates';
-import { rebalances } from './rebalances';
-import { recordAges } from './record-ages';
-import { recordLocks } from './record-locks';
+import { reportClients, reportRequests } from './clients';
+import { reportConsumers } from './consumers';
+import { reportEvidence } from './evidence';
+import type { QueryArguments, QueryContext, QueryHandler } from './query';
+import { reportRates } from './rates';
+import { reportRebalances } from './rebalances';
+import { reportRecordAges } from './record-ages';
+import { reportRecordLocks } from './record-locks';
 
 const HANDLERS: { readonly [Kind in InspectionKind]: QueryHandler<Kind> } = {
-  consumers,
-  evidence,
-  rates,
-  rebalances,
-  recordAges,
-  recordLocks,
-  clients,
-  requests,
+  consumers: reportConsumers,
+  evidence: reportEvidence,
+  rates: reportRates,
+  rebalances: reportRebalances,
+  recordAges: reportRecordAges,
+  recordLocks: reportRecordLocks,
+  clients: reportClients,
+  requests: reportRequests,
 };
 
 /** Enough for the longest group id, even if JSON has to escape each of its characters. */
 const MAX_QUERY_BYTES = 256 * 1024;
 
-/** Resolves with null for an unknown kind of query, so that a newer client can do without it. */
+/**
+ * Runs a JSON query and resolves with its JSON result. Resolves with null for an unknown kind, so
+ * that a newer client can do without it. Rejects with an ApiError if the query is invalid or not
+ * allowed.
+ */
 export async function runQuery(bytes: Uint8Array, context: QueryContext): Promise<Buffer | null> {
-  const query = parse(bytes);
-  const { kind } = query;
-  if (typeof kind !== 'string' || !Object.hasOwn(HANDLERS, kind)) return null;
-  const result = await HANDLERS[kind as InspectionKind](query, context);
+  const query = parseQuery(bytes);
+  if (query === undefined) {
+    const message = `A query must be a JSON object of at most ${MAX_QUERY_BYTES} bytes.`;
+    throw new ApiError(Errors.INVALID_REQUEST, message);
+  }
+  if (!isKnownKind(query.kind)) return null;
+
+  const result = await HANDLERS[query.kind](query, context);
   return Buffer.from(JSON.stringify(result));
 }
 
-function parse(bytes: Uint8Array): Arguments {
-  const message = `A query must be a JSON object of at most ${MAX_QUERY_BYTES} bytes.`;
+/** Returns undefined if the query is too large, or is not a JSON object. */
+function parseQuery(bytes: Uint8Array): QueryArguments | undefined {
+  if (bytes.length > MAX_QUERY_BYTES) return undefined;
   try {
-    const query = bytes.length <= MAX_QUERY_BYTES && JSON.parse(Buffer.from(bytes).toString());
-    if (typeof query === 'object' && query !== null) return query;
+    const query = JSON.parse(Buffer.from(bytes).toString());
+    return typeof query === 'object' && query !== null ? query : undefined;
   } catch (error) {
-    if ((error as Error).name !== 'SyntaxError') throw error;
+    if ((error as Error).name === 'SyntaxError') return undefined;
+    throw error;
   }
-  throw new ApiError(Errors.INVALID_REQUEST, message);
 }
+
+const isKnownKind = (kind: unknown): kind is InspectionKind =>
+  typeof kind === 'string' && Object.hasOwn(HANDLERS, kind);

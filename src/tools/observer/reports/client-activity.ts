@@ -1,6 +1,7 @@
 /**
- * What a broker reports about its clients (`inspection.ts`). All times are milliseconds since 1970,
- * by the broker's clock. Clients choose most of these strings; one that was too long ends with `…`.
+ * The results of the queries `clients` and `requests`: a broker's connections, their latest
+ * requests, and what the broker has refused. All times are milliseconds since 1970, by the broker's
+ * clock. Clients choose most of these strings; one that was too long ends with `…`.
  */
 import type { OPERATIONS, RESOURCES } from '../../../protocol/acl-codes';
 
@@ -19,8 +20,9 @@ export interface Denial extends Readonly<Repeated> {
   readonly clientId: string;
   readonly operation: keyof typeof OPERATIONS;
   readonly resourceType: keyof typeof RESOURCES;
+  /** The name of the resource. */
   readonly name: string;
-  /** The ACLs have changed since then. */
+  /** Whether the ACLs have changed since then, so that they now allow the operation. */
   readonly isAllowedNow: boolean;
   /** The ACL that forbids it. Null if there is none, or if the caller may not read ACLs. */
   readonly deniedBy: {
@@ -41,9 +43,11 @@ export interface Rejection extends Readonly<Repeated> {
   /** Null unless the broker knows the user: any other name could be a misplaced password. */
   readonly user: string | null;
   readonly reason: string;
+  /** What the user can do about it, if the broker knows. */
   readonly fix: string | null;
 }
 
+/** Who is behind a connection, and the totals of its requests. */
 export interface ConnectionSummary {
   /** Unique while the node runs. */
   readonly connectionId: number;
@@ -57,6 +61,7 @@ export interface ConnectionSummary {
   readonly port: number;
   readonly listener: string;
   readonly openedMs: number;
+  /** Null while the connection is open. */
   readonly closedMs: number | null;
   /** Null unless the broker closed it because of a problem. */
   readonly closeReason: string | null;
@@ -67,11 +72,11 @@ export interface ConnectionSummary {
   readonly errors: number;
   readonly requestBytes: number;
   readonly responseBytes: number;
-  /** What the client has appended. */
+  /** The batches and records that the client has appended. */
   readonly batches: number;
   readonly records: number;
   readonly batchesWithoutProducerId: number;
-  /** From its latest Produce request. */
+  /** The `acks` of its latest Produce request. Null if it has sent none. */
   readonly acks: number | null;
 }
 
@@ -96,10 +101,12 @@ export interface LoggedRequest extends Repeated {
   readonly isIdle: boolean;
   /** The first few topics. If the error belongs to a topic, only that one. */
   readonly topics: readonly string[];
+  /** The number of topics beyond those first few. */
   readonly moreTopics: number;
   readonly group: string | null;
 }
 
+/** The result of the query `clients`. */
 export interface ClientsReport {
   /** When the broker started to log requests. */
   readonly sinceMs: number;

@@ -1,35 +1,38 @@
 /**
- * The query `evidence`: what one broker has rejected, and what was written and committed. As
- * in `consumer-traces.ts`, times are ages in milliseconds.
+ * The arguments and the result of the query `evidence`, which `explain` sends to learn what one
+ * broker has rejected, and what was written and committed there. Times are ages in milliseconds, so
+ * that reports from brokers with different clocks are comparable.
  */
 import type { NodeId, Offset, TopicPartition } from '../../../base/ids';
 import type { Rejection } from './client-activity';
 
+/** The group and the topics to explain. Without topics, incidents of any topic match. */
 export interface EvidenceQuery {
   readonly group: string | null;
   readonly topics: readonly string[];
 }
 
-/** The lists start with the latest entry, and cover at most the last ten minutes. */
+/** What one broker knows. Incidents are listed latest first, for the last ten minutes. */
 export interface Evidence {
   /** The time from which all ages count, in milliseconds since 1970. */
   readonly nowMs: number;
-  /** Those about the group or the topics, and those about neither a group nor a topic. */
+  /** The errors about the group or the topics, and those about neither a group nor a topic. */
   readonly failures: readonly Failure[];
   readonly departures: readonly Departure[];
-  /** Clients that have connected successfully since then are left out. */
+  /** The rejected connections, without clients that have connected successfully since then. */
   readonly rejections: readonly (Omit<Rejection, 'firstMs' | 'lastMs'> & Occurrences)[];
   readonly advertisedAddresses: readonly AdvertisedAddress[];
-  /** Each is `LISTENER host`: a client from there got past bootstrapping. */
+  /** The places from which a client got past bootstrapping, each as `LISTENER host`. */
   readonly activeOrigins: readonly string[];
-  /** For the topics of the query, and for a few others with the most recent writes. */
+  /** The latest write to each topic of the query, and to a few other recently written topics. */
   readonly writes: readonly Writes[];
-  /** For a query without a group: those that former members or open connections have named. */
+  /** The groups that former members or open connections named. Empty if the query has a group. */
   readonly usedGroups: readonly string[];
-  /** Only the coordinator of the group has them. */
+  /** The group's commits. Only its coordinator knows them, so other brokers report null. */
   readonly commits: Commits | null;
 }
 
+/** Identifies a client across its connections. */
 export interface ClientName {
   readonly clientId: string;
   readonly host: string;
@@ -37,6 +40,7 @@ export interface ClientName {
   readonly principal: string;
 }
 
+/** How often an incident has occurred, and when. */
 export interface Occurrences {
   readonly count: number;
   readonly firstAgoMs: number;
@@ -85,13 +89,16 @@ export interface AdvertisedAddress extends ClientName, Occurrences {
   readonly group: string | null;
 }
 
+/** When a topic last got records on this broker, and from which client. */
 export interface Writes {
   readonly topic: string;
   readonly lastAgoMs: number;
   readonly lastClientId: string;
 }
 
+/** The latest commit of a group, and who committed each partition of the query's topics. */
 export interface Commits {
+  /** Null if the broker has seen no commit, only requests for the committed offsets. */
   readonly lastAgoMs: number | null;
   readonly lastClientId: string;
   /** False for a tool, or a consumer that uses `assign()`. */
@@ -99,6 +106,7 @@ export interface Commits {
   readonly partitions: readonly PartitionCommit[];
 }
 
+/** Who committed the offset of one partition, and from where it started. */
 export interface PartitionCommit extends TopicPartition {
   /** Who committed last. Empty for a client that is not a member. */
   readonly memberId: string;

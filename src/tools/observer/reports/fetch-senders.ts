@@ -10,7 +10,7 @@ import type { Offset } from '../../../base/ids';
 
 /** A connection that fetches the partition. */
 export interface Sender {
-  /** The result of `groupsOfSender` at its first Fetch. */
+  /** The groups to which it may belong, as decided at its first Fetch. */
   readonly groups: readonly string[];
 }
 
@@ -19,33 +19,47 @@ export interface Owner {
   readonly group: string;
   /** The first offset that its own connection got from OffsetFetch or ListOffsets. */
   readonly lookedUp: Offset | null;
+  /** The group's committed offset, if it has one. */
   readonly committed: Offset | null;
   /** The open connections that may have fetched for it since it got the partition. */
   readonly senders: readonly Sender[];
 }
 
-/** For a connection whose first Fetch is at `offset`. `owners` have the same client id. */
+/**
+ * Returns the groups to which a new connection may belong. `offset` is that of its first Fetch, and
+ * `owners` are the owners of the partition that have its client id.
+ */
 export function groupsOfSender(offset: Offset, owners: readonly Owner[]): string[] {
-  const starting = owners.filter((owner) => !hasSender(owner, owners));
-  const isExpected = starting.some(({ lookedUp }) => lookedUp === offset);
-  const possible =
-    starting.length > 0
-      ? starting.filter(({ lookedUp }) => !isExpected || (lookedUp ?? offset) === offset)
-      : // The leader may have moved. A member then continues at its position.
-        owners.filter(
-          ({ lookedUp, committed }) => offset >= Math.max(lookedUp ?? 0, committed ?? 0),
-        );
-  return possible.map(({ group }) => group);
+  return findPossibleOwners(offset, owners).map(({ group }) => group);
 }
 
-/** True if there are at least as many fetching connections as candidate groups. */
-export function hasSender({ senders }: Owner, owners: readonly Owner[]): boolean {
-  const named = new Set(senders.flatMap(({ groups }) => groups));
-  const candidates = owners.filter(({ group }) => named.has(group));
-  const connections = new Set(
-    candidates.flatMap((candidate) =>
-      candidate.senders.filter(({ groups }) => groups.every((id) => named.has(id))),
-    ),
-  );
-  return senders.length > 0 && connections.size >= candidates.length;
+function findPossibleOwners(offset: Offset, owners: readonly Owner[]): Owner[] {
+  const waitingOwners = owners.filter((owner) => !hasSender(owner, owners));
+  if (waitingOwners.length === 0) {
+    // All owners fetch already, but the leader may have moved. A member then opens a new connection
+    // and continues at its position.
+    return owners.filter(
+      ({ lookedUp, committed }) => offset >= Math.max(lookedUp ?? 0, committed ?? 0),
+    );
+  }
+
+  // If an owner has looked up exactly this offset, that rules out those that got another one.
+  const hasExactMatch = waitingOwners.some(({ lookedUp }) => lookedUp === offset);
+  if (!hasExactMatch) return waitingOwners;
+  return waitingOwners.filter(({ lookedUp }) => lookedUp === null || lookedUp === offset);
+}
+
+/**
+ * Whether one of the fetching connections must belong to `owner`. That is so if the groups that
+ * compete for its senders have at least as many connections among them as there are such groups.
+ */
+export function hasSender(owner: Owner, owners: readonly Owner[]): boolean {
+  if (owner.senders.length === 0) return false;
+
+  const groupIds = new Set(owner.senders.flatMap(({ groups }) => groups));
+  const candidates = owners.filter(({ group }) => groupIds.has(group));
+  const exclusiveSenders = candidates
+    .flatMap(({ senders }) => senders)
+    .filter(({ groups }) => groups.every((groupId) => groupIds.has(groupId)));
+  return new Set(exclusiveSenders).size >= candidates.length;
 }

@@ -10,9 +10,11 @@ import type { Evidence, EvidenceQuery } from './evidence';
 
 /** Each kind of query: its arguments, and the result from one broker. */
 export interface Inspections {
+  /** What the connections of consumers have requested and received. */
   consumers: { query: TracesQuery; result: Traces };
+  /** The recent errors, writes and commits that concern a group or its topics. */
   evidence: { query: EvidenceQuery; result: Evidence };
-  /** Send it to the coordinator of the group. */
+  /** The recent rebalances of a group. Send it to the group's coordinator. */
   rebalances: { query: { groupId: string }; result: RebalanceTimeline };
   /**
    * For each position, the age of the next batch of records below the high watermark: 0 if there is
@@ -27,9 +29,14 @@ export interface Inspections {
     query: { groupId: string };
     result: { readonly locks: readonly ShareLock[]; readonly archived: readonly ArchivedRecords[] };
   };
+  /** The records and bytes that went into and out of each topic. */
   rates: { query: object; result: TopicTotals };
-  /** The first of these two enables the request log. Both need ALTER on the cluster. */
+  /**
+   * The broker's connections, ACL denials and rejected clients. Like `requests`, it needs ALTER on
+   * the cluster, and starts the request log if that is not running yet.
+   */
   clients: { query: object; result: ClientsReport };
+  /** The connections and the latest requests of one client id. */
   requests: {
     /** `connectionId` limits the requests, but not the list of connections. */
     query: { clientId: string; connectionId?: number | undefined };
@@ -40,6 +47,12 @@ export interface Inspections {
   };
 }
 
+export type InspectionKind = keyof Inspections;
+/** The JSON that a tool sends. */
+export type Query<Kind extends InspectionKind> = { kind: Kind } & Inspections[Kind]['query'];
+/** The JSON with which a broker responds. */
+export type QueryResult<Kind extends InspectionKind> = Inspections[Kind]['result'];
+
 /** Offsets that a member of a share group has acquired and not yet acknowledged. */
 export interface ShareLock {
   readonly topic: string;
@@ -48,6 +61,7 @@ export interface ShareLock {
   readonly firstOffset: number;
   readonly lastOffset: number;
   readonly deliveryCount: number;
+  /** The time until the lock expires. */
   readonly remainingMs: number;
   /** The time since the member acquired or last renewed the lock. */
   readonly heldMs: number;
@@ -64,29 +78,31 @@ export interface ArchivedRecords {
   readonly lastOffset: number;
 }
 
-/** The number of offsets in these locks. */
+/** Returns the number of offsets in these locks. */
 export const countLocked = (locks: readonly ShareLock[]): number =>
   locks.reduce((sum, { firstOffset, lastOffset }) => sum + lastOffset - firstOffset + 1, 0);
 
-/** In one result of `recordLocks`. */
+/** The most locks that one result of `recordLocks` lists. */
 export const MAX_LOCKS = 2000;
 
-/** For one query `recordAges`. Each costs a few small reads. */
+/** The most positions that one `recordAges` query may have. Each costs a few small reads. */
 export const MAX_AGE_POSITIONS = 100;
 
-export type InspectionKind = keyof Inspections;
-export type Query<Kind extends InspectionKind> = { kind: Kind } & Inspections[Kind]['query'];
-export type QueryResult<Kind extends InspectionKind> = Inspections[Kind]['result'];
+/** What one topic has received from producers and sent to consumers on this broker. */
+export interface TopicTraffic {
+  readonly topic: string;
+  readonly messagesIn: number;
+  readonly bytesIn: number;
+  readonly bytesOut: number;
+}
 
-/** Rates are computed from two samples. A restart or a reset sets the totals back to 0. */
+/**
+ * The result of `rates`. The caller computes the rates from two of these. A restart or a reset sets
+ * the totals back to 0.
+ */
 export interface TopicTotals {
   /** Topics that nobody has used on this broker are missing. */
-  readonly topics: readonly {
-    readonly topic: string;
-    readonly messagesIn: number;
-    readonly bytesIn: number;
-    readonly bytesOut: number;
-  }[];
+  readonly topics: readonly TopicTraffic[];
   /** The broker has more topics than a result may list. */
   readonly isTruncated: boolean;
 }
