@@ -2,7 +2,7 @@
 import type { ComponentType } from 'preact';
 import type { Info } from '../lib/info';
 
-/** The exports of `views/NAME/index.tsx`. */
+/** The exports of the file `index.tsx` in each view's directory. */
 export interface ViewModule {
   readonly default: ComponentType;
 }

@@ -4,7 +4,7 @@
  */
 import type { Offset } from '../../base/ids';
 import type { Steps } from '../../base/steps';
-import { errorMessage } from '../../base/system-error';
+import { errorMessage, errorMessage } from '../../base/system-error';
 import type { Logger } from '../../platform/platform';
 import * as batch from '../../protocol/records/batch';
 import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
@@ -155,7 +155,12 @@ function* parseFields(bytes: Buffer | null): Steps<JsonFields> {
   const text = bytes.toString();
   if (yield* isTooComplex(text)) throw new BadRecordError('too many values');
 
-  const fields = JSON.parse(text);
+  let fields: JsonFields | null;
+  try {
+    fields = JSON.parse(text);
+  } catch (error) {
+    throw new BadRecordError(errorMessage(error));
+  }
   if (typeof fields === 'object' && fields !== null) return fields;
   throw new BadRecordError('expected a JSON object');
 }
@@ -164,7 +169,6 @@ function* parseFields(bytes: Buffer | null): Steps<JsonFields> {
 function isBadData(error: unknown): error is Error {
   return (
     error instanceof BadRecordError ||
-    error instanceof SyntaxError ||
     error instanceof CorruptRecordError
   );
 }
