@@ -4,7 +4,7 @@
  */
 import type { Offset } from '../../base/ids';
 import type { Steps } from '../../base/steps';
-import { errorMessage, errorMessage } from '../../base/system-error';
+import { errorMessage } from '../../base/system-error';
 import type { Logger } from '../../platform/platform';
 import * as batch from '../../protocol/records/batch';
 import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
