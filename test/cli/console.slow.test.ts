@@ -1,6 +1,6 @@
 import { Server } from '../../compat-tests/support/process';
 import { startBroker } from '../../src';
-import { tokenIn } from '../../src/tools/console/link';
+import { extractToken } from '../../src/tools/console/link';
 import { COMMAND, ENV, Sandbox } from './command';
 
 const place = new Sandbox();
@@ -19,7 +19,7 @@ async function openConsole(...args: readonly string[]) {
   const request = (path: string, { headers, ...init }: RequestInit = {}) =>
     fetch(new URL(`/api${path}`, consoleUrl), {
       ...init,
-      headers: { authorization: `Bearer ${tokenIn(consoleUrl)}`, ...headers },
+      headers: { authorization: `Bearer ${extractToken(consoleUrl)}`, ...headers },
     });
   return { server, consoleUrl, request };
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import type * as Playwright from 'playwright-core';
-import { tokenIn } from '../../../src/tools/console/link';
+import { extractToken } from '../../../src/tools/console/link';
 import type * as Browser from '../../../test/web/browser';
 import { missingKafka, withNewKafka } from '../../support/apache-kafka';
 import { COMMAND } from '../../support/ottla';
@@ -63,7 +63,7 @@ async function check(address: string): Promise<void> {
 async function fill(link: string, address: string): Promise<void> {
   const ask = async (path: string, body?: object): Promise<string> => {
     const response = await fetch(new URL(`/api${path}`, link), {
-      headers: { authorization: `Bearer ${tokenIn(link)}` },
+      headers: { authorization: `Bearer ${extractToken(link)}` },
       ...(body && { method: 'POST', body: JSON.stringify(body) }),
     });
     const text = await response.text();

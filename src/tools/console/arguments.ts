@@ -1,83 +1,110 @@
-/** Reads the arguments of an endpoint from its query or body. An invalid one gives status 400. */
+/**
+ * Reads the arguments of an endpoint from its query or its JSON body. Each reader throws an
+ * HttpError with status 400 if the argument is invalid, or if it is required and missing.
+ */
 import { HttpError } from '../http/types';
 
 /** A JSON object whose fields are not checked yet. */
 export type Body = Readonly<Record<string, unknown>>;
+/** The query or the body of a request. */
 export type Source = URLSearchParams | Body;
 
-export const isBody = (value: unknown): value is Body =>
-  Object.prototype.toString.call(value) === '[object Object]';
+const MAX_PROTOCOL_STRING_BYTES = 32_767;
+/** In UTF-8, this many characters always fit into a Kafka protocol string. */
+export const SAFE_STRING_LENGTH = 10_000;
+const MAX_INT32 = 2 ** 31 - 1;
+const DECIMAL_INTEGER = /^-?\d+$/;
 
-/** Treats null as a missing argument. */
-function rawValue(source: Source, name: string): unknown {
-  if (!isBody(source)) return source.get(name) ?? undefined;
-  return Object.hasOwn(source, name) ? (source[name] ?? undefined) : undefined;
+/** Whether a value is a plain object, as opposed to null, an array or a query. */
+export function isBody(value: unknown): value is Body {
+  return Object.prototype.toString.call(value) === '[object Object]';
 }
 
-/** Returns the error to throw. It does not repeat the value, which can be a password. */
-export const invalidArgument = (name: string, expected: string): HttpError =>
-  new HttpError(400, `The argument '${name}' must be ${expected}.`);
+/** Returns undefined if the argument is missing or null. */
+function getRawValue(source: Source, name: string): unknown {
+  if (!isBody(source)) return source.get(name) ?? undefined;
+  if (!Object.hasOwn(source, name)) return undefined;
+  return source[name] ?? undefined;
+}
 
-/** Undefined if the argument is missing: `optional(query, 'limit', integer, 1, 500) ?? 100`. */
-export function optional<Rest extends unknown[], Value>(
+/** Creates the error for an invalid argument. It omits the value, which can be a password. */
+export function createArgumentError(name: string, expected: string): HttpError {
+  return new HttpError(400, `The argument '${name}' must be ${expected}.`);
+}
+
+/**
+ * Reads an argument with `readValue`, or returns undefined if it is missing. For example:
+ * `readOptional(query, 'limit', readInteger, 1, 500) ?? 100`.
+ */
+export function readOptional<Limits extends unknown[], Value>(
   source: Source,
   name: string,
-  required: (source: Source, name: string, ...rest: Rest) => Value,
-  ...rest: Rest
+  readValue: (source: Source, name: string, ...limits: Limits) => Value,
+  ...limits: Limits
 ): Value | undefined {
-  return rawValue(source, name) === undefined ? undefined : required(source, name, ...rest);
+  return getRawValue(source, name) === undefined ? undefined : readValue(source, name, ...limits);
 }
 
-/** Accepts an empty string. The default limit is that of a Kafka protocol string. */
-export function string(source: Source, name: string, maxLength = 32_767): string {
-  const value = rawValue(source, name);
+/** Reads a string, which may be empty. */
+export function readString(
+  source: Source,
+  name: string,
+  maxLength = MAX_PROTOCOL_STRING_BYTES,
+): string {
+  const value = getRawValue(source, name);
   if (typeof value === 'string' && value.length <= maxLength) return value;
-  throw invalidArgument(name, `a string of at most ${maxLength} characters`);
+  throw createArgumentError(name, `a string of at most ${maxLength} characters`);
 }
 
-/** Also accepts a numeric string. By default, it must fit Kafka's int32 and not be negative. */
-export function integer(source: Source, name: string, min = 0, max = 2 ** 31 - 1): number {
-  const given = rawValue(source, name);
-  const value = typeof given === 'string' && /^-?\d+$/.test(given) ? Number(given) : given;
+/** Reads an integer from a number or a decimal string. Both limits are inclusive. */
+export function readInteger(source: Source, name: string, min = 0, max = MAX_INT32): number {
+  const input = getRawValue(source, name);
+  const value = typeof input === 'string' && DECIMAL_INTEGER.test(input) ? Number(input) : input;
   const isInteger = typeof value === 'number' && Number.isSafeInteger(value);
   if (isInteger && value >= min && value <= max) return value;
-  throw invalidArgument(name, `an integer from ${min} to ${max}`);
+  throw createArgumentError(name, `an integer from ${min} to ${max}`);
 }
 
-/** False if the argument is missing. */
-export function flag(source: Source, name: string): boolean {
-  const value = rawValue(source, name) ?? false;
+/** Reads a boolean, which is false if the argument is missing. */
+export function readFlag(source: Source, name: string): boolean {
+  const value = getRawValue(source, name) ?? false;
   if (value === true || value === 'true') return true;
   if (value === false || value === 'false') return false;
-  throw invalidArgument(name, 'true or false');
+  throw createArgumentError(name, 'true or false');
 }
 
-export function oneOf<const Value extends string>(
+/** Reads a string that must be one of `values`. */
+export function readEnum<const Value extends string>(
   source: Source,
   name: string,
   values: readonly Value[],
 ): Value {
-  const value = rawValue(source, name) as Value;
-  if (values.includes(value)) return value;
-  throw invalidArgument(name, `one of ${values.join(', ')}`);
+  const input = getRawValue(source, name);
+  const value = values.find((candidate) => candidate === input);
+  if (value !== undefined) return value;
+  throw createArgumentError(name, `one of ${values.join(', ')}`);
 }
 
-export function object(source: Source, name: string): Body {
-  const value = rawValue(source, name);
+/** Reads a nested object, which can be the source of further arguments. */
+export function readObject(source: Source, name: string): Body {
+  const value = getRawValue(source, name);
   if (isBody(value)) return value;
-  throw invalidArgument(name, 'an object');
+  throw createArgumentError(name, 'an object');
 }
 
-/** An array, or a name that the query repeats: `list(body, 'topics', string)`. Empty if missing. */
-export function list<Item>(
+/**
+ * Reads an array, or a parameter that the query repeats: `readList(body, 'topics', readString)`.
+ * Returns an empty list if the argument is missing.
+ */
+export function readList<Item>(
   source: Source,
   name: string,
-  item: (source: Source, name: string) => Item,
+  readItem: (source: Source, name: string) => Item,
   maxCount = 10_000,
 ): Item[] {
-  const values = isBody(source) ? (rawValue(source, name) ?? []) : source.getAll(name);
+  const values = isBody(source) ? (getRawValue(source, name) ?? []) : source.getAll(name);
   if (!Array.isArray(values) || values.length > maxCount) {
-    throw invalidArgument(name, `a list of at most ${maxCount} items`);
+    throw createArgumentError(name, `a list of at most ${maxCount} items`);
   }
-  return values.map((value) => item({ [name]: value }, name));
+  return values.map((value) => readItem({ [name]: value }, name));
 }

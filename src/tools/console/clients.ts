@@ -1,45 +1,50 @@
-/** The endpoints of the Clients view. */
+/** The endpoints of the Clients view, which shows who is connected and which requests fail. */
 import { listClients, requestsOf } from '../admin/clients';
 import { remedyOf } from '../admin/denials';
-import { integer, optional, string } from './arguments';
-import { read } from './endpoint';
+import { readInteger, readOptional, readString } from './arguments';
+import { defineRead } from './endpoint';
 
 /** Each broker limits its own response. These limits hold for any number of brokers. */
 const MAX_CLIENTS = 2_000;
 const MAX_ITEMS = 500;
 
-export const clientList = read('/clients', async ({ client }) => {
-  const { clients, denials, rejections, ...rest } = await listClients(client);
-  const hasErrors = ({ errors }: { errors: number }) => Number(errors > 0);
-  const kept = new Set(
-    [...clients].sort((one, other) => hasErrors(other) - hasErrors(one)).slice(0, MAX_CLIENTS),
-  );
+/**
+ * Lists the clients of all brokers, with recent ACL denials and rejections. If there are too many
+ * clients, those with errors take precedence.
+ */
+export const clientList = defineRead('/clients', async ({ client }) => {
+  const { clients, denials, rejections, ...otherFields } = await listClients(client);
+  const failingClients = clients.filter(({ errors }) => errors > 0);
+  const healthyClients = clients.filter(({ errors }) => errors === 0);
+  const selection = new Set([...failingClients, ...healthyClients].slice(0, MAX_CLIENTS));
+
   return {
-    ...rest,
-    clients: clients.filter((one) => kept.has(one)),
-    omittedClients: clients.length - kept.size,
-    denials: denials.slice(0, MAX_ITEMS).map((one) => ({ ...one, remedy: remedyOf(one) })),
+    ...otherFields,
+    clients: clients.filter((candidate) => selection.has(candidate)),
+    omittedClients: clients.length - selection.size,
+    denials: denials.slice(0, MAX_ITEMS).map((denial) => ({ ...denial, remedy: remedyOf(denial) })),
     rejections: rejections.slice(0, MAX_ITEMS),
   };
 });
 
-/** With `node` and `connection`, it has the requests of only that connection. */
-export const clientRequests = read('/clients/requests', async ({ client }, { query }) => {
-  const connectionId = optional(query, 'connection', integer, 0, Number.MAX_SAFE_INTEGER);
-  const only =
-    connectionId === undefined ? undefined : { nodeId: integer(query, 'node'), connectionId };
-  const { connections, requests, failures } = await requestsOf(
-    client,
-    string(query, 'clientId'),
-    only,
-  );
-  // Successful requests must not push out the failed ones.
-  const failed = new Set(requests.filter(({ isFailure }) => isFailure).slice(0, MAX_ITEMS));
+/**
+ * Lists the connections and the recent requests of `clientId`. With `node` and `connection`, it
+ * lists only the requests of that connection.
+ */
+export const clientRequests = defineRead('/clients/requests', async ({ client }, { query }) => {
+  const connectionId = readOptional(query, 'connection', readInteger, 0, Number.MAX_SAFE_INTEGER);
+  const connection =
+    connectionId === undefined ? undefined : { nodeId: readInteger(query, 'node'), connectionId };
+  const clientId = readString(query, 'clientId');
+  const { connections, requests, failures } = await requestsOf(client, clientId, connection);
+
+  // Failed requests have a limit of their own, so that successful ones cannot push them out.
+  const failedRequests = new Set(requests.filter(({ isFailure }) => isFailure).slice(0, MAX_ITEMS));
   return {
     connections: connections.slice(0, MAX_ITEMS),
-    requests: requests.filter((one, index) => index < MAX_ITEMS || failed.has(one)),
+    requests: requests.filter((request, index) => index < MAX_ITEMS || failedRequests.has(request)),
     failures,
   };
 });
 
-export const CLIENTS = [clientList, clientRequests];
+export const CLIENT_ENDPOINTS = [clientList, clientRequests];

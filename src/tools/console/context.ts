@@ -1,21 +1,24 @@
-/** The dependencies of the console's endpoints. */
+/**
+ * The dependencies of the console's endpoints. A node and `ottla console -b` each supply their own,
+ * so the same endpoints work inside a broker and as a client of any cluster.
+ */
 import type { Platform } from '../../platform/platform';
 import type { ClusterClient } from '../admin/cluster-client';
 import type { Send } from '../schemas/client';
 import type { LagHistory } from './groups/lag-history';
 
 export interface ConsoleContext {
-  /** For short requests. All endpoints share it. */
+  /** The client that all endpoints share for short requests. */
   readonly client: ClusterClient;
   /** Opens a client for long polls, which would block the shared one. The caller closes it. */
   newClient(): ClusterClient;
   readonly platform: Platform;
   /** The broker's time in milliseconds since 1970, which `advanceTime` moves. */
   now(): number;
-  /** False for `ottla console -b`, which is a client like any other. */
+  /** Whether a broker serves this console. `ottla console -b` is a client like any other. */
   readonly isInBroker: boolean;
   readonly isReadOnly: boolean;
-  /** Whoever opens the console's port starts and stops it. */
+  /** The recent lag of all groups. Whoever opens the console's port starts and stops sampling. */
   readonly lagHistory: LagHistory;
   /** The addresses for clients, comma-separated. */
   bootstrapServers(): string;

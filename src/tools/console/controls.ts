@@ -1,17 +1,27 @@
 /** The endpoints of the Controls view. They pass some methods on to the test controls. */
 import { HttpError } from '../http/types';
-import { object, oneOf } from './arguments';
+import { readEnum, readObject } from './arguments';
 import type { ConsoleContext } from './context';
-import { action, read } from './endpoint';
+import { defineAction, defineRead } from './endpoint';
 
+/** The methods of the test controls that the page may call. */
 const METHODS = [
-  ...(['inject', 'removeFaults', 'moveLeader', 'advanceTime', 'reset'] as const),
-  ...(['kill', 'restart', 'pause', 'resume'] as const),
-];
+  'inject',
+  'removeFaults',
+  'moveLeader',
+  'advanceTime',
+  'reset',
+  'kill',
+  'restart',
+  'pause',
+  'resume',
+] as const;
 export type ControlMethod = (typeof METHODS)[number];
-const MAX_EVENTS = 50;
 
-/** The result of `status`, a method that only the console has. All these nodes are brokers. */
+const MAX_EVENTS = 50;
+const MAX_BODY_BYTES = 16 * 1024;
+
+/** The brokers and the injected faults of a test cluster. Only the console can request this. */
 export interface ControlStatus {
   readonly nodes: readonly {
     readonly nodeId: number;
@@ -25,25 +35,45 @@ export interface ControlStatus {
   }[];
 }
 
-function call({ controls }: ConsoleContext, method: string, args: object = {}): Promise<unknown> {
-  if (controls !== undefined) return controls(method, args);
-  throw new HttpError(404, 'The test controls are off. Start the broker with --control.');
+/** A request that hit a fault, or a move of a leader. */
+interface ControlEvent {
+  readonly timestamp: number;
+  readonly description: string;
 }
 
-export const controlStatus = (context: ConsoleContext) =>
-  call(context, 'status') as Promise<ControlStatus>;
-
-/** `events` has the latest hits of faults and moves of leaders, newest first. */
-export const controls = read('/controls', async (context) => {
-  const events = (await call(context, 'faults')) as { timestamp: number; description: string }[];
-  return { ...(await controlStatus(context)), events: events.slice(-MAX_EVENTS).reverse() };
+/** Reports the status of the test controls with their latest `events`, newest first. */
+export const controls = defineRead('/controls', async (context) => {
+  const events = await callControls<ControlEvent[]>(context, 'faults');
+  const status = await fetchControlStatus(context);
+  return { ...status, events: events.slice(-MAX_EVENTS).reverse() };
 });
 
-const run = action(
+/** Calls `method` with `args`, and responds with its result or null. */
+const controlCall = defineAction(
   '/controls/run',
-  async (context, body) =>
-    (await call(context, oneOf(body, 'method', METHODS), object(body, 'args'))) ?? null,
-  { maxBodyBytes: 16 * 1024 },
+  async (context, body) => {
+    const method = readEnum(body, 'method', METHODS);
+    const result = await callControls(context, method, readObject(body, 'args'));
+    return result ?? null;
+  },
+  { maxBodyBytes: MAX_BODY_BYTES },
 );
 
-export const CONTROLS = [controls, run];
+/** Fetches the state of brokers and faults. Throws status 404 if the test controls are off. */
+export function fetchControlStatus(context: ConsoleContext): Promise<ControlStatus> {
+  return callControls(context, 'status');
+}
+
+function callControls<Result>(
+  context: ConsoleContext,
+  method: string,
+  args: object = {},
+): Promise<Result> {
+  const call = context.controls;
+  if (call === undefined) {
+    throw new HttpError(404, 'The test controls are off. Start the broker with --control.');
+  }
+  return call(method, args) as Promise<Result>;
+}
+
+export const CONTROL_ENDPOINTS = [controls, controlCall];

@@ -1,7 +1,12 @@
-/** The three kinds of endpoints. `mount.ts` serves them below `/api`. */
+/**
+ * The console's three kinds of endpoints: reads, streams and actions. `mount.ts` serves them below
+ * `/api`, and the page derives the types of its responses from their definitions.
+ */
 import type { HttpRequest } from '../http/types';
 import type { Body } from './arguments';
 import type { ConsoleContext } from './context';
+
+const DEFAULT_MAX_BODY_BYTES = 1024 * 1024;
 
 /** Names of topics and groups go in the query or the body, because a group can be called `..`. */
 export type Endpoint = Read<unknown> | Stream<unknown> | Action<unknown>;
@@ -22,32 +27,33 @@ export interface Action<Data> {
   readonly kind: 'action';
   readonly path: string;
   readonly maxBodyBytes: number;
+  /** Whether this is a POST only because its input does not fit into a URL. */
   readonly changesNothing: boolean;
   handle(context: ConsoleContext, body: Body, request: HttpRequest): Data | Promise<Data>;
 }
 
-/** A GET that changes nothing. The result goes out as JSON, with each bigint as a string. */
-export function read<Data>(path: string, handle: Read<Data>['handle']): Read<Data> {
+/** Defines a GET without side effects. It responds with JSON, in which each bigint is a string. */
+export function defineRead<Data>(path: string, handle: Read<Data>['handle']): Read<Data> {
   return { kind: 'read', path, handle };
 }
 
 /**
- * A GET that changes nothing, and sends one line of JSON for each item. It must end soon after
- * `request.signal` is aborted. The response begins with the first item: an error before it sets the
- * status, and a later one becomes the last line, a `Failure`.
+ * Defines a GET without side effects that sends one line of JSON for each item. It must end soon
+ * after `request.signal` is aborted. The response begins with the first item: an error before that
+ * sets the status, and a later one becomes the last line, a `Failure`.
  */
-export function stream<Line>(path: string, handle: Stream<Line>['handle']): Stream<Line> {
+export function defineStream<Line>(path: string, handle: Stream<Line>['handle']): Stream<Line> {
   return { kind: 'stream', path, handle };
 }
 
 /**
- * A POST with a JSON object, by default of at most 1 MiB. Read-only mode rejects it, unless it
- * `changesNothing` and is a POST only because its input does not fit into a URL.
+ * Defines a POST whose body is a JSON object. A read-only console rejects it, unless
+ * `changesNothing` is set.
  */
-export function action<Data>(
+export function defineAction<Data>(
   path: string,
   handle: Action<Data>['handle'],
-  { maxBodyBytes = 1024 * 1024, changesNothing = false } = {},
+  { maxBodyBytes = DEFAULT_MAX_BODY_BYTES, changesNothing = false } = {},
 ): Action<Data> {
   return { kind: 'action', path, handle, maxBodyBytes, changesNothing };
 }

@@ -1,24 +1,24 @@
-/** All endpoints of the console. */
-import { CLIENTS } from './clients';
-import { CLUSTER } from './cluster';
-import { CONTROLS } from './controls';
+/** Collects the endpoints of the console's views. */
+import { CLIENT_ENDPOINTS } from './clients';
+import { CLUSTER_ENDPOINTS } from './cluster';
+import { CONTROL_ENDPOINTS } from './controls';
 import type { Endpoint } from './endpoint';
-import { EXPLAIN } from './explain';
-import { GROUPS } from './groups';
+import { EXPLAIN_ENDPOINTS } from './explain';
+import { GROUP_ENDPOINTS } from './groups';
 import { info } from './info';
-import { MESSAGES } from './messages';
-import { SCHEMAS } from './schemas';
-import { TOPICS } from './topics';
+import { MESSAGE_ENDPOINTS } from './messages';
+import { SCHEMA_ENDPOINTS } from './schemas';
+import { TOPIC_ENDPOINTS } from './topics';
 
+/** Everything that the console serves below `/api`. A test sends invalid input to each entry. */
 export const ENDPOINTS: readonly Endpoint[] = [
-  // The test of all routes walks through this list.
   info,
-  ...TOPICS,
-  ...GROUPS,
-  ...CLIENTS,
-  ...EXPLAIN,
-  ...CLUSTER,
-  ...CONTROLS,
-  ...MESSAGES,
-  ...SCHEMAS,
+  ...TOPIC_ENDPOINTS,
+  ...GROUP_ENDPOINTS,
+  ...CLIENT_ENDPOINTS,
+  ...EXPLAIN_ENDPOINTS,
+  ...CLUSTER_ENDPOINTS,
+  ...CONTROL_ENDPOINTS,
+  ...MESSAGE_ENDPOINTS,
+  ...SCHEMA_ENDPOINTS,
 ];

@@ -1,8 +1,8 @@
-/** The endpoints for "Why does this consumer get nothing?". */
+/** The endpoints that explain why a consumer gets no records. `tools/explain` finds the causes. */
 import { type Explanation, explainAll, explainGroup } from '../explain/explain';
-import { string } from './arguments';
+import { readString } from './arguments';
 import type { ConsoleContext } from './context';
-import { read } from './endpoint';
+import { defineRead } from './endpoint';
 
 export interface Problems {
   readonly problems: readonly Explanation[];
@@ -10,17 +10,20 @@ export interface Problems {
   readonly unchecked: number;
 }
 
+/** A search for problems in all groups. It is expensive, so all open tabs share it. */
 interface Search {
   readonly result: Promise<Problems>;
-  untilMs: number;
-  /** The result of the latest search that has ended. */
-  found: readonly Explanation[];
+  /** The monotonic time until which requests reuse the result. Infinity while the search runs. */
+  expiresAtMs: number;
+  /** The problems that the latest successful search found, which may be an earlier search. */
+  latestProblems: readonly Explanation[];
 }
 
-/** All open tabs share one search for problems. A slow search is reused for longer. */
-const MIN_REUSE_MS = 2000;
-const MAX_REUSE_MS = 30_000;
+/** A result is reused for this many times the duration of its search, within the limits below. */
 const REUSE_FACTOR = 4;
+const MIN_REUSE_MS = 2_000;
+const MAX_REUSE_MS = 30_000;
+
 const searches = new WeakMap<ConsoleContext, Search>();
 
 /** Labels for the causes that the list of groups cannot derive from offsets. */
@@ -38,34 +41,45 @@ const LABELS: Partial<Record<Explanation['cause'], string>> = {
   stuck: 'stuck at a record',
 };
 
-/** A short label for a group, if the latest search has found a problem. Starts no search. */
-export function problemLabelsOf(context: ConsoleContext, group: string): string[] {
-  const cause = searches.get(context)?.found.find((one) => one.group === group)?.cause;
-  return [cause && LABELS[cause]].filter((label) => label !== undefined);
-}
-
-export const explanation = read('/groups/explanation', ({ client }, { query }) =>
-  explainGroup(client, string(query, 'group')),
+/** Explains why `group` gets no records. */
+export const explanation = defineRead('/groups/explanation', ({ client }, { query }) =>
+  explainGroup(client, readString(query, 'group')),
 );
 
-export const problems = read('/groups/problems', (context): Promise<Problems> => {
-  const { clock } = context.platform;
-  const last = searches.get(context);
-  const startMs = clock.monotonicMs();
-  if (last !== undefined && startMs < last.untilMs) return last.result;
-  const result = explainAll(context.client)
-    .then(({ explanations, unchecked }) => {
-      search.found = explanations.filter(({ isProblem }) => isProblem);
-      return { problems: search.found, unchecked };
-    })
-    .finally(() => {
-      const nowMs = clock.monotonicMs();
-      const reuseMs = Math.max(MIN_REUSE_MS, REUSE_FACTOR * (nowMs - startMs));
-      search.untilMs = nowMs + Math.min(reuseMs, MAX_REUSE_MS);
-    });
-  const search: Search = { result, untilMs: Infinity, found: last?.found ?? [] };
+/** Lists the problems of all groups, from a running or recent search if there is one. */
+export const problems = defineRead('/groups/problems', (context): Promise<Problems> => {
+  const previousSearch = searches.get(context);
+  const nowMs = context.platform.clock.monotonicMs();
+  if (previousSearch !== undefined && nowMs < previousSearch.expiresAtMs) {
+    return previousSearch.result;
+  }
+
+  const search = startSearch(context, previousSearch?.latestProblems ?? []);
   searches.set(context, search);
-  return result;
+  return search.result;
 });
 
-export const EXPLAIN = [explanation, problems];
+function startSearch(context: ConsoleContext, latestProblems: readonly Explanation[]): Search {
+  const { clock } = context.platform;
+  const startMs = clock.monotonicMs();
+  const result = explainAll(context.client)
+    .then(({ explanations, unchecked }) => {
+      search.latestProblems = explanations.filter(({ isProblem }) => isProblem);
+      return { problems: search.latestProblems, unchecked };
+    })
+    .finally(() => {
+      const endMs = clock.monotonicMs();
+      const reuseMs = Math.max(MIN_REUSE_MS, REUSE_FACTOR * (endMs - startMs));
+      search.expiresAtMs = endMs + Math.min(reuseMs, MAX_REUSE_MS);
+    });
+  const search: Search = { result, expiresAtMs: Infinity, latestProblems };
+  return search;
+}
+
+/** Returns a short label for the problem that the latest search found in a group, if any. */
+export function findProblemLabel(context: ConsoleContext, group: string): string | undefined {
+  const problem = searches.get(context)?.latestProblems.find((entry) => entry.group === group);
+  return problem === undefined ? undefined : LABELS[problem.cause];
+}
+
+export const EXPLAIN_ENDPOINTS = [explanation, problems];

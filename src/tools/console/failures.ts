@@ -15,6 +15,15 @@ export interface Failure {
   readonly kafkaError?: ErrorName;
 }
 
+/** The failure of one broker, in a response that still has the data of the others. */
+export interface NodeFailure extends Failure {
+  readonly nodeId: number;
+}
+
+/** Matches an ordinary first word, but not a name such as `max.message.bytes`. */
+const LOWER_CASE_FIRST_WORD = /^[a-z]+ /;
+const FINAL_PUNCTUATION = /[.?!]$/;
+
 const NEEDS_ACL =
   'Add an ACL that allows this to the user of the console. The console of a broker uses the ' +
   'user with which that broker connects to the others.';
@@ -35,41 +44,57 @@ const REMEDIES: Readonly<Partial<Record<ErrorName, string>>> = {
 };
 const TRY_AGAIN = 'Check that the nodes are running, and try again.';
 
-/** Undefined if the error is a bug. Status 401 and 403 are only for the token and the origin. */
-export function httpErrorOf(error: unknown): HttpError | undefined {
+/**
+ * Converts an expected error to an HttpError, and returns undefined for a bug. No Kafka error gets
+ * status 401 or 403, because those are for the console's own access checks.
+ */
+export function toHttpError(error: unknown): HttpError | undefined {
   if (error instanceof HttpError) return error;
-  if (error instanceof ApiError) {
-    const kafkaError = errorName(error.code);
-    const isMissing = /^UNKNOWN_TOPIC|NOT_FOUND$/.test(kafkaError);
-    const status = isMissing ? 404 : isRetriable(error.code) ? 503 : 409;
-    const remedy = REMEDIES[kafkaError] ?? (status === 503 ? TRY_AGAIN : undefined);
-    return new HttpError(status, sentences(error, remedy), {}, { kafkaError });
-  }
+  if (error instanceof ApiError) return convertApiError(error);
   if (error instanceof ChannelError) {
-    const remedy = error.failure === 'unsupported' ? undefined : TRY_AGAIN;
-    return new HttpError(remedy === undefined ? 409 : 503, sentences(error, remedy));
+    if (error.failure === 'unsupported') return new HttpError(409, formatMessage(error));
+    return new HttpError(503, formatMessage(error, TRY_AGAIN));
   }
   // The broker terminates its workers when it stops, even during a search.
   if (asError(error).name === 'AbortError' || error instanceof WorkerLostError) {
     return new HttpError(503, `The request was stopped. ${TRY_AGAIN}`);
   }
-  if (error instanceof NotFoundError) return new HttpError(404, sentences(error));
+  if (error instanceof NotFoundError) return new HttpError(404, formatMessage(error));
   if (error instanceof ArgumentError) return new HttpError(400, error.message);
   const isExpected = error instanceof OperatorError || error instanceof CorruptRecordError;
-  return isExpected ? new HttpError(409, sentences(error)) : undefined;
+  return isExpected ? new HttpError(409, formatMessage(error)) : undefined;
 }
 
-/** For an endpoint that reports the failure of one part next to the others. Rethrows bugs. */
-export function failureOf(error: unknown): Failure {
-  const known = httpErrorOf(error);
-  if (known === undefined) throw error;
-  return { error: known.message, ...known.fields };
+/** Converts an error to data, for a response in which only one part has failed. Rethrows bugs. */
+export function toFailure(error: unknown): Failure {
+  const httpError = toHttpError(error);
+  if (httpError === undefined) throw error;
+  return { error: httpError.message, ...httpError.fields };
 }
 
-/** The messages of `admin` are written for a terminal, where they follow `ottla:`. */
-function sentences({ message }: Error, remedy?: string): string {
-  const sentence = message
-    .replace(/^[a-z]+ /, (word) => word.charAt(0).toUpperCase() + word.slice(1))
-    .replace(/(?<![.?!])$/, '.');
+function convertApiError(error: ApiError): HttpError {
+  const kafkaError = errorName(error.code);
+  const status = chooseStatus(error);
+  const defaultRemedy = status === 503 ? TRY_AGAIN : undefined;
+  const message = formatMessage(error, REMEDIES[kafkaError] ?? defaultRemedy);
+  return new HttpError(status, message, {}, { kafkaError });
+}
+
+function chooseStatus({ code }: ApiError): number {
+  const name = errorName(code);
+  if (name.startsWith('UNKNOWN_TOPIC') || name.endsWith('NOT_FOUND')) return 404;
+  return isRetriable(code) ? 503 : 409;
+}
+
+/**
+ * Makes a sentence of an error's message, and appends the remedy. The admin client writes its
+ * messages for a terminal, where they follow `ottla:` in lower case.
+ */
+function formatMessage({ message }: Error, remedy?: string): string {
+  let sentence = message.replace(
+    LOWER_CASE_FIRST_WORD,
+    (word) => word.charAt(0).toUpperCase() + word.slice(1),
+  );
+  if (!FINAL_PUNCTUATION.test(sentence)) sentence += '.';
   return remedy === undefined ? sentence : `${sentence} ${remedy}`;
 }

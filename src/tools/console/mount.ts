@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { join } from 'node:path';
 import { Mutex } from '../../base/mutex';
 import { inTurns, type Steps } from '../../base/steps';
-import { fileRoutes } from '../http/files';
+import { createFileRoutes } from '../http/files';
 import { type HostRules, requireKnownHost, requireOwnOrigin, requireToken } from '../http/guards';
 import {
   HttpError,
@@ -15,12 +15,13 @@ import {
 } from '../http/types';
 import { type Body, isBody } from './arguments';
 import type { ConsoleContext } from './context';
-import type { Endpoint } from './endpoint';
+import type { Action, Endpoint, Read } from './endpoint';
 import { ENDPOINTS } from './endpoints';
-import { failureOf, httpErrorOf } from './failures';
+import { toFailure, toHttpError } from './failures';
 
-/** The bundles are in dist/. Tests run the sources. */
-const PAGE_DIR = join(__dirname, __filename.endsWith('.js') ? '.' : '../../../dist', 'console');
+/** This code runs from a bundle in dist/, except in tests, which run the sources. */
+const DIST_DIR = __filename.endsWith('.js') ? __dirname : join(__dirname, '../../../dist');
+const PAGE_DIR = join(DIST_DIR, 'console');
 
 const HEADERS = {
   'content-security-policy':
@@ -40,119 +41,146 @@ export interface ConsoleAccess {
   readonly hosts?: HostRules;
 }
 
-/** The second mount takes all paths, so put these after all others. */
-export function consoleMounts(
+/** Creates the console's mounts. One of them takes all paths, so put them after all others. */
+export function createConsoleMounts(
   context: ConsoleContext,
   access: ConsoleAccess,
-  endpoints?: readonly Endpoint[],
+  endpoints = ENDPOINTS,
 ): Mount[] {
-  const running = { read: 0, stream: 0, action: 0 };
-  // The HTTP server limits the memory of responses, but only once they are complete.
-  const printing = new Mutex();
-  const handlerOf = (endpoint: Endpoint) => async (request: HttpRequest) => {
+  const runningCounts = { read: 0, stream: 0, action: 0 };
+  // Responses are serialized one at a time, because the HTTP server limits their memory only once
+  // they are complete.
+  const jsonMutex = new Mutex();
+
+  async function respond(endpoint: Endpoint, request: HttpRequest): Promise<HttpResponse> {
     const { kind } = endpoint;
-    if (running[kind] >= MAX_RUNNING[kind]) {
+    if (runningCounts[kind] >= MAX_RUNNING[kind]) {
       throw new HttpError(429, 'The console has too many requests at once. Close some tabs.');
     }
-    running[kind]++;
+    runningCounts[kind]++;
+    const release = () => {
+      runningCounts[kind]--;
+    };
+
     try {
-      return await respond(context, endpoint, request, printing, () => running[kind]--);
+      if (kind === 'stream') return await startStream(endpoint.handle(context, request), release);
+
+      const data = await callEndpoint(context, endpoint, request);
+      const json = await jsonMutex.run(() => inTurns(context.platform.clock, toJsonInSteps(data)));
+      const response = jsonResponse(json);
+      release();
+      return response;
     } catch (error) {
-      running[kind]--;
-      throw httpErrorOf(error) ?? error;
+      release();
+      throw toHttpError(error) ?? error;
     }
-  };
-  return guardedMounts(access, handlerOf, endpoints);
+  }
+
+  return createGuardedMounts(access, respond, endpoints);
 }
 
-/** Like `consoleMounts`, for a caller that handles the requests in its own way. */
-export function guardedMounts(
+/** Creates mounts that serve the page, check access, and pass all API requests to `respond`. */
+export function createGuardedMounts(
   { token, hosts = {} }: ConsoleAccess,
-  handlerOf: (endpoint: Endpoint) => Route['handle'],
+  respond: (endpoint: Endpoint, request: HttpRequest) => Promise<HttpResponse>,
   endpoints = ENDPOINTS,
 ): Mount[] {
   const routes = endpoints.map((endpoint): Route => {
-    const route = { path: endpoint.path, handle: handlerOf(endpoint) };
+    const route = {
+      path: endpoint.path,
+      handle: (request: HttpRequest) => respond(endpoint, request),
+    };
     return endpoint.kind === 'action'
       ? { ...route, method: 'POST', maxBodyBytes: endpoint.maxBodyBytes }
       : { ...route, method: 'GET' };
   });
+
   const guards = [requireKnownHost(hosts), requireOwnOrigin(hosts)];
-  const hasToken = requireToken(token, "the token from the console's link");
+  const tokenGuard = requireToken(token, "the token from the console's link");
   return [
-    { prefix: '/api', guards: [...guards, hasToken], routes, headers: HEADERS },
+    { prefix: '/api', guards: [...guards, tokenGuard], routes, headers: HEADERS },
     // The files need no token, because the page finds it in the link. They contain no data.
-    { prefix: '', guards, routes: fileRoutes(PAGE_DIR), headers: HEADERS },
+    { prefix: '', guards, routes: createFileRoutes(PAGE_DIR), headers: HEADERS },
   ];
 }
 
-/** Unless it rejects, it calls `done` when the endpoint has finished its work. */
-async function respond(
+function callEndpoint(
   context: ConsoleContext,
-  endpoint: Endpoint,
+  endpoint: Read<unknown> | Action<unknown>,
   request: HttpRequest,
-  printing: Mutex,
-  done: () => void,
-): Promise<HttpResponse> {
-  if (endpoint.kind === 'stream') {
-    const items = endpoint.handle(context, request)[Symbol.asyncIterator]();
-    const body = lines(await items.next(), items, done);
-    return { status: 200, headers: { 'content-type': 'application/x-ndjson' }, body };
-  }
-  if (endpoint.kind === 'action' && context.isReadOnly && !endpoint.changesNothing) {
+): unknown {
+  if (endpoint.kind === 'read') return endpoint.handle(context, request);
+  if (context.isReadOnly && !endpoint.changesNothing) {
     throw new HttpError(403, 'This console is read-only.');
   }
-  const data = await (endpoint.kind === 'read'
-    ? endpoint.handle(context, request)
-    : endpoint.handle(context, bodyOf(request), request));
-  const json = await printing.run(() => inTurns(context.platform.clock, jsonInSteps(data)));
-  const response = jsonResponse(json);
-  done();
-  return response;
+  return endpoint.handle(context, parseBody(request), request);
 }
 
-async function* lines(
-  first: IteratorResult<unknown>,
-  items: AsyncIterator<unknown>,
-  done: () => void,
-): AsyncGenerator<string> {
-  try {
-    for (let item = first; !item.done; item = await items.next()) yield `${jsonOf(item.value)}\n`;
-  } catch (error) {
-    yield `${jsonOf(failureOf(error))}\n`;
-  } finally {
-    done();
-    await items.return?.();
+/**
+ * Waits for the first item, so that an early error can still set the status. Unless that fails, it
+ * calls `onEnd` when the stream has ended.
+ */
+async function startStream(
+  items: AsyncIterable<unknown>,
+  onEnd: () => void,
+): Promise<HttpResponse> {
+  const iterator = items[Symbol.asyncIterator]();
+  let item = await iterator.next();
+
+  async function* generateLines(): AsyncGenerator<string> {
+    try {
+      while (!item.done) {
+        yield `${toJson(item.value)}\n`;
+        item = await iterator.next();
+      }
+    } catch (error) {
+      yield `${toJson(toFailure(error))}\n`;
+    } finally {
+      onEnd();
+      await iterator.return?.();
+    }
   }
+
+  return {
+    status: 200,
+    headers: { 'content-type': 'application/x-ndjson' },
+    body: generateLines(),
+  };
 }
 
-function bodyOf({ body }: HttpRequest): Body {
+function parseBody({ body }: HttpRequest): Body {
   let value: unknown;
   try {
     if (isUtf8(body)) value = JSON.parse(body.toString() || '{}');
   } catch {
-    // The parser's message quotes the body, which can contain a password.
+    // The error below replaces the parser's, which quotes the body and so can reveal a password.
   }
   if (isBody(value)) return value;
   throw new HttpError(400, 'The body must be a JSON object in UTF-8.');
 }
 
-/** Like `jsonOf`, with one step for each row of a list, because there can be thousands. */
-function* jsonInSteps(data: unknown): Steps<string> {
+/** Like `toJson`, with one step for each row of a list, because there can be thousands. */
+function* toJsonInSteps(data: unknown): Steps<string> {
   const parts: string[] = [];
   if (Array.isArray(data)) {
     for (const row of data) {
-      parts.push(jsonOf(row));
+      parts.push(toJson(row));
       yield;
     }
     return `[${parts.join()}]`;
   }
-  if (!isBody(data) || 'toJSON' in data) return jsonOf(data);
+
+  if (!isBody(data) || 'toJSON' in data) return toJson(data);
   for (const [name, value] of Object.entries(data)) {
-    if (value !== undefined) parts.push(`${jsonOf(name)}:${yield* jsonInSteps(value)}`);
+    if (value === undefined) continue;
+    const valueJson = yield* toJsonInSteps(value);
+    parts.push(`${toJson(name)}:${valueJson}`);
   }
   return `{${parts.join()}}`;
 }
 
-const jsonOf = (data: unknown): string =>
-  JSON.stringify(data ?? null, (_, value) => (typeof value === 'bigint' ? String(value) : value));
+function toJson(data: unknown): string {
+  return JSON.stringify(data ?? null, (_, value) =>
+    typeof value === 'bigint' ? String(value) : value,
+  );
+}

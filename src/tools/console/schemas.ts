@@ -1,4 +1,8 @@
-/** The endpoints of the Schemas view. None of them changes the registry. */
+/**
+ * The endpoints of the Schemas view. None of them changes the registry. They load the code for
+ * schemas on first use, so a console without a registry loads none of it.
+ */
+import { invariant } from '../../base/invariant';
 import { nextTurn } from '../../base/next-turn';
 import { OperatorError } from '../../base/operator-error';
 import { HttpError } from '../http/types';
@@ -6,25 +10,38 @@ import type * as Client from '../schemas/client';
 import type * as Formats from '../schemas/formats/format';
 import type * as Records from '../schemas/records';
 import {
-  flag,
-  integer,
-  invalidArgument,
-  list,
-  object,
-  oneOf,
-  optional,
+  createArgumentError,
+  readEnum,
+  readFlag,
+  readInteger,
+  readList,
+  readObject,
+  readOptional,
+  readString,
   type Source,
-  string,
 } from './arguments';
 import type { ConsoleContext } from './context';
-import { action, type Endpoint, read } from './endpoint';
+import { defineAction, defineRead, type Endpoint } from './endpoint';
 
 const MAX_BODY_BYTES = 3 * 1024 * 1024;
-/** In characters. A full registry can have ten times as much, and a response takes three copies. */
-const MAX_LIST_LENGTH = 4 * 1024 * 1024;
+/** A full registry can have ten times as many, and a response takes three copies in memory. */
+const MAX_LIST_CHARACTERS = 4 * 1024 * 1024;
+/** In a URL, these subjects would lead to another path. */
+const PATH_CHANGING_NAMES = ['', '.', '..'];
+/** Half of a surrogate pair cannot be escaped for a URL. */
+const LONE_SURROGATE = /\p{Surrogate}/u;
 
-/** Without a registry, none of its code loads. */
-export function registryOf(context: ConsoleContext): Client.RegistryClient | undefined {
+/** The page names one of these resources instead of a path, so it can reach no other path. */
+const RESOURCES = ['subjects', 'versions', 'version', 'config'] as const;
+export type Resource = (typeof RESOURCES)[number];
+
+interface CompatibilityVerdict {
+  readonly is_compatible: boolean;
+  readonly messages?: string[];
+}
+
+/** Creates a client for the console's schema registry. Returns undefined if there is none. */
+export function createRegistryClient(context: ConsoleContext): Client.RegistryClient | undefined {
   const send = context.registry();
   if (send === undefined) return undefined;
   const { RegistryClient }: typeof Client = require('../schemas/client');
@@ -35,15 +52,18 @@ export function registryOf(context: ConsoleContext): Client.RegistryClient | und
   });
 }
 
+/** Calls `use` with a registry client, and gives its expected errors an HTTP status. */
 async function withRegistry<Result>(
   context: ConsoleContext,
   use: (registry: Client.RegistryClient) => Promise<Result>,
 ): Promise<Result> {
-  const registry = registryOf(context);
+  const registry = createRegistryClient(context);
   if (registry === undefined) throw new OperatorError('This console has no schema registry.');
   const { RegistryError }: typeof Client = require('../schemas/client');
   const { DataError, SchemaError }: typeof Formats = require('../schemas/formats/format');
+
   return use(registry).catch((error: Error) => {
+    // Confluent's error codes begin with the HTTP status, as in 40401.
     if (error instanceof RegistryError && String(error.code).startsWith('404')) {
       throw new HttpError(404, error.message);
     }
@@ -52,90 +72,114 @@ async function withRegistry<Result>(
   });
 }
 
-function nameIn(source: Source): string {
-  const subject = string(source, 'subject');
-  // In a URL, these would lead to another path. Half of a surrogate pair cannot be escaped.
-  if (/^\.{0,2}$|\p{Surrogate}/u.test(subject)) throw invalidArgument('subject', 'a valid name');
+function withCodec<Result>(
+  context: ConsoleContext,
+  use: (codec: Records.RecordCodec) => Promise<Result>,
+): Promise<Result> {
+  return withRegistry(context, (registry) => {
+    const { RecordCodec }: typeof Records = require('../schemas/records');
+    return use(new RecordCodec(registry, context.platform.offload));
+  });
+}
+
+function readSubject(source: Source): string {
+  const subject = readString(source, 'subject');
+  if (PATH_CHANGING_NAMES.includes(subject) || LONE_SURROGATE.test(subject)) {
+    throw createArgumentError('subject', 'a valid name');
+  }
   return subject;
 }
 
-const subjectIn = (source: Source): string => encodeURIComponent(nameIn(source));
-const versionsIn = (source: Source): string => `/subjects/${subjectIn(source)}/versions`;
-const versionIn = (source: Source) => optional(source, 'version', integer, 1) ?? 'latest';
+function readVersion(source: Source): number | 'latest' {
+  return readOptional(source, 'version', readInteger, 1) ?? 'latest';
+}
 
-/** The page names one of these, so it can reach no other path. */
-const PATHS = {
-  subjects: (query) =>
-    query.has('subject') ? `/subjects?subjectPrefix=${subjectIn(query)}` : '/subjects',
-  versions: (query) => `${versionsIn(query)}?deleted=${flag(query, 'deleted')}`,
-  version: (query) => `${versionsIn(query)}/${versionIn(query)}?deleted=${flag(query, 'deleted')}`,
-  config: (query) => `/config/${subjectIn(query)}?defaultToGlobal=true`,
-} satisfies Record<string, (query: URLSearchParams) => string>;
+function readSchemaChoice(source: Source): Records.SchemaChoice {
+  return {
+    subject: readSubject(source),
+    version: readVersion(source),
+    message: readOptional(source, 'message', readString),
+  };
+}
 
-export type Resource = keyof typeof PATHS;
+function buildResourcePath(query: URLSearchParams): string {
+  const resource = readEnum(query, 'resource', RESOURCES);
+  if (resource === 'subjects' && !query.has('subject')) return '/subjects';
 
-/** Responds like Confluent's API. For `subjects`, the argument `subject` is a prefix. */
-export const readRegistry = read('/schemas/read', async (context, { query }) => {
-  const path = PATHS[oneOf(query, 'resource', Object.keys(PATHS) as Resource[])](query);
+  const subject = encodeURIComponent(readSubject(query));
+  switch (resource) {
+    case 'subjects':
+      return `/subjects?subjectPrefix=${subject}`;
+    case 'versions':
+      return `/subjects/${subject}/versions?deleted=${readFlag(query, 'deleted')}`;
+    case 'version': {
+      const version = readVersion(query);
+      return `/subjects/${subject}/versions/${version}?deleted=${readFlag(query, 'deleted')}`;
+    }
+    case 'config':
+      return `/config/${subject}?defaultToGlobal=true`;
+  }
+}
+
+/** Reads a `resource` of Confluent's API. For `subjects`, the argument `subject` is a prefix. */
+export const readRegistry = defineRead('/schemas/read', async (context, { query }) => {
+  const path = buildResourcePath(query);
   const data = await withRegistry(context, (registry) => registry.request<unknown>('GET', path));
+
   const items = Array.isArray(data) ? data : [];
-  if (items.reduce((sum, item) => sum + String(item).length, 0) <= MAX_LIST_LENGTH) return data;
-  throw new OperatorError('There are too many subjects to show. Use `ottla schemas list`.');
+  const characters = items.reduce((sum, item) => sum + String(item).length, 0);
+  if (characters > MAX_LIST_CHARACTERS) {
+    throw new OperatorError('There are too many subjects to show. Use `ottla schemas list`.');
+  }
+  return data;
 });
 
-/** Whether the subject would accept this schema as its next version, and why not. */
-export const checkSchema = action(
+/** Checks whether `subject` would accept a schema as its next version, and reports why not. */
+export const checkSchema = defineAction(
   '/schemas/check',
   (context, body) => {
-    const path = `/compatibility${versionsIn(body)}?verbose=true`;
+    const subject = encodeURIComponent(readSubject(body));
+    const path = `/compatibility/subjects/${subject}/versions?verbose=true`;
     const schema = {
-      schema: string(body, 'schema', MAX_BODY_BYTES),
-      schemaType: string(body, 'schemaType'),
-      references: list(body, 'references', object).map((reference) => ({
-        name: string(reference, 'name'),
-        subject: string(reference, 'subject'),
-        version: integer(reference, 'version', 1),
+      schema: readString(body, 'schema', MAX_BODY_BYTES),
+      schemaType: readString(body, 'schemaType'),
+      references: readList(body, 'references', readObject).map((reference) => ({
+        name: readString(reference, 'name'),
+        subject: readString(reference, 'subject'),
+        version: readInteger(reference, 'version', 1),
       })),
     };
-    type Verdict = { is_compatible: boolean; messages?: string[] };
-    return withRegistry(context, (registry) => registry.request<Verdict>('POST', path, schema));
+    return withRegistry(context, (registry) =>
+      registry.request<CompatibilityVerdict>('POST', path, schema),
+    );
   },
   { maxBodyBytes: MAX_BODY_BYTES, changesNothing: true },
 );
 
-const choiceIn = (source: Source): Records.SchemaChoice => ({
-  subject: nameIn(source),
-  version: versionIn(source),
-  message: optional(source, 'message', string),
-});
-
-const withCodec = <Result>(
-  context: ConsoleContext,
-  use: (codec: Records.RecordCodec) => Promise<Result>,
-): Promise<Result> =>
-  withRegistry(context, (registry) => {
-    const { RecordCodec }: typeof Records = require('../schemas/records');
-    return use(new RecordCodec(registry, context.platform.offload));
-  });
-
-/** A value for the form to start with, as `json`. A `problem` says why it is not valid yet. */
-export const sampleJson = read('/schemas/sample', (context, { query }) => {
-  const choice = choiceIn(query);
+/** Generates a value for the user to edit, as `json`. A `problem` says why it is not valid yet. */
+export const sampleJson = defineRead('/schemas/sample', (context, { query }) => {
+  const choice = readSchemaChoice(query);
   return withCodec(context, (codec) => codec.sample(choice));
 });
 
-/** The bytes of a key or a value with the id of its schema. Status 400 names the invalid field. */
-export const encodeJson = action(
+/** Encodes `json` as a key or value with its schema's id. Status 400 names an invalid field. */
+export const encodeJson = defineAction(
   '/schemas/encode',
   (context, body) => {
-    const choice = choiceIn(body);
-    const json = string(body, 'json', MAX_BODY_BYTES);
+    const choice = readSchemaChoice(body);
+    const json = readString(body, 'json', MAX_BODY_BYTES);
     return withCodec(context, async (codec) => {
       const [bytes] = await codec.encode(choice, [json]);
-      return { base64: (bytes as Buffer).toString('base64') };
+      invariant(bytes !== undefined, 'The codec returns one result for each value.');
+      return { base64: bytes.toString('base64') };
     });
   },
   { maxBodyBytes: MAX_BODY_BYTES },
 );
 
-export const SCHEMAS: readonly Endpoint[] = [readRegistry, checkSchema, sampleJson, encodeJson];
+export const SCHEMA_ENDPOINTS: readonly Endpoint[] = [
+  readRegistry,
+  checkSchema,
+  sampleJson,
+  encodeJson,
+];

@@ -2,31 +2,49 @@
 import type { KafkaNode } from '../../broker/node';
 import { ClusterClient } from '../admin/cluster-client';
 import { inProcessTransport, nodeTransport } from '../node-transport';
-import { type HttpPortOptions, startedNode } from './options';
+import { type HttpPortOptions, requireStartedNode } from './options';
+
+/** Unless the node is embedded, both functions throw an HttpError until it has started. */
+export interface NodeClients {
+  /** Creates a client that the caller must close. */
+  newClient(): ClusterClient;
+  /** Returns the shared client, which is replaced when the node restarts. */
+  getSharedClient(): ClusterClient;
+}
 
 /**
- * Both functions throw an HttpError until the node has started. `closed` closes the shared client.
- * `timeoutMs` is how long a request is retried, for example during an election.
+ * Creates the clients for one port. `closeSignal` closes the shared client. `timeoutMs` is how long
+ * a client retries a request, for example during an election.
  */
-export function nodeClients(options: HttpPortOptions, closed: AbortSignal, timeoutMs: number) {
+export function createNodeClients(
+  options: HttpPortOptions,
+  closeSignal: AbortSignal,
+  timeoutMs: number,
+): NodeClients {
   const { platform, embedded } = options;
-  const newClient = () => {
-    const transport =
-      embedded === undefined
-        ? nodeTransport(startedNode(options))
-        : inProcessTransport(platform.clock, () => embedded.running().map((one) => one.services));
-    return new ClusterClient(platform, transport, timeoutMs);
-  };
-  let shared: { readonly node: KafkaNode | undefined; readonly client: ClusterClient } | undefined;
-  closed.addEventListener('abort', () => shared?.client.close());
-  const sharedClient = () => {
-    // The client of an embedded cluster needs no node in particular.
-    const node = embedded === undefined ? startedNode(options) : undefined;
-    if (shared === undefined || shared.node !== node) {
-      shared?.client.close();
-      shared = { node, client: newClient() };
+  let cache: { readonly node: KafkaNode | undefined; readonly client: ClusterClient } | undefined;
+  closeSignal.addEventListener('abort', () => cache?.client.close());
+
+  function createTransport() {
+    if (embedded === undefined) return nodeTransport(requireStartedNode(options));
+    return inProcessTransport(platform.clock, () =>
+      embedded.running().map((node) => node.services),
+    );
+  }
+
+  function newClient(): ClusterClient {
+    return new ClusterClient(platform, createTransport(), timeoutMs);
+  }
+
+  function getSharedClient(): ClusterClient {
+    // The client of an embedded cluster uses any running node, so it survives restarts.
+    const node = embedded === undefined ? requireStartedNode(options) : undefined;
+    if (cache === undefined || cache.node !== node) {
+      cache?.client.close();
+      cache = { node, client: newClient() };
     }
-    return shared.client;
-  };
-  return { newClient, sharedClient };
+    return cache.client;
+  }
+
+  return { newClient, getSharedClient };
 }

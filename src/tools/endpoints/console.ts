@@ -1,30 +1,41 @@
-/** Gives the console a client that reaches the cluster from inside a node. */
+/** Connects the web console to a node, whose HTTP port then serves it. */
 import type { KafkaNode } from '../../broker/node';
 import { advertisedAddresses } from '../../settings/listeners';
+import type { ConsoleContext } from '../console/context';
 import { LagHistory } from '../console/groups/lag-history';
-import { consoleMounts } from '../console/mount';
-import { nodeClients } from './clients';
-import { externalRegistry, type HttpPortOptions, type PortSettings, startedNode } from './options';
+import { createConsoleMounts } from '../console/mount';
+import type { Mount } from '../http/types';
+import { createNodeClients } from './clients';
+import {
+  createRegistryLookup,
+  type HttpPortOptions,
+  type PortSettings,
+  requireStartedNode,
+} from './options';
 
 /** How long a request is retried, for example during an election. */
-const TIMEOUT_MS = 5_000;
+const RETRY_TIMEOUT_MS = 5_000;
 
-/** `isOn` says whether the console may be used now. */
-export function nodeConsole(
+/**
+ * Creates the console's mounts, and samples the lag of all groups until `closeSignal` is aborted.
+ * Sampling pauses while `isEnabled` returns false or the node has not started.
+ */
+export function createNodeConsole(
   options: HttpPortOptions,
   { consoleToken, hosts, isReadOnly }: PortSettings,
-  closed: AbortSignal,
-  isOn: () => boolean,
-) {
+  closeSignal: AbortSignal,
+  isEnabled: () => boolean,
+): { mounts: Mount[]; lagHistory: LagHistory } {
   const { platform, embedded } = options;
-  const { newClient, sharedClient } = nodeClients(options, closed, TIMEOUT_MS);
+  const { newClient, getSharedClient } = createNodeClients(options, closeSignal, RETRY_TIMEOUT_MS);
   const now = () => embedded?.now() ?? platform.clock.wallMs();
   const lagHistory = new LagHistory(platform, now);
-  closed.addEventListener('abort', () => lagHistory.stop());
-  const external = externalRegistry(platform, options.properties);
-  const context = {
+  closeSignal.addEventListener('abort', () => lagHistory.stop());
+
+  const getExternalRegistry = createRegistryLookup(platform, options.properties);
+  const context: ConsoleContext = {
     get client() {
-      return sharedClient();
+      return getSharedClient();
     },
     newClient,
     platform,
@@ -32,15 +43,22 @@ export function nodeConsole(
     lagHistory,
     isInBroker: true,
     isReadOnly,
-    bootstrapServers: () => embedded?.bootstrapServers() ?? addressesOf(startedNode(options)),
-    registry: () => options.registry?.() ?? external(),
+    bootstrapServers: () =>
+      embedded?.bootstrapServers() ?? formatBootstrapServers(requireStartedNode(options)),
+    registry: () => options.registry?.() ?? getExternalRegistry(),
     get controls() {
       return embedded?.controls();
     },
   };
-  lagHistory.start(() => (isOn() && options.node()?.hasStarted ? context.client : undefined));
-  return { mounts: consoleMounts(context, { token: consoleToken, hosts }), lagHistory };
+
+  lagHistory.start(() => {
+    const canSample = isEnabled() && options.node()?.hasStarted;
+    return canSample ? context.client : undefined;
+  });
+  return { mounts: createConsoleMounts(context, { token: consoleToken, hosts }), lagHistory };
 }
 
-const addressesOf = ({ listeners }: KafkaNode): string =>
-  advertisedAddresses(listeners.filter(({ isForControllers }) => !isForControllers)).join(',');
+function formatBootstrapServers({ listeners }: KafkaNode): string {
+  const clientListeners = listeners.filter(({ isForControllers }) => !isForControllers);
+  return advertisedAddresses(clientListeners).join(',');
+}

@@ -1,32 +1,52 @@
-/** The route `/metrics`, and who may read it. */
+/** Serves the metrics of a node at `/metrics` of its HTTP port, and decides who may read them. */
 import type { KafkaNode } from '../../broker/node';
 import { requireToken } from '../http/guards';
 import { HttpError, type Route } from '../http/types';
 import type { NodeMetrics } from '../metrics/node-metrics';
-import { type HttpPortOptions, isProtected, type PortSettings, startedNode } from './options';
+import {
+  type HttpPortOptions,
+  isProtected,
+  type PortSettings,
+  requireStartedNode,
+} from './options';
 
-const load = (): typeof import('../metrics/node-metrics') => require('../metrics/node-metrics');
-
-export function metricsRoute(
+/**
+ * Creates the handler for `/metrics`. If a metrics token is set, or the node uses logins or ACLs,
+ * a request needs the metrics token or the console's. The status is 503 while the node is down.
+ */
+export function createMetricsHandler(
   options: HttpPortOptions,
   { metricsToken, consoleToken, isEager }: PortSettings,
-  closed: AbortSignal,
+  closeSignal: AbortSignal,
 ): Route['handle'] {
-  if (isEager) load();
-  const tokens = [metricsToken ?? [], consoleToken].flat();
-  const hasToken = requireToken(tokens, 'the token that you set as ottla.metrics.token');
-  let current: { readonly node: KafkaNode; readonly metrics: NodeMetrics } | undefined;
-  closed.addEventListener('abort', () => current?.metrics.close());
+  if (isEager) loadMetricsModule();
+  const tokens = [metricsToken, consoleToken].filter((token) => token !== undefined);
+  const checkToken = requireToken(tokens, 'the token that you set as ottla.metrics.token');
+
+  // The port outlives its node, so the metrics are replaced after a restart.
+  let cache: { readonly node: KafkaNode; readonly metrics: NodeMetrics } | undefined;
+  closeSignal.addEventListener('abort', () => cache?.metrics.close());
+
+  function getMetrics(node: KafkaNode): NodeMetrics {
+    if (cache?.node !== node) {
+      cache?.metrics.close();
+      const { NodeMetrics } = loadMetricsModule();
+      cache = { node, metrics: new NodeMetrics(node, options.platform) };
+    }
+    return cache.metrics;
+  }
+
   return async ({ headers }) => {
-    const created = options.node();
-    if (metricsToken !== undefined || (created && isProtected(created))) hasToken(headers);
+    const node = options.node();
+    const needsToken = metricsToken !== undefined || (node !== undefined && isProtected(node));
+    if (needsToken) checkToken(headers);
+
     const outage = options.embedded?.outage();
     if (outage !== undefined) throw new HttpError(503, outage);
-    const node = startedNode(options);
-    if (current?.node !== node) {
-      current?.metrics.close();
-      current = { node, metrics: new (load().NodeMetrics)(node, options.platform) };
-    }
-    return current.metrics.scrape();
+    return getMetrics(requireStartedNode(options)).scrape();
   };
+}
+
+function loadMetricsModule(): typeof import('../metrics/node-metrics') {
+  return require('../metrics/node-metrics');
 }

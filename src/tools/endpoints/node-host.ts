@@ -1,11 +1,16 @@
-/** Every start imports this file, so it must load the rest of this module only on demand. */
+/**
+ * The entry point through which the command and the test helpers give a node its HTTP ports. Every
+ * start imports this file, so it loads the code of the ports only on demand.
+ */
 import type { KafkaNode } from '../../broker/node';
 import { type StartNodeOptions, startNode } from '../../broker/start-node';
 import { REGISTRY_PORT } from '../../settings/http-port';
 import { createObserver } from '../observer/observer';
 import type { RegistryPort } from '../registry/port';
-import type { HttpPort, HttpPortOptions } from './port';
+import type { HttpPortOptions } from './options';
+import type { HttpPort } from './port';
 
+/** The options of a port, without the node, which the host supplies. */
 export type PortOptions = Omit<HttpPortOptions, 'node'>;
 
 /**
@@ -16,39 +21,44 @@ export class NodeHost {
   httpPort: HttpPort | undefined;
   /** Only a container with Redpanda's settings can have more than one. */
   registries: readonly RegistryPort[] = [];
-  #lastCreated: KafkaNode | undefined;
+  #latestNode: KafkaNode | undefined;
 
-  /** Does nothing if the port is already open. */
+  /** Opens the port for health checks, metrics and the console, unless it is already open. */
   async openHttpPort(options: PortOptions): Promise<void> {
     const { openHttpPort }: typeof import('./port') = require('./port');
-    this.httpPort ??= await openHttpPort(this.#withNode(options));
+    this.httpPort ??= await openHttpPort(this.#completeOptions(options));
   }
 
-  /** Opens one for each entry whose settings enable it. Does nothing if any is already open. */
-  async openRegistries(...all: readonly PortOptions[]): Promise<void> {
-    const enabled = all.filter(({ properties }) => properties.has(REGISTRY_PORT));
-    if (enabled.length === 0 || this.registries.length > 0) return;
+  /** Opens a schema registry for each candidate that sets a port, unless any is already open. */
+  async openRegistries(...candidates: readonly PortOptions[]): Promise<void> {
+    const enabledPorts = candidates.filter(({ properties }) => properties.has(REGISTRY_PORT));
+    if (enabledPorts.length === 0 || this.registries.length > 0) return;
+
     const { openRegistryPort }: typeof import('./registry') = require('./registry');
-    const opened = await Promise.all(enabled.map((one) => openRegistryPort(this.#withNode(one))));
-    this.registries = opened.filter((registry) => registry !== undefined);
+    const registries = await Promise.all(
+      enabledPorts.map((options) => openRegistryPort(this.#completeOptions(options))),
+    );
+    this.registries = registries.filter((registry) => registry !== undefined);
   }
 
+  /** Starts a node. The ports switch to it as soon as it is created, before it is ready. */
   startNode(options: Omit<StartNodeOptions, 'onCreated'>): Promise<KafkaNode> {
     return startNode({
       ...options,
       createObserver,
       onCreated: (node) => {
-        this.#lastCreated = node;
+        this.#latestNode = node;
         this.httpPort?.onNodeCreated();
       },
     });
   }
 
+  /** Closes the HTTP port and the registries. The caller stops the node. */
   async closePorts(): Promise<void> {
     await Promise.all([this.httpPort, ...this.registries].map((port) => port?.close()));
   }
 
-  #withNode(options: PortOptions): HttpPortOptions {
-    return { registry: () => this.registries[0]?.send, ...options, node: () => this.#lastCreated };
+  #completeOptions(options: PortOptions): HttpPortOptions {
+    return { registry: () => this.registries[0]?.send, ...options, node: () => this.#latestNode };
   }
 }

@@ -1,4 +1,7 @@
-/** The options and settings of the HTTP port. */
+/**
+ * What the HTTP port and the schema registry's port need to know: the options from whoever runs the
+ * node, the user's settings, and whether the node's own security means that they need protection.
+ */
 import { isLoopback } from '../../base/addresses';
 import { InUseError, OperatorError } from '../../base/operator-error';
 import { splitList } from '../../base/split-list';
@@ -33,89 +36,134 @@ export interface HttpPortOptions {
   readonly embedded?: Embedded;
 }
 
+/** The view that a port has of the embedded cluster to which its node belongs. */
 export interface Embedded {
-  /** All nodes of a cluster use it, unless the user has chosen a token. */
+  /** The console's token on all nodes of the cluster, unless the user has chosen one. */
   readonly token: string;
   /** The brokers that are neither stopped nor paused. */
   running(): readonly KafkaNode[];
-  /** Says that the test has killed or paused this node, if it has. */
+  /** Returns the message for clients if the test has killed or paused this node. */
   outage(): string | undefined;
   bootstrapServers(): string;
   now(): number;
   controls(): ConsoleContext['controls'];
 }
 
-export type PortSettings = ReturnType<typeof portSettings>;
-
-/** A longer token cannot be brute-forced. */
-const SAFE_TOKEN_LENGTH = 16;
-
-/** The port's address and allowed hosts. Throws an OperatorError if a setting is invalid. */
-export function addressSettings(properties: Properties, node?: HttpPortOptions['node']) {
-  const host = staticSetting(properties, 'ottla.http.host');
-  const port = staticSetting(properties, 'ottla.http.port') ?? 0;
-  return { host, port, isLocal: isLoopback(host), hosts: hostRules(properties, host, node) };
+interface AddressSettings extends Address {
+  /** Whether the port listens only on loopback. */
+  readonly isLocal: boolean;
+  readonly hosts: HostRules;
 }
 
-/** For a port of a node that listens on `host`. */
-export const hostRules = (
-  properties: Properties,
-  host: string,
-  node?: HttpPortOptions['node'],
-): HostRules => ({
-  allowed: staticSetting(properties, 'ottla.http.allowed.hosts'),
-  // The port opens before the node, which alone knows the hosts that it advertises by default.
-  ownHosts: () => [
-    host,
-    ...splitList(properties.get('advertised.listeners')),
-    ...(node?.()?.listeners ?? []).map(({ advertised }) => advertised.host),
-  ],
-  remedy:
-    'For another name or a proxy, set ottla.http.allowed.hosts (OTTLA_HTTP_ALLOWED_HOSTS in the ' +
-    'image).',
-});
+export interface PortSettings extends AddressSettings {
+  /** If the user has set a port, its code loads at startup, where it delays no client. */
+  readonly isEager: boolean;
+  /** Null if the user has not chosen. The console is then on unless the node `isProtected`. */
+  readonly hasConsole: boolean | null;
+  readonly isReadOnly: boolean;
+  readonly consoleToken: string;
+  /** Whether the user has chosen the console's token. */
+  readonly isTokenGiven: boolean;
+  readonly metricsToken: string | undefined;
+}
 
-/** Throws an OperatorError if a setting is invalid. */
-export function portSettings({ platform, properties, node, embedded }: HttpPortOptions) {
-  const address = addressSettings(properties, node);
-  const tokenOf = (name: 'ottla.console.token' | 'ottla.metrics.token', variable: string) => {
-    const token =
-      staticSetting(properties, name) || platform.variables[variable]?.trim() || undefined;
-    if (token === undefined) return undefined;
-    if (/[^!-~]/.test(token)) {
-      throw new OperatorError(`${name} (${variable}) must be ASCII without spaces.`);
-    }
-    if (!address.isLocal && token.length < SAFE_TOKEN_LENGTH) {
-      const fix = `use at least ${SAFE_TOKEN_LENGTH} random characters`;
-      platform.log.warn('other machines can guess this token', { setting: name, fix });
-    }
-    return token;
-  };
-  const consoleToken = tokenOf('ottla.console.token', 'OTTLA_CONSOLE_TOKEN');
-  const metricsToken = tokenOf('ottla.metrics.token', 'OTTLA_METRICS_TOKEN');
+/** The parts of a node that determine its security. Before it starts, `listeners` is empty. */
+export type NodeConfiguration = Pick<KafkaNode, 'settings' | 'listeners'>;
+
+/** A random token of this length cannot be brute-forced. */
+const SAFE_TOKEN_LENGTH = 16;
+const GENERATED_TOKEN_BYTES = 24;
+const NOT_VISIBLE_ASCII = /[^!-~]/;
+/** The environment variable that applies if a token's setting is empty. */
+const TOKEN_VARIABLES = {
+  'ottla.console.token': 'OTTLA_CONSOLE_TOKEN',
+  'ottla.metrics.token': 'OTTLA_METRICS_TOKEN',
+};
+
+/** Reads the settings of the HTTP port. Throws an OperatorError if one is invalid. */
+export function readPortSettings(options: HttpPortOptions): PortSettings {
+  const { platform, properties, node, embedded } = options;
+  const address = readAddressSettings(properties, node);
+  const consoleToken = readToken(options, address, 'ottla.console.token');
+  const metricsToken = readToken(options, address, 'ottla.metrics.token');
   if (consoleToken !== undefined && consoleToken === metricsToken) {
     throw new OperatorError(
       'ottla.metrics.token would also open the console: make it differ from ottla.console.token.',
     );
   }
+
+  const generateToken = () => platform.random.bytes(GENERATED_TOKEN_BYTES).toString('hex');
   return {
     ...address,
-    /** If the user has set a port, its code loads at startup, where it delays no client. */
     isEager: staticSetting(properties, 'ottla.http.port') !== null,
-    /** If null, `isProtected` decides. */
     hasConsole: staticSetting(properties, 'ottla.console.enable'),
     isReadOnly: staticSetting(properties, 'ottla.console.read.only'),
-    consoleToken: consoleToken ?? embedded?.token ?? platform.random.bytes(24).toString('hex'),
+    consoleToken: consoleToken ?? embedded?.token ?? generateToken(),
     isTokenGiven: consoleToken !== undefined,
     metricsToken,
   };
 }
 
-/** For a console without a registry of its own. The code loads when it is first needed. */
-export function externalRegistry(platform: Platform, properties: Properties) {
+function readToken(
+  { platform, properties }: HttpPortOptions,
+  { isLocal }: AddressSettings,
+  setting: keyof typeof TOKEN_VARIABLES,
+): string | undefined {
+  const variable = TOKEN_VARIABLES[setting];
+  const token = staticSetting(properties, setting) || platform.variables[variable]?.trim();
+  if (!token) return undefined;
+
+  if (NOT_VISIBLE_ASCII.test(token)) {
+    throw new OperatorError(`${setting} (${variable}) must be ASCII without spaces.`);
+  }
+  if (!isLocal && token.length < SAFE_TOKEN_LENGTH) {
+    const fix = `use at least ${SAFE_TOKEN_LENGTH} random characters`;
+    platform.log.warn('other machines can guess this token', { setting, fix });
+  }
+  return token;
+}
+
+/** Reads the port's address and allowed hosts. Throws an OperatorError if a setting is invalid. */
+export function readAddressSettings(
+  properties: Properties,
+  getNode?: HttpPortOptions['node'],
+): AddressSettings {
+  const host = staticSetting(properties, 'ottla.http.host');
+  const port = staticSetting(properties, 'ottla.http.port') ?? 0;
+  return { host, port, isLocal: isLoopback(host), hosts: readHostRules(properties, host, getNode) };
+}
+
+/** Reads the host names under which clients may reach a port that listens on `host`. */
+export function readHostRules(
+  properties: Properties,
+  host: string,
+  getNode?: HttpPortOptions['node'],
+): HostRules {
+  return {
+    allowed: staticSetting(properties, 'ottla.http.allowed.hosts'),
+    // The port opens before the node, which alone knows the hosts that it advertises by default.
+    ownHosts() {
+      const listeners = getNode?.()?.listeners ?? [];
+      const advertisedHosts = listeners.map(({ advertised }) => advertised.host);
+      return [host, ...splitList(properties.get('advertised.listeners')), ...advertisedHosts];
+    },
+    remedy:
+      'For another name or a proxy, set ottla.http.allowed.hosts (OTTLA_HTTP_ALLOWED_HOSTS in ' +
+      'the image).',
+  };
+}
+
+/**
+ * Creates the function through which a console finds an external schema registry. It returns
+ * undefined if the user has named none, and loads the registry's client on first use.
+ */
+export function createRegistryLookup(
+  platform: Platform,
+  properties: Properties,
+): () => Send | undefined {
   const url = staticSetting(properties, REGISTRY_URL) || platform.variables.SCHEMA_REGISTRY_URL;
   let send: Send | undefined;
-  return (): Send | undefined => {
+  return () => {
     if (!url) return undefined;
     const { httpSend }: typeof import('../schemas/client') = require('../schemas/client');
     send ??= httpSend(platform.network, url);
@@ -124,46 +172,53 @@ export function externalRegistry(platform: Platform, properties: Properties) {
 }
 
 /** Whether the node uses authentication or ACLs. Dynamic settings can change that. */
-export const isProtected = (node: Pick<KafkaNode, 'settings' | 'listeners'>): boolean =>
-  node.settings.get('authorizer.class.name').trim() !== '' || listenersWithLogin(node).length > 0;
+export function isProtected(node: NodeConfiguration): boolean {
+  const hasAuthorizer = node.settings.get('authorizer.class.name').trim() !== '';
+  return hasAuthorizer || listLoginListeners(node).length > 0;
+}
 
-/** The listeners on which clients use SASL or certificates. A listener can appear twice. */
-export function listenersWithLogin(node: Pick<KafkaNode, 'settings' | 'listeners'>) {
+/** Lists the listeners on which clients use SASL or certificates. A listener can appear twice. */
+export function listLoginListeners(node: NodeConfiguration) {
   return listClientListeners(node).filter(({ name, protocol }) => {
     const asksForCertificate = node.settings.ofListener(name).get('ssl.client.auth') !== 'none';
     return usesSasl(protocol) || (usesTls(protocol) && asksForCertificate);
   });
 }
 
-/** The configured and the open listeners, except a broker's controller listeners. */
-export function listClientListeners({
-  settings,
-  listeners,
-}: Pick<KafkaNode, 'settings' | 'listeners'>) {
-  const ofNodes = settings.hasRole('broker') ? settings.get('controller.listener.names') : [];
+/** Lists the configured and the open listeners, except a broker's controller listeners. */
+export function listClientListeners({ settings, listeners }: NodeConfiguration) {
+  const controllerNames = settings.hasRole('broker')
+    ? settings.get('controller.listener.names')
+    : [];
   // The setting has the listeners that will open, but not those that were added later.
-  const planned = settings.get('listeners').map((text) => {
+  const configuredListeners = settings.get('listeners').map((text) => {
     const { name } = parseEndpoint('listeners', text);
     return { name, protocol: securityProtocolOf(settings, name) };
   });
-  return [...planned, ...listeners].filter(({ name }) => !ofNodes.includes(name));
+  return [...configuredListeners, ...listeners].filter(
+    ({ name }) => !controllerNames.includes(name),
+  );
 }
 
-/** Says what to change if the HTTP port or the port of the schema registry cannot open. */
-export function listenError(kind: 'http' | 'registry', { host, port }: Address, cause: unknown) {
+/** Creates the error for a port that cannot open. Its message says which setting to change. */
+export function createListenError(
+  kind: 'http' | 'registry',
+  { host, port }: Address,
+  cause: unknown,
+) {
   const name = kind === 'http' ? 'HTTP port' : "schema registry's port";
   const address = hostAndPort({ host: host || '0.0.0.0', port });
-  const failure = `Cannot open the ${name} ${address}`;
   if (systemErrorCode(cause) === 'EADDRINUSE') {
     const fix = `Choose another one with --${kind}-port or ottla.${kind}.port.`;
-    return new InUseError(`${failure}: it is in use.`, fix, { cause });
+    return new InUseError(`Cannot open the ${name} ${address}: it is in use.`, fix, { cause });
   }
   const fix = `Check ottla.${kind}.host and ottla.${kind}.port.`;
-  return new OperatorError(`${failure}: ${errorMessage(cause)}. ${fix}`, { cause });
+  const message = `Cannot open the ${name} ${address}: ${errorMessage(cause)}. ${fix}`;
+  return new OperatorError(message, { cause });
 }
 
-/** Throws an HttpError until the node has started. */
-export function startedNode(options: HttpPortOptions): KafkaNode {
+/** Returns the port's node. Throws an HttpError with status 503 until the node has started. */
+export function requireStartedNode(options: HttpPortOptions): KafkaNode {
   const node = options.node();
   if (node?.hasStarted === true) return node;
   throw new HttpError(503, node?.whyNotReady ?? 'This node is starting.');

@@ -1,21 +1,29 @@
-/** The HTTP port of a node: health, metrics and the console. */
-
+/**
+ * The HTTP port of a node, which serves health checks, metrics and the console. The port opens
+ * before its node exists and outlives it, so it looks up the node for each request.
+ */
 import { hostAndPort, isWildcardAddress } from '../../settings/listeners';
-import { consoleLink } from '../console/link';
+import type { LagHistory } from '../console/groups/lag-history';
+import { buildConsoleLink } from '../console/link';
 import { requireKnownHost, requireOwnOrigin } from '../http/guards';
 import { type HttpServerOptions, startHttpServer } from '../http/server';
-import { HttpError, jsonResponse, type Mount, type Route } from '../http/types';
-import { observerOf } from '../observer/observer';
-import { metricsRoute } from './metrics';
 import {
+  type Guard,
+  HttpError,
+  type HttpResponse,
+  jsonResponse,
+  type Mount,
+  type Route,
+} from '../http/types';
+import { observerOf } from '../observer/observer';
+import { createMetricsHandler } from './metrics';
+import {
+  createListenError,
   type HttpPortOptions,
   isProtected,
-  listenError,
   type PortSettings,
-  portSettings,
+  readPortSettings,
 } from './options';
-
-export type { HttpPortOptions };
 
 export interface HttpPort {
   /** For example `http://127.0.0.1:8080`. */
@@ -25,7 +33,7 @@ export interface HttpPort {
   /** Whether the user has chosen the console's token, and so needs no link to learn it. */
   readonly isTokenGiven: boolean;
   readonly mounts: readonly Mount[];
-  /** Call it when `options.node` has a new result. */
+  /** Prepares a node for the console. Call it whenever `options.node` returns a new node. */
   onNodeCreated(): void;
   close(): Promise<void>;
 }
@@ -34,81 +42,103 @@ const HEADERS = { 'cache-control': 'no-store', 'x-content-type-options': 'nosnif
 const HOW_TO_ENABLE =
   'To turn it on, add --console, or set ottla.console.enable=true (OTTLA_CONSOLE in the image).';
 
-/** The port does not keep the process alive. Rejects with an OperatorError. */
+/**
+ * Opens the port, which does not keep the process alive. Rejects with an OperatorError if a setting
+ * is invalid or the port cannot open.
+ */
 export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> {
-  const settings = portSettings(options);
-  const { host, port, hosts, isLocal, isEager } = settings;
-  const closed = new AbortController();
-  const dataGuards = [requireKnownHost(hosts), requireOwnOrigin(hosts)];
-  // Health checks expose no data, and load balancers use host names that the node cannot know.
-  const healthGuards = isLocal ? dataGuards : [requireOwnOrigin(hosts)];
-  const mount = (prefix: string, handle: Route['handle'], guards = healthGuards): Mount => ({
-    prefix,
-    guards,
-    headers: HEADERS,
-    routes: [{ method: 'GET', path: '', handle }],
-  });
-  const isAlive = () => jsonResponse('{"status":"alive"}');
-  const { mounts: consoleMounts, lagHistory } = consoleOf(options, settings, closed.signal);
+  const settings = readPortSettings(options);
+  const { host, port, isEager } = settings;
+  const lifetime = new AbortController();
+  const webConsole = createConsole(options, settings, lifetime.signal);
   const mounts = [
-    mount('/livez', isAlive),
-    mount('/healthz', isAlive),
-    mount('/readyz', () => {
-      const reason = options.embedded?.outage() ?? whyNotReady(options);
-      if (reason !== undefined) throw new HttpError(503, reason);
-      return jsonResponse('{"status":"ready"}');
-    }),
-    mount('/metrics', metricsRoute(options, settings, closed.signal), dataGuards),
-    ...consoleMounts,
+    ...createMonitoringMounts(options, settings, lifetime.signal),
+    ...webConsole.mounts,
   ];
+
   const log = options.platform.log.with({ module: 'http' });
-  const { url, close } = await listen({ host, port, mounts, log, isEager }).catch(
-    (error: unknown) => {
-      closed.abort();
-      throw error;
-    },
-  );
-  // The Clients view also shows what happened before it was opened.
-  const onNodeCreated = () => {
+  const server = await listen({ host, port, mounts, log, isEager }).catch((error: unknown) => {
+    lifetime.abort();
+    throw error;
+  });
+
+  function onNodeCreated(): void {
     const node = options.node();
-    if (node === undefined || whyNoConsole(options, settings) !== undefined) return;
+    if (node === undefined || !isConsoleEnabled(options, settings)) return;
     const observer = observerOf(node);
+    // The log starts now, so that the Clients view can show what happened before it was opened.
     observer.enableRequestLog();
-    observer.onReset = () => lagHistory?.clear();
-  };
+    observer.onReset = () => webConsole.lagHistory?.clear();
+  }
   onNodeCreated();
+
   return {
-    url,
+    url: server.url,
     onNodeCreated,
     get consoleUrl() {
-      const isOn = whyNoConsole(options, settings) === undefined;
-      return isOn ? consoleLink(url, settings.consoleToken) : undefined;
+      if (!isConsoleEnabled(options, settings)) return undefined;
+      return buildConsoleLink(server.url, settings.consoleToken);
     },
     isTokenGiven: settings.isTokenGiven,
     mounts,
     close() {
-      closed.abort();
-      return close();
+      lifetime.abort();
+      return server.close();
     },
   };
 }
 
-/** Rejects with an OperatorError that says what to change. */
-export async function listen(options: HttpServerOptions) {
+/** Starts a server and resolves with its URL. Rejects with an OperatorError that names the fix. */
+export async function listen(options: HttpServerOptions): Promise<Pick<HttpPort, 'url' | 'close'>> {
   const { host } = options;
   const { port, close } = await startHttpServer(options).catch((error: unknown) => {
-    throw listenError('http', options, error);
+    throw createListenError('http', options, error);
   });
   const address = hostAndPort({ host: isWildcardAddress(host) ? 'localhost' : host, port });
   return { url: `http://${address}`, close };
 }
 
-function whyNotReady(options: HttpPortOptions): string | undefined {
-  const node = options.node();
-  return node === undefined ? 'This node is starting.' : node.whyNotReady;
+function createMonitoringMounts(
+  options: HttpPortOptions,
+  settings: PortSettings,
+  closeSignal: AbortSignal,
+): Mount[] {
+  const { hosts, isLocal } = settings;
+  const dataGuards = [requireKnownHost(hosts), requireOwnOrigin(hosts)];
+  // Health checks expose no data, and load balancers use host names that the node cannot know.
+  const healthGuards = isLocal ? dataGuards : [requireOwnOrigin(hosts)];
+  const reportLiveness = () => jsonResponse('{"status":"alive"}');
+  return [
+    createMount('/livez', healthGuards, reportLiveness),
+    createMount('/healthz', healthGuards, reportLiveness),
+    createMount('/readyz', healthGuards, () => reportReadiness(options)),
+    createMount('/metrics', dataGuards, createMetricsHandler(options, settings, closeSignal)),
+  ];
 }
 
-function whyNoConsole(options: HttpPortOptions, { hasConsole }: PortSettings) {
+function createMount(prefix: string, guards: readonly Guard[], handle: Route['handle']): Mount {
+  return { prefix, guards, headers: HEADERS, routes: [{ method: 'GET', path: '', handle }] };
+}
+
+function reportReadiness(options: HttpPortOptions): HttpResponse {
+  const outage = options.embedded?.outage();
+  if (outage !== undefined) throw new HttpError(503, outage);
+
+  const node = options.node();
+  const problem = node === undefined ? 'This node is starting.' : node.whyNotReady;
+  if (problem !== undefined) throw new HttpError(503, problem);
+  return jsonResponse('{"status":"ready"}');
+}
+
+function isConsoleEnabled(options: HttpPortOptions, settings: PortSettings): boolean {
+  return findConsoleError(options, settings) === undefined;
+}
+
+/** Returns the error that explains why the console cannot be used now, if there is a reason. */
+function findConsoleError(
+  options: HttpPortOptions,
+  { hasConsole }: PortSettings,
+): HttpError | undefined {
   if (hasConsole === false) return new HttpError(404, `The console is off. ${HOW_TO_ENABLE}`);
   const node = options.node();
   if (node === undefined) return new HttpError(503, 'This node is starting.');
@@ -120,20 +150,23 @@ function whyNoConsole(options: HttpPortOptions, { hasConsole }: PortSettings) {
   return new HttpError(404, `${message} ${HOW_TO_ENABLE}`);
 }
 
-function consoleOf(options: HttpPortOptions, settings: PortSettings, closed: AbortSignal) {
+/** If the user has turned the console off, its code does not load, and all its paths say so. */
+function createConsole(
+  options: HttpPortOptions,
+  settings: PortSettings,
+  closeSignal: AbortSignal,
+): { mounts: Mount[]; lagHistory?: LagHistory } {
   const requireConsole = () => {
-    const error = whyNoConsole(options, settings);
+    const error = findConsoleError(options, settings);
     if (error !== undefined) throw error;
   };
   if (settings.hasConsole === false) {
     return { mounts: [{ prefix: '', guards: [requireConsole], routes: [], headers: HEADERS }] };
   }
-  const { nodeConsole }: typeof import('./console') = require('./console');
-  const isOn = () => whyNoConsole(options, settings) === undefined;
-  const { mounts, lagHistory } = nodeConsole(options, settings, closed, isOn);
-  const guarded = (mount: Mount): Mount => ({
-    ...mount,
-    guards: [requireConsole, ...mount.guards],
-  });
-  return { mounts: mounts.map(guarded), lagHistory };
+
+  const { createNodeConsole }: typeof import('./console') = require('./console');
+  const isEnabled = () => isConsoleEnabled(options, settings);
+  const { mounts, lagHistory } = createNodeConsole(options, settings, closeSignal, isEnabled);
+  const addGuard = (mount: Mount) => ({ ...mount, guards: [requireConsole, ...mount.guards] });
+  return { mounts: mounts.map(addGuard), lagHistory };
 }

@@ -4,54 +4,73 @@ import { OperatorError } from '../../base/operator-error';
 import type { KafkaNode } from '../../broker/node';
 import type { AclClient } from '../../security/authorizer/authorizer';
 import { ANONYMOUS, formatPrincipal, type Principal } from '../../security/principal';
-import { Passwords, passwordLogins } from '../../security/sasl/passwords';
+import { type PasswordLogin, Passwords, passwordLogins } from '../../security/sasl/passwords';
 import { usesSasl } from '../../settings/listeners';
 import type { Settings } from '../../settings/settings';
 import { remedyOf } from '../admin/denials';
-import { HttpError, type RequestHead } from '../http/types';
+import { HttpError, type RequestHead, type RequestHeaders } from '../http/types';
 import type { Login } from '../registry/port';
-import { type HttpPortOptions, listenersWithLogin, startedNode } from './options';
+import {
+  type HttpPortOptions,
+  listLoginListeners,
+  type NodeConfiguration,
+  requireStartedNode,
+} from './options';
 
-const SCHEMAS = { type: 'topic', name: SCHEMAS_TOPIC } as const;
+type Operation = 'read' | 'write';
+
+/** Identifies the user of a request. Rejects with an HttpError unless the operation is allowed. */
+export type AccessCheck = (request: RequestHead, operation: Operation) => Promise<Login>;
+
+const BASIC_AUTHORIZATION = /^Basic +(\S+)$/i;
+const USER_AND_PASSWORD = /^([^:]+):(.+)$/s;
+const SCHEMAS_RESOURCE = { type: 'topic', name: SCHEMAS_TOPIC } as const;
 const CHALLENGE = { 'www-authenticate': 'Basic realm="ottla", charset="UTF-8"' };
 const NO_PASSWORDS =
   'The schema registry would bypass the logins of this broker, because it can only check ' +
   'passwords, and no listener accepts just a password. Offer PLAIN or SCRAM in ' +
   'sasl.enabled.mechanisms, or turn the registry off';
 
-/** Throws an OperatorError if nobody could log in to the registry. */
+/** Checks at startup that users can log in to the registry. Throws an OperatorError if none can. */
 export function requirePasswords(settings: Settings): void {
-  if (loginsOf({ settings, listeners: [] })?.length !== 0) return;
+  const logins = loginsOf({ settings, listeners: [] });
+  if (logins === undefined || logins.length > 0) return;
   throw new OperatorError(`${NO_PASSWORDS} (ottla.registry.port).`);
 }
 
-/** The returned function rejects with an HttpError if the client is not authorized. */
-export function accessCheck(options: HttpPortOptions) {
+/** Creates the check that the registry runs for each request. */
+export function createAccessCheck(options: HttpPortOptions): AccessCheck {
   const passwords = new Passwords();
-  return async (request: RequestHead, operation: 'read' | 'write'): Promise<Login> => {
-    const node = decidingNode(options);
+  return async (request, operation) => {
+    const node = chooseAuthorizingNode(options);
     const principal = await authenticate(options, node, passwords, request);
     const client = { principal, clientHost: request.clientHost };
     checkAcls(node, client, operation);
-    const mayRead = node.services.authorizer?.isAllowed(client, 'read', SCHEMAS) ?? true;
+    const mayRead = node.services.authorizer?.isAllowed(client, 'read', SCHEMAS_RESOURCE) ?? true;
     return { user: principal.name, mayRead };
   };
 }
 
-/** Undefined if clients need no login. Empty if they need one, but a password is not enough. */
-export function loginsOf(node: Pick<KafkaNode, 'settings' | 'listeners'>) {
-  const listeners = listenersWithLogin(node);
-  const withSasl = listeners.filter(({ protocol }) => usesSasl(protocol)).map(({ name }) => name);
-  return listeners.length === 0 ? undefined : passwordLogins(node.settings, withSasl);
+/**
+ * Lists the ways to log in to the node with a password. Returns undefined if clients need no login,
+ * and an empty list if they need one, but a password is not enough.
+ */
+export function loginsOf(node: NodeConfiguration): PasswordLogin[] | undefined {
+  const listeners = listLoginListeners(node);
+  if (listeners.length === 0) return undefined;
+  const saslNames = listeners.filter(({ protocol }) => usesSasl(protocol)).map(({ name }) => name);
+  return passwordLogins(node.settings, saslNames);
 }
 
-/** A node that a test has killed or paused does not know the newest users and ACLs. */
-function decidingNode(options: HttpPortOptions): KafkaNode {
+/** Prefers a running node, because a killed or paused one lacks the newest users and ACLs. */
+function chooseAuthorizingNode(options: HttpPortOptions): KafkaNode {
   const running = options.embedded?.running() ?? [];
-  return running.find((node) => node === options.node()) ?? running[0] ?? startedNode(options);
+  return (
+    running.find((node) => node === options.node()) ?? running[0] ?? requireStartedNode(options)
+  );
 }
 
-/** HTTP Basic (RFC 7617). Without logins, credentials are ignored. */
+/** Verifies the request's password. If the node has no logins, every client is anonymous. */
 async function authenticate(
   { platform }: HttpPortOptions,
   node: KafkaNode,
@@ -61,38 +80,59 @@ async function authenticate(
   const logins = loginsOf(node);
   if (logins === undefined) return ANONYMOUS;
   if (logins.length === 0) throw new HttpError(403, `${NO_PASSWORDS}.`);
-  const encoded = /^Basic +(\S+)$/i.exec(String(headers.authorization))?.[1] ?? '';
-  const [, name, password] = /^([^:]+):(.+)$/s.exec(`${Buffer.from(encoded, 'base64')}`) ?? [];
-  if (name === undefined || password === undefined) {
-    const message = 'Authentication is required. Send a SASL user and password with HTTP Basic.';
-    throw new HttpError(401, message, CHALLENGE);
-  }
-  const attempt = { user: name, clientHost, signal };
-  const isValid = await passwords.verify(node.services, logins, attempt, password);
-  if (isValid === true) return { type: 'User', name };
+
+  const { user, password } = parseCredentials(headers);
+  const attempt = { user, clientHost, signal };
+  const verdict = await passwords.verify(node.services, logins, attempt, password);
+  if (verdict === true) return { type: 'User', name: user };
   if (signal.aborted) throw new HttpError(400, 'The client has disconnected.');
-  const event =
-    isValid === false
-      ? 'a schema registry client sent a wrong user or password'
-      : 'a schema registry client has too many concurrent login attempts';
+
+  // Any verdict other than true or false means that the password was not checked.
+  const isWrong = verdict === false;
+  const event = isWrong
+    ? 'a schema registry client sent a wrong user or password'
+    : 'a schema registry client has too many concurrent login attempts';
   platform.log.recurring('warn', event, { clientHost }, clientHost);
   await platform.clock.sleep(node.settings.get('connection.failed.authentication.delay.ms'));
-  if (isValid === false) throw new HttpError(401, 'The user or the password is wrong.', CHALLENGE);
+  if (isWrong) throw new HttpError(401, 'The user or the password is wrong.', CHALLENGE);
   const message = 'Too many password checks are pending. Try again.';
   throw new HttpError(429, message, { 'retry-after': '1' });
 }
 
+/** Parses HTTP Basic credentials (RFC 7617). Throws status 401 if they are missing or malformed. */
+function parseCredentials({ authorization }: RequestHeaders): { user: string; password: string } {
+  const base64 = BASIC_AUTHORIZATION.exec(String(authorization))?.[1] ?? '';
+  const credentials = Buffer.from(base64, 'base64').toString();
+  const [, user, password] = USER_AND_PASSWORD.exec(credentials) ?? [];
+  if (user === undefined || password === undefined) {
+    const message = 'Authentication is required. Send a SASL user and password with HTTP Basic.';
+    throw new HttpError(401, message, CHALLENGE);
+  }
+  return { user, password };
+}
+
 /** The registry shows and changes what is in `_schemas`, so the ACLs of that topic apply. */
-function checkAcls(node: KafkaNode, client: AclClient, operation: 'read' | 'write'): void {
+function checkAcls(node: KafkaNode, client: AclClient, operation: Operation): void {
   const { authorizer } = node.services;
-  if (authorizer === undefined || authorizer.isAllowed(client, operation, SCHEMAS)) return;
-  authorizer.reportDenied(client, operation, SCHEMAS);
+  if (authorizer === undefined || authorizer.isAllowed(client, operation, SCHEMAS_RESOURCE)) return;
+  authorizer.reportDenied(client, operation, SCHEMAS_RESOURCE);
+
   const principal = formatPrincipal(client.principal);
-  const denial = { resourceType: 'topic', name: SCHEMAS_TOPIC, deniedBy: null } as const;
-  const { command } = remedyOf({ ...denial, principal, operation });
-  const remedy = authorizer.denyingAcl(client, operation, SCHEMAS)
+  const remedy = authorizer.denyingAcl(client, operation, SCHEMAS_RESOURCE)
     ? 'An ACL denies it: see `ottla acls list`.'
-    : `Add an ACL${command === null ? '.' : `: ${command}`}`;
-  const who = `${principal} at ${client.clientHost}`;
-  throw new HttpError(403, `${who} may not ${operation} the topic ${SCHEMAS_TOPIC}. ${remedy}`);
+    : suggestAcl(principal, operation);
+  const { clientHost } = client;
+  const problem = `${principal} at ${clientHost} may not ${operation} the topic ${SCHEMAS_TOPIC}.`;
+  throw new HttpError(403, `${problem} ${remedy}`);
+}
+
+function suggestAcl(principal: string, operation: Operation): string {
+  const { command } = remedyOf({
+    resourceType: 'topic',
+    name: SCHEMAS_TOPIC,
+    deniedBy: null,
+    principal,
+    operation,
+  });
+  return command === null ? 'Add an ACL.' : `Add an ACL: ${command}`;
 }

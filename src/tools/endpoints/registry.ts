@@ -1,4 +1,7 @@
-/** Opens the schema registry of a node. The request handlers load on the first request. */
+/**
+ * Connects the schema registry to a node. To keep startup fast, its Kafka client and its access
+ * check load on the first request.
+ */
 import {
   REGISTRY_COMPATIBILITY,
   REGISTRY_HOST,
@@ -8,15 +11,21 @@ import {
 import { Settings, staticSetting } from '../../settings/settings';
 import { openRegistry, type RegistryPort } from '../registry/port';
 import type * as Clients from './clients';
-import { type HttpPortOptions, hostRules, listenError, listenersWithLogin } from './options';
+import {
+  createListenError,
+  type HttpPortOptions,
+  listLoginListeners,
+  readHostRules,
+} from './options';
 import type * as Access from './registry-access';
 
 /** Long enough for a failover after a crash, which takes up to 10 s with Kafka's defaults. */
-const TIMEOUT_MS = 30_000;
+const RETRY_TIMEOUT_MS = 30_000;
 
 /**
- * Like the HTTP port, it opens before its node and outlives it. Undefined for a node that is only
- * a controller, because it does not know the logins of the brokers. Rejects with an OperatorError.
+ * Opens the registry's port, which can open before its node and outlives it. Resolves with
+ * undefined for a node that is only a controller, because that does not know the brokers' logins.
+ * Rejects with an OperatorError if the port cannot open, or if nobody could log in to it.
  */
 export async function openRegistryPort(
   options: HttpPortOptions,
@@ -24,39 +33,41 @@ export async function openRegistryPort(
   const { platform, properties } = options;
   const settings = new Settings(properties);
   if (!settings.hasRole('broker')) return undefined;
-  if (listenersWithLogin({ settings, listeners: [] }).length > 0) {
+  if (listLoginListeners({ settings, listeners: [] }).length > 0) {
     const { requirePasswords }: typeof Access = require('./registry-access');
     requirePasswords(settings);
   }
+
   const host = staticSetting(properties, REGISTRY_HOST);
   const port = staticSetting(properties, REGISTRY_PORT) ?? 0;
-  const closed = new AbortController();
-  let clients: ReturnType<typeof Clients.nodeClients> | undefined;
-  let check: ReturnType<typeof Access.accessCheck> | undefined;
+  const lifetime = new AbortController();
+  let clients: Clients.NodeClients | undefined;
+  let checkAccess: Access.AccessCheck | undefined;
   const registry = await openRegistry({
     platform,
     host,
     port,
-    hosts: hostRules(properties, host, options.node),
+    hosts: readHostRules(properties, host, options.node),
     compatibility: staticSetting(properties, REGISTRY_COMPATIBILITY),
     maxBytes: staticSetting(properties, REGISTRY_MAX_BYTES),
     client() {
-      const { nodeClients }: typeof Clients = require('./clients');
-      clients ??= nodeClients(options, closed.signal, TIMEOUT_MS);
-      return clients.sharedClient();
+      const { createNodeClients }: typeof Clients = require('./clients');
+      clients ??= createNodeClients(options, lifetime.signal, RETRY_TIMEOUT_MS);
+      return clients.getSharedClient();
     },
     authorize(request, operation) {
-      const { accessCheck }: typeof Access = require('./registry-access');
-      check ??= accessCheck(options);
-      return check(request, operation);
+      const { createAccessCheck }: typeof Access = require('./registry-access');
+      checkAccess ??= createAccessCheck(options);
+      return checkAccess(request, operation);
     },
   }).catch((error: unknown) => {
-    throw listenError('registry', { host, port }, error);
+    throw createListenError('registry', { host, port }, error);
   });
+
   return {
     ...registry,
     close() {
-      closed.abort();
+      lifetime.abort();
       return registry.close();
     },
   };

@@ -3,105 +3,141 @@
  * forwarded to a node that is ready, so both URLs keep working when nodes are killed or paused.
  */
 import { json } from 'node:stream/consumers';
+import { invariant } from '../../base/invariant';
 import type { Clock, Platform } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';
+import type { Endpoint } from '../console/endpoint';
 import { info } from '../console/info';
-import { consoleLink, tokenIn } from '../console/link';
-import { guardedMounts } from '../console/mount';
-import { type Forwarded, forward, isHealthy } from '../http/forward';
+import { buildConsoleLink, extractToken } from '../console/link';
+import { createGuardedMounts } from '../console/mount';
+import { type ForwardedResponse, forward, isHealthy } from '../http/forward';
 import { openTunnel } from '../http/tunnel';
-import { HttpError, type HttpResponse, jsonResponse } from '../http/types';
-import { addressSettings, listenError } from './options';
+import {
+  HttpError,
+  type HttpRequest,
+  type HttpResponse,
+  jsonResponse,
+  type Mount,
+} from '../http/types';
+import { createListenError, readAddressSettings } from './options';
 import { listen } from './port';
 
 /** A node that takes longer to report that it is ready may be paused. */
-const PROBE_MS = 1_000;
+const PROBE_TIMEOUT_MS = 1_000;
+/** How often the relay checks that a node with an open request still responds. */
+const PROBE_INTERVAL_MS = 1_000;
 /** Requests to a node that is unresponsive for this long are aborted. A busy node needs less. */
-const SILENT_MS = 4_000;
+const UNRESPONSIVE_MS = 4_000;
+/** These paths describe a single node, so the relay does not forward them. */
+const PER_NODE_PATHS = ['/metrics', '/livez', '/healthz', '/readyz'];
 
 /**
- * `links` are those to the consoles of the nodes, all with the same token. `properties` have the
- * port of the relay. Rejects with an OperatorError.
+ * Opens the cluster's console on the port that `properties` describe. `links` lead to the consoles
+ * of the nodes, and all have the same token. Rejects with an OperatorError if the port cannot open.
  */
 export async function openRelay(
   platform: Platform,
   properties: Properties,
   links: readonly string[],
   bootstrapServers: string,
-) {
-  const { host, port, hosts } = addressSettings(properties);
+): Promise<{ consoleUrl: string; close(): Promise<void> }> {
+  const { host, port, hosts } = readAddressSettings(properties);
   const nodeUrls = links.map((link) => new URL(link).origin);
-  const token = tokenIn(links[0] ?? '');
-  const readyNode = chooser(nodeUrls, (url) => isHealthy(`${url}/readyz`, PROBE_MS));
-  const mounts = guardedMounts({ token, hosts }, ({ kind, path }) => async (request) => {
-    const url = await readyNode();
-    if (url === undefined) throw new HttpError(503, 'No node of the cluster is ready.');
-    const signal = whileAlive(platform.clock, `${url}/livez`, request.signal);
+  const token = extractToken(links[0] ?? '');
+  const chooseNode = createNodeChooser(nodeUrls, (url) =>
+    isHealthy(`${url}/readyz`, PROBE_TIMEOUT_MS),
+  );
+
+  async function relay({ kind, path }: Endpoint, request: HttpRequest): Promise<HttpResponse> {
+    const nodeUrl = await chooseNode();
+    if (nodeUrl === undefined) throw new HttpError(503, 'No node of the cluster is ready.');
+
+    const signal = watchNode(platform.clock, `${nodeUrl}/livez`, request.signal);
     const method = kind === 'action' ? 'POST' : 'GET';
-    const response = await forward(method, `${url}/api${path}`, { ...request, signal });
+    const response = await forward(method, `${nodeUrl}/api${path}`, { ...request, signal });
     // A node knows only its own address, and clients need one that outlives it.
     const isInfo = path === info.path && response.status === 200;
-    return isInfo ? withFields(response, { bootstrapServers }) : response;
-  });
-  const ofNodes = ['/metrics', '/livez', '/healthz', '/readyz'].map((prefix) => {
-    const rejectAll = () => {
-      throw new HttpError(
-        404,
-        `Each node has ${prefix} on its own port, which was printed at startup.`,
-      );
-    };
-    return { prefix, guards: [rejectAll], routes: [] };
-  });
-  mounts.unshift(...ofNodes);
+    return isInfo ? replaceFields(response, { bootstrapServers }) : response;
+  }
+
+  const mounts = [
+    ...PER_NODE_PATHS.map(createRejectingMount),
+    ...createGuardedMounts({ token, hosts }, relay),
+  ];
   const { url, close } = await listen({ host, port, mounts, log: platform.log });
-  return { consoleUrl: consoleLink(url, token), close };
+  return { consoleUrl: buildConsoleLink(url, token), close };
 }
 
 /**
- * The caller adds the registries of the nodes to `urls` when they have started. Resolves with the
- * URL of the relay, or rejects with an OperatorError.
+ * Opens the cluster's schema registry, and resolves with its URL. The caller adds the registries of
+ * the nodes to `urls` as they start. Rejects with an OperatorError if the port cannot open.
  */
-export async function openRegistryRelay(platform: Platform, port: number, urls: readonly string[]) {
-  // A registry has status 503 until its node has started.
-  const readyNode = chooser(urls, (url) => isHealthy(url, PROBE_MS));
+export async function openRegistryRelay(
+  platform: Platform,
+  port: number,
+  urls: readonly string[],
+): Promise<string> {
+  // A registry responds with status 503 until its node has started.
+  const chooseNode = createNodeChooser(urls, (url) => isHealthy(url, PROBE_TIMEOUT_MS));
   const host = '127.0.0.1';
-  const opened = await openTunnel(port, platform.log, async (closed) => {
-    const url = await readyNode();
-    return url === undefined ? url : { url, signal: whileAlive(platform.clock, url, closed) };
-  }).catch((error: unknown) => Promise.reject(listenError('registry', { host, port }, error)));
-  return `http://${host}:${opened}`;
+  try {
+    const boundPort = await openTunnel(port, platform.log, async (disconnectSignal) => {
+      const url = await chooseNode();
+      if (url === undefined) return undefined;
+      return { url, signal: watchNode(platform.clock, url, disconnectSignal) };
+    });
+    return `http://${host}:${boundPort}`;
+  } catch (error) {
+    throw createListenError('registry', { host, port }, error);
+  }
 }
 
-/** Sticks to one node while it is ready, because nodes learn of changes at different times. */
-function chooser(urls: readonly string[], isReady: (url: string) => Promise<boolean>) {
-  let current = 0;
+function createRejectingMount(prefix: string): Mount {
+  const message = `Each node has ${prefix} on its own port, which was printed at startup.`;
+  const rejectAll = () => {
+    throw new HttpError(404, message);
+  };
+  return { prefix, guards: [rejectAll], routes: [] };
+}
+
+/**
+ * Creates a function that finds the URL of a ready node, if there is one. It sticks to one node
+ * while that is ready, because nodes learn of changes at different times.
+ */
+function createNodeChooser(urls: readonly string[], probe: (url: string) => Promise<boolean>) {
+  let preferredIndex = 0;
   return async (): Promise<string | undefined> => {
-    const first = current;
-    for (let tried = 0; tried < urls.length; tried++) {
-      const index = (first + tried) % urls.length;
-      if (!(await isReady(urls[index] as string))) continue;
-      current = index;
-      return urls[index];
+    const firstIndex = preferredIndex;
+    for (let attempt = 0; attempt < urls.length; attempt++) {
+      const index = (firstIndex + attempt) % urls.length;
+      const url = urls[index];
+      invariant(url !== undefined, 'The index wraps around within the list of nodes.');
+      const isReady = await probe(url);
+      if (!isReady) continue;
+      preferredIndex = index;
+      return url;
     }
     return undefined;
   };
 }
 
-/** Aborted with `request`, or if the node is unresponsive: a paused process stays connected. */
-function whileAlive(clock: Clock, url: string, request: AbortSignal): AbortSignal {
-  const ended = new AbortController();
-  const check = async () => {
-    if (!request.aborted && (await isHealthy(url, SILENT_MS))) {
-      clock.setTimer(PROBE_MS, check);
-    } else {
-      ended.abort();
-    }
+/**
+ * Returns a signal that is aborted when the request ends or the node stops responding. That takes
+ * probes, because a paused process keeps its connections open.
+ */
+function watchNode(clock: Clock, probeUrl: string, requestSignal: AbortSignal): AbortSignal {
+  const controller = new AbortController();
+  const probe = async () => {
+    const canContinue = !requestSignal.aborted && (await isHealthy(probeUrl, UNRESPONSIVE_MS));
+    if (canContinue) clock.setTimer(PROBE_INTERVAL_MS, probe);
+    else controller.abort();
   };
-  clock.setTimer(PROBE_MS, check);
-  request.addEventListener('abort', () => ended.abort());
-  return ended.signal;
+  clock.setTimer(PROBE_INTERVAL_MS, probe);
+  requestSignal.addEventListener('abort', () => controller.abort());
+  return controller.signal;
 }
 
-async function withFields({ body }: Forwarded, fields: object): Promise<HttpResponse> {
-  return jsonResponse(JSON.stringify({ ...((await json(body)) as object), ...fields }));
+async function replaceFields({ body }: ForwardedResponse, fields: object): Promise<HttpResponse> {
+  const original = (await json(body)) as object;
+  return jsonResponse(JSON.stringify({ ...original, ...fields }));
 }

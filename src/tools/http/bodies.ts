@@ -5,7 +5,7 @@ import { deferred } from '../../base/deferred';
 import type { StepClock } from '../../base/steps';
 import { HttpError } from './types';
 
-/** A route needs several times as much, because it parses its body. */
+/** The limit for all bodies together. Parsing them takes several times as much memory. */
 const MAX_TOTAL_BYTES = 16 * 1024 * 1024;
 /** A body up to this size is always accepted, so large ones cannot starve ordinary requests. */
 const MAX_SMALL_BYTES = 16 * 1024;
@@ -17,6 +17,7 @@ interface PartialBody {
   abort(error: HttpError): void;
 }
 
+/** The request bodies of one server, with an account of the memory that each client uses. */
 export class Bodies {
   /** Only what has arrived counts. Otherwise a few headers could reserve all memory. */
   #totalBytes = 0;
@@ -27,9 +28,9 @@ export class Bodies {
   constructor(private readonly clock: StepClock) {}
 
   /**
-   * Reads the body and passes it to `work`. It counts until `work` has ended, even if the client
-   * has disconnected. Rejects with status 413 if it has more than `maxBytes`, and 429 if it does
-   * not fit.
+   * Reads the body and passes it to `work`. The body counts against the memory limit until `work`
+   * has ended, even if the client has disconnected. Rejects with status 413 if it has more than
+   * `maxBytes`, 429 if it does not fit, 408 if it stalls, and 400 if it is incomplete.
    */
   async use<Result>(
     response: ServerResponse,
@@ -38,33 +39,40 @@ export class Bodies {
     work: (body: Buffer) => Result | Promise<Result>,
   ): Promise<Result> {
     const { req: request } = response;
-    const declared = Number(request.headers['content-length'] ?? 0);
-    const check = (arrived: number): void => {
-      const length = Math.max(declared, arrived);
-      if (length > maxBytes) {
+    const declaredBytes = Number(request.headers['content-length'] ?? 0);
+    const checkSize = (receivedBytes: number): void => {
+      const bodyBytes = Math.max(declaredBytes, receivedBytes);
+      if (bodyBytes > maxBytes) {
         throw new HttpError(413, `The body is too large. Send at most ${maxBytes} bytes.`);
       }
-      if (length <= MAX_SMALL_BYTES) return;
-      const limit = Math.max(MAX_TOTAL_BYTES, maxBytes);
-      // A client's other bodies count twice, so it gets at most half of what others leave.
-      const ownBytes = () => (this.#bytesByClient.get(client) ?? 0) - arrived;
-      this.#freeMemory(() => this.#totalBytes + ownBytes() + length - arrived <= limit);
+      if (bodyBytes <= MAX_SMALL_BYTES) return;
+
+      const limitBytes = Math.max(MAX_TOTAL_BYTES, maxBytes);
+      const missingBytes = bodyBytes - receivedBytes;
+      this.#freeMemory(() => {
+        // A client's other bodies count twice, so it gets at most half of what others leave.
+        const otherBodiesBytes = (this.#bytesByClient.get(client) ?? 0) - receivedBytes;
+        return this.#totalBytes + otherBodiesBytes + missingBytes <= limitBytes;
+      });
     };
-    check(0);
+
+    // The declared length alone can rule the body out, before the client is asked to send it.
+    checkSize(0);
     if (expectsContinue(request)) response.writeContinue();
-    const body = await this.#read(request, client, check);
+
+    const body = await this.#read(request, client, checkSize);
     try {
       return await work(body);
     } finally {
-      this.#count(client, -body.length);
+      this.#addBytes(client, -body.length);
     }
   }
 
-  #count(client: string, bytes: number): void {
+  #addBytes(client: string, bytes: number): void {
     this.#totalBytes += bytes;
-    const own = (this.#bytesByClient.get(client) ?? 0) + bytes;
-    if (own === 0) this.#bytesByClient.delete(client);
-    else this.#bytesByClient.set(client, own);
+    const clientBytes = (this.#bytesByClient.get(client) ?? 0) + bytes;
+    if (clientBytes === 0) this.#bytesByClient.delete(client);
+    else this.#bytesByClient.set(client, clientBytes);
   }
 
   /** Aborts stalled bodies until `fits` is true. Throws if that is not enough. */
@@ -79,34 +87,42 @@ export class Bodies {
     throw new HttpError(429, message, { 'retry-after': '1' });
   }
 
-  /** Calls `check` after each chunk. If that throws, the rest of the body is discarded. */
-  #read(request: IncomingMessage, client: string, check: (arrived: number) => void) {
+  /** Calls `checkSize` after each chunk. If that throws, it discards the rest of the body. */
+  #read(
+    request: IncomingMessage,
+    client: string,
+    checkSize: (receivedBytes: number) => void,
+  ): Promise<Buffer> {
     const { promise, resolve, reject } = deferred<Buffer>();
     const chunks: Buffer[] = [];
     let length = 0;
+
     const abort = (error: unknown): void => {
       request.off('data', onData);
-      this.#partialBodies.delete(partial);
-      this.#count(client, -length);
+      this.#partialBodies.delete(partialBody);
+      this.#addBytes(client, -length);
       chunks.length = 0;
       length = 0;
       reject(error);
     };
-    const partial = { lastChunkMs: 0, abort };
+    const partialBody = { lastChunkMs: 0, abort };
+
     const onData = (chunk: Buffer): void => {
       chunks.push(chunk);
       length += chunk.length;
-      this.#count(client, chunk.length);
-      partial.lastChunkMs = this.clock.preciseMs();
-      this.#partialBodies.add(partial);
+      this.#addBytes(client, chunk.length);
+      partialBody.lastChunkMs = this.clock.preciseMs();
+      this.#partialBodies.add(partialBody);
       try {
-        check(length);
+        checkSize(length);
       } catch (error) {
         abort(error);
       }
     };
-    finished(request.on('data', onData), (error) => {
-      this.#partialBodies.delete(partial);
+
+    request.on('data', onData);
+    finished(request, (error) => {
+      this.#partialBodies.delete(partialBody);
       if (error) abort(new HttpError(400, `The body is incomplete: ${error.message}`));
       else resolve(Buffer.concat(chunks.splice(0)));
     });
@@ -114,8 +130,11 @@ export class Bodies {
   }
 }
 
-export const isChunked = ({ headers }: IncomingMessage): boolean =>
-  headers['transfer-encoding'] !== undefined;
+/** Whether the body arrives in chunks, so that its length is not known in advance. */
+export function isChunked({ headers }: IncomingMessage): boolean {
+  return headers['transfer-encoding'] !== undefined;
+}
 
-const expectsContinue = ({ headers, httpVersion }: IncomingMessage): boolean =>
-  httpVersion === '1.1' && /\b100-continue\b/i.test(headers.expect ?? '');
+function expectsContinue({ headers, httpVersion }: IncomingMessage): boolean {
+  return httpVersion === '1.1' && /\b100-continue\b/i.test(headers.expect ?? '');
+}

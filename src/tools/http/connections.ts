@@ -9,8 +9,9 @@ import { PacedSocket } from './paced-socket';
 /** How many requests a client may send before it has the responses to the earlier ones. */
 const MAX_PIPELINED = 16;
 /**
- * Connections that are idle, are still sending their request, or do not read their response. Anyone
- * can hold them, and one turn can read 64 KiB from each. A new one replaces the oldest.
+ * The limit for connections that are idle, are still sending their request, or do not read their
+ * response. Anyone can hold them, and one turn of the event loop can read 64 KiB from each. A new
+ * one replaces the oldest.
  */
 const MAX_UNSERVED = 600;
 /**
@@ -19,89 +20,129 @@ const MAX_UNSERVED = 600;
  * sends on them.
  */
 const MAX_KEPT_ALIVE = 200;
+/** Checking the memory sorts all connections, so it happens only after this much new data. */
 const CHECK_MEMORY_AFTER_BYTES = 1024 * 1024;
 
-type Handler = (request: http.IncomingMessage, response: http.ServerResponse) => void;
-
 export interface ConnectionLimits {
-  /** A new connection replaces the oldest one that is not being served. */
+  /** Beyond this number, a new connection replaces the oldest one that is not being served. */
   readonly maxConnections: number;
   /**
-   * For the requests and unsent responses of all connections. The one that has the most does not
-   * count, so a single response can have any size.
+   * The memory for the requests and unsent responses of all connections. The connection that holds
+   * the most does not count, so a single response can have any size.
    */
   readonly maxHeldBytes: number;
   readonly takeTurn: TakeTurn;
   readonly log: Logger;
 }
 
-/** Calls `handle` for the requests of each connection, one after another. */
-export function serveConnections(server: http.Server, limits: ConnectionLimits, handle: Handler) {
+/** Enforces the limits, and calls `handle` for each connection's requests, one after another. */
+export function serveConnections(
+  server: http.Server,
+  limits: ConnectionLimits,
+  handle: http.RequestListener,
+): void {
   // Bun's HTTP server reads its sockets in native code, so the socket cannot be wrapped.
   if (process.versions.bun !== undefined) {
-    server.on('connection', (socket) => socket.unref()).on('request', handle);
+    server.on('connection', (socket) => socket.unref());
+    server.on('request', handle);
     return;
   }
-  const { maxConnections, maxHeldBytes, takeTurn, log } = limits;
-  const open = new Set<PacedSocket>();
-  const close = (connection: PacedSocket): void => {
-    open.delete(connection);
-    connection.destroy();
-  };
-  const reject = (connection: PacedSocket, fix: string): void => {
-    log.warnOncePerMinute(
-      'closed the connection of an HTTP client that sent too much at once',
-      { fix },
-      fix,
-    );
-    close(connection);
-  };
 
-  const limitConnections = (): void => {
-    if (open.size <= Math.min(maxConnections, MAX_UNSERVED)) return;
-    const unserved = [...open].filter(({ isServed }) => !isServed);
-    const isOver = open.size > maxConnections || unserved.length > MAX_UNSERVED;
-    if (isOver && unserved[0] !== undefined) close(unserved[0]);
-  };
-
-  let uncheckedBytes = 0;
-  const limitMemory = (addedBytes: number): void => {
-    uncheckedBytes += addedBytes;
-    if (uncheckedBytes < CHECK_MEMORY_AFTER_BYTES) return;
-    uncheckedBytes = 0;
-    let heldBytes = 0;
-    for (const connection of [...open].sort((a, b) => a.heldBytes - b.heldBytes).slice(0, -1)) {
-      heldBytes += connection.heldBytes;
-      if (heldBytes <= maxHeldBytes) continue;
-      reject(connection, 'send fewer large requests at once, and read all responses');
-    }
-  };
-
-  // Node's own listener accepts any stream in place of the socket.
-  const [parse] = server.listeners('connection') as [(stream: Duplex) => void];
-  server.removeAllListeners('connection').on('connection', (socket: Socket) => {
-    const connection = new PacedSocket(socket.unref(), takeTurn, limitMemory);
-    open.add(connection.once('close', () => open.delete(connection)));
-    parse.call(server, connection);
-    limitConnections();
+  const limiter = new ConnectionLimiter(limits);
+  // Node's own listener starts the HTTP parser, and accepts any stream in place of the socket.
+  const [startParser] = server.listeners('connection') as [(stream: Duplex) => void];
+  server.removeAllListeners('connection');
+  server.on('connection', (socket: Socket) => {
+    socket.unref();
+    const connection = limiter.add(socket);
+    startParser.call(server, connection);
+    limiter.limitConnections();
   });
 
   server.on('request', (request, response) => {
-    const connection = request.socket as Duplex as PacedSocket;
-    if (connection.destroyed) return;
-    connection.onRequest(request);
-    if (connection.requests.size > MAX_PIPELINED) {
-      return reject(connection, `send at most ${MAX_PIPELINED} requests before their responses`);
-    }
-    connection.isOneOfMany = open.size > MAX_KEPT_ALIVE;
-    if (connection.isOneOfMany) response.setHeader('connection', 'close');
-    response.once('close', () => {
-      connection.onResponded(request);
-      limitConnections();
-    });
+    const isAdmitted = limiter.admit(request, response);
+    if (!isAdmitted) return;
     // A pipelined request waits until its response has the socket. Before that, the response
     // would not notice that the client has disconnected.
     if (response.socket === null) response.once('socket', () => handle(request, response));
     else handle(request, response);
   });
+}
+
+class ConnectionLimiter {
+  /** The open connections, oldest first. */
+  readonly #connections = new Set<PacedSocket>();
+  #uncheckedBytes = 0;
+
+  constructor(private readonly limits: ConnectionLimits) {}
+
+  add(socket: Socket): PacedSocket {
+    const connection = new PacedSocket(socket, this.limits.takeTurn, (addedBytes) =>
+      this.#limitMemory(addedBytes),
+    );
+    connection.once('close', () => this.#connections.delete(connection));
+    this.#connections.add(connection);
+    return connection;
+  }
+
+  /** Tracks a request until its response ends. Returns false if its connection is now closed. */
+  admit(request: http.IncomingMessage, response: http.ServerResponse): boolean {
+    // The request's socket is the stream that the parser was started with.
+    const connection = request.socket as Duplex as PacedSocket;
+    if (connection.destroyed) return false;
+
+    connection.onRequest(request);
+    if (connection.requests.size > MAX_PIPELINED) {
+      this.#reject(connection, `send at most ${MAX_PIPELINED} requests before their responses`);
+      return false;
+    }
+
+    connection.isServerCrowded = this.#connections.size > MAX_KEPT_ALIVE;
+    if (connection.isServerCrowded) response.setHeader('connection', 'close');
+    response.once('close', () => {
+      connection.onResponded(request);
+      this.limitConnections();
+    });
+    return true;
+  }
+
+  /** Closes the oldest connection that is not being served, if there are too many. */
+  limitConnections(): void {
+    const { maxConnections } = this.limits;
+    const openCount = this.#connections.size;
+    if (openCount <= Math.min(maxConnections, MAX_UNSERVED)) return;
+
+    const unserved = [...this.#connections].filter(({ isServed }) => !isServed);
+    const isOverLimit = openCount > maxConnections || unserved.length > MAX_UNSERVED;
+    if (isOverLimit && unserved[0] !== undefined) this.#close(unserved[0]);
+  }
+
+  #limitMemory(addedBytes: number): void {
+    this.#uncheckedBytes += addedBytes;
+    if (this.#uncheckedBytes < CHECK_MEMORY_AFTER_BYTES) return;
+    this.#uncheckedBytes = 0;
+
+    const smallestFirst = [...this.#connections].sort((a, b) => a.heldBytes - b.heldBytes);
+    const allButLargest = smallestFirst.slice(0, -1);
+    let heldBytes = 0;
+    for (const connection of allButLargest) {
+      heldBytes += connection.heldBytes;
+      if (heldBytes <= this.limits.maxHeldBytes) continue;
+      this.#reject(connection, 'send fewer large requests at once, and read all responses');
+    }
+  }
+
+  #reject(connection: PacedSocket, fix: string): void {
+    this.limits.log.warnOncePerMinute(
+      'closed the connection of an HTTP client that sent too much at once',
+      { fix },
+      fix,
+    );
+    this.#close(connection);
+  }
+
+  #close(connection: PacedSocket): void {
+    this.#connections.delete(connection);
+    connection.destroy();
+  }
 }

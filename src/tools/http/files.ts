@@ -1,8 +1,11 @@
-/** Routes for the files of a web page. They are listed once, so a request can name no others. */
+/**
+ * Serves the static files of a web page. Each file gets a route of its own, so no path from a
+ * request ever reaches the file system.
+ */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { gzip } from 'node:zlib';
+import { constants, gzip } from 'node:zlib';
 import type { Route } from './types';
 
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
@@ -13,26 +16,39 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 };
 
-/** One route for each file in `dir`, and `/` for index.html. None if the directory is missing. */
-export function fileRoutes(dir: string): Route[] {
-  return (existsSync(dir) ? readdirSync(dir) : []).flatMap((name) => {
-    const type = CONTENT_TYPES[extname(name)];
-    if (type === undefined) return [];
-    let content: Buffer | undefined;
-    let gzipped: Promise<Buffer> | undefined;
-    const handle: Route['handle'] = async (request) => {
-      content ??= readFileSync(join(dir, name));
-      const headers = { 'content-type': type, vary: 'accept-encoding' };
-      if (!/\bgzip\b(?!; *q=0(?![.\d]))/.test(String(request.headers['accept-encoding']))) {
-        return { status: 200, headers, body: content };
-      }
-      gzipped ??= promisify(gzip)(content, { level: 9 });
-      return {
-        status: 200,
-        headers: { ...headers, 'content-encoding': 'gzip' },
-        body: await gzipped,
-      };
-    };
-    return [{ method: 'GET', path: name === 'index.html' ? '/' : `/${name}`, handle }];
-  });
+/** Matches an Accept-Encoding header that names gzip, unless it refuses it with `q=0`. */
+const ACCEPTS_GZIP = /\bgzip\b(?!; *q=0(?![.\d]))/;
+
+/**
+ * Creates a route for each file of a known type in `dir`. The path of index.html is `/`. Returns no
+ * routes if the directory is missing.
+ */
+export function createFileRoutes(dir: string): Route[] {
+  if (!existsSync(dir)) return [];
+
+  const routes: Route[] = [];
+  for (const name of readdirSync(dir)) {
+    const contentType = CONTENT_TYPES[extname(name)];
+    if (contentType === undefined) continue;
+    const path = name === 'index.html' ? '/' : `/${name}`;
+    routes.push({ method: 'GET', path, handle: createFileHandler(join(dir, name), contentType) });
+  }
+  return routes;
+}
+
+/** The handler reads and compresses the file on first use, and keeps both results. */
+function createFileHandler(file: string, contentType: string): Route['handle'] {
+  const headers = { 'content-type': contentType, vary: 'accept-encoding' };
+  let content: Buffer | undefined;
+  let gzippedContent: Promise<Buffer> | undefined;
+
+  return async (request) => {
+    content ??= readFileSync(file);
+    const acceptsGzip = ACCEPTS_GZIP.test(String(request.headers['accept-encoding']));
+    if (!acceptsGzip) return { status: 200, headers, body: content };
+
+    gzippedContent ??= promisify(gzip)(content, { level: constants.Z_BEST_COMPRESSION });
+    const body = await gzippedContent;
+    return { status: 200, headers: { ...headers, 'content-encoding': 'gzip' }, body };
+  };
 }

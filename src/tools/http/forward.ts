@@ -1,18 +1,20 @@
-/** Forwards a request to another HTTP server of ottla. */
+/** The HTTP client with which `ottla cluster` probes its nodes and forwards requests to them. */
 import http from 'node:http';
 import { HttpError, type HttpRequest, type HttpResponse } from './types';
 
-export type Forwarded = HttpResponse & { readonly body: AsyncIterable<Uint8Array> };
+/** The response of a node. Reading its body throws an HttpError if the node fails meanwhile. */
+export type ForwardedResponse = HttpResponse & { readonly body: AsyncIterable<Uint8Array> };
 
 /**
- * `url` has no query. Only the token and the body are forwarded, so the caller must have checked
- * the host and the origin. Rejects with status 503 if the server does not respond.
+ * Sends the query, the token and the body of a request to `url`, which must have no query. It drops
+ * all other headers, so the caller must have checked the host and the origin. Rejects with status
+ * 503 if the node does not respond.
  */
 export function forward(
   method: string,
   url: string,
   { query, headers, body, signal }: Pick<HttpRequest, 'query' | 'headers' | 'body' | 'signal'>,
-): Promise<Forwarded> {
+): Promise<ForwardedResponse> {
   const authorization = String(headers.authorization);
   return new Promise((resolve, reject) => {
     http
@@ -22,17 +24,17 @@ export function forward(
         reject(new HttpError(503, `A node has failed: ${problem}.`));
       })
       .on('response', (response) => {
-        const {
-          statusCode: status = 503,
-          headers: { 'content-type': type = '' },
-        } = response;
-        resolve({ status, headers: { 'content-type': type }, body: chunksOf(response) });
+        resolve({
+          status: response.statusCode ?? 503,
+          headers: { 'content-type': response.headers['content-type'] ?? '' },
+          body: readChunks(response),
+        });
       })
       .end(body);
   });
 }
 
-async function* chunksOf(response: http.IncomingMessage): AsyncGenerator<Uint8Array> {
+async function* readChunks(response: http.IncomingMessage): AsyncGenerator<Uint8Array> {
   try {
     yield* response;
   } catch {
@@ -40,11 +42,16 @@ async function* chunksOf(response: http.IncomingMessage): AsyncGenerator<Uint8Ar
   }
 }
 
-/** Whether a GET gets a response in time, and the server reports no problem of its own. */
-export const isHealthy = (url: string, timeoutMs: number): Promise<boolean> =>
-  new Promise((resolve) => {
+/** Whether a GET for `url` gets a response in time, with a status below 500. */
+export function isHealthy(url: string, timeoutMs: number): Promise<boolean> {
+  return new Promise((resolve) => {
     http
       .get(url, { agent: false, signal: AbortSignal.timeout(timeoutMs) })
       .on('error', () => resolve(false))
-      .on('response', (response) => resolve(Number(response.resume().statusCode) < 500));
+      .on('response', (response) => {
+        // Discarding the body frees the socket.
+        response.resume();
+        resolve(Number(response.statusCode) < 500);
+      });
   });
+}

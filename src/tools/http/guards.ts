@@ -1,18 +1,31 @@
-/** Rules for who may use the routes of a mount. */
+/**
+ * Guards that decide from the headers of a request whether it may use a mount. Most of them keep
+ * out hostile web pages, which can reach a local port through the user's browser.
+ */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { isIP } from 'node:net';
-import { type Guard, HttpError } from './types';
+import { type Guard, HttpError, type RequestHeaders } from './types';
 
 const LOOPBACK_HOST = /^(127\.0\.0\.1|localhost|\[::1\])(:\d+)?$/i;
+/** Matches what can surround a host name: a scheme, the final dot of a DNS name, and a port. */
+const AROUND_HOST_NAME = /^[\w-]+:\/\/|\.?(:\d*)?$/g;
+const BRACKETED_IPV6 = /^\[(.*)\]$/;
+const DNS_NAME = /^[\w-]+(\.[\w-]+)*$/;
+const BEARER_TOKEN = /^Bearer +(\S+)$/i;
+/** Documentation and tests use these in place of a public top-level domain (RFC 2606). */
+const EXAMPLE_DOMAINS = ['example', 'invalid'];
 
-/** A browser sends the header Origin with each POST, so this rejects POSTs from web pages. */
+/** Rejects POSTs from web pages, by the Origin header that a browser sends with each POST. */
 export const rejectOrigins: Guard = ({ origin }) => {
   if (origin !== undefined) {
     throw new HttpError(403, 'Browsers may not use this port. Send no Origin header.');
   }
 };
 
-/** Any web page can send requests to loopback, also under its own host name (DNS rebinding). */
+/**
+ * Like `rejectOrigins`, but also requires a loopback host, because any web page can send requests
+ * to loopback under its own host name (DNS rebinding).
+ */
 export const rejectWebPages: Guard = (headers) => {
   rejectOrigins(headers);
   if (!LOOPBACK_HOST.test(String(headers.host))) {
@@ -20,7 +33,7 @@ export const rejectWebPages: Guard = (headers) => {
   }
 };
 
-/** Under which public names a server may be reached. */
+/** The public names under which clients may reach a server. */
 export interface HostRules {
   /** Host names, `*` for all, and origins of proxies like `https://example.com`. */
   readonly allowed?: readonly string[];
@@ -30,69 +43,83 @@ export interface HostRules {
   readonly remedy?: string;
 }
 
-const nameOf = (host: string): string =>
-  host.replace(/^[\w-]+:\/\/|\.?(:\d*)?$/g, '').toLowerCase();
+/**
+ * Creates a guard against DNS rebinding, in which a web page points its own public name at this
+ * server. It accepts any port, because Docker and tunnels publish the server on other ports.
+ */
+export function requireKnownHost(rules: HostRules): Guard {
+  const { allowed = [], ownHosts, remedy = 'Use 127.0.0.1 or localhost.' } = rules;
+  return ({ host }) => {
+    // Only HTTP/1.0 may omit the host, as the checks of load balancers do. Browsers never do.
+    if (host === undefined || allowed.includes('*')) return;
+    const name = toHostName(String(host));
+    if (isPrivate(name)) return;
 
+    const knownHosts = allowed.concat(ownHosts?.() ?? []);
+    if (knownHosts.some((knownHost) => toHostName(knownHost) === name)) return;
+    throw new HttpError(403, `This port does not accept the public host name '${name}'. ${remedy}`);
+  };
+}
+
+function toHostName(host: string): string {
+  return host.replace(AROUND_HOST_NAME, '').toLowerCase();
+}
+
+/** IANA's top-level domains, loaded on first use. */
 let publicDomains: ReadonlySet<string> | undefined;
 
 /**
- * True for an IP address, and for a name that nobody can register. That takes IANA's list, because
- * `registry.kafka`, a service in a namespace of Kubernetes, has the same form as `attacker.com`.
+ * Whether this is an IP address, or a name that nobody can register. That takes IANA's list,
+ * because the Kubernetes service `registry.kafka` has the same form as `attacker.com`.
  */
 function isPrivate(name: string): boolean {
-  if (isIP(name.replace(/^\[(.*)\]$/, '$1')) !== 0) return true;
-  if (!/^[\w-]+(\.[\w-]+)*$/.test(name)) return false;
+  if (isIP(name.replace(BRACKETED_IPV6, '$1')) !== 0) return true;
+  if (!DNS_NAME.test(name)) return false;
   if (!name.includes('.')) return true;
-  // Documentation and tests use the last two in place of a public domain (RFC 2606).
-  publicDomains ??= new Set([...(require('tlds') as string[]), 'example', 'invalid']);
+
+  publicDomains ??= new Set<string>([...require('tlds'), ...EXAMPLE_DOMAINS]);
   const domain = name.slice(name.lastIndexOf('.') + 1);
   // The list has international domains in Unicode, and a header has them in Punycode.
   return !publicDomains.has(domain) && !domain.startsWith('xn--');
 }
 
-/**
- * Stops DNS rebinding, in which a web page points its own public name at this server. Any port is
- * fine, because Docker and tunnels publish other ones.
- */
-export function requireKnownHost({ allowed = [], ownHosts, remedy }: HostRules): Guard {
-  return ({ host }) => {
-    // Only HTTP/1.0 may leave it out, as the checks of load balancers do. Browsers never do.
-    if (host === undefined || allowed.includes('*')) return;
-    const name = nameOf(String(host));
-    if (isPrivate(name)) return;
-    if ([...allowed, ...(ownHosts?.() ?? [])].some((known) => nameOf(known) === name)) return;
-    const message = `This port does not accept the public host name '${name}'.`;
-    throw new HttpError(403, `${message} ${remedy ?? 'Use 127.0.0.1 or localhost.'}`);
+/** Creates a guard that rejects other origins, even other ports. They may only link to this one. */
+export function requireOwnOrigin({ allowed = [], remedy = '' }: HostRules): Guard {
+  const proxyOrigins = allowed.filter((name) => name.includes('://'));
+  return (headers) => {
+    if (isFromOwnOrigin(headers, proxyOrigins)) return;
+    throw new HttpError(403, `Other web pages may not use this port. ${remedy}`.trim());
   };
 }
 
-/** Rejects requests from other origins, including other ports. They may only link to this one. */
-export function requireOwnOrigin({ allowed = [], remedy = '' }: HostRules): Guard {
-  const proxies = allowed.filter((name) => name.includes('://')).map((name) => name.toLowerCase());
-  return ({ origin, host, 'sec-fetch-site': site, 'sec-fetch-dest': destination }) => {
-    const own = [`http://${host}`, `https://${host}`].map((url) => url.toLowerCase());
-    // Browsers send no Origin for an image or a script.
-    const isOwn =
-      origin === undefined
-        ? site === undefined ||
-          site === 'same-origin' ||
-          site === 'none' ||
-          destination === 'document'
-        : [...own, ...proxies].includes(String(origin));
-    if (!isOwn) throw new HttpError(403, `Other web pages may not use this port. ${remedy}`.trim());
+function isFromOwnOrigin(headers: RequestHeaders, proxyOrigins: readonly string[]): boolean {
+  const { origin, host } = headers;
+  if (origin !== undefined) {
+    const ownOrigins = [`http://${host}`, `https://${host}`, ...proxyOrigins];
+    return ownOrigins.some((ownOrigin) => ownOrigin.toLowerCase() === String(origin));
+  }
+
+  // Browsers send no Origin for an image or a script, but they do send fetch metadata.
+  const site = headers['sec-fetch-site'];
+  const isNavigation = headers['sec-fetch-dest'] === 'document';
+  return site === undefined || site === 'same-origin' || site === 'none' || isNavigation;
+}
+
+/** Creates a guard that requires a bearer token (RFC 6750). `source` says where users find it. */
+export function requireToken(tokens: string | readonly string[], source: string): Guard {
+  const validHashes = [tokens].flat().map(hashToken);
+  const isValid = (token: string) =>
+    validHashes.some((hash) => timingSafeEqual(hashToken(token), hash));
+
+  return ({ authorization }) => {
+    const token = BEARER_TOKEN.exec(String(authorization))?.[1];
+    if (token !== undefined && isValid(token)) return;
+    const message = `Send 'Authorization: Bearer <token>' with ${source}.`;
+    throw new HttpError(401, message, { 'www-authenticate': 'Bearer' });
   };
 }
 
 /** Hashes have equal lengths, so the time of a comparison says nothing about a token. */
-const hashOf = (token: string): Buffer => createHash('sha256').update(token).digest();
-
-/** Requires a bearer token (RFC 6750). `source` tells the user where to find it. */
-export function requireToken(tokens: string | readonly string[], source: string): Guard {
-  const expected = [tokens].flat().map(hashOf);
-  return ({ authorization }) => {
-    const text = /^Bearer +(\S+)$/i.exec(String(authorization))?.[1];
-    if (text !== undefined && expected.some((hash) => timingSafeEqual(hashOf(text), hash))) return;
-    const message = `Send 'Authorization: Bearer <token>' with ${source}.`;
-    throw new HttpError(401, message, { 'www-authenticate': 'Bearer' });
-  };
+function hashToken(token: string): Buffer {
+  return createHash('sha256').update(token).digest();
 }

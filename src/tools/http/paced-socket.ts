@@ -9,9 +9,9 @@ import { Duplex } from 'node:stream';
 import type { TakeTurn } from '../../base/shared-turns';
 import { isChunked } from './bodies';
 
-/** For input that may be costly to parse: this can be 50 requests, or 170 chunks. */
+/** The most input per turn if it may be costly to parse. This can be 50 requests or 170 chunks. */
 const MAX_PARSED_BYTES = 1024;
-/** For a response, or a body of known length. */
+/** The most data per turn if it is only copied, as for a response or a body of known length. */
 const MAX_COPIED_BYTES = 64 * 1024;
 /** A chunk of a body takes about this much memory, however short it is. */
 const BYTES_PER_READ = 256;
@@ -22,18 +22,23 @@ const STALLED_MS = 60_000;
 /** How long a client has to read its response, if the server does not read the rest of its body. */
 const LINGER_MS = 2_000;
 
+/**
+ * The stream that Node's HTTP server uses in place of a socket. It passes data on in small slices,
+ * and waits for `takeTurn` between them, so that Kafka requests can run meanwhile.
+ */
 export class PacedSocket extends Duplex {
   /** The requests that have no complete response yet, the oldest first. */
   readonly requests = new Set<IncomingMessage>();
   /** Undefined if the client had already disconnected when it was accepted. */
   readonly remoteAddress: string | undefined;
   /** Whether the server had many connections when the latest request arrived. */
-  isOneOfMany = false;
-  /** About how much memory these requests take. */
+  isServerCrowded = false;
+  /** An estimate of the memory that the open requests take. */
   #requestBytes = 0;
   /** At least this much of the input is still the body of the latest request. */
   #bodyBytesLeft = 0;
   #latestRequest: IncomingMessage | undefined;
+  /** Whether the parser has asked for input, and no turn is scheduled to pass it on. */
   #wantsInput = false;
   #ignoresInput = false;
 
@@ -46,7 +51,9 @@ export class PacedSocket extends Duplex {
     // Without a buffer, nothing piles up for the parser while it pauses.
     super({ readableHighWaterMark: 0 });
     this.remoteAddress = socket.remoteAddress;
-    // Node then aborts each open request, and a client can close all its connections at once.
+
+    // Closing also waits for a turn: Node then aborts each open request, and a client can close
+    // all its connections at once.
     const close = () => void takeTurn().then(() => this.destroy());
     socket.on('error', close).on('close', close).on('timeout', close);
     socket.on('readable', () => this.#offerInput()).on('end', () => this.#offerInput());
@@ -63,12 +70,15 @@ export class PacedSocket extends Duplex {
     return request?.readableEnded === true && this.socket.writableLength === 0;
   }
 
+  /** Records that the parser has read the headers of a request. */
   onRequest(request: IncomingMessage): void {
     this.requests.add(request);
     this.#latestRequest = request;
+    // The slice that ended the headers may have contained the start of the body.
     this.#bodyBytesLeft = Number(request.headers['content-length'] ?? 0) - MAX_PARSED_BYTES;
   }
 
+  /** Records that the response to a request has ended, which can resume reading. */
   onResponded(request: IncomingMessage): void {
     this.requests.delete(request);
     if (this.requests.size <= 1) this.#requestBytes = 0;
@@ -94,11 +104,12 @@ export class PacedSocket extends Duplex {
       this.socket.destroySoon();
       return;
     }
+
     // Closing while a rejected body still arrives resets the connection, and can lose the response.
     this.socket.end();
     request.once('end', () => this.socket.destroySoon());
     // Reading hundreds of such bodies would delay other clients, and a chunked one may never end.
-    this.#ignoresInput = this.isOneOfMany || isChunked(request);
+    this.#ignoresInput = this.isServerCrowded || isChunked(request);
     if (this.#ignoresInput) this.socket.setTimeout(LINGER_MS);
   }
 
@@ -115,6 +126,7 @@ export class PacedSocket extends Duplex {
     return this.socket.readableLength > 0 && !isFarAhead;
   }
 
+  /** Schedules a turn to pass on the next slice, if there is one and the parser wants it. */
   #offerInput(): void {
     // An empty socket reports its end only if somebody reads.
     if (this.socket.readableLength === 0) this.socket.read(0);
@@ -129,10 +141,13 @@ export class PacedSocket extends Duplex {
       this.#wantsInput = true;
       return;
     }
-    const allowed = Math.max(MAX_PARSED_BYTES, Math.min(this.#bodyBytesLeft, MAX_COPIED_BYTES));
-    const length = Math.min(allowed, this.socket.readableLength);
+
+    const maxBytes = Math.max(MAX_PARSED_BYTES, Math.min(this.#bodyBytesLeft, MAX_COPIED_BYTES));
+    const length = Math.min(maxBytes, this.socket.readableLength);
     this.#bodyBytesLeft -= length;
-    this.push(length === 0 ? null : this.socket.read(length));
+    const isEndOfInput = length === 0;
+    this.push(isEndOfInput ? null : this.socket.read(length));
+
     if (this.requests.size === 0) return;
     this.#requestBytes += length + BYTES_PER_READ;
     this.onBytes(length + BYTES_PER_READ);
@@ -142,10 +157,14 @@ export class PacedSocket extends Duplex {
   async #send(chunks: readonly Buffer[]): Promise<void> {
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
     this.onBytes(bytes);
-    for (const chunk of bytes <= MAX_COPIED_BYTES ? [Buffer.concat(chunks)] : chunks) {
-      for (let at = 0; at < chunk.length && !this.socket.destroyed; at += MAX_COPIED_BYTES) {
-        const slice = chunk.subarray(at, at + MAX_COPIED_BYTES);
-        await new Promise((resolve) => this.socket.setTimeout(STALLED_MS).write(slice, resolve));
+
+    const buffers = bytes <= MAX_COPIED_BYTES ? [Buffer.concat(chunks)] : chunks;
+    for (const buffer of buffers) {
+      for (let start = 0; start < buffer.length; start += MAX_COPIED_BYTES) {
+        if (this.socket.destroyed) return;
+        const slice = buffer.subarray(start, start + MAX_COPIED_BYTES);
+        this.socket.setTimeout(STALLED_MS);
+        await new Promise((resolve) => this.socket.write(slice, resolve));
         this.socket.setTimeout(0);
         await this.takeTurn();
       }

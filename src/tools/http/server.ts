@@ -31,6 +31,8 @@ const MAX_HELD_BYTES = 64 * 1024 * 1024;
 /** Node's limit of 16 KiB admits thousands of tiny headers or parameters, which cost memory. */
 const MAX_HEADERS = 100;
 const MAX_PARAMETERS = 100;
+/** The search for a similar route compares only this much of an unknown path. */
+const MAX_COMPARED_PATH_LENGTH = 100;
 
 export interface HttpServerOptions {
   readonly host: string;
@@ -39,59 +41,76 @@ export interface HttpServerOptions {
   /** A request goes to the first mount whose prefix its path has. */
   readonly mounts: readonly Mount[];
   readonly log: Logger;
+  /** These override the default limits, which `ConnectionLimits` describes. */
   readonly maxConnections?: number;
   readonly maxHeldBytes?: number;
   /** Builds the routers now. Otherwise the first request does, which stalls the event loop. */
   readonly isEager?: boolean;
 }
 
-type Router = ReturnType<typeof createRouter>;
+type Router = createRouter.Instance<createRouter.HTTPVersion.V1>;
 type RoutedMount = Mount & { router?: Router };
 
-/** The server does not keep the process alive. Rejects with Node's error if it cannot listen. */
+/** What all requests of a server share. */
+interface ServerContext {
+  readonly mounts: readonly RoutedMount[];
+  readonly bodies: Bodies;
+  readonly takeTurn: TakeTurn;
+  readonly log: Logger;
+}
+
+/**
+ * Starts a server that does not keep the process alive. Rejects with Node's error if it cannot
+ * listen.
+ */
 export async function startHttpServer(options: HttpServerOptions): Promise<ListeningSocket> {
-  const { host, port, log, maxHeldBytes = MAX_HELD_BYTES } = options;
+  const { log, maxHeldBytes = MAX_HELD_BYTES } = options;
   const mounts = options.mounts.map((mount): RoutedMount => ({ ...mount }));
-  if (options.isEager) for (const mount of mounts) mount.router = routerOf(mount);
-  // Node would respond to a missing Host or an unknown Expect itself, bypassing all limits.
-  const server = http.createServer({ ...TIMEOUTS, requireHostHeader: false });
-  // It would also ask for a body (100 Continue) before the client has been admitted.
-  for (const event of ['checkExpectation', 'checkContinue']) {
-    server.on(event, (request, response) => server.emit('request', request, response));
+  if (options.isEager) {
+    for (const mount of mounts) mount.router = buildRouter(mount);
   }
-  server.maxHeadersCount = MAX_HEADERS + 1;
+
   const maxConnections =
     options.maxConnections ??
     Math.min(MAX_CONNECTIONS, new FileDescriptors().limit * SHARE_OF_DESCRIPTORS);
   const clock = nodeClock();
   const takeTurn = sharedTurns(clock);
   const limits = { maxConnections, maxHeldBytes, takeTurn, log };
-  const bodies = new Bodies(clock);
-  serveConnections(server, limits, async (request, response) => {
-    const [path = ''] = String(request.url).split('?', 1);
-    const mount = mounts.find(({ prefix }) => `${path}/`.startsWith(`${prefix}/`));
-    const result = await respond(mount, path, response, bodies).catch((error: unknown) =>
-      (mount?.errorResponse ?? errorResponse)(failure(error, log), request.headers),
-    );
-    const headers = { ...mount?.headers, ...result.headers };
-    // Node would keep reading the body of a rejected request, which may never end.
-    if (isChunked(request) && !request.complete) response.setHeader('connection', 'close');
-    await send(response, { ...result, headers }, takeTurn).catch((error: unknown) => {
-      failure(error, log);
-      response.destroy();
-    });
-  });
+  const context = { mounts, bodies: new Bodies(clock), takeTurn, log };
+
+  const server = createServer();
+  serveConnections(server, limits, (request, response) => serveRequest(context, request, response));
+  return listen(server, options);
+}
+
+function createServer(): http.Server {
+  // Node would respond to a missing Host or an unknown Expect itself, bypassing all limits.
+  const server = http.createServer({ ...TIMEOUTS, requireHostHeader: false });
+  // It would also ask for a body (100 Continue) before the client has been admitted.
+  for (const event of ['checkExpectation', 'checkContinue']) {
+    server.on(event, (request, response) => server.emit('request', request, response));
+  }
+  // Node silently drops further headers. One more than the limit lets `checkHead` notice them.
+  server.maxHeadersCount = MAX_HEADERS + 1;
   // Clients do not retry a POST if the server closes an idle connection at the same moment.
   server.keepAliveTimeout = 0;
+  return server;
+}
+
+async function listen(
+  server: http.Server,
+  { host, port, log }: HttpServerOptions,
+): Promise<ListeningSocket> {
   await new Promise<void>((resolve, reject) => {
-    // Exclusive: workers of `node:cluster` must not share the port.
+    // Workers of `node:cluster` must not share the port.
     server.once('error', reject).listen({ host, port, exclusive: true }, resolve);
   });
-  // Usually no file descriptor is free. The server accepts connections again later.
+  // A later error usually means that no file descriptor is free. The server recovers by itself.
   server.on('error', (error) =>
     log.recurring('warn', 'cannot accept HTTP connection', { error }, error.message),
   );
   server.unref();
+
   return {
     host,
     port: (server.address() as AddressInfo).port,
@@ -103,10 +122,35 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
   };
 }
 
+async function serveRequest(
+  { mounts, bodies, takeTurn, log }: ServerContext,
+  request: http.IncomingMessage,
+  response: http.ServerResponse,
+): Promise<void> {
+  const [path = ''] = String(request.url).split('?', 1);
+  const mount = mounts.find(({ prefix }) => `${path}/`.startsWith(`${prefix}/`));
+  const result = await respond(mount, path, response, bodies).catch((error: unknown) => {
+    const toResponse = mount?.errorResponse ?? toErrorResponse;
+    logIfBug(error, log);
+    return toResponse(toHttpError(error), request.headers);
+  });
+
+  const headers = { ...mount?.headers, ...result.headers };
+  // Node would keep reading the body of a rejected request, which may never end.
+  if (isChunked(request) && !request.complete) response.setHeader('connection', 'close');
+  try {
+    await send(response, { ...result, headers }, takeTurn);
+  } catch (error) {
+    logIfBug(error, log);
+    response.destroy();
+  }
+}
+
 function checkHead({ url = '', rawHeaders, headers, httpVersion }: http.IncomingMessage): void {
   if (url.split('&', MAX_PARAMETERS + 1).length > MAX_PARAMETERS) {
     throw new HttpError(414, `Send at most ${MAX_PARAMETERS} query parameters.`);
   }
+  // `rawHeaders` has two entries for each header: its name and its value.
   if (rawHeaders.length > 2 * MAX_HEADERS) {
     throw new HttpError(431, `Send at most ${MAX_HEADERS} headers.`);
   }
@@ -115,7 +159,7 @@ function checkHead({ url = '', rawHeaders, headers, httpVersion }: http.Incoming
   }
 }
 
-function routerOf({ prefix, routes }: Mount): Router {
+function buildRouter({ prefix, routes }: Mount): Router {
   const create: typeof createRouter = require('find-my-way');
   // The name of a topic can be longer than the router allows by default.
   const router = create({ maxParamLength: http.maxHeaderSize });
@@ -124,6 +168,7 @@ function routerOf({ prefix, routes }: Mount): Router {
   return router;
 }
 
+/** Checks the request, reads its body and calls its route. */
 async function respond(
   mount: RoutedMount | undefined,
   path: string,
@@ -135,18 +180,21 @@ async function respond(
   checkHead(request);
   if (mount === undefined) throw new HttpError(404, `There is no ${path}.`);
   for (const guard of mount.guards) guard(headers);
+
   const method = request.method === 'HEAD' ? 'GET' : (request.method as Route['method']);
-  if (method === 'GET' && isChunked(request))
+  if (method === 'GET' && isChunked(request)) {
     throw new HttpError(400, 'A GET must not have a body.');
-  // Otherwise a client could escape an ACL that denies its address.
+  }
+  // A request without an address could escape an ACL that denies the client's address.
   if (socket.remoteAddress === undefined) throw new HttpError(400, 'The client has disconnected.');
-  const left = new AbortController();
-  response.once('close', () => left.abort());
+
+  const lifetime = new AbortController();
+  response.once('close', () => lifetime.abort());
   const head = {
     query: new URLSearchParams(String(request.url).slice(path.length)),
     headers,
     clientHost: plainAddress(socket.remoteAddress),
-    signal: left.signal,
+    signal: lifetime.signal,
   };
   const { route, params } = mount.accept
     ? { route: await mount.accept(head, method, path), params: {} }
@@ -158,10 +206,10 @@ async function respond(
 }
 
 function findRoute(mount: RoutedMount, method: Route['method'], path: string) {
-  mount.router ??= routerOf(mount);
-  const found = mount.router.find(method, path);
-  if (found === null) throw missingRoute(mount, mount.router, path);
-  return { route: found.store as Route, params: found.params };
+  mount.router ??= buildRouter(mount);
+  const match = mount.router.find(method, path);
+  if (match === null) throw createMissingRouteError(mount, mount.router, path);
+  return { route: match.store as Route, params: match.params };
 }
 
 async function send(response: http.ServerResponse, result: HttpResponse, takeTurn: TakeTurn) {
@@ -193,23 +241,34 @@ async function write(response: http.ServerResponse, chunk: string | Uint8Array):
   });
 }
 
-function missingRoute({ prefix, routes }: Mount, router: Router, path: string): HttpError {
+function createMissingRouteError(
+  { prefix, routes }: Mount,
+  router: Router,
+  path: string,
+): HttpError {
   const methods = new Set(routes.map(({ method }) => method));
   const allowed = [...methods].filter((method) => router.find(method, path) !== null);
   if (allowed.length > 0) {
     const message = `Use ${allowed.join(' or ')}. With curl, add -X ${allowed[0]}.`;
     return new HttpError(405, message, { allow: allowed.join(', ') });
   }
+
   const paths = routes.map((route) => prefix + route.path);
-  const meant = closest(path.slice(0, 100), paths);
-  return new HttpError(404, `There is no ${path}.${meant && ` Did you mean ${meant}?`}`);
+  const suggestion = closest(path.slice(0, MAX_COMPARED_PATH_LENGTH), paths);
+  if (suggestion === '') return new HttpError(404, `There is no ${path}.`);
+  return new HttpError(404, `There is no ${path}. Did you mean ${suggestion}?`);
 }
 
-function failure(error: unknown, log: Logger): HttpError {
-  if (error instanceof HttpError) return error;
+function logIfBug(error: unknown, log: Logger): void {
+  if (error instanceof HttpError) return;
   log.recurring('error', 'cannot handle HTTP request', { error }, errorMessage(error));
+}
+
+function toHttpError(error: unknown): HttpError {
+  if (error instanceof HttpError) return error;
   return new HttpError(500, `ottla has a bug: ${errorMessage(error)}`);
 }
 
-const errorResponse = ({ message, fields, status, headers }: HttpError): HttpResponse =>
-  jsonResponse(JSON.stringify({ error: message, ...fields }), status, headers);
+function toErrorResponse({ message, fields, status, headers }: HttpError): HttpResponse {
+  return jsonResponse(JSON.stringify({ error: message, ...fields }), status, headers);
+}

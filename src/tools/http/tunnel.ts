@@ -1,40 +1,66 @@
-/** Forwards connections to another server, without parsing them. */
+/**
+ * Forwards TCP connections to another server without parsing them. `ottla cluster` uses this to
+ * offer the schema registries of all its nodes under one URL.
+ */
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer } from 'node:net';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
 import { urlToHttpOptions } from 'node:url';
 import type { Logger } from '../../platform/platform';
 
 const MAX_CONNECTIONS = 1000;
 
-/** `signal` ends the connection. */
-type Target = { readonly url: string; readonly signal: AbortSignal } | undefined;
+interface Target {
+  readonly url: string;
+  /** Aborting it ends the connection. */
+  readonly signal: AbortSignal;
+}
+
+/** Chooses the server for a new connection, or resolves with undefined to close the connection. */
+type ChooseTarget = (disconnectSignal: AbortSignal) => Promise<Target | undefined>;
 
 /**
- * It listens only on loopback, because the other server cannot see who the client is. A connection
- * without a target is closed. The tunnel does not keep the process alive. Resolves with its port,
- * or rejects with Node's error.
+ * Opens a tunnel and resolves with its port, or rejects with Node's error. The tunnel listens only
+ * on loopback, because the target cannot see who the client is. It does not keep the process alive.
  */
 export async function openTunnel(
   port: number,
   log: Logger,
-  targetOf: (closed: AbortSignal) => Promise<Target>,
+  chooseTarget: ChooseTarget,
 ): Promise<number> {
-  const server = createServer({ allowHalfOpen: true, noDelay: true }, async (client) => {
-    const closed = new AbortController();
-    // Either side learns of a failure when its connection closes.
-    const close = () => void client.destroy();
-    client.on('error', close).on('close', () => closed.abort());
-    const target = await targetOf(closed.signal);
-    if (target === undefined) return close();
-    const { hostname: host, port } = urlToHttpOptions(new URL(target.url));
-    const address = { host: String(host), port: Number(port) };
-    pipeline(client, connect({ ...address, signal: target.signal, noDelay: true }), client, close);
-  });
+  const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) =>
+    forwardConnection(client, chooseTarget),
+  );
   server.maxConnections = MAX_CONNECTIONS;
-  await once(server.listen({ host: '127.0.0.1', port, exclusive: true }).unref(), 'listening');
+  server.listen({ host: '127.0.0.1', port, exclusive: true });
+  server.unref();
+  await once(server, 'listening');
+
   server.on('error', (error) =>
     log.recurring('warn', 'cannot accept HTTP connection', { error }, error.message),
   );
   return (server.address() as AddressInfo).port;
+}
+
+async function forwardConnection(client: Socket, chooseTarget: ChooseTarget): Promise<void> {
+  const disconnect = new AbortController();
+  // Errors need no report, because either side learns of a failure when its connection closes.
+  const close = () => void client.destroy();
+  client.on('error', close);
+  client.on('close', () => disconnect.abort());
+
+  const target = await chooseTarget(disconnect.signal);
+  if (target === undefined) {
+    close();
+    return;
+  }
+
+  const { hostname, port } = urlToHttpOptions(new URL(target.url));
+  const upstream = connect({
+    host: String(hostname),
+    port: Number(port),
+    signal: target.signal,
+    noDelay: true,
+  });
+  pipeline(client, upstream, client, close);
 }

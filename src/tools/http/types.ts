@@ -1,4 +1,7 @@
-/** What a module needs to offer routes over HTTP. */
+/**
+ * The contract between the HTTP server and the modules that offer routes. It imports nothing, so a
+ * module can use it without loading the server.
+ */
 
 /** The routes below one path, and the rules for who may use them. */
 export interface Mount {
@@ -7,7 +10,7 @@ export interface Mount {
   /** They run in this order, before the route is looked up and before the body is read. */
   readonly guards: readonly Guard[];
   readonly routes: readonly Route[];
-  /** Every response has them, including errors. */
+  /** The headers to add to every response, including errors. */
   readonly headers?: HttpResponse['headers'];
   /**
    * Takes all requests instead of `routes`, for a module that finds its routes by itself. It runs
@@ -15,7 +18,7 @@ export interface Mount {
    * request.
    */
   accept?(request: RequestHead, method: string, path: string): Promise<Handler>;
-  /** For an API that prescribes the shape of its errors. */
+  /** Replaces the default error response, for an API that prescribes the shape of its errors. */
   errorResponse?(error: HttpError, headers: RequestHeaders): HttpResponse;
 }
 
@@ -25,6 +28,7 @@ export type Guard = (headers: RequestHeaders) => void;
 /** Keyed by the lower-case header name. */
 export type RequestHeaders = Readonly<Record<string, string | string[] | undefined>>;
 
+/** The handler for one method and path of a mount. */
 export interface Route {
   /** A route for GET also handles HEAD. */
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
@@ -36,8 +40,9 @@ export interface Route {
   handle(request: HttpRequest): HttpResponse | Promise<HttpResponse>;
 }
 
+/** The handler for a request that a mount has accepted. */
 export interface Handler extends Pick<Route, 'maxBodyBytes' | 'handle'> {
-  /** Whose share of the memory for bodies the request uses. By default, that of its address. */
+  /** Identifies the client for the limit on the memory of bodies. The default is its address. */
   readonly client?: string;
 }
 
@@ -66,7 +71,7 @@ export interface HttpResponse {
   readonly body: string | Uint8Array | AsyncIterable<string | Uint8Array>;
 }
 
-/** The client gets the status, the headers and the body `{"error": message}`. */
+/** An expected failure. The client gets the status, the headers and `{"error": message}`. */
 export class HttpError extends Error {
   constructor(
     readonly status: number,
@@ -79,9 +84,11 @@ export class HttpError extends Error {
   }
 }
 
-/** A response whose body is the JSON `text`. */
-export const jsonResponse = (text: string, status = 200, headers = {}): HttpResponse => ({
-  status,
-  headers: { 'content-type': 'application/json; charset=utf-8', ...headers },
-  body: `${text}\n`,
-});
+/** Creates a response from JSON that is already serialized. */
+export function jsonResponse(json: string, status = 200, headers = {}): HttpResponse {
+  return {
+    status,
+    headers: { 'content-type': 'application/json; charset=utf-8', ...headers },
+    body: `${json}\n`,
+  };
+}

@@ -6,10 +6,16 @@ import { silentLogger } from '../../../src/platform/logging/logger';
 import type { ListeningSocket } from '../../../src/platform/platform';
 import { WorkerLostError } from '../../../src/platform/workers/worker-lost-error';
 import { ApiError, Errors } from '../../../src/protocol/errors';
-import { flag, integer, list, optional, string } from '../../../src/tools/console/arguments';
+import {
+  readFlag,
+  readInteger,
+  readList,
+  readOptional,
+  readString,
+} from '../../../src/tools/console/arguments';
 import type { ConsoleContext } from '../../../src/tools/console/context';
-import { action, read, stream } from '../../../src/tools/console/endpoint';
-import { consoleMounts } from '../../../src/tools/console/mount';
+import { defineAction, defineRead, defineStream } from '../../../src/tools/console/endpoint';
+import { createConsoleMounts } from '../../../src/tools/console/mount';
 import { startHttpServer } from '../../../src/tools/http/server';
 import { eventually } from '../../support/eventually';
 import { bearer, sendRequest, statusOf } from '../endpoints/requests';
@@ -31,32 +37,32 @@ const bothArrived = deferred();
 let arrivals = 0;
 
 const ENDPOINTS = [
-  read('/rows', async (_, { query }) => {
+  defineRead('/rows', async (_, { query }) => {
     const name = query.get('name');
     if (++arrivals === 2) bothArrived.resolve();
     await bothArrived.promise;
     return new Array(100).fill({ toJSON: () => printed.push(name) });
   }),
-  read('/list', () => ({ ...LIST, offset: 2n ** 63n })),
-  read('/echo', (_, { query }) => ({
-    names: list(query, 'name', string),
-    limit: optional(query, 'limit', integer, 1, 5),
-    isOn: flag(query, 'on'),
+  defineRead('/list', () => ({ ...LIST, offset: 2n ** 63n })),
+  defineRead('/echo', (_, { query }) => ({
+    names: readList(query, 'name', readString),
+    limit: readOptional(query, 'limit', readInteger, 1, 5),
+    isOn: readFlag(query, 'on'),
     big: 2n ** 63n - 1n,
   })),
-  action('/echo', (_, body) => string(body, 'name'), { maxBodyBytes: 30 }),
-  stream('/fails', async function* (_, { query }) {
-    if (flag(query, 'late')) yield 1;
+  defineAction('/echo', (_, body) => readString(body, 'name'), { maxBodyBytes: 30 }),
+  defineStream('/fails', async function* (_, { query }) {
+    if (readFlag(query, 'late')) yield 1;
     throw missing;
   }),
-  read('/lost', () => Promise.reject(new WorkerLostError('offloading was closed'))),
-  stream('/live', async function* (_, { query, signal }) {
+  defineRead('/lost', () => Promise.reject(new WorkerLostError('offloading was closed'))),
+  defineStream('/live', async function* (_, { query, signal }) {
     const left = deferred();
     signal.addEventListener('abort', () => left.resolve());
     openStreams++;
     try {
       yield 'first';
-      for (; flag(query, 'flood'); floodPieces++) yield 'x'.repeat(1024 * 1024);
+      for (; readFlag(query, 'flood'); floodPieces++) yield 'x'.repeat(1024 * 1024);
       await left.promise;
     } finally {
       openStreams--;
@@ -68,7 +74,7 @@ let server: ListeningSocket;
 let link: string;
 beforeEach(async () => {
   const context = { isReadOnly: false, platform: { clock: nodeClock() } } as ConsoleContext;
-  const mounts = consoleMounts(context, { token: 't' }, ENDPOINTS);
+  const mounts = createConsoleMounts(context, { token: 't' }, ENDPOINTS);
   const limits = { log: silentLogger, maxConnections: MAX_CONNECTIONS };
   server = await startHttpServer({ host: '127.0.0.1', port: 0, mounts, ...limits });
   link = `http://127.0.0.1:${server.port}/#token=t`;

@@ -6,8 +6,8 @@ import type { EmbeddedNode } from '../../../src/testing/embed/embedded-node';
 import { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { ENDPOINTS } from '../../../src/tools/console/endpoints';
 import { LagHistory } from '../../../src/tools/console/groups/lag-history';
-import { consoleLink } from '../../../src/tools/console/link';
-import { consoleMounts } from '../../../src/tools/console/mount';
+import { buildConsoleLink } from '../../../src/tools/console/link';
+import { createConsoleMounts } from '../../../src/tools/console/mount';
 import { startHttpServer } from '../../../src/tools/http/server';
 import { nodeTransport } from '../../../src/tools/node-transport';
 import { openTransaction, send } from './cluster-support';
@@ -40,10 +40,10 @@ async function consoleOf(node: KafkaNode) {
     registry: () => undefined,
     lagHistory: new LagHistory(platform, Date.now),
   };
-  const mounts = consoleMounts(context, { token: 'a-token' });
+  const mounts = createConsoleMounts(context, { token: 'a-token' });
   const server = await startHttpServer({ host: '127.0.0.1', port: 0, log: platform.log, mounts });
   return {
-    link: consoleLink(`http://127.0.0.1:${server.port}`, 'a-token'),
+    link: buildConsoleLink(`http://127.0.0.1:${server.port}`, 'a-token'),
     [Symbol.asyncDispose]: () => server.close().then(() => context.client.close()),
   };
 }

@@ -1,7 +1,7 @@
 /** The endpoints of the Schemas view, with a registry that only records its requests. */
 import { buildBatch } from '../../../src/protocol/records/builder';
 import type { ConsoleContext } from '../../../src/tools/console/context';
-import { httpErrorOf } from '../../../src/tools/console/failures';
+import { toHttpError } from '../../../src/tools/console/failures';
 import { checkSchema, readRegistry } from '../../../src/tools/console/schemas';
 import type { HttpRequest } from '../../../src/tools/http/types';
 import type { Send } from '../../../src/tools/schemas/client';
@@ -51,7 +51,7 @@ test.each([
   [500, 50001, 409],
 ])('status %i of the registry with code %i becomes status %i', async (status, code, expected) => {
   const { read } = setUp(status, JSON.stringify({ error_code: code, message: 'Why.' }));
-  const error = await read({ resource: 'subjects' }).catch(httpErrorOf);
+  const error = await read({ resource: 'subjects' }).catch(toHttpError);
   expect(error).toMatchObject({ status: expected, message: expect.stringMatching(/^Why\./) });
 });
 
@@ -68,9 +68,9 @@ test('without a registry, the console loads none of its code', () => {
       });
     }
     const { scanTask } = require('../../../src/tools/admin/browse/scan');
-    const { registryOf } = require('../../../src/tools/console/schemas');
+    const { createRegistryClient } = require('../../../src/tools/console/schemas');
     require('../../../src/tools/console/messages');
-    expect(registryOf({ registry: () => undefined })).toBeUndefined();
+    expect(createRegistryClient({ registry: () => undefined })).toBeUndefined();
     const bytes = buildBatch([{ value: Buffer.of(0, 0, 0, 0, 1, 2), timestamp: 0 }]);
     const input = { bytes, from: 0, to: 1, filter: { conditions: [] }, formats: [], limit: 1 };
     expect(scanTask.work(input).rows).toMatchObject([{ value: { encoding: 'bytes' } }]);

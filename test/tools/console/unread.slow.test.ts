@@ -285,7 +285,7 @@ test('the history keeps 15 minutes, has gaps where the lag is unknown, and drops
     await history.sample(groups.client);
     await broker.produce('sampled', records(1));
   }
-  expect(history.of('sampled').points.map(([ms, count]) => [ms / 60_000, count])).toEqual([
+  expect(history.get('sampled').points.map(([ms, count]) => [ms / 60_000, count])).toEqual([
     [1, 2],
     [2, 3],
     [2, null],
@@ -294,9 +294,9 @@ test('the history keeps 15 minutes, has gaps where the lag is unknown, and drops
   const underWay = history.sample(groups.client);
   history.clear();
   await underWay;
-  expect(history.of('sampled').points).toEqual([]);
+  expect(history.get('sampled').points).toEqual([]);
   await history.sample(groups.client);
   await api.post('/groups/delete', { group: 'sampled' });
   await history.sample(groups.client);
-  expect(history.of('sampled').points).toEqual([]);
+  expect(history.get('sampled').points).toEqual([]);
 });

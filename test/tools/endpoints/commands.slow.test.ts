@@ -8,7 +8,7 @@ import { dirname } from 'node:path';
 import { freePort } from '../../../compat-tests/support/free-port';
 import { Server } from '../../../compat-tests/support/process';
 import { startBroker } from '../../../src';
-import { tokenIn } from '../../../src/tools/console/link';
+import { extractToken } from '../../../src/tools/console/link';
 import { COMMAND, ENV, Sandbox } from '../../cli/command';
 import { eventually } from '../../support/eventually';
 import { skipOnWindows, skipUnlessLinux } from '../../support/skip';
@@ -147,7 +147,7 @@ test('the link of ottla cluster works while any node runs, and a node keeps its 
   const server = await onTerminal(['cluster', '--port=0', '--data=c'], LINK);
   const link = linkOf(server);
   const [, pid, httpUrl] = /process (\d+), (\S+)\/metrics/.exec(server.stdout) ?? [];
-  const token = tokenIn(String(link));
+  const token = extractToken(String(link));
   expect(readFileSync(place.path('c/node-1.properties'), 'utf8')).not.toContain(token);
   expect(await statusOf(link, '/api/info', { headers: bearer('wrong') })).toBe(401);
   expect(await statusOf(link, '/api/info', { headers: { origin: 'http://a.example' } })).toBe(403);
@@ -171,7 +171,7 @@ testOnUnix(
     const flags = ['--nodes=1', '--port=0', '--data=c', '--console', '--json'];
     const server = await launch([COMMAND, 'cluster', ...flags], /"ready".*\n/);
     const { consoleUrl, nodes } = JSON.parse(server.stdout);
-    const headers = bearer(tokenIn(consoleUrl));
+    const headers = bearer(extractToken(consoleUrl));
     const live = await fetch(new URL('/api/messages', consoleUrl), { headers });
     process.kill(nodes[0].pid, 'SIGSTOP');
     const end = await live.text().catch(() => 'cut off');
@@ -193,7 +193,7 @@ test('a console that somebody watches does not keep the process of a test alive'
       .then((broker) => console.log(broker.consoleUrl));`;
   const child = spawn(process.execPath, ['-e', script]);
   const link = String(await once(child.stdout, 'data')).trim();
-  const headers = bearer(tokenIn(link));
+  const headers = bearer(extractToken(link));
   const live = await fetch(new URL('/api/messages', link), { headers });
   expect(live.status).toBe(200);
   child.stdin.end();

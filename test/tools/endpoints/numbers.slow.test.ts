@@ -2,7 +2,7 @@
 import { Kafka, logLevel } from 'kafkajs';
 import { type RunningBroker, startBroker } from '../../../src';
 import { METHODS } from '../../../src/testing/method-table';
-import { tokenIn } from '../../../src/tools/console/link';
+import { extractToken } from '../../../src/tools/console/link';
 import { bearer, sendRequest } from './requests';
 
 jest.setTimeout(120_000);
@@ -158,6 +158,6 @@ test('a number that is out of range does not stand for another one', async () =>
 });
 
 test('the console accepts or rejects each number', async () => {
-  const token = tokenIn(String(broker.consoleUrl));
+  const token = extractToken(String(broker.consoleUrl));
   expect(await bugsIn(`${broker.httpUrl}/api`, token, CONSOLE)).toEqual([]);
 });

@@ -6,7 +6,7 @@ import {
   startCluster,
 } from '../../../src';
 import { Settings } from '../../../src/settings/settings';
-import { tokenIn } from '../../../src/tools/console/link';
+import { extractToken } from '../../../src/tools/console/link';
 import { isProtected } from '../../../src/tools/endpoints/options';
 import { eventually } from '../../support/eventually';
 import { bearer, sendRequest, statusOf } from './requests';
@@ -82,7 +82,7 @@ test('with logins, the console is off and metrics need a token, but health does 
 test('with logins, the console works if it is enabled, and the metrics take their token', async () => {
   const settings = { 'ottla.metrics.token': 'metrics', 'ottla.console.token': 'a+b/c=&#' };
   const { consoleUrl, httpUrl } = await start({ users: ['alice'], console: true, settings });
-  expect(tokenIn(String(consoleUrl))).toBe('a+b/c=&#');
+  expect(extractToken(String(consoleUrl))).toBe('a+b/c=&#');
   expect(await statusOf(consoleUrl, '/api/topics')).toBe(200);
   expect(await statusOf(httpUrl, '/metrics', { headers: bearer('metrics') })).toBe(200);
 });

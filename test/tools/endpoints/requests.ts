@@ -1,6 +1,6 @@
 /** Sends HTTP requests with any headers, which `fetch` does not allow. It also works in jsdom. */
 import http from 'node:http';
-import { tokenIn } from '../../../src/tools/console/link';
+import { extractToken } from '../../../src/tools/console/link';
 
 export interface TestResponse {
   readonly status: number;
@@ -21,7 +21,7 @@ export const bearer = (token: string) => ({ authorization: `Bearer ${token}` });
 export function sendRequest(link: string | undefined, path: string, options: Options = {}) {
   const { hostname, port, hash } = new URL(String(link));
   const { method = 'GET', body } = options;
-  const headers = { ...(hash !== '' && bearer(tokenIn(hash))), ...options.headers };
+  const headers = { ...(hash !== '' && bearer(extractToken(hash))), ...options.headers };
   return new Promise<TestResponse>((resolve, reject) => {
     const request = http.request({ hostname, port, path, method, headers, agent: false });
     request.on('error', reject).on('response', (response) => {

@@ -13,7 +13,7 @@ const NODE = 'broker,controller';
 let machines = 100;
 
 /** A new process. `ask` resolves with the parsed body, or the code of an error. */
-function registryOf(cluster: BrokerCluster, firstNode = 1) {
+function createRegistryClient(cluster: BrokerCluster, firstNode = 1) {
   const { simulation, networks } = cluster;
   const machine = new Machine(simulation, networks, `host${++machines}`, machines, DEFAULT_TRAITS);
   const lines: string[] = [];
@@ -45,8 +45,8 @@ function registryOf(cluster: BrokerCluster, firstNode = 1) {
 test('three writers lose nothing and give no id twice while leaders fail', async () => {
   const settings = { 'broker.session.timeout.ms': '3000', 'broker.heartbeat.interval.ms': '500' };
   const cluster = await BrokerCluster.start({ roles: [NODE, NODE, NODE], settings });
-  const registries = cluster.ids.map((id) => registryOf(cluster, id));
-  const observer = registryOf(cluster);
+  const registries = cluster.ids.map((id) => createRegistryClient(cluster, id));
+  const observer = createRegistryClient(cluster);
   const acknowledged: { subject: string; id: number; version: number; schema: string }[] = [];
   const failures: unknown[] = [];
   let isOver = false;
@@ -92,7 +92,7 @@ test('three writers lose nothing and give no id twice while leaders fail', async
   expect((await partition())?.replicas).toHaveLength(3);
   for (const id of cluster.ids) cluster.kill(id);
   await cluster.outcome(Promise.all(cluster.ids.map((id) => cluster.boot(id))));
-  const restarted = registryOf(cluster);
+  const restarted = createRegistryClient(cluster);
   const stored = await cluster.outcome(restarted.ask('GET /schemas'));
   const byId = (a: { id: number }, b: { id: number }) => a.id - b.id;
   expect(stored.sort(byId)).toMatchObject(acknowledged.sort(byId));
@@ -107,7 +107,7 @@ describe('a node that has missed a change', () => {
 
   /** Registers a schema, and returns the replicas of the topic with its leader first. */
   async function replicasOf(cluster: BrokerCluster): Promise<[number, number, number]> {
-    const { ask, client } = registryOf(cluster);
+    const { ask, client } = createRegistryClient(cluster);
     await cluster.outcome(ask('POST /subjects/old/versions', avro('Old')));
     const [partition] = await cluster.outcome(partitionsOf(client, '_schemas'));
     return partition?.replicas as [number, number, number];
@@ -119,13 +119,13 @@ describe('a node that has missed a change', () => {
   ])('denies nothing that another node has acknowledged, if it %s', async (_, hasTopic) => {
     const cluster = await start();
     const [behind, other] = hasTopic ? await replicasOf(cluster) : [1, 2];
-    const stale = registryOf(cluster, behind);
+    const stale = createRegistryClient(cluster, behind);
     await cluster.outcome(stale.ask('GET /subjects'));
     // This keeps the node in the state that it has for a moment after it was frozen.
     cluster.cutOff(behind);
     await cluster.advance(10_000);
     const { id, guid } = await cluster.outcome(
-      registryOf(cluster, other).ask('POST /subjects/new/versions', NEW),
+      createRegistryClient(cluster, other).ask('POST /subjects/new/versions', NEW),
     );
     const answers = Promise.all([
       stale.ask(`GET /schemas/ids/${id}`),
@@ -145,12 +145,14 @@ describe('a node that has missed a change', () => {
     const roles = ['broker', 'broker', 'broker', 'controller'] as const;
     const cluster = await BrokerCluster.start({ roles, settings });
     const [leader, follower, other] = await replicasOf(cluster);
-    const stale = registryOf(cluster, leader);
+    const stale = createRegistryClient(cluster, leader);
     await cluster.outcome(stale.ask('GET /subjects'));
     cluster.cutOff(leader);
     cluster.cutOff(follower);
     await cluster.advance(10_000);
-    await cluster.outcome(registryOf(cluster, other).ask('POST /subjects/new/versions', NEW));
+    await cluster.outcome(
+      createRegistryClient(cluster, other).ask('POST /subjects/new/versions', NEW),
+    );
     cluster.pause(other);
     const answer = stale.ask('GET /schemas/ids/2');
     await cluster.advance(1000);
@@ -162,7 +164,7 @@ describe('a node that has missed a change', () => {
   test('a frozen follower does not delay the lookup of a schema that exists', async () => {
     const cluster = await start();
     const [leader, follower] = await replicasOf(cluster);
-    const { ask } = registryOf(cluster, leader);
+    const { ask } = createRegistryClient(cluster, leader);
     cluster.pause(follower);
     const answer = jest.fn();
     void ask('POST /subjects/old', avro('Old')).then(answer);
@@ -174,7 +176,7 @@ describe('a node that has missed a change', () => {
 test('compaction revives nothing and frees no id, for a new registry and for one that slept', async () => {
   const settings = { 'log.cleaner.backoff.ms': '1000' };
   const cluster = await BrokerCluster.start({ roles: [NODE], settings });
-  const [writer, sleeper] = [registryOf(cluster), registryOf(cluster)];
+  const [writer, sleeper] = [createRegistryClient(cluster), createRegistryClient(cluster)];
   const ask = (request: string, body?: object) => cluster.outcome(writer.ask(request, body));
   await ask('POST /subjects/soft/versions', avro('Soft'));
   await ask('POST /subjects/hard/versions', avro('Hard'));
@@ -199,7 +201,7 @@ test('compaction revives nothing and frees no id, for a new registry and for one
   };
   expect(await cluster.outcome(keys())).not.toContain('"SCHEMA","subject":"hard"');
 
-  const fresh = registryOf(cluster);
+  const fresh = createRegistryClient(cluster);
   for (const registry of [sleeper, fresh]) {
     const stored = await cluster.outcome(registry.ask('GET /schemas?deleted=true'));
     expect(stored).toMatchObject([{ subject: 'soft', id: 1, deleted: true }]);

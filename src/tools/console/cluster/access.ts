@@ -5,91 +5,114 @@ import { ApiError, Errors } from '../../../protocol/errors';
 import { type Acl, createAcls, deleteAcls, listAcls, operationsOf } from '../../admin/acls';
 import type { ClusterClient } from '../../admin/cluster-client';
 import { alterQuotas, listQuotas, type QuotaEntity } from '../../admin/quotas';
-import { type Body, invalidArgument, object, oneOf, optional, string } from '../arguments';
-import { action, read } from '../endpoint';
+import {
+  type Body,
+  createArgumentError,
+  readEnum,
+  readObject,
+  readOptional,
+  readString,
+  SAFE_STRING_LENGTH,
+} from '../arguments';
+import { defineAction, defineRead } from '../endpoint';
 
-const MAX_LISTED = 500;
-/** Any string of this length fits into a Kafka protocol string. */
-const MAX_NAME = 10_000;
-const keysOf = <Key extends string>(table: Record<Key, unknown>) => Object.keys(table) as Key[];
+const MAX_ROWS = 500;
 
-/** The rows in which a field contains `filter`, ignoring case. */
-async function matching<Row>(
-  { platform }: ClusterClient,
-  rows: readonly Row[],
-  query: URLSearchParams,
-  of: (row: Row) => unknown[],
-) {
-  const filter = optional(query, 'filter', string)?.toLowerCase() ?? '';
-  const isMatch = await eachInTurns(platform.clock, rows, (row) =>
-    of(row).join('\n').toLowerCase().includes(filter),
-  );
-  const found = rows.filter((_, at) => isMatch[at]);
-  return { total: found.length, listed: found.slice(0, MAX_LISTED) };
-}
-
-/** Null if the cluster has no authorizer. `operations` has those that exist for each resource. */
-export const acls = read('/cluster/acls', async ({ client }, { query }) => {
+/**
+ * Lists the ACLs that match `filter`, and the `operations` that each type of resource supports.
+ * Responds with null if the cluster has no authorizer.
+ */
+export const acls = defineRead('/cluster/acls', async ({ client }, { query }) => {
   try {
-    const operations = keysOf(RESOURCES).map((type) => ({ type, names: operationsOf(type) }));
-    return {
-      ...(await matching(client, await listAcls(client), query, Object.values)),
-      operations,
-    };
+    const rows = await listAcls(client);
+    const matches = await filterRows(client, rows, query, Object.values);
+    const operations = listKeys(RESOURCES).map((type) => ({ type, names: operationsOf(type) }));
+    return { ...matches, operations };
   } catch (error) {
     if (error instanceof ApiError && error.code === Errors.SECURITY_DISABLED) return null;
     throw error;
   }
 });
 
-function aclOf(body: Body): Acl {
+function readAcl(body: Body): Acl {
   return {
-    resourceType: oneOf(body, 'resourceType', keysOf(RESOURCES)),
-    name: string(body, 'name', MAX_NAME),
-    patternType: oneOf(body, 'patternType', ['literal', 'prefixed']),
-    principal: string(body, 'principal', MAX_NAME),
-    host: string(body, 'host', MAX_NAME),
-    operation: oneOf(body, 'operation', keysOf(OPERATIONS)),
-    permission: oneOf(body, 'permission', keysOf(PERMISSIONS)),
+    resourceType: readEnum(body, 'resourceType', listKeys(RESOURCES)),
+    name: readString(body, 'name', SAFE_STRING_LENGTH),
+    patternType: readEnum(body, 'patternType', ['literal', 'prefixed']),
+    principal: readString(body, 'principal', SAFE_STRING_LENGTH),
+    host: readString(body, 'host', SAFE_STRING_LENGTH),
+    operation: readEnum(body, 'operation', listKeys(OPERATIONS)),
+    permission: readEnum(body, 'permission', listKeys(PERMISSIONS)),
   };
 }
 
-export const createAcl = action('/cluster/acls/create', async ({ client }, body) => {
-  await createAcls(client, [aclOf(body)]);
+/** Creates the ACL that the body describes. */
+export const aclCreation = defineAction('/cluster/acls/create', async ({ client }, body) => {
+  await createAcls(client, [readAcl(body)]);
   return null;
 });
 
-/** All fields must be given, so it deletes one ACL at most. */
-export const deleteAcl = action('/cluster/acls/delete', async ({ client }, body) => ({
-  deleted: (await deleteAcls(client, [aclOf(body)])).length,
-}));
+/** Deletes the ACL that the body describes. All fields are required, so at most one matches. */
+export const aclDeletion = defineAction('/cluster/acls/delete', async ({ client }, body) => {
+  const deletedAcls = await deleteAcls(client, [readAcl(body)]);
+  return { deleted: deletedAcls.length };
+});
 
-/** One row for each value of each entity. */
-export const quotas = read('/cluster/quotas', async ({ client }, { query }) => {
+/** Lists the quotas that match `filter`, with one row for each value of each entity. */
+export const quotas = defineRead('/cluster/quotas', async ({ client }, { query }) => {
   const { clock } = client.platform;
-  const rows = await eachInTurns(clock, await listQuotas(client), ({ entity, values }) =>
-    Object.entries(values).map(([name, value]) => {
-      return { key: JSON.stringify([entity, name]), entity, name, value };
-    }),
+  const entries = await listQuotas(client);
+  const rowsPerEntity = await eachInTurns(clock, entries, ({ entity, values }) =>
+    Object.entries(values).map(([name, value]) => ({
+      key: JSON.stringify([entity, name]),
+      entity,
+      name,
+      value,
+    })),
   );
-  const sorted = await sortInTurns(clock, rows.flat(), (one, other) =>
-    one.key < other.key ? -1 : 1,
-  );
-  return matching(client, sorted, query, ({ entity, name }) => [...Object.values(entity), name]);
+  const rows = await sortInTurns(clock, rowsPerEntity.flat(), (a, b) => (a.key < b.key ? -1 : 1));
+  return filterRows(client, rows, query, ({ entity, name }) => [...Object.values(entity), name]);
 });
 
-/** In `entity`, the name null is the default. The `value` null removes the quota. */
-export const setQuota = action('/cluster/quotas/set', async ({ client }, body) => {
-  const given = object(body, 'entity');
-  const entity: QuotaEntity = Object.fromEntries(
-    Object.keys(given).map((type) => [
-      oneOf({ entity: type }, 'entity', ['user', 'client-id', 'ip']),
-      optional(given, type, string, MAX_NAME) ?? null,
-    ]),
-  );
+/** Sets the quota `name` of `entity` to `value`, or removes it if `value` is null. */
+export const quotaChange = defineAction('/cluster/quotas/set', async ({ client }, body) => {
+  const entity = readQuotaEntity(body);
   const { value } = body;
-  if (value !== null && typeof value !== 'number')
-    throw invalidArgument('value', 'a number or null');
-  await alterQuotas(client, entity, new Map([[string(body, 'name', MAX_NAME), value]]));
+  if (value !== null && typeof value !== 'number') {
+    throw createArgumentError('value', 'a number or null');
+  }
+  const name = readString(body, 'name', SAFE_STRING_LENGTH);
+  await alterQuotas(client, entity, new Map([[name, value]]));
   return null;
 });
+
+/** Reads an entity such as `{"user": "alice"}`. The name null stands for the default entity. */
+function readQuotaEntity(body: Body): QuotaEntity {
+  const fields = readObject(body, 'entity');
+  const entity: Record<string, string | null> = {};
+  for (const key of Object.keys(fields)) {
+    const type = readEnum({ entity: key }, 'entity', ['user', 'client-id', 'ip']);
+    entity[type] = readOptional(fields, type, readString, SAFE_STRING_LENGTH) ?? null;
+  }
+  return entity;
+}
+
+/** Finds the rows in which a field contains the argument `filter`, ignoring case. */
+async function filterRows<Row>(
+  { platform }: ClusterClient,
+  rows: readonly Row[],
+  query: URLSearchParams,
+  getFields: (row: Row) => unknown[],
+): Promise<{ total: number; listed: Row[] }> {
+  const filter = readOptional(query, 'filter', readString)?.toLowerCase() ?? '';
+  const matches: Row[] = [];
+  await eachInTurns(platform.clock, rows, (row) => {
+    const text = getFields(row).join('\n').toLowerCase();
+    if (text.includes(filter)) matches.push(row);
+  });
+  return { total: matches.length, listed: matches.slice(0, MAX_ROWS) };
+}
+
+function listKeys<Key extends string>(table: Record<Key, unknown>): Key[] {
+  return Object.keys(table) as Key[];
+}

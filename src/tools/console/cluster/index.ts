@@ -1,10 +1,18 @@
 /** The endpoints of the Cluster view. */
-import { acls, createAcl, deleteAcl, quotas, setQuota } from './access';
+import { aclCreation, aclDeletion, acls, quotaChange, quotas } from './access';
 import { onePartition, overview } from './overview';
 import { brokerSettings } from './settings';
-import { abort, transactions } from './transactions';
+import { transactionAbort, transactions } from './transactions';
 
-export const CLUSTER = [
-  ...[overview, onePartition, brokerSettings, transactions, abort],
-  ...[acls, createAcl, deleteAcl, quotas, setQuota],
+export const CLUSTER_ENDPOINTS = [
+  overview,
+  onePartition,
+  brokerSettings,
+  transactions,
+  transactionAbort,
+  acls,
+  aclCreation,
+  aclDeletion,
+  quotas,
+  quotaChange,
 ];

@@ -1,25 +1,29 @@
 /** The endpoint for the overview of the cluster. It works even if nodes or the quorum are down. */
 import { MAX_TOPIC_LENGTH } from '../../../base/ids';
+import { invariant } from '../../../base/invariant';
 import { ChannelError, withResponseTimeout } from '../../../client/channel';
 import { isTemporary } from '../../admin/cluster-client';
 import {
   type BrokerHealth,
   brokerHealth,
   NO_REPLICAS,
+  type PartitionHealth,
   type PartitionQuery,
   partitionHealth,
   type ReplicaCounts,
   UNREACHABLE_MS,
+  type VoterHealth,
   voterHealth,
 } from '../../admin/cluster-health';
-import { type PartitionState, partitionsOf } from '../../admin/partitions';
+import { partitionsOf } from '../../admin/partitions';
 import { describeQuorum } from '../../admin/quorum';
-import { flag, integer, optional, string } from '../arguments';
+import { readFlag, readInteger, readOptional, readString } from '../arguments';
 import type { ConsoleContext } from '../context';
-import { controlStatus } from '../controls';
-import { read } from '../endpoint';
-import { type Failure, failureOf } from '../failures';
+import { type ControlStatus, fetchControlStatus } from '../controls';
+import { defineRead } from '../endpoint';
+import { type Failure, toFailure } from '../failures';
 
+/** A broker or a controller, with all that the brokers, the quorum and the test controls report. */
 export interface ClusterNode extends Omit<BrokerHealth, 'state'> {
   /** Only the test controls know `stopped` and `paused`. */
   readonly state: BrokerHealth['state'] | 'stopped' | 'paused' | 'unknown';
@@ -34,98 +38,155 @@ export interface ClusterNode extends Omit<BrokerHealth, 'state'> {
   readonly followers: readonly number[];
 }
 
-type Voter = ReturnType<typeof voterHealth>[number];
-
 export type QuorumState =
   | { readonly state: 'active'; readonly leaderId: number; readonly epoch: number }
   /** No active controller responds, or the cluster does not use KRaft. */
   | { readonly state: 'unresponsive' | 'absent' }
   | ({ readonly state: 'failed' } & Failure);
 
-const MAX_LISTED = 200;
+export interface ClusterOverview {
+  readonly clusterId: string | null;
+  readonly quorum: QuorumState;
+  readonly nodes: readonly ClusterNode[];
+  /** Null if no broker responds. */
+  readonly partitions: {
+    readonly counts: PartitionHealth['counts'];
+    /** How many partitions match the query. `listed` has the worst of them. */
+    readonly wanted: number;
+    readonly listed: PartitionHealth['listed'];
+  } | null;
+}
+
+interface BrokerReport {
+  readonly clusterId: string | null;
+  readonly brokers: readonly BrokerHealth[];
+  readonly health: PartitionHealth;
+}
+
+/** What each source knows about the nodes. An unavailable source is empty or undefined. */
+interface NodeSources {
+  readonly brokers: readonly BrokerHealth[];
+  readonly health: PartitionHealth | undefined;
+  /** The last known voters. Their health is outdated unless `isQuorumActive`. */
+  readonly voters: readonly VoterHealth[] | undefined;
+  readonly isQuorumActive: boolean;
+  readonly controlledNodes: ControlStatus['nodes'];
+}
+
+const MAX_LISTED_PARTITIONS = 200;
 /** Only the active controller reports the voters, and they matter most when there is none. */
-const lastVoters = new WeakMap<ConsoleContext, readonly Voter[]>();
+const lastVoters = new WeakMap<ConsoleContext, readonly VoterHealth[]>();
 
 /**
- * `topic` (a part of its name) and `internal` choose the partitions in the list. Unhealthy internal
- * partitions are always included. `partitions` is null if no broker runs.
+ * Reports the health of the quorum, the nodes and the partitions. It lists the partitions whose
+ * topic contains `topic`, but healthy partitions of internal topics only with `internal`.
  */
-export const overview = read('/cluster', async (context, { query }) => {
-  const topic = optional(query, 'topic', string, MAX_TOPIC_LENGTH) ?? '';
-  const withInternal = flag(query, 'internal');
-  const isWanted: PartitionQuery['isWanted'] = (partition, isInternal, condition) =>
-    (withInternal || !isInternal || condition !== 'healthy') && partition.topic.includes(topic);
-  const [seen, quorum, status] = await Promise.all([
-    readBrokers(context, { isWanted, limit: MAX_LISTED }),
-    readQuorum(context),
-    context.controls && controlStatus(context),
-  ]);
-  const voters = lastVoters.get(context);
-  const { brokers = [], health } = seen ?? {};
-  const ids = new Set([
-    ...[...brokers, ...(voters ?? [])].map(({ id }) => id),
-    ...(health?.byBroker.keys() ?? []),
-    ...(status?.nodes ?? []).map(({ nodeId }) => nodeId),
-  ]);
-  const nodeOf = (id: number): ClusterNode => {
-    const broker = brokers.find((one) => one.id === id);
-    const voter = voters?.find((one) => one.id === id);
-    const process = status?.nodes.find(({ nodeId }) => nodeId === id);
-    // Before Kafka 4, a fenced broker shows only as a replica.
-    const isBroker = (broker ?? process ?? health?.byBroker.get(id)) !== undefined;
-    const reported = quorum.state === 'active' ? voter : undefined;
-    const asVoter =
-      reported === undefined ? 'unknown' : reported.isUnresponsive ? 'unreachable' : 'running';
-    const state = broker?.state ?? (isBroker && health !== undefined ? 'fenced' : asVoter);
-    return {
-      id,
-      address: broker?.address ?? voter?.address ?? null,
-      rack: broker?.rack ?? null,
-      state: (process && PROCESS_STATES[process.state]) ?? state,
-      isBroker,
-      isVoter: voters === undefined ? null : voter !== undefined,
-      metadataLag: reported?.lag ?? null,
-      replicas: isBroker && health !== undefined ? (health.byBroker.get(id) ?? NO_REPLICAS) : null,
-      followers: [...(health?.followers.get(id) ?? [])],
+export const overview = defineRead(
+  '/cluster',
+  async (context, { query }): Promise<ClusterOverview> => {
+    const partitionQuery = readPartitionQuery(query);
+    const [report, quorum, status] = await Promise.all([
+      fetchBrokerReport(context, partitionQuery),
+      fetchQuorumState(context),
+      context.controls && fetchControlStatus(context),
+    ]);
+
+    const health = report?.health;
+    const sources: NodeSources = {
+      brokers: report?.brokers ?? [],
+      health,
+      voters: lastVoters.get(context),
+      isQuorumActive: quorum.state === 'active',
+      controlledNodes: status?.nodes ?? [],
     };
-  };
+    return {
+      clusterId: report?.clusterId ?? null,
+      quorum,
+      nodes: listNodeIds(sources).map((id) => describeNode(id, sources)),
+      partitions: health
+        ? { counts: health.counts, wanted: health.wanted, listed: health.listed }
+        : null,
+    };
+  },
+);
+
+/** Reports the leader and the replicas of one `partition` of `topic`. */
+export const onePartition = defineRead('/cluster/partition', async ({ client }, { query }) => {
+  const topic = readString(query, 'topic', MAX_TOPIC_LENGTH);
+  const [state] = await partitionsOf(client, topic, readInteger(query, 'partition'));
+  invariant(state !== undefined, 'Fetching a partition fails if it does not exist.');
+  return state;
+});
+
+function readPartitionQuery(query: URLSearchParams): PartitionQuery {
+  const topicFilter = readOptional(query, 'topic', readString, MAX_TOPIC_LENGTH) ?? '';
+  const withInternal = readFlag(query, 'internal');
   return {
-    clusterId: seen?.clusterId ?? null,
-    quorum,
-    nodes: [...ids].sort((one, other) => one - other).map(nodeOf),
-    partitions: health
-      ? { counts: health.counts, wanted: health.wanted, listed: health.listed }
-      : null,
+    limit: MAX_LISTED_PARTITIONS,
+    isWanted({ topic }, isInternal, condition) {
+      const isHidden = isInternal && !withInternal && condition === 'healthy';
+      return !isHidden && topic.includes(topicFilter);
+    },
   };
-});
+}
 
-/** The leader and the replicas of one partition. */
-export const onePartition = read('/cluster/partition', async ({ client }, { query }) => {
-  const [state] = await partitionsOf(
-    client,
-    string(query, 'topic', MAX_TOPIC_LENGTH),
-    integer(query, 'partition'),
-  );
-  return state as PartitionState;
-});
+function listNodeIds({ brokers, health, voters = [], controlledNodes }: NodeSources): number[] {
+  const ids = new Set(health?.byBroker.keys());
+  for (const { id } of [...brokers, ...voters]) ids.add(id);
+  for (const { nodeId } of controlledNodes) ids.add(nodeId);
+  return [...ids].sort((a, b) => a - b);
+}
 
-export type ClusterOverview = Awaited<ReturnType<typeof overview.handle>>;
+function describeNode(id: number, sources: NodeSources): ClusterNode {
+  const { brokers, health, voters, isQuorumActive, controlledNodes } = sources;
+  const broker = brokers.find((node) => node.id === id);
+  const voter = voters?.find((node) => node.id === id);
+  const currentVoter = isQuorumActive ? voter : undefined;
+  const controlledState = controlledNodes.find(({ nodeId }) => nodeId === id)?.state;
+  const replicas = health?.byBroker.get(id);
+  // Before Kafka 4, a fenced broker shows only as a replica.
+  const isBroker = broker !== undefined || controlledState !== undefined || replicas !== undefined;
+  const hasBrokerReport = isBroker && health !== undefined;
 
-const PROCESS_STATES = { running: undefined, paused: 'paused', stopped: 'stopped' } as const;
+  function determineState(): ClusterNode['state'] {
+    if (controlledState === 'paused' || controlledState === 'stopped') return controlledState;
+    if (broker !== undefined) return broker.state;
+    if (hasBrokerReport) return 'fenced';
+    if (currentVoter === undefined) return 'unknown';
+    return currentVoter.isUnresponsive ? 'unreachable' : 'running';
+  }
 
-/** Undefined if no broker responds, but the test controls can start one. */
-async function readBrokers({ client, controls }: ConsoleContext, query: PartitionQuery) {
+  return {
+    id,
+    address: broker?.address ?? voter?.address ?? null,
+    rack: broker?.rack ?? null,
+    state: determineState(),
+    isBroker,
+    isVoter: voters === undefined ? null : voter !== undefined,
+    metadataLag: currentVoter?.lag ?? null,
+    replicas: hasBrokerReport ? (replicas ?? NO_REPLICAS) : null,
+    followers: Array.from(health?.followers.get(id) ?? []),
+  };
+}
+
+async function fetchBrokerReport(
+  { client, controls }: ConsoleContext,
+  query: PartitionQuery,
+): Promise<BrokerReport | undefined> {
   const metadata = await client.metadata(null).catch((error: unknown) => {
+    // With the test controls, the overview is useful without brokers, because it can start them.
     if (controls === undefined || !isTemporary(error)) throw error;
   });
   if (metadata === undefined) return undefined;
+
   const brokers = await brokerHealth(client, metadata);
-  const running = new Set(brokers.filter(({ state }) => state === 'running').map(({ id }) => id));
-  const health = await partitionHealth(client, metadata, running, query);
+  const runningIds = brokers.filter(({ state }) => state === 'running').map(({ id }) => id);
+  const health = await partitionHealth(client, metadata, new Set(runningIds), query);
   return { clusterId: metadata.clusterId, brokers, health };
 }
 
-async function readQuorum(context: ConsoleContext): Promise<QuorumState> {
+/** Asks the active controller for the state of the quorum, and updates `lastVoters`. */
+async function fetchQuorumState(context: ConsoleContext): Promise<QuorumState> {
   // Without an active controller, this request blocks its connection to the broker.
   const client = context.newClient();
   try {
@@ -139,11 +200,11 @@ async function readQuorum(context: ConsoleContext): Promise<QuorumState> {
     lastVoters.set(context, voterHealth(quorum));
     return { state: 'active', leaderId: quorum.leaderId, epoch: quorum.leaderEpoch };
   } catch (error) {
-    if (error instanceof ChannelError && error.failure === 'unsupported')
+    if (error instanceof ChannelError && error.failure === 'unsupported') {
       return { state: 'absent' };
-    return isTemporary(error)
-      ? { state: 'unresponsive' }
-      : { state: 'failed', ...failureOf(error) };
+    }
+    if (isTemporary(error)) return { state: 'unresponsive' };
+    return { state: 'failed', ...toFailure(error) };
   } finally {
     client.close();
   }

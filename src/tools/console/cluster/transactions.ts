@@ -7,52 +7,73 @@ import {
   transactionsOn,
 } from '../../admin/transactions';
 import { HttpError } from '../../http/types';
-import { integer, optional, string } from '../arguments';
-import { action, read } from '../endpoint';
-import { type Failure, failureOf } from '../failures';
+import { readInteger, readOptional, readString } from '../arguments';
+import { defineAction, defineRead } from '../endpoint';
+import { type NodeFailure, toFailure } from '../failures';
 
-const MAX_LISTED = 200;
+const MAX_ROWS = 200;
 const MAX_PARTITIONS = 20;
 
 /**
- * The transactional ids that contain `filter`. Open transactions come first, oldest first.
+ * Lists the transactions whose id contains `filter`. Open transactions come first, oldest first.
  * `failures` has the brokers that did not respond.
  */
-export const transactions = read('/cluster/transactions', async ({ client }, { query }) => {
-  const filter = optional(query, 'filter', string) ?? '';
+export const transactions = defineRead('/cluster/transactions', async ({ client }, { query }) => {
+  const filter = readOptional(query, 'filter', readString) ?? '';
   const { brokers } = await client.metadata([]);
-  const failures: (Failure & { nodeId: number })[] = [];
+
+  const failures: NodeFailure[] = [];
   const results = await Promise.all(
     brokers.map(({ nodeId }) =>
-      transactionsOn(client, nodeId, filter, MAX_LISTED).catch((error: unknown) => {
-        failures.push({ nodeId, ...failureOf(error) });
-        return { total: 0, described: [] };
+      transactionsOn(client, nodeId, filter, MAX_ROWS).catch((error: unknown) => {
+        failures.push({ nodeId, ...toFailure(error) });
+        return undefined;
       }),
     ),
   );
-  const isOpen = ({ state }: Transaction) => OPEN_STATES.includes(state);
-  const rank = (one: Transaction) => (isOpen(one) ? one.startMs : Number.MAX_SAFE_INTEGER);
-  const listed = results
-    .flatMap(({ described }) => described)
-    .sort((a, b) => rank(a) - rank(b) || (a.transactionalId < b.transactionalId ? -1 : 1))
-    .slice(0, MAX_LISTED)
-    .map((one) => ({
-      ...one,
-      isOpen: isOpen(one),
-      partitionCount: one.partitions.length,
-      partitions: one.partitions.slice(0, MAX_PARTITIONS),
-    }));
-  return { total: results.reduce((sum, { total }) => sum + total, 0), listed, failures };
+
+  const pages = results.filter((page) => page !== undefined);
+  const matches = pages.flatMap((page) => page.described).sort(compareTransactions);
+  return {
+    total: pages.reduce((sum, { total }) => sum + total, 0),
+    listed: matches.slice(0, MAX_ROWS).map(toTransactionRow),
+    failures,
+  };
 });
 
-/** `startMs` names the transaction that the user saw, so that a later one is left alone. */
-export const abort = action('/cluster/transactions/abort', async ({ client }, body) => {
-  const id = string(body, 'transactionalId');
-  const startMs = integer(body, 'startMs', 0, Number.MAX_SAFE_INTEGER);
-  const transaction = await describeTransaction(client, id);
-  if (transaction.state !== 'Ongoing' || transaction.startMs !== startMs) {
-    throw new HttpError(409, 'That transaction has already ended. Nothing was aborted.');
-  }
-  await client.retry(() => abortTransaction(client, transaction));
-  return null;
-});
+function isOpen({ state }: Transaction): boolean {
+  return OPEN_STATES.includes(state);
+}
+
+function compareTransactions(a: Transaction, b: Transaction): number {
+  if (isOpen(a) !== isOpen(b)) return isOpen(a) ? -1 : 1;
+  if (isOpen(a) && a.startMs !== b.startMs) return a.startMs - b.startMs;
+  return a.transactionalId < b.transactionalId ? -1 : 1;
+}
+
+function toTransactionRow(transaction: Transaction) {
+  return {
+    ...transaction,
+    isOpen: isOpen(transaction),
+    partitionCount: transaction.partitions.length,
+    partitions: transaction.partitions.slice(0, MAX_PARTITIONS),
+  };
+}
+
+/**
+ * Aborts the open transaction of `transactionalId`. `startMs` identifies the transaction that the
+ * user saw, so that a later one is left alone.
+ */
+export const transactionAbort = defineAction(
+  '/cluster/transactions/abort',
+  async ({ client }, body) => {
+    const id = readString(body, 'transactionalId');
+    const startMs = readInteger(body, 'startMs', 0, Number.MAX_SAFE_INTEGER);
+    const transaction = await describeTransaction(client, id);
+    if (transaction.state !== 'Ongoing' || transaction.startMs !== startMs) {
+      throw new HttpError(409, 'That transaction has already ended. Nothing was aborted.');
+    }
+    await client.retry(() => abortTransaction(client, transaction));
+    return null;
+  },
+);

@@ -1,117 +1,237 @@
-/** Resets the offsets of a group, with a preview, and deletes a group. */
+/**
+ * The actions of the Groups view: resetting offsets and deleting a group. A reset has two steps, so
+ * that the user confirms exactly the moves that are then applied.
+ */
 import { chunksOf } from '../../../base/chunks-of';
 import { MAX_TOPIC_LENGTH, type TopicPartition } from '../../../base/ids';
 import { nextTurn } from '../../../base/next-turn';
 import { eachInTurns, sortInTurns } from '../../../base/steps';
 import { Errors } from '../../../protocol/errors';
-import { NotFoundError, partitionName, ResponseError } from '../../admin/cluster-client';
-import { offsetsOfGroup, setOffsets, topicsToReset } from '../../admin/group-offsets';
-import { deleteGroup } from '../../admin/groups';
-import { planMoves } from '../../admin/offsets';
-import { type Position, partitionsOf, partitionsOfAll } from '../../admin/partitions';
+import {
+  type ClusterClient,
+  NotFoundError,
+  partitionName,
+  ResponseError,
+} from '../../admin/cluster-client';
+import {
+  type GroupOffset,
+  offsetsOfGroup,
+  setOffsets,
+  topicsToReset,
+} from '../../admin/group-offsets';
+import { deleteGroup, findGroup, type GroupDescription } from '../../admin/groups';
+import { type NewOffset, type OffsetMove, planMoves } from '../../admin/offsets';
+import {
+  type PartitionState,
+  type Position,
+  partitionsOf,
+  partitionsOfAll,
+} from '../../admin/partitions';
 import { HttpError } from '../../http/types';
-import { integer, list, object, oneOf, optional, type Source, string } from '../arguments';
-import { action, read } from '../endpoint';
-import { existingGroup } from './detail';
+import {
+  readEnum,
+  readInteger,
+  readList,
+  readObject,
+  readOptional,
+  readString,
+  type Source,
+} from '../arguments';
+import { defineAction, defineRead } from '../endpoint';
 
 const MAX_MOVES = 10_000;
+const MAX_RESET_BODY_BYTES = 4 * 1024 * 1024;
+const TOPICS_PER_REQUEST = 200;
 const PARTITIONS_PER_TURN = 200;
-const { MAX_SAFE_INTEGER } = Number;
+/** The length of the longest int64 in decimal, with its sign. */
+const MAX_OFFSET_LENGTH = 20;
 
-export type ResetPreview = Awaited<ReturnType<typeof resetPreview.handle>>;
+export interface ResetPreview {
+  /** The number of members. A reset fails unless it is 0. */
+  readonly members: number;
+  readonly moves: readonly OffsetMove<bigint>[];
+}
+
+interface ConfirmedMove extends NewOffset {
+  /** The committed offset that the preview showed, in decimal. Undefined if there was none. */
+  readonly committed: string | undefined;
+}
+
+/** The committed offsets of a group, by the name of the partition. */
+type OffsetsByPartition = ReadonlyMap<string, GroupOffset>;
 
 /**
- * The `moves` that would bring `group` to the position `to`, with its `value`. They are for
- * `topic`, or only for its `partitions` (`0,2`), or else for all partitions of the group's topics.
- * A shift then leaves out those without an offset.
+ * Plans the moves that would bring `group` to the position that `to` and `value` describe. They
+ * cover `topic`, or only its `partitions` (such as `0,2`), or else all topics of the group.
  */
-export const resetPreview = read('/groups/reset-preview', async ({ client }, { query }) => {
-  const position = positionOf(query);
-  const topic = optional(query, 'topic', string, MAX_TOPIC_LENGTH);
-  const numbers = optional(query, 'partitions', string)?.split(',') ?? [];
-  const only = new Set(numbers.map((partitions) => integer({ partitions }, 'partitions')));
-  const description = await existingGroup(client, string(query, 'group'));
-  const all = topic === undefined ? undefined : await partitionsOf(client, topic);
-  if (all !== undefined && [...only].some((partition) => partition >= all.length)) {
-    throw new NotFoundError(`the topic ${topic} has the partitions 0 to ${all.length - 1}`);
+export const resetPreview = defineRead(
+  '/groups/reset-preview',
+  async ({ client }, { query }): Promise<ResetPreview> => {
+    const position = readPosition(query);
+    const topic = readOptional(query, 'topic', readString, MAX_TOPIC_LENGTH);
+    const partitionNumbers = readPartitionNumbers(query);
+    const description = await requireGroup(client, readString(query, 'group'));
+    const selection =
+      topic === undefined ? undefined : await selectPartitions(client, topic, partitionNumbers);
+
+    const offsets = await offsetsOfGroup(client, description);
+    checkMoveCount(selection?.length ?? offsets.size);
+    const unmovablePartition = selection?.find(
+      (partition) => !canMove(partition, position, offsets),
+    );
+    if (unmovablePartition !== undefined) {
+      const name = partitionName(unmovablePartition);
+      throw new HttpError(409, `A shift needs a committed offset, but ${name} has none.`);
+    }
+
+    const partitions =
+      selection ?? (await listMovablePartitions(client, description, position, offsets));
+    const moves = await planMovesInTurns(client, partitions, position, offsets);
+    return { members: description.members.length, moves };
+  },
+);
+
+function readPosition(query: Source): Position {
+  const kind = readEnum(query, 'to', ['earliest', 'latest', 'offset', 'relative', 'timestampMs']);
+  if (kind === 'earliest' || kind === 'latest') return { kind };
+  const min = kind === 'relative' ? Number.MIN_SAFE_INTEGER : 0;
+  return { kind, value: readInteger(query, 'value', min, Number.MAX_SAFE_INTEGER) };
+}
+
+function readPartitionNumbers(query: Source): Set<number> {
+  const texts = readOptional(query, 'partitions', readString)?.split(',') ?? [];
+  return new Set(texts.map((text) => readInteger({ partitions: text }, 'partitions')));
+}
+
+/** Fetches the partitions of a topic that have these numbers, or all if the set is empty. */
+async function selectPartitions(
+  client: ClusterClient,
+  topic: string,
+  numbers: ReadonlySet<number>,
+): Promise<PartitionState[]> {
+  const partitions = await partitionsOf(client, topic);
+  if (numbers.size === 0) return partitions;
+  if ([...numbers].some((partition) => partition >= partitions.length)) {
+    throw new NotFoundError(`the topic ${topic} has the partitions 0 to ${partitions.length - 1}`);
   }
-  const chosen = all?.filter(({ partition }) => only.size === 0 || only.has(partition));
-  const offsets = await offsetsOfGroup(client, description);
-  checkMoveCount(chosen?.length ?? offsets.size);
-  const uncommitted = chosen?.find((one) => !offsets.has(partitionName(one)));
-  if (position.kind === 'relative' && uncommitted !== undefined) {
-    const name = partitionName(uncommitted);
-    throw new HttpError(409, `A shift needs a committed offset, but ${name} has none.`);
-  }
-  const committedIn = (one: TopicPartition) => offsets.get(partitionName(one))?.committed ?? null;
-  const topics = chosen ? [] : await topicsToReset(client, description, offsets.values());
-  const partitions = chosen ?? [];
-  // A few topics at a time, in the order of their names.
-  const names = await sortInTurns(client.platform.clock, topics, (one, other) =>
-    one.localeCompare(other, 'en'),
-  );
-  for (const some of chunksOf(names, PARTITIONS_PER_TURN)) {
-    await eachInTurns(client.platform.clock, await partitionsOfAll(client, some), (one) => {
-      if (position.kind !== 'relative' || committedIn(one) !== null) partitions.push(one);
+  return partitions.filter(({ partition }) => numbers.has(partition));
+}
+
+/** A shift is relative to the committed offset, so it cannot move a partition without one. */
+function canMove(
+  partition: TopicPartition,
+  position: Position,
+  offsets: OffsetsByPartition,
+): boolean {
+  return position.kind !== 'relative' || offsets.has(partitionName(partition));
+}
+
+/** Lists the partitions of all topics of the group that can move, sorted by topic. */
+async function listMovablePartitions(
+  client: ClusterClient,
+  description: GroupDescription,
+  position: Position,
+  offsets: OffsetsByPartition,
+): Promise<PartitionState[]> {
+  const { clock } = client.platform;
+  const topics = await topicsToReset(client, description, offsets.values());
+  const sortedTopics = await sortInTurns(clock, topics, (a, b) => a.localeCompare(b, 'en'));
+
+  const partitions: PartitionState[] = [];
+  for (const chunk of chunksOf(sortedTopics, TOPICS_PER_REQUEST)) {
+    const candidates = await partitionsOfAll(client, chunk);
+    await eachInTurns(clock, candidates, (partition) => {
+      if (canMove(partition, position, offsets)) partitions.push(partition);
     });
     checkMoveCount(partitions.length);
   }
+  return partitions;
+}
+
+async function planMovesInTurns(
+  client: ClusterClient,
+  partitions: readonly PartitionState[],
+  position: Position,
+  offsets: OffsetsByPartition,
+): Promise<OffsetMove<bigint>[]> {
+  const getCommitted = (partition: TopicPartition) =>
+    offsets.get(partitionName(partition))?.committed ?? null;
   const moves = [];
-  for (const some of chunksOf(partitions, PARTITIONS_PER_TURN)) {
+  for (const chunk of chunksOf(partitions, PARTITIONS_PER_TURN)) {
     await nextTurn(client.platform.clock);
-    moves.push(...(await planMoves(client, some, position, committedIn)));
+    moves.push(...(await planMoves(client, chunk, position, getCommitted)));
   }
-  return { members: description.members.length, moves };
-});
+  return moves;
+}
 
 function checkMoveCount(count: number): void {
   if (count <= MAX_MOVES) return;
   throw new HttpError(409, `A reset can move at most ${MAX_MOVES} partitions. Choose fewer.`);
 }
 
-function positionOf(query: Source): Position {
-  const kind = oneOf(query, 'to', ['earliest', 'latest', 'offset', 'relative', 'timestampMs']);
-  if (kind === 'earliest' || kind === 'latest') return { kind };
-  const min = kind === 'relative' ? -MAX_SAFE_INTEGER : 0;
-  return { kind, value: integer(query, 'value', min, MAX_SAFE_INTEGER) };
-}
-
 /** Applies the `moves` of a preview. Changes nothing if the offsets have changed since. */
-export const reset = action(
+export const offsetReset = defineAction(
   '/groups/reset',
   async ({ client }, body) => {
-    const moves = list(body, 'moves', object, MAX_MOVES).map((move) => ({
-      topic: string(move, 'topic', MAX_TOPIC_LENGTH),
-      partition: integer(move, 'partition'),
-      committed: optional(move, 'committed', string, 20),
-      newOffset: integer(move, 'newOffset', 0, MAX_SAFE_INTEGER),
-    }));
-    const description = await existingGroup(client, string(body, 'group'));
-    if (description.members.length > 0) throw hasMembers(description.group);
-    const offsets = await offsetsOfGroup(client, description);
-    const topics = moves.map(({ topic }) => topic);
-    const existing = new Set((await partitionsOfAll(client, topics)).map(partitionName));
-    for (const move of moves) {
-      const name = partitionName(move);
-      if (!existing.has(name)) throw new NotFoundError(`the partition ${name} does not exist`);
-      if (offsets.get(name)?.committed.toString() === move.committed) continue;
-      const remedy = 'Nothing was reset. Check the new preview, and try again.';
-      throw new HttpError(409, `The offset of ${name} has changed since the preview. ${remedy}`);
-    }
+    const moves = readList(body, 'moves', readObject, MAX_MOVES).map(readMove);
+    const description = await requireGroup(client, readString(body, 'group'));
+    if (description.members.length > 0) throw createNonEmptyError(description.group);
+    await checkPreviewIsCurrent(client, description, moves);
+
     // A commit of the same offset would still erase its metadata.
-    const changed = moves.filter(({ committed, newOffset }) => committed !== String(newOffset));
-    if (changed.length > 0) await setOffsets(client, description, changed);
-    return { moved: changed.length };
+    const changes = moves.filter(({ committed, newOffset }) => committed !== String(newOffset));
+    if (changes.length > 0) await setOffsets(client, description, changes);
+    return { moved: changes.length };
   },
-  { maxBodyBytes: 4 * 1024 * 1024 },
+  { maxBodyBytes: MAX_RESET_BODY_BYTES },
 );
 
-export const remove = action('/groups/delete', async ({ client, lagHistory }, body) => {
-  const { group } = await existingGroup(client, string(body, 'group'));
-  if (!(await deleteGroup(client, group))) throw hasMembers(group);
-  lagHistory.forget(group);
-  return {};
-});
+function readMove(move: Source): ConfirmedMove {
+  return {
+    topic: readString(move, 'topic', MAX_TOPIC_LENGTH),
+    partition: readInteger(move, 'partition'),
+    committed: readOptional(move, 'committed', readString, MAX_OFFSET_LENGTH),
+    newOffset: readInteger(move, 'newOffset', 0, Number.MAX_SAFE_INTEGER),
+  };
+}
 
-const hasMembers = (group: string) =>
-  new ResponseError(Errors.NON_EMPTY_GROUP, `group ${group}`, 'it has members');
+async function checkPreviewIsCurrent(
+  client: ClusterClient,
+  description: GroupDescription,
+  moves: readonly ConfirmedMove[],
+): Promise<void> {
+  const offsets = await offsetsOfGroup(client, description);
+  const topics = moves.map(({ topic }) => topic);
+  const partitions = await partitionsOfAll(client, topics);
+  const existingNames = new Set(partitions.map(partitionName));
+
+  for (const move of moves) {
+    const name = partitionName(move);
+    if (!existingNames.has(name)) throw new NotFoundError(`the partition ${name} does not exist`);
+    if (offsets.get(name)?.committed.toString() === move.committed) continue;
+    const remedy = 'Nothing was reset. Check the new preview, and try again.';
+    throw new HttpError(409, `The offset of ${name} has changed since the preview. ${remedy}`);
+  }
+}
+
+/** Deletes `group` and the history of its lag. Fails if the group has members. */
+export const groupDeletion = defineAction(
+  '/groups/delete',
+  async ({ client, lagHistory }, body) => {
+    const { group } = await requireGroup(client, readString(body, 'group'));
+    const wasDeleted = await deleteGroup(client, group);
+    if (!wasDeleted) throw createNonEmptyError(group);
+    lagHistory.forget(group);
+    return {};
+  },
+);
+
+async function requireGroup(client: ClusterClient, group: string): Promise<GroupDescription> {
+  const description = await findGroup(client, group);
+  if (description === undefined) throw new NotFoundError(`there is no group ${group}`);
+  return description;
+}
+
+function createNonEmptyError(group: string): ResponseError {
+  return new ResponseError(Errors.NON_EMPTY_GROUP, `group ${group}`, 'it has members');
+}

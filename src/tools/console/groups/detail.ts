@@ -1,192 +1,264 @@
-/** One group: its members, the lag of its partitions, and its rebalances. */
-import { groupBy } from '../../../base/group-by';
+/**
+ * The endpoint for the page of one group: its members, the lag of its partitions, and its
+ * rebalances. Clients decide how large a group is, so the lists in the response have limits.
+ */
+import { addTo, groupBy } from '../../../base/group-by';
 import type { TopicPartition } from '../../../base/ids';
 import { sortInTurns } from '../../../base/steps';
 import {
   type ClusterClient,
   isRequestError,
-  NotFoundError,
   orError,
   partitionName,
 } from '../../admin/cluster-client';
-import { progressOf } from '../../admin/group-progress';
-import { findGroup, type GroupDescription, type Member, type Tasks } from '../../admin/groups';
+import { type PartitionLag, progressOf } from '../../admin/group-progress';
+import {
+  findGroup,
+  type GroupDescription,
+  type Member,
+  type Subtopology,
+  type Tasks,
+} from '../../admin/groups';
 import { inspect, inspectAll } from '../../admin/inspect';
-import { countLocked, MAX_LOCKS } from '../../observer/reports/inspection';
-import { string } from '../arguments';
-import { read } from '../endpoint';
-import { failureOf } from '../failures';
+import type { Count } from '../../admin/lag';
+import { countLocked, MAX_LOCKS, type ShareLock } from '../../observer/reports/inspection';
+import { readString } from '../arguments';
+import type { ConsoleContext } from '../context';
+import { defineRead } from '../endpoint';
+import { toFailure } from '../failures';
 import type { Point } from './lag-history';
-import { byUnread, isHeldBack, summaryOf } from './summary';
+import { compareUnread, isHeldBack, summarizeGroup } from './summary';
 
 const MAX_PARTITIONS = 1_000;
 const MAX_MEMBERS = 500;
 const MAX_SHOWN_LOCKS = 500;
 const MAX_SUBTOPOLOGIES = 50;
 const MAX_TASKS = 100;
-/** For each list of a member. */
+/** The limit for each list of topics, such as the subscription of one member. */
 const MAX_TOPICS = 20;
+/** Clients choose how long their names are, so the JSON of all members also has a limit. */
 const MAX_MEMBER_CHARACTERS = 1_000_000;
 
-export async function existingGroup(
-  client: ClusterClient,
-  group: string,
-): Promise<GroupDescription> {
-  const found = await findGroup(client, group);
-  if (found === undefined) throw new NotFoundError(`there is no group ${group}`);
-  return found;
+interface LockReport {
+  /** The record locks of a share group. Those that expire first come first. */
+  readonly locks: readonly ShareLock[];
+  /** Whether every broker has reported all its locks. */
+  readonly isComplete: boolean;
 }
 
-export type GroupDetail = NonNullable<Awaited<ReturnType<typeof groupDetail.handle>>>;
+/** The response for a group that exists. */
+export type GroupDetail = Awaited<ReturnType<typeof fetchDetail>>;
 
-/** Null if there is no such `group`. `timeline` is null if the coordinator is not ottla. */
-export const groupDetail = read('/groups/detail', async (context, { query }) => {
-  const { client, now, lagHistory } = context;
-  const description = await findGroup(client, string(query, 'group'));
-  if (description === undefined) return null;
-  const { members, lastRebalance: _, topology, ...rest } = description;
+/** Describes `group`, or responds with null if there is no such group. */
+export const groupDetail = defineRead('/groups/detail', async (context, { query }) => {
+  const description = await findGroup(context.client, readString(query, 'group'));
+  return description === undefined ? null : fetchDetail(context, description);
+});
+
+async function fetchDetail(context: ConsoleContext, description: GroupDescription) {
+  const { client, now } = context;
+  const { members, lastRebalance: _lastRebalance, topology, ...fields } = description;
   const { id: coordinator } = await client.coordinatorOf('group', description.group);
-  const timeline = await orError(() =>
-    inspect(client, coordinator, { kind: 'rebalances', groupId: description.group }),
-  );
+  const timeline = await fetchTimeline(client, coordinator, description.group);
   const progress = await progressOf(client, description);
-  const { partitions, missingTopics } = progress;
-  const shownMembers = membersOf(members);
-  const { locks, hasAllLocks } = await locksOf(client, description);
-  const locksByPartition = groupBy(locks ?? [], partitionName);
-  const owners = groupBy(
-    members
-      .slice(0, shownMembers.length)
-      .flatMap(({ assignment }, member) => assignment.map((one) => ({ ...one, member }))),
-    ({ topic, partition }) => `${partition} ${topic}`,
+  const memberRows = toMemberRows(members);
+  const listedMembers = members.slice(0, memberRows.length);
+  const lockReport = await fetchLocks(client, description);
+  const partitionRows = await toPartitionRows(
+    context,
+    progress.partitions,
+    listedMembers,
+    lockReport,
   );
-  const behind = partitions.filter(({ unread, ahead }) => unread?.count !== 0 || ahead?.open);
-  const oldestMs = behind.reduce(
-    (oldest, { ahead }) => Math.min(oldest, ahead?.oldestMs ?? NaN),
-    Infinity,
-  );
-  const byLag = await sortInTurns(client.platform.clock, partitions, (one, other) =>
-    byUnread(one.unread, other.unread),
-  );
-  const summary = summaryOf(progress, now());
-  const { points, isExact } = lagHistory.of(description.group);
-  const present: Point = [now(), summary.unread?.count ?? null];
+  const summary = summarizeGroup(progress, now());
+
   return {
-    ...rest,
+    ...fields,
     coordinator,
     nowMs: now(),
     summary,
     /** The unread records of the last 15 minutes, up to now. */
-    history: {
-      points: [...points, present],
-      isExact: isExact && summary.unread?.isExact !== false,
-    },
+    history: buildHistory(context, description.group, summary.unread),
     /** The time of the oldest unread record. Null unless it is known for every partition. */
-    oldestMs: Number.isFinite(oldestMs) && description.type !== 'share' ? oldestMs : null,
-    missingTopics: missingTopics.slice(0, MAX_TOPICS),
-    members: shownMembers,
-    /** Null unless it is a share group of ottla. `member` is an index into `members`, or -1. */
-    locks:
-      locks?.slice(0, MAX_SHOWN_LOCKS).map(({ memberId, ...lock }) => ({
-        ...lock,
-        member: shownMembers.findIndex((one) => one.memberId === memberId),
-      })) ?? null,
+    oldestMs: description.type === 'share' ? null : findOldestUnreadMs(progress.partitions),
+    missingTopics: progress.missingTopics.slice(0, MAX_TOPICS),
+    members: memberRows,
+    /** Null unless this is a share group of ottla. */
+    locks: lockReport === undefined ? null : toLockRows(lockReport.locks, listedMembers),
     /** Null if a broker has not reported all its locks. */
-    lockCount: hasAllLocks ? locks.length : null,
-    topology: topology && (await topologyOf(client, topology)),
-    partitionCount: partitions.length,
-    /** If there are too many, those with the most lag. `owners` are indexes into `members`. */
-    partitions: byLag.slice(0, MAX_PARTITIONS).map((one) => ({
-      ...one,
-      isHeldBack: isHeldBack(one, now()),
-      locked: hasAllLocks ? countLocked(locksByPartition.get(partitionName(one)) ?? []) : null,
-      owners: owners.get(`${one.partition} ${one.topic}`)?.map(({ member }) => member) ?? [],
-    })),
-    timeline: isRequestError(timeline) ? failureOf(timeline) : (timeline ?? null),
-  };
-});
-
-/** The locks of a share group, sorted by the time at which they expire. */
-async function locksOf(client: ClusterClient, { group, type }: GroupDescription) {
-  const none = { locks: undefined, hasAllLocks: false } as const;
-  if (type !== 'share') return none;
-  const { reports, failures } = await inspectAll(client, { kind: 'recordLocks', groupId: group });
-  if (reports.length === 0) return none;
-  const lists = reports.map(({ report }) => report.locks);
-  return {
-    locks: lists.flat().sort((lock, other) => lock.remainingMs - other.remainingMs),
-    hasAllLocks: failures.length === 0 && lists.every(({ length }) => length < MAX_LOCKS),
+    lockCount: lockReport?.isComplete ? lockReport.locks.length : null,
+    topology: topology && (await describeTopology(client, topology)),
+    partitionCount: progress.partitions.length,
+    partitions: partitionRows,
+    /** The recent rebalances. Null if the coordinator is not ottla. */
+    timeline,
   };
 }
 
-/** Each topic has its number of partitions, or null if it does not exist. */
-async function topologyOf(
+async function fetchTimeline(client: ClusterClient, coordinator: number, groupId: string) {
+  const timeline = await orError(() =>
+    inspect(client, coordinator, { kind: 'rebalances', groupId }),
+  );
+  if (isRequestError(timeline)) return toFailure(timeline);
+  return timeline ?? null;
+}
+
+function buildHistory({ lagHistory, now }: ConsoleContext, group: string, unread: Count | null) {
+  const { points, isExact } = lagHistory.get(group);
+  const currentPoint: Point = [now(), unread?.count ?? null];
+  return { points: [...points, currentPoint], isExact: isExact && unread?.isExact !== false };
+}
+
+function findOldestUnreadMs(partitions: readonly PartitionLag[]): number | null {
+  let oldestMs = Infinity;
+  for (const { unread, ahead } of partitions) {
+    const isCaughtUp = unread?.count === 0 && !ahead?.open;
+    if (isCaughtUp) continue;
+    const timestampMs = ahead?.oldestMs ?? null;
+    if (timestampMs === null) return null;
+    oldestMs = Math.min(oldestMs, timestampMs);
+  }
+  return Number.isFinite(oldestMs) ? oldestMs : null;
+}
+
+/** Lists the partitions with the most unread records first, up to the limit. */
+async function toPartitionRows(
+  { platform, now }: ConsoleContext,
+  partitions: readonly PartitionLag[],
+  members: readonly Member[],
+  lockReport: LockReport | undefined,
+) {
+  const locksByPartition = groupBy(lockReport?.locks ?? [], partitionName);
+  // A client can assign any name and number, so the key must be unambiguous for all of them.
+  const toOwnerKey = ({ topic, partition }: TopicPartition) => `${partition} ${topic}`;
+  const owners = new Map<string, number[]>();
+  for (const [index, { assignment }] of members.entries()) {
+    for (const partition of assignment) addTo(owners, toOwnerKey(partition), index);
+  }
+
+  const sortedPartitions = await sortInTurns(platform.clock, partitions, (a, b) =>
+    compareUnread(a.unread, b.unread),
+  );
+  return sortedPartitions.slice(0, MAX_PARTITIONS).map((partition) => {
+    const locks = locksByPartition.get(partitionName(partition)) ?? [];
+    return {
+      ...partition,
+      isHeldBack: isHeldBack(partition, now()),
+      locked: lockReport?.isComplete ? countLocked(locks) : null,
+      /** Indexes into `members`. */
+      owners: owners.get(toOwnerKey(partition)) ?? [],
+    };
+  });
+}
+
+/** Resolves with undefined unless this is a share group, and a broker reports its locks. */
+async function fetchLocks(
+  client: ClusterClient,
+  { group, type }: GroupDescription,
+): Promise<LockReport | undefined> {
+  if (type !== 'share') return undefined;
+  const { reports, failures } = await inspectAll(client, { kind: 'recordLocks', groupId: group });
+  if (reports.length === 0) return undefined;
+
+  const locksPerBroker = reports.map(({ report }) => report.locks);
+  return {
+    locks: locksPerBroker.flat().sort((a, b) => a.remainingMs - b.remainingMs),
+    isComplete: failures.length === 0 && locksPerBroker.every(({ length }) => length < MAX_LOCKS),
+  };
+}
+
+function toLockRows(locks: readonly ShareLock[], members: readonly Member[]) {
+  return locks.slice(0, MAX_SHOWN_LOCKS).map(({ memberId, ...lock }) => ({
+    ...lock,
+    /** An index into `members`, or -1 if the holder of the lock is not listed. */
+    member: members.findIndex((member) => member.memberId === memberId),
+  }));
+}
+
+async function describeTopology(
   client: ClusterClient,
   { epoch, subtopologies }: NonNullable<GroupDescription['topology']>,
 ) {
-  const shown = [];
-  for (const one of subtopologies.slice(0, MAX_SUBTOPOLOGIES)) {
-    const { id, ...roles } = one;
-    const names = Object.values(roles).flatMap((all) => all.slice(0, MAX_TOPICS));
-    const { topics } = await client.metadata([...new Set(names)]);
-    const sizes = new Map(topics.map(({ name, partitions }) => [name, partitions.length]));
-    const sized = (all: readonly string[]) => ({
-      topics: all
-        .slice(0, MAX_TOPICS)
-        .map((topic) => ({ topic, partitions: sizes.get(topic) || null })),
-      topicCount: all.length,
-    });
-    shown.push({
-      id,
-      reads: sized([...one.sources, ...one.repartitionSources]),
-      repartitionsTo: sized(one.repartitionSinks),
-      changelogs: sized(one.changelogs),
-    });
+  const rows = [];
+  for (const subtopology of subtopologies.slice(0, MAX_SUBTOPOLOGIES)) {
+    rows.push(await describeSubtopology(client, subtopology));
   }
-  return { epoch, subtopologies: shown, subtopologyCount: subtopologies.length };
+  return { epoch, subtopologies: rows, subtopologyCount: subtopologies.length };
 }
 
-/** Clients choose how long their names are, so there is also a limit on their total length. */
-function membersOf(members: readonly Member[]) {
-  const shown = [];
-  let characters = 0;
-  for (const one of members.slice(0, MAX_MEMBERS)) {
-    const { assignment, targetAssignment, subscribedTopics, tasks, targetTasks, ...rest } = one;
-    const member = {
-      ...rest,
-      subscribedTopics: subscribedTopics.slice(0, MAX_TOPICS),
-      subscribedCount: subscribedTopics.length,
-      assignment: compact(assignment),
-      targetAssignment: targetAssignment && compact(targetAssignment),
-      tasks: tasks && someTasks(tasks),
-      targetTasks: targetTasks && someTasks(targetTasks),
-    };
-    characters += JSON.stringify(member).length;
-    if (characters > MAX_MEMBER_CHARACTERS) break;
-    shown.push(member);
-  }
-  return shown;
-}
+async function describeSubtopology(client: ClusterClient, { id, ...topicsByRole }: Subtopology) {
+  const names = Object.values(topicsByRole).flatMap((topics) => topics.slice(0, MAX_TOPICS));
+  const metadata = await client.metadata([...new Set(names)]);
+  const partitionCounts = new Map(
+    metadata.topics.map(({ name, partitions }) => [name, partitions.length]),
+  );
 
-function someTasks({ active, standby }: Tasks) {
-  const some = (all: readonly string[]) => ({ names: all.slice(0, MAX_TASKS), count: all.length });
-  return { active: some(active), standby: some(standby) };
-}
-
-/** The partitions of each topic are a string such as `0–3, 7`. */
-function compact(assignment: readonly TopicPartition[]) {
-  const byTopic = [...groupBy(assignment, ({ topic }) => topic)];
-  const topics = byTopic.slice(0, MAX_TOPICS).map(([topic, all]) => {
-    const numbers = new Set(
-      all.map(({ partition }) => partition).sort((one, other) => one - other),
-    );
-    const ranges = [...numbers].flatMap((first) => {
-      if (numbers.has(first - 1)) return [];
-      let last = first;
-      while (numbers.has(last + 1)) last++;
-      return last === first ? `${first}` : `${first}–${last}`;
-    });
-    return { topic, partitions: ranges.join(', ') };
+  const describeTopics = (topics: readonly string[]) => ({
+    topics: topics.slice(0, MAX_TOPICS).map((topic) => ({
+      topic,
+      /** Null if the topic does not exist. */
+      partitions: partitionCounts.get(topic) || null,
+    })),
+    topicCount: topics.length,
   });
-  return { topics, topicCount: byTopic.length, partitionCount: assignment.length };
+  return {
+    id,
+    reads: describeTopics([...topicsByRole.sources, ...topicsByRole.repartitionSources]),
+    repartitionsTo: describeTopics(topicsByRole.repartitionSinks),
+    changelogs: describeTopics(topicsByRole.changelogs),
+  };
+}
+
+function toMemberRows(members: readonly Member[]) {
+  const rows = [];
+  let characters = 0;
+  for (const member of members.slice(0, MAX_MEMBERS)) {
+    const row = toMemberRow(member);
+    characters += JSON.stringify(row).length;
+    if (characters > MAX_MEMBER_CHARACTERS) break;
+    rows.push(row);
+  }
+  return rows;
+}
+
+function toMemberRow(member: Member) {
+  const { assignment, targetAssignment, subscribedTopics, tasks, targetTasks, ...fields } = member;
+  return {
+    ...fields,
+    subscribedTopics: subscribedTopics.slice(0, MAX_TOPICS),
+    subscribedCount: subscribedTopics.length,
+    assignment: summarizeAssignment(assignment),
+    targetAssignment: targetAssignment && summarizeAssignment(targetAssignment),
+    tasks: tasks && summarizeTasks(tasks),
+    targetTasks: targetTasks && summarizeTasks(targetTasks),
+  };
+}
+
+function summarizeTasks({ active, standby }: Tasks) {
+  return {
+    active: { names: active.slice(0, MAX_TASKS), count: active.length },
+    standby: { names: standby.slice(0, MAX_TASKS), count: standby.length },
+  };
+}
+
+function summarizeAssignment(assignment: readonly TopicPartition[]) {
+  const partitionsByTopic = groupBy(assignment, ({ topic }) => topic);
+  const topics = [...partitionsByTopic]
+    .slice(0, MAX_TOPICS)
+    .map(([topic, partitions]) => ({ topic, partitions: formatRanges(partitions) }));
+  return { topics, topicCount: partitionsByTopic.size, partitionCount: assignment.length };
+}
+
+/** Formats the numbers of partitions as in `0–3, 7`. */
+function formatRanges(partitions: readonly TopicPartition[]): string {
+  const numbers = new Set(partitions.map(({ partition }) => partition).sort((a, b) => a - b));
+  const ranges: string[] = [];
+  for (const first of numbers) {
+    const startsRange = !numbers.has(first - 1);
+    if (!startsRange) continue;
+    let last = first;
+    while (numbers.has(last + 1)) last++;
+    ranges.push(last === first ? `${first}` : `${first}–${last}`);
+  }
+  return ranges.join(', ');
 }

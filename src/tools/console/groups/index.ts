@@ -1,6 +1,6 @@
 /** The endpoints of the Groups view. */
-import { remove, reset, resetPreview } from './actions';
+import { groupDeletion, offsetReset, resetPreview } from './actions';
 import { groupDetail } from './detail';
 import { groupList } from './list';
 
-export const GROUPS = [groupList, groupDetail, resetPreview, reset, remove];
+export const GROUP_ENDPOINTS = [groupList, groupDetail, resetPreview, offsetReset, groupDeletion];

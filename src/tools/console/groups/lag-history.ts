@@ -1,10 +1,11 @@
 /** Samples the unread records of all groups, so that a page has a history when it opens. */
+import { invariant } from '../../../base/invariant';
 import type { Platform, Timer } from '../../../platform/platform';
 import { type ClusterClient, isRequestError, orError } from '../../admin/cluster-client';
 import type { Count } from '../../admin/lag';
 import { POLLING_BUDGET } from '../../admin/record-counter';
-import { listAllGroups, readGroupProgress } from './progress';
-import { unreadOfAll } from './summary';
+import { listAllGroups, readProgressInBatches } from './progress';
+import { sumUnread } from './summary';
 
 /** A time in milliseconds since 1970, and the number of unread records then, if it is known. */
 export type Point = readonly [ms: number, count: number | null];
@@ -19,19 +20,22 @@ const MAX_WORK_PER_STEP = 4_000;
 const GROUP_WORK = 10;
 /** Sampling also runs while no page is open, so it reads less than a page does. */
 const BUDGET = { ...POLLING_BUDGET, bytes: POLLING_BUDGET.rangeBytes, requests: 32 };
-/** A line between two samples that are further apart than planned would be a guess. */
+/** A sample that is this much later than planned follows a gap, because a line would be a guess. */
 const MAX_DELAY_MS = 60_000;
 
-interface Samples {
+/** A group's samples, oldest first. Two arrays of numbers take less memory than many objects. */
+interface GroupHistory {
   readonly timesMs: number[];
-  /** NaN if it is unknown. */
+  /** The unread records at each time. NaN means unknown, and leaves a gap in the chart. */
   readonly counts: number[];
-  /** When the count was last only an upper bound. */
-  boundedAtMs: number;
+  /** When a count was last only an upper bound. -Infinity if all were exact. */
+  lastInexactMs: number;
 }
 
+/** Keeps the number of unread records of each group for the last 15 minutes, in memory. */
 export class LagHistory {
-  readonly #groups = new Map<string, Samples>();
+  readonly #groups = new Map<string, GroupHistory>();
+  /** Aborting it discards the results of the round of sampling that is in progress. */
   #round = new AbortController();
   #pauseMs = STEP_MS;
   #timer: Timer | undefined;
@@ -41,89 +45,124 @@ export class LagHistory {
     private readonly now: () => number,
   ) {}
 
-  /** Skips rounds while there is no client. The timer does not keep the process alive. */
-  start(clientOf: () => ClusterClient | undefined): void {
+  /**
+   * Samples periodically until `stop` is called, and skips a round if `getClient` returns no
+   * client. The timer does not keep the process alive.
+   */
+  start(getClient: () => ClusterClient | undefined): void {
     this.#timer = this.platform.clock.setTimer(this.#pauseMs, async () => {
       try {
-        const client = clientOf();
+        const client = getClient();
         if (client !== undefined) await this.sample(client);
       } catch (error) {
         this.platform.log.error('the console could not sample the lag', { error });
       }
-      if (this.#timer !== undefined) this.start(clientOf);
+      if (this.#timer !== undefined) this.start(getClient);
     });
   }
 
+  /** Stops sampling and drops all samples. */
   stop(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
     this.clear();
   }
 
-  /** Also drops the round in progress. */
+  /** Drops all samples, including those of the round in progress. */
   clear(): void {
     this.#round.abort();
     this.#round = new AbortController();
     this.#groups.clear();
   }
 
+  /** Drops the samples of a group, so that a new group with its name starts without a history. */
   forget(group: string): void {
     this.#groups.delete(group);
   }
 
-  /** The oldest first. `isExact` is false if some counts are upper bounds. */
-  of(group: string, maxPoints = Infinity): { points: Point[]; isExact: boolean } {
-    const { timesMs = [], counts = [], boundedAtMs = -Infinity } = this.#groups.get(group) ?? {};
-    const fromMs = this.now() - WINDOW_MS;
+  /**
+   * Returns the history of a group, oldest first, thinned out to at most `maxPoints`. `isExact` is
+   * false if some counts are upper bounds.
+   */
+  get(group: string, maxPoints = Infinity): { points: Point[]; isExact: boolean } {
+    const history = this.#groups.get(group);
+    if (history === undefined) return { points: [], isExact: true };
+
+    const { timesMs, counts, lastInexactMs } = history;
+    const windowStartMs = this.now() - WINDOW_MS;
     const stride = Math.max(1, Math.ceil(timesMs.length / maxPoints));
     const points: Point[] = [];
-    for (let at = timesMs.length - 1; (timesMs[at] ?? -Infinity) >= fromMs; at -= stride) {
-      points.push([timesMs[at] ?? 0, Number.isNaN(counts[at]) ? null : (counts[at] ?? null)]);
+    // Going backwards ensures that the newest sample is among the points.
+    for (let index = timesMs.length - 1; index >= 0; index -= stride) {
+      const timeMs = timesMs[index];
+      const count = counts[index];
+      invariant(timeMs !== undefined && count !== undefined, 'A sample has a time and a count.');
+      if (timeMs < windowStartMs) break;
+      points.push([timeMs, Number.isNaN(count) ? null : count]);
     }
-    return { points: points.reverse(), isExact: boundedAtMs < fromMs };
+    return { points: points.reverse(), isExact: lastInexactMs < windowStartMs };
   }
 
-  /** One round. A group that it cannot read gets a gap. */
+  /** Runs one round, which samples each group. A group that it cannot read gets a gap. */
   async sample(client: ClusterClient): Promise<void> {
     const { signal } = this.#round;
-    const missed = new Set(this.#groups.keys());
+    const missedGroups = new Set(this.#groups.keys());
     let work = 0;
-    const isComplete = await orError(async () => {
-      const { listed, failures } = await listAllGroups(client);
-      work = GROUP_WORK * listed.length;
-      for await (const some of readGroupProgress(client, listed, signal, BUDGET)) {
-        for (const { group, progress } of signal.aborted ? [] : some) {
+    let isListComplete = false;
+
+    // A failed request only ends the round early. The remaining groups then count as missed.
+    await orError(async () => {
+      const { listings, failures } = await listAllGroups(client);
+      work = GROUP_WORK * listings.length;
+      for await (const batch of readProgressInBatches(client, listings, signal, BUDGET)) {
+        if (signal.aborted) return;
+        for (const { group, progress } of batch) {
           const partitions = progress && !isRequestError(progress) ? progress.partitions : [];
           work += partitions.length;
-          missed.delete(group);
-          this.#add(group, unreadOfAll(partitions));
+          missedGroups.delete(group);
+          this.#add(group, sumUnread(partitions));
         }
       }
-      return failures.length === 0;
+      isListComplete = failures.length === 0;
     });
-    for (const group of signal.aborted ? [] : missed) {
-      const hasCounts = this.#groups.get(group)?.counts.some((count) => count >= 0);
-      if (isComplete !== true && hasCounts) this.#add(group, null);
-      else this.forget(group);
+
+    if (!signal.aborted) {
+      for (const group of missedGroups) {
+        // If the list is incomplete, a missed group may still exist.
+        if (!isListComplete && this.#hasKnownCounts(group)) this.#add(group, null);
+        else this.forget(group);
+      }
     }
     this.#pauseMs = STEP_MS * Math.max(1, work / MAX_WORK_PER_STEP);
   }
 
+  #hasKnownCounts(group: string): boolean {
+    return this.#groups.get(group)?.counts.some((count) => !Number.isNaN(count)) ?? false;
+  }
+
   #add(group: string, unread: Count | null): void {
     const nowMs = this.now();
-    const samples = this.#groups.get(group) ?? { timesMs: [], counts: [], boundedAtMs: -Infinity };
-    this.#groups.set(group, samples);
-    const { timesMs, counts } = samples;
-    const lastMs = timesMs.at(-1) ?? nowMs;
-    if (nowMs - lastMs > this.#pauseMs + MAX_DELAY_MS) {
-      timesMs.push(lastMs);
+    const history = this.#groups.get(group) ?? {
+      timesMs: [],
+      counts: [],
+      lastInexactMs: -Infinity,
+    };
+    this.#groups.set(group, history);
+    const { timesMs, counts } = history;
+
+    const previousMs = timesMs.at(-1) ?? nowMs;
+    const needsGap = nowMs - previousMs > this.#pauseMs + MAX_DELAY_MS;
+    if (needsGap) {
+      timesMs.push(previousMs);
       counts.push(Number.NaN);
     }
+
     timesMs.push(nowMs);
     counts.push(unread?.count ?? Number.NaN);
-    if (unread?.isExact === false) samples.boundedAtMs = nowMs;
-    const outdated = timesMs.findIndex((ms) => ms >= nowMs - WINDOW_MS);
-    timesMs.splice(0, outdated);
-    counts.splice(0, outdated);
+    if (unread?.isExact === false) history.lastInexactMs = nowMs;
+
+    const expiredCount = timesMs.findIndex((timeMs) => timeMs >= nowMs - WINDOW_MS);
+    timesMs.splice(0, expiredCount);
+    counts.splice(0, expiredCount);
   }
 }

@@ -1,14 +1,15 @@
-/** The list of all groups, with their lag. */
+/** The endpoint for the list in the Groups view: all groups with their lag and their problems. */
 import { nextTurn } from '../../../base/next-turn';
 import { eachInTurns, sortInTurns } from '../../../base/steps';
 import { isRequestError } from '../../admin/cluster-client';
-import { flag, oneOf, optional, string } from '../arguments';
-import { read } from '../endpoint';
-import { problemLabelsOf } from '../explain';
-import { type Failure, failureOf } from '../failures';
+import { readEnum, readFlag, readOptional, readString } from '../arguments';
+import type { ConsoleContext } from '../context';
+import { defineRead } from '../endpoint';
+import { findProblemLabel } from '../explain';
+import { type Failure, type NodeFailure, toFailure } from '../failures';
 import type { Point } from './lag-history';
-import { listAllGroups, readGroupProgress } from './progress';
-import { byUnread, type Summary, summaryOf } from './summary';
+import { type GroupResult, listAllGroups, readProgressInBatches } from './progress';
+import { compareUnread, type Summary, summarizeGroup } from './summary';
 
 export interface GroupRow {
   readonly group: string;
@@ -19,72 +20,94 @@ export interface GroupRow {
   /** Missing if there is a failure, or if the type is unknown. */
   readonly summary?: Summary;
   readonly failure?: Failure;
-  /** A few points of its history. */
+  /** A few points from the history of its unread records. */
   readonly trend?: readonly Point[];
 }
 
 export interface GroupList {
   readonly groups: readonly GroupRow[];
-  /** How many groups match the search, were checked, and have problems. */
+  /** How many groups match the search. */
   readonly total: number;
+  /** How many of those were checked for problems, which is fewer in a very large cluster. */
   readonly checked: number;
   readonly withProblems: number;
   /** The groups of these brokers are missing. */
-  readonly failures: readonly (Failure & { readonly nodeId: number })[];
+  readonly failures: readonly NodeFailure[];
 }
 
 const MAX_ROWS = 1_000;
+/** Clients choose how long the names of groups are, so their total length also has a limit. */
 const MAX_NAME_CHARACTERS = 500_000;
 const TREND_POINTS = 20;
 
-const ORDERS = {
-  name: () => 0,
-  lag: (one: GroupRow, other: GroupRow) => byUnread(one.summary?.unread, other.summary?.unread),
-};
+/**
+ * Lists the groups whose name contains `search`, ignoring case. `withProblems` leaves out healthy
+ * groups, and `sort` is `name` (the default) or `lag`.
+ */
+export const groupList = defineRead('/groups', async (context, request): Promise<GroupList> => {
+  const { client, lagHistory } = context;
+  const { clock } = client.platform;
+  const { query, signal } = request;
+  const search = readOptional(query, 'search', readString)?.toLowerCase() ?? '';
+  const sortKey = query.has('sort') ? readEnum(query, 'sort', ['name', 'lag']) : 'name';
+  const onlyProblems = readFlag(query, 'withProblems');
 
-const hasProblems = ({ failure, summary }: GroupRow) => !!(failure || summary?.problems.length);
-
-/** Arguments: `search` (a substring), `withProblems` (only those), `sort` (`name` or `lag`). */
-export const groupList = read('/groups', async (context, { query, signal }): Promise<GroupList> => {
-  const { client, now, lagHistory } = context;
-  const search = optional(query, 'search', string)?.toLowerCase() ?? '';
-  const order = ORDERS[query.has('sort') ? oneOf(query, 'sort', ['name', 'lag']) : 'name'];
-  const onlyProblems = flag(query, 'withProblems');
-  const { listed, failures } = await listAllGroups(client);
-  const matching = listed.filter(({ group }) => group.toLowerCase().includes(search));
+  const { listings, failures } = await listAllGroups(client);
+  const matches = listings.filter(({ group }) => group.toLowerCase().includes(search));
   const rows: GroupRow[] = [];
-  for await (const some of readGroupProgress(client, matching, signal)) {
-    for (const { progress: one, ...row } of some) {
-      if (one === undefined) rows.push(row);
-      else if (isRequestError(one)) rows.push({ ...row, failure: failureOf(one) });
-      else {
-        const summary = summaryOf(one, now());
-        const problems =
-          summary.problems.length > 0 ? summary.problems : problemLabelsOf(context, row.group);
-        rows.push({ ...row, state: one.description.state, summary: { ...summary, problems } });
-      }
-    }
+  for await (const batch of readProgressInBatches(client, matches, signal)) {
+    for (const result of batch) rows.push(toGroupRow(context, result));
   }
-  await nextTurn(client.platform.clock);
-  const withProblems = rows.filter(hasProblems);
-  let characters = 0;
-  const sorted = await sortInTurns(
-    client.platform.clock,
-    onlyProblems ? withProblems : rows,
-    (one, other) => order(one, other) || (one.group < other.group ? -1 : 1),
-  );
-  const groups = sorted.slice(0, MAX_ROWS).filter(({ group }) => {
-    characters += group.length;
-    return characters <= MAX_NAME_CHARACTERS;
-  });
+
+  await nextTurn(clock);
+  const problemRows = rows.filter(hasProblems);
+  const compare = sortKey === 'lag' ? compareByLag : compareByName;
+  const sortedRows = await sortInTurns(clock, onlyProblems ? problemRows : rows, compare);
+  const groups = await eachInTurns(clock, truncateRows(sortedRows), (row) => ({
+    ...row,
+    trend: lagHistory.get(row.group, TREND_POINTS).points,
+  }));
   return {
-    groups: await eachInTurns(client.platform.clock, groups, (row) => ({
-      ...row,
-      trend: lagHistory.of(row.group, TREND_POINTS).points,
-    })),
-    total: matching.length,
+    groups,
+    total: matches.length,
     checked: rows.length,
-    withProblems: withProblems.length,
+    withProblems: problemRows.length,
     failures,
   };
 });
+
+function toGroupRow(context: ConsoleContext, { progress, ...listing }: GroupResult): GroupRow {
+  if (progress === undefined) return listing;
+  if (isRequestError(progress)) return { ...listing, failure: toFailure(progress) };
+
+  const summary = summarizeGroup(progress, context.now());
+  const row = { ...listing, state: progress.description.state, summary };
+  if (summary.problems.length > 0) return row;
+
+  // Offsets do not reveal every problem, but the latest search for explanations may have found one.
+  const label = findProblemLabel(context, listing.group);
+  return label === undefined ? row : { ...row, summary: { ...summary, problems: [label] } };
+}
+
+function hasProblems({ failure, summary }: GroupRow): boolean {
+  return failure !== undefined || (summary !== undefined && summary.problems.length > 0);
+}
+
+function compareByName(a: GroupRow, b: GroupRow): number {
+  return a.group < b.group ? -1 : 1;
+}
+
+function compareByLag(a: GroupRow, b: GroupRow): number {
+  return compareUnread(a.summary?.unread, b.summary?.unread) || compareByName(a, b);
+}
+
+function truncateRows(rows: readonly GroupRow[]): GroupRow[] {
+  const keptRows: GroupRow[] = [];
+  let characters = 0;
+  for (const row of rows.slice(0, MAX_ROWS)) {
+    characters += row.group.length;
+    if (characters > MAX_NAME_CHARACTERS) break;
+    keptRows.push(row);
+  }
+  return keptRows;
+}

@@ -1,61 +1,99 @@
-/** Reads the progress of all groups, a few at a time. */
+/**
+ * Lists all groups and reads their progress, for the console's lists and its history of lag. It
+ * works in small batches, because the console can share the event loop with a broker.
+ */
 import { chunksOf } from '../../../base/chunks-of';
 import { groupBy } from '../../../base/group-by';
+import { invariant } from '../../../base/invariant';
 import { nextTurn } from '../../../base/next-turn';
 import { eachInTurns } from '../../../base/steps';
 import { ListGroups } from '../../../protocol/apis/list-groups';
-import { type ClusterClient, isRequestError, orError } from '../../admin/cluster-client';
-import { ProgressReader } from '../../admin/group-progress';
-import { DESCRIBE, type GroupType, groupsIn } from '../../admin/groups';
+import {
+  type ClusterClient,
+  isRequestError,
+  orError,
+  type RequestError,
+} from '../../admin/cluster-client';
+import { type GroupProgress, ProgressReader } from '../../admin/group-progress';
+import { DESCRIBE, type GroupListing, type GroupType, groupsIn } from '../../admin/groups';
 import { POLLING_BUDGET, RecordCounter } from '../../admin/record-counter';
-import { type Failure, failureOf } from '../failures';
+import { type NodeFailure, toFailure } from '../failures';
 import { MAX_MARKERS } from './summary';
 
-type Listed = ReturnType<typeof groupsIn>[number] & { readonly nodeId: number };
+interface CoordinatedGroup extends GroupListing {
+  readonly coordinator: number;
+}
 
-const MAX_CHECKED = 10_000;
+export interface GroupResult extends GroupListing {
+  /** Undefined if the group has a type that this console does not know. */
+  readonly progress: GroupProgress | RequestError | undefined;
+}
+
+const MAX_CHECKED_GROUPS = 10_000;
 const GROUPS_PER_REQUEST = 50;
 /** With more groups, logs are read only to tell whether a group has caught up. */
-const FEW_GROUPS = 20;
+const MAX_GROUPS_FOR_EXACT_COUNTS = 20;
 
-/** Yields a few groups at a time, up to a limit. `progress` is undefined if the type is unknown. */
-export async function* readGroupProgress(
+/** Asks each broker for the groups that it coordinates, and reports the brokers that failed. */
+export async function listAllGroups(
   client: ClusterClient,
-  listed: readonly Listed[],
+): Promise<{ listings: CoordinatedGroup[]; failures: NodeFailure[] }> {
+  const { clock } = client.platform;
+  // While a group moves to another coordinator, two brokers can list it.
+  const listingsByGroup = new Map<string, CoordinatedGroup>();
+  const failures: NodeFailure[] = [];
+
+  async function collectGroups(nodeId: number): Promise<void> {
+    const result = await orError(async () =>
+      groupsIn(await client.toBroker(nodeId, ListGroups, {})),
+    );
+    if (isRequestError(result)) {
+      failures.push({ nodeId, ...toFailure(result) });
+      return;
+    }
+    await eachInTurns(clock, result, (listing) => {
+      listingsByGroup.set(listing.group, { ...listing, coordinator: nodeId });
+    });
+  }
+
+  const { brokers } = await client.metadata([]);
+  await Promise.all(brokers.map(({ nodeId }) => collectGroups(nodeId)));
+  await nextTurn(clock);
+  return { listings: [...listingsByGroup.values()], failures };
+}
+
+/**
+ * Yields the progress of the first `MAX_CHECKED_GROUPS` groups, until `signal` is aborted. `budget`
+ * limits how much of the logs it reads to count unread records.
+ */
+export async function* readProgressInBatches(
+  client: ClusterClient,
+  listings: readonly CoordinatedGroup[],
   signal: AbortSignal,
   budget = POLLING_BUDGET,
-) {
-  const maxOffsets = listed.length <= FEW_GROUPS ? Infinity : MAX_MARKERS;
+): AsyncGenerator<GroupResult[]> {
+  const maxOffsets = listings.length <= MAX_GROUPS_FOR_EXACT_COUNTS ? Infinity : MAX_MARKERS;
   const reader = new ProgressReader(client, new RecordCounter(client, budget), maxOffsets);
-  const batches = groupBy(listed.slice(0, MAX_CHECKED), (one) => `${one.nodeId} ${one.type}`);
-  for (const some of [...batches.values()].flatMap((all) => chunksOf(all, GROUPS_PER_REQUEST))) {
+
+  for (const batch of splitIntoBatches(listings.slice(0, MAX_CHECKED_GROUPS))) {
     if (signal.aborted) return;
-    const { nodeId, type } = some[0] as (typeof some)[number];
-    const ids = some.map(({ group }) => group);
-    const found = Object.hasOwn(DESCRIBE, type)
-      ? await reader.ofGroups(nodeId, type as GroupType, ids)
-      : [];
-    yield some.map(({ nodeId: _, ...row }, index) => ({ ...row, progress: found[index] }));
+    invariant(batch[0] !== undefined, 'A batch has at least one group.');
+    const { coordinator, type } = batch[0];
+    const groupIds = batch.map(({ group }) => group);
+    const results = isKnownType(type) ? await reader.ofGroups(coordinator, type, groupIds) : [];
+    yield batch.map(({ coordinator: _coordinator, ...listing }, index) => ({
+      ...listing,
+      progress: results[index],
+    }));
   }
 }
 
-/** Each broker lists the groups that it coordinates. While one moves, two can list it. */
-export async function listAllGroups(client: ClusterClient) {
-  const { brokers } = await client.metadata([]);
-  const listed = new Map<string, Listed>();
-  const failures: (Failure & { readonly nodeId: number })[] = [];
-  await Promise.all(
-    brokers.map(async ({ nodeId }) => {
-      const found = await orError(async () =>
-        groupsIn(await client.toBroker(nodeId, ListGroups, {})),
-      );
-      if (isRequestError(found)) failures.push({ nodeId, ...failureOf(found) });
-      else
-        await eachInTurns(client.platform.clock, found, (one) =>
-          listed.set(one.group, { ...one, nodeId }),
-        );
-    }),
-  );
-  await nextTurn(client.platform.clock);
-  return { listed: [...listed.values()], failures };
+/** One request can describe only groups that have the same coordinator and the same type. */
+function splitIntoBatches(listings: readonly CoordinatedGroup[]) {
+  const buckets = groupBy(listings, ({ coordinator, type }) => `${coordinator} ${type}`);
+  return [...buckets.values()].flatMap((bucket) => chunksOf(bucket, GROUPS_PER_REQUEST));
+}
+
+function isKnownType(type: string): type is GroupType {
+  return Object.hasOwn(DESCRIBE, type);
 }

@@ -1,7 +1,7 @@
-/** The numbers and problems that the list shows for a group. */
+/** Condenses the progress of a group into the totals and problem labels of the Groups view. */
 import { groupBy } from '../../../base/group-by';
 import type { GroupProgress, PartitionLag } from '../../admin/group-progress';
-import { SETTLED_STATES } from '../../admin/groups';
+import { type GroupDescription, SETTLED_STATES } from '../../admin/groups';
 import { type Count, lagOfAll, sumOf } from '../../admin/lag';
 
 /** The list shows at most this many topics per group. */
@@ -9,70 +9,104 @@ const MAX_TOPICS = 10;
 /** A consumer that keeps up with a transactional producer often waits for a brief transaction. */
 const LONG_TRANSACTION_MS = 5_000;
 
-/** More unread offsets than this almost certainly include records, not only markers. */
+/** More unread offsets than this almost certainly include records, not only transaction markers. */
 export const MAX_MARKERS = 20;
 
 export interface Summary {
   readonly members: number;
-  /** Null if it is unknown for a partition, or if the group has no partitions. */
+  /** The unread records. Null if they are unknown for a partition, or there are no partitions. */
   readonly unread: Count | null;
   /** The lag as Kafka defines it. */
   readonly lag: number | null;
-  /** Those with the most unread records come first. */
+  /** The topics with the most unread records, in descending order. */
   readonly topics: readonly { readonly topic: string; readonly unread: Count | null }[];
   readonly topicCount: number;
   /** A short label for each problem, the worst first. */
   readonly problems: readonly string[];
 }
 
-export function summaryOf(
-  { description, partitions, missingTopics }: GroupProgress,
-  nowMs: number,
-): Summary {
-  const { members, state, protocol } = description;
-  const topics = Array.from(
-    groupBy(partitions, ({ topic }) => topic),
-    ([topic, all]) => ({ topic, unread: unreadOfAll(all) }),
-  ).sort((topic, other) => byUnread(topic.unread, other.unread));
-  // Other protocols have assignments that only their members can read.
-  const isAssigned = state === 'Stable' && protocol === 'consumer';
-  const idle = isAssigned ? members.filter(({ assignment }) => assignment.length === 0).length : 0;
-  const problems = [
-    missingTopics.length > 0 && 'unknown topic',
-    partitions.some(({ unread, end }) => !unread && end === null) && 'partition unavailable',
-    !SETTLED_STATES.includes(state) && (state === 'NotReady' ? 'not ready' : 'rebalancing'),
-    partitions.some((partition) => isHeldBack(partition, nowMs)) && 'open transaction',
-    idle > 0 && (idle === 1 ? '1 idle member' : `${idle} idle members`),
-    // A group that only stores offsets never has members.
-    members.length === 0 && protocol !== '' && partitions.some(hasUnread) && 'no consumer',
-    partitions.some(({ committed, end }) => (committed ?? 0) > (end ?? Infinity)) &&
-      'offset beyond the end',
-    partitions.some(isBeforeStart) && 'offset before the start',
-  ].filter((problem) => problem !== false);
+/** Summarizes a group. `nowMs` is the broker's time, which dates open transactions. */
+export function summarizeGroup(progress: GroupProgress, nowMs: number): Summary {
+  const { description, partitions } = progress;
+  const partitionsByTopic = groupBy(partitions, ({ topic }) => topic);
+  const topics = Array.from(partitionsByTopic, ([topic, topicPartitions]) => ({
+    topic,
+    unread: sumUnread(topicPartitions),
+  }));
+  topics.sort((a, b) => compareUnread(a.unread, b.unread));
+
   return {
-    members: members.length,
-    unread: unreadOfAll(partitions),
+    members: description.members.length,
+    unread: sumUnread(partitions),
     lag: lagOfAll(partitions),
     topics: topics.slice(0, MAX_TOPICS),
     topicCount: topics.length,
-    problems,
+    problems: findProblems(progress, nowMs),
   };
 }
 
-export const unreadOfAll = (partitions: readonly PartitionLag[]): Count | null =>
-  partitions.length === 0 ? null : sumOf(partitions.map(({ unread }) => unread));
+/** Adds up unread records. Returns null if there are no partitions, or if a count is unknown. */
+export function sumUnread(partitions: readonly PartitionLag[]): Count | null {
+  return partitions.length === 0 ? null : sumOf(partitions.map(({ unread }) => unread));
+}
 
-/** The greater count comes first, and an unknown one last. */
-export const byUnread = (count: Count | null | undefined, other: Count | null | undefined) =>
-  (other?.count ?? -1) - (count?.count ?? -1);
+/** Orders counts from the greatest to the smallest, with unknown ones last. */
+export function compareUnread(a: Count | null | undefined, b: Count | null | undefined): number {
+  return (b?.count ?? -1) - (a?.count ?? -1);
+}
 
-/** An upper bound alone could be only markers. */
-const hasUnread = ({ unread, ahead }: PartitionLag): boolean =>
-  ahead === null ? (unread?.count ?? 0) > MAX_MARKERS : ahead.records > 0;
+/** Whether an open transaction has blocked the group in this partition for unusually long. */
+export function isHeldBack({ ahead }: PartitionLag, nowMs: number): boolean {
+  if (!ahead?.isHeldBack) return false;
+  const waitedMs = nowMs - (ahead.oldestMs ?? nowMs);
+  return waitedMs > LONG_TRANSACTION_MS;
+}
 
-/** A share group moves to the start by itself. A consumer may jump to the end, or fail. */
-const isBeforeStart = ({ committed, start, shareLag }: PartitionLag): boolean =>
-  shareLag === undefined && committed !== null && committed < (start ?? 0);
+function findProblems(
+  { description, partitions, missingTopics }: GroupProgress,
+  nowMs: number,
+): string[] {
+  const { members, state, protocol } = description;
+  const idleCount = countIdleMembers(description);
+  // A group without a protocol only stores offsets, and never has members.
+  const lacksMembers = members.length === 0 && protocol !== '';
 
-export const isHeldBack = ({ ahead }: PartitionLag, nowMs: number): boolean =>
-  ahead?.isHeldBack === true && nowMs - (ahead.oldestMs ?? nowMs) > LONG_TRANSACTION_MS;
+  const labels: string[] = [];
+  if (missingTopics.length > 0) labels.push('unknown topic');
+  if (partitions.some(isUnavailable)) labels.push('partition unavailable');
+  if (!SETTLED_STATES.includes(state)) {
+    labels.push(state === 'NotReady' ? 'not ready' : 'rebalancing');
+  }
+  if (partitions.some((partition) => isHeldBack(partition, nowMs))) labels.push('open transaction');
+  if (idleCount > 0) labels.push(idleCount === 1 ? '1 idle member' : `${idleCount} idle members`);
+  if (lacksMembers && partitions.some(hasUnread)) labels.push('no consumer');
+  if (partitions.some(isBeyondEnd)) labels.push('offset beyond the end');
+  if (partitions.some(isBeforeStart)) labels.push('offset before the start');
+  return labels;
+}
+
+function countIdleMembers({ members, state, protocol }: GroupDescription): number {
+  // Other protocols have assignments that only their members can read.
+  if (state !== 'Stable' || protocol !== 'consumer') return 0;
+  return members.filter(({ assignment }) => assignment.length === 0).length;
+}
+
+function isUnavailable({ unread, end }: PartitionLag): boolean {
+  return unread === null && end === null;
+}
+
+function hasUnread({ unread, ahead }: PartitionLag): boolean {
+  if (ahead !== null) return ahead.records > 0;
+  // The log was not read, so a small count could consist of transaction markers alone.
+  return unread !== null && unread.count > MAX_MARKERS;
+}
+
+function isBeyondEnd({ committed, end }: PartitionLag): boolean {
+  return committed !== null && end !== null && committed > end;
+}
+
+function isBeforeStart({ committed, start, shareLag }: PartitionLag): boolean {
+  // A share group moves to the start by itself, whereas a consumer may jump to the end or fail.
+  const isShareGroup = shareLag !== undefined;
+  return !isShareGroup && committed !== null && committed < (start ?? 0);
+}

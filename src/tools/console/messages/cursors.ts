@@ -1,36 +1,69 @@
-/** Formats and parses cursors, which the page keeps in its URL. Topic names have no `:` or `,`. */
+/**
+ * The text form of a cursor, the position where a page of records starts. The Messages view keeps
+ * it in its URL. It needs no escaping, because topic names contain neither `:` nor `,`.
+ */
 import type { Cursor } from '../../admin/browse/page';
-import { invalidArgument, type Source, string } from '../arguments';
+import { createArgumentError, readString, type Source } from '../arguments';
 
-const NUMBER = /^(offset|time):(\d{1,15})$/;
-const ROW = /^row:([\w.-]+):(\d{1,9}):(\d{1,15}):(-?\d{1,19})$/;
-const OFFSET = /^([\w.-]+):(\d{1,15})$/;
+/** Matches `offset:OFFSET` and `time:MILLISECONDS`. Up to 15 digits are always a safe integer. */
+const NUMBER_CURSOR = /^(offset|time):(\d{1,15})$/;
+/** Matches `row:TOPIC:PARTITION:OFFSET:TIMESTAMP`. The timestamp can be any int64. */
+const ROW_CURSOR = /^row:([\w.-]+):(\d{1,9}):(\d{1,15}):(-?\d{1,19})$/;
+/** Matches one entry of `offsets:PARTITION_NAME:OFFSET,PARTITION_NAME:OFFSET`. */
+const OFFSET_ENTRY = /^([\w.-]+):(\d{1,15})$/;
+const OFFSETS_PREFIX = 'offsets:';
 
+/** Formats a cursor as the text that `readCursor` accepts. */
 export function formatCursor(cursor: Cursor): string {
-  if (cursor.kind === 'offsets') {
-    return `offsets:${Array.from(cursor.values, (entry) => entry.join(':'))}`;
+  switch (cursor.kind) {
+    case 'earliest':
+    case 'latest':
+      return cursor.kind;
+    case 'offset':
+    case 'time':
+      return `${cursor.kind}:${cursor.value}`;
+    case 'row':
+      return `row:${cursor.topic}:${cursor.partition}:${cursor.offset}:${cursor.timestamp}`;
+    case 'offsets': {
+      const entries = Array.from(cursor.values, ([partition, offset]) => `${partition}:${offset}`);
+      return OFFSETS_PREFIX + entries.join(',');
+    }
   }
-  if (cursor.kind === 'row') {
-    return `row:${cursor.topic}:${cursor.partition}:${cursor.offset}:${cursor.timestamp}`;
-  }
-  return 'value' in cursor ? `${cursor.kind}:${cursor.value}` : cursor.kind;
 }
 
-export function cursor(source: Source, name: string): Cursor {
-  const given = string(source, name);
-  if (given === 'earliest' || given === 'latest') return { kind: given };
-  const [, kind, value] = NUMBER.exec(given) ?? [];
-  if (kind === 'offset' || kind === 'time') return { kind, value: Number(value) };
-  const [, topic, partition, offset, time = ''] = ROW.exec(given) ?? [];
-  if (topic !== undefined) {
-    const timestamp = BigInt.asIntN(64, BigInt(time));
-    return { kind: 'row', topic, partition: Number(partition), offset: Number(offset), timestamp };
+/** Reads a cursor from an argument. Throws an HttpError with status 400 if it is malformed. */
+export function readCursor(source: Source, name: string): Cursor {
+  const text = readString(source, name);
+  if (text === 'earliest' || text === 'latest') return { kind: text };
+
+  const cursor = parseNumberCursor(text) ?? parseRowCursor(text) ?? parseOffsetsCursor(text);
+  if (cursor !== undefined) return cursor;
+  // The message names only the forms that users write by hand.
+  throw createArgumentError(name, 'earliest, latest, offset:NUMBER or time:MILLISECONDS');
+}
+
+function parseNumberCursor(text: string): Cursor | undefined {
+  const [, kind, value] = NUMBER_CURSOR.exec(text) ?? [];
+  if (kind !== 'offset' && kind !== 'time') return undefined;
+  return { kind, value: Number(value) };
+}
+
+function parseRowCursor(text: string): Cursor | undefined {
+  const [, topic, partition, offset, time] = ROW_CURSOR.exec(text) ?? [];
+  if (topic === undefined || time === undefined) return undefined;
+  const timestamp = BigInt.asIntN(64, BigInt(time));
+  return { kind: 'row', topic, partition: Number(partition), offset: Number(offset), timestamp };
+}
+
+function parseOffsetsCursor(text: string): Cursor | undefined {
+  if (!text.startsWith(OFFSETS_PREFIX)) return undefined;
+
+  const values = new Map<string, number>();
+  for (const entry of text.slice(OFFSETS_PREFIX.length).split(',')) {
+    if (entry === '') continue;
+    const [, partition, offset] = OFFSET_ENTRY.exec(entry) ?? [];
+    if (partition === undefined) return undefined;
+    values.set(partition, Number(offset));
   }
-  const parts = given.slice('offsets:'.length).split(',').filter(Boolean);
-  const entries = parts.map((part) => OFFSET.exec(part)).filter((entry) => entry !== null);
-  if (given.startsWith('offsets:') && entries.length === parts.length) {
-    const values = new Map(entries.map(([, name = '', offset]) => [name, Number(offset)]));
-    return { kind: 'offsets', values };
-  }
-  throw invalidArgument(name, 'earliest, latest, offset:NUMBER or time:MILLISECONDS');
+  return { kind: 'offsets', values };
 }

@@ -1,60 +1,76 @@
-/** Creates, changes, empties and deletes topics. */
+/** The actions of the Topics view, which create, change, empty and delete topics. */
 import { checked, NotFoundError } from '../../admin/cluster-client';
 import { alterConfigs } from '../../admin/configs';
 import { emptyTopic } from '../../admin/empty-topic';
 import { addPartitions, createTopics, deleteTopic } from '../../admin/topics';
-import { integer, list, object, optional, string } from '../arguments';
-import { action } from '../endpoint';
-import { topicOf } from './detail';
+import {
+  type Body,
+  readInteger,
+  readList,
+  readObject,
+  readOptional,
+  readString,
+  SAFE_STRING_LENGTH,
+} from '../arguments';
+import { defineAction } from '../endpoint';
+import { readTopic } from './detail';
 
-/** In UTF-8, this many characters always fit into a Kafka protocol string. */
-const MAX_STRING_LENGTH = 10_000;
 const MAX_SETTINGS = 200;
+/** The protocol has an int16 for this field. */
+const MAX_REPLICATION_FACTOR = 2 ** 15 - 1;
 
-/** `partitions` and `replicas` are optional. `settings` is a list of `{name, value}`. */
-export const create = action('/topics/create', async ({ client }, body) => {
-  const topic = topicOf(body);
-  const settings = list(body, 'settings', object, MAX_SETTINGS).map(
-    (one) =>
-      [string(one, 'name', MAX_STRING_LENGTH), string(one, 'value', MAX_STRING_LENGTH)] as const,
-  );
-  await createTopics(client, [
-    {
-      topic,
-      partitions: optional(body, 'partitions', integer, 1),
-      replicationFactor: optional(body, 'replicas', integer, 1, 2 ** 15 - 1),
-      settings: new Map(settings),
-    },
-  ]);
+/** Creates `topic`, with optional `partitions`, `replicas` and `settings` (`[{name, value}]`). */
+export const topicCreation = defineAction('/topics/create', async ({ client }, body) => {
+  const topic = readTopic(body);
+  const settings = readSettings(body);
+  const partitions = readOptional(body, 'partitions', readInteger, 1);
+  const replicationFactor = readOptional(body, 'replicas', readInteger, 1, MAX_REPLICATION_FACTOR);
+  await createTopics(client, [{ topic, partitions, replicationFactor, settings }]);
+
   // The page opens the topic next, and brokers learn of it a moment after the controller.
-  await client.retry(async () =>
-    checked((await client.metadata([topic])).topics[0], `topic ${topic}`),
-  );
+  await client.retry(async () => {
+    const { topics } = await client.metadata([topic]);
+    checked(topics[0], `topic ${topic}`);
+  });
   return {};
 });
 
-/** `partitions` is the new number of partitions. */
-export const grow = action('/topics/add-partitions', async ({ client }, body) => {
-  await addPartitions(client, topicOf(body), integer(body, 'partitions', 1));
-  return {};
-});
+function readSettings(body: Body): Map<string, string> {
+  const settings = new Map<string, string>();
+  for (const setting of readList(body, 'settings', readObject, MAX_SETTINGS)) {
+    const name = readString(setting, 'name', SAFE_STRING_LENGTH);
+    settings.set(name, readString(setting, 'value', SAFE_STRING_LENGTH));
+  }
+  return settings;
+}
 
-/** Without a `value`, the setting `name` is reset to the broker's value. */
-export const changeSetting = action('/topics/change-setting', async ({ client }, body) => {
-  const value = optional(body, 'value', string, MAX_STRING_LENGTH) ?? null;
-  const changes = new Map([[string(body, 'name', MAX_STRING_LENGTH), value]]);
-  await alterConfigs(client, { type: 'topic', name: topicOf(body) }, changes);
+/** Adds partitions to `topic`, so that it has `partitions` in total. */
+export const partitionIncrease = defineAction(
+  '/topics/add-partitions',
+  async ({ client }, body) => {
+    await addPartitions(client, readTopic(body), readInteger(body, 'partitions', 1));
+    return {};
+  },
+);
+
+/** Changes the setting `name` of `topic`. Without a `value`, the broker's value applies again. */
+export const settingChange = defineAction('/topics/change-setting', async ({ client }, body) => {
+  const value = readOptional(body, 'value', readString, SAFE_STRING_LENGTH) ?? null;
+  const changes = new Map([[readString(body, 'name', SAFE_STRING_LENGTH), value]]);
+  await alterConfigs(client, { type: 'topic', name: readTopic(body) }, changes);
   return {};
 });
 
 /** Deletes the records of `topic`, or only of its `partition`. */
-export const empty = action('/topics/empty', async ({ client }, body) => {
-  await emptyTopic(client, topicOf(body), optional(body, 'partition', integer));
+export const recordDeletion = defineAction('/topics/empty', async ({ client }, body) => {
+  await emptyTopic(client, readTopic(body), readOptional(body, 'partition', readInteger));
   return {};
 });
 
-export const remove = action('/topics/delete', async ({ client }, body) => {
-  const topic = topicOf(body);
-  if (await deleteTopic(client, topic)) return {};
-  throw new NotFoundError(`the topic ${topic} does not exist`);
+/** Deletes `topic`. The status is 404 if it does not exist. */
+export const topicDeletion = defineAction('/topics/delete', async ({ client }, body) => {
+  const topic = readTopic(body);
+  const wasDeleted = await deleteTopic(client, topic);
+  if (!wasDeleted) throw new NotFoundError(`the topic ${topic} does not exist`);
+  return {};
 });

@@ -1,43 +1,62 @@
-/** One topic: its partitions and its settings. */
+/** The endpoints for the page of one topic, which shows its partitions and its settings. */
 import { defaultText } from '../../../settings/definition';
 import { TOPIC_SETTINGS } from '../../../settings/topic-settings';
-import { describeConfigs } from '../../admin/configs';
-import { ContentsReader, totalsOf } from '../../admin/partition-contents';
+import { type ConfigEntry, describeConfigs } from '../../admin/configs';
+import { ContentsReader, type PartitionContents, totalsOf } from '../../admin/partition-contents';
 import { partitionsOf } from '../../admin/partitions';
-import { type Source, string } from '../arguments';
-import { read } from '../endpoint';
-import { summaryOf } from './summary';
+import { readString, type Source } from '../arguments';
+import type { ConsoleContext } from '../context';
+import { defineRead } from '../endpoint';
+import { summarizeTopic } from './summary';
 
 const MAX_PARTITIONS = 2_000;
+/** This exceeds Kafka's 249 characters, so that the broker gets to explain its own limit. */
+const MAX_TOPIC_ARGUMENT_LENGTH = 1_000;
 
-/** Allows more than the 249 characters of a topic, so that the broker explains that limit. */
-export const topicOf = (source: Source): string => string(source, 'topic', 1_000);
+/** Reads the argument `topic`, and leaves it to the broker to validate the name. */
+export function readTopic(source: Source): string {
+  return readString(source, 'topic', MAX_TOPIC_ARGUMENT_LENGTH);
+}
 
-/** The `summary` covers all partitions of `topic`, even if there are too many to list. */
-export const topicDetail = read('/topics/detail', async ({ client }, { query }) => {
-  const all = await new ContentsReader(client).of(await partitionsOf(client, topicOf(query)));
-  const partitions = all.slice(0, MAX_PARTITIONS).map((contents) => {
-    const { topic: _, counted: __, ...rest } = contents;
-    return { ...rest, ...totalsOf([contents]) };
-  });
-  return { summary: summaryOf(all), partitions };
+/** Lists the partitions of `topic`. The `summary` covers all, even if the list is truncated. */
+export const topicDetail = defineRead('/topics/detail', async ({ client }, { query }) => {
+  const partitions = await partitionsOf(client, readTopic(query));
+  const contents = await new ContentsReader(client).of(partitions);
+  return {
+    summary: summarizeTopic(contents),
+    partitions: contents.slice(0, MAX_PARTITIONS).map(toPartitionRow),
+  };
 });
 
-/** All settings of `topic`. `defaultValue` is null if there is none, or if it is not known. */
-export const topicSettings = read('/topics/settings', async ({ client, isInBroker }, { query }) => {
-  const resource = { type: 'topic', name: topicOf(query) } as const;
+function toPartitionRow(contents: PartitionContents) {
+  const { topic: _topic, counted: _counted, ...fields } = contents;
+  return { ...fields, ...totalsOf([contents]) };
+}
+
+/** Lists all settings of `topic` with their documentation, but without sensitive values. */
+export const topicSettings = defineRead('/topics/settings', async (context, { query }) => {
+  const { client } = context;
+  const resource = { type: 'topic', name: readTopic(query) } as const;
   const settings = await describeConfigs(client, resource, { withDocumentation: true });
-  return settings.map(({ synonyms, value, ...rest }) => {
-    const known = rest.isSensitive ? [] : synonyms;
-    // Brokers name only some defaults, and another broker may not have the same ones as ottla.
-    const definition = isInBroker ? TOPIC_SETTINGS.get(rest.name) : undefined;
-    const named = known.find(({ source }) => source === 'default')?.value;
-    return {
-      ...rest,
-      value: rest.isSensitive ? null : value,
-      defaultValue: definition === undefined ? (named ?? null) : defaultText(definition),
-      /** The setting of the broker that applies if the topic has no value of its own. */
-      inherited: known.find(({ source }) => source !== 'topic' && source !== 'default') ?? null,
-    };
-  });
+  return settings.map((setting) => toSettingRow(context, setting));
 });
+
+function toSettingRow({ isInBroker }: ConsoleContext, setting: ConfigEntry) {
+  const { synonyms, value, ...fields } = setting;
+  const visibleSynonyms = setting.isSensitive ? [] : synonyms;
+  const reportedDefault = visibleSynonyms.find(({ source }) => source === 'default')?.value ?? null;
+  const brokerSetting = visibleSynonyms.find(
+    ({ source }) => source !== 'topic' && source !== 'default',
+  );
+  // Brokers report only some defaults. ottla knows its own, but another broker's may differ.
+  const definition = isInBroker ? TOPIC_SETTINGS.get(setting.name) : undefined;
+
+  return {
+    ...fields,
+    value: setting.isSensitive ? null : value,
+    /** Null if there is no default, or if it is not known. */
+    defaultValue: definition === undefined ? reportedDefault : defaultText(definition),
+    /** The setting of the broker that applies if the topic has no value of its own. */
+    inherited: brokerSetting ?? null,
+  };
+}

@@ -1,87 +1,112 @@
-/** The list of all topics, with their statistics. */
+/** The endpoint for the list in the Topics view: all topics with their sizes and their traffic. */
 import { groupBy } from '../../../base/group-by';
 import { SCHEMAS_TOPIC } from '../../../base/ids';
 import { nextTurn } from '../../../base/next-turn';
 import { eachInTurns } from '../../../base/steps';
 import type { ClusterClient, ClusterMetadata } from '../../admin/cluster-client';
 import { inspectAll } from '../../admin/inspect';
-import { ContentsReader, PARTITIONS_PER_TURN } from '../../admin/partition-contents';
+import {
+  ContentsReader,
+  PARTITIONS_PER_TURN,
+  type PartitionContents,
+} from '../../admin/partition-contents';
 import { partitionsInTopic } from '../../admin/partitions';
-import { stream } from '../endpoint';
-import { failureOf } from '../failures';
-import { summaryOf } from './summary';
+import { defineStream } from '../endpoint';
+import { toFailure } from '../failures';
+import { summarizeTopic } from './summary';
 
 /** The traffic counters of a topic since its nodes started. */
 type Traffic = Record<'messagesIn' | 'bytesIn' | 'bytesOut', number>;
 const NO_TRAFFIC: Traffic = { messagesIn: 0, bytesIn: 0, bytesOut: 0 };
 
+interface ClusterTraffic {
+  /** The nodes that reported their counters. */
+  readonly nodeIds: readonly number[];
+  readonly byTopic: ReadonlyMap<string, Traffic>;
+  /** False if a node failed or truncated its report, so that the sums may be too low. */
+  readonly isComplete: boolean;
+}
+
+type TopicMetadata = ClusterMetadata['topics'][number];
+
 /**
- * All topics, in no order. The response has many lines, because one JSON document for thousands of
- * topics would stall the broker. Rates are the differences between two responses with the same
- * `countedBy`.
+ * Lists all topics, in no order. The response has many lines, because one JSON document for
+ * thousands of topics would stall the broker. The page computes rates from the differences between
+ * two responses with the same `countedBy`.
  */
-export const topicList = stream('/topics', async function* ({ client, platform }, { signal }) {
-  const counted = await trafficOf(client);
-  const countedAtMs = platform.clock.monotonicMs();
+export const topicList = defineStream('/topics', async function* (context, { signal }) {
+  const { client, platform } = context;
+  const traffic = await fetchTraffic(client);
+  const trafficReadAtMs = platform.clock.monotonicMs();
   const metadata = await client.metadata(null);
   const reader = new ContentsReader(client);
-  for (const topics of linesOf(metadata)) {
+
+  for (const topics of splitIntoChunks(metadata.topics)) {
     await nextTurn(platform.clock);
     if (signal.aborted) return;
+
     const contents = await reader.of(topics.flatMap(partitionsInTopic));
-    const byTopic = groupBy(contents, ({ topic }) => topic);
+    const contentsByTopic = groupBy(contents, ({ topic }) => topic);
     yield {
-      /** The nodes whose counters are in `traffic`. Null if the brokers are not ottla. */
-      countedBy: counted?.nodeIds.join() ?? null,
-      /** When `traffic`, or else `end`, was read. Only differences have a meaning. */
-      atMs: counted === undefined ? platform.clock.monotonicMs() : countedAtMs,
-      topics: topics.map(({ name, isInternal }) => ({
-        topic: name ?? '',
-        isInternal: isInternal || name === SCHEMAS_TOPIC,
-        ...summaryOf(byTopic.get(name ?? '') ?? []),
-        /** Null if it is unknown. Coordinators' writes to internal topics are not counted. */
-        traffic: isInternal ? null : (counted?.of(name ?? '') ?? null),
-      })),
-      failures: Array.from(reader.failures, ([nodeId, error]) => ({ nodeId, ...failureOf(error) })),
+      /** The nodes whose counters are in the rows. Null if the brokers are not ottla. */
+      countedBy: traffic?.nodeIds.join() ?? null,
+      /** The monotonic time at which the counters were read or, without them, the end offsets. */
+      atMs: traffic === undefined ? platform.clock.monotonicMs() : trafficReadAtMs,
+      topics: topics.map((topic) => toTopicRow(topic, contentsByTopic, traffic)),
+      failures: Array.from(reader.failures, ([nodeId, error]) => ({ nodeId, ...toFailure(error) })),
     };
   }
 });
 
-/** At least one chunk, so that a cluster without topics also has a line. */
-function* linesOf({ topics }: ClusterMetadata) {
-  let from = 0;
-  let partitions = 0;
-  for (const [index, topic] of topics.entries()) {
-    if (partitions >= PARTITIONS_PER_TURN) {
-      yield topics.slice(from, index);
-      [from, partitions] = [index, 0];
-    }
-    partitions += topic.partitions.length;
-  }
-  yield topics.slice(from);
+function toTopicRow(
+  { name, isInternal }: TopicMetadata,
+  contentsByTopic: ReadonlyMap<string, PartitionContents[]>,
+  traffic: ClusterTraffic | undefined,
+) {
+  const topic = name ?? '';
+  // Nodes do not count what coordinators write to internal topics.
+  const isTrafficKnown = !isInternal && traffic?.isComplete === true;
+  return {
+    topic,
+    isInternal: isInternal || topic === SCHEMAS_TOPIC,
+    ...summarizeTopic(contentsByTopic.get(topic) ?? []),
+    traffic: isTrafficKnown ? (traffic.byTopic.get(topic) ?? NO_TRAFFIC) : null,
+  };
 }
 
-async function trafficOf(client: ClusterClient) {
+/** Yields at least one chunk, so that the response for a cluster without topics has a line. */
+function* splitIntoChunks(topics: readonly TopicMetadata[]): Generator<TopicMetadata[]> {
+  let chunk: TopicMetadata[] = [];
+  let partitionCount = 0;
+  for (const topic of topics) {
+    if (partitionCount >= PARTITIONS_PER_TURN) {
+      yield chunk;
+      chunk = [];
+      partitionCount = 0;
+    }
+    chunk.push(topic);
+    partitionCount += topic.partitions.length;
+  }
+  yield chunk;
+}
+
+/** Adds up the counters of all nodes. Resolves with undefined if no node reports any. */
+async function fetchTraffic(client: ClusterClient): Promise<ClusterTraffic | undefined> {
   const { reports, failures } = await inspectAll(client, { kind: 'rates' });
   if (reports.length === 0) return undefined;
-  const sums = new Map<string, Traffic>();
+
+  const byTopic = new Map<string, Traffic>();
   for (const { report } of reports) {
-    await eachInTurns(
-      client.platform.clock,
-      report.topics,
-      ({ topic, messagesIn, bytesIn, bytesOut }) => {
-        const sum = sums.get(topic) ?? NO_TRAFFIC;
-        sums.set(topic, {
-          messagesIn: sum.messagesIn + messagesIn,
-          bytesIn: sum.bytesIn + bytesIn,
-          bytesOut: sum.bytesOut + bytesOut,
-        });
-      },
-    );
+    await eachInTurns(client.platform.clock, report.topics, (counters) => {
+      const sum = byTopic.get(counters.topic) ?? NO_TRAFFIC;
+      byTopic.set(counters.topic, {
+        messagesIn: sum.messagesIn + counters.messagesIn,
+        bytesIn: sum.bytesIn + counters.bytesIn,
+        bytesOut: sum.bytesOut + counters.bytesOut,
+      });
+    });
   }
+
   const isComplete = failures.length === 0 && !reports.some(({ report }) => report.isTruncated);
-  return {
-    nodeIds: reports.map(({ nodeId }) => nodeId),
-    of: (topic: string) => (isComplete ? (sums.get(topic) ?? NO_TRAFFIC) : null),
-  };
+  return { nodeIds: reports.map(({ nodeId }) => nodeId), byTopic, isComplete };
 }

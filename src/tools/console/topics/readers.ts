@@ -1,43 +1,65 @@
-/** The groups that read topics, with their unread records in each. */
+/** The endpoint that tells the Topics view which groups read a topic, and how far they lag. */
 import { groupBy } from '../../../base/group-by';
 import { isRequestError } from '../../admin/cluster-client';
-import { optional, string } from '../arguments';
-import { stream } from '../endpoint';
-import { listAllGroups, readGroupProgress } from '../groups/progress';
-import { unreadOfAll } from '../groups/summary';
+import type { GroupProgress } from '../../admin/group-progress';
+import type { Count } from '../../admin/lag';
+import { readOptional, readString } from '../arguments';
+import { defineStream } from '../endpoint';
+import { listAllGroups, readProgressInBatches } from '../groups/progress';
+import { sumUnread } from '../groups/summary';
 
-const MAX_CHARACTERS = 2_000_000;
-/** What a row needs in JSON besides its names. */
-const ROW_CHARACTERS = 100;
+interface ReaderRow {
+  readonly topic: string;
+  readonly group: string;
+  readonly state: string;
+  /** The records of the topic that the group has not read. Null if that is unknown. */
+  readonly unread: Count | null;
+}
+
+const MAX_RESPONSE_CHARACTERS = 2_000_000;
+/** The approximate length of a row in JSON, without the names of its topic and its group. */
+const ROW_OVERHEAD_CHARACTERS = 100;
 
 /**
- * One row for each group and each topic that it subscribes to or has an offset in; with `topic`,
- * only for that one. If any line has `isComplete: false`, groups are missing.
+ * Lists a row for each group and each topic that it subscribes to or has an offset in. The argument
+ * `topic` selects one topic. If any line has `isComplete: false`, groups are missing.
  */
-export const topicReaders = stream(
-  '/topics/readers',
-  async function* ({ client }, { query, signal }) {
-    const only = optional(query, 'topic', string);
-    const { listed, failures } = await listAllGroups(client);
-    let checked = 0;
-    let characters = 0;
-    for await (const some of readGroupProgress(client, listed, signal)) {
-      const readers = some.flatMap(({ progress }) => {
-        if (progress === undefined || isRequestError(progress)) return [];
-        checked++;
-        const { group, state, members } = progress.description;
-        const read = groupBy(progress.partitions, ({ topic }) => topic);
-        const topics = new Set([...read.keys(), ...members.flatMap((one) => one.subscribedTopics)]);
-        const wanted = [...topics].filter((topic) => only === undefined || topic === only);
-        return wanted.flatMap((topic) => {
-          characters += group.length + topic.length + ROW_CHARACTERS;
-          if (characters > MAX_CHARACTERS) return [];
-          return { topic, group, state, unread: unreadOfAll(read.get(topic) ?? []) };
-        });
-      });
-      yield { readers, isComplete: characters <= MAX_CHARACTERS };
-      if (characters > MAX_CHARACTERS) return;
+export const topicReaders = defineStream('/topics/readers', async function* (context, request) {
+  const { client } = context;
+  const topicFilter = readOptional(request.query, 'topic', readString);
+  const { listings, failures } = await listAllGroups(client);
+
+  let checkedGroups = 0;
+  let characters = 0;
+  for await (const batch of readProgressInBatches(client, listings, request.signal)) {
+    const readers: ReaderRow[] = [];
+    for (const { progress } of batch) {
+      if (progress === undefined || isRequestError(progress)) continue;
+      checkedGroups++;
+      for (const row of generateRows(progress, topicFilter)) {
+        characters += row.group.length + row.topic.length + ROW_OVERHEAD_CHARACTERS;
+        if (characters > MAX_RESPONSE_CHARACTERS) {
+          yield { readers, isComplete: false };
+          return;
+        }
+        readers.push(row);
+      }
     }
-    yield { readers: [], isComplete: failures.length === 0 && checked === listed.length };
-  },
-);
+    yield { readers, isComplete: true };
+  }
+
+  yield { readers: [], isComplete: failures.length === 0 && checkedGroups === listings.length };
+});
+
+function* generateRows(
+  progress: GroupProgress,
+  topicFilter: string | undefined,
+): Generator<ReaderRow> {
+  const { group, state, members } = progress.description;
+  const partitionsByTopic = groupBy(progress.partitions, ({ topic }) => topic);
+  const subscribedTopics = members.flatMap((member) => member.subscribedTopics);
+  for (const topic of new Set([...partitionsByTopic.keys(), ...subscribedTopics])) {
+    if (topicFilter !== undefined && topic !== topicFilter) continue;
+    yield { topic, group, state, unread: sumUnread(partitionsByTopic.get(topic) ?? []) };
+  }
+}

@@ -1,16 +1,16 @@
-/** The totals of a topic. */
+/** The totals of a topic, which both the list of topics and the page of one topic show. */
 import { type PartitionContents, totalsOf } from '../../admin/partition-contents';
+import { hasLeader } from '../../admin/partitions';
 
-export function summaryOf(partitions: readonly PartitionContents[]) {
-  const count = (isCounted: (one: PartitionContents) => boolean) =>
-    partitions.filter(isCounted).length;
+/** Adds up the partitions of one topic. An offline partition does not count as under-replicated. */
+export function summarizeTopic(partitions: readonly PartitionContents[]) {
+  const onlinePartitions = partitions.filter(hasLeader);
   return {
     partitions: partitions.length,
     replicas: partitions[0]?.replicas.length ?? 0,
-    offline: count(({ leader }) => leader < 0),
-    underReplicated: count(
-      ({ leader, isr, replicas }) => leader >= 0 && isr.length < replicas.length,
-    ),
+    offline: partitions.length - onlinePartitions.length,
+    underReplicated: onlinePartitions.filter(({ isr, replicas }) => isr.length < replicas.length)
+      .length,
     ...totalsOf(partitions),
   };
 }
