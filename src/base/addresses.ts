@@ -1,5 +1,8 @@
 /** Helpers for host names and IP addresses that do not use the network. */
 
+/** The highest TCP port. */
+export const MAX_PORT = 65_535;
+
 export const isLoopback = (host: string): boolean =>
   /^(localhost|(::ffff:)?127\.[\d.]+|[0:]*:0*1)$/i.test(host);
 

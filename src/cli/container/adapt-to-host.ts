@@ -17,64 +17,88 @@ import { addressesOf, isThisMachine } from '../../platform/network/host-names';
 import type { Logger } from '../../platform/platform';
 import { type Address, type Endpoint, isWildcardAddress } from '../../settings/listeners';
 import { warnOfClosedPorts } from './closed-ports';
+import { listensOnPort } from './listeners';
 
-/** Changes only single nodes, because other nodes rely on the addresses of a cluster. */
-export async function adaptToHost(given: NodePlan, log: Logger): Promise<NodePlan> {
-  await warnOfClosedPorts(given, log);
-  if (hasOtherNodes(given)) {
-    await warnOfUnknownControllers(given, log);
-    return given;
+/**
+ * Replaces the addresses and drops the directories that cannot work on this machine. The plan of a
+ * cluster member stays unchanged, because the other nodes rely on its addresses.
+ */
+export async function adaptToHost(plan: NodePlan, log: Logger): Promise<NodePlan> {
+  await warnOfClosedPorts(plan, log);
+  if (hasOtherNodes(plan)) {
+    await warnOfUnknownControllers(plan, log);
+    return plan;
   }
-  const [server] = given.bootstrapServers;
-  const isOwn = server !== undefined && (await isOwnAddress(server, given));
-  let plan: NodePlan = {
-    ...given,
-    listeners: await adaptedListeners(given, log),
-    bootstrapServers: isOwn ? [] : given.bootstrapServers,
+
+  const [controller] = plan.bootstrapServers;
+  const isOwnController = controller !== undefined && (await isOwnAddress(controller, plan));
+  const bootstrapServers = isOwnController ? [] : plan.bootstrapServers;
+  const listeners = await Promise.all(
+    plan.listeners.map((listener) => adaptListener(listener, plan, log)),
+  );
+  return dropUnusableDirs({ ...plan, listeners, bootstrapServers }, log);
+}
+
+async function adaptListener(
+  { name, host, port }: Endpoint,
+  plan: NodePlan,
+  log: Logger,
+): Promise<Endpoint> {
+  const canListen = isWildcardAddress(host) || isLoopback(host) || (await isThisMachine(host));
+  // An advertised loopback address has the port that Docker would publish, so clients use that one.
+  const published = plan.advertised.find(
+    (endpoint) => endpoint.name === name && isLoopback(endpoint.host),
+  );
+  const canUsePublishedPort = published !== undefined && !listensOnPort(plan, published.port);
+
+  const address = {
+    host: canListen ? host : 'localhost',
+    port: canUsePublishedPort ? published.port : port,
   };
+  if (address.host !== host || address.port !== port) {
+    log.info('listener uses a different address than in a container', {
+      listener: name,
+      ...address,
+    });
+  }
+  return { name, ...address };
+}
+
+function dropUnusableDirs(plan: NodePlan, log: Logger): NodePlan {
+  const properties = toSettings(plan);
+  const unusableSettings: string[] = [];
   for (const setting of ['log.dirs', 'log.dir', 'metadata.log.dir']) {
-    const dirs = splitList(toSettings(given).get(setting));
+    const dirs = splitList(properties.get(setting));
     if (dirs.every((dir) => existsSync(dir) || canCreate(resolve(dir)))) continue;
     log.warn('setting is ignored, because this user cannot create the directory', {
       setting,
       dirs,
     });
-    plan = withoutSettings(plan, [setting]);
+    unusableSettings.push(setting);
   }
-  return plan;
+  return unusableSettings.length === 0 ? plan : withoutSettings(plan, unusableSettings);
 }
 
-function adaptedListeners({ listeners, advertised }: NodePlan, log: Logger): Promise<Endpoint[]> {
-  const adapted = listeners.map(async ({ name, host, port }) => {
-    const canListen = isWildcardAddress(host) || isLoopback(host) || (await isThisMachine(host));
-    const published = advertised.find((one) => one.name === name && isLoopback(one.host))?.port;
-    const isTaken = listeners.some((other) => other.port === published);
-    const to = { host: canListen ? host : 'localhost', port: isTaken ? port : (published ?? port) };
-    if (to.host !== host || to.port !== port) {
-      log.info('listener uses a different address than in a container', { listener: name, ...to });
-    }
-    return { name, ...to };
-  });
-  return Promise.all(adapted);
-}
-
-/** Whether the address is that of a listener of this node. */
+/** Whether the address is that of a listener of this node. This may query DNS. */
 export async function isOwnAddress({ host, port }: Address, plan: NodePlan): Promise<boolean> {
-  if (!plan.listeners.some((listener) => listener.port === port)) return false;
-  const named = [...plan.listeners, ...plan.advertised];
-  if (named.some((one) => one.host === host) || (await isThisMachine(host))) return true;
-  // A node that joins a cluster has a name of its own, at which the others reach it.
-  const hasName = named.some((one) => !isWildcardAddress(one.host) && !isLoopback(one.host));
+  if (!listensOnPort(plan, port)) return false;
+  const nodeHosts = [...plan.listeners, ...plan.advertised].map((endpoint) => endpoint.host);
+  if (nodeHosts.includes(host) || (await isThisMachine(host))) return true;
+
+  // A node that joins a cluster has a name at which the others reach it. If this node has none, a
+  // host that does not resolve is taken to be the name of its container.
+  const hasName = nodeHosts.some((name) => !isWildcardAddress(name) && !isLoopback(name));
   return !hasName && (await addressesOf(host)).length === 0;
 }
 
 async function warnOfUnknownControllers(plan: NodePlan, log: Logger): Promise<void> {
   const hosts = [...plan.voters, ...plan.bootstrapServers].map(({ host }) => host);
   const addresses = await Promise.all(hosts.map(addressesOf));
-  const unknown = hosts.filter((_host, index) => addresses[index]?.length === 0);
-  if (unknown.length === 0) return;
+  const unresolvedHosts = hosts.filter((_host, index) => addresses[index]?.length === 0);
+  if (unresolvedHosts.length === 0) return;
+
   const fix = 'to replace all containers of a cluster on one machine, run `ottla cluster`';
-  log.warn('controller host names do not resolve', { hosts: unknown, fix });
+  log.warn('controller host names do not resolve', { hosts: unresolvedHosts, fix });
 }
 
 function canCreate(dir: string): boolean {
@@ -84,6 +108,7 @@ function canCreate(dir: string): boolean {
     accessSync(parent, constants.W_OK);
     return true;
   } catch {
+    // Whatever denies the access would also prevent the node from creating the directory.
     return false;
   }
 }

@@ -5,30 +5,44 @@ import { type NodePlan, named } from '../../broker/plan/node-plan';
 import { isThisMachine } from '../../platform/network/host-names';
 import type { Logger } from '../../platform/platform';
 import { hostAndPort } from '../../settings/listeners';
+import type { Variables } from './container';
+import { DEFAULT_KAFKA_PORT, listensOnPort } from './listeners';
 import { isForBitnami } from './variables';
 
-/** Docker may publish a port under another number, so only the node's own addresses count. */
+/**
+ * Warns of each advertised address of this machine whose port has no listener. It skips loopback
+ * addresses and other hosts, because Docker may publish a port there under another number.
+ */
 export async function warnOfClosedPorts(plan: NodePlan, log: Logger): Promise<void> {
-  const { listeners } = plan;
   for (const advertised of plan.advertised) {
     const { name, host, port } = advertised;
-    const listensOn = named(listeners, name)?.port;
-    if (!listensOn || port === 0 || listeners.some((other) => other.port === port)) continue;
-    if (isLoopback(host) || (host !== '' && !(await isThisMachine(host)))) continue;
+    const listenerPort = named(plan.listeners, name)?.port;
+    // Port 0 stands for a port that the operating system chooses at startup.
+    if (listenerPort === undefined || listenerPort === 0 || port === 0) continue;
+    if (listensOnPort(plan, port) || isLoopback(host)) continue;
+
+    const isOwnHost = host === '' || (await isThisMachine(host));
+    if (!isOwnHost) continue;
     log.warn('the node advertises a port on which it does not listen', {
       advertised: hostAndPort(advertised),
-      listensOn,
+      listensOn: listenerPort,
       fix: `use the same port for ${name} in listeners and in advertised.listeners`,
     });
   }
 }
 
-/** Without `CFG_`, a file for bitnami/kafka looks like one for cp-kafka, but it publishes 9092. */
-export function warnOfBitnamiPort(plan: NodePlan, variables: NodeJS.ProcessEnv, log: Logger): void {
+/**
+ * Warns if the variables may be meant for bitnami/kafka, but lack its `KAFKA_CFG_` prefix. ottla
+ * then listens on the advertised port like cp-kafka, while the compose file publishes 9092.
+ */
+export function warnOfBitnamiPort(plan: NodePlan, variables: Variables, log: Logger): void {
   const { ALLOW_PLAINTEXT_LISTENER, KAFKA_LISTENERS, KAFKA_ADVERTISED_LISTENERS } = variables;
-  if (!ALLOW_PLAINTEXT_LISTENER || KAFKA_LISTENERS || isForBitnami(variables)) return;
-  const { port = 9092 } = named(plan.advertised, 'PLAINTEXT') ?? {};
-  if (!KAFKA_ADVERTISED_LISTENERS || plan.advertised.length > 1 || port === 9092) return;
+  const isImageAmbiguous = Boolean(ALLOW_PLAINTEXT_LISTENER) && !isForBitnami(variables);
+  const isListenerDerived = Boolean(KAFKA_ADVERTISED_LISTENERS) && !KAFKA_LISTENERS;
+  if (!isImageAmbiguous || !isListenerDerived || plan.advertised.length > 1) return;
+
+  const port = named(plan.advertised, 'PLAINTEXT')?.port;
+  if (port === undefined || port === DEFAULT_KAFKA_PORT) return;
   log.warn('the node listens on the advertised port, as cp-kafka does', {
     port,
     fix: 'for port 9092, as in bitnami/kafka, set KAFKA_LISTENERS=PLAINTEXT://:9092',

@@ -1,14 +1,20 @@
-/** What a container needs, beyond its settings, if its cluster has other nodes. */
+/**
+ * Prepares a container that is one of several nodes of a KRaft cluster. It adds defaults, and
+ * decides whether a new controller of a dynamic quorum creates the cluster or joins it.
+ */
+
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { parseInitialControllers } from '../../broker/format/format';
+import { type FormatOptions, parseInitialControllers } from '../../broker/format/format';
 import { formatController, logDirs } from '../../broker/format/log-dirs';
 import { bootstrapServers } from '../../broker/node-settings';
 import { isThisMachine, sharedLookup } from '../../platform/network/host-names';
 import type { Platform } from '../../platform/platform';
-import { readListeners } from '../../settings/listeners';
+import { type Address, readListeners } from '../../settings/listeners';
 import { type Properties, Settings } from '../../settings/settings';
 import { readMetaProperties } from '../../storage/log-dir/meta-properties';
+
+type InitialVoters = FormatOptions['initial'];
 
 const RETRY_MS = 100;
 const CONNECT_TIMEOUT_MS = 1_000;
@@ -29,60 +35,68 @@ export const CLUSTER_DEFAULTS: Properties = new Map([
  * server bootstraps the cluster, and the other controllers join it.
  */
 export async function prepareClusterNode(
-  given: Properties,
+  nodeProperties: Properties,
   initialControllers: string | undefined,
   platform: Platform,
   localHost: () => string,
 ): Promise<Properties> {
-  const properties = new Map([...CLUSTER_DEFAULTS, ...given]);
+  const properties = new Map([...CLUSTER_DEFAULTS, ...nodeProperties]);
   const settings = new Settings(properties);
   const isDynamic = settings.get('controller.quorum.voters').length === 0;
   if (!isDynamic || !settings.hasRole('controller')) return properties;
+
   const { metadata } = logDirs(platform.disk, settings);
-  if (readMetaProperties(platform.disk, metadata) === undefined) {
-    const own = readListeners(settings, localHost).find((one) => one.isForControllers)?.advertised;
-    const initial = initialControllers
-      ? ({ kind: 'initial', controllers: parseInitialControllers(initialControllers) } as const)
-      : await bootstrapOrJoin(settings, own?.port, platform);
-    await formatController(platform, settings, initial);
+  const isFormatted = readMetaProperties(platform.disk, metadata) !== undefined;
+  if (!isFormatted) {
+    const controllerListener = readListeners(settings, localHost).find(
+      (listener) => listener.isForControllers,
+    );
+    const initialVoters: InitialVoters = initialControllers
+      ? { kind: 'initial', controllers: parseInitialControllers(initialControllers) }
+      : await bootstrapOrJoin(settings, controllerListener?.advertised.port, platform);
+    await formatController(platform, settings, initialVoters);
   }
+
   if (initialControllers) return properties;
   return new Map([['controller.quorum.auto.join.enable', 'true'], ...properties]);
 }
 
 /**
- * A new controller opens its port only after another one has, except for the first. So if the first
- * finds an open port, the cluster exists already, and only this container is new.
+ * Waits until this controller can create the cluster (`standalone`) or join it (`none`). Apart from
+ * the first bootstrap server, a new controller opens its port only after another one has. So if the
+ * first finds an open port, the cluster exists already, and only this container is new.
  */
 async function bootstrapOrJoin(
   settings: Settings,
   ownPort: number | undefined,
-  platform: Platform,
-) {
-  const { clock, log } = platform;
+  { clock, log }: Platform,
+): Promise<InitialVoters> {
   const servers = bootstrapServers(settings);
-  const [first = { host: 'localhost', port: ownPort ?? 0 }] = servers;
-  const isFirst = first.port === ownPort && (await isThisMachine(first.host));
-  const others = servers.slice(isFirst ? 1 : 0);
+  const firstServer = servers[0] ?? { host: 'localhost', port: ownPort ?? 0 };
+  const isFirst = firstServer.port === ownPort && (await isThisMachine(firstServer.host));
+  const peers = isFirst ? servers.slice(1) : servers;
+
   const startMs = clock.monotonicMs();
   for (;;) {
-    if ((await Promise.all(others.map(isOpen))).includes(true)) return { kind: 'none' } as const;
+    const probeResults = await Promise.all(peers.map(isPortOpen));
+    if (probeResults.includes(true)) return { kind: 'none' };
+
     const hasWaited = clock.monotonicMs() - startMs > BOOTSTRAP_WAIT_MS;
-    if (isFirst && (hasWaited || others.length === 0)) {
-      return { kind: 'standalone', ...first } as const;
-    }
-    if (hasWaited) log.recurring('warn', 'waiting for the first controller', { ...first });
+    if (isFirst && (hasWaited || peers.length === 0)) return { kind: 'standalone', ...firstServer };
+    if (hasWaited) log.recurring('warn', 'waiting for the first controller', { ...firstServer });
     await clock.sleep(RETRY_MS);
   }
 }
 
-async function isOpen(address: { host: string; port: number }): Promise<boolean> {
+async function isPortOpen(address: Address): Promise<boolean> {
   const socket = connect({ ...address, lookup: sharedLookup });
-  const opened = once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_TIMEOUT_MS) });
-  return opened
-    .then(
-      () => true,
-      () => false,
-    )
-    .finally(() => socket.destroy());
+  try {
+    await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_TIMEOUT_MS) });
+    return true;
+  } catch {
+    // Refusals, timeouts and unknown host names are all normal while the other containers start.
+    return false;
+  } finally {
+    socket.destroy();
+  }
 }

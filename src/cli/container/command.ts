@@ -5,23 +5,23 @@
 
 import { rmSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { chunksOf } from '../../base/chunks-of';
 import type { KafkaNode } from '../../broker/node';
 import {
   hasOtherNodes,
   hasTlsListener,
-  type PlannedTopic,
   planOf,
   toSettings,
   withDefaults,
 } from '../../broker/plan/node-plan';
-import type { StartNodeOptions } from '../../broker/start-node';
 import { workerFile } from '../../broker/worker-file';
 import { startAndKeepAlive } from '../../platform/clock/keep-alive';
 import { localHost } from '../../platform/network/local-host';
 import { nodePlatform } from '../../platform/node';
-import type { Logger } from '../../platform/platform';
+import type { Logger, Platform } from '../../platform/platform';
 import type { Address } from '../../settings/listeners';
 import { merge } from '../../settings/merge';
+import type { Properties } from '../../settings/settings';
 import { NodeHost } from '../../tools/endpoints/node-host';
 import { ExitError, printLine, USAGE } from '../shared/output';
 import { readProperties, writeProperties } from '../shared/properties-file';
@@ -30,13 +30,24 @@ import { exitOnFailure, stopOnSignals } from '../shared/signals';
 import { settingsOf } from '../shared/values';
 import { warnOfBitnamiPort, warnOfClosedPorts } from './closed-ports';
 import { completeNode } from './complete-node';
-import type { Container } from './container';
-import { httpLogLines, openContainerPort, registryProperties, registrySettings } from './http-port';
-import { logLevelIn, logLine, readyLines, warnOfUnsupportedFeatures } from './log-lines';
+import type { Container, Variables } from './container';
+import {
+  formatHttpLines,
+  openContainerPort,
+  planRegistries,
+  toRegistrySettings,
+} from './http-port';
+import {
+  formatReadyLines,
+  ignoreWriteErrors,
+  printLogLine,
+  readLogLevel,
+  warnOfUnsupportedFeatures,
+} from './log-lines';
 import { isRegistry } from './registry/settings';
-import { runInitScripts, withCommandOutputs } from './scripts';
-import { createTopics, createTopicsLater, withoutReplicas } from './topics';
-import { startInTopology, type TopologyOptions } from './topology';
+import { resolveCommandVariables, runInitScripts } from './scripts';
+import { createTopics, createTopicsLater, dropReplicationFactors } from './topics';
+import { type NodeSetup, type ReadyNode, startInTopology } from './topology';
 import { translate } from './translate';
 import { variablesAsSettings } from './variables';
 import { explainVolume } from './volumes';
@@ -45,144 +56,216 @@ import { isZooKeeper } from './zookeeper/role';
 
 const USAGE_LINE = 'ottla container [FILE.properties] [--override key=value …] [--write FILE]';
 
+/** Matches `--option=value`. */
+const OPTION_WITH_VALUE = /^(--\w+)=(.*)$/s;
+
+interface ContainerArguments {
+  readonly propertiesFile: string | undefined;
+  readonly overrides: Properties;
+  /** The value of `--write`. */
+  readonly outputFile: string | undefined;
+}
+
+/**
+ * Starts what the environment describes: a Kafka node, a schema registry, or the substitute for
+ * ZooKeeper. A node also serves a schema registry at each of `registryAddresses`. Resolves when
+ * clients can connect. Rejects with an ExitError or OperatorError if the settings are unusable.
+ */
 export async function containerCommand(
   args: readonly string[],
-  environment = process.env,
+  environment: Variables = process.env,
   registryAddresses: readonly Address[] = [],
 ): Promise<void> {
   if (args[0] === '-h' || args[0] === '--help') return printLine(USAGE_LINE);
-  const { file, overrides, target } = parseArguments(args);
-  const isPlainStart = file === undefined && target === undefined;
-  if (args.length === 0 && isRegistry(environment, [hostname()])) {
-    const loaded: typeof import('./registry/command') = require('./registry/command');
-    return loaded.registryCommand(environment);
-  }
-  if (isPlainStart && isZooKeeper(environment)) return substituteCommand(environment);
-  const platform = nodePlatform({
-    // The startup that follows `--write` logs the same warnings.
-    level: target === undefined ? logLevelIn(environment) : 'error',
-    write: (level, event, fields) => printLine(logLine(level, event, fields)),
-    workerFile,
-  });
-  const { log } = platform;
-  const signals = stopOnSignals();
-  // A closed standard output loses log lines, but must not stop the broker.
-  process.stdout.on('error', () => undefined);
-  const variables = await withCommandOutputs(environment, log);
-  const readContainer = (): Container => ({
-    variables,
-    locate: (path) => path,
-    // Kafka reads only a file that its command names, so the variables merely complete it.
-    file: file === undefined ? undefined : new Map(),
-    overrides: merge(file === undefined ? new Map() : readProperties(file), overrides),
-  });
-  if (target !== undefined) return writeSettings(target, readContainer(), log);
+  const parsedArgs = parseArguments(args);
 
-  const { OTTLA_READY_FILE: readyFile } = environment;
+  if (args.length === 0 && isRegistry(environment, [hostname()])) {
+    const { runRegistry }: typeof import('./registry/command') = require('./registry/command');
+    return runRegistry(environment);
+  }
+  const hasFileArgument =
+    parsedArgs.propertiesFile !== undefined || parsedArgs.outputFile !== undefined;
+  if (!hasFileArgument && isZooKeeper(environment)) return substituteCommand(environment);
+  return runKafka(parsedArgs, environment, registryAddresses);
+}
+
+async function runKafka(
+  args: ContainerArguments,
+  environment: Variables,
+  registryAddresses: readonly Address[],
+): Promise<void> {
+  const { outputFile } = args;
+  // The startup that follows `--write` logs the same warnings.
+  const level = outputFile === undefined ? readLogLevel(environment) : 'error';
+  const platform = nodePlatform({ level, write: printLogLine, workerFile });
+  const signals = stopOnSignals();
+  ignoreWriteErrors(process.stdout);
+
+  const variables = await resolveCommandVariables(environment, platform.log);
+  if (outputFile !== undefined) {
+    return writeSettings(outputFile, readContainer(args, variables), platform.log);
+  }
+
+  const readyFile = environment.OTTLA_READY_FILE;
   // A container that is restarted can still have the file of its last run.
   if (readyFile) rmSync(readyFile, { force: true });
   await runInitScripts(variables);
-  warnOfUnsupportedFeatures(variables, log);
-  const { plan: given, zookeeper, isZooKeeperSecured } = translate(readContainer(), log);
-  warnOfBitnamiPort(given, variables, log);
-  // Startup does not wait for DNS.
-  void warnOfClosedPorts(given, log);
 
-  const isBroker = !isPlainStart || given.topics.length > 0 || !!variables.OTTLA_PUBLISHED_PORT;
-  const running = await startAndKeepAlive(() => {
-    // Kubernetes sets the variable to a URL if there is a service `ottla-control`.
-    if (!/^[^:]+$/.test(environment.OTTLA_CONTROL_PORT ?? '')) {
-      return startWithPorts(
-        { zookeeper, isZooKeeperSecured, isBroker, given, platform },
-        registryAddresses,
-      );
-    }
-    const { startWithControlPort }: typeof import('./control-port') = require('./control-port');
-    const plan = withDefaults(given, registryAddresses.slice(0, 1).flatMap(registrySettings));
-    return startWithControlPort(
-      plan,
-      zookeeper !== undefined && given.roles.length === 0,
-      platform,
-    );
-  }).catch((error) => Promise.reject(explainVolume(error)));
-  exitOnFailure(running);
-  printLine(running.lines.join('\n'));
+  const setup = readNodeSetup(args, variables, platform);
+  const start = hasControlPort(environment) ? startWithHelpers : startWithHttpPorts;
+  const node = await startAndKeepAlive(() => start(setup, registryAddresses)).catch((error) => {
+    throw explainVolume(error);
+  });
+
+  exitOnFailure(node);
+  printLine(node.readyLines.join('\n'));
   if (readyFile) writeReadyFile(readyFile);
-  signals.onNodeStarted(running);
+  signals.onNodeStarted(node);
 }
 
-/** Also opens the HTTP port and the schema registries. `lines` are the log lines for readiness. */
-async function startWithPorts(
-  options: Omit<TopologyOptions, 'start'>,
+function readContainer(
+  { propertiesFile, overrides }: ContainerArguments,
+  variables: Variables,
+): Container {
+  const hasFile = propertiesFile !== undefined;
+  const fileProperties: Properties = hasFile ? readProperties(propertiesFile) : new Map();
+  return {
+    variables,
+    locate: (path) => path,
+    // Kafka reads only the file that its command names. So that file replaces the mounted ones, and
+    // overrides the variables.
+    file: hasFile ? new Map() : undefined,
+    overrides: merge(fileProperties, overrides),
+  };
+}
+
+function readNodeSetup(
+  args: ContainerArguments,
+  variables: Variables,
+  platform: Platform,
+): NodeSetup {
+  const { log } = platform;
+  warnOfUnsupportedFeatures(variables, log);
+  const { plan, zookeeper, isZooKeeperSecured } = translate(readContainer(args, variables), log);
+  warnOfBitnamiPort(plan, variables, log);
+  // Startup does not wait for DNS.
+  void warnOfClosedPorts(plan, log);
+
+  const isBroker =
+    args.propertiesFile !== undefined ||
+    plan.topics.length > 0 ||
+    Boolean(variables.OTTLA_PUBLISHED_PORT);
+  return { zookeeper, isZooKeeperSecured, isBroker, userPlan: plan, platform };
+}
+
+function hasControlPort({ OTTLA_CONTROL_PORT: port = '' }: Variables): boolean {
+  // Kubernetes sets the variable to a URL if there is a service `ottla-control`.
+  return port !== '' && !port.includes(':');
+}
+
+/** Loads the test helpers only here, so that other containers start faster. */
+function startWithHelpers(
+  setup: NodeSetup,
+  [registryAddress]: readonly Address[],
+): Promise<ReadyNode> {
+  const { startWithControlPort }: typeof import('./control-port') = require('./control-port');
+  const defaults = registryAddress === undefined ? [] : toRegistrySettings(registryAddress);
+  return startWithControlPort({ ...setup, userPlan: withDefaults(setup.userPlan, defaults) });
+}
+
+/** Starts the node with its HTTP port and its schema registries. */
+async function startWithHttpPorts(
+  setup: NodeSetup,
   registryAddresses: readonly Address[],
-): Promise<Pick<KafkaNode, 'stop' | 'failed'> & { readonly lines: readonly string[] }> {
-  const { given, platform } = options;
+): Promise<ReadyNode> {
+  const { userPlan, platform } = setup;
   const host = new NodeHost();
-  await openContainerPort(host, given, platform);
-  const running = await startInTopology({
-    ...options,
-    async start(properties) {
+  await openContainerPort(host, userPlan, platform);
+
+  const container = await startInTopology({
+    ...setup,
+    async start(nodeProperties) {
       // Only now are the roles and the listeners known. With ZooKeeper, a node can restart.
-      const all = registryProperties(properties, registryAddresses);
-      await host.openRegistries(...all.map((own) => ({ platform, properties: own })));
-      return start(host, { platform, properties }, given.topics);
+      const registries = planRegistries(nodeProperties, registryAddresses);
+      await host.openRegistries(...registries.map((properties) => ({ platform, properties })));
+      return startWithTopics(host, nodeProperties, setup);
     },
   });
-  const lines = [...httpLogLines(host), ...readyLines(running.node, planOf(running.properties))];
-  return { lines, failed: running.failed, stop: (progress) => running.stop(progress) };
+  return {
+    readyLines: [
+      ...formatHttpLines(host),
+      ...formatReadyLines(container.node, planOf(container.properties)),
+    ],
+    failed: container.failed,
+    stop: (progress) => container.stop(progress),
+  };
 }
 
-/** The topics exist before the ports open, unless they need brokers that have not started yet. */
-async function start(
+/**
+ * Starts the node and creates its topics. They exist before the ports open, unless they need
+ * brokers that have not started yet.
+ */
+async function startWithTopics(
   host: NodeHost,
-  options: Pick<StartNodeOptions, 'platform' | 'properties'>,
-  topics: readonly PlannedTopic[],
+  properties: Properties,
+  { userPlan, platform }: NodeSetup,
 ): Promise<KafkaNode> {
-  const { platform, properties } = options;
   const { log } = platform;
+  const { topics } = userPlan;
   const plan = planOf(properties);
-  let waiting = hasOtherNodes(plan) ? topics : withoutReplicas(topics);
+  let pendingTopics = hasOtherNodes(plan) ? topics : dropReplicationFactors(topics);
   const node = await host.startNode({
-    ...options,
+    platform,
+    properties,
     // Certificates contain names, not the addresses that Docker chooses.
     localHost: hasTlsListener(plan) ? hostname : localHost,
-    beforeClients: async (started) => {
-      waiting = await createTopics(started, waiting, log);
+    beforeClients: async (startingNode) => {
+      pendingTopics = await createTopics(startingNode, pendingTopics, log);
     },
   });
-  void createTopicsLater(node, waiting, platform);
-  const wanted = properties.get('ottla.format.cluster.id') ?? node.clusterId;
-  if (wanted !== node.clusterId) {
-    log.warn('keeping the cluster id of the data directory', { ignored: wanted });
+  void createTopicsLater(node, pendingTopics, platform);
+
+  const configuredId = properties.get('ottla.format.cluster.id');
+  if (configuredId !== undefined && configuredId !== node.clusterId) {
+    log.warn('keeping the cluster id of the data directory', { ignored: configuredId });
   }
   return node;
 }
 
 /**
- * For the script `configure` of cp-kafka. `kafka-storage format` reads the file, and so do clients
- * in containers that run no broker. So it also has the variables that are settings of clients.
+ * Writes the properties file for cp-kafka's script `configure`. `kafka-storage format` reads it,
+ * and so do clients in containers that run no broker. So it also has the settings of clients.
  */
-async function writeSettings(target: string, container: Container, log: Logger): Promise<void> {
+async function writeSettings(path: string, container: Container, log: Logger): Promise<void> {
+  const variables = { ...container.variables };
   // cp-kafka requires this variable, so a container without a broker sets a dummy value.
-  const { KAFKA_ADVERTISED_LISTENERS: advertised, ...others } = container.variables;
-  const variables = advertised?.includes('://') ? container.variables : others;
+  if (!variables.KAFKA_ADVERTISED_LISTENERS?.includes('://')) {
+    delete variables.KAFKA_ADVERTISED_LISTENERS;
+  }
+
   const { plan, zookeeper } = translate({ ...container, variables }, log);
   const isKraft = zookeeper === undefined && plan.roles.length > 0;
-  const own = toSettings(isKraft ? await completeNode(plan, log) : plan);
-  writeProperties(target, merge(variablesAsSettings(variables), own));
+  const finalPlan = isKraft ? await completeNode(plan, log) : plan;
+  writeProperties(path, merge(variablesAsSettings(variables), toSettings(finalPlan)));
 }
 
-/** The arguments are those of `kafka-server-start.sh`, and `--write`. Throws ExitError. */
-function parseArguments(args: readonly string[]) {
-  const words = args.flatMap((arg) => /^(--\w+)=(.*)$/s.exec(arg)?.slice(1) ?? [arg]);
-  const file = words[0]?.startsWith('-') ? undefined : words.shift();
-  const pairs: string[] = [];
-  let target: string | undefined;
-  while (words.length > 0) {
-    const [option, value] = words.splice(0, 2);
-    if (option === '--override' && value !== undefined) pairs.push(value);
-    else if (option === '--write' && value !== undefined) target = value;
+/** Parses the arguments of `kafka-server-start.sh` and `--write`. Any other is an ExitError. */
+function parseArguments(args: readonly string[]): ContainerArguments {
+  const words = args.flatMap(splitOption);
+  const propertiesFile = words[0]?.startsWith('-') ? undefined : words[0];
+  const optionWords = propertiesFile === undefined ? words : words.slice(1);
+
+  const assignments: string[] = [];
+  let outputFile: string | undefined;
+  for (const [option, value] of chunksOf(optionWords, 2)) {
+    if (option === '--override' && value !== undefined) assignments.push(value);
+    else if (option === '--write' && value !== undefined) outputFile = value;
     else throw new ExitError(USAGE, `ottla: cannot use '${option}'. Usage: ${USAGE_LINE}`);
   }
-  return { file, overrides: settingsOf(pairs, '--override'), target };
+  return { propertiesFile, overrides: settingsOf(assignments, '--override'), outputFile };
+}
+
+function splitOption(arg: string): string[] {
+  const match = OPTION_WITH_VALUE.exec(arg);
+  return match === null ? [arg] : match.slice(1);
 }

@@ -16,79 +16,97 @@ import {
   toSettings,
   withDefaults,
   withoutSettings,
-  withSettings,
 } from '../../broker/plan/node-plan';
 import { nodeDisk } from '../../platform/disk/node-disk';
 import type { Logger } from '../../platform/platform';
 import { readMetaProperties } from '../../storage/log-dir/meta-properties';
 import { isOwnAddress } from './adapt-to-host';
-import { dataDir, prepareDataDirs } from './data-dir';
+import { chooseDataDir, prepareDataDirs } from './data-dir';
+import { DEFAULT_KAFKA_PORT } from './listeners';
 import { readMounts } from './volumes';
 
+interface CompletionOptions {
+  /** Whether the settings were written for a broker in ZooKeeper mode. */
+  readonly hadZooKeeper: boolean;
+}
+
 /**
- * Also creates the data directories. `hadZooKeeper` is true for the plan of a ZooKeeper-mode
- * broker. Rejects with an OperatorError if the directories cannot be used.
+ * Chooses and creates the data directories, and fills in the advertised addresses. A single node
+ * also gets an id, listeners and a controller. Rejects with an OperatorError if the directories
+ * cannot be used.
  */
 export async function completeNode(
-  given: NodePlan,
+  userPlan: NodePlan,
   log: Logger,
-  hadZooKeeper = false,
+  options: CompletionOptions = { hadZooKeeper: false },
 ): Promise<NodePlan> {
-  const properties = new Map(toSettings(given));
+  const properties = new Map(toSettings(userPlan));
   const mounts = readMounts();
-  if (!properties.has('log.dirs')) properties.set('log.dirs', dataDir(properties, mounts));
+  if (!properties.has('log.dirs')) properties.set('log.dirs', chooseDataDir(properties, mounts));
   properties.delete('log.dir');
   prepareDataDirs(properties, mounts, log);
-  const plan = withAdvertised(planOf(properties, given.topics));
-  return hasOtherNodes(plan) ? plan : singleNode(plan, hadZooKeeper, log);
+
+  const publishedPorts = process.env.OTTLA_PUBLISHED_PORT;
+  if (publishedPorts) properties.set('ottla.published.ports', publishedPorts);
+  const plan = completeAdvertisedListeners(planOf(properties, userPlan.topics));
+  return hasOtherNodes(plan) ? plan : completeCombinedNode(plan, log, options);
 }
 
-function withAdvertised(given: NodePlan): NodePlan {
-  const { OTTLA_PUBLISHED_PORT: published, KUBERNETES_SERVICE_HOST } = process.env;
-  const plan = published ? withSettings(given, [['ottla.published.ports', published]]) : given;
-  if (plan.advertised.length === 0)
+function completeAdvertisedListeners(plan: NodePlan): NodePlan {
+  if (plan.advertised.length === 0) {
     return withDefaults(plan, [['ottla.advertised.listeners.auto', 'true']]);
+  }
   // As in Kafka, an empty host means the name of the container. That works in all of its networks,
   // unlike an IP address. But in Kubernetes, only the address of a pod works.
-  if (KUBERNETES_SERVICE_HOST !== undefined) return plan;
-  return {
-    ...plan,
-    advertised: plan.advertised.map((at) => ({ ...at, host: at.host || hostname() })),
-  };
+  if (process.env.KUBERNETES_SERVICE_HOST !== undefined) return plan;
+  const advertised = plan.advertised.map((endpoint) => ({
+    ...endpoint,
+    host: endpoint.host || hostname(),
+  }));
+  return { ...plan, advertised };
 }
 
-async function singleNode(given: NodePlan, hadZooKeeper: boolean, log: Logger): Promise<NodePlan> {
-  const {
-    voters: [voter],
-    bootstrapServers: [server],
-    dirs: [first = ''],
-    settings,
-  } = given;
-  const storedId = () =>
-    readMetaProperties(nodeDisk(), settings.get('metadata.log.dir') ?? first)?.nodeId;
-  const firstId = voter?.id ?? storedId() ?? (hadZooKeeper ? FIRST_GENERATED_ID : 1);
+/** Completes a node that is both broker and controller, and names at most one controller. */
+async function completeCombinedNode(
+  partialPlan: NodePlan,
+  log: Logger,
+  { hadZooKeeper }: CompletionOptions,
+): Promise<NodePlan> {
+  const [voter] = partialPlan.voters;
+  const defaultId = hadZooKeeper ? FIRST_GENERATED_ID : 1;
+  const firstId = voter?.id ?? readStoredNodeId(partialPlan) ?? defaultId;
+
   // With ZooKeeper, this name meant nothing, so a listener for clients can have it.
-  const isTaken = hadZooKeeper && named(given.listeners, 'CONTROLLER') !== undefined;
-  const plan = withDefaults(withDefaultListener(given, { host: '', port: 9092 }), [
-    ['controller.listener.names', isTaken ? 'OTTLA_CONTROLLER' : 'CONTROLLER'],
-  ]);
-  if (server !== undefined && voter === undefined && !(await isOwnAddress(server, plan))) {
-    return completeSingleNode(plan, { firstId, hasOthers: true });
+  const isNameTaken = hadZooKeeper && named(partialPlan.listeners, 'CONTROLLER') !== undefined;
+  const controllerName = isNameTaken ? 'OTTLA_CONTROLLER' : 'CONTROLLER';
+  const listeningPlan = withDefaultListener(partialPlan, { host: '', port: DEFAULT_KAFKA_PORT });
+  const plan = withDefaults(listeningPlan, [['controller.listener.names', controllerName]]);
+
+  const [server] = plan.bootstrapServers;
+  const joinsCluster =
+    server !== undefined && voter === undefined && !(await isOwnAddress(server, plan));
+  if (joinsCluster) return completeSingleNode(plan, { firstId, hasOthers: true });
+
+  const standalonePlan = canBrokersJoin(plan) ? plan : lowerInternalReplication(plan, log);
+  return completeSingleNode({ ...standalonePlan, bootstrapServers: [] }, { firstId });
+}
+
+function readStoredNodeId({ settings, dirs }: NodePlan): number | undefined {
+  const metadataDir = settings.get('metadata.log.dir') ?? dirs[0] ?? '';
+  return readMetaProperties(nodeDisk(), metadataDir)?.nodeId;
+}
+
+/** More brokers may join later if other containers can reach the controller. */
+function canBrokersJoin({ voters, listeners, controllerNames }: NodePlan): boolean {
+  if (voters.some(({ host }) => isLoopback(host))) return false;
+  return listeners.some(({ name, host }) => controllerNames.includes(name) && !isLoopback(host));
+}
+
+/** Drops the settings that ask for several replicas, so that the defaults of one node apply. */
+function lowerInternalReplication(plan: NodePlan, log: Logger): NodePlan {
+  const settings = INTERNAL_TOPIC_SETTINGS.filter((name) => Number(plan.settings.get(name)) > 1);
+  if (settings.length > 0) {
+    log.warn('settings are lowered to 1, because there is only one broker', { settings });
   }
-  // If other containers can reach the controller, more brokers may join.
-  const staysAlone =
-    isLoopback(voter?.host ?? '') ||
-    plan.listeners.every(
-      ({ name, host }) => !plan.controllerNames.includes(name) || isLoopback(host),
-    );
-  const tooHigh = INTERNAL_TOPIC_SETTINGS.filter(
-    (name) => staysAlone && Number(settings.get(name)) > 1,
-  );
-  if (tooHigh.length > 0) {
-    log.warn('settings are lowered to 1, because there is only one broker', { settings: tooHigh });
-  }
-  return completeSingleNode(
-    { ...withoutSettings(plan, tooHigh), bootstrapServers: [] },
-    { firstId },
-  );
+  return withoutSettings(plan, settings);
 }

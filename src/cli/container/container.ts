@@ -1,11 +1,19 @@
-/** What ottla knows of a container, and how it reads the files in it. */
+/**
+ * Describes a container by its variables and files, which are the input of `translate.ts`. The
+ * container may be the one that runs this process, or a service of a compose file.
+ */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { errorMessage } from '../../base/system-error';
 import type { Properties } from '../../settings/settings';
 import { ExitError, USAGE } from '../shared/output';
 
+/** Environment variables, by name. */
+export type Variables = Readonly<Record<string, string | undefined>>;
+
+/** The sources of a node's settings. */
 export interface Container {
-  readonly variables: NodeJS.ProcessEnv;
+  readonly variables: Variables;
   /** Where a path of the container is on this machine. Undefined if no volume provides it. */
   readonly locate: (path: string) => string | undefined;
   /** Settings that the variables override. By default, those of a mounted `server.properties`. */
@@ -14,24 +22,30 @@ export interface Container {
   readonly overrides?: Properties | undefined;
 }
 
-/** The images copy the files of the second directory to the first, and settings name the copy. */
-const COPIED = [
-  ['/opt/bitnami/kafka/config/', '/bitnami/kafka/config/'],
-  ['/opt/bitnami/kafka/config/', '/opt/bitnami/kafka/conf/'],
-  ['/opt/kafka/config/', '/mnt/shared/config/'],
-] as const;
+/** At startup, the original images copy mounted files. Their users' settings name the copies. */
+const COPIED_DIRS = [
+  { source: '/bitnami/kafka/config/', target: '/opt/bitnami/kafka/config/' },
+  { source: '/opt/bitnami/kafka/conf/', target: '/opt/bitnami/kafka/config/' },
+  { source: '/mnt/shared/config/', target: '/opt/kafka/config/' },
+];
 
-/** The path on this machine of the first of these files that the container has. */
+/** Finds the first of these files that the container has, and returns its path on this machine. */
 export function findFile({ locate }: Container, ...paths: readonly string[]): string | undefined {
-  const originalsOf = (path: string): string[] =>
-    COPIED.filter(([to]) => path.startsWith(to)).map(([to, from]) => path.replace(to, from));
   return paths
-    .flatMap((path) => [...originalsOf(path), path])
+    .flatMap((path) => [...listCopySources(path), path])
     .map((path) => locate(path))
     .find((path) => path !== undefined && existsSync(path));
 }
 
-/** Without the line breaks at the end, as in a shell. Throws an ExitError that names `variable`. */
+function listCopySources(path: string): string[] {
+  const copiedDirs = COPIED_DIRS.filter(({ target }) => path.startsWith(target));
+  return copiedDirs.map(({ source, target }) => path.replace(target, source));
+}
+
+/**
+ * Reads a file without its trailing line breaks, as `$(cat FILE)` does. If the file is unreadable,
+ * this throws an ExitError that names `variable` as the source of the path.
+ */
 export function readText(variable: string, path: string): string {
   try {
     return readFileSync(path, 'utf8').replace(/[\r\n]+$/, '');
@@ -45,8 +59,20 @@ export function readText(variable: string, path: string): string {
 }
 
 /** Removes a setting that Kafka 4 does not have. Returns its value, or undefined if empty. */
-export function take(properties: Map<string, string>, name: string): string | undefined {
+export function takeSetting(properties: Map<string, string>, name: string): string | undefined {
   const value = properties.get(name);
   properties.delete(name);
   return value || undefined;
+}
+
+/** Adds each default that `properties` has no value for. */
+export function applyDefaults(properties: Map<string, string>, defaults: Properties): void {
+  for (const [name, value] of defaults) {
+    if (!properties.has(name)) properties.set(name, value);
+  }
+}
+
+/** Whether a variable whose name matches the pattern is set and not empty. */
+export function hasVariable(variables: Variables, namePattern: RegExp): boolean {
+  return Object.entries(variables).some(([name, value]) => value && namePattern.test(name));
 }

@@ -1,6 +1,11 @@
-/** The node of a container with the test helpers, for OTTLA_CONTROL_PORT. */
+/**
+ * Starts the node of a container that sets OTTLA_CONTROL_PORT. On that port, tests outside the
+ * container call helpers such as `reset()` over HTTP.
+ */
 
 import { hostname } from 'node:os';
+import { MAX_PORT } from '../../base/addresses';
+import { invariant } from '../../base/invariant';
 import type { KafkaNode } from '../../broker/node';
 import {
   hasOtherNodes,
@@ -11,9 +16,9 @@ import {
   withDefaults,
 } from '../../broker/plan/node-plan';
 import { localHost } from '../../platform/network/local-host';
-import type { Platform } from '../../platform/platform';
+import type { Logger } from '../../platform/platform';
 import { enablesHttpPort, HTTP_PORT, REGISTRY_HOST } from '../../settings/http-port';
-import { hostAndPort } from '../../settings/listeners';
+import { type Address, hostAndPort } from '../../settings/listeners';
 import { clientSecurity } from '../../testing/embed/client-security';
 import { EmbeddedCluster } from '../../testing/embed/embedded-cluster';
 import { runningBroker } from '../../testing/embed/start-broker';
@@ -22,69 +27,119 @@ import { warnIfUnavailable } from '../shared/http-port';
 import { ExitError, USAGE } from '../shared/output';
 import { parseInteger } from '../shared/values';
 import { completeNode } from './complete-node';
-import { httpDefaults, httpLogLines } from './http-port';
-import { logLine, readyLines } from './log-lines';
-import { withoutReplicas } from './topics';
+import type { Variables } from './container';
+import { formatHttpLines, getHttpDefaults } from './http-port';
+import { ALL_INTERFACES } from './listeners';
+import { formatLogLine, formatReadyLines } from './log-lines';
+import { dropReplicationFactors } from './topics';
+import type { NodeSetup, ReadyNode } from './topology';
 import { storeQueuedPasswords } from './zookeeper/pending-passwords';
 
-/** Anyone who guesses the token can read and delete everything. */
-const TOKEN = /^[!-~]{16,}$/;
+/**
+ * Matches at least 16 visible ASCII characters. A token must be hard to guess, because anyone who
+ * has it can read and delete everything.
+ */
+const VALID_TOKEN = /^[!-~]{16,}$/;
 
 /**
- * The helpers need all nodes in one process, so this broker is its own controller, even if
- * `hasZooKeeper`. Resolves with the lines for the log. Rejects with an ExitError or OperatorError.
+ * Starts a single node and opens its control port. The helpers need all nodes in one process, so
+ * the broker is its own controller even if it has `zookeeper.connect`. Rejects with an ExitError if
+ * the port or token is invalid or the node belongs to a cluster, and with an OperatorError if the
+ * node cannot start.
  */
-export async function startWithControlPort(
-  given: NodePlan,
-  hasZooKeeper: boolean,
-  platform: Platform,
-) {
-  const { OTTLA_CONTROL_PORT: portText = '', OTTLA_CONTROL_TOKEN: token = '' } = platform.variables;
-  const port = parseInteger('OTTLA_CONTROL_PORT', portText, 65_535);
-  if (!TOKEN.test(token)) {
+export async function startWithControlPort({
+  userPlan,
+  zookeeper,
+  platform,
+}: NodeSetup): Promise<ReadyNode> {
+  const controlAddress = readControlAddress(platform.variables);
+  const hadZooKeeper = zookeeper !== undefined && userPlan.roles.length === 0;
+  const completePlan = await completeNode(userPlan, platform.log, { hadZooKeeper });
+  requireSingleNode(completePlan);
+
+  const plan = withDefaults(completePlan, [
+    JOURNAL_SIZE,
+    [REGISTRY_HOST, ALL_INTERFACES],
+    ...getHttpDefaults(userPlan),
+  ]);
+  // Certificates contain names, not the addresses that Docker chooses.
+  const getLocalHost = hasTlsListener(plan) ? hostname : localHost;
+  const cluster = new EmbeddedCluster(platform, [{ plan, localHost: getLocalHost }]);
+  if (hadZooKeeper) {
+    // A reset returns to the state at the end of `cluster.start`, which must have these passwords.
+    // So `repair` starts the node ahead of that.
+    await cluster.repair();
+    await storeQueuedPasswords(getKafkaNode(cluster), platform);
+  }
+  await startCluster(cluster, userPlan, platform.log);
+
+  const { nodeHost } = cluster.runningNode;
+  const node = getKafkaNode(cluster);
+  const brokers = listBootstrapServers(cluster, plan);
+  const broker = {
+    ...runningBroker(cluster, clientSecurity(undefined)),
+    brokers,
+    bootstrapServers: brokers.join(),
+  };
+  const { controlUrl } = await withHelpers(cluster, { control: true }, broker, controlAddress);
+
+  const readyLines = [
+    ...formatHttpLines(nodeHost),
+    formatLogLine('info', `The control port is at ${controlUrl}, and on all other interfaces`),
+    ...formatReadyLines(node, plan),
+  ];
+  return { readyLines, failed: cluster.failed, stop: () => cluster.stop() };
+}
+
+function readControlAddress(variables: Variables): Address & { readonly token: string } {
+  const port = parseInteger('OTTLA_CONTROL_PORT', variables.OTTLA_CONTROL_PORT ?? '', MAX_PORT);
+  const token = variables.OTTLA_CONTROL_TOKEN ?? '';
+  if (!VALID_TOKEN.test(token)) {
     throw new ExitError(
       USAGE,
       'ottla: OTTLA_CONTROL_PORT needs OTTLA_CONTROL_TOKEN: a secret of at least 16 ASCII ' +
         'characters, without spaces.',
     );
   }
-  const complete = await completeNode(given, platform.log, hasZooKeeper);
-  if (hasOtherNodes(complete)) {
-    throw new ExitError(
-      USAGE,
-      'ottla: OTTLA_CONTROL_PORT is only for a single node, but this one belongs to a cluster. ' +
-        'For the helpers with several nodes, run `ottla start --test --nodes 3`.',
-    );
-  }
-  const plan = withDefaults(complete, [JOURNAL_SIZE, [REGISTRY_HOST, ''], ...httpDefaults(given)]);
-  const cluster = new EmbeddedCluster(platform, [
-    { plan, localHost: hasTlsListener(plan) ? hostname : localHost },
-  ]);
-  if (hasZooKeeper) {
-    // A reset returns to the state at the end of `start`, which must have these passwords.
-    await cluster.repair();
-    await storeQueuedPasswords(cluster.running[0] as KafkaNode, platform);
-  }
-  const isChosen = given.settings.has(HTTP_PORT);
-  await cluster.start(withoutReplicas(given.topics), (all) => isChosen && enablesHttpPort(all));
-  // Containers can share their ports with the host or with each other.
-  await warnIfUnavailable(cluster.openHttpPorts(enablesHttpPort), platform.log);
+  return { host: ALL_INTERFACES, port, token };
+}
 
-  const { listeners, nodeHost, broker: node } = cluster.runningNode;
-  const advertised = listeners.map(({ name, advertised }) => ({ ...advertised, name }));
-  const main = mainListener(advertised, advertised, interBrokerName(plan));
-  const brokers = main === undefined ? [] : [hostAndPort(main)];
-  const broker = {
-    ...runningBroker(cluster, clientSecurity(undefined)),
-    brokers,
-    bootstrapServers: brokers.join(),
-  };
-  const address = { host: '', port, token };
-  const { controlUrl } = await withHelpers(cluster, { control: true }, broker, address);
-  const lines = [
-    ...httpLogLines(nodeHost),
-    logLine('info', `The control port is at ${controlUrl}, and on all other interfaces`),
-    ...readyLines(node as KafkaNode, plan),
-  ];
-  return { lines, failed: cluster.failed, stop: () => cluster.stop() };
+function requireSingleNode(plan: NodePlan): void {
+  if (!hasOtherNodes(plan)) return;
+  throw new ExitError(
+    USAGE,
+    'ottla: OTTLA_CONTROL_PORT is only for a single node, but this one belongs to a cluster. ' +
+      'For the helpers with several nodes, run `ottla start --test --nodes 3`.',
+  );
+}
+
+/**
+ * Starts the node with its topics and its HTTP port. A port that the user chose must be free. The
+ * default one need not be, because containers can share their ports with the host or each other.
+ */
+async function startCluster(
+  cluster: EmbeddedCluster,
+  userPlan: NodePlan,
+  log: Logger,
+): Promise<void> {
+  const hasExplicitPort = userPlan.settings.has(HTTP_PORT);
+  const topics = dropReplicationFactors(userPlan.topics);
+  await cluster.start(topics, (properties) => hasExplicitPort && enablesHttpPort(properties));
+  await warnIfUnavailable(cluster.openHttpPorts(enablesHttpPort), log);
+}
+
+function getKafkaNode(cluster: EmbeddedCluster): KafkaNode {
+  const { broker } = cluster.runningNode;
+  invariant(broker !== undefined, 'a running node has started its KafkaNode');
+  return broker;
+}
+
+/**
+ * Tests run outside the container, so they need the advertised address instead of the bound one.
+ */
+function listBootstrapServers(cluster: EmbeddedCluster, plan: NodePlan): string[] {
+  const { listeners } = cluster.runningNode;
+  const endpoints = listeners.map(({ name, advertised }) => ({ ...advertised, name }));
+  const mainEndpoint = mainListener(endpoints, endpoints, interBrokerName(plan));
+  return mainEndpoint === undefined ? [] : [hostAndPort(mainEndpoint)];
 }

@@ -1,14 +1,35 @@
 /** Chooses the data directory, so that a volume at the path of any image keeps the data. */
+
 import { existsSync, rmdirSync } from 'node:fs';
 import { dirname, posix } from 'node:path';
 import { splitList } from '../../base/split-list';
 import { systemErrorCode } from '../../base/system-error';
 import type { Logger } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';
-import { usableDirs, whyNotWritable } from './existing-data';
-import { isUserMount, KAFKA_VOLUME, type Mounts, mountOf } from './volumes';
+import { ensureUsableDirs, tryCreateWritableDir } from './existing-data';
+import {
+  canHoldData,
+  findMountPoint,
+  KAFKA_VOLUME,
+  type Mounts,
+  WURSTMEISTER_VOLUME,
+} from './volumes';
 
-const DEFAULT_DIR = KAFKA_VOLUME;
+/** Where another image keeps its data. */
+interface ImageLayout {
+  readonly dir: string;
+  /** The directories above `dir` at which people also mount the volume. */
+  readonly parents?: readonly string[];
+}
+
+const IMAGE_LAYOUTS: readonly ImageLayout[] = [
+  { dir: KAFKA_VOLUME },
+  { dir: '/bitnami/kafka/data', parents: ['/bitnami/kafka', '/bitnami'] },
+  { dir: '/tmp/kraft-combined-logs' },
+  { dir: '/tmp/kafka-logs' },
+  { dir: '/var/lib/redpanda/data', parents: ['/var/lib/redpanda'] },
+];
+
 /** The image has these empty directories, so that volumes can be mounted on them. */
 const MOUNT_POINTS = [
   '/var/lib/kafka/data',
@@ -18,40 +39,47 @@ const MOUNT_POINTS = [
   '/bitnami/kafka/data',
 ];
 
-/** The directory for a node without `log.dirs`. */
-export function dataDir(properties: Properties, mounts: Mounts): string {
-  const isMounted = (path: string): boolean => mounts.ofUser.includes(path);
-  const id = (properties.get('node.id') ?? properties.get('broker.id'))?.trim();
-  // Several brokers of wurstmeister/kafka can share a volume. That image does not have KRaft.
-  const wurstmeister = properties.has('controller.quorum.voters')
-    ? []
-    : [[`/kafka/kafka-logs${id === undefined ? '' : `-${id}`}`, '/kafka']];
-  // Each row has a directory, and then the directories above it at which people mount the volume.
-  const found = [
-    [DEFAULT_DIR],
-    ['/bitnami/kafka/data', '/bitnami/kafka', '/bitnami'],
-    ['/tmp/kraft-combined-logs'],
-    ['/tmp/kafka-logs'],
-    ['/var/lib/redpanda/data', '/var/lib/redpanda'],
-    ...wurstmeister,
-  ].find((paths) => paths.some(isMounted))?.[0];
+/** Chooses the directory for a node without `log.dirs`, preferably in a volume of the user. */
+export function chooseDataDir(properties: Properties, mounts: Mounts): string {
+  const isMounted = (path: string): boolean => mounts.userPaths.includes(path);
+  for (const { dir, parents = [] } of listImageLayouts(properties)) {
+    if (isMounted(dir) || parents.some(isMounted)) return dir;
+  }
+
   // In most images `log.dirs` has a default, so `log.dir` must not take the data out of a volume.
-  const named = properties.get('log.dir') ?? DEFAULT_DIR;
-  return found ?? (mounts.ofImage.length === 0 || isUserMount(named, mounts) ? named : DEFAULT_DIR);
+  const logDir = properties.get('log.dir');
+  return logDir !== undefined && canHoldData(logDir, mounts) ? logDir : KAFKA_VOLUME;
+}
+
+function listImageLayouts(properties: Properties): readonly ImageLayout[] {
+  // wurstmeister/kafka does not have KRaft, so its layout does not apply to a node with voters.
+  if (properties.has('controller.quorum.voters')) return IMAGE_LAYOUTS;
+
+  // Several brokers of that image can share a volume, so each needs a directory of its own.
+  const nodeId = (properties.get('node.id') ?? properties.get('broker.id'))?.trim();
+  const name = nodeId === undefined ? 'kafka-logs' : `kafka-logs-${nodeId}`;
+  return [
+    ...IMAGE_LAYOUTS,
+    { dir: `${WURSTMEISTER_VOLUME}/${name}`, parents: [WURSTMEISTER_VOLUME] },
+  ];
 }
 
 /**
- * Users mount `/var/lib/kafka`, but the image's anonymous volume hides its `data` subdirectory.
- * Returns a replacement if `given` is in that anonymous volume, and otherwise `given` itself.
+ * Returns the directory to use for `configuredDir`. Users mount `/var/lib/kafka`, but the image's
+ * anonymous volume hides its `data` subdirectory. A directory in there is replaced with one next to
+ * it, which is in the user's volume. Other directories stay as they are.
  */
-export function inUserVolume(given: string, mounts: Mounts, log: Logger): string {
-  if (!mounts.ofImage.includes(KAFKA_VOLUME)) return given;
-  const path = posix.resolve(given);
+export function preferUserVolume(configuredDir: string, mounts: Mounts, log: Logger): string {
+  if (!mounts.anonymousPaths.includes(KAFKA_VOLUME)) return configuredDir;
+  const path = posix.resolve(configuredDir);
   // A new data directory must be empty, but this one contains the anonymous volume's mount point.
   const isParent = path === dirname(KAFKA_VOLUME) && !existsSync(`${path}/meta.properties`);
   const dir = isParent ? KAFKA_VOLUME : path;
-  if (mountOf(dir, [...mounts.ofUser, KAFKA_VOLUME]) !== KAFKA_VOLUME) return given;
-  const volume = mountOf(dir, mounts.ofUser);
+  if (findMountPoint(dir, [...mounts.userPaths, KAFKA_VOLUME]) !== KAFKA_VOLUME) {
+    return configuredDir;
+  }
+
+  const volume = findMountPoint(dir, mounts.userPaths);
   if (volume === undefined) return dir;
   // Compose reuses the anonymous volume from the service's previous image.
   if (existsSync(`${dir}/meta.properties`)) {
@@ -61,8 +89,10 @@ export function inUserVolume(given: string, mounts: Mounts, log: Logger): string
     });
     return dir;
   }
-  const beside = `${KAFKA_VOLUME}-ottla${dir.slice(KAFKA_VOLUME.length)}`;
-  if (whyNotWritable(beside) === undefined) return beside;
+
+  const siblingDir = `${KAFKA_VOLUME}-ottla${dir.slice(KAFKA_VOLUME.length)}`;
+  const errorCode = tryCreateWritableDir(siblingDir);
+  if (errorCode === undefined) return siblingDir;
   // cp-kafka never writes to such a volume, so its compose files work whoever owns the volume.
   log.warn('the data is not stored in the volume, because this user cannot write to it', {
     volume,
@@ -71,31 +101,36 @@ export function inUserVolume(given: string, mounts: Mounts, log: Logger): string
   return dir;
 }
 
-/** Creates the data directories, and chooses those the node can use. Throws like `usableDirs`. */
+/**
+ * Creates the data directories, and rewrites `log.dirs` and `metadata.log.dir` to those that the
+ * node can use. Throws an OperatorError with the fix if one is unusable.
+ */
 export function prepareDataDirs(
   properties: Map<string, string>,
   mounts: Mounts,
   log: Logger,
 ): void {
-  const names = ['log.dirs', 'metadata.log.dir'].filter((name) => properties.has(name));
-  const given = names.flatMap((name) => splitList(properties.get(name)));
-  const usable = usableDirs(
-    given.map((dir) => inUserVolume(dir, mounts, log)),
-    log,
-  );
-  for (const dir of usable) removeMountPointsIn(dir);
-  for (const name of names) {
-    const dirs = splitList(properties.get(name)).map((dir) => usable[given.indexOf(dir)]);
+  const settings = ['log.dirs', 'metadata.log.dir'].filter((name) => properties.has(name));
+  const configuredDirs = settings.flatMap((name) => splitList(properties.get(name)));
+  const preferredDirs = configuredDirs.map((dir) => preferUserVolume(dir, mounts, log));
+  const usableDirs = ensureUsableDirs(preferredDirs, log);
+  for (const dir of usableDirs) removeMountPointsIn(dir);
+
+  const replacements = new Map(configuredDirs.map((dir, index) => [dir, usableDirs[index]]));
+  for (const name of settings) {
+    const dirs = splitList(properties.get(name)).map((dir) => replacements.get(dir));
     properties.set(name, dirs.join());
   }
 }
 
-/** A new data directory must be empty. If a mount point cannot be removed, the node says so. */
+/** Removes the image's unused mount points, because a new data directory must be empty. */
 function removeMountPointsIn(dir: string): void {
-  for (const path of MOUNT_POINTS.filter((one) => posix.relative(one, dir) === '..')) {
+  const children = MOUNT_POINTS.filter((path) => posix.dirname(path) === posix.resolve(dir));
+  for (const path of children) {
     try {
       rmdirSync(path);
     } catch (error) {
+      // The path is gone already, or in use. If it is in the way, the node reports it at startup.
       if (systemErrorCode(error) === undefined) throw error;
     }
   }

@@ -2,123 +2,173 @@
  * Checks the data directories, in which another image may have left files. It never moves or
  * deletes them. If the user has to act, the error has the command.
  */
+
 import { accessSync, constants, existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
+import { shellCommand } from '../../base/shell-command';
 import { systemErrorCode } from '../../base/system-error';
 import type { Logger } from '../../platform/platform';
-import { KAFKA_VOLUME, mountOf, readMountSources } from './volumes';
+import { findMountPoint, KAFKA_VOLUME, type MountSources, readMountSources } from './volumes';
 
-const PARTITION = /-\d+$/;
+/** The name of a partition's directory ends with its index, as in `orders-0`. */
+export const PARTITION_DIR = /-\d+$/;
+/** A broker with ZooKeeper writes this line to `meta.properties`. KRaft writes version 1. */
+const ZOOKEEPER_META_VERSION = /^version=0\s*$/m;
+/** Captures the short id of the container from the source of its `/etc/hostname` mount. */
+const CONTAINER_ID = /containers\/([\da-f]{12})/;
+/** Captures the name of a volume from the source of its mount. */
+const VOLUME_NAME = /\/volumes\/([\w.-]+)\/_data$/;
 /** wurstmeister/kafka creates a sibling directory `kafka-logs-HOSTNAME` for each container. */
 const IN_WURSTMEISTER_VOLUME = /\/kafka\/kafka-logs[-\d]*$/;
 
+interface DataDir {
+  /** The directory that the node will use. */
+  readonly path: string;
+  /** The directories at or beside the configured one with topics of a broker with ZooKeeper. */
+  readonly legacyDirs: readonly string[];
+}
+
 /**
- * Creates the directories, and returns the one that the node should use for each. Throws
- * OperatorError.
+ * Creates the directories, and returns the one that the node should use for each. Throws an
+ * OperatorError with the fix if one is unusable.
  *
  * ZooKeeper had the settings and ACLs of a broker's topics. With the defaults instead, the node
  * could delete records or show them to anybody. So it does not serve such topics. It starts empty
  * beside them, but only if the user has agreed by creating its directory.
  */
-export function usableDirs(given: readonly string[], log: Logger, mounts = readMountSources()) {
-  const all = given.map((dir) => {
-    const isTaken = hadZooKeeper(dir) || existsSync(`${dir}/ottla/meta.properties`);
-    return { own: isTaken ? `${dir}/ottla` : dir, old: oldTopicDirs(dir) };
-  });
-  const old = [...new Set(all.flatMap((dir) => dir.old))].join(', ');
-  const problems = all.flatMap(({ own, old }) => {
-    const code = old.length > 0 && !existsSync(own) ? 'ENOENT' : whyNotWritable(own);
-    return code === undefined ? [] : [{ dir: own, code }];
-  });
-  const [first] = problems;
-  if (first === undefined) {
-    if (old) log.warn('the topics of a broker with ZooKeeper are not served', { dirs: old });
-    return all.map(({ own }) => own);
+export function ensureUsableDirs(
+  configuredDirs: readonly string[],
+  log: Logger,
+  mounts = readMountSources(),
+): string[] {
+  const dataDirs = configuredDirs.map(inspectDataDir);
+  const legacyDirs = [...new Set(dataDirs.flatMap((dir) => dir.legacyDirs))];
+
+  const errorCodeByDir = new Map<string, string>();
+  for (const dir of dataDirs) {
+    const needsConsent = dir.legacyDirs.length > 0 && !existsSync(dir.path);
+    const errorCode = needsConsent ? 'ENOENT' : tryCreateWritableDir(dir.path);
+    if (errorCode !== undefined) errorCodeByDir.set(dir.path, errorCode);
   }
-  const dirs = [...new Set(problems.map(({ dir }) => dir))];
-  const cannotWrite = `Cannot write to the data directory ${first.dir} (${first.code}).`;
-  if (first.code === 'EROFS') {
-    throw new OperatorError(`${cannotWrite} Mount a volume there that is not read-only.`);
+  if (errorCodeByDir.size > 0) {
+    throw new OperatorError(explainUnusableDirs(errorCodeByDir, legacyDirs, mounts));
   }
-  if (old) {
-    throw new OperatorError(
-      `${old} has topics of a broker with ZooKeeper. ottla cannot serve them, because their ` +
-        'settings and ACLs are in ZooKeeper. To leave them as they are and start without them, ' +
-        `run this and start again:\n  ${chownCommand(dirs, mounts)}`,
+
+  if (legacyDirs.length > 0) {
+    log.warn('the topics of a broker with ZooKeeper are not served', {
+      dirs: legacyDirs.join(', '),
+    });
+  }
+  return dataDirs.map(({ path }) => path);
+}
+
+function inspectDataDir(dir: string): DataDir {
+  const subdirectory = `${dir}/ottla`;
+  const needsSubdirectory = hadZooKeeper(dir) || existsSync(`${subdirectory}/meta.properties`);
+  return { path: needsSubdirectory ? subdirectory : dir, legacyDirs: findLegacyDirs(dir) };
+}
+
+/** Describes the first problem. A command in the message fixes all directories at once. */
+function explainUnusableDirs(
+  errorCodeByDir: ReadonlyMap<string, string>,
+  legacyDirs: readonly string[],
+  mounts: MountSources,
+): string {
+  const [firstProblem] = errorCodeByDir;
+  invariant(firstProblem !== undefined, 'at least one directory is unusable');
+  const [dir, errorCode] = firstProblem;
+  const summary = `Cannot write to the data directory ${dir} (${errorCode}).`;
+  if (errorCode === 'EROFS') return `${summary} Mount a volume there that is not read-only.`;
+
+  const command = formatChownCommand([...errorCodeByDir.keys()], mounts);
+  if (legacyDirs.length > 0) {
+    return (
+      `${legacyDirs.join(', ')} has topics of a broker with ZooKeeper. ottla cannot serve them, ` +
+      'because their settings and ACLs are in ZooKeeper. To leave them as they are and start ' +
+      `without them, run this and start again:\n  ${command}`
     );
   }
-  const isOnVolume = mountOf(first.dir, [...mounts.keys()]) !== undefined;
-  if (!isOnVolume || !['EACCES', 'EPERM'].includes(first.code)) {
-    throw new OperatorError(
-      `${cannotWrite} Set KAFKA_LOG_DIRS to a directory such as ${KAFKA_VOLUME}.`,
+
+  const isOnVolume = findMountPoint(dir, [...mounts.keys()]) !== undefined;
+  if (isOnVolume && ['EACCES', 'EPERM'].includes(errorCode)) {
+    return (
+      `${summary} It belongs to another user. To give it to the user of this container, run ` +
+      `this and start again:\n  ${command}`
     );
   }
-  throw new OperatorError(
-    `${cannotWrite} It belongs to another user. To give it to the user of this container, run ` +
-      `this and start again:\n  ${chownCommand(dirs, mounts)}`,
-  );
+  return `${summary} Set KAFKA_LOG_DIRS to a directory such as ${KAFKA_VOLUME}.`;
+}
+
+function findLegacyDirs(dir: string): string[] {
+  const parent = dirname(dir);
+  const hasSiblings = IN_WURSTMEISTER_VOLUME.test(dir) && isReadable(parent);
+  const candidates = hasSiblings ? readdirSync(parent).map((name) => `${parent}/${name}`) : [dir];
+  return candidates.filter(hadZooKeeper).filter(hasUserTopics);
 }
 
 function hadZooKeeper(dir: string): boolean {
   const path = `${dir}/meta.properties`;
-  return isReadable(path) && /^version=0\s*$/m.test(readFileSync(path, 'utf8'));
+  return isReadable(path) && ZOOKEEPER_META_VERSION.test(readFileSync(path, 'utf8'));
 }
 
-/** The directories at or beside this one in which a broker with ZooKeeper has left user topics. */
-function oldTopicDirs(dir: string): string[] {
-  const parent = dirname(dir);
-  const hasOthers = IN_WURSTMEISTER_VOLUME.test(dir) && isReadable(parent);
-  return (hasOthers ? readdirSync(parent).map((name) => `${parent}/${name}`) : [dir])
-    .filter(hadZooKeeper)
-    .filter((old) => readdirSync(old).some((name) => PARTITION.test(name) && !/^__/.test(name)));
+function hasUserTopics(dir: string): boolean {
+  return readdirSync(dir).some((name) => PARTITION_DIR.test(name) && !name.startsWith('__'));
 }
 
 /**
- * A command for the host that creates these directories, or gives them to the user of this process.
- * Outside Docker and Podman, root has to run it where the volumes are mounted.
+ * Returns a command for the host that creates these directories, or gives them to the user of this
+ * process. Outside Docker and Podman, root has to run it where the volumes are mounted.
  */
-export function chownCommand(dirs: readonly string[], mounts = readMountSources()): string {
-  const idIn = (target: string, pattern: RegExp) => pattern.exec(mounts.get(target) ?? '')?.[1];
-  const container = idIn('/etc/hostname', /containers\/([\da-f]{12})/);
-  const options = dirs.map((dir) => {
-    const target = mountOf(dir, [...mounts.keys()]) ?? '';
-    // Unlike the id of the container, the name of a volume still works after `docker run --rm`.
-    const volume = idIn(target, /\/volumes\/([\w.-]+)\/_data$/);
-    return volume === undefined ? `--volumes-from ${container}` : `-v ${volume}:${target}`;
-  });
-  const asRoot =
-    container === undefined
-      ? 'sudo'
-      : `docker run --rm -u 0 ${[...new Set(options)].join(' ')} debian`;
-  return Object.entries({
-    'chown -R': dirs.filter((dir) => existsSync(dir)),
-    'install -d -o': dirs.filter((dir) => !existsSync(dir)),
-  })
-    .filter(([, paths]) => paths.length > 0)
-    .map(([program, paths]) =>
-      [asRoot, program, process.getuid?.(), ...paths.map(quoted)].join(' '),
-    )
-    .join(' && ');
+export function formatChownCommand(dirs: readonly string[], mounts = readMountSources()): string {
+  const rootPrefix = formatRootPrefix(dirs, mounts);
+  const formatCommand = (program: string, paths: readonly string[]): string =>
+    [rootPrefix, program, process.getuid?.(), shellCommand(paths)].join(' ');
+  const existingDirs = dirs.filter((dir) => existsSync(dir));
+  const missingDirs = dirs.filter((dir) => !existsSync(dir));
+
+  const commands: string[] = [];
+  if (existingDirs.length > 0) commands.push(formatCommand('chown -R', existingDirs));
+  if (missingDirs.length > 0) commands.push(formatCommand('install -d -o', missingDirs));
+  return commands.join(' && ');
 }
 
-const quoted = (path: string): string =>
-  /^[\w/.-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
+/** Returns the start of a command that runs a program as root, with access to `dirs`. */
+function formatRootPrefix(dirs: readonly string[], mounts: MountSources): string {
+  const containerId = mounts.get('/etc/hostname')?.match(CONTAINER_ID)?.[1];
+  if (containerId === undefined) return 'sudo';
 
-const isReadable = (path: string): boolean =>
-  errorCodeOf(() => accessSync(path, constants.R_OK)) === undefined;
+  const volumeOptions = dirs.map((dir) => {
+    const mountPoint = findMountPoint(dir, [...mounts.keys()]);
+    // Unlike the id of the container, the name of a volume still works after `docker run --rm`.
+    const volume = mountPoint && mounts.get(mountPoint)?.match(VOLUME_NAME)?.[1];
+    return volume ? `-v ${volume}:${mountPoint}` : `--volumes-from ${containerId}`;
+  });
+  return `docker run --rm -u 0 ${[...new Set(volumeOptions)].join(' ')} debian`;
+}
 
-/** Creates the directory, or returns the error code. Its partitions can have other owners. */
-export const whyNotWritable = (dir: string): string | undefined =>
-  errorCodeOf(() => {
+/**
+ * Creates the directory if it is missing, and checks that this user can write to it. Returns
+ * undefined on success, and otherwise an error code such as `EACCES`.
+ */
+export function tryCreateWritableDir(dir: string): string | undefined {
+  return catchErrorCode(() => {
     // For a missing directory that it may not create, `mkdirSync` can report ENOENT.
-    if (!existsSync(dir)) accessSync(nearestExisting(dir), constants.W_OK);
+    if (!existsSync(dir)) accessSync(findExistingAncestor(dir), constants.W_OK);
     mkdirSync(dir, { recursive: true });
-    const names = readdirSync(dir).filter((name) => name === '.lock' || PARTITION.test(name));
+
+    // The lock file and the partitions can have other owners than the directory.
+    const names = readdirSync(dir).filter((name) => name === '.lock' || PARTITION_DIR.test(name));
     for (const name of ['.', ...names]) accessSync(`${dir}/${name}`, constants.W_OK);
   });
+}
 
-function errorCodeOf(action: () => void): string | undefined {
+function isReadable(path: string): boolean {
+  return catchErrorCode(() => accessSync(path, constants.R_OK)) === undefined;
+}
+
+function catchErrorCode(action: () => void): string | undefined {
   try {
     action();
     return undefined;
@@ -129,5 +179,7 @@ function errorCodeOf(action: () => void): string | undefined {
   }
 }
 
-const nearestExisting = (path: string): string =>
-  existsSync(path) || dirname(path) === path ? path : nearestExisting(dirname(path));
+function findExistingAncestor(path: string): string {
+  const parent = dirname(path);
+  return existsSync(path) || parent === path ? path : findExistingAncestor(parent);
+}

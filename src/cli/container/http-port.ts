@@ -1,4 +1,7 @@
-/** The HTTP port of a container: health and metrics, and optionally the console. */
+/**
+ * Configures what a container serves over HTTP: health checks and metrics by default, and the
+ * console and schema registries on request.
+ */
 
 import { type NodePlan, toSettings } from '../../broker/plan/node-plan';
 import type { Platform } from '../../platform/platform';
@@ -16,74 +19,109 @@ import type { Properties } from '../../settings/settings';
 import type { NodeHost } from '../../tools/endpoints/node-host';
 import { warnIfUnavailable } from '../shared/http-port';
 import { ExitError, USAGE } from '../shared/output';
-import { logLine } from './log-lines';
+import type { Variables } from './container';
+import { ALL_INTERFACES, listensOnPort } from './listeners';
+import { formatLogLine } from './log-lines';
 
 const DEFAULT_PORT = 8080;
 const DEFAULTS: Properties = new Map([
   [HTTP_PORT, String(DEFAULT_PORT)],
-  ['ottla.http.host', ''],
+  ['ottla.http.host', ALL_INTERFACES],
   [CONSOLE_ENABLE, 'false'],
 ]);
 
-/** The settings that the short variables stand for. Throws ExitError. */
-export function httpVariables(variables: NodeJS.ProcessEnv): Properties {
-  const { OTTLA_HTTP_PORT: port, OTTLA_HTTP_ALLOWED_HOSTS: hosts } = variables;
-  const registry = variables.OTTLA_REGISTRY?.trim().toLowerCase() || 'false';
-  const mode = variables.OTTLA_CONSOLE?.trim().toLowerCase();
+/**
+ * Translates shorthand variables such as `OTTLA_CONSOLE` to the settings that they stand for.
+ * Throws an ExitError if `OTTLA_REGISTRY` or `OTTLA_CONSOLE` has an invalid value.
+ */
+export function translateHttpVariables(variables: Variables): Properties {
+  const { OTTLA_HTTP_PORT: port, OTTLA_HTTP_ALLOWED_HOSTS: allowedHosts } = variables;
   const properties = new Map<string, string>();
-  // Kubernetes sets it to a URL if there is a service `ottla-http`.
+  // Kubernetes sets the variable to a URL if there is a service `ottla-http`.
   if (port && !port.includes('://')) properties.set(HTTP_PORT, port);
-  if (hosts) properties.set('ottla.http.allowed.hosts', hosts);
-  if (!/^(true|false|\d+)$/.test(registry)) {
-    throw new ExitError(USAGE, 'ottla: OTTLA_REGISTRY must be true, false or a port.');
-  }
-  if (registry !== 'false') {
-    properties.set(REGISTRY_PORT, registry === 'true' ? String(DEFAULT_REGISTRY_PORT) : registry);
-  }
-  if (!mode) return properties;
-  if (!['true', 'false', 'read-only'].includes(mode)) {
-    throw new ExitError(USAGE, 'ottla: OTTLA_CONSOLE must be true, false or read-only.');
-  }
-  properties.set(CONSOLE_ENABLE, String(mode !== 'false'));
-  if (mode === 'read-only') properties.set('ottla.console.read.only', 'true');
+  if (allowedHosts) properties.set('ottla.http.allowed.hosts', allowedHosts);
+
+  const registryPort = readRegistryPort(variables);
+  if (registryPort !== undefined) properties.set(REGISTRY_PORT, registryPort);
+
+  const consoleMode = readConsoleMode(variables);
+  if (consoleMode !== undefined) properties.set(CONSOLE_ENABLE, String(consoleMode !== 'false'));
+  if (consoleMode === 'read-only') properties.set('ottla.console.read.only', 'true');
   return properties;
 }
 
-/** The settings that open the port. Empty if the port is disabled, or a listener uses it. */
-export function httpDefaults(plan: NodePlan): Properties {
-  const given = toSettings(plan);
-  const isTaken = !given.has(HTTP_PORT) && plan.listeners.some(({ port }) => port === DEFAULT_PORT);
-  return disablesHttpPort(given) || isTaken ? new Map() : DEFAULTS;
+function readRegistryPort(variables: Variables): string | undefined {
+  const value = variables.OTTLA_REGISTRY?.trim().toLowerCase();
+  if (!value || value === 'false') return undefined;
+  if (value === 'true') return String(DEFAULT_REGISTRY_PORT);
+  if (/^\d+$/.test(value)) return value;
+  throw new ExitError(USAGE, 'ottla: OTTLA_REGISTRY must be true, false or a port.');
 }
 
-/** Only logs a warning if the default port is in use. */
-export async function openContainerPort(host: NodeHost, plan: NodePlan, platform: Platform) {
-  const [given, defaults] = [toSettings(plan), httpDefaults(plan)];
+function readConsoleMode(variables: Variables): string | undefined {
+  const mode = variables.OTTLA_CONSOLE?.trim().toLowerCase();
+  if (!mode) return undefined;
+  if (['true', 'false', 'read-only'].includes(mode)) return mode;
+  throw new ExitError(USAGE, 'ottla: OTTLA_CONSOLE must be true, false or read-only.');
+}
+
+/**
+ * Returns the defaults that open the HTTP port. There are none if the user has disabled it, or if
+ * it would collide with a Kafka listener on the default port.
+ */
+export function getHttpDefaults(plan: NodePlan): Properties {
+  const properties = toSettings(plan);
+  const isPortTaken = !properties.has(HTTP_PORT) && listensOnPort(plan, DEFAULT_PORT);
+  return disablesHttpPort(properties) || isPortTaken ? new Map() : DEFAULTS;
+}
+
+/**
+ * Opens the HTTP port. Rejects if a port that the user chose is in use. For the default port that
+ * only causes a warning, because containers can share their ports with the host or each other.
+ */
+export async function openContainerPort(
+  host: NodeHost,
+  plan: NodePlan,
+  platform: Platform,
+): Promise<void> {
+  const defaults = getHttpDefaults(plan);
   if (defaults.size === 0) return;
-  const opening = host.openHttpPort({ platform, properties: merge(defaults, given) });
-  // Containers can share their ports with the host or with each other.
-  await (given.has(HTTP_PORT) ? opening : warnIfUnavailable(opening, platform.log));
+
+  const userProperties = toSettings(plan);
+  const opening = host.openHttpPort({ platform, properties: merge(defaults, userProperties) });
+  if (userProperties.has(HTTP_PORT)) await opening;
+  else await warnIfUnavailable(opening, platform.log);
 }
 
-export const registrySettings = ({ host, port }: Address): (readonly [string, string])[] => [
-  [REGISTRY_HOST, host],
-  [REGISTRY_PORT, String(port)],
-];
+/** Returns the settings that make a node serve a schema registry at this address. */
+export function toRegistrySettings({ host, port }: Address): Properties {
+  return new Map([
+    [REGISTRY_HOST, host],
+    [REGISTRY_PORT, String(port)],
+  ]);
+}
 
-/** The settings of one registry per address. Without any, `properties` decide if there is one. */
-export const registryProperties = (properties: Properties, addresses: readonly Address[]) =>
-  addresses.length === 0
-    ? [new Map([[REGISTRY_HOST, ''], ...properties])]
-    : addresses.map((address) => new Map([...properties, ...registrySettings(address)]));
+/**
+ * Returns the settings of one schema registry for each address. Without addresses, the node's own
+ * `properties` decide whether it serves one.
+ */
+export function planRegistries(
+  properties: Properties,
+  addresses: readonly Address[],
+): Properties[] {
+  if (addresses.length === 0) return [new Map([[REGISTRY_HOST, ALL_INTERFACES], ...properties])];
+  return addresses.map((address) => new Map([...properties, ...toRegistrySettings(address)]));
+}
 
-/** Logs are often collected, so they get the token only if it cannot be known otherwise. */
-export function httpLogLines({ registries, httpPort }: NodeHost): string[] {
+/** Returns the log lines that tell the user the URLs of the open ports. */
+export function formatHttpLines({ registries, httpPort }: NodeHost): string[] {
   const lines = registries.map(({ url }) => `The schema registry is at ${url}`);
   if (httpPort !== undefined) {
     const { url, consoleUrl, isTokenGiven } = httpPort;
-    const link = isTokenGiven ? `${url}/#token= followed by your token` : consoleUrl;
     lines.push(`Serving /metrics, /livez and /readyz on ${url}`);
+    // Logs are often collected, so they get the token only if the user cannot know it otherwise.
+    const link = isTokenGiven ? `${url}/#token= followed by your token` : consoleUrl;
     if (consoleUrl !== undefined) lines.push(`The console is at ${link}`);
   }
-  return lines.map((line) => logLine('info', line));
+  return lines.map((line) => formatLogLine('info', line));
 }

@@ -1,5 +1,6 @@
 /** Translates the listener settings of the various images to those of Kafka 4. */
 
+import { MAX_PORT } from '../../base/addresses';
 import {
   interBrokerName,
   type NodePlan,
@@ -9,92 +10,159 @@ import {
   withoutSettings,
   withProtocol,
 } from '../../broker/plan/node-plan';
+import { listenerPrefix } from '../../settings/listener-settings';
+import type { Endpoint } from '../../settings/listeners';
 import { isKnownSetting, type Properties } from '../../settings/settings';
 import { parseInteger } from '../shared/values';
-import { take } from './container';
+import { takeSetting } from './container';
+
+export const DEFAULT_KAFKA_PORT = 9092;
+/** As in Kafka's `listeners`, an empty host binds all network interfaces. */
+export const ALL_INTERFACES = '';
 
 /** The ports of confluentinc/confluent-local, whatever it advertises. */
-const CONFLUENT_LOCAL = new Map([
+const CONFLUENT_LOCAL_PORTS = new Map([
   ['PLAINTEXT', 29092],
   ['PLAINTEXT_HOST', 9092],
 ]);
 
-/**
- * `usesAdvertisedPorts` is true for apache/kafka and cp-kafka: without `listeners`, they listen on
- * the advertised ports. The other images listen on 9092. Throws ExitError or OperatorError.
- */
-export function translateListeners(given: Properties, usesAdvertisedPorts: boolean): NodePlan {
-  const properties = new Map(given);
-  // Before Kafka 3 and KRaft, these four settings could describe a single listener.
-  const textIn = (name: string): string | undefined =>
-    properties.has('process.roles') ? undefined : take(properties, name)?.trim();
-  const portIn = (name: string): number | undefined => {
-    const text = textIn(name);
-    return text === undefined ? undefined : parseInteger(name, text, 65_535);
-  };
-  const [host, advertisedHost] = [textIn('host.name'), textIn('advertised.host.name')];
-  const [port, advertisedPort] = [portIn('port'), portIn('advertised.port')];
-  const single = { name: 'PLAINTEXT', host: host ?? '', port: port ?? 9092 };
+/** Matches a SCRAM mechanism in a setting's name that has dots or underscores instead of dashes. */
+const MISSPELLED_SCRAM = /\.scram[._]sha[._](256|512)\./;
 
-  // For the images, an empty list of listeners is the same as none.
-  const written = planOf(properties);
-  let plan = withoutSettings(written, ['listeners', 'advertised.listeners']);
-  const [listeners, advertised] = [[...written.listeners], [...written.advertised]];
-  const isConfluentLocal =
-    plan.protocols.length === 0 &&
-    named([...listeners, ...advertised], 'PLAINTEXT_HOST') !== undefined;
-  if (isConfluentLocal) {
-    plan = withProtocol(
-      withProtocol(plan, 'PLAINTEXT_HOST', 'PLAINTEXT'),
-      'CONTROLLER',
-      'PLAINTEXT',
-    );
-  }
-  if (listeners.length === 0) {
-    const derived = advertised.map(({ name, port }) => ({
-      name,
-      host: '',
-      port: (isConfluentLocal ? CONFLUENT_LOCAL.get(name) : undefined) ?? port,
-    }));
-    const needsOthers = advertised.some(({ name }) => name !== 'PLAINTEXT');
-    if (advertised.length > 0 && (usesAdvertisedPorts || needsOthers)) listeners.push(...derived);
-    else if (advertised.length > 0 || (host ?? port ?? advertisedHost ?? advertisedPort)) {
-      listeners.push(single);
-    }
-  }
-  const plain = named(listeners, 'PLAINTEXT');
-  if (advertised.length === 0 && plain !== undefined && (advertisedHost ?? advertisedPort)) {
-    advertised.push({
-      ...plain,
-      host: advertisedHost ?? host ?? '',
-      port: advertisedPort ?? plain.port,
-    });
-  }
-  // Kafka rejects both settings together, but bitnami/kafka removes the second.
-  const protocol = properties.get('security.inter.broker.protocol')?.trim();
-  if (
-    properties.has('inter.broker.listener.name') &&
-    protocolOf(plan, interBrokerName(plan)) === protocol
-  ) {
-    plan = withoutSettings(plan, ['security.inter.broker.protocol']);
-  }
-  return { ...plan, listeners, advertised };
+interface ListenerOptions {
+  /**
+   * True for apache/kafka and cp-kafka: without `listeners`, they listen on the advertised ports.
+   * The other images listen on 9092.
+   */
+  readonly usesAdvertisedPorts: boolean;
+}
+
+/** Before Kafka 3 and KRaft, four settings could describe a single PLAINTEXT listener. */
+interface LegacyListener {
+  readonly host?: string | undefined;
+  readonly advertisedHost?: string | undefined;
+  readonly port?: number | undefined;
+  readonly advertisedPort?: number | undefined;
 }
 
 /**
- * In a variable, people write `SASL_SSL` or `SCRAM_SHA_256` with single underscores, which become
- * dots. Returns the name of the setting that they mean.
+ * Parses the settings into a plan, and adds the listeners that the original image would derive.
+ * Throws an ExitError or OperatorError if a port or an address is malformed.
  */
-export function intendedSetting(name: string, listeners: readonly string[]): string {
-  const prefixOf = (listener: string): string => `listener.name.${listener.toLowerCase()}.`;
+export function translateListeners(userProperties: Properties, options: ListenerOptions): NodePlan {
+  const properties = new Map(userProperties);
+  const legacy = properties.has('process.roles') ? {} : takeLegacyListener(properties);
+  const userPlan = planOf(properties);
+
+  let { listeners, advertised } = userPlan;
+  if (listeners.length === 0) listeners = deriveListeners(userPlan, legacy, options);
+  if (advertised.length === 0) advertised = deriveAdvertisedListeners(listeners, legacy);
+
+  // For the images, an empty list of listeners is the same as none.
+  let plan = withoutSettings(userPlan, ['listeners', 'advertised.listeners']);
+  if (isForConfluentLocal(userPlan)) {
+    plan = withProtocol(plan, 'PLAINTEXT_HOST', 'PLAINTEXT');
+    plan = withProtocol(plan, 'CONTROLLER', 'PLAINTEXT');
+  }
+  return { ...dropRedundantProtocol(plan), listeners, advertised };
+}
+
+function takeLegacyListener(properties: Map<string, string>): LegacyListener {
+  const takeText = (name: string): string | undefined => takeSetting(properties, name)?.trim();
+  const takePort = (name: string): number | undefined => {
+    const text = takeText(name);
+    return text === undefined ? undefined : parseInteger(name, text, MAX_PORT);
+  };
+  return {
+    host: takeText('host.name'),
+    advertisedHost: takeText('advertised.host.name'),
+    port: takePort('port'),
+    advertisedPort: takePort('advertised.port'),
+  };
+}
+
+/** confluent-local defines the protocol of PLAINTEXT_HOST itself, so its users do not. */
+function isForConfluentLocal({ protocols, listeners, advertised }: NodePlan): boolean {
+  return (
+    protocols.length === 0 && named([...listeners, ...advertised], 'PLAINTEXT_HOST') !== undefined
+  );
+}
+
+function deriveListeners(
+  plan: NodePlan,
+  legacy: LegacyListener,
+  { usesAdvertisedPorts }: ListenerOptions,
+): Endpoint[] {
+  const { host, port, advertisedHost, advertisedPort } = legacy;
+  const plaintextListener = {
+    name: 'PLAINTEXT',
+    host: host ?? ALL_INTERFACES,
+    port: port ?? DEFAULT_KAFKA_PORT,
+  };
+  if (plan.advertised.length === 0) {
+    const hasLegacySettings = Boolean(host ?? port ?? advertisedHost ?? advertisedPort);
+    return hasLegacySettings ? [plaintextListener] : [];
+  }
+
+  const isOnlyPlaintext = plan.advertised.every(({ name }) => name === 'PLAINTEXT');
+  if (isOnlyPlaintext && !usesAdvertisedPorts) return [plaintextListener];
+
+  const fixedPorts = isForConfluentLocal(plan) ? CONFLUENT_LOCAL_PORTS : undefined;
+  return plan.advertised.map((endpoint) => ({
+    name: endpoint.name,
+    host: ALL_INTERFACES,
+    port: fixedPorts?.get(endpoint.name) ?? endpoint.port,
+  }));
+}
+
+function deriveAdvertisedListeners(
+  listeners: readonly Endpoint[],
+  { host, advertisedHost, advertisedPort }: LegacyListener,
+): Endpoint[] {
+  const listener = named(listeners, 'PLAINTEXT');
+  const hasLegacySettings = Boolean(advertisedHost ?? advertisedPort);
+  if (listener === undefined || !hasLegacySettings) return [];
+  return [
+    { ...listener, host: advertisedHost ?? host ?? '', port: advertisedPort ?? listener.port },
+  ];
+}
+
+/**
+ * Kafka rejects `security.inter.broker.protocol` next to `inter.broker.listener.name`, but
+ * bitnami/kafka removes it. This does so too if both settings agree.
+ */
+function dropRedundantProtocol(plan: NodePlan): NodePlan {
+  if (!plan.settings.has('inter.broker.listener.name')) return plan;
+  const protocol = plan.settings.get('security.inter.broker.protocol')?.trim();
+  const isRedundant = protocolOf(plan, interBrokerName(plan)) === protocol;
+  return isRedundant ? withoutSettings(plan, ['security.inter.broker.protocol']) : plan;
+}
+
+/**
+ * Returns the name of the `listener.name.*` setting that the user means. In a variable, people
+ * write `SASL_SSL` or `SCRAM_SHA_256` with single underscores, which turn into dots.
+ */
+export function correctListenerSetting(name: string, listeners: readonly string[]): string {
   if (!name.startsWith('listener.name.')) return name;
-  const written = name.replace(/\.scram[._]sha[._](256|512)\./, '.scram-sha-$1.');
+  const setting = name.replace(MISSPELLED_SCRAM, '.scram-sha-$1.');
+
   // The mechanism PLAIN of the listener SASL is not the listener SASL_PLAIN.
-  const isOfPlain = listeners.some((one) => written.startsWith(`${prefixOf(one)}plain.sasl.`));
-  if (isOfPlain) return written;
-  const candidates = listeners
-    .map((one) => [prefixOf(one.replace(/[_-]/g, '.')), prefixOf(one)] as const)
-    .filter(([dotted, real]) => dotted !== real && written.startsWith(dotted))
-    .map(([dotted, real]) => written.replace(dotted, real));
-  return candidates.find(isKnownSetting) ?? written;
+  const isForPlainMechanism = listeners.some((listener) =>
+    setting.startsWith(`${listenerPrefix(listener)}plain.sasl.`),
+  );
+  if (isForPlainMechanism) return setting;
+
+  for (const listener of listeners) {
+    const prefix = listenerPrefix(listener);
+    const dottedPrefix = listenerPrefix(listener.replace(/[_-]/g, '.'));
+    if (dottedPrefix === prefix || !setting.startsWith(dottedPrefix)) continue;
+    const candidate = setting.replace(dottedPrefix, prefix);
+    if (isKnownSetting(candidate)) return candidate;
+  }
+  return setting;
+}
+
+/** Whether any listener of the node binds this port. */
+export function listensOnPort({ listeners }: NodePlan, port: number): boolean {
+  return listeners.some((listener) => listener.port === port);
 }

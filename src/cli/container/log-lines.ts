@@ -1,28 +1,22 @@
 /** What `docker logs` shows: lines in Kafka's layout, which scripts can wait for. */
 
 import { types } from 'node:util';
+import type { BoundListener } from '../../broker/bind-listener';
 import type { KafkaNode } from '../../broker/node';
 import { isBroker, type NodePlan, named } from '../../broker/plan/node-plan';
 import type { LogFields, Logger, LogLevel } from '../../platform/platform';
 import { hostAndPort } from '../../settings/listeners';
+import { printLine } from '../shared/output';
+import type { Variables } from './container';
 
-/** For example `[2026-01-31 12:00:00,000] WARN unknown setting setting=a.b`. */
-export function logLine(level: LogLevel, event: string, fields: LogFields = {}): string {
-  const time = new Date().toISOString().replace('T', ' ').replace('.', ',').slice(0, -1);
-  const pairs = Object.entries(fields)
-    .filter(([, value]) => value !== undefined)
-    .map(([name, value]) => ` ${name}=${textOf(value)}`);
-  return `[${time}] ${level.toUpperCase()} ${event}${pairs.join('')}`;
-}
+/** A field value needs no quotes if it contains neither white space nor a quote. */
+const BARE_VALUE = /^[^\s"]+$/;
+/** Captures the level of the logger `kafka` from a list such as `kafka=WARN,kafka.log=INFO`. */
+const KAFKA_LOGGER_LEVEL = /(?:^|,)\s*kafka=(\w+)/;
+/** Matches the variables for JMX and for Confluent's additions, such as the REST proxy. */
+const UNSUPPORTED_VARIABLE = /^(KAFKA_)?JMX_PORT$|^KAFKA_(CONFLUENT|REST)_|^CONFLUENT_METRICS_/;
 
-function textOf(value: unknown): string {
-  // The stack of a failed system call says nothing that its message does not.
-  if (types.isNativeError(value)) return 'code' in value ? textOf(value.message) : `${value.stack}`;
-  if (typeof value !== 'object' && /^[^\s"]+$/.test(String(value))) return String(value);
-  return JSON.stringify(value, (_name, part) => (typeof part === 'bigint' ? `${part}` : part));
-}
-
-const LEVELS = new Map<string, LogLevel | 'silent'>([
+const LOG4J_LEVELS = new Map<string, LogLevel | 'silent'>([
   ['ALL', 'debug'],
   ['TRACE', 'debug'],
   ['DEBUG', 'debug'],
@@ -32,60 +26,100 @@ const LEVELS = new Map<string, LogLevel | 'silent'>([
   ['OFF', 'silent'],
 ]);
 
-/** The level of the logger `kafka`, or else that of the root logger. By default `warn`. */
-export function logLevelIn(variables: NodeJS.ProcessEnv): LogLevel | 'silent' {
-  const { KAFKA_LOG4J_LOGGERS = '', KAFKA_LOG4J_ROOT_LOGLEVEL, LOG4J_LOGGER_KAFKA } = variables;
-  const ofKafka = /(?:^|,)\s*kafka=(\w+)/.exec(KAFKA_LOG4J_LOGGERS)?.[1] ?? LOG4J_LOGGER_KAFKA;
-  const text = ofKafka || KAFKA_LOG4J_ROOT_LOGLEVEL || variables.LOG4J_ROOTLOGGER || '';
-  return LEVELS.get(/\w+/.exec(text.toUpperCase())?.[0] ?? '') ?? 'warn';
+/** Prints a log entry to standard output. */
+export function printLogLine(level: LogLevel, event: string, fields?: LogFields): void {
+  printLine(formatLogLine(level, event, fields));
 }
 
-/** Another service may wait for the port of JMX, a Java agent or the REST proxy. */
-export function warnOfUnsupportedFeatures(variables: NodeJS.ProcessEnv, log: Logger): void {
+/** Keeps the process running if its output is closed. Only log lines are lost then. */
+export function ignoreWriteErrors(stream: NodeJS.WriteStream): void {
+  stream.on('error', () => undefined);
+}
+
+/** Formats a log entry, as in `[2026-01-31 12:00:00,000] WARN unknown setting setting=a.b`. */
+export function formatLogLine(level: LogLevel, event: string, fields: LogFields = {}): string {
+  const time = new Date().toISOString().replace('T', ' ').replace('.', ',').replace('Z', '');
+  const pairs = Object.entries(fields)
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => ` ${name}=${formatValue(value)}`);
+  return `[${time}] ${level.toUpperCase()} ${event}${pairs.join('')}`;
+}
+
+function formatValue(value: unknown): string {
+  if (types.isNativeError(value)) {
+    // The stack of a failed system call says nothing that its message does not.
+    return 'code' in value ? formatValue(value.message) : String(value.stack);
+  }
+  if (typeof value !== 'object' && BARE_VALUE.test(String(value))) return String(value);
+  return JSON.stringify(value, (_name, part) => (typeof part === 'bigint' ? String(part) : part));
+}
+
+/** Reads the Log4j level of the logger `kafka`, or else of the root logger. Defaults to `warn`. */
+export function readLogLevel(variables: Variables): LogLevel | 'silent' {
+  const kafkaLevel =
+    variables.KAFKA_LOG4J_LOGGERS?.match(KAFKA_LOGGER_LEVEL)?.[1] ?? variables.LOG4J_LOGGER_KAFKA;
+  const rootLevel = variables.KAFKA_LOG4J_ROOT_LOGLEVEL || variables.LOG4J_ROOTLOGGER;
+  // Appenders can follow the level, as in `INFO, stdout`.
+  const firstWord = (kafkaLevel || rootLevel)?.toUpperCase().match(/\w+/)?.[0] ?? '';
+  return LOG4J_LEVELS.get(firstWord) ?? 'warn';
+}
+
+/**
+ * Warns of variables for JMX, Java agents and Confluent's additions, because another service may
+ * wait in vain for their ports.
+ */
+export function warnOfUnsupportedFeatures(variables: Variables, log: Logger): void {
   const names = Object.keys(variables).filter(
-    (name) =>
-      /^(KAFKA_)?JMX_PORT$|^KAFKA_(CONFLUENT|REST)_|^CONFLUENT_METRICS_/.test(name) ||
-      /-javaagent:/.test(variables[name] ?? ''),
+    (name) => UNSUPPORTED_VARIABLE.test(name) || variables[name]?.includes('-javaagent:'),
   );
   if (names.length === 0) return;
-  log.warn(
-    "variables are ignored, because ottla has no JMX, Java agents or Confluent's additions",
-    {
-      variables: names.sort(),
-    },
-  );
+  const event =
+    "variables are ignored, because ottla has no JMX, Java agents or Confluent's additions";
+  log.warn(event, { variables: names.sort() });
 }
 
-/** Testcontainers and many scripts wait for one of the last lines, so every log level has them. */
-export function readyLines(
-  { nodeId, clusterId, listeners }: Pick<KafkaNode, 'nodeId' | 'clusterId' | 'listeners'>,
+/**
+ * Returns the lines that announce a started node. Testcontainers and many scripts wait for one of
+ * Kafka's lines, so the caller must print them at every log level.
+ */
+export function formatReadyLines(
+  { nodeId, clusterId, listeners }: KafkaNode,
   plan: NodePlan,
 ): string[] {
-  const isAutomatic = plan.settings.get('ottla.advertised.listeners.auto') === 'true';
-  const addresses = plan.listeners.flatMap(({ name, host, port }) => {
-    const bound = named(listeners, name);
-    // A listener that ottla has added for its own controller is irrelevant to clients.
-    if (bound === undefined || (bound.isForControllers && port === 0)) return [];
-    const advertised =
-      isAutomatic && !named(plan.advertised, name)
-        ? 'the address at which each client reaches it'
-        : bound.isAdvertised && hostAndPort(bound.advertised);
-    const note = advertised && !bound.isForControllers ? `, advertised as ${advertised}` : '';
-    const protocol = bound.protocol === name ? '' : ` with ${bound.protocol}`;
-    const address = hostAndPort({ ...bound, host: host || '0.0.0.0' });
-    return [`Awaiting socket connections on ${address}. Listener ${name}${protocol}${note}`];
-  });
-  const ofBroker = [
-    `[BrokerLifecycleManager id=${nodeId}] The broker has been unfenced. Transitioning from ` +
-      'RECOVERY to RUNNING. (kafka.server.BrokerLifecycleManager)',
-    `[BrokerServer id=${nodeId}] Transition from STARTING to STARTED (kafka.server.BrokerServer)`,
-    `[KafkaServer id=${nodeId}] started (kafka.server.KafkaServer)`,
-    'Kafka broker started.',
-  ];
-  return [
+  const lines = [
     `ottla is ready: node ${nodeId} of the cluster ${clusterId}, data in ${plan.dirs}`,
-    ...addresses,
-    ...(isBroker(plan) ? ofBroker : []),
+  ];
+  for (const { name, host, port } of plan.listeners) {
+    const listener = named(listeners, name);
+    // A listener that ottla has added for its own controller has port 0. Clients do not need it.
+    if (listener === undefined || (listener.isForControllers && port === 0)) continue;
+    const address = hostAndPort({ host: host || '0.0.0.0', port: listener.port });
+    lines.push(`Awaiting socket connections on ${address}. ${describeListener(listener, plan)}`);
+  }
+
+  if (isBroker(plan)) {
+    lines.push(
+      `[BrokerLifecycleManager id=${nodeId}] The broker has been unfenced. Transitioning from ` +
+        'RECOVERY to RUNNING. (kafka.server.BrokerLifecycleManager)',
+      `[BrokerServer id=${nodeId}] Transition from STARTING to STARTED (kafka.server.BrokerServer)`,
+      `[KafkaServer id=${nodeId}] started (kafka.server.KafkaServer)`,
+      'Kafka broker started.',
+    );
+  }
+  lines.push(
     `[KafkaRaftServer nodeId=${nodeId}] Kafka Server started (kafka.server.KafkaRaftServer)`,
-  ].map((line) => logLine('info', line));
+  );
+  return lines.map((line) => formatLogLine('info', line));
+}
+
+function describeListener(listener: BoundListener, plan: NodePlan): string {
+  const { name, protocol, advertised } = listener;
+  const title = protocol === name ? `Listener ${name}` : `Listener ${name} with ${protocol}`;
+  if (listener.isForControllers) return title;
+
+  const isAutomatic = plan.settings.get('ottla.advertised.listeners.auto') === 'true';
+  if (isAutomatic && named(plan.advertised, name) === undefined) {
+    return `${title}, advertised as the address at which each client reaches it`;
+  }
+  return listener.isAdvertised ? `${title}, advertised as ${hostAndPort(advertised)}` : title;
 }

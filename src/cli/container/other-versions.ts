@@ -1,7 +1,12 @@
-/** Settings that an older Kafka or Confluent's server accepts, and Kafka 4.4 does not. */
+/**
+ * Translates settings that an older Kafka or Confluent's server accepts but Kafka 4.4 does not, so
+ * that existing compose files keep working.
+ */
 
 import type { Logger } from '../../platform/platform';
-import { take } from './container';
+import { STANDARD_AUTHORIZER } from '../../security/authorizer/create-authorizer';
+import type { Properties } from '../../settings/settings';
+import { applyDefaults, takeSetting, type Variables } from './container';
 
 /** Settings that Kafka 4 no longer has. */
 export const REMOVED = [
@@ -12,58 +17,99 @@ export const REMOVED = [
   /^controlled\.shutdown\.(max\.retries|retry\.backoff\.ms)$/,
 ];
 const MIN_SEGMENT_BYTES = 1024 * 1024;
+/** Java's `Long.MAX_VALUE`. */
 const NO_LIMIT = '9223372036854775807';
 const CONFLUENT_AUTHORIZER = 'io.confluent.kafka.security.authorizer.ConfluentServerAuthorizer';
-const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
+/** The rule providers of Confluent's authorizer that use only ACLs. Empty means the default. */
+const ACL_PROVIDERS = ['', 'ACL', 'ZK_ACL', 'KRAFT_ACL'];
 
-/** Returns the value of `zookeeper.connect`, if the broker has used ZooKeeper. */
+/**
+ * Rewrites `properties` in place for Kafka 4.4. Returns the removed value of `zookeeper.connect` if
+ * they describe a broker in ZooKeeper mode.
+ */
 export function translateOtherVersions(
   properties: Map<string, string>,
-  variables: NodeJS.ProcessEnv,
+  variables: Variables,
   log: Logger,
 ): string | undefined {
-  const zookeeper = properties.has('process.roles')
-    ? undefined
-    : take(properties, 'zookeeper.connect')?.trim();
+  const zookeeper = readZooKeeperConnect(properties);
   // In ZooKeeper mode, -1 meant a generated broker id.
   if (properties.has('node.id') || properties.get('broker.id')?.trim() === '-1') {
     properties.delete('broker.id');
   }
 
-  // Before Kafka 4, records could have any timestamp by default.
-  const difference = take(properties, 'log.message.timestamp.difference.max.ms');
-  const limits = { before: difference, after: difference ?? (zookeeper && NO_LIMIT) };
-  for (const [side, limit] of Object.entries(limits)) {
-    const name = `log.message.timestamp.${side}.max.ms`;
-    if (limit && !properties.has(name)) properties.set(name, limit);
-  }
+  translateTimestampLimits(properties, zookeeper);
+  raiseSegmentBytes(properties, log);
+  allowUnverifiedClaims(properties);
+  replaceConfluentAuthorizer(properties, variables);
+  dropRemovedSettings(properties);
+  return zookeeper;
+}
 
+function readZooKeeperConnect(properties: Properties): string | undefined {
+  if (properties.has('process.roles')) return undefined;
+  return properties.get('zookeeper.connect')?.trim() || undefined;
+}
+
+/** Splits the old limit on timestamps into one for the past and one for the future (KIP-937). */
+function translateTimestampLimits(
+  properties: Map<string, string>,
+  zookeeper: string | undefined,
+): void {
+  const maxDifferenceMs = takeSetting(properties, 'log.message.timestamp.difference.max.ms');
+  const limits = new Map<string, string>();
+  if (maxDifferenceMs !== undefined) {
+    limits.set('log.message.timestamp.before.max.ms', maxDifferenceMs);
+    limits.set('log.message.timestamp.after.max.ms', maxDifferenceMs);
+  } else if (zookeeper !== undefined) {
+    // ZooKeeper implies a version before Kafka 4, where records could have any timestamp.
+    limits.set('log.message.timestamp.after.max.ms', NO_LIMIT);
+  }
+  applyDefaults(properties, limits);
+}
+
+function raiseSegmentBytes(properties: Map<string, string>, log: Logger): void {
   const segmentBytes = Number(properties.get('log.segment.bytes'));
   if (segmentBytes > 0 && segmentBytes < MIN_SEGMENT_BYTES) {
     log.warn('log.segment.bytes is raised to the minimum of Kafka 4', { bytes: MIN_SEGMENT_BYTES });
     properties.set('log.segment.bytes', String(MIN_SEGMENT_BYTES));
   }
+}
 
-  // Older versions checked these claims only on request. The node warns of each one.
-  const has = (ending: string): boolean =>
-    [...properties.keys()].some((one) => one.endsWith(ending));
-  for (const claim of has('oauthbearer.jwks.endpoint.url') ? ['audience', 'issuer'] : []) {
+/**
+ * Older versions checked a token's audience and issuer only on request. This keeps that behaviour,
+ * and the node warns of each claim that it does not check.
+ */
+function allowUnverifiedClaims(properties: Map<string, string>): void {
+  // Each of these settings can have the prefix of a listener.
+  const isSet = (suffix: string): boolean =>
+    [...properties.keys()].some((name) => name.endsWith(suffix));
+  if (!isSet('oauthbearer.jwks.endpoint.url')) return;
+
+  for (const claim of ['audience', 'issuer']) {
     const optOut = `sasl.oauthbearer.allow.unverified.${claim}`;
-    if (!has(`oauthbearer.expected.${claim}`) && !has(optOut)) properties.set(optOut, 'true');
+    if (!isSet(`oauthbearer.expected.${claim}`) && !isSet(optOut)) properties.set(optOut, 'true');
   }
+}
 
-  // With only ACLs, Confluent's authorizer equals Kafka's. With RBAC, the node refuses to start.
-  const rules =
+/**
+ * With only ACLs, Confluent's authorizer equals Kafka's. With RBAC, the setting stays, so that the
+ * node refuses to start.
+ */
+function replaceConfluentAuthorizer(properties: Map<string, string>, variables: Variables): void {
+  if (properties.get('authorizer.class.name')?.trim() !== CONFLUENT_AUTHORIZER) return;
+  const ruleProviders =
     variables.KAFKA_CONFLUENT_AUTHORIZER_ACCESS_RULE_PROVIDERS ??
-    properties.get('confluent.authorizer.access.rule.providers');
-  const isConfluent = properties.get('authorizer.class.name')?.trim() === CONFLUENT_AUTHORIZER;
-  if (isConfluent && /^\s*(ZK_ACL|KRAFT_ACL|ACL)?\s*$/.test(rules ?? '')) {
+    properties.get('confluent.authorizer.access.rule.providers') ??
+    '';
+  if (ACL_PROVIDERS.includes(ruleProviders.trim())) {
     properties.set('authorizer.class.name', STANDARD_AUTHORIZER);
   }
+}
 
+function dropRemovedSettings(properties: Map<string, string>): void {
   for (const name of properties.keys()) {
-    const isRemoved = name.startsWith('confluent.') || REMOVED.some((one) => one.test(name));
-    if (isRemoved) properties.delete(name);
+    const isRemoved = REMOVED.some((pattern) => pattern.test(name));
+    if (isRemoved || name.startsWith('confluent.')) properties.delete(name);
   }
-  return zookeeper || undefined;
 }

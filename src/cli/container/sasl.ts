@@ -1,5 +1,6 @@
 /** Finds the users of a container: in a JAAS file, or in the variables of bitnami/kafka. */
 
+import { invariant } from '../../base/invariant';
 import { splitList } from '../../base/split-list';
 import { plainLoginModule } from '../../broker/plan/client-access';
 import { listenerNames, type NodePlan, protocolOf } from '../../broker/plan/node-plan';
@@ -9,16 +10,59 @@ import { listenerPrefix } from '../../settings/listener-settings';
 import type { Properties } from '../../settings/settings';
 import { jaasPathOf, jaasSections } from '../shared/jaas-file';
 import { ExitError, USAGE } from '../shared/output';
-import { type Container, findFile, readText, take } from './container';
+import { applyDefaults, type Container, findFile, readText, takeSetting } from './container';
 import { isForBitnami } from './variables';
 
-type User = readonly [name: string, password: string];
+interface User {
+  readonly name: string;
+  readonly password: string;
+}
+
+/** The users in the variables of bitnami/kafka, by who logs in with them. */
+interface BitnamiUsers {
+  readonly clients: readonly User[];
+  readonly brokers: readonly User[];
+  readonly controllers: readonly User[];
+}
+
+/** A pair of bitnami/kafka's variables for users, under the setting names that they turn into. */
+interface UserSource {
+  readonly nameSetting: string;
+  readonly passwordSetting: string;
+  readonly defaultName: string;
+  /** Whether the variables can list several users. */
+  readonly isList: boolean;
+}
+
+const CLIENT_USERS: UserSource = {
+  nameSetting: 'client.users',
+  passwordSetting: 'client.passwords',
+  defaultName: 'user',
+  isList: true,
+};
+const BROKER_USER: UserSource = {
+  nameSetting: 'inter.broker.user',
+  passwordSetting: 'inter.broker.password',
+  defaultName: 'user',
+  isList: false,
+};
+const CONTROLLER_USER: UserSource = {
+  nameSetting: 'controller.user',
+  passwordSetting: 'controller.password',
+  defaultName: 'controller_user',
+  isList: false,
+};
 
 const BITNAMI_JAAS_FILE = '/opt/bitnami/kafka/config/kafka_jaas.conf';
 const BITNAMI_PASSWORD = 'bitnami';
-const SCRAM = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
+const SCRAM_MECHANISMS = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
+const JAAS_CONFIG = 'sasl.jaas.config';
 
-/** Throws ExitError or OperatorError. */
+/**
+ * Adds the SASL settings for the container's users to `properties`, where explicit settings win.
+ * Throws an ExitError or OperatorError if a required JAAS file is unreadable, a placeholder cannot
+ * be resolved, or a user lacks a password.
+ */
 export function translateSasl(
   properties: Map<string, string>,
   plan: NodePlan,
@@ -26,111 +70,160 @@ export function translateSasl(
   providers: ConfigProviders,
   log: Logger,
 ): void {
-  const secured = listenerNames(plan).filter((name) => protocolOf(plan, name)?.startsWith('SASL'));
-  const ofFile = providers.resolveAll(jaasFile(container, secured.length > 0));
-  const hasDefaults = secured.length > 0 && isForBitnami(container.variables);
-  const hasLogin = [...properties.keys(), ...ofFile.keys()].some((name) =>
-    name.endsWith('sasl.jaas.config'),
+  const saslListeners = listenerNames(plan).filter((name) =>
+    protocolOf(plan, name)?.startsWith('SASL'),
   );
-  const ofUsers = bitnamiUsers(properties, plan, hasDefaults && !hasLogin ? secured : [], log);
+  const fileSettings = providers.resolveAll(readJaasFile(container, saslListeners));
+
+  const usesBitnamiDefaults = saslListeners.length > 0 && isForBitnami(container.variables);
+  const hasLogin = [...properties.keys(), ...fileSettings.keys()].some((name) =>
+    name.endsWith(JAAS_CONFIG),
+  );
+  const listenersWithoutUsers = usesBitnamiDefaults && !hasLogin ? saslListeners : [];
+  const controllerListener = plan.controllerNames[0] ?? 'CONTROLLER';
+  const users = takeBitnamiUsers(properties, listenersWithoutUsers, controllerListener, log);
+
+  const userSettings = buildScramSettings(users);
   // A JAAS file replaces the users of the variables for PLAIN, but not for SCRAM.
-  if (ofFile.has('sasl.jaas.config')) {
-    for (const name of ofUsers.keys()) if (name.endsWith('jaas.config')) ofUsers.delete(name);
+  if (!fileSettings.has(JAAS_CONFIG)) {
+    const brokerListener = properties.get('inter.broker.listener.name')?.trim();
+    applyDefaults(userSettings, buildPlainSettings(users, brokerListener, controllerListener));
   }
-  if (hasDefaults || ofUsers.size > 0) ofUsers.set('sasl.enabled.mechanisms', `PLAIN,${SCRAM}`);
-  for (const [name, value] of new Map([...providers.resolveAll(ofUsers), ...ofFile])) {
-    if (!properties.has(name)) properties.set(name, value);
+  if (usesBitnamiDefaults || userSettings.size > 0) {
+    userSettings.set('sasl.enabled.mechanisms', ['PLAIN', ...SCRAM_MECHANISMS].join());
   }
-  withoutKerberos(properties, log);
+
+  applyDefaults(properties, new Map([...providers.resolveAll(userSettings), ...fileSettings]));
+  dropKerberos(properties, log);
 }
 
-/** Clients can still use the other mechanisms of a list. */
-function withoutKerberos(properties: Map<string, string>, log: Logger): void {
-  for (const [setting, text] of properties) {
-    if (!setting.endsWith('sasl.enabled.mechanisms')) continue;
-    const others = splitList(text).filter((name) => name !== 'GSSAPI');
-    if (others.length === 0 || others.length === splitList(text).length) continue;
-    log.warn('clients cannot use GSSAPI, because ottla does not support Kerberos', { setting });
-    properties.set(setting, others.join());
-  }
-}
+/** Reads the sections `KafkaServer` and `<listener>.KafkaServer` of the JAAS file as settings. */
+function readJaasFile(container: Container, saslListeners: readonly string[]): Properties {
+  const configuredPath = jaasPathOf(container.variables) ?? BITNAMI_JAAS_FILE;
+  const existingPath = findFile(container, configuredPath);
+  // Without a listener for SASL, the file was only for the login at ZooKeeper. bitnami/kafka wrote
+  // its own file if none was mounted.
+  const isRequired = saslListeners.length > 0 && configuredPath !== BITNAMI_JAAS_FILE;
+  if (existingPath === undefined && !isRequired) return new Map();
 
-/**
- * The users of bitnami/kafka can log in with PLAIN and SCRAM. `withoutUsers` are the listeners
- * that have SASL but no users. Only these listeners get the default users of that image.
- */
-function bitnamiUsers(
-  properties: Map<string, string>,
-  { controllerNames: [controller = 'CONTROLLER'] }: NodePlan,
-  withoutUsers: readonly string[],
-  log: Logger,
-): Map<string, string> {
-  const usersIn = (kind: string, plural: string, defaultName: string, isNeeded = false): User[] => {
-    const list = (what: string): string[] | undefined => {
-      const text = take(properties, `${kind}.${what}${plural}`);
-      return plural === '' && text !== undefined ? [text.trim()] : text?.split(/[,;\s]+/);
-    };
-    const [givenNames, givenPasswords] = [list('user'), list('password')];
-    if (!isNeeded && (givenNames ?? givenPasswords) === undefined) return [];
-    const variable = `KAFKA_${kind.replace('.', '_')}_PASSWORD${plural}`.toUpperCase();
-    const names = (givenNames ?? [defaultName]).filter(Boolean);
-    const passwords = (givenPasswords ?? [BITNAMI_PASSWORD]).filter(Boolean);
-    if (names.length !== passwords.length) {
-      throw new ExitError(USAGE, `ottla: ${variable} needs one password for each user.`);
-    }
-    if (givenPasswords === undefined) {
-      log.warn('a user has the well-known password of bitnami/kafka', {
-        user: names[0],
-        fix: `set ${variable}`,
-      });
-    }
-    return names.map((name, at) => [name, passwords[at] ?? '']);
-  };
-  const interBroker = properties.get('inter.broker.listener.name')?.trim();
-  const hasClients = withoutUsers.some((name) => name !== controller);
-  const clients = usersIn('client', 's', 'user', hasClients);
-  const brokers = usersIn('inter.broker', '', 'user');
-  const controllers = usersIn(
-    'controller',
-    '',
-    'controller_user',
-    withoutUsers.includes(controller),
-  );
-  const all = new Map([...controllers, ...brokers, ...clients]);
-  if (all.size === 0) return new Map();
-
-  const credentials = SCRAM.flatMap((mechanism) =>
-    [...all].map(([name, password]) => `${mechanism}=[name=${name},password="${password}"]`),
-  );
-  const settings = new Map([['ottla.format.add.scram', credentials.join('\n')]]);
-  const allow = (prefix: string, [own]: readonly User[], users: readonly User[]): void => {
-    if (own === undefined) return;
-    const accepted = users.map(([name, password]) => [`user_${name}`, password] as const);
-    const login = plainLoginModule([['username', own[0]], ['password', own[1]], ...accepted]);
-    settings.set(`${prefix}sasl.jaas.config`, login);
-  };
-  // If a name appears twice, the later password wins.
-  allow('', [...brokers, ...clients], [...brokers, ...clients]);
-  if (interBroker !== undefined) {
-    allow(listenerPrefix(interBroker), brokers, [...clients, ...brokers]);
+  const text = readText('KAFKA_OPTS', existingPath ?? configuredPath);
+  const settings = new Map<string, string>();
+  for (const { listener, login } of jaasSections(text, 'KafkaServer', container.variables)) {
+    const prefix = listener === undefined ? '' : listenerPrefix(listener);
+    settings.set(prefix + JAAS_CONFIG, login);
   }
-  allow(listenerPrefix(controller), controllers, controllers);
   return settings;
 }
 
-/** The sections `KafkaServer` and `<listener>.KafkaServer` of the JAAS file. */
-function jaasFile(container: Container, isNeeded: boolean): Properties {
-  const named = jaasPathOf(container.variables);
-  // Without a listener for SASL, the file was only for the login at ZooKeeper. bitnami/kafka wrote
-  // its own file if none was mounted.
-  const mustExist = isNeeded && named !== BITNAMI_JAAS_FILE;
-  const path = findFile(container, named ?? BITNAMI_JAAS_FILE) ?? (mustExist ? named : undefined);
-  if (path === undefined) return new Map();
-  const sections = jaasSections(readText('KAFKA_OPTS', path), 'KafkaServer', container.variables);
-  return new Map(
-    sections.map(({ listener, login }) => {
-      const prefix = listener === undefined ? '' : listenerPrefix(listener);
-      return [`${prefix}sasl.jaas.config`, login];
-    }),
+/**
+ * Removes the users of bitnami/kafka from `properties`. Only `listenersWithoutUsers` get the
+ * default users of that image.
+ */
+function takeBitnamiUsers(
+  properties: Map<string, string>,
+  listenersWithoutUsers: readonly string[],
+  controllerListener: string,
+  log: Logger,
+): BitnamiUsers {
+  const needsClient = listenersWithoutUsers.some((name) => name !== controllerListener);
+  const needsController = listenersWithoutUsers.includes(controllerListener);
+  return {
+    clients: takeUsers(properties, CLIENT_USERS, log, { isRequired: needsClient }),
+    brokers: takeUsers(properties, BROKER_USER, log, { isRequired: false }),
+    controllers: takeUsers(properties, CONTROLLER_USER, log, { isRequired: needsController }),
+  };
+}
+
+function takeUsers(
+  properties: Map<string, string>,
+  source: UserSource,
+  log: Logger,
+  { isRequired }: { isRequired: boolean },
+): User[] {
+  const nameText = takeSetting(properties, source.nameSetting);
+  const passwordText = takeSetting(properties, source.passwordSetting);
+  if (!isRequired && nameText === undefined && passwordText === undefined) return [];
+
+  const names = splitValues(nameText ?? source.defaultName, source);
+  const passwords = splitValues(passwordText ?? BITNAMI_PASSWORD, source);
+  const passwordVariable = `KAFKA_${source.passwordSetting.replaceAll('.', '_').toUpperCase()}`;
+  if (names.length !== passwords.length) {
+    throw new ExitError(USAGE, `ottla: ${passwordVariable} needs one password for each user.`);
+  }
+  if (passwordText === undefined) {
+    log.warn('a user has the well-known password of bitnami/kafka', {
+      user: names[0],
+      fix: `set ${passwordVariable}`,
+    });
+  }
+
+  return names.map((name, index) => {
+    const password = passwords[index];
+    invariant(password !== undefined, 'there are as many passwords as names');
+    return { name, password };
+  });
+}
+
+function splitValues(text: string, { isList }: UserSource): string[] {
+  const values = isList ? text.split(/[,;\s]+/) : [text.trim()];
+  return values.filter((value) => value !== '');
+}
+
+function buildScramSettings({ clients, brokers, controllers }: BitnamiUsers): Map<string, string> {
+  // If a name appears twice, the later password wins.
+  const users = [...controllers, ...brokers, ...clients];
+  const passwords = new Map(users.map(({ name, password }) => [name, password]));
+  if (passwords.size === 0) return new Map();
+
+  const credentials = SCRAM_MECHANISMS.flatMap((mechanism) =>
+    [...passwords].map(([name, password]) => `${mechanism}=[name=${name},password="${password}"]`),
   );
+  return new Map([['ottla.format.add.scram', credentials.join('\n')]]);
+}
+
+function buildPlainSettings(
+  { clients, brokers, controllers }: BitnamiUsers,
+  brokerListener: string | undefined,
+  controllerListener: string,
+): Properties {
+  const settings = new Map<string, string>();
+  const [brokerUser] = brokers;
+  const [controllerUser] = controllers;
+  const defaultUser = brokerUser ?? clients[0];
+  if (defaultUser !== undefined) {
+    settings.set(JAAS_CONFIG, formatPlainLogin(defaultUser, [...brokers, ...clients]));
+  }
+  if (brokerUser !== undefined && brokerListener !== undefined) {
+    const login = formatPlainLogin(brokerUser, [...clients, ...brokers]);
+    settings.set(listenerPrefix(brokerListener) + JAAS_CONFIG, login);
+  }
+  if (controllerUser !== undefined) {
+    const login = formatPlainLogin(controllerUser, controllers);
+    settings.set(listenerPrefix(controllerListener) + JAAS_CONFIG, login);
+  }
+  return settings;
+}
+
+/**
+ * Formats a JAAS entry with which the node logs in as `nodeUser`. If a name appears twice in
+ * `acceptedUsers`, the later password wins.
+ */
+function formatPlainLogin(nodeUser: User, acceptedUsers: readonly User[]): string {
+  return plainLoginModule([
+    ['username', nodeUser.name],
+    ['password', nodeUser.password],
+    ...acceptedUsers.map(({ name, password }) => [`user_${name}`, password] as const),
+  ]);
+}
+
+/** Removes GSSAPI from each list that has other mechanisms, so that clients can still use those. */
+function dropKerberos(properties: Map<string, string>, log: Logger): void {
+  for (const [setting, value] of properties) {
+    if (!setting.endsWith('sasl.enabled.mechanisms')) continue;
+    const mechanisms = splitList(value);
+    const supportedMechanisms = mechanisms.filter((name) => name !== 'GSSAPI');
+    if (!mechanisms.includes('GSSAPI') || supportedMechanisms.length === 0) continue;
+    log.warn('clients cannot use GSSAPI, because ottla does not support Kerberos', { setting });
+    properties.set(setting, supportedMechanisms.join());
+  }
 }

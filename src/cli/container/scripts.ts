@@ -1,71 +1,115 @@
 /** Runs the commands and scripts with which users change wurstmeister/kafka and bitnami/kafka. */
+
 import { accessSync, constants, existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { invariant } from '../../base/invariant';
 import { systemErrorCode } from '../../base/system-error';
 import type { Logger } from '../../platform/platform';
 import { ExitError, USAGE } from '../shared/output';
+import type { Variables } from './container';
 
-type Variables = NodeJS.ProcessEnv;
+/** The output of the command in `source` becomes the variable `target`, unless that is set. */
+const COMMAND_VARIABLES = [
+  { source: 'BROKER_ID_COMMAND', target: 'KAFKA_BROKER_ID' },
+  { source: 'KAFKA_BROKER_ID_COMMAND', target: 'KAFKA_BROKER_ID' },
+  { source: 'KAFKA_NODE_ID_COMMAND', target: 'KAFKA_CFG_NODE_ID' },
+  {
+    source: 'KAFKA_CONTROLLER_QUORUM_VOTERS_COMMAND',
+    target: 'KAFKA_CFG_CONTROLLER_QUORUM_VOTERS',
+  },
+  { source: 'RACK_COMMAND', target: 'KAFKA_BROKER_RACK' },
+];
 
-/** The output of the command in the first variable becomes the second, unless that is set. */
-const COMMANDS = [
-  ['BROKER_ID_COMMAND', 'KAFKA_BROKER_ID'],
-  ['KAFKA_BROKER_ID_COMMAND', 'KAFKA_BROKER_ID'],
-  ['KAFKA_NODE_ID_COMMAND', 'KAFKA_CFG_NODE_ID'],
-  ['KAFKA_CONTROLLER_QUORUM_VOTERS_COMMAND', 'KAFKA_CFG_CONTROLLER_QUORUM_VOTERS'],
-  ['RACK_COMMAND', 'KAFKA_BROKER_RACK'],
-] as const;
+interface BashResult {
+  readonly hasSucceeded: boolean;
+  /** The trimmed standard output. It is empty unless it was piped. */
+  readonly output: string;
+}
 
-/** Adds the results of `HOSTNAME_COMMAND` and similar variables. Rejects with ExitError. */
-export async function withCommandOutputs(given: Variables, log: Logger): Promise<Variables> {
-  const variables = { ...given };
-  const resultOf = async (name: string, fallback?: string): Promise<string> => {
-    const { output } = await run(['-c', given[name] ?? ''], given, 'pipe');
-    if (output !== '') return output;
-    if (fallback === undefined) {
-      throw new ExitError(USAGE, `ottla: ${name} printed nothing. Set the value directly instead.`);
+/**
+ * Runs the commands in variables such as `PORT_COMMAND`, and returns the environment with their
+ * output filled in. Rejects with an ExitError if one prints nothing, except `HOSTNAME_COMMAND`.
+ */
+export async function resolveCommandVariables(
+  environment: Variables,
+  log: Logger,
+): Promise<Variables> {
+  const variables = { ...environment };
+  for (const { source, target } of COMMAND_VARIABLES) {
+    if (environment[source] && !environment[target]) {
+      variables[target] = await requireOutput(source, environment);
     }
-    log.warn('command printed nothing', { variable: name, instead: fallback });
-    return fallback;
-  };
-  const insert = (name: string, result: string): void => {
-    for (const [variable, value] of Object.entries(variables)) {
-      variables[variable] = value?.replaceAll(`_{${name}}`, () => result);
-    }
-  };
-  for (const [command, target] of COMMANDS) {
-    if (given[command] && !given[target]) variables[target] = await resultOf(command);
   }
-  if (given.PORT_COMMAND) insert('PORT_COMMAND', await resultOf('PORT_COMMAND'));
-  if (given.HOSTNAME_COMMAND) {
-    // Most of these ask Docker or a cloud for the host name, with programs that the image lacks.
-    const host = await resultOf('HOSTNAME_COMMAND', 'localhost');
-    insert('HOSTNAME_COMMAND', host);
-    if (!given.KAFKA_LISTENERS) variables.KAFKA_ADVERTISED_HOST_NAME ||= host;
+
+  if (environment.PORT_COMMAND) {
+    const port = await requireOutput('PORT_COMMAND', environment);
+    replacePlaceholder(variables, '_{PORT_COMMAND}', port);
+  }
+  if (environment.HOSTNAME_COMMAND) {
+    const host = await runHostnameCommand(environment, log);
+    replacePlaceholder(variables, '_{HOSTNAME_COMMAND}', host);
+    if (!environment.KAFKA_LISTENERS) variables.KAFKA_ADVERTISED_HOST_NAME ||= host;
   }
   return variables;
 }
 
+async function requireOutput(variable: string, environment: Variables): Promise<string> {
+  const output = await captureOutput(variable, environment);
+  if (output !== '') return output;
+  throw new ExitError(USAGE, `ottla: ${variable} printed nothing. Set the value directly instead.`);
+}
+
+async function runHostnameCommand(environment: Variables, log: Logger): Promise<string> {
+  const host = await captureOutput('HOSTNAME_COMMAND', environment);
+  if (host !== '') return host;
+  // Most such commands ask Docker or a cloud for the host name, with programs that the image lacks.
+  log.warn('command printed nothing', { variable: 'HOSTNAME_COMMAND', instead: 'localhost' });
+  return 'localhost';
+}
+
+async function captureOutput(variable: string, environment: Variables): Promise<string> {
+  const command = environment[variable];
+  invariant(command !== undefined, 'only the command of a variable that is set runs');
+  const { output } = await runBash(['-c', command], environment, 'pipe');
+  return output;
+}
+
+function replacePlaceholder(variables: NodeJS.ProcessEnv, placeholder: string, text: string): void {
+  for (const [name, value] of Object.entries(variables)) {
+    // With a function as the replacement, a `$` in the text has no special meaning.
+    variables[name] = value?.replaceAll(placeholder, () => text);
+  }
+}
+
 /**
- * Runs `CUSTOM_INIT_SCRIPT` before each start, and the scripts in `dir` unless `marker` shows
- * that they have run before. Rejects with ExitError if one fails.
+ * Runs `CUSTOM_INIT_SCRIPT` before each start, and the scripts in `dir` unless `markerFile` shows
+ * that they have run before. Rejects with an ExitError if one fails.
  */
 export async function runInitScripts(
   variables: Variables,
   dir = '/docker-entrypoint-initdb.d',
-  marker = '/bitnami/kafka/.user_scripts_initialized',
+  markerFile = '/bitnami/kafka/.user_scripts_initialized',
 ): Promise<void> {
-  const runScript = async (name: string, args: readonly string[]): Promise<void> => {
-    const { hasSucceeded } = await run(args, variables, 'inherit');
-    if (!hasSucceeded) throw new ExitError(USAGE, `ottla: ${name} failed: see its output above.`);
-  };
-  const { CUSTOM_INIT_SCRIPT: script } = variables;
-  if (script) await runScript('CUSTOM_INIT_SCRIPT', ['-c', script]);
-  if (!existsSync(dir) || existsSync(marker)) return;
+  const customScript = variables.CUSTOM_INIT_SCRIPT;
+  if (customScript) await runScript('CUSTOM_INIT_SCRIPT', ['-c', customScript], variables);
+  if (!existsSync(dir) || existsSync(markerFile)) return;
+
   const names = readdirSync(dir).filter((name) => name.endsWith('.sh'));
-  for (const path of names.sort().map((name) => `${dir}/${name}`)) {
-    await runScript(path, isExecutable(path) ? ['-c', '"$0"', path] : [path]);
+  for (const name of names.sort()) {
+    const path = `${dir}/${name}`;
+    // An executable script runs as a program, so that its `#!` line chooses the interpreter.
+    const bashArgs = isExecutable(path) ? ['-c', '"$0"', path] : [path];
+    await runScript(path, bashArgs, variables);
   }
-  if (names.length > 0) writeFileSync(marker, '');
+  if (names.length > 0) writeFileSync(markerFile, '');
+}
+
+async function runScript(
+  name: string,
+  bashArgs: readonly string[],
+  variables: Variables,
+): Promise<void> {
+  const { hasSucceeded } = await runBash(bashArgs, variables, 'inherit');
+  if (!hasSucceeded) throw new ExitError(USAGE, `ottla: ${name} failed: see its output above.`);
 }
 
 function isExecutable(path: string): boolean {
@@ -78,10 +122,15 @@ function isExecutable(path: string): boolean {
   }
 }
 
-/** With `inherit`, it does not wait for what a script leaves running in the background. */
-function run(args: readonly string[], env: Variables, stdout: 'pipe' | 'inherit') {
+/** Runs bash. With `inherit`, it does not wait for what a script leaves in the background. */
+function runBash(
+  args: readonly string[],
+  env: Variables,
+  stdout: 'pipe' | 'inherit',
+): Promise<BashResult> {
+  // Few containers have scripts, so the others need not load this module at startup.
   const { spawn }: typeof import('node:child_process') = require('node:child_process');
-  return new Promise<{ hasSucceeded: boolean; output: string }>((resolve, reject) => {
+  return new Promise((resolve, reject) => {
     let output = '';
     const child = spawn('bash', args, { env, stdio: ['ignore', stdout, 'inherit'] });
     child.stdout?.setEncoding('utf8').on('data', (text) => {

@@ -2,97 +2,156 @@
 
 import { resolve } from 'node:path';
 import { hasTlsListener, listenerNames, type NodePlan } from '../../broker/plan/node-plan';
+import { listenerPrefix } from '../../settings/listener-settings';
 import type { Properties } from '../../settings/settings';
-import { type Container, findFile, readText, take } from './container';
+import { applyDefaults, type Container, findFile, readText, takeSetting } from './container';
 import { isForBitnami } from './variables';
 
-const SECRETS = '/etc/kafka/secrets';
-const CERTIFICATES = '/opt/bitnami/kafka/config/certs';
-const STORE = /(^|\.)ssl\.(key|trust)store\.location$/;
+const SECRETS_DIR = '/etc/kafka/secrets';
+const BITNAMI_CERTS_DIR = '/opt/bitnami/kafka/config/certs';
+/** Matches the setting for the path of a key store or trust store, also that of a listener. */
+const STORE_LOCATION = /(^|\.)ssl\.(key|trust)store\.location$/;
 
-/** Throws ExitError. */
+/** The values of bitnami/kafka's variables for its stores. */
+interface BitnamiStores {
+  readonly format: 'pem' | 'jks';
+  readonly password: string | undefined;
+  readonly trustStorePath: string | undefined;
+}
+
+/**
+ * Rewrites the image's TLS variables in `properties` as `ssl.*` settings. Throws an ExitError if a
+ * required file is unreadable.
+ */
 export function translateTls(
   properties: Map<string, string>,
   plan: NodePlan,
   container: Container,
 ): void {
-  const hasTls = hasTlsListener(plan);
   for (const [name, path] of properties) {
-    if (STORE.test(name)) properties.set(name, findFile(container, path.trim()) ?? path);
+    if (STORE_LOCATION.test(name)) properties.set(name, findFile(container, path.trim()) ?? path);
   }
-  const defaults =
-    hasTls || isForBitnami(container.variables) ? bitnamiTls(properties, plan, container) : [];
-  for (const [name, value] of defaults) if (!properties.has(name)) properties.set(name, value);
-  secretFiles(properties, container, hasTls);
+  if (hasTlsListener(plan) || isForBitnami(container.variables)) {
+    translateBitnamiTls(properties, plan, container);
+  }
+  translateSecretFiles(properties, plan, container);
 }
 
-/** apache/kafka and cp-kafka name the key stores, and files with their passwords. */
-function secretFiles(properties: Map<string, string>, container: Container, hasTls: boolean): void {
-  const checksClients = [...properties].some(
-    ([name, value]) => name.endsWith('ssl.client.auth') && value.trim() !== 'none',
-  );
-  const use = (variable: string, setting: string, read: (path: string) => string): void => {
-    const name = take(properties, variable);
-    if (name === undefined) return;
-    const inSecrets = name.startsWith('/') ? name : `${SECRETS}/${name}`;
-    const path = findFile(container, inSecrets, `${SECRETS}/${name}`, resolve(name));
-    // Like the images, accept a missing file if the node does not need it.
-    const isNeeded = hasTls && (checksClients || !setting.includes('truststore'));
-    if (path === undefined && (!isNeeded || properties.has(setting))) return;
-    properties.set(setting, read(path ?? inSecrets));
-  };
-  for (const store of ['keystore', 'truststore']) {
-    use(`ssl.${store}.filename`, `ssl.${store}.location`, (path) => path);
-  }
-  for (const secret of ['keystore', 'truststore', 'key']) {
-    const variable = `KAFKA_SSL_${secret.toUpperCase()}_CREDENTIALS`;
-    use(`ssl.${secret}.credentials`, `ssl.${secret}.password`, (path) => readText(variable, path));
-  }
-}
-
-/** bitnami/kafka has files with fixed names, and asks clients for a certificate by default. */
-function bitnamiTls(
+/** In apache/kafka and cp-kafka, variables name the stores and the files with their passwords. */
+function translateSecretFiles(
   properties: Map<string, string>,
   plan: NodePlan,
   container: Container,
-): Properties {
-  const isPem = take(properties, 'tls.type')?.trim().toUpperCase() === 'PEM';
-  const password = take(properties, 'certificate.password');
-  const trusted = take(properties, 'tls.truststore.file');
-  const settings = clientAuth(properties, plan);
-  if (!hasTlsListener(plan)) return new Map();
+): void {
+  for (const store of ['keystore', 'truststore']) {
+    const setting = `ssl.${store}.location`;
+    const fileName = takeSetting(properties, `ssl.${store}.filename`);
+    if (fileName === undefined) continue;
+    const path = findSecretFile(container, fileName, {
+      isRequired: lacksSetting(properties, plan, setting),
+    });
+    if (path !== undefined) properties.set(setting, path);
+  }
 
-  const ending = isPem ? 'pem' : 'jks';
-  const keyStore = findFile(container, `${CERTIFICATES}/kafka.keystore.${ending}`);
-  if (keyStore === undefined) return settings;
-  if (!settings.has('ssl.client.auth')) settings.set('ssl.client.auth', 'required');
-  const pathOf = (path: string): string => findFile(container, path) ?? path;
-  settings.set(
-    'ssl.truststore.location',
-    pathOf(trusted ?? `${CERTIFICATES}/kafka.truststore.${ending}`),
+  for (const secret of ['keystore', 'truststore', 'key']) {
+    const setting = `ssl.${secret}.password`;
+    const fileName = takeSetting(properties, `ssl.${secret}.credentials`);
+    if (fileName === undefined) continue;
+    const path = findSecretFile(container, fileName, {
+      isRequired: lacksSetting(properties, plan, setting),
+    });
+    const variable = `KAFKA_SSL_${secret.toUpperCase()}_CREDENTIALS`;
+    if (path !== undefined) properties.set(setting, readText(variable, path));
+  }
+}
+
+/**
+ * Like the images, this ignores a missing file unless it is required. In that case it returns the
+ * expected path, so that the error from reading it names that path.
+ */
+function findSecretFile(
+  container: Container,
+  fileName: string,
+  { isRequired }: { isRequired: boolean },
+): string | undefined {
+  const pathInSecrets = `${SECRETS_DIR}/${fileName}`;
+  const expectedPath = fileName.startsWith('/') ? fileName : pathInSecrets;
+  const path = findFile(container, expectedPath, pathInSecrets, resolve(fileName));
+  return path === undefined && isRequired ? expectedPath : path;
+}
+
+/** Whether the node needs this TLS setting and has no value for it. */
+function lacksSetting(properties: Properties, plan: NodePlan, setting: string): boolean {
+  if (!hasTlsListener(plan) || properties.has(setting)) return false;
+  const verifiesClients = [...properties].some(
+    ([name, value]) => name.endsWith('ssl.client.auth') && value.trim() !== 'none',
   );
-  if (isPem) {
-    const key = pathOf(`${CERTIFICATES}/kafka.keystore.key`);
-    settings.set('ssl.keystore.key', readText('KAFKA_TLS_TYPE', key));
+  return verifiesClients || !setting.includes('truststore');
+}
+
+function translateBitnamiTls(
+  properties: Map<string, string>,
+  plan: NodePlan,
+  container: Container,
+): void {
+  // The variables are removed even without a TLS listener, or they would count as unknown settings.
+  const storeType = takeSetting(properties, 'tls.type')?.trim().toUpperCase();
+  const stores: BitnamiStores = {
+    format: storeType === 'PEM' ? 'pem' : 'jks',
+    password: takeSetting(properties, 'certificate.password'),
+    trustStorePath: takeSetting(properties, 'tls.truststore.file'),
+  };
+  const clientAuthSettings = takeClientAuth(properties, plan);
+  if (!hasTlsListener(plan)) return;
+
+  applyDefaults(properties, clientAuthSettings);
+  applyDefaults(properties, readBitnamiStores(stores, container));
+}
+
+/** Returns the settings for the stores at bitnami/kafka's fixed paths, if they are mounted. */
+function readBitnamiStores(
+  { format, password, trustStorePath }: BitnamiStores,
+  container: Container,
+): Properties {
+  const keyStore = findFile(container, `${BITNAMI_CERTS_DIR}/kafka.keystore.${format}`);
+  if (keyStore === undefined) return new Map();
+
+  const resolvePath = (path: string): string => findFile(container, path) ?? path;
+  const trustStore = trustStorePath ?? `${BITNAMI_CERTS_DIR}/kafka.truststore.${format}`;
+  const settings = new Map([
+    // Unlike Kafka, that image asks clients for a certificate by default.
+    ['ssl.client.auth', 'required'],
+    ['ssl.truststore.location', resolvePath(trustStore)],
+  ]);
+  if (format === 'pem') {
+    const keyFile = resolvePath(`${BITNAMI_CERTS_DIR}/kafka.keystore.key`);
+    settings.set('ssl.keystore.key', readText('KAFKA_TLS_TYPE', keyFile));
     settings.set('ssl.keystore.certificate.chain', readText('KAFKA_TLS_TYPE', keyStore));
-    settings.set('ssl.keystore.type', 'PEM').set('ssl.truststore.type', 'PEM');
+    settings.set('ssl.keystore.type', 'PEM');
+    settings.set('ssl.truststore.type', 'PEM');
   } else {
     settings.set('ssl.keystore.location', keyStore);
   }
-  for (const secret of isPem ? ['key'] : ['key', 'keystore', 'truststore']) {
-    if (password !== undefined) settings.set(`ssl.${secret}.password`, password);
+
+  if (password !== undefined) {
+    const secrets = format === 'pem' ? ['key'] : ['key', 'keystore', 'truststore'];
+    for (const secret of secrets) settings.set(`ssl.${secret}.password`, password);
   }
   return settings;
 }
 
-/** `KAFKA_TLS_CLIENT_AUTH`, and its variants for single listeners. */
-function clientAuth(properties: Map<string, string>, plan: NodePlan): Map<string, string> {
+/**
+ * Removes `KAFKA_TLS_CLIENT_AUTH` and its variants for single listeners from `properties`, and
+ * returns them as Kafka's settings.
+ */
+function takeClientAuth(properties: Map<string, string>, plan: NodePlan): Properties {
   const settings = new Map<string, string>();
-  const move = (from: string, listener?: string): void => {
-    const value = take(properties, from);
-    const prefix = listener === undefined ? '' : `listener.name.${listener.toLowerCase()}.`;
+  const move = (bitnamiName: string, listener?: string): void => {
+    const value = takeSetting(properties, bitnamiName);
+    const prefix = listener === undefined ? '' : listenerPrefix(listener);
     if (value !== undefined) settings.set(`${prefix}ssl.client.auth`, value);
   };
+
   move('tls.client.auth');
   move('tls.inter.broker.auth', properties.get('inter.broker.listener.name') ?? 'INTERNAL');
   move('tls.controller.auth', plan.controllerNames[0] ?? 'CONTROLLER');

@@ -1,60 +1,71 @@
-/** `KAFKA_CREATE_TOPICS` of wurstmeister/kafka. */
+/** Creates the topics in `KAFKA_CREATE_TOPICS` at startup, as wurstmeister/kafka does. */
 
 import type { KafkaNode } from '../../broker/node';
 import type { PlannedTopic } from '../../broker/plan/node-plan';
 import type { Logger, Platform } from '../../platform/platform';
 import { ApiError, Errors } from '../../protocol/errors';
 import { MAX_PARTITIONS, parseInteger } from '../shared/values';
+import type { Variables } from './container';
 
+/** The protocol has the replication factor as an int16. */
 const MAX_REPLICAS = 2 ** 15 - 1;
 const CREATE_TIMEOUT_MS = 60_000;
 const RETRY_MS = 250;
+/** Matches `--config ` and `--config=`, with the white space around them. */
+const CONFIG_OPTION = /\s*--config[=\s]\s*/;
 
 /**
- * Parses a list of `name:partitions:replicas:cleanup.policy`. That image passes the policy to a
- * shell, so people add `--config name=value` after it. It ignores any further field. Throws
+ * Parses `KAFKA_CREATE_TOPICS`, a list of `name:partitions:replicas:cleanup.policy`. Throws an
  * ExitError if a number is invalid.
  */
-export function topicsToCreate(variables: NodeJS.ProcessEnv, log: Logger): PlannedTopic[] {
-  const { KAFKA_CREATE_TOPICS: text = '', KAFKA_CREATE_TOPICS_SEPARATOR: given } = variables;
-  // As in a shell, each of its characters is a separator.
-  const separators = [...(given || ',')];
-  const items = separators.reduce(
-    (parts, separator) => parts.flatMap((part) => part.split(separator)),
-    [text.replace(/["']/g, '')],
-  );
-  return items.flatMap((item) => {
-    if (item.trim() === '') return [];
-    const fields = item.split(':').map((field) => field.trim());
-    const [name = '', partitions, replicas, policyAndSettings = '', ...ignored] = fields;
-    if (ignored.some((field) => field !== '')) {
-      log.warn('KAFKA_CREATE_TOPICS ignores the fields after the cleanup policy', {
-        topic: name,
-        ignored,
-        fix: "to add a setting, write ' --config name=value' after the policy",
-      });
-    }
-    const [policy, ...more] = policyAndSettings.split(/\s*--config[=\s]\s*/);
-    const pairs = [...(policy ? [`cleanup.policy=${policy}`] : []), ...more];
-    const settings = Object.fromEntries(pairs.map((pair) => pair.split(/=(.*)/s)));
-    const flag = `KAFKA_CREATE_TOPICS ${name}:`;
-    return {
-      topic: name,
-      partitions: parseInteger(flag, partitions || '1', MAX_PARTITIONS, 1),
-      ifNotExists: true,
-      settings,
-      ...(replicas ? { replicationFactor: parseInteger(flag, replicas, MAX_REPLICAS, 1) } : {}),
-    };
-  });
+export function parseTopicsToCreate(variables: Variables, log: Logger): PlannedTopic[] {
+  const unquotedText = (variables.KAFKA_CREATE_TOPICS ?? '').replace(/["']/g, '');
+  // As in a shell's IFS, each character is a separator.
+  const separators = variables.KAFKA_CREATE_TOPICS_SEPARATOR || ',';
+  let entries = [unquotedText];
+  for (const separator of separators) entries = entries.flatMap((text) => text.split(separator));
+
+  return entries.filter((entry) => entry.trim() !== '').map((entry) => parseTopic(entry, log));
 }
 
-/** For a single node, whose topics can have only one replica. */
-export const withoutReplicas = (topics: readonly PlannedTopic[]): PlannedTopic[] =>
-  topics.map(({ replicationFactor: _replicas, ...topic }) => topic);
+function parseTopic(entry: string, log: Logger): PlannedTopic {
+  const fields = entry.split(':').map((field) => field.trim());
+  const [name = '', partitions, replicas, policyField = '', ...extraFields] = fields;
+  if (extraFields.some((field) => field !== '')) {
+    log.warn('KAFKA_CREATE_TOPICS ignores the fields after the cleanup policy', {
+      topic: name,
+      ignored: extraFields,
+      fix: "to add a setting, write ' --config name=value' after the policy",
+    });
+  }
+
+  const errorLabel = `KAFKA_CREATE_TOPICS ${name}:`;
+  const topic = {
+    topic: name,
+    partitions: parseInteger(errorLabel, partitions || '1', MAX_PARTITIONS, 1),
+    ifNotExists: true,
+    settings: parseTopicSettings(policyField),
+  };
+  if (!replicas) return topic;
+  return { ...topic, replicationFactor: parseInteger(errorLabel, replicas, MAX_REPLICAS, 1) };
+}
+
+/** The original image passes the policy to a shell, so people append `--config name=value`. */
+function parseTopicSettings(policyField: string): Record<string, string> {
+  const [policy, ...assignments] = policyField.split(CONFIG_OPTION);
+  if (policy) assignments.unshift(`cleanup.policy=${policy}`);
+  // Only the first `=` separates the name from the value.
+  return Object.fromEntries(assignments.map((assignment) => assignment.split(/=(.*)/s)));
+}
+
+/** Adapts topics to a single node, which can hold only one replica of each. */
+export function dropReplicationFactors(topics: readonly PlannedTopic[]): PlannedTopic[] {
+  return topics.map(({ replicationFactor: _replicas, ...topic }) => topic);
+}
 
 /**
- * Resolves with the topics that need more brokers than there are. As in the image, a topic that
- * cannot be created for another reason does not stop the broker.
+ * Creates the topics, and resolves with those that need more brokers than there are. As in the
+ * original image, any other failure is only logged and does not stop the broker.
  */
 export async function createTopics(
   node: KafkaNode,
@@ -62,35 +73,40 @@ export async function createTopics(
   log: Logger,
 ): Promise<PlannedTopic[]> {
   if (topics.length === 0) return [];
+  // Loading the admin code only here keeps other containers' startup fast.
   const admin: typeof import('../../tools/admin/topics') = require('../../tools/admin/topics');
   const client = { toController: node.sendToController.bind(node), timeoutMs: CREATE_TIMEOUT_MS };
-  const waiting: PlannedTopic[] = [];
+
+  const pendingTopics: PlannedTopic[] = [];
   for (const topic of topics) {
     const settings = new Map(Object.entries(topic.settings ?? {}));
     try {
       await admin.createTopics(client, [{ ...topic, settings }]);
     } catch (error) {
       if (error instanceof ApiError && error.code === Errors.INVALID_REPLICATION_FACTOR) {
-        waiting.push(topic);
+        pendingTopics.push(topic);
       } else {
         log.error('cannot create a topic of KAFKA_CREATE_TOPICS', { topic: topic.topic, error });
       }
     }
   }
-  return waiting;
+  return pendingTopics;
 }
 
-/** Retries until the other brokers have started. They may wait for this one first. */
+/**
+ * Retries the topics until enough brokers have started. Startup must not await this, because the
+ * other brokers may wait for this one to be ready.
+ */
 export async function createTopicsLater(
   node: KafkaNode,
   topics: readonly PlannedTopic[],
   { clock, log }: Platform,
 ): Promise<void> {
-  let waiting = topics;
-  while (waiting.length > 0) {
-    const names = waiting.map(({ topic }) => topic);
+  let pendingTopics = topics;
+  while (pendingTopics.length > 0) {
+    const names = pendingTopics.map(({ topic }) => topic);
     log.recurring('warn', 'waiting for enough brokers to create the topics', { names });
     await clock.sleep(RETRY_MS);
-    waiting = await createTopics(node, waiting, log);
+    pendingTopics = await createTopics(node, pendingTopics, log);
   }
 }

@@ -18,22 +18,23 @@ import { merge } from '../../settings/merge';
 import { isKnownSetting, type Properties } from '../../settings/settings';
 import { ExitError, USAGE } from '../shared/output';
 import { readProperties } from '../shared/properties-file';
-import { type Container, findFile, take } from './container';
-import { httpVariables } from './http-port';
-import { intendedSetting, translateListeners } from './listeners';
+import { type Container, findFile, takeSetting, type Variables } from './container';
+import { translateHttpVariables } from './http-port';
+import { correctListenerSetting, translateListeners } from './listeners';
 import { translateOtherVersions } from './other-versions';
 import { translateSasl } from './sasl';
 import { translateTls } from './tls';
-import { topicsToCreate } from './topics';
+import { parseTopicsToCreate } from './topics';
 import {
-  ignoredBitnamiVariables,
   isForBitnami,
-  settingNames,
+  listIgnoredBitnamiVariables,
+  mapVariablesToSettingNames,
+  resolveFileVariables,
   variablesAsSettings,
-  withValuesOfFiles,
 } from './variables';
 
-export interface Translation {
+/** What the variables and files of a container say about its node. */
+interface Translation {
   /** The user's settings, without placeholders and without the defaults of a node. */
   readonly plan: NodePlan;
   /** The value of `zookeeper.connect`, which is not in the plan. */
@@ -46,99 +47,142 @@ export interface Translation {
 export const DEFAULT_CLUSTER_ID = '5L6g3nShT-eMCtK--X86sw';
 
 /**
- * `givenProviders` replace the placeholders. By default, they are those that the container defines.
- * Throws ExitError or OperatorError.
+ * Translates a container, and logs a warning for what it ignores. `customProviders` resolve the
+ * placeholders in settings, instead of the providers that the container defines. Throws an
+ * ExitError or OperatorError if a value is malformed, a required file is unreadable, or ignoring a
+ * variable would leave the node unprotected.
  */
 export function translate(
-  original: Container,
+  rawContainer: Container,
   log: Logger,
-  givenProviders?: ConfigProviders,
+  customProviders?: ConfigProviders,
 ): Translation {
-  const variables = withValuesOfFiles(original);
-  const container = { ...original, variables };
-  const ofVariables = variablesAsSettings(variables);
-  const { below, above } = filesOf(container);
-  const all = merge(
-    below,
-    httpVariables(variables),
-    ofVariables,
-    above,
-    container.overrides ?? new Map(),
-  );
-  const providers = givenProviders ?? new ConfigProviders(all, { files: nodeFiles, variables });
-  const given = new Map(providers.resolveAll(all));
+  const variables = resolveFileVariables(rawContainer);
+  const container = { ...rawContainer, variables };
+  const variableSettings = variablesAsSettings(variables);
+  const rawProperties = mergeSources(container, variableSettings);
+  const providers =
+    customProviders ?? new ConfigProviders(rawProperties, { files: nodeFiles, variables });
+  const userProperties = new Map(providers.resolveAll(rawProperties));
 
-  const isZooKeeperSecured = ['zookeeper.set.acl', 'zookeeper.ssl.client.enable'].some(
-    (name) => given.get(name)?.trim().toLowerCase() === 'true',
+  // This comes first, because the next step removes the `zookeeper.*` settings.
+  const isZooKeeperSecured = hasZooKeeperSecurity(userProperties);
+  const zookeeper = translateOtherVersions(userProperties, variables, log);
+  const usesAdvertisedPorts =
+    variableSettings.has('advertised.listeners') && !isForBitnami(variables);
+  const listenerPlan = translateListeners(userProperties, { usesAdvertisedPorts });
+
+  const properties = new Map(toSettings(listenerPlan));
+  translateClusterId(properties, listenerPlan, variables);
+  correctSettingNames(properties, listenerPlan, variableSettings.keys());
+  translateTls(properties, listenerPlan, container);
+  translateSasl(properties, listenerPlan, container, providers, log);
+  dropUnknownVariables(properties, variables, log);
+  warnOfIgnoredBitnamiVariables(variables, log);
+
+  const plan = planOf(properties, parseTopicsToCreate(variables, log));
+  return { plan, zookeeper, isZooKeeperSecured };
+}
+
+/**
+ * Merges all sources of settings, of which later ones win. The variables override a mounted
+ * `server.properties`, except for the one in the volume of bitnami/kafka.
+ */
+function mergeSources(container: Container, variableSettings: Properties): Properties {
+  const { variables, file, overrides = new Map() } = container;
+  if (file !== undefined) {
+    return merge(file, translateHttpVariables(variables), variableSettings, overrides);
+  }
+
+  const baseFiles = merge(
+    // Scripts add lines to this file after cp-kafka's `configure` has written it.
+    readOptionalFile(container, '/etc/kafka/kafka.properties'),
+    readOptionalFile(container, '/opt/bitnami/kafka/config/server.properties'),
+    readOptionalFile(container, '/opt/kafka/config/server.properties'),
   );
-  const zookeeper = translateOtherVersions(given, variables, log);
-  const usesAdvertisedPorts = ofVariables.has('advertised.listeners') && !isForBitnami(variables);
-  const plan = translateListeners(given, usesAdvertisedPorts);
-  const properties = new Map(toSettings(plan));
-  const clusterId =
-    [take(properties, 'kraft.cluster.id'), take(properties, 'cluster.id'), variables.CLUSTER_ID]
-      .map((id) => id?.trim())
-      .find(Boolean) ?? (hasOtherNodes(plan) ? DEFAULT_CLUSTER_ID : undefined);
+  const bitnamiDir = variables.KAFKA_MOUNTED_CONF_DIR || '/bitnami/kafka/config';
+  const bitnamiFile = readOptionalFile(container, `${bitnamiDir}/server.properties`);
+  return merge(
+    baseFiles,
+    translateHttpVariables(variables),
+    variableSettings,
+    bitnamiFile,
+    overrides,
+  );
+}
+
+function readOptionalFile(container: Container, path: string): Properties {
+  const localPath = findFile(container, path);
+  return localPath === undefined ? new Map() : readProperties(localPath);
+}
+
+function hasZooKeeperSecurity(properties: Properties): boolean {
+  const settings = ['zookeeper.set.acl', 'zookeeper.ssl.client.enable'];
+  return settings.some((name) => properties.get(name)?.trim().toLowerCase() === 'true');
+}
+
+function translateClusterId(
+  properties: Map<string, string>,
+  plan: NodePlan,
+  variables: Variables,
+): void {
+  const candidates = [
+    takeSetting(properties, 'kraft.cluster.id'),
+    takeSetting(properties, 'cluster.id'),
+    variables.CLUSTER_ID,
+  ];
+  if (hasOtherNodes(plan)) candidates.push(DEFAULT_CLUSTER_ID);
+
+  const clusterId = candidates.map((id) => id?.trim()).find(Boolean);
   if (clusterId !== undefined && !properties.has('ottla.format.cluster.id')) {
     properties.set('ottla.format.cluster.id', clusterId);
   }
-  for (const name of ofVariables.keys()) {
-    const meant = intendedSetting(name, listenerNames(plan));
-    const value = meant === name ? undefined : take(properties, name);
-    if (value !== undefined && !properties.has(meant)) properties.set(meant, value);
-  }
-  translateTls(properties, plan, container);
-  translateSasl(properties, plan, container, providers, log);
-  dropUnknownVariables(properties, variables, log);
-  const stray = ignoredBitnamiVariables(variables);
-  if (stray.length > 0) {
-    log.warn('variables of bitnami/kafka are ignored, because the others are for another image', {
-      variables: stray,
-    });
-  }
-  return {
-    plan: planOf(properties, topicsToCreate(variables, log)),
-    zookeeper,
-    isZooKeeperSecured,
-  };
 }
 
-/** The variables override a mounted `server.properties`, except in the volume of bitnami/kafka. */
-function filesOf(container: Container): Record<'below' | 'above', Properties> {
-  if (container.file !== undefined) return { below: container.file, above: new Map() };
-  const read = (dir: string, name = 'server.properties'): Properties => {
-    const path = findFile(container, `${dir}/${name}`);
-    return path === undefined ? new Map() : readProperties(path);
-  };
-  const { KAFKA_MOUNTED_CONF_DIR: volume } = container.variables;
-  return {
-    below: merge(
-      // Scripts add lines to the file that `configure` has written.
-      read('/etc/kafka', 'kafka.properties'),
-      read('/opt/bitnami/kafka/config'),
-      read('/opt/kafka/config'),
-    ),
-    above: read(volume || '/bitnami/kafka/config'),
-  };
+function correctSettingNames(
+  properties: Map<string, string>,
+  plan: NodePlan,
+  names: Iterable<string>,
+): void {
+  for (const name of names) {
+    const correctName = correctListenerSetting(name, listenerNames(plan));
+    if (correctName === name) continue;
+    const value = takeSetting(properties, name);
+    if (value !== undefined && !properties.has(correctName)) properties.set(correctName, value);
+  }
 }
 
-/** Throws ExitError if one of them is meant to protect the node. */
+/**
+ * Removes the variables that are no setting of Kafka 4, with a warning. Throws an ExitError if one
+ * of them is meant to protect the node.
+ */
 function dropUnknownVariables(
   properties: Map<string, string>,
-  variables: NodeJS.ProcessEnv,
+  variables: Variables,
   log: Logger,
 ): void {
-  const unknown = [...settingNames(variables)].filter(
-    ([, setting]) => properties.has(setting) && !isKnownSetting(setting),
-  );
-  if (unknown.length === 0) return;
-  for (const [variable, setting] of unknown) {
+  const unknownVariables = [...mapVariablesToSettingNames(variables)]
+    .map(([variable, setting]) => ({ variable, setting }))
+    .filter(({ setting }) => properties.has(setting) && !isKnownSetting(setting));
+  if (unknownVariables.length === 0) return;
+
+  for (const { variable, setting } of unknownVariables) {
     const problem = ignoredSecurityProblem(setting, variables[variable] ?? '', properties);
-    if (problem === undefined) continue;
-    throw new ExitError(USAGE, `ottla: cannot use ${variable}: ${problem}`);
+    if (problem !== undefined) {
+      throw new ExitError(USAGE, `ottla: cannot use ${variable}: ${problem}`);
+    }
   }
+
   log.warn('variables are ignored, because Kafka 4 has no such settings', {
-    variables: unknown.map(([variable]) => variable),
+    variables: unknownVariables.map(({ variable }) => variable),
   });
-  for (const [, setting] of unknown) properties.delete(setting);
+  for (const { setting } of unknownVariables) properties.delete(setting);
+}
+
+function warnOfIgnoredBitnamiVariables(variables: Variables, log: Logger): void {
+  const names = listIgnoredBitnamiVariables(variables);
+  if (names.length === 0) return;
+  log.warn('variables of bitnami/kafka are ignored, because the others are for another image', {
+    variables: names,
+  });
 }

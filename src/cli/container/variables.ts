@@ -1,10 +1,11 @@
-/** Finds the variables that are settings, and the names of these settings. */
+/**
+ * Turns environment variables such as `KAFKA_NUM_PARTITIONS` into Kafka's settings. bitnami/kafka
+ * has rules of its own, so this file also detects whether the variables were written for it.
+ */
 
 import type { Properties } from '../../settings/settings';
 import { unescapeValue } from '../shared/properties-file';
-import { type Container, findFile, readText } from './container';
-
-type Variables = NodeJS.ProcessEnv;
+import { type Container, findFile, readText, type Variables } from './container';
 
 /** Variables for Java, for Confluent's additions and for the scripts of an image. */
 const NOT_SETTINGS = [
@@ -14,13 +15,13 @@ const NOT_SETTINGS = [
   /^KAFKA_(MOUNTED_CONF_DIR|CLIENT_LISTENER(_NAME)?|CLIENT_SASL_MECHANISM)$/,
 ];
 /** Kubernetes adds these for each service whose name starts with `kafka`, and so does `--link`. */
-const INJECTED = /_SERVICE_(HOST|PORT)(_|$)|_PORT_\d+_(TCP|UDP)(_|$)/;
+const SERVICE_LINK = /_SERVICE_(HOST|PORT)(_|$)|_PORT_\d+_(TCP|UDP)(_|$)/;
 
 /** In bitnami/kafka, `NAME_FILE` names a file with the value of `NAME`. */
-const IN_FILE = /^(KAFKA_(CFG_)?\w*(PASSWORDS?|USERS?|CLUSTER_ID|OPTS|TLS_TYPE|_AUTH))_FILE$/;
+const FILE_VARIABLE = /^(KAFKA_(CFG_)?\w*(PASSWORDS?|USERS?|CLUSTER_ID|OPTS|TLS_TYPE|_AUTH))_FILE$/;
 
 /** bitnami/kafka prefers a variable with `CFG_` to one without, except for these. */
-const PLAIN_WINS =
+const OVERRIDES_CFG_VARIABLE =
   /^KAFKA_((ADVERTISED_)?LISTENERS|LISTENER_SECURITY_\w+|INTER_BROKER_LISTENER_NAME)$/;
 
 /** Older names that bitnami/kafka still reads. */
@@ -33,31 +34,70 @@ const BITNAMI_ALIASES = new Map([
   ['KAFKA_BROKER_PASSWORD', 'client.passwords'],
 ]);
 
-/** These are left over from wurstmeister/kafka, and would now advertise a wrong address. */
+/**
+ * In a file for bitnami/kafka, these are left over from wurstmeister/kafka. Using them would
+ * advertise a wrong address.
+ */
 const NOT_IN_BITNAMI = /^KAFKA_(ADVERTISED_)?(HOST_NAME|PORT)$/;
 
-/** Other empty values come from compose files that pass on a variable that is not set. */
+/**
+ * Only for these variables does an empty value count. Other empty values come from compose files
+ * that pass on a variable that is not set.
+ */
 const MAY_BE_EMPTY = /_(IDENTIFICATION_ALGORITHM|KEYSTORE_PASSWORD)$/;
 
-/**
- * The core variables of bitnami/kafka that are set, and whether the node needs each one. One is not
- * needed if a variable without `CFG_` provides the same setting for another image.
- */
-function bitnamiCoreVariables(variables: Variables): { name: string; isNeeded: boolean }[] {
-  const has = (name: string): boolean => Boolean(variables[`KAFKA_${name}`]?.trim());
-  const hasCluster = has('ZOOKEEPER_CONNECT') || has('PROCESS_ROLES');
-  // Files for bitnami/kafka often still have the host name of wurstmeister/kafka.
-  const hasAddress =
-    has('ADVERTISED_LISTENERS') ||
-    (has('ADVERTISED_HOST_NAME') && !variables.ALLOW_PLAINTEXT_LISTENER);
-  return Object.entries({
-    CFG_ZOOKEEPER_CONNECT: hasCluster,
-    CFG_PROCESS_ROLES: hasCluster,
-    CFG_ADVERTISED_LISTENERS: hasAddress,
-    CFG_LISTENERS: has('LISTENERS') || (hasAddress && !has('PROCESS_ROLES')),
-  })
-    .filter(([name]) => has(name))
-    .map(([name, isOverridden]) => ({ name: `KAFKA_${name}`, isNeeded: !isOverridden }));
+/** If several variables name the same setting, the one with the highest priority wins. */
+const PRIORITY = { belowCfg: 0, cfg: 1, aboveCfg: 2 };
+
+/** A `KAFKA_CFG_` variable for the cluster or the listeners, without which a node cannot run. */
+interface CoreVariable {
+  readonly name: string;
+  /** Whether variables without `CFG_` provide the same information for another image. */
+  readonly isRedundant: boolean;
+}
+
+/** Returns the settings in the variables. Backslashes work as in a properties file. */
+export function variablesAsSettings(variables: Variables): Properties {
+  const settings = new Map<string, string>();
+  for (const [variable, setting] of mapVariablesToSettingNames(variables)) {
+    settings.set(setting, unescapeValue(setting, variables[variable] ?? ''));
+  }
+  return settings;
+}
+
+/** Maps each variable that is a setting to the name of that setting. Later entries win. */
+export function mapVariablesToSettingNames(variables: Variables): ReadonlyMap<string, string> {
+  const isBitnami = isForBitnami(variables);
+  const ignoredNames = listIgnoredBitnamiVariables(variables);
+  const isForOtherImage = (name: string): boolean =>
+    isBitnami ? NOT_IN_BITNAMI.test(name) : ignoredNames.includes(name);
+  const getPriority = (name: string): number => {
+    if (name.startsWith('KAFKA_CFG_')) return PRIORITY.cfg;
+    return isBitnami && !OVERRIDES_CFG_VARIABLE.test(name) ? PRIORITY.belowCfg : PRIORITY.aboveCfg;
+  };
+
+  const names = Object.keys(variables)
+    .filter((name) => isSetting(name, variables[name]) && !isForOtherImage(name))
+    .sort((left, right) => getPriority(left) - getPriority(right));
+  const aliases = isBitnami ? BITNAMI_ALIASES : undefined;
+  return new Map(names.map((name) => [name, aliases?.get(name) ?? toSettingName(name)]));
+}
+
+function isSetting(name: string, value = ''): boolean {
+  if (!name.startsWith('KAFKA_')) return false;
+  if (value.trim() === '' && !MAY_BE_EMPTY.test(name)) return false;
+  const isServiceLink =
+    SERVICE_LINK.test(name) || (name.endsWith('_PORT') && value.includes('://'));
+  return !isServiceLink && !NOT_SETTINGS.some((pattern) => pattern.test(name));
+}
+
+/** In the name of a variable, `_` means a dot, `__` an underscore, and `___` a dash. */
+function toSettingName(variable: string): string {
+  return variable
+    .replace(/^KAFKA_(CFG_)?/, '')
+    .toLowerCase()
+    .replaceAll('___', '-')
+    .replace(/__?/g, (underscores) => (underscores === '__' ? '_' : '.'));
 }
 
 /**
@@ -65,58 +105,40 @@ function bitnamiCoreVariables(variables: Variables): { name: string; isNeeded: b
  * single lines between files, so only two types of variable count: those that the node cannot run
  * without, and the one that bitnami/kafka sets itself.
  */
-export const isForBitnami = (variables: Variables): boolean =>
-  variables.BITNAMI_APP_NAME === 'kafka' ||
-  bitnamiCoreVariables(variables).some(({ isNeeded }) => isNeeded);
-
-/** The main variables of bitnami/kafka in a file for another image, which ignores them. */
-export const ignoredBitnamiVariables = (variables: Variables): string[] =>
-  isForBitnami(variables) ? [] : bitnamiCoreVariables(variables).map(({ name }) => name);
-
-/** The variables that are settings, and the name of each setting. Later entries win. */
-export function settingNames(variables: Variables): ReadonlyMap<string, string> {
-  const isBitnami = isForBitnami(variables);
-  const stray = ignoredBitnamiVariables(variables);
-  const isSetting = (name: string, value = ''): boolean =>
-    name.startsWith('KAFKA_') &&
-    (value.trim() !== '' || MAY_BE_EMPTY.test(name)) &&
-    !NOT_SETTINGS.some((other) => other.test(name)) &&
-    !(isBitnami && NOT_IN_BITNAMI.test(name)) &&
-    !stray.includes(name) &&
-    !INJECTED.test(name) &&
-    !(name.endsWith('_PORT') && value.includes('://'));
-  const rankOf = (name: string): number =>
-    name.startsWith('KAFKA_CFG_') ? 1 : isBitnami && !PLAIN_WINS.test(name) ? 0 : 2;
-  const aliases = isBitnami ? BITNAMI_ALIASES : undefined;
-  return new Map(
-    Object.keys(variables)
-      .filter((name) => isSetting(name, variables[name]))
-      .sort((one, other) => rankOf(one) - rankOf(other))
-      .map((name) => [name, aliases?.get(name) ?? settingName(name)]),
-  );
+export function isForBitnami(variables: Variables): boolean {
+  if (variables.BITNAMI_APP_NAME === 'kafka') return true;
+  return listBitnamiCoreVariables(variables).some(({ isRedundant }) => !isRedundant);
 }
 
-/** The variables under the names of settings. */
-export const variablesAsSettings = (variables: Variables): Properties =>
-  new Map(
-    [...settingNames(variables)].map(([name, setting]) => [
-      setting,
-      unescapeValue(setting, variables[name] ?? ''),
-    ]),
-  );
+/** Lists the core variables of bitnami/kafka in a file for another image, which ignores them. */
+export function listIgnoredBitnamiVariables(variables: Variables): string[] {
+  return isForBitnami(variables) ? [] : listBitnamiCoreVariables(variables).map(({ name }) => name);
+}
 
-/** `_` means a dot, `__` an underscore, and `___` a dash. */
-const settingName = (variable: string): string =>
-  variable
-    .replace(/^KAFKA_(CFG_)?/, '')
-    .toLowerCase()
-    .replace(/_{1,3}/g, ({ length }) => '._-'.charAt(length - 1));
+function listBitnamiCoreVariables(variables: Variables): CoreVariable[] {
+  const isSet = (name: string): boolean => Boolean(variables[name]?.trim());
+  const hasCluster = isSet('KAFKA_ZOOKEEPER_CONNECT') || isSet('KAFKA_PROCESS_ROLES');
+  // Files for bitnami/kafka often still have the host name of wurstmeister/kafka.
+  const hasHostName = isSet('KAFKA_ADVERTISED_HOST_NAME') && !variables.ALLOW_PLAINTEXT_LISTENER;
+  const hasAddress = isSet('KAFKA_ADVERTISED_LISTENERS') || hasHostName;
+  const hasListeners = isSet('KAFKA_LISTENERS') || (hasAddress && !isSet('KAFKA_PROCESS_ROLES'));
 
-/** Replaces each `NAME_FILE` with `NAME`. Throws ExitError. */
-export function withValuesOfFiles(container: Container): Variables {
+  return [
+    { name: 'KAFKA_CFG_ZOOKEEPER_CONNECT', isRedundant: hasCluster },
+    { name: 'KAFKA_CFG_PROCESS_ROLES', isRedundant: hasCluster },
+    { name: 'KAFKA_CFG_ADVERTISED_LISTENERS', isRedundant: hasAddress },
+    { name: 'KAFKA_CFG_LISTENERS', isRedundant: hasListeners },
+  ].filter(({ name }) => isSet(name));
+}
+
+/**
+ * Returns the container's variables, in which each `NAME_FILE` is replaced with `NAME` and the
+ * content of that file. Throws an ExitError if a file is unreadable.
+ */
+export function resolveFileVariables(container: Container): Variables {
   const variables = { ...container.variables };
   for (const [name, path] of Object.entries(container.variables)) {
-    const target = IN_FILE.exec(name)?.[1];
+    const target = FILE_VARIABLE.exec(name)?.[1];
     if (target === undefined || !path) continue;
     variables[target] = readText(name, findFile(container, path) ?? path);
     delete variables[name];

@@ -1,60 +1,89 @@
 /**
  * Distinguishes the volumes that the user has mounted from the anonymous ones that the engine
- * creates for the Dockerfile's `VOLUME`. Those keep data only until `docker compose down`, so they
- * count last.
+ * creates for the Dockerfile's `VOLUME`. Those keep data only until `docker compose down`, so data
+ * goes there only if the user has mounted nothing for it.
  */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { OperatorError } from '../../base/operator-error';
 
 export const KAFKA_VOLUME = '/var/lib/kafka/data';
 export const ZOOKEEPER_VOLUME = '/var/lib/zookeeper/data';
 export const WURSTMEISTER_VOLUME = '/kafka';
-const DECLARED = [KAFKA_VOLUME, ZOOKEEPER_VOLUME, WURSTMEISTER_VOLUME];
-/** Docker, Podman and containerd name an anonymous volume with 64 random digits. */
-const ANONYMOUS = /\/[\da-f]{64}\/_data$|\/volumes\/[\da-f]{64}$/;
+/** This list must match the `VOLUME` instruction of the Dockerfile. */
+const IMAGE_VOLUMES = [KAFKA_VOLUME, ZOOKEEPER_VOLUME, WURSTMEISTER_VOLUME];
+/** Docker, Podman and containerd name an anonymous volume with 64 random hexadecimal digits. */
+const ANONYMOUS_SOURCE = /\/[\da-f]{64}\/_data$|\/volumes\/[\da-f]{64}$/;
+/** Matches each word of a message that is an absolute path. */
+const ABSOLUTE_PATHS = /(?<!\S)\/[\w/-]+/g;
 
-/** Paths in the container. */
+/** The mount points of a container. */
 export interface Mounts {
-  readonly ofUser: readonly string[];
-  readonly ofImage: readonly string[];
+  /** All mount points other than those of the image's anonymous volumes. */
+  readonly userPaths: readonly string[];
+  readonly anonymousPaths: readonly string[];
 }
 
-/** The source of each mount point but the root. Only Linux has containers, and this file. */
-export function readMountSources(path = '/proc/self/mountinfo'): ReadonlyMap<string, string> {
+/** Maps each mount point to the path that is mounted there, within its own file system. */
+export type MountSources = ReadonlyMap<string, string>;
+
+/** Reads all mounts but the root. Outside Linux, the file is missing and the result is empty. */
+export function readMountSources(mountInfoPath = '/proc/self/mountinfo'): MountSources {
   const sources = new Map<string, string>();
-  for (const line of existsSync(path) ? readFileSync(path, 'utf8').split('\n') : []) {
-    const [source = '', target = '/'] = line.split(' ').slice(3);
-    if (target !== '/') sources.set(target, source);
+  if (!existsSync(mountInfoPath)) return sources;
+
+  for (const line of readFileSync(mountInfoPath, 'utf8').split('\n')) {
+    // proc(5) describes the fields.
+    const [_mountId, _parentId, _device, source, mountPoint] = line.split(' ');
+    if (source === undefined || mountPoint === undefined || mountPoint === '/') continue;
+    sources.set(mountPoint, source);
   }
   return sources;
 }
 
-export function readMounts(path?: string): Mounts {
-  const mounts = { ofUser: [] as string[], ofImage: [] as string[] };
-  for (const [target, source] of readMountSources(path)) {
-    const isOfImage = DECLARED.includes(target) && ANONYMOUS.test(source);
-    (isOfImage ? mounts.ofImage : mounts.ofUser).push(target);
+/** Reads the mount points of this process, and sorts out the image's anonymous volumes. */
+export function readMounts(mountInfoPath?: string): Mounts {
+  const userPaths: string[] = [];
+  const anonymousPaths: string[] = [];
+  for (const [mountPoint, source] of readMountSources(mountInfoPath)) {
+    const isAnonymous = IMAGE_VOLUMES.includes(mountPoint) && ANONYMOUS_SOURCE.test(source);
+    if (isAnonymous) anonymousPaths.push(mountPoint);
+    else userPaths.push(mountPoint);
   }
-  return mounts;
+  return { userPaths, anonymousPaths };
 }
 
-/** The innermost of the mount points that contain the directory. */
-export const mountOf = (dir: string, points: readonly string[]): string | undefined =>
-  points
-    .filter((point) => `${dir}/`.startsWith(`${point}/`))
-    .sort((first, second) => second.length - first.length)[0];
+/** Returns the innermost of the mount points that contain the directory, if any does. */
+export function findMountPoint(dir: string, mountPoints: readonly string[]): string | undefined {
+  const ancestors = mountPoints.filter((mountPoint) => `${dir}/`.startsWith(`${mountPoint}/`));
+  return ancestors.sort((left, right) => right.length - left.length)[0];
+}
 
-/** Whether files in the directory go to something that the user has mounted. */
-export const isUserMount = (dir: string, { ofUser, ofImage }: Mounts): boolean =>
-  ofUser.includes(mountOf(dir, [...ofUser, ...ofImage]) ?? '');
+/**
+ * Whether a configured directory is a good place for data: the user has mounted it, or there is no
+ * anonymous volume that would keep the data longer.
+ */
+export function canHoldData(dir: string, mounts: Mounts): boolean {
+  return mounts.anonymousPaths.length === 0 || isInUserMount(dir, mounts);
+}
 
-/** Old data in a container without a volume is surprising, so the error gets a hint. */
+function isInUserMount(dir: string, { userPaths, anonymousPaths }: Mounts): boolean {
+  const mountPoint = findMountPoint(dir, [...userPaths, ...anonymousPaths]);
+  return mountPoint !== undefined && userPaths.includes(mountPoint);
+}
+
+/**
+ * Appends a hint to an OperatorError that names a path in an anonymous volume, because users who
+ * mounted no volume do not expect old data. Returns the same error.
+ */
 export function explainVolume(error: unknown, mounts = readMounts()): unknown {
   if (!(error instanceof OperatorError)) return error;
-  const volume = (error.message.match(/(?<!\S)\/[\w/-]+/g) ?? [])
-    .filter((path) => !isUserMount(path, mounts))
-    .map((path) => mountOf(path, mounts.ofImage))
-    .find((path) => path !== undefined);
+
+  const paths = error.message.match(ABSOLUTE_PATHS) ?? [];
+  const volume = paths
+    .filter((path) => !isInUserMount(path, mounts))
+    .map((path) => findMountPoint(path, mounts.anonymousPaths))
+    .find((mountPoint) => mountPoint !== undefined);
   if (volume !== undefined) {
     error.message +=
       ` ${volume} is an anonymous volume, which Compose passes on to each new container. To ` +

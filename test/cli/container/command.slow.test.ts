@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { run, Server } from '../../../compat-tests/support/process';
 import { connectBroker } from '../../../src';
-import { runInitScripts, withCommandOutputs } from '../../../src/cli/container/scripts';
+import { resolveCommandVariables, runInitScripts } from '../../../src/cli/container/scripts';
 import { readProperties } from '../../../src/cli/shared/properties-file';
 import { silentLogger } from '../../../src/platform/logging/logger';
 import { eventually } from '../../support/eventually';
@@ -105,7 +105,7 @@ test('--write accepts the placeholders of a container that only runs tools', asy
 
 skipOnWindows('Windows has no POSIX shell').describe('the scripts of users', () => {
   const resultsOf = (own: NodeJS.ProcessEnv) =>
-    withCommandOutputs({ PATH: process.env.PATH, ...own }, silentLogger);
+    resolveCommandVariables({ PATH: process.env.PATH, ...own }, silentLogger);
 
   test('provide ids, racks, hosts and ports', async () => {
     const variables = await resultsOf({

@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { OperatorError } from '../../../src/base/operator-error';
 import { planOf, toSettings } from '../../../src/broker/plan/node-plan';
 import { completeNode } from '../../../src/cli/container/complete-node';
-import { dataDir, inUserVolume } from '../../../src/cli/container/data-dir';
+import { chooseDataDir, preferUserVolume } from '../../../src/cli/container/data-dir';
 import { explainVolume, readMounts } from '../../../src/cli/container/volumes';
 import { silentLogger } from '../../../src/platform/logging/logger';
 import { readListeners } from '../../../src/settings/listeners';
@@ -21,7 +21,7 @@ afterEach(() => place.end());
 async function complete(given: Strings, hadZooKeeper = false): Promise<Settings> {
   const properties = new Map(Object.entries({ 'log.dirs': place.path('data'), ...given }));
   return new Settings(
-    toSettings(await completeNode(planOf(properties), silentLogger, hadZooKeeper)),
+    toSettings(await completeNode(planOf(properties), silentLogger, { hadZooKeeper })),
   );
 }
 
@@ -87,9 +87,9 @@ test.each<[string[], Strings, string]>([
   [['/tmp/kraft-combined-logs'], {}, '/tmp/kraft-combined-logs'],
   [['/data'], { 'log.dir': '/data/kafka' }, '/data/kafka'],
   [[], { 'log.dir': '/data' }, '/var/lib/kafka/data'],
-])('with volumes at %j and %j, the data is in %s', (ofUser, given, dir) => {
-  const mounts = { ofUser, ofImage: ['/var/lib/kafka/data'] };
-  expect(dataDir(new Map(Object.entries(given)), mounts)).toBe(dir);
+])('with volumes at %j and %j, the data is in %s', (userPaths, given, dir) => {
+  const mounts = { userPaths, anonymousPaths: ['/var/lib/kafka/data'] };
+  expect(chooseDataDir(new Map(Object.entries(given)), mounts)).toBe(dir);
 });
 
 test.each([
@@ -98,7 +98,7 @@ test.each([
   ['/kafka/own belongs to node 1.', false],
   ['/kafka-logs and /etc/kafka are wrong.', false],
 ])('the error "%s" says how to renew the anonymous volume: %s', (message, isExplained) => {
-  const mounts = { ofUser: ['/kafka/own'], ofImage: ['/kafka'] };
+  const mounts = { userPaths: ['/kafka/own'], anonymousPaths: ['/kafka'] };
   const explained = explainVolume(new OperatorError(message), mounts);
   expect(String(explained).includes('--renew-anon-volumes')).toBe(isExplained);
 });
@@ -106,16 +106,20 @@ test.each([
 const ID = '0f'.repeat(32);
 
 test.each([
-  [`/var/lib/docker/volumes/${ID}/_data`, '/kafka', 'ofImage'],
-  [`/${ID}/_data`, '/var/lib/kafka/data', 'ofImage'],
-  [`/var/lib/containerd/io.containerd.grpc.v1.cri/containers/a/volumes/${ID}`, '/kafka', 'ofImage'],
-  [`/var/lib/docker/volumes/${ID}/_data`, '/bitnami', 'ofUser'],
-  ['/var/lib/docker/volumes/shop_kafka/_data', '/kafka', 'ofUser'],
-  [`/home/ci/${ID}`, '/kafka', 'ofUser'],
+  [`/var/lib/docker/volumes/${ID}/_data`, '/kafka', 'anonymousPaths'],
+  [`/${ID}/_data`, '/var/lib/kafka/data', 'anonymousPaths'],
+  [
+    `/var/lib/containerd/io.containerd.grpc.v1.cri/containers/a/volumes/${ID}`,
+    '/kafka',
+    'anonymousPaths',
+  ],
+  [`/var/lib/docker/volumes/${ID}/_data`, '/bitnami', 'userPaths'],
+  ['/var/lib/docker/volumes/shop_kafka/_data', '/kafka', 'userPaths'],
+  [`/home/ci/${ID}`, '/kafka', 'userPaths'],
 ])('%s at %s is a mount %s', (source, target, kind) => {
   const lines = ['1 0 0:1 / / rw - overlay overlay rw', `2 1 8:1 ${source} ${target} rw - ext4`];
   place.write('mountinfo', `${lines.join('\n')}\n`);
-  const expected = { ofUser: [], ofImage: [], [kind]: [target] };
+  const expected = { userPaths: [], anonymousPaths: [], [kind]: [target] };
   expect(readMounts(place.path('mountinfo'))).toEqual(expected);
 });
 
@@ -123,9 +127,9 @@ test.each([
   ['/var/lib/kafka/data', []],
   ['/var/lib/kafka/data/a', ['/var/lib/kafka', '/var/lib/kafka/data/a']],
   ['/var/lib/kafka/database', ['/var/lib/kafka']],
-])('the directory %s stays where it is with volumes at %j', (dir, ofUser) => {
-  const mounts = { ofUser, ofImage: ['/var/lib/kafka/data'] };
-  expect(inUserVolume(dir, mounts, silentLogger)).toBe(dir);
+])('the directory %s stays where it is with volumes at %j', (dir, userPaths) => {
+  const mounts = { userPaths, anonymousPaths: ['/var/lib/kafka/data'] };
+  expect(preferUserVolume(dir, mounts, silentLogger)).toBe(dir);
 });
 
 test('a data directory that cannot be used is an error with the fix', async () => {

@@ -1,6 +1,6 @@
 /** Volumes that another image has written. The image suite runs the commands as other users. */
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
-import { chownCommand, usableDirs } from '../../../src/cli/container/existing-data';
+import { ensureUsableDirs, formatChownCommand } from '../../../src/cli/container/existing-data';
 import { nodePlatform } from '../../../src/platform/node';
 import { skipOnWindows } from '../../support/skip';
 import { Sandbox } from '../command';
@@ -32,7 +32,7 @@ function oldData(dir: string, ...partitions: string[]): void {
 
 function usable(...dirs: string[]): string[] {
   const { log } = nodePlatform({ level: 'warn', write: (_, event) => events.push(event) });
-  return usableDirs(
+  return ensureUsableDirs(
     dirs.map((dir) => place.path(dir)),
     log,
     mountsWith('/var/lib/docker/volumes/shop_data/_data'),
@@ -75,10 +75,10 @@ skipOnWindows('volumes have POSIX paths and user ids').describe('in a volume', (
   });
 
   test('that is a directory of the host, the command finds it through the container', () => {
-    expect(chownCommand([place.dir], mountsWith('/home/a/data'))).toBe(
+    expect(formatChownCommand([place.dir], mountsWith('/home/a/data'))).toBe(
       `docker run --rm -u 0 --volumes-from ${ID} debian chown -R ${user} ${place.dir}`,
     );
-    expect(chownCommand(["/it's new"], new Map())).toBe(
+    expect(formatChownCommand(["/it's new"], new Map())).toBe(
       `sudo install -d -o ${user} '/it'\\''s new'`,
     );
   });

@@ -1,4 +1,4 @@
-import { httpVariables } from '../../../src/cli/container/http-port';
+import { translateHttpVariables } from '../../../src/cli/container/http-port';
 import { isRegistry, registryService } from '../../../src/cli/container/registry/settings';
 
 const prefixed = (variables: Record<string, string>) =>
@@ -14,11 +14,11 @@ test.each([
   ['False', undefined],
   ['', undefined],
 ])('OTTLA_REGISTRY=%s gives the port %s', (OTTLA_REGISTRY, port) => {
-  expect(httpVariables({ OTTLA_REGISTRY }).get('ottla.registry.port')).toBe(port);
+  expect(translateHttpVariables({ OTTLA_REGISTRY }).get('ottla.registry.port')).toBe(port);
 });
 
 test('another value of OTTLA_REGISTRY is an error', () => {
-  expect(() => httpVariables({ OTTLA_REGISTRY: 'yes' })).toThrow('true, false or a port');
+  expect(() => translateHttpVariables({ OTTLA_REGISTRY: 'yes' })).toThrow('true, false or a port');
 });
 
 test('the variables of applications and a shared env_file do not make a broker a registry', () => {

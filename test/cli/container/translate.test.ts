@@ -4,8 +4,8 @@ import { isIP } from 'node:net';
 import { dirname } from 'node:path';
 import { planOf, toSettings } from '../../../src/broker/plan/node-plan';
 import { warnOfBitnamiPort, warnOfClosedPorts } from '../../../src/cli/container/closed-ports';
-import { logLevelIn, warnOfUnsupportedFeatures } from '../../../src/cli/container/log-lines';
-import { topicsToCreate } from '../../../src/cli/container/topics';
+import { readLogLevel, warnOfUnsupportedFeatures } from '../../../src/cli/container/log-lines';
+import { parseTopicsToCreate } from '../../../src/cli/container/topics';
 import { translate } from '../../../src/cli/container/translate';
 import { createLogger } from '../../../src/platform/logging/logger';
 import { parseJaasConfig } from '../../../src/security/sasl/jaas';
@@ -317,7 +317,7 @@ describe('the users of bitnami/kafka', () => {
 });
 
 test('KAFKA_CREATE_TOPICS has replicas, a policy, more settings and a separator', () => {
-  const topics = topicsToCreate(
+  const topics = parseTopicsToCreate(
     {
       KAFKA_CREATE_TOPICS: 'a:2:3:compact,delete --config=retention.ms=5\n b\n',
       KAFKA_CREATE_TOPICS_SEPARATOR: "$'\n'",
@@ -329,7 +329,7 @@ test('KAFKA_CREATE_TOPICS has replicas, a policy, more settings and a separator'
     { topic: 'a', partitions: 2, replicationFactor: 3, settings, ifNotExists: true },
     { topic: 'b', partitions: 1, settings: {}, ifNotExists: true },
   ]);
-  expect(() => topicsToCreate({ KAFKA_CREATE_TOPICS: 'a:b' }, log)).toThrow(
+  expect(() => parseTopicsToCreate({ KAFKA_CREATE_TOPICS: 'a:b' }, log)).toThrow(
     'KAFKA_CREATE_TOPICS a:',
   );
 });
@@ -342,7 +342,7 @@ test.each([
   'KAFKA_CREATE_TOPICS=$text uses only four fields, as the original does',
   ({ text, settings, warningCount }) => {
     warnings = [];
-    expect(topicsToCreate({ KAFKA_CREATE_TOPICS: text }, log)).toEqual([
+    expect(parseTopicsToCreate({ KAFKA_CREATE_TOPICS: text }, log)).toEqual([
       { topic: 'a', partitions: 1, replicationFactor: 1, settings, ifNotExists: true },
     ]);
     expect(warnings).toHaveLength(warningCount);
@@ -356,7 +356,7 @@ test.each<[Variables, string]>([
   [{ KAFKA_LOG4J_LOGGERS: 'kafka.controller=TRACE' }, 'warn'],
   [{ LOG4J_ROOTLOGGER: 'DEBUG, stdout' }, 'debug'],
 ])('with %j the log level is %s', (variables, level) => {
-  expect(logLevelIn(variables)).toBe(level);
+  expect(readLogLevel(variables)).toBe(level);
 });
 
 test('one warning names the variables for JMX, Java agents and Confluent', () => {

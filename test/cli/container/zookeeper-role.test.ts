@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { parseConnect } from '../../../src/cli/container/zookeeper/messages';
 import {
-  dataDirOf,
   isZooKeeper,
   mayHaveLogins,
+  prepareSubstituteDir,
   readRole,
 } from '../../../src/cli/container/zookeeper/role';
 import { silentLogger } from '../../../src/platform/logging/logger';
@@ -94,14 +94,14 @@ test.each([
 
 test('if its directory is unusable, the metadata goes where people mount no volume for ZooKeeper', () => {
   const role = { ...readRole({}, undefined), dataDir: `${__filename}/data` };
-  expect(dirname(dataDirOf(role, silentLogger))).toBe(tmpdir());
+  expect(dirname(prepareSubstituteDir(role, silentLogger))).toBe(tmpdir());
 });
 
 skipOnWindows('volumes have POSIX paths').test.each([
   ['/data', [], '/var/lib/zookeeper/data/ottla'],
   [__dirname, [__dirname], `${__dirname}/ottla`],
   [`${__filename}/data`, [__dirname], '/var/lib/zookeeper/data/ottla-zookeeper'],
-])('with dataDir %s, the metadata is always in a volume', (dataDir, ofUser, dir) => {
-  const mounts = { ofUser, ofImage: ['/kafka', '/var/lib/zookeeper/data'] };
-  expect(dataDirOf({ ...readRole({}), dataDir }, silentLogger, mounts)).toBe(dir);
+])('with dataDir %s, the metadata is always in a volume', (dataDir, userPaths, dir) => {
+  const mounts = { userPaths, anonymousPaths: ['/kafka', '/var/lib/zookeeper/data'] };
+  expect(prepareSubstituteDir({ ...readRole({}), dataDir }, silentLogger, mounts)).toBe(dir);
 });

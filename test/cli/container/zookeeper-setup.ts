@@ -5,7 +5,7 @@ import { freePorts } from '../../../compat-tests/support/free-port';
 import { planOf } from '../../../src/broker/plan/node-plan';
 import { startNode } from '../../../src/broker/start-node';
 import { ZooKeeperBroker } from '../../../src/cli/container/zookeeper/broker';
-import { exchange, type WAIT_TIMEOUTS } from '../../../src/cli/container/zookeeper/messages';
+import { exchange, type WAIT_TIMEOUTS_MS } from '../../../src/cli/container/zookeeper/messages';
 import type { Role } from '../../../src/cli/container/zookeeper/role';
 import { ZooKeeperSubstitute } from '../../../src/cli/container/zookeeper/substitute';
 import { clientOf } from '../../../src/cli/shared/connect';
@@ -21,7 +21,12 @@ export const ACLS = { 'authorizer.class.name': 'kafka.security.authorizer.AclAut
 export const ALICE = { user: 'alice', mechanism: 'SCRAM-SHA-256', password: 'secret' } as const;
 const NEVER = Number.POSITIVE_INFINITY;
 export const LONG_TIMEOUT = { missing: NEVER, silent: NEVER, needsOthers: NEVER, lost: NEVER };
-export const NO_WAIT: typeof WAIT_TIMEOUTS = { missing: 0, silent: 0, needsOthers: 0, lost: NEVER };
+export const NO_WAIT: typeof WAIT_TIMEOUTS_MS = {
+  missing: 0,
+  silent: 0,
+  needsOthers: 0,
+  lost: NEVER,
+};
 
 export let dir: string;
 export let running: { stop(): unknown }[];
@@ -100,7 +105,7 @@ export async function broker(
   const started = await ZooKeeperBroker.start({
     connect: address,
     isZooKeeperSecured: next.securedBy.length > 0,
-    given: planOf(new Map(given)),
+    userPlan: planOf(new Map(given)),
     platform: own,
     timeouts,
     start: (properties) =>

@@ -18,7 +18,7 @@ test('a broker keeps its records, even if its metadata has not changed since its
   const broker = await ZooKeeperBroker.start({
     isZooKeeperSecured: false,
     connect,
-    given: planOf(
+    userPlan: planOf(
       new Map([
         ['listeners', 'PLAINTEXT://127.0.0.1:0'],
         ['controlled.shutdown.enable', 'false'],

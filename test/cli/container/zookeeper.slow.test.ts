@@ -223,7 +223,7 @@ test('a container with any setting does not replace ZooKeeper, even without list
       zookeeper: undefined,
       isZooKeeperSecured: false,
       isBroker: false,
-      given,
+      userPlan: given,
       platform: platform(),
       start,
     }),

@@ -1,30 +1,48 @@
-/** The one path of Redpanda's admin API that health checks request. */
+/**
+ * Serves the one path of Redpanda's admin API that the health checks of compose files request.
+ * Other requests get an error that says so.
+ */
+
 import { errorMessage } from '../../../base/system-error';
 import type { ListeningSocket, Logger } from '../../../platform/platform';
 import type { Address } from '../../../settings/listeners';
 import { startHttpServer } from '../../../tools/http/server';
 import { HttpError, jsonResponse, type Route } from '../../../tools/http/types';
 
-const READY = '/v1/status/ready';
+const READY_PATH = '/v1/status/ready';
+const ADMIN_METHODS = ['GET', 'POST', 'PUT', 'DELETE'] as const;
+/**
+ * A request may have a body, so that it gets the explanation instead of an error about its size.
+ */
+const MAX_BODY_BYTES = 64 * 1024;
 
-const fail = (): never => {
-  throw new HttpError(404, `ottla supports only GET ${READY} of Redpanda's admin API.`);
-};
 const ROUTES: readonly Route[] = [
-  { method: 'GET', path: READY, handle: () => jsonResponse('{"status":"ready"}') },
-  ...(['GET', 'POST', 'PUT', 'DELETE'] as const).map((method) => ({
+  { method: 'GET', path: READY_PATH, handle: () => jsonResponse('{"status":"ready"}') },
+  ...ADMIN_METHODS.map((method) => ({
     method,
     path: '/*',
-    maxBodyBytes: 65_536,
-    handle: fail,
+    maxBodyBytes: MAX_BODY_BYTES,
+    handle: rejectRequest,
   })),
 ];
 
-/** Call this when the node accepts clients. The node also works if the port is in use. */
-export const serveReadiness = (address: Address, log: Logger) =>
-  startHttpServer({ ...address, log, mounts: [{ prefix: '', guards: [], routes: ROUTES }] }).catch(
-    (error: unknown): ListeningSocket | undefined => {
-      log.warn(`${READY} is not served`, { reason: errorMessage(error) });
-      return undefined;
-    },
-  );
+/**
+ * Opens the admin port. It always reports readiness, so call this once the node accepts clients. If
+ * the port cannot be opened, this warns and resolves with undefined: the node works without it.
+ */
+export async function serveReadiness(
+  address: Address,
+  log: Logger,
+): Promise<ListeningSocket | undefined> {
+  const mounts = [{ prefix: '', guards: [], routes: ROUTES }];
+  try {
+    return await startHttpServer({ ...address, log, mounts });
+  } catch (error) {
+    log.warn(`${READY_PATH} is not served`, { reason: errorMessage(error) });
+    return undefined;
+  }
+}
+
+function rejectRequest(): never {
+  throw new HttpError(404, `ottla supports only GET ${READY_PATH} of Redpanda's admin API.`);
+}

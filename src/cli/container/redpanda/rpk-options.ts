@@ -1,5 +1,9 @@
-/** The options of `rpk` that ottla knows, for `parseArgs`. */
+/**
+ * The options of `rpk`, Redpanda's command-line tool. ottla's own `rpk` accepts them, and the
+ * compose reader uses them to find the topics that a service creates.
+ */
 
+/** The supported options of all subcommands, in the format of Node's `util.parseArgs`. */
 export const RPK_OPTIONS = {
   brokers: { type: 'string' },
   'api-urls': { type: 'string' },

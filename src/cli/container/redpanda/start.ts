@@ -17,106 +17,151 @@ import {
 } from '../../../broker/plan/node-plan';
 import { nodePlatform } from '../../../platform/node';
 import { type Address, hostAndPort, isWildcardAddress } from '../../../settings/listeners';
-import { printError, printLine } from '../../shared/output';
+import { printError } from '../../shared/output';
 import { containerCommand } from '../command';
-import { logLine } from '../log-lines';
+import { ALL_INTERFACES } from '../listeners';
+import { formatLogLine, ignoreWriteErrors, printLogLine } from '../log-lines';
 import { DEFAULT_CLUSTER_ID } from '../translate';
-import { type RedpandaNode, redpandaNode, startFlags } from './settings';
+import { hasSasl, type RedpandaNode, redpandaNode, startFlags } from './settings';
 
-/** Tells `rpk` in the same container the `address` and `protocol` of the node. */
-export const addressFile = (): string => join(tmpdir(), 'ottla-rpk.properties');
+/**
+ * Redpanda replicates over RPC, so its listeners for Kafka may be useless to the other nodes. They
+ * get this listener instead, on a port that the operating system chooses.
+ */
+const REPLICATION_LISTENER = 'REPLICATION';
+const CONTROLLER_ID = 0;
+/** The parameters of the hash for broker ids. Changing them changes the ids of existing nodes. */
+const HASH_MULTIPLIER = 31;
+const HASH_MODULUS = 999_983;
 
-/** Resolves with false for any other rpk command. Rejects like `containerCommand`. */
+/**
+ * Starts the node if `command` is `redpanda start`, and resolves with true when it is ready.
+ * Resolves with false for any other rpk command. Rejects with an OperatorError or ExitError if the
+ * settings are unusable.
+ */
 export async function startAsRedpanda(command: readonly string[]): Promise<boolean> {
   const flags = startFlags(command);
   if (flags === undefined) return false;
   const node = redpandaNode(flags, { variables: process.env, locate: (path) => path });
   for (const note of node.notes) printError(`ottla: ${note}`);
-  await containerCommand(containerArguments(node), process.env, node.registries);
-  const { serveReadiness }: typeof import('./readiness') = require('./readiness');
-  const { log } = nodePlatform({ level: 'warn', write: (...line) => printLine(logLine(...line)) });
-  for (const { host, port } of node.admin) {
-    await serveReadiness({ host: host || '0.0.0.0', port }, log);
-  }
-  // A closed standard output loses log lines, but must not stop the broker.
-  process.stderr.on('error', () => undefined);
-  for (const line of readyLines(node)) printError(logLine('info', line));
+
+  const plan = planClusterMember(node, hostname());
+  writeAddressFile(plan);
+  const args = [...toSettings(plan)].flatMap(([name, value]) => ['--override', `${name}=${value}`]);
+  await containerCommand(args, process.env, node.registries);
+
+  await openAdminPorts(node.admin);
+  printReadyLines(node);
   return true;
 }
 
-/** Tests wait for one of these lines. Redpanda logs them in this order, on standard error. */
-function readyLines({ plan, registries }: RedpandaNode): string[] {
-  const started = (what: string, addresses: readonly Address[]) =>
-    `Started ${what} listening at ${addresses.map(hostAndPort).join(', ')}`;
-  return [
-    ...(registries.length > 0 ? [started('Schema Registry', registries)] : []),
-    started('Kafka API server', plan.listeners),
-    'Successfully started Redpanda! It is ottla.',
-  ];
+/** Returns the path of the file that tells `rpk` in this container how to reach the node. */
+export function addressFile(): string {
+  return join(tmpdir(), 'ottla-rpk.properties');
 }
 
-function containerArguments(node: RedpandaNode): string[] {
-  const plan = inCluster(node, hostname());
-  const [own] = plan.listeners;
-  invariant(own !== undefined, 'the node has a listener');
-  const address = hostAndPort(isWildcardAddress(own.host) ? { ...own, host: '127.0.0.1' } : own);
+function writeAddressFile(plan: NodePlan): void {
+  const [listener] = plan.listeners;
+  invariant(listener !== undefined, 'the node has a listener');
+  const host = isWildcardAddress(listener.host) ? '127.0.0.1' : listener.host;
+  const address = hostAndPort({ host, port: listener.port });
+  const protocol = protocolOf(plan, listener.name);
   try {
-    writeFileSync(addressFile(), `address=${address}\nprotocol=${protocolOf(plan, own.name)}\n`);
+    writeFileSync(addressFile(), `address=${address}\nprotocol=${protocol}\n`);
   } catch (error) {
     printError(`ottla: rpk in this container needs --brokers: ${errorMessage(error)}`);
   }
-  return [...toSettings(plan)].flatMap(([name, value]) => ['--override', `${name}=${value}`]);
+}
+
+async function openAdminPorts(addresses: readonly Address[]): Promise<void> {
+  // Every rpk command loads this file, but only `start` needs an HTTP server.
+  const { serveReadiness }: typeof import('./readiness') = require('./readiness');
+  const { log } = nodePlatform({ level: 'warn', write: printLogLine });
+  for (const { host, port } of addresses) {
+    await serveReadiness({ host: host || '0.0.0.0', port }, log);
+  }
+}
+
+/** Tests wait for one of these lines. Redpanda logs them in this order, on standard error. */
+function printReadyLines({ plan, registries }: RedpandaNode): void {
+  const print = (line: string): void => printError(formatLogLine('info', line));
+  ignoreWriteErrors(process.stderr);
+  if (registries.length > 0) {
+    print(`Started Schema Registry listening at ${registries.map(hostAndPort).join(', ')}`);
+  }
+  print(`Started Kafka API server listening at ${plan.listeners.map(hostAndPort).join(', ')}`);
+  print('Successfully started Redpanda! It is ottla.');
 }
 
 /**
- * The first seed, or a node without seeds, is the only controller, and listens for the others on
- * Redpanda's port for RPC. Throws OperatorError.
+ * Gives the node its place in a KRaft cluster. The first seed, or a node without seeds, is the only
+ * controller, and listens for the others on Redpanda's port for RPC. Throws an OperatorError if any
+ * other node has SASL or ACLs, or advertises no address.
  */
-export function inCluster(
-  { plan, seeds, rpcPort, advertisedRpc }: RedpandaNode,
-  ownHost: string,
-): NodePlan {
-  const [seed] = seeds;
-  const host = advertisedRpc?.host ?? ownHost;
-  const isController =
-    seed === undefined || [host, ownHost, 'localhost', '127.0.0.1'].includes(seed.host);
-  const isSecured =
-    plan.protocols.some(({ protocol }) => protocol !== 'PLAINTEXT') ||
-    plan.settings.has('authorizer.class.name');
-  if (isSecured && !isController) {
+export function planClusterMember(node: RedpandaNode, containerHost: string): NodePlan {
+  const [firstSeed] = node.seeds;
+  const rpcHost = node.advertisedRpc?.host ?? containerHost;
+  const ownHosts = [rpcHost, containerHost, 'localhost', '127.0.0.1'];
+  const isController = firstSeed === undefined || ownHosts.includes(firstSeed.host);
+  return isController ? planController(node) : planBroker(node, rpcHost);
+}
+
+function planController(node: RedpandaNode): NodePlan {
+  const { advertisedRpc, rpcPort } = node;
+  const plan = withDefaults(node.plan, [['node.id', String(CONTROLLER_ID)]]);
+  const isStandalone =
+    isSecured(plan) || plan.advertised.length === 0 || advertisedRpc === undefined;
+  if (isStandalone) return plan;
+
+  const member = addClusterSettings(plan, advertisedRpc.host);
+  const advertised = [...member.advertised, { ...advertisedRpc, name: 'CONTROLLER' }];
+  // No node knows how many others there are, so each one is completed on its own.
+  return completeSingleNode(
+    { ...member, advertised },
+    { controllers: 1, host: ALL_INTERFACES, controllerPort: () => rpcPort },
+  );
+}
+
+function planBroker(node: RedpandaNode, rpcHost: string): NodePlan {
+  if (isSecured(node.plan)) {
     throw new OperatorError(
       "SASL with --seeds is not supported: use Kafka's settings for such a cluster.",
     );
   }
-  const given = withDefaults(plan, [['node.id', String(isController ? 0 : idOf(host))]]);
-  if (isSecured || plan.advertised.length === 0 || (isController && advertisedRpc === undefined)) {
-    if (isController) return given;
+  const plan = withDefaults(node.plan, [['node.id', String(deriveBrokerId(rpcHost))]]);
+  if (plan.advertised.length === 0) {
     throw new OperatorError('A node with --seeds needs --advertise-kafka-addr.');
   }
-  // Redpanda replicates over RPC, so its listeners for Kafka may be useless to the other nodes.
-  const name = 'REPLICATION';
-  const ofController =
-    isController && advertisedRpc ? [{ ...advertisedRpc, name: 'CONTROLLER' }] : [];
-  const member = withSettings(
-    {
-      ...withProtocol(withProtocol(given, name, 'PLAINTEXT'), 'CONTROLLER', 'PLAINTEXT'),
-      listeners: [...plan.listeners, { name, host: '', port: 0 }],
-      advertised: [...plan.advertised, { name, host, port: 0 }, ...ofController],
-      bootstrapServers: isController ? [] : seeds,
-    },
-    [
-      ['inter.broker.listener.name', name],
-      ['ottla.format.cluster.id', DEFAULT_CLUSTER_ID],
-    ],
-  );
-  // No node knows how many others there are, so each one counts only itself.
+
+  const member = addClusterSettings({ ...plan, bootstrapServers: node.seeds }, rpcHost);
   return completeSingleNode(member, {
-    controllers: Number(isController),
-    host: '',
-    controllerPort: () => rpcPort,
+    controllers: 0,
+    host: ALL_INTERFACES,
+    controllerPort: () => node.rpcPort,
   });
 }
 
-/** A Redpanda cluster assigns ids. Here an id comes from the name, so it survives a restart. */
-const idOf = (host: string): number =>
-  1 + [...host].reduce((hash, letter) => (hash * 31 + letter.charCodeAt(0)) % 999_983, 0);
+function addClusterSettings(plan: NodePlan, rpcHost: string): NodePlan {
+  let member: NodePlan = {
+    ...plan,
+    listeners: [...plan.listeners, { name: REPLICATION_LISTENER, host: ALL_INTERFACES, port: 0 }],
+    advertised: [...plan.advertised, { name: REPLICATION_LISTENER, host: rpcHost, port: 0 }],
+  };
+  member = withProtocol(member, REPLICATION_LISTENER, 'PLAINTEXT');
+  member = withProtocol(member, 'CONTROLLER', 'PLAINTEXT');
+  return withSettings(member, [
+    ['inter.broker.listener.name', REPLICATION_LISTENER],
+    ['ottla.format.cluster.id', DEFAULT_CLUSTER_ID],
+  ]);
+}
+
+function isSecured({ protocols, settings }: NodePlan): boolean {
+  return hasSasl(protocols) || settings.has('authorizer.class.name');
+}
+
+/** A Redpanda cluster assigns ids. Here an id is a hash of the host, so it survives a restart. */
+function deriveBrokerId(host: string): number {
+  let hash = 0;
+  for (const letter of host) hash = (hash * HASH_MULTIPLIER + letter.charCodeAt(0)) % HASH_MODULUS;
+  return CONTROLLER_ID + 1 + hash;
+}

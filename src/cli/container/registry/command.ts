@@ -1,44 +1,102 @@
 /** Runs only the schema registry, as a client of any Kafka, in place of cp-schema-registry. */
+
+import { invariant } from '../../../base/invariant';
 import { OperatorError } from '../../../base/operator-error';
 import { splitList } from '../../../base/split-list';
 import { errorMessage } from '../../../base/system-error';
 import { workerFile } from '../../../broker/worker-file';
 import { startAndKeepAlive } from '../../../platform/clock/keep-alive';
 import { nodePlatform } from '../../../platform/node';
+import type { Platform } from '../../../platform/platform';
 import { hostAndPort } from '../../../settings/listeners';
 import type { Properties } from '../../../settings/settings';
-import { openRegistry } from '../../../tools/registry/port';
+import type { ClusterClient } from '../../../tools/admin/cluster-client';
+import { openRegistry, type RegistryPort } from '../../../tools/registry/port';
 import { clientOf } from '../../shared/connect';
 import { withJaasLogin } from '../../shared/jaas-file';
-import { printLine } from '../../shared/output';
 import { writeReadyFile } from '../../shared/ready-file';
 import { retryUntilTimeout } from '../../shared/retry';
 import { exitOnFailure, stopOnSignals } from '../../shared/signals';
-import { logLine } from '../log-lines';
+import type { Variables } from '../container';
+import { ignoreWriteErrors, printLogLine } from '../log-lines';
 import { bootstrapServersBehind, findSubstitute } from '../zookeeper/find-brokers';
-import { registryService } from './settings';
+import { type RegistryService, registryService } from './settings';
 
-/** Resolves when it has read its topic and listens. Rejects with an OperatorError or ExitError. */
-export async function registryCommand(variables: NodeJS.ProcessEnv): Promise<void> {
+type Warn = (line: string) => void;
+
+/**
+ * Starts the registry that the variables describe, and resolves when it listens and has read its
+ * topic. It waits for Kafka without a time limit. Rejects with an OperatorError or ExitError if the
+ * variables are invalid, Kafka refuses the registry, or a port is in use.
+ */
+export async function runRegistry(variables: Variables): Promise<void> {
   const signals = stopOnSignals();
-  // A closed standard output loses log lines, but must not stop the registry.
-  process.stdout.on('error', () => undefined);
-  const write = (...entry: Parameters<typeof logLine>) => printLine(logLine(...entry));
-  const platform = nodePlatform({ level: 'warn', write, workerFile });
-  const warn = (line: string) => platform.log.warn(line);
-  const { listeners, client: given, notes, ...options } = registryService(variables);
-  for (const note of notes) warn(note);
-  const bootstrapServer =
-    given.get('bootstrap.servers') ?? (await brokersOf(given, variables, warn));
-  const login = withJaasLogin(given, { KAFKA_OPTS: variables.SCHEMA_REGISTRY_OPTS });
-  const client = clientOf({ bootstrapServer }, login);
-  const fail = (what: string) => (error: unknown) =>
-    Promise.reject(new OperatorError(`The registry cannot ${what}: ${errorMessage(error)}`));
+  ignoreWriteErrors(process.stdout);
+  const platform = nodePlatform({ level: 'warn', write: printLogLine, workerFile });
+  const warn: Warn = (line) => platform.log.warn(line);
+  const service = registryService(variables);
+  for (const note of service.notes) warn(note);
 
-  // The port opens last, because many health checks only connect to it.
-  await startAndKeepAlive(() => retryUntilTimeout(Infinity, warn, () => client.metadata([]))).catch(
-    fail(`use Kafka at ${bootstrapServer}`),
+  const bootstrapServer = await findBootstrapServers(service.client, variables, warn);
+  const properties = withJaasLogin(service.client, { KAFKA_OPTS: variables.SCHEMA_REGISTRY_OPTS });
+  const client = clientOf({ bootstrapServer }, properties);
+  await waitForKafka(client, bootstrapServer, warn);
+
+  // The ports open last, because many health checks only connect to them.
+  const ports = await openPorts(service, client, variables, platform);
+  // Unlike a node, the registry reports no failure of its own. Only uncaught errors end it.
+  exitOnFailure({ failed: new Promise(() => undefined) });
+  for (const port of ports) {
+    await requireReadableTopic(port);
+    printLogLine(
+      'info',
+      `ottla is the schema registry at ${port.url}, for Kafka at ${bootstrapServer}`,
+    );
+  }
+
+  // Testcontainers and many scripts wait for this line.
+  printLogLine('info', 'Server started, listening for requests...');
+  if (variables.OTTLA_READY_FILE) writeReadyFile(variables.OTTLA_READY_FILE);
+  signals.onNodeStarted({
+    async stop() {
+      await Promise.all(ports.map((port) => port.close()));
+    },
+  });
+}
+
+async function findBootstrapServers(
+  clientSettings: Properties,
+  variables: Variables,
+  warn: Warn,
+): Promise<string> {
+  const servers = clientSettings.get('bootstrap.servers');
+  if (servers !== undefined) return servers;
+
+  // Before Confluent 7, the registry could find the brokers in ZooKeeper.
+  const connect = clientSettings.get('connection.url');
+  invariant(connect !== undefined, 'validated settings name either the brokers or ZooKeeper');
+  const substitute = await findSubstitute(connect);
+  if (substitute !== undefined) return bootstrapServersBehind(connect, variables, warn);
+  throw new OperatorError(
+    `ottla cannot read ZooKeeper at ${connect}. Use ottla's image for the ZooKeeper ` +
+      'and Kafka services, or set SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS.',
   );
+}
+
+async function waitForKafka(client: ClusterClient, servers: string, warn: Warn): Promise<void> {
+  try {
+    await startAndKeepAlive(() => retryUntilTimeout(Infinity, warn, () => client.metadata([])));
+  } catch (error) {
+    throw new OperatorError(`The registry cannot use Kafka at ${servers}: ${errorMessage(error)}`);
+  }
+}
+
+function openPorts(
+  { listeners, topic, compatibility, maxBytes }: RegistryService,
+  client: ClusterClient,
+  variables: Variables,
+  platform: Platform,
+): Promise<RegistryPort[]> {
   const hosts = {
     allowed: splitList(variables.OTTLA_HTTP_ALLOWED_HOSTS),
     ownHosts: () => [
@@ -47,40 +105,21 @@ export async function registryCommand(variables: NodeJS.ProcessEnv): Promise<voi
     ],
     remedy: 'For another name, set OTTLA_HTTP_ALLOWED_HOSTS.',
   };
-  const shared = { platform, hosts, ...options, client: () => client };
-  const ports = await Promise.all(
+  const options = { platform, hosts, topic, compatibility, maxBytes, client: () => client };
+  return Promise.all(
     listeners.map(({ host, port }) =>
-      openRegistry({ ...shared, host, port }).catch(
-        fail(`listen on ${hostAndPort({ host, port })}`),
-      ),
+      openRegistry({ ...options, host, port }).catch((error: unknown) => {
+        const address = hostAndPort({ host, port });
+        throw new OperatorError(`The registry cannot listen on ${address}: ${errorMessage(error)}`);
+      }),
     ),
   );
-  exitOnFailure({ failed: new Promise(() => undefined) });
-  for (const { send, url } of ports) {
-    const response = await send('GET', '/subjects');
-    if ('body' in response) {
-      throw new OperatorError(`The registry cannot read its topic: ${response.body}`);
-    }
-    write('info', `ottla is the schema registry at ${url}, for Kafka at ${bootstrapServer}`);
-  }
-  // Testcontainers and many scripts wait for this line.
-  write('info', 'Server started, listening for requests...');
-  if (variables.OTTLA_READY_FILE) writeReadyFile(variables.OTTLA_READY_FILE);
-  signals.onNodeStarted({
-    stop: async () => void (await Promise.all(ports.map((port) => port.close()))),
-  });
 }
 
-/** Before Confluent 7, the registry could find the brokers in ZooKeeper. */
-async function brokersOf(
-  client: Properties,
-  variables: NodeJS.ProcessEnv,
-  warn: (line: string) => void,
-): Promise<string> {
-  const connect = client.get('connection.url') ?? '';
-  if (await findSubstitute(connect)) return bootstrapServersBehind(connect, variables, warn);
-  throw new OperatorError(
-    `ottla cannot read ZooKeeper at ${connect}. Use ottla's image for the ZooKeeper ` +
-      'and Kafka services, or set SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS.',
-  );
+async function requireReadableTopic(port: RegistryPort): Promise<void> {
+  const response = await port.send('GET', '/subjects');
+  // A successful response has a `value`. Only an error has a `body`.
+  if ('body' in response) {
+    throw new OperatorError(`The registry cannot read its topic: ${response.body}`);
+  }
 }

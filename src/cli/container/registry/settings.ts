@@ -2,20 +2,24 @@
  * Reads the variables of confluentinc/cp-schema-registry. It also works outside a container.
  * Source: Confluent's references of that image and of the registry's settings.
  */
+
 import { COMPATIBILITY_LEVELS } from '../../../base/compatibility-levels';
 import { OperatorError } from '../../../base/operator-error';
 import { splitList } from '../../../base/split-list';
 import { DEFAULT_REGISTRY_PORT } from '../../../settings/http-port';
 import { type Endpoint, parseEndpoint } from '../../../settings/listeners';
 import type { Properties } from '../../../settings/settings';
+import { hasVariable, type Variables } from '../container';
 import { variablesAsSettings } from '../variables';
 import { hasBrokerVariables } from '../zookeeper/role';
 
+/** The validated settings of a container that runs only a schema registry. */
 export interface RegistryService {
   /** Only the listeners without TLS. */
   readonly listeners: readonly Endpoint[];
   /** The settings of its Kafka client. Without `bootstrap.servers`, `connection.url` is set. */
   readonly client: Properties;
+  /** The topic that stores the schemas, unless it is the default one. */
   readonly topic: string | undefined;
   /** The level for subjects that have none. */
   readonly compatibility: string | undefined;
@@ -25,15 +29,22 @@ export interface RegistryService {
   readonly notes: readonly string[];
 }
 
-type Variables = NodeJS.ProcessEnv;
+/** The trimmed values of the registry's variables, by their names without `PREFIX`. */
+type RegistryVariables = ReadonlyMap<string, string>;
 
 const PREFIX = 'SCHEMA_REGISTRY_';
 /** Applications use other variables with this prefix, such as `SCHEMA_REGISTRY_URL`. */
 const REGISTRY_VARIABLE = /^SCHEMA_REGISTRY_(KAFKASTORE_\w+|HOST_NAME|LISTENERS)$/;
+/** These configure the Kafka client. This and the next patterns match names without `PREFIX`. */
 const CLIENT_SETTING = /^KAFKASTORE_(BOOTSTRAP_SERVERS$|CONNECTION_URL$|SECURITY_|SASL_|SSL_)/;
-const USED = /^(LISTENERS|KAFKASTORE_TOPIC|(SCHEMA|AVRO)_COMPATIBILITY_LEVEL)$/;
-/** These are for Java, for the election among Confluent's instances, or for clients. */
-const HARMLESS = /^(HOST_NAME|DEBUG|URL)$|^(LOG4J|CUB)_|OPTS$|GROUP_ID$|INTER_INSTANCE|_MS$/;
+/** These configure the registry itself. */
+const REGISTRY_SETTING = /^(LISTENERS|KAFKASTORE_TOPIC|(SCHEMA|AVRO)_COMPATIBILITY_LEVEL)$/;
+/**
+ * These are for Java, for the election among Confluent's instances, or for clients. Ignoring them
+ * needs no warning.
+ */
+const HARMLESS_SETTING =
+  /^(HOST_NAME|DEBUG|URL)$|^(LOG4J|CUB)_|OPTS$|GROUP_ID$|INTER_INSTANCE|_MS$/;
 /** Patterns for the settings that secure the registry. They match `name=value`. */
 const SECURITY_SETTINGS = [
   /^AUTHENTICATION_METHOD=(?!NONE$)/i,
@@ -41,73 +52,111 @@ const SECURITY_SETTINGS = [
   /RESOURCE_EXTENSION_CLASS=.*Security/s,
 ];
 
-/** A broker can share its `env_file` with the registry. Then only `hosts` tell them apart. */
-export const isRegistry = (variables: Variables, hosts: readonly string[]): boolean =>
-  hasBrokerVariables(variables)
-    ? hosts.includes(variables.SCHEMA_REGISTRY_HOST_NAME ?? '')
-    : Object.keys(variables).some((name) => variables[name] && REGISTRY_VARIABLE.test(name));
+const ONLY_HTTP =
+  'SCHEMA_REGISTRY_LISTENERS has ports that stay closed, because ottla serves only http://';
 
-/** Throws an OperatorError, also if the registry would be more open than Confluent's. */
+/**
+ * Whether the variables describe a schema registry. A broker can share its `env_file` with the
+ * registry, and then only `hosts`, the names of the container, tell them apart.
+ */
+export function isRegistry(variables: Variables, hosts: readonly string[]): boolean {
+  if (hasBrokerVariables(variables)) {
+    return hosts.includes(variables.SCHEMA_REGISTRY_HOST_NAME ?? '');
+  }
+  return hasVariable(variables, REGISTRY_VARIABLE);
+}
+
+/**
+ * Parses the `SCHEMA_REGISTRY_*` variables. Throws an OperatorError if one is invalid, or if the
+ * registry would be more open than Confluent's.
+ */
 export function registryService(variables: Variables): RegistryService {
-  const given = new Map(
-    Object.entries(variables)
-      .filter(([name, value]) => name.startsWith(PREFIX) && value !== undefined)
-      .map(([name, value = '']) => [name.slice(PREFIX.length), value.trim()]),
-  );
-  const names = [...given.keys()].filter((name) => given.get(name) !== '');
-  const protecting = names.find((name) =>
-    SECURITY_SETTINGS.some((pattern) => pattern.test(`${name}=${given.get(name)}`)),
-  );
-  if (protecting !== undefined) {
-    throw new OperatorError(
-      `${PREFIX}${protecting} protects the registry, but is not supported. Remove it, or ` +
-        'set OTTLA_REGISTRY=true on a broker with SASL, whose users can log in to the registry.',
-    );
+  const values = pickRegistryVariables(variables);
+  rejectSecuritySettings(values);
+
+  const listenerList = values.get('LISTENERS') || `http://0.0.0.0:${DEFAULT_REGISTRY_PORT}`;
+  const endpoints = splitList(listenerList).map((url) => parseEndpoint(`${PREFIX}LISTENERS`, url));
+  const listeners = endpoints.filter(({ name }) => name === 'HTTP');
+  if (listeners.length === 0) throw new OperatorError(`${ONLY_HTTP}: add such a listener.`);
+
+  const notes: string[] = [];
+  if (listeners.length < endpoints.length) notes.push(`${ONLY_HTTP}.`);
+  const ignoredNames = listIgnoredVariables(values);
+  if (ignoredNames.length > 0) {
+    notes.push(`These variables have no effect: ${ignoredNames.join(', ')}.`);
   }
-  const all = splitList(given.get('LISTENERS') || `http://0.0.0.0:${DEFAULT_REGISTRY_PORT}`).map(
-    (text) => parseEndpoint(`${PREFIX}LISTENERS`, text),
-  );
-  const listeners = all.filter(({ name }) => name === 'HTTP');
-  const closed = `${PREFIX}LISTENERS has ports that stay closed, because ottla serves only http://`;
-  if (listeners.length === 0) throw new OperatorError(`${closed}: add such a listener.`);
-  const level = given.get('SCHEMA_COMPATIBILITY_LEVEL') || given.get('AVRO_COMPATIBILITY_LEVEL');
-  if (level && !COMPATIBILITY_LEVELS.includes(level.toUpperCase())) {
-    throw new OperatorError(
-      `The compatibility level is '${level}': use one of ${COMPATIBILITY_LEVELS.join(', ')}.`,
-    );
-  }
-  const maxBytes = variables.OTTLA_REGISTRY_MAX_BYTES?.trim() || undefined;
-  if (maxBytes !== undefined && !/^[1-9]\d*$/.test(maxBytes)) {
-    throw new OperatorError(`OTTLA_REGISTRY_MAX_BYTES is '${maxBytes}': use a number of bytes.`);
-  }
-  const ignored = names
-    .filter((name) => ![CLIENT_SETTING, USED, HARMLESS].some((pattern) => pattern.test(name)))
-    .map((name) => PREFIX + name);
+
   return {
     listeners,
-    client: clientSettings(given),
-    topic: given.get('KAFKASTORE_TOPIC') || undefined,
-    compatibility: level?.toUpperCase() || undefined,
-    maxBytes: maxBytes === undefined ? undefined : Number(maxBytes),
-    notes: [
-      ...(listeners.length < all.length ? [`${closed}.`] : []),
-      ...(ignored.length > 0 ? [`These variables have no effect: ${ignored.join(', ')}.`] : []),
-    ],
+    compatibility: readCompatibilityLevel(values),
+    maxBytes: readMaxBytes(variables),
+    client: readClientSettings(values),
+    topic: values.get('KAFKASTORE_TOPIC') || undefined,
+    notes,
   };
 }
 
-function clientSettings(given: ReadonlyMap<string, string>): Properties {
-  const variables = [...given]
-    .filter(([name]) => CLIENT_SETTING.test(name))
-    .map(([name, value]) => [name.replace('KAFKASTORE', 'KAFKA'), value]);
-  const client = variablesAsSettings(Object.fromEntries(variables));
-  if (!client.has('bootstrap.servers') && !client.has('connection.url')) {
+function pickRegistryVariables(variables: Variables): RegistryVariables {
+  const values = new Map<string, string>();
+  for (const [name, value] of Object.entries(variables)) {
+    if (!name.startsWith(PREFIX) || value === undefined) continue;
+    values.set(name.slice(PREFIX.length), value.trim());
+  }
+  return values;
+}
+
+function rejectSecuritySettings(values: RegistryVariables): void {
+  for (const [name, value] of values) {
+    if (value !== '' && SECURITY_SETTINGS.some((pattern) => pattern.test(`${name}=${value}`))) {
+      throw new OperatorError(
+        `${PREFIX}${name} protects the registry, but is not supported. Remove it, or ` +
+          'set OTTLA_REGISTRY=true on a broker with SASL, whose users can log in to the registry.',
+      );
+    }
+  }
+}
+
+function listIgnoredVariables(values: RegistryVariables): string[] {
+  const knownPatterns = [CLIENT_SETTING, REGISTRY_SETTING, HARMLESS_SETTING];
+  return [...values]
+    .filter(([name, value]) => value !== '' && !knownPatterns.some((pattern) => pattern.test(name)))
+    .map(([name]) => PREFIX + name);
+}
+
+function readCompatibilityLevel(values: RegistryVariables): string | undefined {
+  const text = values.get('SCHEMA_COMPATIBILITY_LEVEL') || values.get('AVRO_COMPATIBILITY_LEVEL');
+  if (!text) return undefined;
+  const level = text.toUpperCase();
+  if (COMPATIBILITY_LEVELS.includes(level)) return level;
+  throw new OperatorError(
+    `The compatibility level is '${text}': use one of ${COMPATIBILITY_LEVELS.join(', ')}.`,
+  );
+}
+
+function readMaxBytes(variables: Variables): number | undefined {
+  const text = variables.OTTLA_REGISTRY_MAX_BYTES?.trim();
+  if (!text) return undefined;
+  const isPositiveInteger = /^[1-9]\d*$/.test(text);
+  if (isPositiveInteger) return Number(text);
+  throw new OperatorError(`OTTLA_REGISTRY_MAX_BYTES is '${text}': use a number of bytes.`);
+}
+
+function readClientSettings(values: RegistryVariables): Properties {
+  // Apart from their prefix, these variables follow the rules of a broker's variables.
+  const kafkaVariables: Record<string, string> = {};
+  for (const [name, value] of values) {
+    if (CLIENT_SETTING.test(name)) kafkaVariables[name.replace('KAFKASTORE', 'KAFKA')] = value;
+  }
+  const settings = new Map(variablesAsSettings(kafkaVariables));
+  if (!settings.has('bootstrap.servers') && !settings.has('connection.url')) {
     throw new OperatorError(`The registry needs Kafka: set ${PREFIX}KAFKASTORE_BOOTSTRAP_SERVERS.`);
   }
+
   // The list may name the brokers once for each protocol.
-  const protocol = client.get('security.protocol')?.toUpperCase() ?? 'PLAINTEXT';
-  const fitting = splitList(client.get('bootstrap.servers')).filter(
+  const protocol = settings.get('security.protocol')?.toUpperCase() ?? 'PLAINTEXT';
+  const matchingServers = splitList(settings.get('bootstrap.servers')).filter(
     (server) => !server.includes('://') || server.startsWith(`${protocol}://`),
   );
-  return fitting.length === 0 ? client : new Map(client).set('bootstrap.servers', fitting.join());
+  if (matchingServers.length > 0) settings.set('bootstrap.servers', matchingServers.join());
+  return settings;
 }

@@ -1,6 +1,7 @@
 /**
- * Runs a broker that has `zookeeper.connect`. If a substitute is at that address, the broker joins
- * its cluster. Otherwise it is its own controller. docs/decisions/zookeeper.md has the rules.
+ * Runs a broker that has `zookeeper.connect`. If ottla's substitute for ZooKeeper is at that
+ * address, the broker joins its cluster. Otherwise it runs standalone, as its own controller.
+ * docs/decisions/zookeeper.md has the rules.
  */
 
 import { hostname } from 'node:os';
@@ -22,21 +23,27 @@ import { completeNode } from '../complete-node';
 import {
   type Admission,
   ANNOUNCE_INTERVAL_MS,
+  type JoinResponse,
   type Listing,
+  type ProbeResult,
   parseConnect,
   probe,
   type RunningBroker,
   sendRequest,
-  WAIT_TIMEOUTS,
+  WAIT_TIMEOUTS_MS,
 } from './messages';
-import { brokerProperties, settingsForController } from './node-properties';
+import { buildBrokerProperties, pickControllerSettings } from './node-properties';
 import { storeQueuedPasswords } from './pending-passwords';
-import { zooKeeperSecurity } from './role';
-import { SET_SECRET, secretOf } from './secret';
+import { findZooKeeperSecurity } from './role';
+import { readSecret, SET_SECRET_HINT } from './secret';
 import { discardData, hasRecords, readStoredData, type StoredData } from './stored-data';
 
 const RETRY_MS = 100;
-const FIX = "for a cluster of several brokers, use ottla's image for the ZooKeeper service too";
+const USE_IMAGE_HINT =
+  "for a cluster of several brokers, use ottla's image for the ZooKeeper service too";
+const RESTORE_CONTROLLER_HINT =
+  "Start that service with ottla's image and its old volume. Or delete the volumes of all " +
+  'brokers, and give that service a volume too.';
 
 type NodeSecurity = Pick<KafkaNode, 'settings' | 'listeners'>;
 
@@ -46,228 +53,322 @@ export interface ZooKeeperBrokerOptions {
   /** Whether the `zookeeper.*` settings turn on ZooKeeper's ACLs or TLS. */
   readonly isZooKeeperSecured: boolean;
   /** What the user has set. */
-  readonly given: NodePlan;
-  /** Called again if the broker switches between standalone and cluster mode. */
+  readonly userPlan: NodePlan;
+  /** Starts the node. It runs again if the broker switches between standalone and cluster mode. */
   readonly start: (properties: Properties) => Promise<KafkaNode>;
   readonly platform: Platform;
-  readonly timeouts?: typeof WAIT_TIMEOUTS;
+  /** Tests replace the default timeouts. */
+  readonly timeouts?: typeof WAIT_TIMEOUTS_MS;
 }
 
+/** Owns the node of a broker, and restarts it when it has to join or leave a cluster. */
 export class ZooKeeperBroker {
   /** Rejects if the broker has stopped permanently. Never resolves. */
   readonly failed: Promise<never>;
   readonly #options: Required<ZooKeeperBrokerOptions>;
   readonly #servers: readonly Address[];
   readonly #chroot: string;
-  readonly #single: NodePlan;
+  readonly #standalonePlan: NodePlan;
   readonly #settings: Settings;
   readonly #dirs: LogDirs;
+  /** Identifies this broker to the substitutes, also in a new container if possible. */
   readonly #address: string;
-  /** The servers that are known to be a real ZooKeeper. */
-  readonly #real = new Set<Address>();
+  /** Once a real ZooKeeper has responded, the broker stops looking for a substitute. */
+  #hasSeenRealZooKeeper = false;
+  /** When the broker last had a sign of its controller, on the monotonic clock. */
+  #lastContactMs = 0;
   #fail: (error: unknown) => void = () => undefined;
+  /** `start` sets this before it returns the broker. */
   #node!: KafkaNode;
   #properties: Properties = new Map();
-  #isAlone = false;
+  #isStandalone = false;
   /** The metadata end offset after a standalone startup with new directories. */
   #unusedOffset: number | undefined;
-  #restarted: Promise<void> = Promise.resolve();
+  #lastRestart: Promise<void> = Promise.resolve();
   #isStopped = false;
 
-  private constructor(options: ZooKeeperBrokerOptions, single: NodePlan) {
+  private constructor(options: ZooKeeperBrokerOptions, standalonePlan: NodePlan) {
     const { connect, platform } = options;
-    this.#options = { timeouts: WAIT_TIMEOUTS, ...options };
+    this.#options = { timeouts: WAIT_TIMEOUTS_MS, ...options };
     this.failed = new Promise((_resolve, reject) => {
       this.#fail = reject;
     });
-    ({ servers: this.#servers, chroot: this.#chroot } = parseConnect(connect));
-    this.#single = single;
-    this.#settings = new Settings(toSettings(single));
+
+    const { servers, chroot } = parseConnect(connect);
+    this.#servers = servers;
+    this.#chroot = chroot;
+    this.#standalonePlan = standalonePlan;
+    this.#settings = new Settings(toSettings(standalonePlan));
     this.#dirs = logDirs(platform.disk, this.#settings);
     const advertised = this.#settings.get('advertised.listeners')?.join();
     this.#address = advertised ?? `${hostname()} ${this.#settings.get('listeners')}`;
   }
 
-  /** Resolves when the broker is ready for clients. Rejects like `startNode`. */
+  /**
+   * Starts the broker, and resolves when it is ready for clients. Rejects with an OperatorError if
+   * its settings or directories are unusable, or if its data needs a controller that is gone.
+   */
   static async start(options: ZooKeeperBrokerOptions): Promise<ZooKeeperBroker> {
     // The warnings apply only if the broker really runs standalone, and are logged then.
-    const single = await completeNode(options.given, nodePlatform().log, true);
-    const broker = new ZooKeeperBroker(options, single);
+    const silentLog = nodePlatform().log;
+    const standalonePlan = await completeNode(options.userPlan, silentLog, { hadZooKeeper: true });
+    const broker = new ZooKeeperBroker(options, standalonePlan);
     await broker.#start();
     broker.#watch().catch(broker.#fail);
     return broker;
   }
 
+  /** The current node. A restart replaces it. */
   get node(): KafkaNode {
     return this.#node;
   }
 
+  /** The settings with which the current node has started. */
   get properties(): Properties {
     return this.#properties;
   }
 
+  /** Stops the node, after any restart that is in progress. */
   async stop(progress?: StopProgress): Promise<void> {
     this.#isStopped = true;
-    await this.#restarted;
+    await this.#lastRestart;
     await this.#node.stop(progress);
   }
 
   async #start(): Promise<void> {
-    const { given, start, platform, connect } = this.#options;
-    const { disk, log } = platform;
-    const stored = readStoredData(disk, this.#dirs);
-    const id = idOf(given) === undefined ? stored?.nodeId : this.#settings.nodeId;
-    const admission = stored?.was === 'alone' ? undefined : await this.#join(id, stored);
-    if (admission !== undefined) {
-      // The only broker is like a single node, which also starts afresh if it has no data.
-      const mayBeEmpty = admission.isOnlyBroker && stored === undefined;
-      this.#properties = new Map([
-        ...CLUSTER_DEFAULTS,
-        ...(mayBeEmpty ? [['ottla.lost.log.dirs', '*'] as const] : []),
-        ...brokerProperties(this.#single, given, admission),
-      ]);
-    } else {
-      if (stored?.was === 'only') await takeOverMetadata(disk, this.#dirs.metadata, stored.nodeId);
-      const event = 'this broker runs without ZooKeeper, as a single-node cluster';
-      const fix = this.#lacksSecret() ? `${FIX}. ${SET_SECRET}` : FIX;
-      log.log(this.#needsOthers ? 'error' : 'warn', event, { zookeeper: connect, fix });
-      this.#properties = toSettings(await completeNode(given, log, true));
-    }
+    const { start, platform } = this.#options;
+    const storedData = readStoredData(platform.disk, this.#dirs);
+    const admission = storedData?.mode === 'standalone' ? undefined : await this.#join(storedData);
+    this.#properties =
+      admission === undefined
+        ? await this.#prepareStandalone(storedData)
+        : this.#buildMemberProperties(admission, storedData);
+
     this.#node = await start(this.#properties);
     this.#node.failed.catch(this.#fail);
-    this.#isAlone = admission === undefined;
-    if (!this.#isAlone && this.#secret === undefined && isProtected(this.#node)) {
-      log.warn('anyone who can reach the ZooKeeper service can bypass the ACLs', {
-        fix: SET_SECRET,
-      });
+    this.#isStandalone = admission === undefined;
+    if (!this.#isStandalone && this.#secret === undefined && isProtected(this.#node)) {
+      const event = 'anyone who can reach the ZooKeeper service can bypass the ACLs';
+      platform.log.warn(event, { fix: SET_SECRET_HINT });
     }
-    const isUnused = this.#isAlone && stored === undefined;
+
     await storeQueuedPasswords(this.#node, platform);
+    const isUnused = this.#isStandalone && storedData === undefined;
     this.#unusedOffset = isUnused ? this.#node.quorum.raftClient.endOffset : undefined;
   }
 
-  get #needsOthers(): boolean {
+  async #prepareStandalone(storedData: StoredData | undefined): Promise<Properties> {
+    const { userPlan, platform, connect } = this.#options;
+    if (storedData?.mode === 'only-broker') {
+      await takeOverMetadata(platform.disk, this.#dirs.metadata, storedData.nodeId);
+    }
+
+    const level = this.#needsOtherBrokers ? 'error' : 'warn';
+    const event = 'this broker runs without ZooKeeper, as a single-node cluster';
+    const fix = this.#lacksSecret() ? `${USE_IMAGE_HINT}. ${SET_SECRET_HINT}` : USE_IMAGE_HINT;
+    platform.log.log(level, event, { zookeeper: connect, fix });
+    return toSettings(await completeNode(userPlan, platform.log, { hadZooKeeper: true }));
+  }
+
+  #buildMemberProperties(admission: Admission, storedData: StoredData | undefined): Properties {
+    const { userPlan } = this.#options;
+    const defaults = new Map(CLUSTER_DEFAULTS);
+    // The only broker is like a single node, which also starts afresh if it has no data.
+    if (admission.isOnlyBroker && storedData === undefined) {
+      defaults.set('ottla.lost.log.dirs', '*');
+    }
+    const properties = buildBrokerProperties(this.#standalonePlan, userPlan, admission);
+    return new Map([...defaults, ...properties]);
+  }
+
+  get #needsOtherBrokers(): boolean {
     const names = ['offsets.topic.replication.factor', 'default.replication.factor'];
-    return names.some((name) => Number(this.#options.given.settings.get(name)) > 1);
+    return names.some((name) => Number(this.#options.userPlan.settings.get(name)) > 1);
   }
 
-  /** A substitute in this container creates its secret only when it starts. */
+  /** This is never cached: a substitute in this container creates the secret when it starts. */
   get #secret(): string | undefined {
-    return secretOf(this.#options.platform.variables);
+    return readSecret(this.#options.platform.variables);
   }
 
-  /** Without a secret, anyone can pose as the controller, or use it to bypass security. */
+  /**
+   * Whether this broker needs a shared secret and has none. Without one, anyone can pose as the
+   * controller, or use it to bypass security. Before startup, only the settings tell.
+   */
   #lacksSecret(node: NodeSecurity = { settings: this.#settings, listeners: [] }): boolean {
+    const { platform, isZooKeeperSecured } = this.#options;
     if (this.#secret !== undefined) return false;
-    if (zooKeeperSecurity(Object.entries(this.#options.platform.variables)).length > 0) return true;
-    return isProtected(node) && (this.#options.isZooKeeperSecured || !allowsEveryone(node));
+    if (findZooKeeperSecurity(Object.entries(platform.variables)).length > 0) return true;
+    return isProtected(node) && (isZooKeeperSecured || !allowsEveryone(node));
   }
 
-  /** Undefined if the broker should run standalone. Rejects if its data needs a lost controller. */
-  async #join(brokerId?: number, stored?: StoredData): Promise<Admission | undefined> {
+  /**
+   * Waits until a substitute admits this broker. Resolves with undefined if the broker should run
+   * standalone. Rejects if its data needs a controller that is gone.
+   */
+  async #join(storedData: StoredData | undefined): Promise<Admission | undefined> {
     const { platform, timeouts, connect } = this.#options;
     const { clock, log } = platform;
-    const request = {
-      chroot: this.#chroot,
-      brokerId,
-      clusterId: stored?.clusterId,
-      address: this.#address,
-    };
-    const mayRunAlone = stored?.was !== 'one-of-several';
+    const mayRunStandalone = storedData?.mode !== 'one-of-several';
     const startMs = clock.monotonicMs();
-    let maxWaitMs = this.#needsOthers ? timeouts.needsOthers : timeouts.missing;
+    let maxWaitMs = this.#needsOtherBrokers ? timeouts.needsOthers : timeouts.missing;
+
     for (;;) {
       const probes = await Promise.all(this.#servers.map((server) => this.#probe(server)));
-      let reason = 'the ZooKeeper service does not respond';
-      for (const server of this.#servers.filter((_, index) => probes[index] === 'substitute')) {
-        maxWaitMs = Number.POSITIVE_INFINITY;
-        if (this.#lacksSecret()) {
-          throw new OperatorError(
-            'With authentication or ACLs, a broker needs a shared secret to join the cluster at ' +
-              `${connect}. ${SET_SECRET} A single broker also runs without the ZooKeeper service.`,
-          );
-        }
-        const secret = this.#secret;
-        const settings = settingsForController(this.#settings.properties, secret !== undefined);
-        const response = await sendRequest(server, 'join', { ...request, settings }, secret);
-        if (response?.kind === 'admitted') return withHostName(response.admission, server);
-        if (response?.kind === 'wait') reason = response.reason;
-        if (response?.kind !== 'unknown-cluster') continue;
-        if (mayRunAlone) return undefined;
-        throw this.#withoutController('has lost the metadata of that cluster');
+      const substitutes = this.#servers.filter((_, index) => probes[index] === 'substitute');
+      if (substitutes.length === 0 && probes.includes('zookeeper')) {
+        if (mayRunStandalone) return undefined;
+        throw this.#createNoControllerError(`${connect} is a real ZooKeeper.`);
       }
-      if (probes.includes('zookeeper') && !probes.includes('substitute')) {
-        if (mayRunAlone) return undefined;
-        throw this.#withoutController('is a real ZooKeeper');
+
+      const response = await this.#requestAdmission(substitutes, storedData);
+      if (response.kind === 'admitted') return response.admission;
+      if (response.kind === 'unknown-cluster') {
+        if (mayRunStandalone) return undefined;
+        throw this.#createNoControllerError(`${connect} has lost the metadata of that cluster.`);
       }
+
+      // Once a substitute has responded, giving up would split the cluster.
+      if (substitutes.length > 0) maxWaitMs = Number.POSITIVE_INFINITY;
       if (probes.includes('silent')) maxWaitMs = Math.max(maxWaitMs, timeouts.silent);
       const waitedMs = clock.monotonicMs() - startMs;
-      if (mayRunAlone && waitedMs >= maxWaitMs) return undefined;
+      if (mayRunStandalone && waitedMs >= maxWaitMs) return undefined;
       if (waitedMs > timeouts.silent) {
-        log.recurring('warn', 'waiting for the controller', { connect, reason });
+        log.recurring('warn', 'waiting for the controller', { connect, reason: response.reason });
       }
       await clock.sleep(RETRY_MS);
     }
   }
 
-  async #probe(server: Address) {
+  /** Asks one substitute after the other, until one gives a final answer. */
+  async #requestAdmission(
+    substitutes: readonly Address[],
+    storedData: StoredData | undefined,
+  ): Promise<JoinResponse> {
+    let reason = 'the ZooKeeper service does not respond';
+    for (const server of substitutes) {
+      const response = await this.#sendJoin(server, storedData);
+      if (response?.kind === 'admitted') {
+        return { kind: 'admitted', admission: await preferHostName(response.admission, server) };
+      }
+      if (response?.kind === 'unknown-cluster') return response;
+      if (response?.kind === 'wait') reason = response.reason;
+    }
+    return { kind: 'wait', reason };
+  }
+
+  async #sendJoin(
+    server: Address,
+    storedData: StoredData | undefined,
+  ): Promise<JoinResponse | undefined> {
+    const { userPlan, connect } = this.#options;
+    if (this.#lacksSecret()) {
+      throw new OperatorError(
+        'With authentication or ACLs, a broker needs a shared secret to join the cluster at ' +
+          `${connect}. ${SET_SECRET_HINT} A single broker also runs without the ZooKeeper service.`,
+      );
+    }
+
+    const secret = this.#secret;
+    const hasSecret = secret !== undefined;
+    const request = {
+      chroot: this.#chroot,
+      brokerId: idOf(userPlan) === undefined ? storedData?.nodeId : this.#settings.nodeId,
+      clusterId: storedData?.clusterId,
+      address: this.#address,
+      settings: pickControllerSettings(this.#settings.properties, { hasSecret }),
+    };
+    return sendRequest(server, 'join', request, secret);
+  }
+
+  async #probe(server: Address): Promise<ProbeResult> {
     const result = await probe(server);
-    if (result === 'zookeeper') this.#real.add(server);
+    if (result === 'zookeeper') this.#hasSeenRealZooKeeper = true;
     return result;
   }
 
-  #withoutController(problem: string): OperatorError {
+  #createNoControllerError(problem: string): OperatorError {
     return new OperatorError(
-      `${this.#dirs.metadata} belongs to a cluster of several brokers, but ` +
-        `${this.#options.connect} ${problem}. Start that service with ottla's image and its old ` +
-        'volume. Or delete the volumes of all brokers, and give that service a volume too.',
+      `${this.#dirs.metadata} belongs to a cluster of several brokers, but ${problem} ` +
+        RESTORE_CONTROLLER_HINT,
     );
   }
 
   /** Announces this broker to the substitutes, and reacts if one starts, stops or loses data. */
   async #watch(): Promise<void> {
-    const { platform, timeouts } = this.#options;
-    const { clock, log } = platform;
-    let contactMs = clock.monotonicMs();
-    while (!this.#isStopped && this.#real.size === 0) {
-      // A rejection can come from anyone, so it must neither stop this broker nor restart it.
-      const listings = await this.#announce().catch((error: unknown) => {
-        if (!(error instanceof OperatorError)) throw error;
-        const reason = errorMessage(error);
-        log.recurring('error', 'this broker cannot use the ZooKeeper service', { reason });
-        contactMs = clock.monotonicMs();
-        return [];
-      });
+    const { clock, log } = this.#options.platform;
+    this.#lastContactMs = clock.monotonicMs();
+    while (!this.#isStopped && !this.#hasSeenRealZooKeeper) {
+      const listings = await this.#tryAnnounce();
       if (this.#isStopped) return;
-      if (!this.#isAlone && this.#lacksSecret(this.#node)) {
+      // A dynamic setting can turn on authentication while the broker runs.
+      if (!this.#isStandalone && this.#lacksSecret(this.#node)) {
         const event = "anyone can bypass this broker's authentication through its controller";
-        log.recurring('error', event, { fix: SET_SECRET });
+        log.recurring('error', event, { fix: SET_SECRET_HINT });
       }
-      const others = listings
-        .flatMap(({ brokers }) => brokers)
-        .filter(({ address, isAlone }) => address !== this.#address && (isAlone || this.#isAlone));
-      const ids = listings.map(({ clusterId }) => clusterId).filter((id) => id !== undefined);
-      if (ids.includes(this.#node.clusterId)) contactMs = clock.monotonicMs();
-      const isLost = ids.length > 0 || clock.monotonicMs() - contactMs > timeouts.lost;
-      if (others.length > 0 && this.#isUnused) {
-        await this.#restart();
-        contactMs = clock.monotonicMs();
+
+      const separatedBrokers = this.#findSeparatedBrokers(listings);
+      if (separatedBrokers.length > 0 && this.#isUnused) {
+        await this.#restart('restarting to join the other brokers');
+        this.#lastContactMs = clock.monotonicMs();
         continue;
       }
-      if (others.length > 0) {
-        log.recurring(this.#isAlone ? 'error' : 'warn', 'brokers are not in the same cluster', {
-          alone: [this.#describe(), ...others].filter((one) => one.isAlone).map(({ id }) => id),
-          fix: 'delete the data of the standalone brokers, and start them after ZooKeeper',
-        });
-      }
-      if (!this.#isAlone && !ids.includes(this.#node.clusterId) && isLost) {
-        if (this.#node.quorum.metadata.image.brokers.size === 1) await this.#restart();
-        else {
-          const fix = 'start the ZooKeeper service with its previous data';
-          log.recurring('error', 'the controller of this cluster is gone', { fix });
-        }
-      }
+      if (separatedBrokers.length > 0) this.#logSplitCluster(separatedBrokers);
+
+      await this.#checkController(listings);
       await clock.sleep(ANNOUNCE_INTERVAL_MS);
+    }
+  }
+
+  /** Returns the other brokers of this chroot path that are not in this broker's cluster. */
+  #findSeparatedBrokers(listings: readonly Listing[]): RunningBroker[] {
+    const otherBrokers = listings
+      .flatMap(({ brokers }) => brokers)
+      .filter(({ address }) => address !== this.#address);
+    return this.#isStandalone ? otherBrokers : otherBrokers.filter(({ isAlone }) => isAlone);
+  }
+
+  #logSplitCluster(separatedBrokers: readonly RunningBroker[]): void {
+    const brokers = [this.#describe(), ...separatedBrokers];
+    const level = this.#isStandalone ? 'error' : 'warn';
+    this.#options.platform.log.recurring(level, 'brokers are not in the same cluster', {
+      alone: brokers.filter(({ isAlone }) => isAlone).map(({ id }) => id),
+      fix: 'delete the data of the standalone brokers, and start them after ZooKeeper',
+    });
+  }
+
+  /** Reacts if the substitutes no longer have this cluster, or have been silent for too long. */
+  async #checkController(listings: readonly Listing[]): Promise<void> {
+    const { platform, timeouts } = this.#options;
+    const nowMs = platform.clock.monotonicMs();
+    if (listings.some(({ clusterId }) => clusterId === this.#node.clusterId)) {
+      this.#lastContactMs = nowMs;
+      return;
+    }
+    const hasDefiniteAnswer = listings.some(({ clusterId }) => clusterId !== undefined);
+    const isLost = hasDefiniteAnswer || nowMs - this.#lastContactMs > timeouts.lost;
+    if (this.#isStandalone || !isLost) return;
+
+    // Only a single broker may take over, because several copies of the metadata can differ.
+    if (this.#node.quorum.metadata.image.brokers.size === 1) {
+      await this.#restart('restarting, because the controller is gone');
+    } else {
+      const fix = 'start the ZooKeeper service with its previous data';
+      platform.log.recurring('error', 'the controller of this cluster is gone', { fix });
+    }
+  }
+
+  async #tryAnnounce(): Promise<Listing[]> {
+    const { clock, log } = this.#options.platform;
+    try {
+      return await this.#announce();
+    } catch (error) {
+      if (!(error instanceof OperatorError)) throw error;
+      // A rejection can come from anyone, so it must neither stop this broker nor restart it.
+      const reason = errorMessage(error);
+      log.recurring('error', 'this broker cannot use the ZooKeeper service', { reason });
+      this.#lastContactMs = clock.monotonicMs();
+      return [];
     }
   }
 
@@ -275,9 +376,10 @@ export class ZooKeeperBroker {
     const request = { chroot: this.#chroot, self: this.#describe() };
     const listings = await Promise.all(
       this.#servers.map(async (server) => {
-        if ((await this.#probe(server)) !== 'substitute') return undefined;
-        if (this.#isAlone && this.#lacksSecret(this.#node)) {
-          throw new OperatorError(`This secured broker has no shared secret. ${SET_SECRET}`);
+        const probeResult = await this.#probe(server);
+        if (probeResult !== 'substitute') return undefined;
+        if (this.#isStandalone && this.#lacksSecret(this.#node)) {
+          throw new OperatorError(`This secured broker has no shared secret. ${SET_SECRET_HINT}`);
         }
         return sendRequest(server, 'list', request, this.#secret);
       }),
@@ -286,17 +388,23 @@ export class ZooKeeperBroker {
   }
 
   #describe(): RunningBroker {
-    const forBrokers = interBrokerListenerName(this.#settings);
-    const listeners = this.#node.listeners
-      .filter(({ isForControllers }) => !isForControllers)
-      .sort((one, other) => Number(other.name === forBrokers) - Number(one.name === forBrokers))
-      .map(({ advertised, port, protocol }) =>
-        // Another container cannot use a loopback address.
-        isLoopback(advertised.host)
-          ? { host: '', port, protocol }
-          : { host: advertised.host, port: advertised.port, protocol },
-      );
-    return { id: this.#node.nodeId, address: this.#address, isAlone: this.#isAlone, listeners };
+    const interBrokerName = interBrokerListenerName(this.#settings);
+    const brokerListeners = this.#node.listeners.filter((listener) => !listener.isForControllers);
+    const orderedListeners = [
+      ...brokerListeners.filter(({ name }) => name === interBrokerName),
+      ...brokerListeners.filter(({ name }) => name !== interBrokerName),
+    ];
+    const listeners = orderedListeners.map(({ advertised, port, protocol }) => {
+      // Another container cannot use a loopback address. The substitute fills in an empty host.
+      if (isLoopback(advertised.host)) return { host: '', port, protocol };
+      return { host: advertised.host, port: advertised.port, protocol };
+    });
+    return {
+      id: this.#node.nodeId,
+      address: this.#address,
+      isAlone: this.#isStandalone,
+      listeners,
+    };
   }
 
   /** Whether nothing was stored since this broker started standalone with new directories. */
@@ -305,21 +413,18 @@ export class ZooKeeperBroker {
     return endOffset === this.#unusedOffset && !hasRecords(this.#dirs);
   }
 
-  #restart(): Promise<void> {
-    this.#restarted = (async () => {
-      const { log } = this.#options.platform;
-      log.warn(
-        this.#isAlone
-          ? 'restarting to join the other brokers'
-          : 'restarting, because the controller is gone',
-      );
-      const offset = this.#node.quorum.raftClient.endOffset;
-      await this.#node.close();
-      // A client may have written data just before the close.
-      if (offset === this.#unusedOffset && this.#isUnused) discardData(this.#dirs);
-      await this.#start();
-    })();
-    return this.#restarted;
+  #restart(logMessage: string): Promise<void> {
+    this.#options.platform.log.warn(logMessage);
+    this.#lastRestart = this.#replaceNode();
+    return this.#lastRestart;
+  }
+
+  async #replaceNode(): Promise<void> {
+    const offsetBeforeClose = this.#node.quorum.raftClient.endOffset;
+    await this.#node.close();
+    // This checks again, because a client may have written data just before the close.
+    if (offsetBeforeClose === this.#unusedOffset && this.#isUnused) discardData(this.#dirs);
+    await this.#start();
   }
 }
 
@@ -333,13 +438,14 @@ function allowsEveryone(node: NodeSecurity): boolean {
 }
 
 /**
- * A name still works when the container has another IP address. But if the broker has reached the
- * substitute through a published port, the controller's port is not published at that name.
+ * Replaces the IP address of the responding controller with its name, which still works when the
+ * container gets another address. If the name resolves to something else, the broker came through a
+ * published port. The controller's port is not published there, so the IP address stays.
  */
-async function withHostName(admission: Admission, { host }: Address): Promise<Admission> {
+async function preferHostName(admission: Admission, { host }: Address): Promise<Admission> {
   const addresses = await addressesOf(host);
-  const controllers = admission.controllers.map((one) =>
-    one.isSelf && addresses.includes(one.host) ? { ...one, host } : one,
+  const controllers = admission.controllers.map((controller) =>
+    controller.isSelf && addresses.includes(controller.host) ? { ...controller, host } : controller,
   );
   return { ...admission, controllers };
 }

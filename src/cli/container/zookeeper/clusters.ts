@@ -5,9 +5,11 @@
  * In an ensemble, each server runs a voter of each cluster. Only the first server changes the
  * records of the clusters, so that no two brokers get the same id. The others copy them.
  */
+
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
+import { invariant } from '../../../base/invariant';
 import { OperatorError } from '../../../base/operator-error';
 import { errorMessage } from '../../../base/system-error';
 import { randomUuid } from '../../../broker/format/random-uuid';
@@ -16,38 +18,43 @@ import { FIRST_GENERATED_ID } from '../../../broker/plan/complete-plans';
 import { startNode } from '../../../broker/start-node';
 import { generateCertificate } from '../../../platform/crypto/generate-certificate';
 import type { Platform } from '../../../platform/platform';
-import { isWildcardAddress } from '../../../settings/listeners';
+import { type Address, isWildcardAddress } from '../../../settings/listeners';
 import { createObserver } from '../../../tools/observer/observer';
 import {
+  type Admission,
   type Cluster,
-  CONTROLLER_IDS,
-  type Join,
+  CONTROLLER_ID_BASE,
+  type JoinRequest,
   type JoinResponse,
   MAX_REQUEST_BYTES,
   type PendingPassword,
   sendRequest,
 } from './messages';
-import { CONTROLLER_NAME, controllerProperties } from './node-properties';
+import { buildControllerProperties, CONTROLLER_NAME, type Voter } from './node-properties';
 import { storePasswords } from './pending-passwords';
-import type { Role, Server } from './role';
-import { keyFor, SET_SECRET } from './secret';
+import { CLUSTERS_FILE, type Role, type Server } from './role';
+import { deriveKey, SET_SECRET_HINT } from './secret';
 
 const MAX_CLUSTERS = 16;
 /** The limit for a cluster's JSON record. The records of all clusters must fit into one message. */
 const MAX_CLUSTER_BYTES = 60 * 1024;
-/** Servers on one host often have adjacent ports. */
+/** The distance between the ports of two clusters. Servers on one host often have adjacent ones. */
 const PORT_STEP = 10;
+/** An id can come from another server and names a directory, so it must not contain a path. */
+const SAFE_CLUSTER_ID = /^[\w-]+$/;
 const CREATED_WITHOUT_SECRET =
   'the cluster was created without a secret, so anybody could have changed it: start a ' +
   'broker that has data of that cluster, or delete the volume of the ZooKeeper service';
 
+/** Stores the record of each cluster and runs its controller. Changes happen one at a time. */
 export class Clusters {
+  /** The records and their controllers are both keyed by chroot path. */
   readonly #clusters = new Map<string, Cluster>();
   readonly #controllers = new Map<string, KafkaNode>();
   /** The servers whose clusters this one knows. */
   readonly #syncedServers: Set<Server>;
-  /** For chroot paths that have no cluster yet. */
-  #passwords: { readonly chroot: string; readonly password: PendingPassword }[] = [];
+  /** The passwords for chroot paths that have no controller yet. */
+  #pendingPasswords: { readonly chroot: string; readonly password: PendingPassword }[] = [];
   #lastChange: Promise<unknown> = Promise.resolve();
   #isStopped = false;
 
@@ -56,7 +63,7 @@ export class Clusters {
     private readonly dir: string,
     private readonly secret: string | undefined,
     private readonly platform: Platform,
-    private readonly failed: (error: unknown) => void,
+    private readonly onFailure: (error: unknown) => void,
   ) {
     this.#syncedServers = new Set([role.self]);
   }
@@ -65,16 +72,18 @@ export class Clusters {
   load(): Promise<void> {
     return this.#enqueue(async () => {
       if (!existsSync(this.#file)) return;
-      const stored: Cluster[] = JSON.parse(readFileSync(this.#file, 'utf8'));
-      if (this.secret === undefined && stored.some(({ certificate }) => certificate)) {
-        throw new OperatorError(`The cluster in ${this.dir} requires its secret. ${SET_SECRET}`);
+      const records: Cluster[] = JSON.parse(readFileSync(this.#file, 'utf8'));
+      if (this.secret === undefined && records.some(({ certificate }) => certificate)) {
+        throw new OperatorError(
+          `The cluster in ${this.dir} requires its secret. ${SET_SECRET_HINT}`,
+        );
       }
-      for (const cluster of stored) this.#clusters.set(cluster.chroot, cluster);
-      for (const cluster of stored) await this.#startController(cluster);
+      for (const cluster of records) this.#clusters.set(cluster.chroot, cluster);
+      for (const cluster of records) await this.#startController(cluster);
     });
   }
 
-  get all(): readonly Cluster[] {
+  get records(): readonly Cluster[] {
     return [...this.#clusters.values()];
   }
 
@@ -86,114 +95,95 @@ export class Clusters {
   /** Whether this server leads the first cluster, or would create it. */
   get isLeader(): boolean {
     const [controller] = this.#controllers.values();
-    if (controller === undefined) return this.role.self === this.role.ensemble[0];
+    if (controller === undefined) return this.role.self === this.#firstServer;
     return controller.quorum.leaderId === controller.nodeId;
   }
 
-  idOf(chroot: string): string | null | undefined {
-    return this.#clusters.get(chroot)?.id ?? (this.hasMajority ? null : undefined);
+  /**
+   * Returns the id of the chroot's cluster, or null if it has none. Returns undefined while that is
+   * unknown, because too few servers have responded.
+   */
+  findClusterId(chroot: string): string | null | undefined {
+    const cluster = this.#clusters.get(chroot);
+    if (cluster !== undefined) return cluster.id;
+    return this.hasMajority ? null : undefined;
   }
 
-  /** `ownIp` is the address at which the broker has reached this server. */
-  async join(request: Join, ownIp: string): Promise<JoinResponse> {
-    const { self, ensemble } = this.role;
-    const { chroot, clusterId } = request;
-    const [first = self] = ensemble;
-    if (!this.#clusters.has(chroot)) await this.sync();
-    const known = this.idOf(chroot);
-    if (known === undefined) return { kind: 'wait', reason: 'the ensemble has no majority' };
-    if (clusterId !== undefined && clusterId !== known) return { kind: 'unknown-cluster' };
-    const before = this.#clusters.get(chroot);
-    if (before !== undefined && this.#awaitsSecret(before) && clusterId === undefined) {
-      return { kind: 'wait', reason: CREATED_WITHOUT_SECRET };
-    }
-    let { brokerId } = request;
-    if (first === self) {
-      brokerId = await this.#enqueue(() => this.#register(request));
-    } else {
-      const address = { host: first.host, port: first.electionPort };
-      const response = await sendRequest(address, 'join', request, this.secret);
-      if (response?.kind === 'admitted') brokerId = response.admission.brokerId;
-    }
+  /**
+   * Admits a broker, and creates its cluster if necessary. `ownIp` is the address at which the
+   * broker has reached this server. Rejects with an OperatorError if a limit is exceeded, or if the
+   * controller cannot start with the broker's settings.
+   */
+  async join(request: JoinRequest, ownIp: string): Promise<JoinResponse> {
+    if (!this.#clusters.has(request.chroot)) await this.sync();
+    const refusal = this.#findRefusal(request);
+    if (refusal !== undefined) return refusal;
+
+    const brokerId = await this.#registerAtFirstServer(request);
     await this.sync();
-    const cluster = this.#clusters.get(chroot);
-    if (
-      brokerId === undefined ||
-      cluster?.brokers[brokerId] === undefined ||
-      this.#awaitsSecret(cluster)
-    ) {
-      return { kind: 'wait', reason: `a new broker needs the first server, ${first.host}` };
+
+    const cluster = this.#clusters.get(request.chroot);
+    const isRegistered =
+      cluster !== undefined && brokerId !== undefined && cluster.brokers[brokerId] !== undefined;
+    if (!isRegistered || this.#awaitsSecret(cluster)) {
+      const reason = `a new broker needs the first server, ${this.#firstServer.host}`;
+      return { kind: 'wait', reason };
     }
-    const admission = {
-      clusterId: cluster.id,
-      brokerId,
-      isOnlyBroker: Object.keys(cluster.brokers).length === 1,
-      password: this.#passwordOf(cluster),
-      authority: cluster.certificate?.authority,
-      controllers: ensemble.map((server) => ({
-        ...voterOf(server, cluster),
-        ...(server === self && { host: ownIp }),
-        isSelf: server === self,
-      })),
-    };
-    return { kind: 'admitted', admission };
+    return { kind: 'admitted', admission: this.#buildAdmission(cluster, brokerId, ownIp) };
   }
 
   /** Sets SCRAM passwords now, or when the first broker has joined. */
   async addPasswords(chroot: string, passwords: readonly PendingPassword[]): Promise<void> {
+    // The queue makes this wait for a controller that is starting.
     const controller = await this.#enqueue(async () => this.#controllers.get(chroot));
     if (controller !== undefined) return storePasswords(controller, this.platform, passwords);
-    const all = [...this.#passwords, ...passwords.map((password) => ({ chroot, password }))];
-    if (JSON.stringify(all).length > MAX_REQUEST_BYTES) {
+
+    const entries = [
+      ...this.#pendingPasswords,
+      ...passwords.map((password) => ({ chroot, password })),
+    ];
+    if (JSON.stringify(entries).length > MAX_REQUEST_BYTES) {
       throw new OperatorError('Too many passwords are pending: start a broker first.');
     }
-    this.#passwords = all;
+    this.#pendingPasswords = entries;
   }
 
-  /** Exchanges the clusters with those other servers that are running. */
+  /** Exchanges the records with those other servers that are running. */
   async sync(): Promise<void> {
-    const others = this.role.ensemble.filter((server) => server !== this.role.self);
-    await Promise.all(
-      others.map(async (server) => {
-        const address = { host: server.host, port: server.electionPort };
-        const response = await sendRequest(
-          address,
-          'sync',
-          { clusters: this.all },
-          this.secret,
-        ).catch((error: unknown) =>
-          this.platform.log.recurring('error', 'cannot sync with another server', {
-            reason: errorMessage(error),
-          }),
-        );
-        if (response === undefined) return;
-        await this.adopt(response.clusters);
-        this.#syncedServers.add(server);
-      }),
-    );
+    const peers = this.role.ensemble.filter((server) => server !== this.role.self);
+    await Promise.all(peers.map((server) => this.#syncWith(server)));
   }
 
   /** Adopts those records of another server that are newer. */
   adopt(clusters: readonly Cluster[]): Promise<void> {
     return this.#enqueue(async () => {
       for (const cluster of clusters) {
-        const own = this.#clusters.get(cluster.chroot);
-        // Otherwise an attacker could plant a cluster that later looks protected by the secret.
-        if (this.secret === undefined && cluster.certificate) throw new OperatorError(SET_SECRET);
-        if (own === undefined || isNewer(cluster, own)) await this.#store(cluster);
+        const current = this.#clusters.get(cluster.chroot);
+        // An attacker must not plant a cluster that later looks protected by the secret.
+        if (this.secret === undefined && cluster.certificate) {
+          throw new OperatorError(SET_SECRET_HINT);
+        }
+        if (current === undefined || isNewer(cluster, current)) await this.#store(cluster);
       }
     });
   }
 
-  stop(): Promise<unknown> {
-    return this.#enqueue(() => {
+  /** Stops the controllers after the queued changes. Later changes never settle. */
+  stop(): Promise<void> {
+    return this.#enqueue(async () => {
       this.#isStopped = true;
-      return Promise.all([...this.#controllers.values()].map((node) => node.stop()));
+      await Promise.all([...this.#controllers.values()].map((node) => node.stop()));
     });
   }
 
+  get #firstServer(): Server {
+    const [server] = this.role.ensemble;
+    invariant(server !== undefined, 'the ensemble includes this server');
+    return server;
+  }
+
   get #file(): string {
-    return `${this.dir}/clusters.json`;
+    return `${this.dir}/${CLUSTERS_FILE}`;
   }
 
   /** Whether the cluster was created before the secret was set. Its controller does not run. */
@@ -202,8 +192,8 @@ export class Clusters {
   }
 
   /** The password is derived, not stored, so changing the secret revokes the old password. */
-  #passwordOf({ id }: Cluster): string {
-    return keyFor(`nodes of ${id}`, this.secret ?? '').toString('base64url');
+  #deriveNodePassword({ id }: Cluster): string {
+    return deriveKey(`nodes of ${id}`, this.secret ?? '').toString('base64url');
   }
 
   #enqueue<T>(change: () => Promise<T>): Promise<T> {
@@ -216,10 +206,63 @@ export class Clusters {
     return result;
   }
 
-  /** Returns the id of the broker. */
-  async #register({ chroot, brokerId, address, settings }: Join): Promise<number> {
+  async #syncWith(server: Server): Promise<void> {
+    const address = toElectionAddress(server);
+    const request = { clusters: this.records };
+    const response = await sendRequest(address, 'sync', request, this.secret).catch((error) => {
+      const reason = errorMessage(error);
+      this.platform.log.recurring('error', 'cannot sync with another server', { reason });
+    });
+    if (response === undefined) return;
+
+    await this.adopt(response.clusters);
+    this.#syncedServers.add(server);
+  }
+
+  #findRefusal({ chroot, clusterId }: JoinRequest): JoinResponse | undefined {
+    const currentId = this.findClusterId(chroot);
+    if (currentId === undefined) return { kind: 'wait', reason: 'the ensemble has no majority' };
+    const hasData = clusterId !== undefined;
+    if (hasData && clusterId !== currentId) return { kind: 'unknown-cluster' };
+
+    const cluster = this.#clusters.get(chroot);
+    if (!hasData && cluster !== undefined && this.#awaitsSecret(cluster)) {
+      return { kind: 'wait', reason: CREATED_WITHOUT_SECRET };
+    }
+    return undefined;
+  }
+
+  #buildAdmission(cluster: Cluster, brokerId: number, ownIp: string): Admission {
+    const controllers = this.role.ensemble.map((server) => {
+      const voter = toVoter(server, cluster);
+      const isSelf = server === this.role.self;
+      return { ...voter, host: isSelf ? ownIp : voter.host, isSelf };
+    });
+    return {
+      clusterId: cluster.id,
+      brokerId,
+      isOnlyBroker: Object.keys(cluster.brokers).length === 1,
+      password: this.#deriveNodePassword(cluster),
+      authority: cluster.certificate?.authority,
+      controllers,
+    };
+  }
+
+  /**
+   * Returns the id of the broker. If the first server is down, that is the id in the request, so
+   * that a broker that has registered before can still start.
+   */
+  async #registerAtFirstServer(request: JoinRequest): Promise<number | undefined> {
+    if (this.#firstServer === this.role.self) return this.#enqueue(() => this.#register(request));
+    const address = toElectionAddress(this.#firstServer);
+    const response = await sendRequest(address, 'join', request, this.secret);
+    return response?.kind === 'admitted' ? response.admission.brokerId : request.brokerId;
+  }
+
+  /** Adds the broker and its settings to the record of its cluster, and returns its id. */
+  async #register({ chroot, brokerId, address, settings }: JoinRequest): Promise<number> {
     const { random, clock } = this.platform;
-    const old: Cluster = this.#clusters.get(chroot) ?? {
+    const previous: Cluster = this.#clusters.get(chroot) ?? {
       chroot,
       id: randomUuid(random),
       version: 0,
@@ -227,24 +270,22 @@ export class Clusters {
       settings,
       brokers: {},
     };
-    const ids = Object.keys(old.brokers).map(Number);
-    // A new container at the address of a broker replaces that broker.
-    const id =
-      brokerId ??
-      ids.find((one) => old.brokers[one] === address) ??
-      Math.max(FIRST_GENERATED_ID - 1, ...ids) + 1;
-    const next = { ...old, settings, brokers: { ...old.brokers, [id]: address } };
-    if (this.#awaitsSecret(old)) {
-      next.certificate = generateCertificate([CONTROLLER_NAME], clock.wallMs());
+
+    const id = brokerId ?? chooseBrokerId(previous, address);
+    const updated = { ...previous, settings, brokers: { ...previous.brokers, [id]: address } };
+    if (this.#awaitsSecret(previous)) {
+      updated.certificate = generateCertificate([CONTROLLER_NAME], clock.wallMs());
     }
-    if (!isDeepStrictEqual(next, old)) await this.#store({ ...next, version: old.version + 1 });
+    if (!isDeepStrictEqual(updated, previous)) {
+      await this.#store({ ...updated, version: previous.version + 1 });
+    }
     return id;
   }
 
   /** Only a cluster whose controller has started is stored, so invalid settings do not persist. */
   async #store(cluster: Cluster): Promise<void> {
-    const old = this.#clusters.get(cluster.chroot);
-    if (old === undefined && this.#clusters.size >= MAX_CLUSTERS) {
+    const previous = this.#clusters.get(cluster.chroot);
+    if (previous === undefined && this.#clusters.size >= MAX_CLUSTERS) {
       throw new OperatorError(`At most ${MAX_CLUSTERS} chroot paths are supported.`);
     }
     if (Buffer.byteLength(JSON.stringify(cluster)) > MAX_CLUSTER_BYTES) {
@@ -252,60 +293,88 @@ export class Clusters {
         'Too many brokers are registered: give each broker a fixed broker.id.',
       );
     }
-    const { settings, certificate } = cluster;
-    if (!isDeepStrictEqual(old && [old.settings, old.certificate], [settings, certificate])) {
-      await this.#controllers.get(cluster.chroot)?.close();
-      await this.#startController(cluster).catch(async (error: unknown) => {
-        if (old !== undefined) await this.#startController(old).catch(this.failed);
-        throw new OperatorError(errorMessage(error), { cause: error });
-      });
-    }
+
+    const needsNewController =
+      previous === undefined ||
+      !isDeepStrictEqual(previous.settings, cluster.settings) ||
+      !isDeepStrictEqual(previous.certificate, cluster.certificate);
+    if (needsNewController) await this.#replaceController(cluster, previous);
+
     this.#clusters.set(cluster.chroot, cluster);
-    await this.platform.disk.replace(this.#file, Buffer.from(JSON.stringify(this.all)));
+    await this.platform.disk.replace(this.#file, Buffer.from(JSON.stringify(this.records)));
+  }
+
+  /** If the new controller cannot start, this restores the previous one and rejects. */
+  async #replaceController(cluster: Cluster, previous: Cluster | undefined): Promise<void> {
+    await this.#controllers.get(cluster.chroot)?.close();
+    try {
+      await this.#startController(cluster);
+    } catch (error) {
+      if (previous !== undefined) await this.#startController(previous).catch(this.onFailure);
+      throw new OperatorError(errorMessage(error), { cause: error });
+    }
   }
 
   async #startController(cluster: Cluster): Promise<void> {
-    const { self, ensemble } = this.role;
-    if (!/^[\w-]+$/.test(cluster.id)) throw new OperatorError('The cluster id is not valid.');
+    const { platform, role } = this;
+    if (!SAFE_CLUSTER_ID.test(cluster.id)) throw new OperatorError('The cluster id is not valid.');
     if (this.#awaitsSecret(cluster)) return;
-    // The records contain passwords and keys.
+
     mkdirSync(this.dir, { recursive: true });
-    this.platform.disk.makePrivate?.(this.dir);
-    const properties = controllerProperties(
-      cluster,
-      this.#passwordOf(cluster),
-      voterOf(self, cluster),
-      ensemble.map((server) => voterOf(server, cluster)),
-      `${this.dir}/${cluster.id}`,
-    );
-    const node = await startNode({
-      createObserver,
-      platform: this.platform,
-      properties,
-      localHost: hostname,
+    // The records contain passwords and keys.
+    platform.disk.makePrivate?.(this.dir);
+
+    const properties = buildControllerProperties(cluster, {
+      password: this.#deriveNodePassword(cluster),
+      self: toVoter(role.self, cluster),
+      controllers: role.ensemble.map((server) => toVoter(server, cluster)),
+      dataDir: `${this.dir}/${cluster.id}`,
     });
-    node.failed.catch(this.failed);
+    const node = await startNode({ createObserver, platform, properties, localHost: hostname });
+    node.failed.catch(this.onFailure);
     this.#controllers.set(cluster.chroot, node);
-    const waiting = this.#passwords.filter(({ chroot }) => chroot === cluster.chroot);
-    if (waiting.length === 0) return;
-    this.#passwords = this.#passwords.filter((one) => !waiting.includes(one));
-    // In an ensemble this needs the other controllers, which start only after this change.
-    const passwords = waiting.map(({ password }) => password);
-    storePasswords(node, this.platform, passwords).catch((error: unknown) =>
+    this.#flushPasswords(cluster.chroot, node);
+  }
+
+  #flushPasswords(chroot: string, controller: KafkaNode): void {
+    const passwords = this.#pendingPasswords
+      .filter((entry) => entry.chroot === chroot)
+      .map(({ password }) => password);
+    if (passwords.length === 0) return;
+    this.#pendingPasswords = this.#pendingPasswords.filter((entry) => entry.chroot !== chroot);
+
+    // Waiting would deadlock an ensemble, whose other controllers start only after this change.
+    storePasswords(controller, this.platform, passwords).catch((error: unknown) =>
       this.platform.log.error('cannot store the passwords of kafka-configs', { error }),
     );
   }
 }
 
-/** Without a secret, anybody could choose the version. So a record with a certificate wins. */
-function isNewer(cluster: Cluster, own: Cluster): boolean {
-  const gain = Number(cluster.certificate !== undefined) - Number(own.certificate !== undefined);
-  return cluster.id === own.id && (gain || cluster.version - own.version) > 0;
+function chooseBrokerId({ brokers }: Cluster, address: string): number {
+  const ids = Object.keys(brokers).map(Number);
+  // A new container at the address of a broker replaces that broker.
+  const replacedId = ids.find((id) => brokers[id] === address);
+  return replacedId ?? Math.max(FIRST_GENERATED_ID - 1, ...ids) + 1;
 }
 
-/** In the list of an ensemble, a server can call itself 0.0.0.0. */
-const voterOf = ({ id, host, quorumPort }: Server, { portOffset }: Cluster) => ({
-  id: CONTROLLER_IDS + id,
-  host: isWildcardAddress(host) ? hostname() : host,
-  port: quorumPort + portOffset,
-});
+function isNewer(candidate: Cluster, current: Cluster): boolean {
+  if (candidate.id !== current.id) return false;
+  // Without a secret, anybody could choose the version. So a record with a certificate wins.
+  const isCandidateSecured = candidate.certificate !== undefined;
+  const isCurrentSecured = current.certificate !== undefined;
+  if (isCandidateSecured !== isCurrentSecured) return isCandidateSecured;
+  return candidate.version > current.version;
+}
+
+function toVoter({ id, host, quorumPort }: Server, { portOffset }: Cluster): Voter {
+  return {
+    id: CONTROLLER_ID_BASE + id,
+    // In the list of an ensemble, a server can call itself 0.0.0.0.
+    host: isWildcardAddress(host) ? hostname() : host,
+    port: quorumPort + portOffset,
+  };
+}
+
+function toElectionAddress({ host, electionPort }: Server): Address {
+  return { host, port: electionPort };
+}

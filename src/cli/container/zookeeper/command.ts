@@ -1,42 +1,43 @@
-/** Runs the substitute for ZooKeeper as this process. */
+/**
+ * The entry point of a container or script that would start ZooKeeper. It runs ottla's substitute
+ * instead, which is a KRaft controller behind ZooKeeper's port (docs/decisions/zookeeper.md).
+ */
 
 import { nodePlatform } from '../../../platform/node';
-import { printLine } from '../../shared/output';
 import { writeReadyFile } from '../../shared/ready-file';
 import { exitOnFailure, stopOnSignals } from '../../shared/signals';
-import { logLine } from '../log-lines';
+import type { Variables } from '../container';
+import { ignoreWriteErrors, printLogLine } from '../log-lines';
 import { hasBrokerVariables, mayHaveLogins, readRole } from './role';
 import { createLocalSecret } from './secret';
 import { ZooKeeperSubstitute } from './substitute';
 
-/** Resolves when it listens. `file` is a `zookeeper.properties`. Rejects with an OperatorError. */
-export async function substituteCommand(
-  variables: NodeJS.ProcessEnv,
-  file?: string,
-): Promise<void> {
+/**
+ * Runs the substitute until the process gets a signal, and resolves when it listens. `configFile`
+ * is a `zookeeper.properties`. Rejects with an OperatorError if a setting is invalid, a port is in
+ * use, or a required secret is missing.
+ */
+export async function substituteCommand(variables: Variables, configFile?: string): Promise<void> {
   const signals = stopOnSignals();
-  // A closed standard output loses log lines, but must not stop the controller.
-  process.stdout.on('error', () => undefined);
-  const role = readRole(variables, file);
+  ignoreWriteErrors(process.stdout);
+  const role = readRole(variables, configFile);
+  const platform = nodePlatform({ level: 'warn', write: printLogLine });
+
+  // Testcontainers starts ZooKeeper in the broker's container. Nobody else needs their secret.
   const isNextToBroker = hasBrokerVariables(variables);
-  const platform = nodePlatform({
-    level: 'warn',
-    write: (...entry) => printLine(logLine(...entry)),
-  });
-  // Testcontainers starts both in one container, so nobody else needs to know their secret.
-  if (isNextToBroker && (role.securedBy.length > 0 || mayHaveLogins(variables))) {
-    createLocalSecret(variables);
-  }
-  const substitute = await ZooKeeperSubstitute.start(
-    // Something else in the container of a broker may want that port.
-    isNextToBroker ? { ...role, adminPort: undefined } : role,
-    platform,
-  );
+  const needsSecret = role.securedBy.length > 0 || mayHaveLogins(variables);
+  if (isNextToBroker && needsSecret) createLocalSecret(variables);
+
+  // Something else in the container of a broker may want the port of ZooKeeper's AdminServer.
+  const adminPort = isNextToBroker ? undefined : role.adminPort;
+  const substitute = await ZooKeeperSubstitute.start({ ...role, adminPort }, platform);
   exitOnFailure(substitute);
-  // Scripts wait for the start of this line, which ZooKeeper logs too.
-  const event = `binding to port 0.0.0.0/0.0.0.0:${role.clientPort}`;
-  printLine(logLine('info', `${event}: ottla is the controller in place of ZooKeeper`));
-  const { OTTLA_READY_FILE: readyFile } = variables;
+
+  // Scripts wait for this line of ZooKeeper's log.
+  const readyLine = `binding to port 0.0.0.0/0.0.0.0:${role.clientPort}`;
+  printLogLine('info', `${readyLine}: ottla is the controller in place of ZooKeeper`);
+  // A container with a broker is healthy only when the broker has written the file.
+  const readyFile = variables.OTTLA_READY_FILE;
   if (readyFile && !isNextToBroker) writeReadyFile(readyFile);
   signals.onNodeStarted(substitute);
 }

@@ -1,89 +1,141 @@
-/** Finds the brokers for a tool that has `--zookeeper` instead of `--bootstrap-server`. */
+/**
+ * Finds the brokers for a tool that has `--zookeeper` instead of `--bootstrap-server`. ottla cannot
+ * read a real ZooKeeper, so it asks its own substitute for ZooKeeper, or else guesses.
+ */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isLoopback } from '../../../base/addresses';
 import { OperatorError } from '../../../base/operator-error';
 import { type Address, hostAndPort } from '../../../settings/listeners';
 import type { Transport } from '../../../tools/admin/transport';
-import { parseConnect, probe, sendRequest, WAIT_TIMEOUTS } from './messages';
-import { secretOf } from './secret';
-
-type Variables = Readonly<Record<string, string | undefined>>;
+import type { Variables } from '../container';
+import {
+  type Listing,
+  parseConnect,
+  probe,
+  type RunningBroker,
+  sendRequest,
+  WAIT_TIMEOUTS_MS,
+} from './messages';
+import { readSecret } from './secret';
 
 const RETRY_MS = 100;
 const BROKER_WAIT_MS = 60_000;
 /** What nearly all compose files call their broker. */
 const USUAL_BROKERS = ['kafka:9092', 'kafka:29092', 'broker:29092', 'broker:9092'];
 
-/** Undefined if a real ZooKeeper is at that address, or nothing for a few seconds. */
-export async function findSubstitute(connect: string): Promise<Address | undefined> {
-  const { servers } = parseConnect(connect);
-  for (const startMs = performance.now(); ; await sleep(RETRY_MS)) {
-    const findings = await Promise.all(servers.map(probe));
-    if (findings.includes('substitute')) return servers[findings.indexOf('substitute')];
-    const patienceMs = findings.includes('silent') ? WAIT_TIMEOUTS.silent : WAIT_TIMEOUTS.missing;
-    if (findings.includes('zookeeper') || performance.now() - startMs > patienceMs)
-      return undefined;
-  }
-}
-
-export const listBrokers = (substitute: Address, connect: string, variables: Variables) =>
-  sendRequest(substitute, 'list', { chroot: parseConnect(connect).chroot }, secretOf(variables));
+const LISTENER_VARIABLES = [
+  'KAFKA_CFG_LISTENERS',
+  'KAFKA_LISTENERS',
+  'KAFKA_CFG_ADVERTISED_LISTENERS',
+  'KAFKA_ADVERTISED_LISTENERS',
+];
+/** Matches each port in a list of listeners. */
+const LISTENER_PORTS = /(?<=:)\d+\b/g;
 
 /**
- * The bootstrap servers for the value of `--zookeeper`. Only a substitute knows them. Without one,
- * they are the broker of this container or a guess, and `warn` says so. A guess can be another
- * cluster. So outside the image, and for a command that `deletes`, it throws an OperatorError.
+ * Finds the bootstrap servers for `connect`, the value of `--zookeeper`. Without a substitute, they
+ * are the broker of this container or a guess, and `warn` says so. A guess can be another cluster.
+ * So outside the image, and for a destructive command, this throws an OperatorError.
  */
 export async function bootstrapServersBehind(
   connect: string,
   variables: Variables,
   warn: (line: string) => void,
-  deletes = false,
+  isDestructive = false,
 ): Promise<string> {
   const substitute = await findSubstitute(connect);
-  if (substitute === undefined) {
-    const own = ownListeners(variables).map((port) => `localhost:${port}`);
-    const isInImage = variables.OTTLA_READY_FILE !== undefined;
-    if (!isInImage || (deletes && own.length === 0)) {
-      throw new OperatorError(`${connect} does not know the brokers: use --bootstrap-server.`);
-    }
-    const servers = (own.length > 0 ? own : ['localhost:9092', ...USUAL_BROKERS]).join(',');
-    warn(`${connect} does not know the brokers. Trying ${servers}; use --bootstrap-server.`);
-    return servers;
+  if (substitute !== undefined) return waitForBrokers(substitute, connect, variables);
+
+  const localServers = readLocalBrokerPorts(variables).map((port) => `localhost:${port}`);
+  const mustGuess = localServers.length === 0;
+  const isInImage = variables.OTTLA_READY_FILE !== undefined;
+  if (!isInImage || (isDestructive && mustGuess)) {
+    throw new OperatorError(`${connect} does not know the brokers: use --bootstrap-server.`);
   }
-  for (const startMs = performance.now(); performance.now() - startMs < BROKER_WAIT_MS; ) {
-    const { brokers = [] } = (await listBrokers(substitute, connect, variables)) ?? {};
-    // With ZooKeeper, the tool needed neither a password nor a certificate.
-    const addresses = brokers.flatMap(
-      ({ listeners }) =>
-        listeners.find((one) => one.protocol === 'PLAINTEXT') ?? listeners[0] ?? [],
-    );
+
+  const candidates = mustGuess ? ['localhost:9092', ...USUAL_BROKERS] : localServers;
+  const servers = candidates.join(',');
+  warn(`${connect} does not know the brokers. Trying ${servers}; use --bootstrap-server.`);
+  return servers;
+}
+
+/**
+ * Returns the first server of a connect string that is a substitute. Returns undefined if only a
+ * real ZooKeeper responds, or nothing does for a few seconds.
+ */
+export async function findSubstitute(connect: string): Promise<Address | undefined> {
+  const { servers } = parseConnect(connect);
+  const startMs = performance.now();
+  for (;;) {
+    const results = await Promise.all(servers.map(probe));
+    if (results.includes('substitute')) return servers[results.indexOf('substitute')];
+    if (results.includes('zookeeper')) return undefined;
+
+    const timeoutMs = results.includes('silent')
+      ? WAIT_TIMEOUTS_MS.silent
+      : WAIT_TIMEOUTS_MS.missing;
+    if (performance.now() - startMs > timeoutMs) return undefined;
+    await sleep(RETRY_MS);
+  }
+}
+
+async function waitForBrokers(
+  substitute: Address,
+  connect: string,
+  variables: Variables,
+): Promise<string> {
+  const deadlineMs = performance.now() + BROKER_WAIT_MS;
+  while (performance.now() < deadlineMs) {
+    const listing = await listBrokers(substitute, connect, variables);
+    const brokers = listing?.brokers ?? [];
+    const addresses = brokers.map(chooseListener).filter((address) => address !== undefined);
     if (addresses.length > 0) return addresses.map(hostAndPort).join(',');
     await sleep(RETRY_MS);
   }
   throw new OperatorError(`No running broker uses ${connect} as its ZooKeeper.`);
 }
 
-/** The ports of the broker that the variables of this container describe. */
-export function ownListeners(variables: Variables): string[] {
-  const names = ['CFG_LISTENERS', 'LISTENERS', 'CFG_ADVERTISED_LISTENERS', 'ADVERTISED_LISTENERS'];
-  const text = names.map((name) => variables[`KAFKA_${name}`]).find(Boolean) ?? '';
-  return text.match(/(?<=:)\d+\b/g) ?? [];
+/** Prefers PLAINTEXT, because with ZooKeeper the tool needed no password or certificate. */
+function chooseListener({ listeners }: RunningBroker): Address | undefined {
+  return listeners.find(({ protocol }) => protocol === 'PLAINTEXT') ?? listeners[0];
 }
 
 /**
- * A tool that used ZooKeeper also worked if the only broker advertises `localhost`. So instead of
- * that address, this transport uses the one at which it has reached the broker.
+ * Asks a substitute for the running brokers under the chroot path of `connect`. Resolves with
+ * undefined if it does not respond.
+ */
+export function listBrokers(
+  substitute: Address,
+  connect: string,
+  variables: Variables,
+): Promise<Listing | undefined> {
+  const { chroot } = parseConnect(connect);
+  return sendRequest(substitute, 'list', { chroot }, readSecret(variables));
+}
+
+/** Returns the ports of the broker that the variables of this container describe, if any. */
+export function readLocalBrokerPorts(variables: Variables): string[] {
+  const listeners = LISTENER_VARIABLES.map((name) => variables[name]).find(Boolean);
+  return listeners?.match(LISTENER_PORTS) ?? [];
+}
+
+/**
+ * Wraps a transport, so that it connects to the remote bootstrap server instead of an advertised
+ * loopback address. A tool that used ZooKeeper also worked if the broker advertised `localhost`.
  */
 export function ignoringLoopback(transport: Transport): Transport {
-  let reached: Transport['bootstrap'][number] | undefined;
+  let remoteServer: Transport['bootstrap'][number] | undefined;
   return {
     ...transport,
     async connect(node) {
-      const isUnreachable = node.id >= 0 && isLoopback(node.host);
-      if (isUnreachable && reached && !isLoopback(reached.host)) return transport.connect(reached);
+      const isBootstrapServer = node.id < 0;
+      if (!isBootstrapServer && isLoopback(node.host)) {
+        return transport.connect(remoteServer ?? node);
+      }
+
       const connection = await transport.connect(node);
-      if (node.id < 0) reached = node;
+      if (isBootstrapServer) remoteServer = isLoopback(node.host) ? undefined : node;
       return connection;
     },
   };

@@ -2,28 +2,31 @@
  * The protocol between brokers, tools and the substitutes for ZooKeeper. A connection carries one
  * line of JSON in each direction. Only ottla understands it, so `probe` comes first.
  */
+
 import { connect, type Socket } from 'node:net';
+import { MAX_PORT } from '../../../base/addresses';
 import { OperatorError } from '../../../base/operator-error';
 import { splitList } from '../../../base/split-list';
 import type { GeneratedCertificate } from '../../../platform/crypto/generate-certificate';
 import { sharedLookup } from '../../../platform/network/host-names';
 import type { Address, SecurityProtocol } from '../../../settings/listeners';
 import type { NewPassword } from '../../../tools/admin/users';
-import { keyFor, SET_SECRET, TLS_WITH_SECRET } from './secret';
+import { deriveKey, SET_SECRET_HINT, TLS_WITH_SECRET } from './secret';
 
-const CLIENT_PORT = 2181;
+export const DEFAULT_CLIENT_PORT = 2181;
 /** The node id of a controller is this plus the id of its server. No broker has such an id. */
-export const CONTROLLER_IDS = 1_000_000_000;
+export const CONTROLLER_ID_BASE = 1_000_000_000;
+/** How often a running broker tells the substitutes that it exists. */
 export const ANNOUNCE_INTERVAL_MS = 2_000;
 /** The limit for responses, and for requests between servers. */
 export const MAX_MESSAGE_BYTES = 1024 * 1024;
 /** The limit for requests from brokers and tools. */
 export const MAX_REQUEST_BYTES = 32 * 1024;
-/** The first line of the response to `srvr`. */
+/** The first line of a substitute's response to ZooKeeper's command `srvr`. */
 export const VERSION_LINE = 'Zookeeper version: ottla, a KRaft controller in place of ZooKeeper';
 
 /** How long a broker waits for a substitute before it runs standalone, in milliseconds. */
-export const WAIT_TIMEOUTS = {
+export const WAIT_TIMEOUTS_MS = {
   /** The name does not resolve: the service is gone, or its container has not started yet. */
   missing: 1_500,
   /** The container exists, but does not respond yet. */
@@ -34,8 +37,14 @@ export const WAIT_TIMEOUTS = {
   lost: 10_000,
 };
 
-const PROBE_TIMEOUT_MS = 2_000;
-const RESPONSE_TIMEOUT_MS = 20_000;
+const QUICK_RESPONSE_TIMEOUT_MS = 2_000;
+const SLOW_RESPONSE_TIMEOUT_MS = 20_000;
+
+const URL_SCHEME = /^\w+:\/\//;
+/** Matches `host[:port][/path]`. An IPv6 address is in brackets. */
+const SERVER_ADDRESS = /^(?:\[(?<ipv6>.+)\]|(?<name>[^:/]+))(?::(?<port>\d+))?(?:\/.*)?$/;
+/** Matches the path after a server, without trailing slashes. */
+const CHROOT_PATH = /\/.*[^/]/;
 
 /** The brokers of one chroot path, as the substitute stores them. */
 export interface Cluster {
@@ -53,7 +62,8 @@ export interface Cluster {
   readonly brokers: Readonly<Record<string, string>>;
 }
 
-export interface Join {
+/** Asks to admit a broker to the cluster of a chroot path, which is created if necessary. */
+export interface JoinRequest {
   readonly chroot: string;
   /** Missing if the broker needs a generated id. */
   readonly brokerId?: number | undefined;
@@ -64,6 +74,7 @@ export interface Join {
   readonly settings: Cluster['settings'];
 }
 
+/** What a broker needs in order to start as a member of the cluster. */
 export interface Admission {
   readonly clusterId: string;
   readonly brokerId: number;
@@ -76,11 +87,16 @@ export interface Admission {
   readonly controllers: readonly (Address & { readonly id: number; readonly isSelf: boolean })[];
 }
 
+/**
+ * `unknown-cluster` means that the substitute does not have the cluster of the broker's data. After
+ * `wait`, the broker should try again.
+ */
 export type JoinResponse =
   | { readonly kind: 'admitted'; readonly admission: Admission }
   | { readonly kind: 'unknown-cluster' }
   | { readonly kind: 'wait'; readonly reason: string };
 
+/** What a broker announces about itself. */
 export interface RunningBroker {
   readonly id: number;
   readonly address: string;
@@ -90,110 +106,154 @@ export interface RunningBroker {
   readonly listeners: readonly (Address & { readonly protocol: SecurityProtocol })[];
 }
 
+/** The cluster of a chroot path, and the brokers that have announced themselves recently. */
 export interface Listing {
   /** Null if the chroot has no cluster. Missing while other servers could still know one. */
   readonly clusterId?: string | null | undefined;
   readonly brokers: readonly RunningBroker[];
 }
 
+/** A SCRAM password that waits for a controller to store it. */
 export type PendingPassword = NewPassword & { readonly user: string };
 
+/** Asks for the running brokers. A broker announces itself by repeating this with `self`. */
+export interface ListRequest {
+  readonly chroot: string;
+  readonly self?: RunningBroker;
+}
+
+interface PasswordsRequest {
+  readonly chroot: string;
+  readonly passwords: readonly PendingPassword[];
+}
+
+/** The servers of an ensemble send each other all their records. */
+interface SyncMessage {
+  readonly clusters: readonly Cluster[];
+}
+
 interface Exchanges {
-  join: [Join, JoinResponse];
-  /** A broker announces itself by repeating this request. */
-  list: [{ readonly chroot: string; readonly self?: RunningBroker }, Listing];
-  passwords: [{ readonly chroot: string; readonly passwords: readonly PendingPassword[] }, object];
-  /** Only between the servers of an ensemble. */
-  sync: [{ readonly clusters: readonly Cluster[] }, { readonly clusters: readonly Cluster[] }];
+  join: { request: JoinRequest; response: JoinResponse };
+  list: { request: ListRequest; response: Listing };
+  passwords: { request: PasswordsRequest; response: object };
+  sync: { request: SyncMessage; response: SyncMessage };
 }
+
+/** Any request as it is sent, with its `kind`. */
 export type Request = {
-  [Kind in keyof Exchanges]: Exchanges[Kind][0] & { readonly kind: Kind };
+  [Kind in keyof Exchanges]: Exchanges[Kind]['request'] & { readonly kind: Kind };
 }[keyof Exchanges];
-
-/** Parses `zookeeper.connect`: `host:port,host:port/chroot`. Throws OperatorError. */
-export function parseConnect(text: string): { servers: Address[]; chroot: string } {
-  // People also write a scheme, or the path after each server.
-  const items = splitList(text).map((item) => item.replace(/^\w+:\/\//, ''));
-  const servers = items.map((item) => {
-    const [, ipv6, host = ipv6, port = CLIENT_PORT] =
-      /^(?:\[(.+)\]|([^:/]+))(?::(\d+))?(?:\/.*)?$/.exec(item) ?? [];
-    if (host !== undefined && Number(port) <= 65_535) return { host, port: Number(port) };
-    throw new OperatorError(`The address of ZooKeeper must be host:port, not '${item}'.`);
-  });
-  return { servers, chroot: /\/.*[^/]/.exec(items.at(-1) ?? '')?.[0] ?? '' };
-}
-
-function open({ host, port }: Address, secret: string | undefined): Socket {
-  const options = { host, port, lookup: sharedLookup };
-  if (secret === undefined) return connect(options);
-  const tls: typeof import('node:tls') = require('node:tls');
-  return tls.connect({
-    ...options,
-    ...TLS_WITH_SECRET,
-    pskCallback: () => ({ identity: 'ottla', psk: keyFor('TLS', secret) }),
-    // There is no certificate. The key identifies the server.
-    checkServerIdentity: () => undefined,
-  });
-}
-
-/**
- * Sends `text` and resolves with all that the server sends. Rejects if that takes too long, or if
- * the server does not know `secret`.
- */
-export function exchange(address: Address, text: string, timeoutMs: number, secret?: string) {
-  return new Promise<string>((resolve, reject) => {
-    let response = '';
-    const socket = open(address, secret).setEncoding('utf8');
-    const timer = setTimeout(() => socket.destroy(new Error('no response')), timeoutMs);
-    socket.on('data', (part) => {
-      response += part;
-      if (response.length > MAX_MESSAGE_BYTES)
-        socket.destroy(new Error('the response is too long'));
-    });
-    socket.on('error', reject).on('end', () => resolve(response));
-    socket.on('close', () => clearTimeout(timer)).write(text);
-  });
-}
 
 /** `silent`: the host exists, but nothing responds. `missing`: its name does not resolve. */
 export type ProbeResult = 'substitute' | 'zookeeper' | 'silent' | 'missing';
 
-/** Finds out what is at an address. Every ZooKeeper responds to `srvr`. Never rejects. */
-export const probe = (address: Address): Promise<ProbeResult> =>
-  exchange(address, 'srvr', PROBE_TIMEOUT_MS).then(
-    (response) => {
-      if (response.startsWith(VERSION_LINE)) return 'substitute';
-      // Docker's proxy accepts connections to a published port before anything listens there.
-      return response === '' ? 'silent' : 'zookeeper';
-    },
-    (error: NodeJS.ErrnoException) =>
-      error.syscall === 'getaddrinfo' || error.code === undefined ? 'missing' : 'silent',
-  );
+/**
+ * Parses `zookeeper.connect`: `host:port,host:port/chroot`. Without a path, `chroot` is empty.
+ * Throws an OperatorError if an address is malformed.
+ */
+export function parseConnect(text: string): { servers: Address[]; chroot: string } {
+  // People also write a scheme, or the path after each server.
+  const entries = splitList(text).map((entry) => entry.replace(URL_SCHEME, ''));
+  const chroot = entries.at(-1)?.match(CHROOT_PATH)?.[0] ?? '';
+  return { servers: entries.map(parseServer), chroot };
+}
 
-/** Undefined if no substitute responds. An error response becomes an OperatorError. */
+function parseServer(text: string): Address {
+  const parts = SERVER_ADDRESS.exec(text)?.groups;
+  const host = parts?.name ?? parts?.ipv6;
+  const port = Number(parts?.port ?? DEFAULT_CLIENT_PORT);
+  if (host !== undefined && port <= MAX_PORT) return { host, port };
+  throw new OperatorError(`The address of ZooKeeper must be host:port, not '${text}'.`);
+}
+
+/** Finds out what is at an address. Every ZooKeeper responds to `srvr`. Never rejects. */
+export function probe(address: Address): Promise<ProbeResult> {
+  return exchange(address, 'srvr', QUICK_RESPONSE_TIMEOUT_MS).then(classifyResponse, classifyError);
+}
+
+function classifyResponse(response: string): ProbeResult {
+  if (response.startsWith(VERSION_LINE)) return 'substitute';
+  // Docker's proxy accepts connections to a published port before anything listens there.
+  return response === '' ? 'silent' : 'zookeeper';
+}
+
+function classifyError({ syscall, code }: NodeJS.ErrnoException): ProbeResult {
+  // A timeout has no code. Unlike a refused connection, it does not show that the host exists.
+  return syscall === 'getaddrinfo' || code === undefined ? 'missing' : 'silent';
+}
+
+/**
+ * Sends a request, over TLS if there is a secret. Resolves with undefined if no substitute
+ * responds. Rejects with an OperatorError if the request is too large or is refused.
+ */
 export async function sendRequest<Kind extends keyof Exchanges>(
   address: Address,
   kind: Kind,
-  body: Exchanges[Kind][0],
+  body: Exchanges[Kind]['request'],
   secret: string | undefined,
-): Promise<Exchanges[Kind][1] | undefined> {
-  const timeoutMs =
-    kind === 'join' || kind === 'passwords' ? RESPONSE_TIMEOUT_MS : PROBE_TIMEOUT_MS;
+): Promise<Exchanges[Kind]['response'] | undefined> {
   const line = `${JSON.stringify({ ...body, kind })}\n`;
   if (kind !== 'sync' && Buffer.byteLength(line) > MAX_REQUEST_BYTES) {
     throw new OperatorError(
       `The request to ${address.host} exceeds ${MAX_REQUEST_BYTES} bytes: use fewer users.`,
     );
   }
+
+  const waitsForController = kind === 'join' || kind === 'passwords';
+  const timeoutMs = waitsForController ? SLOW_RESPONSE_TIMEOUT_MS : QUICK_RESPONSE_TIMEOUT_MS;
   const response = await exchange(address, line, timeoutMs, secret)
     .then((text) => JSON.parse(text))
-    .catch(({ code = '' }: NodeJS.ErrnoException) =>
-      /^(ERR_SSL_|EPROTO$)/.test(code)
-        ? { error: `The service's secret is missing or different. ${SET_SECRET}` }
-        : undefined,
-    );
+    .catch(toErrorResponse);
   if (response?.error === undefined) return response;
   throw new OperatorError(
     `The ZooKeeper service at ${address.host} rejected the request: ${response.error}`,
   );
+}
+
+/** A failed TLS handshake is a refusal. Any other failure counts as no response. */
+function toErrorResponse({ code }: NodeJS.ErrnoException): { error: string } | undefined {
+  const isTlsFailure = code === 'EPROTO' || code?.startsWith('ERR_SSL_');
+  if (!isTlsFailure) return undefined;
+  return { error: `The service's secret is missing or different. ${SET_SECRET_HINT}` };
+}
+
+/**
+ * Sends `text` and resolves with all that the server sends. Rejects if that takes too long, or if
+ * the server does not know `secret`.
+ */
+export function exchange(
+  address: Address,
+  text: string,
+  timeoutMs: number,
+  secret?: string,
+): Promise<string> {
+  return new Promise((resolve, reject) => {
+    let response = '';
+    const socket = openSocket(address, secret).setEncoding('utf8');
+    const timer = setTimeout(() => socket.destroy(new Error('no response')), timeoutMs);
+    socket.on('data', (chunk) => {
+      response += chunk;
+      if (response.length > MAX_MESSAGE_BYTES) {
+        socket.destroy(new Error('the response is too long'));
+      }
+    });
+    socket.on('error', reject);
+    socket.on('end', () => resolve(response));
+    socket.on('close', () => clearTimeout(timer));
+    socket.write(text);
+  });
+}
+
+function openSocket({ host, port }: Address, secret: string | undefined): Socket {
+  const options = { host, port, lookup: sharedLookup };
+  if (secret === undefined) return connect(options);
+
+  const tls: typeof import('node:tls') = require('node:tls');
+  return tls.connect({
+    ...options,
+    ...TLS_WITH_SECRET,
+    pskCallback: () => ({ identity: 'ottla', psk: deriveKey('TLS', secret) }),
+    // There is no certificate. The key identifies the server.
+    checkServerIdentity: () => undefined,
+  });
 }

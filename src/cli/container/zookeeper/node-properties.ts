@@ -1,4 +1,7 @@
-/** The settings that turn a substitute into a controller, and a ZooKeeper broker into KRaft. */
+/**
+ * Builds the KRaft settings of a cluster that was written for ZooKeeper: those of the controllers,
+ * which run in the substitute for ZooKeeper, and those of the brokers that join them.
+ */
 
 import { nodeJaasConfig } from '../../../broker/plan/client-access';
 import { completeSingleNode, INTERNAL_TOPIC_SETTINGS } from '../../../broker/plan/complete-plans';
@@ -12,123 +15,153 @@ import {
   withSettings,
 } from '../../../broker/plan/node-plan';
 import { listenerPrefix } from '../../../settings/listener-settings';
-import type { Address } from '../../../settings/listeners';
+import type { Address, Endpoint } from '../../../settings/listeners';
 import type { Properties } from '../../../settings/settings';
+import { ALL_INTERFACES } from '../listeners';
 import type { Admission, Cluster } from './messages';
 
-/** Not CONTROLLER, because brokers with ZooKeeper can have a listener of that name. */
-const LISTENER = 'ZOOKEEPER';
+/** The controllers' listener. Brokers with ZooKeeper can have their own one named CONTROLLER. */
+const CONTROLLER_LISTENER = 'ZOOKEEPER';
 /**
  * Nodes must be super users of the controller. If they were anonymous, every anonymous client
  * would be one too, because the controller authorizes the requests that brokers forward.
  */
-const USER = 'ottla-zookeeper-node';
-/** In the certificate of the controllers. Nodes check only who has signed it. */
+const NODE_USER = 'ottla-zookeeper-node';
+/** The name in the certificate of the controllers. Nodes check only who has signed it. */
 export const CONTROLLER_NAME = 'controller';
 
 /** With ZooKeeper, a broker was the controller. So the brokers have the controller's settings. */
-const CONTROLLER_SETTING = [
+const CONTROLLER_SETTINGS = [
   /^(num\.partitions|default\.replication\.factor|delete\.topic\.enable|min\.insync\.replicas)$/,
   /^(auto\.leader|leader\.imbalance|unclean\.leader|delegation\.token|group|compression)\./,
   /^(log\.(?!dirs?$).*|message\.max\.bytes|broker\.session\.timeout\.ms)$/,
   /^(authorizer\.class\.name|super\.users|allow\.everyone\.if\.no\.acl\.found)$/,
   /^ottla\.(strict|compatibility\.level|broker\.lost\..*|metadata\..*)$/,
 ];
-/** It contains passwords, and can name a file that the controller reads. */
+/**
+ * This setting is passed on only with a shared secret, because it contains passwords and can name a
+ * file that the controller reads.
+ */
 const SCRAM_USERS = 'ottla.format.add.scram';
 
-export const settingsForController = (
-  all: Iterable<readonly [string, string]>,
-  hasSecret: boolean,
-) =>
-  Object.fromEntries(
-    [...all].filter(([name]) =>
-      name === SCRAM_USERS ? hasSecret : CONTROLLER_SETTING.some((pattern) => pattern.test(name)),
-    ),
-  );
+/** Matches the settings for TLS keys, stores, cipher suites and protocol versions. */
+const TLS_SETTING = /^ssl\.(key|trust|cipher|enabled)/;
 
-type Voter = Address & { readonly id: number };
+/** A controller of the quorum. */
+export type Voter = Address & { readonly id: number };
 
-function inQuorum(
-  plan: NodePlan,
-  { clusterId, password, authority }: Pick<Admission, 'clusterId' | 'password' | 'authority'>,
-  voters: readonly Voter[],
-): NodePlan {
-  const settings = Object.entries({
-    'ottla.format.cluster.id': clusterId,
-    'sasl.mechanism.controller.protocol': 'PLAIN',
-    [`${listenerPrefix(LISTENER)}plain.sasl.jaas.config`]: nodeJaasConfig(USER, password),
-    ...(authority !== undefined && {
-      [`${listenerPrefix(LISTENER)}ssl.truststore.type`]: 'PEM',
-      [`${listenerPrefix(LISTENER)}ssl.truststore.certificates`]: authority,
-      [`${listenerPrefix(LISTENER)}ssl.endpoint.identification.algorithm`]: '',
-    }),
-  });
-  // Without TLS, an impostor controller would get the password, and control over the brokers.
-  const protocol = authority === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL';
-  const member = { ...plan, controllerNames: [LISTENER], voters };
-  return withSettings(withProtocol(member, LISTENER, protocol), settings);
+/** What a node needs in order to connect to the controllers. */
+interface QuorumAccess extends Pick<Admission, 'clusterId' | 'password' | 'authority'> {
+  readonly controllers: readonly Voter[];
 }
 
-export function controllerProperties(
+interface ControllerOptions {
+  /** The password with which nodes log in to the controllers. */
+  readonly password: string;
+  readonly self: Voter;
+  readonly controllers: readonly Voter[];
+  readonly dataDir: string;
+}
+
+/** Selects those settings of a broker that belong to the controller in KRaft. */
+export function pickControllerSettings(
+  settings: Iterable<readonly [string, string]>,
+  { hasSecret }: { hasSecret: boolean },
+): Record<string, string> {
+  const isForController = (name: string): boolean =>
+    name === SCRAM_USERS ? hasSecret : CONTROLLER_SETTINGS.some((pattern) => pattern.test(name));
+  return Object.fromEntries([...settings].filter(([name]) => isForController(name)));
+}
+
+/** Returns the complete settings of the controller `self` of a cluster. */
+export function buildControllerProperties(
   cluster: Cluster,
-  password: string,
-  self: Voter,
-  voters: readonly Voter[],
-  dir: string,
+  { password, self, controllers, dataDir }: ControllerOptions,
 ): Properties {
   const { id: clusterId, certificate } = cluster;
-  // Without a secret, anybody can send settings, so filter them here too.
-  const settings = settingsForController(
-    Object.entries(cluster.settings),
-    certificate !== undefined,
-  );
-  const own = Object.entries({
-    ...settings,
-    'process.roles': 'controller',
-    'node.id': String(self.id),
-    'log.dirs': dir,
-    'sasl.enabled.mechanisms': 'PLAIN',
-    'super.users': `${settings['super.users'] ?? ''};User:${USER}`,
-    ...(certificate && {
-      'ssl.keystore.type': 'PEM',
-      'ssl.keystore.key': certificate.key,
-      'ssl.keystore.certificate.chain': certificate.certificate,
-    }),
-  });
-  const plan = { ...planOf(new Map(own)), advertised: [{ ...self, name: LISTENER }] };
-  const member = inQuorum(plan, { clusterId, password, authority: certificate?.authority }, voters);
-  return toSettings(
-    completeSingleNode(member, { host: '', controllerPort: () => self.port, hasOthers: true }),
-  );
+  // Brokers filter their settings too. But without a secret, anybody can send settings.
+  const hasSecret = certificate !== undefined;
+  const brokerSettings = pickControllerSettings(Object.entries(cluster.settings), { hasSecret });
+  const properties = new Map([
+    ...Object.entries(brokerSettings),
+    ['process.roles', 'controller'],
+    ['node.id', String(self.id)],
+    ['log.dirs', dataDir],
+    ['sasl.enabled.mechanisms', 'PLAIN'],
+    ['super.users', `${brokerSettings['super.users'] ?? ''};User:${NODE_USER}`],
+  ]);
+  if (certificate) {
+    properties.set('ssl.keystore.type', 'PEM');
+    properties.set('ssl.keystore.key', certificate.key);
+    properties.set('ssl.keystore.certificate.chain', certificate.certificate);
+  }
+
+  const plan = { ...planOf(properties), advertised: [{ ...self, name: CONTROLLER_LISTENER }] };
+  const authority = certificate?.authority;
+  const member = addQuorumAccess(plan, { clusterId, password, authority, controllers });
+  const options = { host: ALL_INTERFACES, controllerPort: () => self.port, hasOthers: true };
+  return toSettings(completeSingleNode(member, options));
 }
 
-/** Turns the complete plan of a single node into the settings of a broker in the cluster. */
-export function brokerProperties(single: NodePlan, given: NodePlan, admission: Admission) {
-  const settings = new Map(
-    withoutSettings(single, [...INTERNAL_TOPIC_SETTINGS, 'broker.id']).settings,
-  );
-  for (const entry of given.settings)
-    if (INTERNAL_TOPIC_SETTINGS.includes(entry[0])) settings.set(...entry);
+/** Turns the complete plan of a standalone node into the settings of a broker in the cluster. */
+export function buildBrokerProperties(
+  standalonePlan: NodePlan,
+  userPlan: NodePlan,
+  admission: Admission,
+): Properties {
+  // The standalone plan limits internal topics to one replica. In a cluster, the user decides.
+  const basePlan = withoutSettings(standalonePlan, [...INTERNAL_TOPIC_SETTINGS, 'broker.id']);
+  const settings = new Map(basePlan.settings);
+  for (const [name, value] of userPlan.settings) {
+    if (INTERNAL_TOPIC_SETTINGS.includes(name)) settings.set(name, value);
+  }
   settings.set('node.id', String(admission.brokerId));
-  const listeners = clientListeners(single);
+
+  const { controllerNames } = standalonePlan;
+  const listeners = clientListeners(standalonePlan);
+  const advertised = standalonePlan.advertised.filter(
+    ({ name }) => !controllerNames.includes(name),
+  );
   if (admission.authority !== undefined) moveTlsToListeners(settings, listeners);
-  const advertised = single.advertised.filter(({ name }) => !single.controllerNames.includes(name));
-  const plan = { ...single, roles: ['broker'], listeners, advertised, settings };
-  return toSettings(inQuorum(plan, admission, admission.controllers));
+
+  const plan = { ...standalonePlan, roles: ['broker'], listeners, advertised, settings };
+  return toSettings(addQuorumAccess(plan, admission));
 }
 
-/** The connections to the controllers would inherit the broker's stores, and cannot unset them. */
-function moveTlsToListeners(
-  properties: Map<string, string>,
-  listeners: NodePlan['listeners'],
-): void {
+function addQuorumAccess(
+  plan: NodePlan,
+  { clusterId, password, authority, controllers }: QuorumAccess,
+): NodePlan {
+  const prefix = listenerPrefix(CONTROLLER_LISTENER);
+  const settings = new Map([
+    ['ottla.format.cluster.id', clusterId],
+    ['sasl.mechanism.controller.protocol', 'PLAIN'],
+    [`${prefix}plain.sasl.jaas.config`, nodeJaasConfig(NODE_USER, password)],
+  ]);
+  if (authority !== undefined) {
+    settings.set(`${prefix}ssl.truststore.type`, 'PEM');
+    settings.set(`${prefix}ssl.truststore.certificates`, authority);
+    settings.set(`${prefix}ssl.endpoint.identification.algorithm`, '');
+  }
+
+  // A cluster with a secret has TLS. Without it, an impostor controller would get the password, and
+  // control over the brokers.
+  const protocol = authority === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL';
+  const member = { ...plan, controllerNames: [CONTROLLER_LISTENER], voters: controllers };
+  return withSettings(withProtocol(member, CONTROLLER_LISTENER, protocol), settings);
+}
+
+/**
+ * Limits the broker's TLS settings to its own listeners. Otherwise the connections to the
+ * controllers would inherit its stores, which they cannot unset.
+ */
+function moveTlsToListeners(properties: Map<string, string>, listeners: readonly Endpoint[]): void {
   for (const [setting, value] of properties) {
-    if (!/^ssl\.(key|trust|cipher|enabled)/.test(setting)) continue;
+    if (!TLS_SETTING.test(setting)) continue;
     properties.delete(setting);
     for (const { name } of listeners) {
-      const own = listenerPrefix(name) + setting;
-      if (!properties.has(own)) properties.set(own, value);
+      const listenerSetting = listenerPrefix(name) + setting;
+      if (!properties.has(listenerSetting)) properties.set(listenerSetting, value);
     }
   }
 }

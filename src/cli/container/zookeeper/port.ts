@@ -1,75 +1,130 @@
-/** A port of the substitute. Each connection carries one request and response, within limits. */
+/**
+ * A TCP port of the substitute for ZooKeeper. Each connection carries one request and its response.
+ * Anyone may connect, so the number, size and duration of connections are limited.
+ */
+
 import { createServer, type Server, type Socket } from 'node:net';
-import { keyFor, SET_SECRET, TLS_WITH_SECRET } from './secret';
+import { deriveKey, SET_SECRET_HINT, TLS_WITH_SECRET } from './secret';
 
 const MAX_CONNECTION_MS = 30_000;
+/** The first byte of a TLS connection: the record type `handshake` (RFC 5246). */
 const TLS_HANDSHAKE = 0x16;
+/** Matches the start of a JSON or HTTP request, which is read up to its first line break. */
+const LINE_REQUEST = /^(\{|GET |HEAD)/;
+/** The length of ZooKeeper's commands, such as `ruok`. They need no line break. */
+export const COMMAND_LENGTH = 4;
 
-export interface PortOptions {
+/** The sender of a request. */
+export interface Peer {
+  readonly socket: Socket;
+  /** Whether the peer has proven in a TLS handshake that it knows the secret. */
+  readonly hasSecret: boolean;
+}
+
+interface PortOptions {
+  /** Also limits the number of requests that wait for their response. */
   readonly maxConnections: number;
   readonly maxRequestBytes: number;
   /** If this is set, the port also accepts TLS from peers that know the secret. */
   readonly secret: string | undefined;
-  /** `text` is a line, or else a four-letter command. Must not reject. */
-  readonly respond: (text: string, socket: Socket, hasSecret: boolean) => string | Promise<string>;
+  /** Returns the response to a line or to a four-letter command. Must not reject. */
+  readonly respond: (text: string, peer: Peer) => string | Promise<string>;
 }
 
 /** Returns a server that is not listening yet. */
-export function createRequestServer({
-  maxConnections,
-  maxRequestBytes,
-  secret,
-  respond,
-}: PortOptions): Server {
-  const open = new Set<Socket>();
-  // A request can wait for others long after its connection has closed.
-  let unanswered = 0;
-
-  function read(socket: Socket, hasSecret: boolean): void {
-    let text = '';
-    let bytes = 0;
-    let isComplete = false;
-    socket.on('error', () => socket.destroy()).on('end', () => isComplete || socket.end());
-    socket.on('data', async (part: string) => {
-      bytes += Buffer.byteLength(part);
-      if (bytes > maxRequestBytes || unanswered >= maxConnections) socket.destroy();
-      if (isComplete || socket.destroyed) return;
-      text += part;
-      isComplete = /^(\{|GET |HEAD)/.test(text) ? part.includes('\n') : text.length >= 4;
-      if (!isComplete) return;
-      unanswered++;
-      socket.end(await respond(text, socket, hasSecret));
-      unanswered--;
-    });
-    socket.setEncoding('utf8').resume();
-  }
-
-  const tls =
-    secret === undefined ? undefined : createPskServer(secret, (peer) => read(peer, true));
+export function createRequestServer(options: PortOptions): Server {
+  const connections = new Connections(options);
   // `nc` closes its side after it has sent the command.
-  return createServer({ allowHalfOpen: true }, (socket) => {
-    // If the newest were dropped instead, idle connections could keep the brokers out.
-    const [oldest] = open;
-    if (oldest !== undefined && open.size >= maxConnections) open.delete(oldest.destroy());
-    open.add(socket);
-    const close = () => socket.destroy();
-    const timer = setTimeout(close, MAX_CONNECTION_MS).unref();
-    socket.on('error', close).on('end', close);
-    socket.on('close', () => {
-      clearTimeout(timer);
-      open.delete(socket);
-    });
-    socket.once('data', (first) => {
-      socket.off('end', close).pause().unshift(first);
-      if (first[0] !== TLS_HANDSHAKE) read(socket, false);
-      else if (tls !== undefined) tls.emit('connection', socket);
-      // Any text makes the handshake fail, which tells the client that the secrets differ.
-      else socket.resume().end(SET_SECRET);
-    });
-  });
+  return createServer({ allowHalfOpen: true }, (socket) => connections.accept(socket));
 }
 
-function createPskServer(secret: string, accept: (socket: Socket) => void): Server {
-  const tls: typeof import('node:tls') = require('node:tls');
-  return tls.createServer({ ...TLS_WITH_SECRET, pskCallback: () => keyFor('TLS', secret) }, accept);
+class Connections {
+  readonly #options: PortOptions;
+  /** It never listens, but takes over the connections that start with a handshake. */
+  readonly #tlsServer: Server | undefined;
+  /** The open connections, oldest first. */
+  readonly #sockets = new Set<Socket>();
+  /** These count separately, because a request can wait long after its connection has closed. */
+  #pendingRequests = 0;
+
+  constructor(options: PortOptions) {
+    this.#options = options;
+    if (options.secret !== undefined) this.#tlsServer = this.#createTlsServer(options.secret);
+  }
+
+  accept(socket: Socket): void {
+    this.#dropOldestIfFull();
+    this.#sockets.add(socket);
+
+    const close = () => socket.destroy();
+    const timer = setTimeout(close, MAX_CONNECTION_MS).unref();
+    socket.on('error', close);
+    socket.on('end', close);
+    socket.on('close', () => {
+      clearTimeout(timer);
+      this.#sockets.delete(socket);
+    });
+
+    socket.once('data', (firstChunk) => {
+      socket.off('end', close);
+      // The first byte reveals the protocol, whose reader must see the chunk again.
+      socket.pause();
+      socket.unshift(firstChunk);
+      if (firstChunk[0] === TLS_HANDSHAKE) this.#startTls(socket);
+      else this.#serveRequest({ socket, hasSecret: false });
+    });
+  }
+
+  /** If the newest connection were dropped instead, idle ones could keep the brokers out. */
+  #dropOldestIfFull(): void {
+    const [oldest] = this.#sockets;
+    if (oldest === undefined || this.#sockets.size < this.#options.maxConnections) return;
+    oldest.destroy();
+    this.#sockets.delete(oldest);
+  }
+
+  #createTlsServer(secret: string): Server {
+    const tls: typeof import('node:tls') = require('node:tls');
+    const options = { ...TLS_WITH_SECRET, pskCallback: () => deriveKey('TLS', secret) };
+    return tls.createServer(options, (socket) => this.#serveRequest({ socket, hasSecret: true }));
+  }
+
+  #startTls(socket: Socket): void {
+    if (this.#tlsServer !== undefined) {
+      this.#tlsServer.emit('connection', socket);
+      return;
+    }
+    // Any text makes the handshake fail, which tells the client that the secrets differ.
+    socket.resume();
+    socket.end(SET_SECRET_HINT);
+  }
+
+  #serveRequest(peer: Peer): void {
+    const { maxRequestBytes, maxConnections, respond } = this.#options;
+    const { socket } = peer;
+    let text = '';
+    let receivedBytes = 0;
+    let isComplete = false;
+
+    socket.on('error', () => socket.destroy());
+    socket.on('end', () => {
+      if (!isComplete) socket.end();
+    });
+    socket.on('data', async (chunk: string) => {
+      receivedBytes += Buffer.byteLength(chunk);
+      const isOverloaded = this.#pendingRequests >= maxConnections;
+      if (receivedBytes > maxRequestBytes || isOverloaded) socket.destroy();
+      if (isComplete || socket.destroyed) return;
+
+      text += chunk;
+      isComplete = LINE_REQUEST.test(text) ? chunk.includes('\n') : text.length >= COMMAND_LENGTH;
+      if (!isComplete) return;
+
+      this.#pendingRequests++;
+      socket.end(await respond(text, peer));
+      this.#pendingRequests--;
+    });
+    socket.setEncoding('utf8');
+    socket.resume();
+  }
 }

@@ -3,44 +3,64 @@
  * connections (RFC 5489). So each side proves that it knows the secret, and nobody else can read
  * or replay a message.
  */
+
 import { createHmac, randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { OperatorError } from '../../../base/operator-error';
-
-type Variables = Readonly<Record<string, string | undefined>>;
+import type { Variables } from '../container';
 
 const VARIABLE = 'OTTLA_ZOOKEEPER_SECRET';
 /** An attacker who poses as a substitute can guess secrets offline. */
 const MIN_LENGTH = 16;
+const GENERATED_SECRET_BYTES = 24;
 
-export const SET_SECRET =
+/** The fix that every message about a missing or wrong secret includes. */
+export const SET_SECRET_HINT =
   `Set ${VARIABLE} to the same random string of at least ${MIN_LENGTH} characters on ` +
   'the ZooKeeper services, on all brokers, and on services that run `kafka-configs --zookeeper`.';
 
-/** Only the image names a ready file. Its directory is in memory and belongs to one container. */
-const fileOf = ({ OTTLA_READY_FILE: ready }: Variables) => ready && `${ready}.secret`;
-
-/** Undefined if this container has none. Throws an OperatorError if it is too short. */
-export function secretOf(variables: Variables): string | undefined {
-  const [given, file] = [variables[VARIABLE]?.trim(), fileOf(variables)];
-  if (!given) return file && existsSync(file) ? readFileSync(file, 'utf8') : undefined;
-  if (given.length >= MIN_LENGTH) return given;
-  throw new OperatorError(`${VARIABLE} is too short. ${SET_SECRET}`);
-}
-
-/** Creates a secret for the processes of this container, unless it has one. */
-export function createLocalSecret(variables: Variables): void {
-  const file = fileOf(variables);
-  if (!file || secretOf(variables) !== undefined) return;
-  writeFileSync(file, randomBytes(24).toString('hex'), { mode: 0o600 });
-}
-
-/** A key for one purpose, which reveals nothing about the keys for other purposes. */
-export const keyFor = (purpose: string, secret: string): Buffer =>
-  createHmac('sha256', secret).update(purpose).digest();
-
-/** With TLS 1.3 or another cipher, a server could show a certificate instead of knowing the key. */
+/**
+ * The TLS options for both sides. With TLS 1.3 or another cipher, a server could show a certificate
+ * instead of proving that it knows the key.
+ */
 export const TLS_WITH_SECRET = {
   ciphers: 'ECDHE-PSK-CHACHA20-POLY1305',
   maxVersion: 'TLSv1.2',
 } as const;
+
+/**
+ * Returns the user's secret, or else the one from `createLocalSecret`, or else undefined. Throws an
+ * OperatorError if the user's secret is too short.
+ */
+export function readSecret(variables: Variables): string | undefined {
+  const userSecret = variables[VARIABLE]?.trim();
+  if (!userSecret) return readLocalSecret(variables);
+  if (userSecret.length >= MIN_LENGTH) return userSecret;
+  throw new OperatorError(`${VARIABLE} is too short. ${SET_SECRET_HINT}`);
+}
+
+function readLocalSecret(variables: Variables): string | undefined {
+  const file = getPrivateFilePath(variables, 'secret');
+  return file !== undefined && existsSync(file) ? readFileSync(file, 'utf8') : undefined;
+}
+
+/** Creates a secret for the processes of this container, unless it has one. */
+export function createLocalSecret(variables: Variables): void {
+  const file = getPrivateFilePath(variables, 'secret');
+  if (file === undefined || readSecret(variables) !== undefined) return;
+  writeFileSync(file, randomBytes(GENERATED_SECRET_BYTES).toString('hex'), { mode: 0o600 });
+}
+
+/** Derives a key for one purpose, which reveals nothing about the keys for other purposes. */
+export function deriveKey(purpose: string, secret: string): Buffer {
+  return createHmac('sha256', secret).update(purpose).digest();
+}
+
+/**
+ * Returns a path for confidential data, or undefined outside the image. It is next to the file for
+ * the image's health check, whose directory is in memory and belongs to one container.
+ */
+export function getPrivateFilePath(variables: Variables, extension: string): string | undefined {
+  const readyFile = variables.OTTLA_READY_FILE;
+  return readyFile ? `${readyFile}.${extension}` : undefined;
+}

@@ -1,45 +1,67 @@
-/** Reads a broker's previous id, cluster and mode from its log directories, before startup. */
+/**
+ * Inspects the log directories of a broker with `zookeeper.connect`. What they contain decides
+ * whether the broker may run standalone or join a cluster (docs/decisions/zookeeper.md).
+ */
+
 import { readdirSync, rmSync, statSync } from 'node:fs';
 import { METADATA_PARTITION } from '../../../base/ids';
 import type { LogDirs } from '../../../broker/format/log-dirs';
 import { lastStaticVoters, registeredBrokers } from '../../../broker/format/metadata-copy';
 import type { Disk } from '../../../platform/platform';
 import { META_PROPERTIES_FILE, readMetaProperties } from '../../../storage/log-dir/meta-properties';
-import { CONTROLLER_IDS } from './messages';
+import { PARTITION_DIR } from '../existing-data';
+import { CONTROLLER_ID_BASE } from './messages';
 
+/** What a broker's directories say about its previous run. */
 export interface StoredData {
   readonly nodeId: number;
   readonly clusterId: string;
-  /** `alone`: it was its own controller. `only`: it was the only broker of a substitute. */
-  readonly was: 'alone' | 'only' | 'one-of-several';
+  /**
+   * A `standalone` broker was its own controller. In the other modes, its controller ran in the
+   * substitute for ZooKeeper.
+   */
+  readonly mode: 'standalone' | 'only-broker' | 'one-of-several';
 }
 
-/** Undefined if the directory is new. */
-export function readStoredData(disk: Disk, { metadata }: LogDirs): StoredData | undefined {
-  const properties = readMetaProperties(disk, metadata);
-  if (properties === undefined) return undefined;
-  const wasAlone = lastStaticVoters(disk, metadata)?.every((id) => id < CONTROLLER_IDS);
-  if (wasAlone) return { ...properties, was: 'alone' };
-  const hasOthers = registeredBrokers(disk, metadata).some((id) => id !== properties.nodeId);
-  return { ...properties, was: hasOthers ? 'one-of-several' : 'only' };
+/** Reads the metadata directory before startup. Returns undefined if it is not formatted yet. */
+export function readStoredData(disk: Disk, dirs: LogDirs): StoredData | undefined {
+  const identity = readMetaProperties(disk, dirs.metadata);
+  if (identity === undefined) return undefined;
+
+  // Only the controllers of a substitute have ids from CONTROLLER_ID_BASE upwards.
+  const voterIds = lastStaticVoters(disk, dirs.metadata);
+  if (voterIds?.every((id) => id < CONTROLLER_ID_BASE)) return { ...identity, mode: 'standalone' };
+
+  const hasOthers = registeredBrokers(disk, dirs.metadata).some((id) => id !== identity.nodeId);
+  return { ...identity, mode: hasOthers ? 'one-of-several' : 'only-broker' };
 }
 
-/** Whether any partition contains a record. */
-export const hasRecords = ({ all }: LogDirs): boolean =>
-  all.some((dir) =>
-    readdirSync(dir)
-      .filter((name) => /-\d+$/.test(name) && name !== METADATA_PARTITION)
-      .flatMap((name) => readdirSync(`${dir}/${name}`).map((file) => `${name}/${file}`))
-      .some((path) => path.endsWith('.log') && statSync(`${dir}/${path}`).size > 0),
-  );
+/** Whether any partition other than the metadata log contains a record. */
+export function hasRecords(dirs: LogDirs): boolean {
+  return dirs.all.some((dir) => listPartitionDirs(dir).some(hasNonEmptySegment));
+}
 
-/** Empties directories that were empty before this process formatted them. */
-export function discardData({ all }: LogDirs): void {
-  for (const dir of all) {
-    const names = readdirSync(dir).filter((name) => name !== 'lost+found');
-    // Delete meta.properties last, so that a crash leaves a formatted directory that can start.
-    for (const name of [...names.filter((one) => one !== META_PROPERTIES_FILE), ...names]) {
+function listPartitionDirs(logDir: string): string[] {
+  return readdirSync(logDir)
+    .filter((name) => PARTITION_DIR.test(name) && name !== METADATA_PARTITION)
+    .map((name) => `${logDir}/${name}`);
+}
+
+function hasNonEmptySegment(partitionDir: string): boolean {
+  const segments = readdirSync(partitionDir).filter((name) => name.endsWith('.log'));
+  return segments.some((name) => statSync(`${partitionDir}/${name}`).size > 0);
+}
+
+/**
+ * Empties the directories. Call this only if they were empty before this process formatted them.
+ */
+export function discardData(dirs: LogDirs): void {
+  for (const dir of dirs.all) {
+    for (const name of readdirSync(dir)) {
+      if (name === 'lost+found' || name === META_PROPERTIES_FILE) continue;
       rmSync(`${dir}/${name}`, { recursive: true, force: true });
     }
+    // This file goes last, so that a crash leaves a formatted directory that can start.
+    rmSync(`${dir}/${META_PROPERTIES_FILE}`, { force: true });
   }
 }

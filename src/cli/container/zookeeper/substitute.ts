@@ -2,42 +2,56 @@
  * The substitute for ZooKeeper. On ZooKeeper's port it serves health checks and the requests in
  * `messages.ts`. It does not speak ZooKeeper's own protocol. See docs/decisions/zookeeper.md.
  */
+
 import { once } from 'node:events';
 import type { Server, Socket } from 'node:net';
+import { plainAddress } from '../../../base/addresses';
 import { OperatorError } from '../../../base/operator-error';
 import { errorMessage } from '../../../base/system-error';
 import type { Platform } from '../../../platform/platform';
 import { Clusters } from './clusters';
 import {
   ANNOUNCE_INTERVAL_MS,
-  CONTROLLER_IDS,
+  CONTROLLER_ID_BASE,
+  type JoinRequest,
+  type Listing,
+  type ListRequest,
   MAX_MESSAGE_BYTES,
   MAX_REQUEST_BYTES,
   type Request,
   type RunningBroker,
   VERSION_LINE,
 } from './messages';
-import { createRequestServer } from './port';
-import { dataDirOf, type Role } from './role';
-import { SET_SECRET, secretOf } from './secret';
+import { COMMAND_LENGTH, createRequestServer, type Peer } from './port';
+import { prepareSubstituteDir, type Role } from './role';
+import { readSecret, SET_SECRET_HINT } from './secret';
 
-const FOR_CLIENTS = { maxConnections: 256, maxRequestBytes: MAX_REQUEST_BYTES };
-const FOR_SERVERS = { maxConnections: 32, maxRequestBytes: MAX_MESSAGE_BYTES };
+/** Brokers, tools and health checks use the client port. Other servers use the election port. */
+type PortKind = 'client' | 'election';
+
+const PORT_LIMITS = {
+  client: { maxConnections: 256, maxRequestBytes: MAX_REQUEST_BYTES },
+  election: { maxConnections: 32, maxRequestBytes: MAX_MESSAGE_BYTES },
+};
 const MAX_ANNOUNCEMENTS = 100;
 const MAX_ANNOUNCEMENT_BYTES = 4096;
 /** One command sets a password for each of the two SCRAM mechanisms. Each costs milliseconds. */
 const MAX_PASSWORDS = 2;
 const SYNC_INTERVAL_MS = 250;
 /** A broker counts as running for this long after it has announced itself. */
-const ANNOUNCEMENT_MS = 3 * ANNOUNCE_INTERVAL_MS;
+const ANNOUNCEMENT_TTL_MS = 3 * ANNOUNCE_INTERVAL_MS;
 const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests\n';
+const FOUR_LETTER_WORD = /^[a-z]{4}$/;
+/** Captures a supported command from the first line of a request to the AdminServer. */
+const ADMIN_COMMAND = /^\w+ \/commands\/(ruok|srvr|stats?|mntr|monitor|server_stats)\b/;
 
 interface Announcement {
   readonly chroot: string;
   readonly broker: RunningBroker;
-  readonly atMs: number;
+  readonly receivedMs: number;
 }
 
+/** One server in place of ZooKeeper. It owns the ports and tracks which brokers are running. */
 export class ZooKeeperSubstitute {
   /** Rejects if a controller has stopped because of a bug or its disk. Never resolves. */
   readonly failed: Promise<never>;
@@ -55,17 +69,20 @@ export class ZooKeeperSubstitute {
     this.failed = new Promise((_resolve, reject) => {
       this.#fail = reject;
     });
-    const dir = dataDirOf(role, platform.log);
+    const dir = prepareSubstituteDir(role, platform.log);
     this.#clusters = new Clusters(role, dir, secret, platform, this.#fail);
   }
 
-  /** Rejects with an OperatorError without a needed secret, or if a part cannot start. */
+  /**
+   * Starts the controllers of the stored clusters and opens the ports. Rejects with an
+   * OperatorError if that fails, or if ZooKeeper was secured and there is no shared secret.
+   */
   static async start(role: Role, platform: Platform): Promise<ZooKeeperSubstitute> {
-    const secret = secretOf(platform.variables);
+    const secret = readSecret(platform.variables);
     if (secret === undefined && role.securedBy.length > 0) {
       throw new OperatorError(
         `ZooKeeper has SASL or TLS (${role.securedBy.join(', ')}). Instead, ottla restricts ` +
-          `access with a shared secret. ${SET_SECRET}`,
+          `access with a shared secret. ${SET_SECRET_HINT}`,
       );
     }
     const substitute = new ZooKeeperSubstitute(role, platform, secret);
@@ -78,6 +95,7 @@ export class ZooKeeperSubstitute {
     }
   }
 
+  /** Stops accepting connections, and resolves when the controllers have stopped. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     for (const server of this.#servers) server.close();
@@ -87,17 +105,24 @@ export class ZooKeeperSubstitute {
   async #start(): Promise<void> {
     const { clientPort, adminPort, self, ensemble } = this.role;
     await this.#clusters.load();
-    await this.#listen(this.#newServer(false), clientPort);
-    if (ensemble.length > 1) await this.#listen(this.#newServer(true), self.electionPort);
+    await this.#listen(this.#createServer('client'), clientPort);
+    if (ensemble.length > 1) await this.#listen(this.#createServer('election'), self.electionPort);
     this.#findMajority().catch(this.#fail);
-    if (adminPort === undefined) return;
-    const respond = (text: string) => this.#respondToHttp(text);
-    await this.#listen(
-      createRequestServer({ ...FOR_CLIENTS, secret: undefined, respond }),
-      adminPort,
-    ).catch((error: unknown) =>
-      this.platform.log.warn('the AdminServer is off', { reason: errorMessage(error) }),
-    );
+    if (adminPort !== undefined) await this.#startAdminServer(adminPort);
+  }
+
+  /** Brokers do not need the AdminServer, so a port that is in use only causes a warning. */
+  async #startAdminServer(port: number): Promise<void> {
+    const server = createRequestServer({
+      ...PORT_LIMITS.client,
+      secret: undefined,
+      respond: (text) => this.#respondToHttp(text),
+    });
+    try {
+      await this.#listen(server, port);
+    } catch (error) {
+      this.platform.log.warn('the AdminServer is off', { reason: errorMessage(error) });
+    }
   }
 
   async #findMajority(): Promise<void> {
@@ -114,138 +139,167 @@ export class ZooKeeperSubstitute {
     this.#servers.push(server);
   }
 
-  #newServer(isForServers: boolean): Server {
+  #createServer(port: PortKind): Server {
     return createRequestServer({
-      ...(isForServers ? FOR_SERVERS : FOR_CLIENTS),
+      ...PORT_LIMITS[port],
       secret: this.secret,
-      respond: (text, socket, hasSecret) =>
-        text.startsWith('{')
-          ? this.#respond(text, socket, isForServers, hasSecret)
-              .catch((error: unknown) => ({ error: errorMessage(error) }))
-              .then((response) => `${JSON.stringify(response)}\n`)
-          : this.#respondToCommand(text.slice(0, 4), socket),
+      respond: (text, peer) => this.#respond(text, peer, port),
     });
   }
 
-  async #respond(text: string, socket: Socket, isForServers: boolean, hasSecret: boolean) {
-    // Only other servers send large requests, and untrusted ones must be cheap to parse.
-    const isUntrusted = this.secret !== undefined && !hasSecret;
-    const request: Request | undefined = isUntrusted && isForServers ? undefined : JSON.parse(text);
-    // As in ZooKeeper, everybody may read the addresses of the brokers.
-    const onlyReads = request?.kind === 'list' && request.self === undefined;
-    if (request === undefined || (isUntrusted && !onlyReads)) {
-      this.platform.log.warnOncePerMinute('rejected a request without the secret', {
-        client: plainIp(socket.remoteAddress),
-        fix: SET_SECRET,
-      });
-      throw new OperatorError(`The service requires a shared secret. ${SET_SECRET}`);
-    }
-    if (request.kind === 'sync' && isForServers) {
+  async #respond(text: string, peer: Peer, port: PortKind): Promise<string> {
+    const isJson = text.startsWith('{');
+    if (!isJson) return this.#respondToCommand(text.slice(0, COMMAND_LENGTH), peer.socket);
+
+    const response = await this.#handleRequest(text, peer, port).catch((error: unknown) => ({
+      error: errorMessage(error),
+    }));
+    return `${JSON.stringify(response)}\n`;
+  }
+
+  /** Rejects if the request is malformed or not allowed. The peer then gets the message. */
+  async #handleRequest(text: string, peer: Peer, port: PortKind): Promise<object> {
+    const request = this.#parseAndAuthorize(text, peer, port);
+    if (request.kind === 'sync' && port === 'election') {
       await this.#clusters.adopt(request.clusters);
-      return { clusters: this.#clusters.all };
+      return { clusters: this.#clusters.records };
     }
-    if (request.kind === 'join' && isJoin(request)) {
-      return this.#clusters.join(request, plainIp(socket.localAddress));
+    if (request.kind === 'join' && isValidJoin(request)) {
+      return this.#clusters.join(request, formatIp(peer.socket.localAddress));
     }
     if (request.kind === 'passwords' && request.passwords.length <= MAX_PASSWORDS) {
       await this.#clusters.addPasswords(request.chroot, request.passwords);
       return {};
     }
-    if (request.kind !== 'list' || !isList(request, text)) {
-      throw new OperatorError('The request is not valid.');
+    if (request.kind === 'list' && isValidList(request, text)) {
+      return this.#handleList(request, formatIp(peer.socket.remoteAddress));
     }
-    const { chroot, self } = request;
-    const atMs = this.platform.clock.monotonicMs();
-    for (const [key, { atMs: thenMs }] of this.#announcements) {
-      if (atMs - thenMs > ANNOUNCEMENT_MS) this.#announcements.delete(key);
-    }
-    const key = `${chroot} ${self?.address}`;
-    const hasRoom = this.#announcements.has(key) || this.#announcements.size < MAX_ANNOUNCEMENTS;
-    if (self !== undefined && hasRoom) {
-      const ip = plainIp(socket.remoteAddress);
-      const listeners = self.listeners.map((one) => ({ ...one, host: one.host || ip }));
-      const broker = { ...self, listeners };
-      this.#announcements.set(key, { chroot, broker, atMs });
-    }
-    const brokers = [...this.#announcements.values()]
-      .filter((one) => one.chroot === chroot)
-      .map(({ broker }) => broker)
-      .sort((one, other) => one.id - other.id);
-    return { clusterId: this.#clusters.idOf(chroot), brokers };
+    throw new OperatorError('The request is not valid.');
   }
 
-  /** `standalone`, `leader` or `follower`. Undefined while an ensemble has no majority. */
-  get #mode(): string | undefined {
+  #parseAndAuthorize(text: string, peer: Peer, port: PortKind): Request {
+    const isTrusted = this.secret === undefined || peer.hasSecret;
+    if (isTrusted) return JSON.parse(text);
+
+    // The election port allows large requests, so an untrusted one is not even parsed there.
+    if (port === 'client') {
+      const request: Request | null = JSON.parse(text);
+      // As in ZooKeeper, everybody may read the addresses of the brokers.
+      if (request?.kind === 'list' && request.self === undefined) return request;
+    }
+    this.platform.log.warnOncePerMinute('rejected a request without the secret', {
+      client: formatIp(peer.socket.remoteAddress),
+      fix: SET_SECRET_HINT,
+    });
+    throw new OperatorError(`The service requires a shared secret. ${SET_SECRET_HINT}`);
+  }
+
+  #handleList({ chroot, self }: ListRequest, peerIp: string): Listing {
+    const nowMs = this.platform.clock.monotonicMs();
+    for (const [key, { receivedMs }] of this.#announcements) {
+      if (nowMs - receivedMs > ANNOUNCEMENT_TTL_MS) this.#announcements.delete(key);
+    }
+
+    if (self !== undefined) {
+      const listeners = self.listeners.map((listener) => ({
+        ...listener,
+        host: listener.host || peerIp,
+      }));
+      this.#recordAnnouncement({ chroot, broker: { ...self, listeners }, receivedMs: nowMs });
+    }
+
+    const brokers = [...this.#announcements.values()]
+      .filter((announcement) => announcement.chroot === chroot)
+      .map(({ broker }) => broker)
+      .sort((left, right) => left.id - right.id);
+    return { clusterId: this.#clusters.findClusterId(chroot), brokers };
+  }
+
+  #recordAnnouncement(announcement: Announcement): void {
+    const key = `${announcement.chroot} ${announcement.broker.address}`;
+    const hasRoom = this.#announcements.has(key) || this.#announcements.size < MAX_ANNOUNCEMENTS;
+    if (hasRoom) this.#announcements.set(key, announcement);
+  }
+
+  /** The state that health checks see. It is undefined while an ensemble has no majority. */
+  get #mode(): 'standalone' | 'leader' | 'follower' | undefined {
     if (this.role.ensemble.length === 1) return 'standalone';
     if (!this.#clusters.hasMajority) return undefined;
     return this.#clusters.isLeader ? 'leader' : 'follower';
   }
 
-  /** ZooKeeper's four-letter commands. They report only what exists here. */
+  /** Responds to ZooKeeper's four-letter commands, with only the fields that exist here. */
   #respondToCommand(word: string, { remoteAddress }: Socket): string {
     const mode = this.#mode;
-    const ifServing = (response: string) => (mode === undefined ? NOT_SERVING : response);
+    const isServing = mode !== undefined;
     switch (word) {
       case 'ruok':
         return 'imok';
       case 'isro':
-        return mode === undefined ? 'null' : 'rw';
+        return isServing ? 'rw' : 'null';
       case 'srvr':
       case 'stat':
-        return `${VERSION_LINE}\n${ifServing(`Mode: ${mode}\n`)}`;
+        return isServing ? `${VERSION_LINE}\nMode: ${mode}\n` : `${VERSION_LINE}\n${NOT_SERVING}`;
       case 'mntr':
-        return ifServing(`zk_version\tottla\nzk_server_state\t${mode}\n`);
+        return isServing ? `zk_version\tottla\nzk_server_state\t${mode}\n` : NOT_SERVING;
       case 'conf':
         return `clientPort=${this.role.clientPort}\nserverId=${this.role.self.id}\n`;
     }
-    if (/^[a-z]{4}$/.test(word))
+    if (FOUR_LETTER_WORD.test(word)) {
       return `${word} is not executed because ottla does not support it.\n`;
+    }
+
+    // Anything else is most likely ZooKeeper's binary protocol.
     this.platform.log.warnOncePerMinute('a client needs a real ZooKeeper, but this is ottla', {
-      client: plainIp(remoteAddress),
+      client: formatIp(remoteAddress),
       fix: 'give that client the address of a broker, or keep the ZooKeeper image for it',
     });
     return '';
   }
 
-  /** The AdminServer. It reads only the first line, and then closes the connection. */
-  #respondToHttp(text: string): string {
-    const command = /^\w+ \/commands\/(ruok|srvr|stats?|mntr|monitor|server_stats)\b/.exec(
-      text,
-    )?.[1];
+  /** Responds as ZooKeeper's AdminServer. Only the first line of the request counts. */
+  #respondToHttp(request: string): string {
+    const command = ADMIN_COMMAND.exec(request)?.[1];
     const mode = this.#mode;
-    const problem = mode === undefined && command !== 'ruok' ? NOT_SERVING.trim() : null;
-    const error = command === undefined ? 'ottla does not support this command' : problem;
+    let error: string | null = null;
+    if (command === undefined) error = 'ottla does not support this command';
+    else if (mode === undefined && command !== 'ruok') error = NOT_SERVING.trim();
+
     // Health checks search the text, so it has the spaces of ZooKeeper's JSON.
     const json = JSON.stringify({ server_state: mode, command, error }, null, 2);
     const body = json.replaceAll('": ', '" : ');
+    const status = command === undefined ? '404 Not Found' : '200 OK';
     return [
-      `HTTP/1.1 ${command === undefined ? '404 Not Found' : '200 OK'}`,
+      `HTTP/1.1 ${status}`,
       'Content-Type: application/json',
       `Content-Length: ${body.length}`,
       'Connection: close',
       '',
-      text.startsWith('HEAD') ? '' : body,
+      request.startsWith('HEAD') ? '' : body,
     ].join('\r\n');
   }
 }
 
-const plainIp = (address = ''): string => address.replace(/^::ffff:/, '');
-
-/** A join is stored, so it must be validated. */
-function isJoin({ chroot, address, brokerId = 0, settings }: Request & { kind: 'join' }): boolean {
-  const strings = [chroot, address, ...Object.values(settings)];
-  const isId = Number.isInteger(brokerId) && brokerId >= 0 && brokerId < CONTROLLER_IDS;
-  return isId && strings.every((text) => typeof text === 'string');
+/** A socket that has closed may have no address. */
+function formatIp(socketAddress: string | undefined): string {
+  return plainAddress(socketAddress ?? '');
 }
 
-/** All brokers receive each announcement, so it must be validated too. */
-function isList({ chroot, self }: Request & { kind: 'list' }, text: string): boolean {
+/** Checks the types in a join request, because it is untrusted JSON and gets stored. */
+function isValidJoin({ chroot, address, brokerId = 0, settings }: JoinRequest): boolean {
+  const strings = [chroot, address, ...Object.values(settings)];
+  const isValidId = Number.isInteger(brokerId) && brokerId >= 0 && brokerId < CONTROLLER_ID_BASE;
+  return isValidId && strings.every((text) => typeof text === 'string');
+}
+
+/** Checks the size and types of an announcement, because it is passed on to all brokers. */
+function isValidList({ chroot, self }: ListRequest, text: string): boolean {
   if (self === undefined) return true;
   const strings = [chroot, self.address, ...self.listeners.map(({ host }) => host)];
   const numbers = [self.id, ...self.listeners.map(({ port }) => port)];
   return (
     text.length <= MAX_ANNOUNCEMENT_BYTES &&
-    strings.every((one) => typeof one === 'string') &&
+    strings.every((value) => typeof value === 'string') &&
     numbers.every(Number.isInteger)
   );
 }

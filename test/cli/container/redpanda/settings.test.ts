@@ -1,6 +1,6 @@
 import { toSettings } from '../../../../src/broker/plan/node-plan';
 import { redpandaNode, startFlags } from '../../../../src/cli/container/redpanda/settings';
-import { inCluster } from '../../../../src/cli/container/redpanda/start';
+import { planClusterMember } from '../../../../src/cli/container/redpanda/start';
 import { Sandbox } from '../../command';
 
 const place = new Sandbox();
@@ -66,7 +66,7 @@ test.each([
 
 test('only the first seed is a controller, and each node gets an id of its own', () => {
   const nodes = ['a', 'b', 'c'].map((host) =>
-    inCluster(
+    planClusterMember(
       nodeOf(
         `--seeds a:33145,b:33145 --advertise-rpc-addr ${host} --advertise-kafka-addr localhost`,
       ),
@@ -81,7 +81,7 @@ test('a node with SASL opens no listener for other nodes', () => {
   const node = nodeOf('--kafka-addr :1|sasl --advertise-kafka-addr a:1 --advertise-rpc-addr a', {
     RP_BOOTSTRAP_USER: 'u:p',
   });
-  expect(Object.fromEntries(toSettings(inCluster(node, 'a')))).toMatchObject({
+  expect(Object.fromEntries(toSettings(planClusterMember(node, 'a')))).toMatchObject({
     listeners: 'PLAINTEXT://:1',
     'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT',
     'ottla.format.add.scram': 'SCRAM-SHA-256=[name=u,password="p"]',
