@@ -1,13 +1,14 @@
 /**
- * `--user`, `--users-file` and `--tls`: the credentials, and the files that clients connect with.
- * The next start reads these files, so passwords and certificates stay the same.
+ * Implements `--user`, `--users-file` and `--tls`: chooses the credentials, and writes the files
+ * that clients connect with. The next start reads these files, so that passwords and certificates
+ * stay the same.
  */
-
 import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
+import { invariant } from '../base/invariant';
 import { errorMessage } from '../base/system-error';
 import { wallMs } from '../base/times';
 import { logDirs } from '../broker/format/log-dirs';
@@ -34,141 +35,180 @@ type Certificates = typeof import('../platform/crypto/generate-certificate');
 export interface ClientFiles {
   /** The path of each user's properties file, by user name. */
   readonly clientProperties: Readonly<Record<string, string>>;
+  /** The path of the certificate that clients must trust. It exists only with `--tls`. */
   readonly caCertificate?: string;
 }
 
-/** A certificate is replaced this long before it expires. */
-const MIN_VALID_MS = 90 * 24 * 60 * 60 * 1000;
-
-/** The path from the current directory, unless that would lead out of it. */
-export function shortPath(path: string): string {
-  const short = relative(process.cwd(), path);
-  return short.startsWith('..') ? path : short;
-}
-
-/** What clients need, and the directory for their files. */
+/** The credentials of clients, and the directory for their files. */
 export interface StoredAccess extends ClientAccess {
   readonly dir: string;
 }
 
-/** Undefined if no such option is used. `localHost` is this machine's address. Throws ExitError. */
-export function clientAccess(
+/** A certificate is replaced this long before it expires. */
+const MIN_VALID_MS = 90 * 24 * 60 * 60 * 1000;
+/** Contains the broker's private key, followed by its certificate. */
+const SERVER_FILE = 'server.pem';
+const CA_FILE = 'ca.pem';
+
+/**
+ * Chooses the passwords, ACLs and certificate that the options ask for, or returns undefined if
+ * they ask for none. `getLocalHost` returns this machine's address. Throws ExitError if the options
+ * contradict the plan, or if a file is unusable.
+ */
+export function prepareClientAccess(
   options: StartOptions,
   plan: NodePlan,
   platform: Platform,
-  localHost: () => string,
+  getLocalHost: () => string,
 ): StoredAccess | undefined {
   const { user: users = [], 'users-file': usersFile, acls, tls = false } = options;
   if (users.length === 0 && usersFile === undefined && acls === undefined && !tls) return undefined;
+
   const properties = toSettings(plan);
-  rejectConflicts(options, properties);
-  const dir = dirOfFiles(options, properties);
-  const { random } = platform;
-  const inUsersFile = new Map(usersFile === undefined ? [] : readProperties(usersFile));
-  const given = new Map<string, string>();
-  for (const user of users) {
-    const file = propertiesFile(dir, user);
-    const stored = existsSync(file) ? passwordIn(readProperties(file)) : undefined;
-    const chosen = options.passwords?.get(user) ?? inUsersFile.get(user);
-    given.set(user, chosen ?? stored ?? randomPassword(random));
-  }
-  // They come last, because an application gets the login of the first user.
-  for (const [user, password] of inUsersFile) if (!given.has(user)) given.set(user, password);
-  const passwords = resolvePasswords(given, properties, platform);
+  if (tls) checkNoKeyStore(properties);
+  checkUserNames(users);
+  const dir = prepareDirectory(options, properties);
+
+  const passwords = resolvePasswords(choosePasswords(options, dir, platform), properties, platform);
   if (passwords.size === 0 && usersFile !== undefined) {
     throw new ExitError(USAGE, `ottla: ${usersFile} contains no users: write name=password.`);
   }
-  const nodePassword = randomPassword(random);
-  const grants = parseGrants(acls, passwords);
-  if (!tls) return { passwords, grants, nodePassword, dir };
-  const advertised = [...plan.advertised, ...plan.listeners].map(({ host }) =>
-    isWildcardAddress(host) ? localHost() : host,
+  const nodePassword = randomPassword(platform.random);
+  const access = { passwords, grants: parseGrants(acls, passwords), nodePassword, dir };
+  if (!tls) return access;
+
+  const listenerHosts = [...plan.advertised, ...plan.listeners].map(({ host }) =>
+    isWildcardAddress(host) ? getLocalHost() : host,
   );
-  const hosts = [...new Set([...advertised, 'localhost', '127.0.0.1', '::1'])];
-  const certificates: Certificates = require('../platform/crypto/generate-certificate');
-  const certificate =
-    certificateIn(dir, hosts) ?? certificates.generateCertificate(hosts, wallMs(Date.now()));
-  return { passwords, grants, nodePassword, certificate, dir };
+  const hosts = [...new Set([...listenerHosts, 'localhost', '127.0.0.1', '::1'])];
+  const { generateCertificate }: Certificates = require('../platform/crypto/generate-certificate');
+  const certificate = readCertificate(dir, hosts) ?? generateCertificate(hosts, wallMs(Date.now()));
+  return { ...access, certificate };
 }
 
-/** Call it after the start, because the first start creates the directory. */
+/**
+ * Writes the certificates, and a properties file for each `--user`. Call it after the node has
+ * started, because its first start creates the directory.
+ */
 export function writeClientFiles(
   { user: users = [] }: StartOptions,
   access: StoredAccess,
   bootstrapServers: string,
 ): ClientFiles {
   const { certificate, dir } = access;
-  const caCertificate = join(dir, 'ca.pem');
+  const caCertificate = join(dir, CA_FILE);
   if (certificate !== undefined) {
-    writePrivate(join(dir, 'server.pem'), certificate.key + certificate.certificate);
+    writePrivate(join(dir, SERVER_FILE), certificate.key + certificate.certificate);
     writeFileSync(caCertificate, certificate.authority);
   }
-  const files = users.map((user) => {
-    const file = propertiesFile(dir, user);
-    const settings = clientProperties(access, user, bootstrapServers, caCertificate);
-    writeProperties(file, settings);
-    return [user, file] as const;
-  });
-  return {
-    clientProperties: Object.fromEntries(files),
-    ...(certificate !== undefined && { caCertificate }),
-  };
+
+  const userFiles = new Map(users.map((user) => [user, getUserFile(dir, user)]));
+  for (const [user, file] of userFiles) {
+    writeProperties(file, clientProperties(access, user, bootstrapServers, caCertificate));
+  }
+  const files = { clientProperties: Object.fromEntries(userFiles) };
+  return certificate === undefined ? files : { ...files, caCertificate };
 }
 
-function rejectConflicts({ user: users = [], tls }: StartOptions, properties: Properties): void {
-  const usageError = (reason: string): ExitError => new ExitError(USAGE, `ottla: ${reason}`);
-  const store = [...properties.keys()].find((name) => /\bssl\.(key|trust)store\./.test(name));
-  if (tls === true && store !== undefined) {
-    throw usageError(`--tls generates its own certificates: remove either --tls or ${store}.`);
+/** Makes a path relative to the current directory, unless it lies outside of that. */
+export function shortenPath(path: string): string {
+  const relativePath = relative(process.cwd(), path);
+  return relativePath.startsWith('..') ? path : relativePath;
+}
+
+function checkNoKeyStore(properties: Properties): void {
+  const setting = [...properties.keys()].find((name) => /\bssl\.(key|trust)store\./.test(name));
+  if (setting === undefined) return;
+  throw new ExitError(
+    USAGE,
+    `ottla: --tls generates its own certificates: remove either --tls or ${setting}.`,
+  );
+}
+
+/** Each name becomes part of a file name. */
+function checkUserNames(users: readonly string[]): void {
+  const invalidName = users.find((user) => !/^[\w.@-]+$/.test(user));
+  if (invalidName !== undefined) {
+    throw new ExitError(
+      USAGE,
+      `ottla: --user needs a name of letters, digits and . @ _ -, not '${invalidName}'.`,
+    );
   }
-  const invalid = users.find((user) => !/^[\w.@-]+$/.test(user));
-  if (invalid !== undefined) {
-    throw usageError(`--user needs a name of letters, digits and . @ _ -, not '${invalid}'.`);
-  }
-  // On Windows and macOS such users would share a file, and then a password.
+  // On Windows and macOS, `alice` and `Alice` would share a file, and then a password.
   if (new Set(users.map((user) => user.toLowerCase())).size < new Set(users).size) {
-    throw usageError('the names of --user must differ in more than case.');
+    throw new ExitError(USAGE, 'ottla: the names of --user must differ in more than case.');
   }
 }
 
-/** A node in memory has no data directory. Its files are deleted when the process exits. */
-function dirOfFiles(options: StartOptions, properties: Properties): string {
-  const chosen = options['client-files'];
-  if (chosen !== undefined) {
+/** Returns the directory for the files: that of `--client-files`, or else the data directory. */
+function prepareDirectory(options: StartOptions, properties: Properties): string {
+  const requestedDir = options['client-files'];
+  if (requestedDir !== undefined) {
     try {
-      mkdirSync(chosen, { recursive: true });
+      mkdirSync(requestedDir, { recursive: true });
     } catch (error) {
       throw new ExitError(USAGE, `ottla: cannot use --client-files: ${errorMessage(error)}.`);
     }
-    return resolve(chosen);
+    return resolve(requestedDir);
   }
-  if (options.memory !== true) return logDirs(nodeDisk(), new Settings(properties)).all[0] ?? '';
-  const dir = mkdtempSync(join(tmpdir(), 'ottla-clients-'));
-  process.once('exit', () => rmSync(dir, { recursive: true, force: true }));
-  return dir;
+
+  // A node in memory has no data directory.
+  if (options.memory) {
+    const temporaryDir = mkdtempSync(join(tmpdir(), 'ottla-clients-'));
+    process.once('exit', () => rmSync(temporaryDir, { recursive: true, force: true }));
+    return temporaryDir;
+  }
+
+  const [dataDir] = logDirs(nodeDisk(), new Settings(properties)).all;
+  invariant(dataDir !== undefined, 'a node has a log directory');
+  return dataDir;
 }
 
-const propertiesFile = (dir: string, user: string): string =>
-  join(dir, `client-${user}.properties`);
-
-/** Undefined if there is none, or if it expires soon or is not valid for all hosts. */
-function certificateIn(dir: string, hosts: readonly string[]): GeneratedCertificate | undefined {
-  const files = ['server.pem', 'ca.pem'].map((name) => join(dir, name));
-  if (!files.every((file) => existsSync(file))) return undefined;
-  const [server = '', authority = ''] = files.map((file) => readFileSync(file, 'utf8'));
-  const start = server.indexOf('-----BEGIN CERTIFICATE-----');
-  try {
-    const certificate = new X509Certificate(server.slice(start));
-    const isUsable =
-      Date.parse(certificate.validTo) > Date.now() + MIN_VALID_MS &&
-      hosts.every((host) =>
-        isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host),
-      ) &&
-      certificate.checkIssued(new X509Certificate(authority));
-    if (!isUsable) return undefined;
-  } catch {
-    const message = `ottla: ${files.join(' or ')} is corrupt: delete both to generate new ones.`;
-    throw new ExitError(USAGE, message);
+/** Gives each user the password from the options, that of the last start, or else a new one. */
+function choosePasswords(
+  options: StartOptions,
+  dir: string,
+  { random }: Platform,
+): Map<string, string> {
+  const { user: users = [], 'users-file': usersFile } = options;
+  const filePasswords: Properties = usersFile === undefined ? new Map() : readProperties(usersFile);
+  const passwords = new Map<string, string>();
+  for (const user of users) {
+    const file = getUserFile(dir, user);
+    const lastPassword = existsSync(file) ? passwordIn(readProperties(file)) : undefined;
+    const password = options.passwords?.get(user) ?? filePasswords.get(user) ?? lastPassword;
+    passwords.set(user, password ?? randomPassword(random));
   }
-  return { key: server.slice(0, start), certificate: server.slice(start), authority };
+  // The users of the file come last, because an application gets the login of the first user.
+  for (const [user, password] of filePasswords) {
+    if (!passwords.has(user)) passwords.set(user, password);
+  }
+  return passwords;
+}
+
+const getUserFile = (dir: string, user: string): string => join(dir, `client-${user}.properties`);
+
+/** Returns the certificate of an earlier start, unless it expires soon or lacks one of `hosts`. */
+function readCertificate(dir: string, hosts: readonly string[]): GeneratedCertificate | undefined {
+  const serverFile = join(dir, SERVER_FILE);
+  const caFile = join(dir, CA_FILE);
+  if (!existsSync(serverFile) || !existsSync(caFile)) return undefined;
+
+  const serverPem = readFileSync(serverFile, 'utf8');
+  const authority = readFileSync(caFile, 'utf8');
+  const keyEnd = serverPem.indexOf('-----BEGIN CERTIFICATE-----');
+  const certificate = serverPem.slice(keyEnd);
+  try {
+    const x509 = new X509Certificate(certificate);
+    const isUsable =
+      Date.parse(x509.validTo) > Date.now() + MIN_VALID_MS &&
+      hosts.every((host) => (isIP(host) ? x509.checkIP(host) : x509.checkHost(host))) &&
+      x509.checkIssued(new X509Certificate(authority));
+    return isUsable ? { key: serverPem.slice(0, keyEnd), certificate, authority } : undefined;
+  } catch {
+    throw new ExitError(
+      USAGE,
+      `ottla: ${serverFile} or ${caFile} is corrupt: delete both to generate new ones.`,
+    );
+  }
 }

@@ -1,4 +1,7 @@
-/** What `ottla exec` prints about the broker if its command fails. */
+/**
+ * Describes the state of the broker after the command of `ottla exec` has failed: its last
+ * warnings, the injected faults, lagging groups and open transactions.
+ */
 import { errorMessage } from '../base/system-error';
 import { keepProcessAlive } from '../platform/clock/keep-alive';
 import type { Properties } from '../settings/settings';
@@ -24,9 +27,13 @@ interface FailedRun {
 /** The report must not push the command's own failures off the screen. `exec` adds two lines. */
 const MAX_LINES = 18;
 const MAX_ROWS_PER_SECTION = 3;
+const QUERY_TIMEOUT_SECONDS = '3';
 
-/** Never rejects, although the command may have left the broker in any state. */
-export async function failureReport(run: FailedRun): Promise<string> {
+/**
+ * Queries the broker and returns the report. The command may have left the broker in any state, so
+ * a query that fails only marks its section as unknown.
+ */
+export async function buildFailureReport(run: FailedRun): Promise<string> {
   const { broker, logLines, logFile, security } = run;
   const sections = await keepProcessAlive(() =>
     Promise.all([
@@ -46,6 +53,7 @@ export async function failureReport(run: FailedRun): Promise<string> {
       formatSection('Open transactions', findOpenTransactions(broker, security), transactionTable),
     ]),
   );
+
   const hint =
     logFile === undefined
       ? "To get the broker's whole log, add --log-file FILE."
@@ -63,6 +71,7 @@ async function formatSection<Row>(
   try {
     const rows = await query;
     if (rows.length === 0) return [];
+
     const shownRows = rows.slice(-MAX_ROWS_PER_SECTION);
     const count = shownRows.length < rows.length ? ` (${shownRows.length} of ${rows.length})` : '';
     const lines = formatRows(shownRows).split('\n');
@@ -74,6 +83,7 @@ async function formatSection<Row>(
 
 function formatLog(logLines: readonly string[], maxLines: number): string[] {
   if (logLines.length === 0) return [];
+
   const linesBelowTitle = Math.max(maxLines - 1, 1);
   const lines = logLines.slice(-linesBelowTitle).map((line) => {
     const { time, level, event, ...fields } = JSON.parse(line) as Record<string, unknown>;
@@ -84,11 +94,13 @@ function formatLog(logLines: readonly string[], maxLines: number): string[] {
 
 async function listFaults({ broker, unusedFaults }: FailedRun): Promise<string[]> {
   const events = await broker.faults();
-  return [...events.map(({ description }) => description), ...(unusedFaults?.split('\n') ?? [])];
+  const unusedFaultLines = unusedFaults?.split('\n') ?? [];
+  return [...events.map(({ description }) => description), ...unusedFaultLines];
 }
 
 async function findLaggingPartitions(broker: Broker) {
-  return (await broker.groups()).flatMap(({ groupId, state, partitions }) =>
+  const groups = await broker.groups();
+  return groups.flatMap(({ groupId, state, partitions }) =>
     partitions
       .filter(({ unread, endOffset }) => (unread ?? endOffset) > 0)
       .map((partition) => ({ group: groupId, state, ...partition })),
@@ -96,8 +108,10 @@ async function findLaggingPartitions(broker: Broker) {
 }
 
 async function findOpenTransactions(broker: Broker, security: Properties = new Map()) {
+  // The query uses an ordinary client, which the faults of the tests would hit too.
   await broker.removeFaults();
-  const client = clientOf({ bootstrapServer: broker.bootstrapServers, timeout: '3' }, security);
+  const args = { bootstrapServer: broker.bootstrapServers, timeout: QUERY_TIMEOUT_SECONDS };
+  const client = clientOf(args, security);
   try {
     return await openTransactions(client);
   } finally {

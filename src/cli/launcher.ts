@@ -9,38 +9,48 @@ type Command = typeof import('./main');
 
 /** By then V8 has compiled all functions that startup needs. */
 const SAVE_AFTER_MS = 1000;
-/** The caches that are waiting to be written. One listener for `exit` serves them all. */
-const unsaved = new Set<() => void>();
+const HELP_OR_VERSION = /^(-h|-v|--help|--version)$/;
+/** Matches the scripts of Kafka and ZooKeeper, Confluent's `cub`, `dub` and `ub`, and `rpk`. */
+const TOOL_NAME = /^(kafka-.*|z.*|[cd]?ub|rpk)$/;
+
+/** Each of these functions writes a cache. One listener for `exit` serves them all. */
+const pendingSaves = new Set<() => void>();
 
 const args = process.argv.slice(2);
-const name = nameOfCache();
-const cached =
-  name && loadWithCache('./command.js', { dir: __dirname, name, onOutdated: saveLater, require });
-const command = (cached ?? require('./command.js')) as Command;
 // Cached code cannot call import(), so this file does it.
-void command.main(args, () => import('yargs'));
+void loadCommand().main(args, () => import('yargs'));
 
-/** Commands that run the same code share a cache. Undefined if this run uses none. */
-function nameOfCache(): string | undefined {
-  const [command = ''] = args;
-  // What follows `--` belongs to another program.
-  const own = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
-  if (own.some((arg) => /^(-h|-v|--help|--version)$/.test(arg))) return undefined;
-  if (command === 'start' && own.includes('--test')) return 'exec';
-  if (/^(start|exec|container)$/.test(command)) return command;
-  return /^(kafka-.*|z.*|[cd]?ub|rpk)$/.test(command) ? 'tools' : undefined;
+function loadCommand(): Command {
+  const name = chooseCacheName();
+  if (name === undefined) return require('./command.js');
+
+  const options = { dir: __dirname, name, onOutdated: saveLater, require };
+  return (loadWithCache('./command.js', options) as Command | undefined) ?? require('./command.js');
 }
 
+/** Commands that run the same code share a cache. Returns undefined if this run uses none. */
+function chooseCacheName(): string | undefined {
+  const [command = ''] = args;
+  // What follows `--` belongs to another program.
+  const ownArgs = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
+  if (ownArgs.some((arg) => HELP_OR_VERSION.test(arg))) return undefined;
+  if (command === 'start' && ownArgs.includes('--test')) return 'exec';
+  if (['start', 'exec', 'container'].includes(command)) return command;
+  return TOOL_NAME.test(command) ? 'tools' : undefined;
+}
+
+/** Calls `save` when startup is over, or at exit if the command succeeds before that. */
 function saveLater(save: () => void): void {
-  if (unsaved.size === 0) process.on('exit', saveAfterSuccess);
-  unsaved.add(save);
+  if (pendingSaves.size === 0) process.on('exit', saveAfterSuccess);
+  pendingSaves.add(save);
   setTimeout(() => {
-    unsaved.delete(save);
-    if (unsaved.size === 0) process.off('exit', saveAfterSuccess);
+    pendingSaves.delete(save);
+    if (pendingSaves.size === 0) process.off('exit', saveAfterSuccess);
     save();
   }, SAVE_AFTER_MS).unref();
 }
 
 function saveAfterSuccess(exitCode: number): void {
-  if (exitCode === 0) for (const save of unsaved) save();
+  if (exitCode !== 0) return;
+  for (const save of pendingSaves) save();
 }

@@ -1,117 +1,55 @@
-/**
- * Runs each node of a cluster as a process: prints its log lines, restarts it after a crash, and
- * stops it cleanly when the supervisor stops.
- */
+/** Manages the processes of `ottla cluster`, which runs one `ottla start` for each node. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
+import { invariant } from '../base/invariant';
 import type { HttpUrls } from './shared/http-port';
 import { ExitError, printError, USAGE } from './shared/output';
 import { onStop } from './shared/signals';
 
-/** The pause before a crashed node is restarted. */
-const RESTART_MS = 1_000;
+const RESTART_DELAY_MS = 1_000;
 
-interface Running {
+interface SupervisedNode {
   readonly nodeId: number;
-  readonly file: string;
+  readonly propertiesFile: string;
   child: ChildProcess;
-  hasServed: boolean;
+  /** Only a node that has accepted clients at least once is worth restarting. */
+  hasBeenReady: boolean;
 }
 
-/** The fields of a node's ready line. */
+/** The fields of the JSON line that a node prints when it accepts clients. */
 export interface ReadyNode extends HttpUrls {
   readonly pid: number;
 }
 
+/** Prints the log lines of the nodes, restarts them after a crash, and stops them on a signal. */
 export class Supervisor {
   readonly #logLevel: string;
-  readonly #variables: NodeJS.ProcessEnv;
-  readonly #nodes = new Map<number, Running>();
+  readonly #env: NodeJS.ProcessEnv;
+  readonly #nodes = new Map<number, SupervisedNode>();
   #isStopping = false;
 
-  /** Listens to signals from now on. `variables` are the environment of the nodes. */
-  constructor(logLevel: string, variables = process.env) {
-    this.#variables = variables;
+  /** Listens to signals from now on. `env` is the environment of the nodes. */
+  constructor(logLevel: string, env: NodeJS.ProcessEnv) {
     this.#logLevel = logLevel;
+    this.#env = env;
     onStop(
       () => this.stop(),
-      () => this.#kill(),
+      () => this.#killAll(),
     );
   }
 
   /**
-   * Starts a node and resolves when it accepts clients. If the node cannot start, stops all nodes
+   * Starts a node and resolves when it accepts clients. If the node cannot start, kills all nodes
    * and rejects with ExitError.
    */
-  start(nodeId: number, file: string): Promise<ReadyNode> {
+  start(nodeId: number, propertiesFile: string): Promise<ReadyNode> {
     return new Promise((resolve, reject) => {
-      const running: Running = { nodeId, file, child: this.#spawn(file), hasServed: false };
-      this.#nodes.set(nodeId, running);
-      this.#watch(running, resolve, reject);
+      const child = this.#spawn(propertiesFile);
+      const node: SupervisedNode = { nodeId, propertiesFile, child, hasBeenReady: false };
+      this.#nodes.set(nodeId, node);
+      this.#watch(node, resolve, reject);
     });
-  }
-
-  #spawn(file: string): ChildProcess {
-    const [command = ''] = process.argv.slice(1);
-    const args = ['start', file, '--json', '--stop-at-eof', '--log-level', this.#logLevel];
-    return spawn(process.execPath, [...process.execArgv, command, ...args], {
-      // In its own process group, the node does not receive Ctrl-C twice.
-      detached: true,
-      windowsHide: true,
-      env: this.#variables,
-      // The node stops when its standard input closes, even if the supervisor crashes.
-      stdio: ['pipe', 'pipe', 'pipe'],
-    });
-  }
-
-  #watch(
-    running: Running,
-    serves: (node: ReadyNode) => void,
-    failed: (error: Error) => void,
-  ): void {
-    const { nodeId, child } = running;
-    let lastOutput = '';
-    eachLine(child.stderr, (line) => {
-      lastOutput = line;
-      printError(`[node ${nodeId}] ${line}`);
-    });
-    eachLine(child.stdout, (line) => {
-      // Node.js prints lines of its own with options such as --trace-gc.
-      if (!line.startsWith('{"ready"')) return;
-      running.hasServed = true;
-      serves(JSON.parse(line));
-    });
-    child.stdin?.on('error', () => undefined);
-    child.on('error', (error) => failed(error));
-    child.on('close', (exitCode, signal) => {
-      if (this.#isStopping) this.#ended(nodeId);
-      else if (running.hasServed) this.#restart(running, signal ?? `exit code ${exitCode}`);
-      else {
-        this.#nodes.delete(nodeId);
-        // When all nodes have exited, this process exits with the error below.
-        this.#kill();
-        failed(
-          new ExitError(exitCode ?? USAGE, `ottla: node ${nodeId} did not start: ${lastOutput}`),
-        );
-      }
-    });
-  }
-
-  #restart(running: Running, why: string): void {
-    const { nodeId, file } = running;
-    printError(`ottla: node ${nodeId} stopped unexpectedly (${why}) and is restarting`);
-    setTimeout(() => {
-      if (this.#isStopping) {
-        this.#ended(nodeId);
-        return;
-      }
-      running.child = this.#spawn(file);
-      const served = ({ pid }: ReadyNode) =>
-        printError(`ottla: node ${nodeId} is ready, process ${pid}`);
-      // The node was able to start before, so the reason may be temporary. Keep trying.
-      this.#watch(running, served, (error) => printError(error.message));
-    }, RESTART_MS);
   }
 
   /** Stops the nodes and then exits. It sends no SIGTERM, because on Windows that is a crash. */
@@ -122,17 +60,84 @@ export class Supervisor {
     if (this.#nodes.size === 0) process.exit(0);
   }
 
-  #kill(): void {
+  #spawn(propertiesFile: string): ChildProcess {
+    const script = process.argv[1];
+    invariant(script !== undefined, 'the command runs as a script of Node.js');
+    const flags = ['--json', '--stop-at-eof', '--log-level', this.#logLevel];
+    const args = [...process.execArgv, script, 'start', propertiesFile, ...flags];
+    return spawn(process.execPath, args, {
+      // In its own process group, the node does not receive Ctrl-C twice.
+      detached: true,
+      windowsHide: true,
+      env: this.#env,
+      // The node stops when its standard input closes, even if the supervisor crashes.
+      stdio: ['pipe', 'pipe', 'pipe'],
+    });
+  }
+
+  #watch(
+    node: SupervisedNode,
+    onReady: (readyNode: ReadyNode) => void,
+    onFailure: (error: Error) => void,
+  ): void {
+    const { nodeId, child } = node;
+    let lastLogLine = '';
+    forEachLine(child.stderr, (line) => {
+      lastLogLine = line;
+      printError(`[node ${nodeId}] ${line}`);
+    });
+    forEachLine(child.stdout, (line) => {
+      // Node.js prints lines of its own with options such as --trace-gc.
+      if (!line.startsWith('{"ready"')) return;
+      node.hasBeenReady = true;
+      onReady(JSON.parse(line));
+    });
+
+    // The pipe breaks if the node has exited, which the listener for `close` handles.
+    child.stdin?.on('error', () => undefined);
+    child.on('error', onFailure);
+    child.on('close', (exitCode, signal) => {
+      if (this.#isStopping) {
+        this.#onNodeStopped(nodeId);
+      } else if (node.hasBeenReady) {
+        const reason = signal ?? `exit code ${exitCode}`;
+        printError(`ottla: node ${nodeId} stopped unexpectedly (${reason}) and is restarting`);
+        setTimeout(() => this.#restart(node), RESTART_DELAY_MS);
+      } else {
+        this.#nodes.delete(nodeId);
+        // When all nodes have exited, this process exits with the error below.
+        this.#killAll();
+        const message = `ottla: node ${nodeId} did not start: ${lastLogLine}`;
+        onFailure(new ExitError(exitCode ?? USAGE, message));
+      }
+    });
+  }
+
+  #restart(node: SupervisedNode): void {
+    if (this.#isStopping) {
+      this.#onNodeStopped(node.nodeId);
+      return;
+    }
+    node.child = this.#spawn(node.propertiesFile);
+    this.#watch(
+      node,
+      ({ pid }) => printError(`ottla: node ${node.nodeId} is ready, process ${pid}`),
+      // The node was able to start before, so the reason may be temporary. Keep trying.
+      (error) => printError(error.message),
+    );
+  }
+
+  #killAll(): void {
     this.#isStopping = true;
     for (const { child } of this.#nodes.values()) child.kill('SIGKILL');
   }
 
-  #ended(nodeId: number): void {
+  #onNodeStopped(nodeId: number): void {
     this.#nodes.delete(nodeId);
     if (this.#nodes.size === 0) process.exit();
   }
 }
 
-function eachLine(stream: Readable | null, onLine: (line: string) => void): void {
+function forEachLine(stream: Readable | null, onLine: (line: string) => void): void {
   if (stream !== null) createInterface({ input: stream }).on('line', onLine);
 }

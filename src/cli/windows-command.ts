@@ -49,16 +49,19 @@ function findProgram(program: string, env: NodeJS.ProcessEnv): string | null {
 }
 
 /**
- * A batch file passes on its arguments with `%*`, and cmd.exe then reads them a second time. Each
- * is in quotes, but a quote in an argument ends those, and `&` would start another command.
+ * Checks that no argument can inject a command. A batch file passes on its arguments with `%*`, and
+ * cmd.exe then reads them a second time. Each is in quotes, but a quote in an argument ends those,
+ * and `&` would start another command.
  */
 export function isSafeForBatchFile(args: readonly string[]): boolean {
   const line = args.map((arg) => `"${arg}"`).join(' ');
-  return !/[\r\n]/.test(line) && !/[&|<>^]/.test(line.replace(/"[^"]*"/g, ''));
+  const textOutsideQuotes = line.replace(/"[^"]*"/g, '');
+  return !/[\r\n]/.test(line) && !/[&|<>^]/.test(textOutsideQuotes);
 }
 
-/** `child.kill()` would kill only cmd.exe, and leave its child processes running. */
+/** Kills a process with its descendants. `child.kill()` alone would kill only cmd.exe. */
 export function killProcessTree(child: ChildProcess): void {
   const args = ['/pid', String(child.pid), '/t', '/f'];
-  if (spawnSync('taskkill', args, { stdio: 'ignore' }).status !== 0) child.kill();
+  const { status } = spawnSync('taskkill', args, { stdio: 'ignore' });
+  if (status !== 0) child.kill();
 }

@@ -1,6 +1,6 @@
 /** The properties with which `ottla start` runs a node. */
 import { toSettings } from '../../src/broker/plan/node-plan';
-import { nodePlan, readSources } from '../../src/cli/start/setup';
+import { planNode, readSources } from '../../src/cli/start/setup';
 
 export const propertiesOf = async (...args: Parameters<typeof readSources>) =>
-  toSettings(nodePlan(args[0], await readSources(...args)));
+  toSettings(planNode(args[0], await readSources(...args)));

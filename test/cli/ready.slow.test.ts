@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { freePort } from '../../compat-tests/support/free-port';
-import { readyCommand } from '../../src/cli/commands/ready';
+import { runReady } from '../../src/cli/commands/ready';
 import { Metadata } from '../../src/protocol/apis';
 import { ask } from '../testing/embed/cluster-requests';
 import { Sandbox } from './command';
@@ -13,7 +13,7 @@ jest.setTimeout(120_000);
 test('ottla ready exits when a broker in the background has created its topics', async () => {
   const port = await freePort();
   jest.spyOn(process.stdout, 'write').mockReturnValue(true);
-  const ready = readyCommand({ bootstrapServer: `localhost:${port}` });
+  const ready = runReady({ bootstrapServer: `localhost:${port}` });
   place.launch(['--port', String(port), '--topics', 'orders:50']);
   await ready;
   jest.restoreAllMocks();
@@ -64,6 +64,6 @@ test.each([
   );
   await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve));
   const bootstrapServer = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
-  await expect(readyCommand({ bootstrapServer, timeout: '1' })).rejects.toThrow('is not ready');
+  await expect(runReady({ bootstrapServer, timeout: '1' })).rejects.toThrow('is not ready');
   proxy.close();
 });

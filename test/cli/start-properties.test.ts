@@ -3,7 +3,7 @@ import { workerFile } from '../../src/broker/worker-file';
 import { runAdmin } from '../../src/cli/admin/run';
 import { TOPICS } from '../../src/cli/admin/topics';
 import type { StartOptions } from '../../src/cli/commands/start-options';
-import { startupBanner } from '../../src/cli/start/banner';
+import { formatBanner } from '../../src/cli/start/banner';
 import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import { createLogger } from '../../src/platform/logging/logger';
 import { nodePlatform } from '../../src/platform/node';
@@ -186,7 +186,7 @@ test('a file from the ZooKeeper era works without the lines that the error names
 test('the startup banner names the directory, and commands with the address of the broker', async () => {
   const settings = new Settings(await propertiesOf({ port: '1234' }, {}, log));
   const listeners = readListeners(settings, () => 'here');
-  expect(startupBanner({ listeners, dirs: ['/data'], files: undefined, command: 'ottla' })).toMatch(
+  expect(formatBanner({ listeners, dirs: ['/data'], files: undefined, command: 'ottla' })).toMatch(
     /\/data\n.*Ctrl-C\n.*echo hello \| ottla produce greetings -b localhost:1234\n/s,
   );
 });

@@ -1,9 +1,9 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are Kafka's placeholders
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { planOf } from '../../src/broker/plan/node-plan';
-import { clientAccess } from '../../src/cli/client-files';
+import { prepareClientAccess } from '../../src/cli/client-files';
 import { clientOf } from '../../src/cli/shared/connect';
-import { composeOf, composeSetups } from '../../src/cli/start/compose';
+import { planComposeNodes, readComposeFile } from '../../src/cli/start/compose';
 import { startBroker, startCluster } from '../../src/index';
 import { nodeFiles, nodePlatform } from '../../src/platform/node';
 import { resolvePlaceholders } from '../../src/settings/config-providers';
@@ -165,15 +165,19 @@ describe('every source of settings', () => {
       KAFKA_DELEGATION_TOKEN_SECRET_KEY: '$${env:PASSWORD}',
     };
     const text = JSON.stringify({ services: { kafka: { image: 'apache/kafka', environment } } });
-    const compose = await composeOf({ file: file('compose.yml', text) }, variables, platform.log);
-    const [node] = (await composeSetups(compose, {}, platform)).flat();
+    const compose = await readComposeFile(
+      { file: file('compose.yml', text) },
+      variables,
+      platform.log,
+    );
+    const [node] = (await planComposeNodes(compose, {}, platform)).flat();
     expect(node?.plan.settings.get(SECRET)).toBe('own');
   });
 
   test('--users-file uses the providers of the node', async () => {
     const options = { 'users-file': file('users', 'alice=${env:OTTLA_TEST_PASSWORD}') };
     const access = async (set: string[]) =>
-      clientAccess(options, planOf(await setup({ set })), platform, () => 'localhost');
+      prepareClientAccess(options, planOf(await setup({ set })), platform, () => 'localhost');
     expect((await access(lines(ENV)))?.passwords.get('alice')).toBe('hunter2');
     await expect(access([])).rejects.toThrow('The password of alice has a placeholder');
   });

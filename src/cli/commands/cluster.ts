@@ -1,7 +1,11 @@
-/** `ottla cluster`: runs several nodes on this machine, each in its own process. */
-
+/**
+ * `ottla cluster`: runs several nodes on this machine, each in its own process. This process
+ * supervises them. It also relays the console and the schema registry to a node that is up, so that
+ * their URLs keep working when a node fails.
+ */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { invariant } from '../../base/invariant';
 import { type LocalCluster, membersOf, newLocalCluster } from '../../broker/local-cluster';
 import { defaultControllerCount } from '../../broker/plan/complete-plans';
 import { idOf, toSettings } from '../../broker/plan/node-plan';
@@ -18,21 +22,20 @@ import type { Properties } from '../../settings/settings';
 import { freePorts } from '../../testing/embed/free-ports';
 import type * as Relay from '../../tools/endpoints/relay';
 import {
-  consoleLine,
+  appendMetricsUrl,
+  formatServiceLines,
   type HttpUrls,
   isInteractive,
-  metricsNote,
-  registryLines,
   warnIfUnavailable,
 } from '../shared/http-port';
 import { ExitError, printLine, USAGE } from '../shared/output';
 import { readProperties, writeProperties } from '../shared/properties-file';
 import { stopAtEof } from '../shared/signals';
-import { parseInteger, settingsOf } from '../shared/values';
+import { DEFAULT_PORT, MAX_PORT, parseInteger, settingsOf } from '../shared/values';
 import { type ReadyNode, Supervisor } from '../supervisor';
-import { httpFlags, type OptionsOf, registryFlags, START_OPTIONS } from './start-options';
+import { type OptionValues, START_OPTIONS, toHttpSettings } from './start-options';
 
-export type ClusterOptions = OptionsOf<typeof CLUSTER_OPTIONS>;
+export type ClusterOptions = OptionValues<typeof CLUSTER_OPTIONS>;
 
 export const CLUSTER_OPTIONS = {
   nodes: { type: 'string', describe: 'number of nodes (3)' },
@@ -63,165 +66,233 @@ export const CLUSTER_OPTIONS = {
   'stop-at-eof': START_OPTIONS['stop-at-eof'],
 } as const;
 
+/** The ports of an HTTP service. Each node keeps its port when it restarts. */
+interface ServicePorts {
+  readonly relayPort: number;
+  readonly nodePorts: readonly number[];
+}
+
+/** A service that is off has no ports. */
+interface Services {
+  http?: ServicePorts;
+  registry?: ServicePorts;
+}
+
 const MAX_NODES = 100;
+/** A node has one port for clients and one for controllers. */
+const PORTS_PER_NODE = 2;
+const CONSOLE_TOKEN_BYTES = 24;
 /** Describes the cluster in the directory, including the ports of its nodes. */
 const CLUSTER_FILE = 'cluster.json';
 
-/** Starts the nodes and runs until a signal stops them. */
-export async function clusterCommand(options: ClusterOptions): Promise<void> {
-  const dir = resolve(options.data ?? 'ottla-cluster');
-  const settings = new Map([
-    ...(options.profile === undefined ? [] : readProperties(options.profile)),
-    ...settingsOf(options.set ?? []),
-    ...(options.strict === true ? [['ottla.strict', 'true'] as const] : []),
-    ...httpFlags(options),
-    ...registryFlags(options),
-  ]);
-  const cluster = await clusterIn(dir, options);
+/** A cluster without HTTP ports does not load the HTTP server. */
+const loadRelay = (): typeof Relay => require('../../tools/endpoints/relay');
+
+/** Starts the nodes and prints their addresses. They run until a signal stops them. */
+export async function runCluster(options: ClusterOptions): Promise<void> {
   const platform = nodePlatform({ level: 'warn' });
-  const taken = cluster.nodes.flatMap(({ port, controllerPort }) => [port, controllerPort]);
-  const portsOf = (flag: string, first = '0') =>
-    portsFrom(flag, first, cluster.nodes.length + 1, taken, platform);
-  const hasHttp =
-    !disablesHttpPort(settings) && (enablesHttpPort(settings) || isInteractive(options));
-  // Each node keeps its ports across restarts. One more port of each type is for a relay.
-  const httpPorts = hasHttp ? await portsOf('--http-port', settings.get(HTTP_PORT)) : [];
-  const [registryPort, ...registryPorts] = settings.has(REGISTRY_PORT)
-    ? await portsOf('--registry-port', settings.get(REGISTRY_PORT))
-    : [];
+  const dir = resolve(options.data ?? 'ottla-cluster');
+  const settings = readSettings(options);
+  const cluster = readCluster(dir, options) ?? (await createCluster(dir, options, platform));
+  const services = await chooseServicePorts(cluster, settings, options, platform);
+
+  // The relay opens before the nodes start, and reads their URLs from this array later.
   const registryUrls: string[] = [];
-  let registryUrl: string | undefined;
-  if (registryPort !== undefined) {
-    const { openRegistryRelay }: typeof Relay = require('../../tools/endpoints/relay');
-    registryUrl = await openRegistryRelay(platform, registryPort, registryUrls);
-  }
-  const withHttpPort = (index: number): Properties =>
-    httpPorts.length === 0 ? settings : new Map([...settings, [HTTP_PORT, `${httpPorts[index]}`]]);
-  const files: string[] = [];
-  for (const [at, { plan, format }] of membersOf(cluster).entries()) {
-    const file = join(dir, `node-${idOf(plan)}.properties`);
-    // The settings can have placeholders, which only the node replaces.
-    const properties = new Map([...toSettings(plan), ...withHttpPort(at)]);
-    if (registryPort !== undefined) properties.set(REGISTRY_PORT, `${registryPorts[at]}`);
-    writeProperties(file, withFastDefaults(properties, 'development'));
-    await format(nodePlatform());
-    files.push(file);
-  }
-  // All nodes share one token, which survives their restarts and is never written to a file.
-  const token = process.env.OTTLA_CONSOLE_TOKEN || platform.random.bytes(24).toString('hex');
-  const variables = { ...process.env, OTTLA_CONSOLE_TOKEN: token };
-  const supervisor = new Supervisor(options['log-level'] ?? 'warn', variables);
-  const started = cluster.nodes.map((node, index) =>
-    supervisor.start(node.nodeId, files[index] as string),
+  const registryUrl =
+    services.registry &&
+    (await loadRelay().openRegistryRelay(platform, services.registry.relayPort, registryUrls));
+
+  await prepareNodes(dir, cluster, settings, services);
+  const supervisor = createSupervisor(options, platform);
+  const nodes = await Promise.all(
+    cluster.nodes.map(({ nodeId }) => supervisor.start(nodeId, getPropertiesFile(dir, nodeId))),
   );
-  const nodes = await Promise.all(started);
-  registryUrls.push(...nodes.flatMap((node) => node.registryUrl ?? []));
-  let consoleUrl = nodes[0]?.consoleUrl;
-  if (consoleUrl !== undefined) {
-    const { openRelay }: typeof Relay = require('../../tools/endpoints/relay');
-    const links = nodes.flatMap((node) => node.consoleUrl ?? []);
-    const relay = openRelay(platform, withHttpPort(nodes.length), links, addressesOf(cluster));
-    consoleUrl = (await warnIfUnavailable(relay, platform.log))?.consoleUrl ?? consoleUrl;
-  }
-  printLine(readyLines(cluster, nodes, { consoleUrl, registryUrl }, options.json === true));
-  if (options['stop-at-eof'] === true) stopAtEof(supervisor);
+  registryUrls.push(...nodes.map((node) => node.registryUrl).filter((url) => url !== undefined));
+
+  const relaySettings = new Map(settings);
+  if (services.http) relaySettings.set(HTTP_PORT, String(services.http.relayPort));
+  const consoleUrl = await openConsoleRelay(cluster, nodes, relaySettings, platform);
+
+  printLine(formatReadyMessage(cluster, nodes, { consoleUrl, registryUrl }, options));
+  if (options['stop-at-eof']) stopAtEof(supervisor);
 }
 
-const addressesOf = ({ nodes }: LocalCluster): string =>
-  nodes.map(({ host, port }) => `${host}:${port}`).join(',');
-
-/** Consecutive ports that start at `text`, or free ports if it is 0. Adds them to `taken`. */
-async function portsFrom(
-  flag: string,
-  text: string,
-  count: number,
-  taken: (number | undefined)[],
-  { network, random }: Platform,
-): Promise<number[]> {
-  const first = parseInteger(flag, text, 65_536 - count);
-  const free = first > 0 ? [] : await freePorts(network, random, count + taken.length);
-  const ports =
-    first > 0
-      ? Array.from({ length: count }, (_, index) => first + index)
-      : free.filter((port) => !taken.includes(port)).slice(0, count);
-  taken.push(...ports);
-  return ports;
+/** Returns the settings for all nodes. Flags override `--set`, which overrides `--profile`. */
+function readSettings(options: ClusterOptions): Properties {
+  const profile = options.profile === undefined ? [] : readProperties(options.profile);
+  const settings = new Map([...profile, ...settingsOf(options.set ?? [])]);
+  if (options.strict) settings.set('ottla.strict', 'true');
+  return new Map([...settings, ...toHttpSettings(options)]);
 }
 
-/** The existing cluster in the directory, or a new one. */
-async function clusterIn(dir: string, options: ClusterOptions): Promise<LocalCluster> {
+/** Returns the cluster that an earlier run has created in the directory, if there is one. */
+function readCluster(dir: string, options: ClusterOptions): LocalCluster | undefined {
   const file = join(dir, CLUSTER_FILE);
-  const dataDir = (nodeId: number) => join(dir, `node-${nodeId}`);
-  if (existsSync(file)) {
-    const held = JSON.parse(readFileSync(file, 'utf8')) as LocalCluster;
-    rejectChangedLayout(dir, held, options);
-    return {
-      ...held,
-      nodes: held.nodes.map((node) => ({ ...node, dataDir: dataDir(node.nodeId) })),
-    };
-  }
-  const nodes = parseInteger('--nodes', options.nodes ?? '3', MAX_NODES, 1);
-  const usual = String(defaultControllerCount(nodes));
-  const controllers = parseInteger('--controllers', options.controllers ?? usual, nodes, 1);
-  const { network, random } = nodePlatform();
-  const first = parseInteger('--port', options.port ?? '9092', 65_535 - 2 * nodes);
-  const ports =
-    first === 0
-      ? await freePorts(network, random, 2 * nodes)
-      : Array.from({ length: 2 * nodes }, (_, index) => first + index);
-  const cluster = newLocalCluster(random, { controllers, ports, dataDir });
-  mkdirSync(dir, { recursive: true });
-  writeFileSync(file, `${JSON.stringify(cluster, withoutDirs, 2)}\n`);
-  return cluster;
-}
+  if (!existsSync(file)) return undefined;
 
-/** The file contains no paths, so that the directory can be moved. */
-const withoutDirs = (key: string, value: unknown): unknown =>
-  key === 'dataDir' ? undefined : value;
+  const cluster: LocalCluster = JSON.parse(readFileSync(file, 'utf8'));
+  rejectChangedLayout(dir, cluster, options);
+  const nodes = cluster.nodes.map((node) => ({ ...node, dataDir: getDataDir(dir, node.nodeId) }));
+  return { ...cluster, nodes };
+}
 
 /** An existing cluster keeps its nodes and ports. */
-function rejectChangedLayout(dir: string, held: LocalCluster, options: ClusterOptions): void {
-  const holds = {
-    nodes: held.nodes.length,
-    controllers: held.nodes.filter(({ isController }) => isController).length,
-    port: held.nodes[0]?.port,
+function rejectChangedLayout(dir: string, { nodes }: LocalCluster, options: ClusterOptions): void {
+  const layout = {
+    nodes: nodes.length,
+    controllers: nodes.filter(({ isController }) => isController).length,
+    port: nodes[0]?.port,
   };
   for (const flag of ['nodes', 'controllers', 'port'] as const) {
-    const asked = options[flag] ?? String(holds[flag]);
-    if (asked === String(holds[flag]) || (flag === 'port' && asked === '0')) continue;
+    const value = options[flag];
+    const acceptsAnyValue = value === undefined || (flag === 'port' && value === '0');
+    if (acceptsAnyValue || value === String(layout[flag])) continue;
     throw new ExitError(
       USAGE,
-      `ottla: the cluster in ${dir} has --${flag} ${holds[flag]}: ` +
+      `ottla: the cluster in ${dir} has --${flag} ${layout[flag]}: ` +
         `remove --${flag}, or use another directory.`,
     );
   }
 }
 
-function readyLines(
+async function createCluster(
+  dir: string,
+  options: ClusterOptions,
+  platform: Platform,
+): Promise<LocalCluster> {
+  const nodeCount = parseInteger('--nodes', options.nodes ?? '3', MAX_NODES, 1);
+  const controllersText = options.controllers ?? String(defaultControllerCount(nodeCount));
+  const controllers = parseInteger('--controllers', controllersText, nodeCount, 1);
+  const portCount = PORTS_PER_NODE * nodeCount;
+  const firstPort = parseInteger('--port', options.port ?? `${DEFAULT_PORT}`, MAX_PORT - portCount);
+  const cluster = newLocalCluster(platform.random, {
+    controllers,
+    ports: await choosePorts(firstPort, portCount, platform),
+    dataDir: (nodeId) => getDataDir(dir, nodeId),
+  });
+
+  // The file contains no paths, so that the directory can be moved.
+  const omitDataDir = (key: string, value: unknown) => (key === 'dataDir' ? undefined : value);
+  mkdirSync(dir, { recursive: true });
+  writeFileSync(join(dir, CLUSTER_FILE), `${JSON.stringify(cluster, omitDataDir, 2)}\n`);
+  return cluster;
+}
+
+async function chooseServicePorts(
+  { nodes }: LocalCluster,
+  settings: Properties,
+  options: ClusterOptions,
+  platform: Platform,
+): Promise<Services> {
+  const usedPorts = nodes.flatMap(({ port, controllerPort }) => [port, controllerPort]);
+  const reservePorts = async (flag: string, setting: string, relayPosition: 'first' | 'last') => {
+    const firstPort = parseInteger(flag, settings.get(setting) ?? '0', MAX_PORT - nodes.length);
+    const ports = await choosePorts(firstPort, nodes.length + 1, platform, usedPorts);
+    usedPorts.push(...ports);
+    const relayPort = relayPosition === 'first' ? ports[0] : ports.at(-1);
+    invariant(relayPort !== undefined, 'there is one more port than there are nodes');
+    return { relayPort, nodePorts: ports.filter((port) => port !== relayPort) };
+  };
+
+  const services: Services = {};
+  if (!disablesHttpPort(settings) && (enablesHttpPort(settings) || isInteractive(options))) {
+    services.http = await reservePorts('--http-port', HTTP_PORT, 'last');
+  }
+  if (settings.has(REGISTRY_PORT)) {
+    services.registry = await reservePorts('--registry-port', REGISTRY_PORT, 'first');
+  }
+  return services;
+}
+
+/** Returns consecutive ports, or if `firstPort` is 0, free ports that are not in `usedPorts`. */
+async function choosePorts(
+  firstPort: number,
+  count: number,
+  { network, random }: Platform,
+  usedPorts: readonly number[] = [],
+): Promise<number[]> {
+  if (firstPort > 0) return Array.from({ length: count }, (_, index) => firstPort + index);
+  const candidates = await freePorts(network, random, count + usedPorts.length);
+  return candidates.filter((port) => !usedPorts.includes(port)).slice(0, count);
+}
+
+/** Writes the properties file of each node, and formats its log directory. */
+async function prepareNodes(
+  dir: string,
   cluster: LocalCluster,
-  ready: readonly ReadyNode[],
+  settings: Properties,
+  { http, registry }: Services,
+): Promise<void> {
+  for (const [index, { plan, format }] of membersOf(cluster).entries()) {
+    // The settings bypass the plan: they can have placeholders, which only the node replaces.
+    const properties = new Map([...toSettings(plan), ...settings]);
+    if (http) properties.set(HTTP_PORT, String(http.nodePorts[index]));
+    if (registry) properties.set(REGISTRY_PORT, String(registry.nodePorts[index]));
+    const file = getPropertiesFile(dir, Number(idOf(plan)));
+    writeProperties(file, withFastDefaults(properties, 'development'));
+    await format(nodePlatform());
+  }
+}
+
+function createSupervisor(options: ClusterOptions, { random }: Platform): Supervisor {
+  // All nodes share one token, which survives their restarts and is never written to a file.
+  const token =
+    process.env.OTTLA_CONSOLE_TOKEN || random.bytes(CONSOLE_TOKEN_BYTES).toString('hex');
+  const env = { ...process.env, OTTLA_CONSOLE_TOKEN: token };
+  return new Supervisor(options['log-level'] ?? 'warn', env);
+}
+
+/** Returns the URL of the console, if it is on. Without the relay's port, the first node serves. */
+async function openConsoleRelay(
+  cluster: LocalCluster,
+  nodes: readonly ReadyNode[],
+  settings: Properties,
+  platform: Platform,
+): Promise<string | undefined> {
+  const firstUrl = nodes[0]?.consoleUrl;
+  if (firstUrl === undefined) return undefined;
+
+  const urls = nodes.map((node) => node.consoleUrl).filter((url) => url !== undefined);
+  const pendingRelay = loadRelay().openRelay(platform, settings, urls, formatServers(cluster));
+  const relay = await warnIfUnavailable(pendingRelay, platform.log);
+  return relay?.consoleUrl ?? firstUrl;
+}
+
+function formatReadyMessage(
+  cluster: LocalCluster,
+  readyNodes: readonly ReadyNode[],
   urls: HttpUrls,
-  isJson: boolean,
+  options: ClusterOptions,
 ): string {
-  const bootstrapServers = addressesOf(cluster);
-  const nodes = cluster.nodes.map(({ nodeId, host, port, dataDir, ...node }, index) => {
-    const { pid, httpUrl, registryUrl } = ready[index] as ReadyNode;
+  const bootstrapServers = formatServers(cluster);
+  const nodes = cluster.nodes.map((node, index) => {
+    const readyNode = readyNodes[index];
+    invariant(readyNode !== undefined, 'every node of the cluster is ready');
+    const { nodeId, host, port, dataDir } = node;
+    const { pid, httpUrl, registryUrl } = readyNode;
     const controllerPort = node.isController ? node.controllerPort : undefined;
     return { nodeId, host, port, controllerPort, httpUrl, registryUrl, dataDir, pid };
   });
-  if (isJson) {
+  if (options.json) {
     const { clusterId } = cluster;
     const { pid } = process;
     return JSON.stringify({ ready: true, clusterId, bootstrapServers, nodes, ...urls, pid });
   }
-  return [
-    `ottla cluster ready on ${bootstrapServers}`,
-    ...nodes.map(({ nodeId, host, port, controllerPort, pid, httpUrl }) => {
-      const controller = controllerPort ? `, controller on ${controllerPort}` : '';
-      const metrics = metricsNote(httpUrl);
-      return `  node ${nodeId}: ${host}:${port}${controller}, process ${pid}${metrics}`;
-    }),
-    ...registryLines(urls.registryUrl),
-    ...(ready[0]?.httpUrl === undefined ? [] : [consoleLine(urls.consoleUrl)]),
-  ].join('\n');
+
+  const nodeLines = nodes.map(({ nodeId, host, port, controllerPort, pid, httpUrl }) => {
+    const line = controllerPort
+      ? `  node ${nodeId}: ${host}:${port}, controller on ${controllerPort}, process ${pid}`
+      : `  node ${nodeId}: ${host}:${port}, process ${pid}`;
+    return appendMetricsUrl(line, httpUrl);
+  });
+  const serviceLines = formatServiceLines({ ...urls, httpUrl: nodes[0]?.httpUrl });
+  return [`ottla cluster ready on ${bootstrapServers}`, ...nodeLines, ...serviceLines].join('\n');
 }
+
+const formatServers = ({ nodes }: LocalCluster): string =>
+  nodes.map(({ host, port }) => `${host}:${port}`).join(',');
+
+const getDataDir = (dir: string, nodeId: number): string => join(dir, `node-${nodeId}`);
+
+const getPropertiesFile = (dir: string, nodeId: number): string =>
+  join(dir, `node-${nodeId}.properties`);

@@ -1,7 +1,6 @@
 /** `ottla exec`: runs a command, usually tests, with a broker that exists only for it. */
 import { spawn } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
-import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { parseArgs } from 'node:util';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
@@ -10,110 +9,154 @@ import { workerFile } from '../../broker/worker-file';
 import { MEMORY_FULL_EVENT } from '../../platform/disk/memory-account';
 import { openLogFile } from '../../platform/logging/log-file';
 import { nodePlatform } from '../../platform/node';
-import type { JournalEntry } from '../../testing/helpers/types';
 import { checkOptions } from '../../testing/options/check';
 import { type ExecContext, readExecContext } from '../../testing/options/exec-context';
 import type { BrokerOptions } from '../../testing/options/types';
-import { PLUMBING } from '../../testing/plumbing';
-import { reserveTemporaryFile, startForTests } from '../exec/broker';
+import {
+  describeUnusedFaults,
+  reserveTemporaryFile,
+  type StartedBroker,
+  startForTests,
+} from '../exec/broker';
 import { printDuplicates } from '../exec/duplicate';
-import { BROKER_FLAGS, parseFlags, resolvePaths } from '../exec/flags';
+import { BROKER_FLAGS, type FlagValues, parseFlags, resolvePaths } from '../exec/flags';
 import { inheritOptions } from '../exec/merge';
 import { ExitError, FAILED, printError, reportCrash, USAGE } from '../shared/output';
-import { onStop, onStopSignal } from '../shared/signals';
+import { onStop, onStopSignal, toExitCode } from '../shared/signals';
+import type { TestBroker } from '../start/run-embedded';
 import { killProcessTree, spawnOnWindows } from '../windows-command';
+
+/** The command that the user wants to run. */
+interface Command {
+  readonly program: string;
+  readonly args: readonly string[];
+}
+
+/** A running broker, and what the report of a failure needs to know about it. */
+interface ExecBroker extends StartedBroker {
+  readonly log: BrokerLog;
+  readonly context: ExecContext;
+  readonly options: BrokerOptions;
+}
 
 /** No command has such a name, so it is recognized without `--file`. */
 const SETTINGS_FILE = /\.(ya?ml|properties)$/i;
 /** How many warnings, and how many errors, are kept for the report of a failure. */
 const MAX_LOG_LINES = 20;
 /** Forwarded to the command, in addition to the stop signals. Windows does not have them. */
-const FORWARDED = ['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
-/** The exit codes of a shell. */
+const FORWARDED_SIGNALS = ['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
+/** A shell uses these exit codes if it cannot run a command. */
 const NOT_EXECUTABLE = 126;
 const NOT_FOUND = 127;
+const STDIN_FD = 0;
+const HELP_AND_VERSION_FLAGS = ['-h', '-v', '--help', '--version'];
+const EXAMPLE = 'Example: ottla exec --topics orders:6 -- npm test';
 
-/** `args` are the arguments after `exec`. Sets the process's exit code to the command's. */
-export async function execCommand(args: readonly string[]): Promise<void> {
-  const { flags, command } = parseExec(args);
-  const ownOptions = parseFlags(flags);
-  checkOptions('command', ownOptions);
-  // In `ottla exec --strict -- npm test`, the script of the suite can be an `ottla exec` too.
-  const outer = readExecContext();
-  const options = outer ? inheritOptions(ownOptions, outer.options) : ownOptions;
-  if (outer !== undefined) writeFileSync(outer.bypassedFile, '');
-  const { logFile, duplicate } = options;
-  if (duplicate?.length === 0) {
-    throw new ExitError(USAGE, 'ottla: --duplicate needs topics, like orders,payments.');
-  }
-  const warnings: string[] = [];
-  const errors: string[] = [];
-  const appendToFile = logFile === undefined ? undefined : openLogFile(logFile);
-  const platform = nodePlatform({
-    level: chooseLogLevel(options),
-    onLog: (line) => {
-      if (line.includes('"level":"warn"')) warnings.push(line);
-      if (line.includes('"level":"error"')) errors.push(line);
-      if (warnings.length > MAX_LOG_LINES) warnings.shift();
-      if (errors.length > MAX_LOG_LINES) errors.shift();
-      printIfMemoryIsFull(line);
-      appendToFile?.(line);
-    },
-    workerFile,
-    keepsProcessAlive: false,
-  });
-  const duplicatesFile = outer?.options.duplicate ? outer.duplicatesFile : reserveTemporaryFile();
-  const { broker, failed, access, files } = await startForTests(options, platform, duplicatesFile);
+/**
+ * Starts a broker and runs the command in `args`, which are the arguments after `exec`. The process
+ * gets the command's exit code. It also fails if the broker crashed, or if an injected fault or
+ * `--duplicate` had no effect.
+ */
+export async function runExec(args: readonly string[]): Promise<void> {
+  const { flags, command } = parseCommandLine(args);
+  const execBroker = await startBroker(parseFlags(flags));
+  const { broker, failed, context, options } = execBroker;
   if (broker.consoleUrl !== undefined) printError(`ottla: the console is at ${broker.consoleUrl}`);
-  let crashCode = 0;
+  let crashExitCode = 0;
   failed.catch((error: unknown) => {
-    crashCode = reportCrash(error);
+    crashExitCode = reportCrash(error);
   });
-  const context: ExecContext = {
-    options: resolvePaths(options),
-    controlUrl: broker.controlUrl ?? '',
-    controlToken: broker.controlToken ?? '',
-    pid: process.pid,
-    waitTimeout: broker.waitTimeout,
-    duplicatesFile,
-    usedFile: reserveTemporaryFile(),
-    bypassedFile: reserveTemporaryFile(),
-  };
-  const env = { ...broker.env, OTTLA_EXEC_OPTIONS: JSON.stringify(context) };
-  const exitCode = await run(command, env, hintIfMissing(command));
-  process.exitCode = exitCode || crashCode;
-  const isBypassed = existsSync(context.bypassedFile) && !existsSync(context.usedFile);
-  if (isBypassed) warnOfClients(await broker.requests(), broker.bootstrapServers);
-  const unusedFaults = await broker[PLUMBING].checkFaults().then(() => undefined, errorMessage);
-  if (exitCode === 0) {
-    if (unusedFaults !== undefined) {
-      printError(`ottla: ${unusedFaults}`);
-      process.exitCode ||= FAILED;
-    }
-  } else if (isBypassed) {
-    printError(
-      `\nottla: ${command[0]} failed with exit code ${exitCode}. The tests started their own ` +
-        'brokers. For the log of those, give the tests the option logFile.',
-    );
-  } else {
-    const { failureReport }: typeof import('../failure-report') = require('../failure-report');
-    printError(`\nottla: ${command[0]} failed with exit code ${exitCode}.`);
-    const ca = files?.caCertificate ?? '';
-    const security = access && nodeClientProperties(access, broker.bootstrapServers, ca);
-    // The report shows the last lines, and warnings must not displace an error.
-    const logLines = [...warnings, ...errors];
-    printError(await failureReport({ broker, logLines, unusedFaults, logFile, security }));
-  }
-  if (duplicate !== undefined && printDuplicates(duplicatesFile, duplicate) === 0) {
-    process.exitCode ||= FAILED;
+
+  const env = { ...getUserVariables(), ...broker.env, OTTLA_EXEC_OPTIONS: JSON.stringify(context) };
+  const exitCode = await runCommand(command, env);
+  process.exitCode = exitCode || crashExitCode;
+
+  await reportResult(command, exitCode, execBroker);
+  if (options.duplicate !== undefined) {
+    const duplicateCount = printDuplicates(context.duplicatesFile, options.duplicate);
+    if (duplicateCount === 0) process.exitCode ||= FAILED;
   }
   // A broker in memory needs no shutdown, and does not keep the process alive.
   if (options.dataDir !== undefined) await broker.stop();
 }
 
+async function startBroker(flagOptions: BrokerOptions): Promise<ExecBroker> {
+  checkOptions('command', flagOptions);
+  // In `ottla exec --strict -- npm test`, the script of the suite can be an `ottla exec` too.
+  const outerExec = readExecContext();
+  const options = outerExec ? inheritOptions(flagOptions, outerExec.options) : flagOptions;
+  if (outerExec !== undefined) writeFileSync(outerExec.bypassedFile, '');
+  if (options.duplicate?.length === 0) {
+    throw new ExitError(USAGE, 'ottla: --duplicate needs topics, like orders,payments.');
+  }
+
+  const log = new BrokerLog(options.logFile);
+  checkLogLevel(options);
+  const platform = nodePlatform({
+    level: options.logLevel ?? 'info',
+    onLog: (line) => log.append(line),
+    workerFile,
+    keepsProcessAlive: false,
+  });
+  const duplicatesFile = outerExec?.options.duplicate
+    ? outerExec.duplicatesFile
+    : reserveTemporaryFile();
+  const startedBroker = await startForTests(options, platform, duplicatesFile);
+
+  const { controlUrl = '', controlToken = '', waitTimeout } = startedBroker.broker;
+  const context: ExecContext = {
+    options: resolvePaths(options),
+    controlUrl,
+    controlToken,
+    pid: process.pid,
+    waitTimeout,
+    duplicatesFile,
+    usedFile: reserveTemporaryFile(),
+    bypassedFile: reserveTemporaryFile(),
+  };
+  return { ...startedBroker, log, context, options };
+}
+
+/** Explains why the command may have failed, or fails a run in which a fault hit no request. */
+async function reportResult(
+  { program }: Command,
+  exitCode: number,
+  { broker, access, files, log, context, options }: ExecBroker,
+): Promise<void> {
+  const isBypassed = existsSync(context.bypassedFile) && !existsSync(context.usedFile);
+  if (isBypassed) await warnOfClients(broker);
+  const unusedFaults = await describeUnusedFaults(broker);
+  if (exitCode === 0) {
+    if (unusedFaults === undefined) return;
+    printError(`ottla: ${unusedFaults}`);
+    process.exitCode ||= FAILED;
+    return;
+  }
+  if (isBypassed) {
+    printError(
+      `\nottla: ${program} failed with exit code ${exitCode}. The tests started their own ` +
+        'brokers. For the log of those, give the tests the option logFile.',
+    );
+    return;
+  }
+
+  const { buildFailureReport }: typeof import('../failure-report') = require('../failure-report');
+  printError(`\nottla: ${program} failed with exit code ${exitCode}.`);
+  const caFile = files?.caCertificate ?? '';
+  const report = await buildFailureReport({
+    broker,
+    logLines: log.recentProblems,
+    unusedFaults,
+    logFile: options.logFile,
+    security: access && nodeClientProperties(access, broker.bootstrapServers, caFile),
+  });
+  printError(report);
+}
+
 /** If a service and its tests use different brokers, a test that expects no message passes. */
-function warnOfClients(requests: readonly JournalEntry[], address: string): void {
-  const request = requests.at(-1);
+async function warnOfClients(broker: TestBroker): Promise<void> {
+  const address = broker.bootstrapServers;
+  const request = (await broker.requests()).at(-1);
   if (request === undefined) return;
   printError(
     `ottla: the client ${JSON.stringify(request.clientId)} used the broker of exec at ` +
@@ -123,107 +166,155 @@ function warnOfClients(requests: readonly JournalEntry[], address: string): void
   );
 }
 
-/** This cannot wait for a failure: with `acks=0`, a command loses records and still succeeds. */
-function printIfMemoryIsFull(logLine: string): void {
-  if (!logLine.includes(`"event":"${MEMORY_FULL_EVENT}"`)) return;
-  const { fix } = JSON.parse(logLine) as { fix: string };
-  printError(`ottla: ${MEMORY_FULL_EVENT}. ${fix}`);
+/** Receives the broker's log as JSON lines, and keeps it out of the command's output. */
+class BrokerLog {
+  readonly #warnings: string[] = [];
+  readonly #errors: string[] = [];
+  readonly #appendToFile: ((line: string) => void) | undefined;
+
+  constructor(file: string | undefined) {
+    this.#appendToFile = file === undefined ? undefined : openLogFile(file);
+  }
+
+  /** Errors come last, because the report shows the last lines and must not lose an error. */
+  get recentProblems(): string[] {
+    return [...this.#warnings, ...this.#errors];
+  }
+
+  append(line: string): void {
+    if (line.includes('"level":"warn"')) this.#warnings.push(line);
+    if (line.includes('"level":"error"')) this.#errors.push(line);
+    if (this.#warnings.length > MAX_LOG_LINES) this.#warnings.shift();
+    if (this.#errors.length > MAX_LOG_LINES) this.#errors.shift();
+
+    // This cannot wait for a failure: with `acks=0`, a command loses records and still succeeds.
+    if (line.includes(`"event":"${MEMORY_FULL_EVENT}"`)) {
+      const { fix }: { fix: string } = JSON.parse(line);
+      printError(`ottla: ${MEMORY_FULL_EVENT}. ${fix}`);
+    }
+    this.#appendToFile?.(line);
+  }
 }
 
-/** Throws ExitError if nobody would see the lines of the given level. */
-function chooseLogLevel({ logLevel: given, logFile }: BrokerOptions) {
-  if (logFile === undefined && (given === 'info' || given === 'debug')) {
+/** Throws ExitError if nobody would see the lines of the requested level. */
+function checkLogLevel({ logLevel, logFile }: BrokerOptions): void {
+  if (logFile === undefined && (logLevel === 'info' || logLevel === 'debug')) {
     throw new ExitError(
       USAGE,
-      `ottla: exec prints only warnings and errors. For --log-level ${given}, add --log-file FILE.`,
+      'ottla: exec prints only warnings and errors. ' +
+        `For --log-level ${logLevel}, add --log-file FILE.`,
     );
   }
-  return given ?? 'info';
 }
 
 /** Finds `--help` or `--version`. Options after the user's command belong to that command. */
 export function findHelpOrVersion(args: readonly string[]): string | undefined {
-  const config = { args: [...args], options: BROKER_FLAGS, strict: false, tokens: true } as const;
-  for (const token of parseArgs(config).tokens) {
-    if (token.kind !== 'option') {
-      if (token.kind === 'option-terminator' || !SETTINGS_FILE.test(token.value)) break;
-    } else if (/^(-h|-v|--help|--version)$/.test(token.rawName)) return token.rawName;
+  for (const token of tokenize(args)) {
+    if (token.kind === 'option-terminator') break;
+    if (token.kind === 'positional' && !SETTINGS_FILE.test(token.value)) break;
+    if (token.kind === 'option' && HELP_AND_VERSION_FLAGS.includes(token.rawName)) {
+      return token.rawName;
+    }
   }
   return undefined;
 }
 
+/** Accepts unknown options, because they may belong to the user's command. */
+function tokenize(args: readonly string[]) {
+  return parseArgs({ args: [...args], options: BROKER_FLAGS, strict: false, tokens: true }).tokens;
+}
+
 /** The command starts after `--`, or else at the first argument that is not an option or file. */
-function parseExec(args: readonly string[]) {
-  const usage = 'Example: ottla exec --topics orders:6 -- npm test';
-  const config = { args: [...args], options: BROKER_FLAGS };
-  const { tokens } = parseArgs({ ...config, strict: false, tokens: true });
-  const end = tokens.find(({ kind }) => kind === 'option-terminator')?.index ?? args.length;
-  const [first, second] = tokens.filter((token) => token.kind === 'positional');
-  const isFile = first !== undefined && first.index < end && SETTINGS_FILE.test(first.value);
-  const program = isFile ? second : first;
-  if (program === undefined) throw new ExitError(USAGE, `ottla: the command is missing. ${usage}`);
-  const start = program.index;
-  for (const token of tokens) {
-    if (token.kind !== 'option' || token.index > start || token.name in BROKER_FLAGS) continue;
-    throw new ExitError(USAGE, `ottla: exec has no option ${token.rawName}: see --help. ${usage}`);
+function parseCommandLine(args: readonly string[]): { flags: FlagValues; command: Command } {
+  const tokens = tokenize(args);
+  const optionsEnd = tokens.find(({ kind }) => kind === 'option-terminator')?.index ?? args.length;
+  const [firstWord, secondWord] = tokens.filter((token) => token.kind === 'positional');
+  const hasFile =
+    firstWord !== undefined && firstWord.index < optionsEnd && SETTINGS_FILE.test(firstWord.value);
+  const file = hasFile ? firstWord.value : undefined;
+  const program = hasFile ? secondWord : firstWord;
+  if (program === undefined) {
+    throw new ExitError(USAGE, `ottla: the command is missing. ${EXAMPLE}`);
   }
-  // Docker has `--env NAME=value`.
-  if (start < end && /^\w+=/.test(program.value)) {
+
+  for (const token of tokens) {
+    if (token.kind === 'option' && token.index < program.index && !(token.name in BROKER_FLAGS)) {
+      throw new ExitError(
+        USAGE,
+        `ottla: exec has no option ${token.rawName}: see --help. ${EXAMPLE}`,
+      );
+    }
+  }
+  // Users of Docker write `--env NAME=value`, but here `--env` takes no value.
+  if (program.index < optionsEnd && /^\w+=/.test(program.value)) {
     throw new ExitError(USAGE, `ottla: to set a variable, write --export ${program.value}.`);
   }
+  return {
+    flags: parseBrokerArgs(args.slice(0, program.index), file),
+    command: { program: program.value, args: args.slice(program.index + 1) },
+  };
+}
+
+function parseBrokerArgs(args: string[], positionalFile: string | undefined): FlagValues {
+  let flags: FlagValues;
   try {
-    const { values } = parseArgs({ ...config, args: args.slice(0, start), allowPositionals: true });
-    if (isFile && values.file !== undefined) throw new Error('there can be only one file');
-    return {
-      flags: isFile ? { ...values, file: first.value } : values,
-      command: args.slice(start),
-    };
+    flags = parseArgs({ args, options: BROKER_FLAGS, allowPositionals: true }).values;
   } catch (error) {
-    throw new ExitError(USAGE, `ottla: ${errorMessage(error)}. ${usage}`);
+    throw new ExitError(USAGE, `ottla: ${errorMessage(error)}. ${EXAMPLE}`);
   }
+  if (positionalFile !== undefined && flags.file !== undefined) {
+    throw new ExitError(USAGE, `ottla: there can be only one file. ${EXAMPLE}`);
+  }
+  return { ...flags, file: positionalFile ?? flags.file };
 }
 
 /**
  * The launchers of the wheel and the archive rename NODE_OPTIONS, so that it does not affect the
  * broker. The user's command gets the variable back under its real name.
  */
-function userVariables(): NodeJS.ProcessEnv {
-  const { OTTLA_EXEC_NODE_OPTIONS: NODE_OPTIONS, ...others } = process.env;
-  return NODE_OPTIONS === undefined ? others : { ...others, NODE_OPTIONS };
+function getUserVariables(): NodeJS.ProcessEnv {
+  const { OTTLA_EXEC_NODE_OPTIONS: NODE_OPTIONS, ...variables } = process.env;
+  return NODE_OPTIONS === undefined ? variables : { ...variables, NODE_OPTIONS };
 }
 
-/** `ottla exec kafka.conf -- npm test` treats the argument before `--` as the command. */
-const hintIfMissing = (command: readonly string[]): string =>
-  command.includes('--') ? '. If it is a configuration file, add --file' : '';
-
-/** Resolves with the exit code; 128 + the number of the signal if one killed the command. */
-function run(command: readonly string[], env: NodeJS.ProcessEnv, hint: string): Promise<number> {
-  const [program = '', ...args] = command;
+/** Runs the command, forwards signals to it, and resolves with the exit code that a shell gives. */
+async function runCommand(command: Command, env: NodeJS.ProcessEnv): Promise<number> {
   const isWindows = process.platform === 'win32';
-  const forward = (signal: NodeJS.Signals): void => {
+  const forwardSignal = (signal: NodeJS.Signals): void => {
     if (isWindows) killProcessTree(child);
     else child.kill(signal);
   };
   onStopSignal((signal, isFirst) => {
     // A terminal sends Ctrl-C to the command too. A second SIGINT would interrupt its clean-up.
-    const isFromTerminal = isWindows || (signal === 'SIGINT' && isatty(0));
-    if (!(isFirst && isFromTerminal)) forward(signal);
+    const isFromTerminal = isWindows || (signal === 'SIGINT' && isatty(STDIN_FD));
+    if (isFirst && isFromTerminal) return;
+    forwardSignal(signal);
   });
-  if (!isWindows) for (const signal of FORWARDED) process.on(signal, forward);
-  const start = isWindows ? spawnOnWindows : spawn;
-  const child = start(program, args, { stdio: 'inherit', env: { ...userVariables(), ...env } });
-  return new Promise<number>((resolve, reject) => {
-    child.on('error', (error) => {
-      const isMissing = systemErrorCode(error) === 'ENOENT';
-      const reason = isMissing ? `command not found${hint}` : error.message;
-      const exitCode = isMissing ? NOT_FOUND : NOT_EXECUTABLE;
-      reject(new ExitError(exitCode, `ottla: cannot run ${program}: ${reason}.`));
+  if (!isWindows) {
+    for (const signal of FORWARDED_SIGNALS) process.on(signal, forwardSignal);
+  }
+
+  const spawnChild = isWindows ? spawnOnWindows : spawn;
+  const child = spawnChild(command.program, command.args, { stdio: 'inherit', env });
+  try {
+    return await new Promise<number>((resolve, reject) => {
+      child.on('error', (error) => reject(explainSpawnError(error, command)));
+      child.on('exit', (code, signal) => resolve(code ?? toExitCode(signal ?? 'SIGKILL')));
     });
-    child.on('exit', (code, signal) =>
-      resolve(code ?? 128 + constants.signals[signal ?? 'SIGKILL']),
-    );
-  }).finally(() => {
-    for (const signal of FORWARDED) process.off(signal, forward);
+  } finally {
+    for (const signal of FORWARDED_SIGNALS) process.off(signal, forwardSignal);
     onStop((exitCode) => process.exit(exitCode));
-  });
+  }
+}
+
+function explainSpawnError(error: Error, { program, args }: Command): ExitError {
+  if (systemErrorCode(error) !== 'ENOENT') {
+    return new ExitError(NOT_EXECUTABLE, `ottla: cannot run ${program}: ${error.message}.`);
+  }
+  const sentences = [`ottla: cannot run ${program}: command not found.`];
+  // `ottla exec kafka.conf -- npm test` treats the argument before `--` as the command.
+  if ([program, ...args].includes('--')) {
+    sentences.push('If it is a configuration file, add --file.');
+  }
+  return new ExitError(NOT_FOUND, sentences.join(' '));
 }

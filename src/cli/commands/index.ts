@@ -1,4 +1,7 @@
-/** The subcommands and options for yargs. It also prints the help and the errors of `start`. */
+/**
+ * Declares the subcommands for yargs, and runs them. `main.ts` runs `start` and `exec` without
+ * yargs, and comes here only for their help and for options that it cannot parse.
+ */
 import type { Argv } from 'yargs';
 import { isTypo } from '../../base/closest';
 import type * as Admin from '../admin';
@@ -12,62 +15,88 @@ import {
 } from '../kafka-scripts/log-dirs';
 import { ExitError, FAILED, printLine, USAGE } from '../shared/output';
 import { readProperties } from '../shared/properties-file';
-import { CLUSTER_OPTIONS, type ClusterOptions, clusterCommand } from './cluster';
-import { logCommands } from './log';
-import { READY_OPTIONS, type ReadyOptions, readyCommand } from './ready';
-import { startCommand } from './start';
+import { CLUSTER_OPTIONS, type ClusterOptions, runCluster } from './cluster';
+import { addLogCommands } from './log';
+import { READY_OPTIONS, type ReadyOptions, runReady } from './ready';
+import { runStart } from './start';
 import { START_OPTIONS, type StartOptions } from './start-options';
 import { TEST_OPTIONS } from './start-test';
 
-type Command = readonly [
-  usage: string,
-  describe: string,
-  options: (yargs: Argv, args: readonly string[]) => Argv,
-  run?: (argv: unknown) => Promise<void>,
-];
-
-const COMMANDS: readonly Command[] = [
-  ['start [file]', 'run a node', startFlags, (argv) => startCommand(argv as StartOptions)],
-  ['exec', 'run a command, such as tests, with a broker', execFlags],
-  [
-    'ready',
-    'wait until a broker accepts clients',
-    (yargs) => yargs.options(READY_OPTIONS),
-    (argv) => readyCommand(argv as ReadyOptions),
-  ],
-  [
-    'cluster',
-    'run a cluster on this machine',
-    (yargs) => yargs.options(CLUSTER_OPTIONS),
-    (argv) => clusterCommand(argv as ClusterOptions),
-  ],
-  ['log', 'show and check the files in log directories', logCommands],
-  ['storage', 'format and inspect log directories', storage],
-];
-
 export type ImportYargs = () => Promise<{ readonly default: (args: readonly string[]) => Argv }>;
 
+interface Command {
+  /** The name, followed by the positional arguments. */
+  readonly usage: string;
+  readonly description: string;
+  /** Declares the options or subcommands. `args` is the whole command line. */
+  readonly configure: (yargs: Argv, args: readonly string[]) => Argv;
+  /** Receives the options that `configure` has declared. */
+  readonly run?: (argv: unknown) => Promise<void>;
+}
+
+/** The type declarations of yargs lack this method. `key` has a field for each declared option. */
+type InspectableParser = Argv & { getOptions(): { key: object } };
+
+const MAX_HELP_COLUMNS = 100;
+
+const COMMANDS: readonly Command[] = [
+  {
+    usage: 'start [file]',
+    description: 'run a node',
+    configure: addStartOptions,
+    run: (argv) => runStart(argv as StartOptions),
+  },
+  {
+    usage: 'exec',
+    description: 'run a command, such as tests, with a broker',
+    configure: (yargs) =>
+      yargs.usage('$0 exec [file] [options] -- <command> [arguments]').options(BROKER_FLAGS),
+  },
+  {
+    usage: 'ready',
+    description: 'wait until a broker accepts clients',
+    configure: (yargs) => yargs.options(READY_OPTIONS),
+    run: (argv) => runReady(argv as ReadyOptions),
+  },
+  {
+    usage: 'cluster',
+    description: 'run a cluster on this machine',
+    configure: (yargs) => yargs.options(CLUSTER_OPTIONS),
+    run: (argv) => runCluster(argv as ClusterOptions),
+  },
+  {
+    usage: 'log',
+    description: 'show and check the files in log directories',
+    configure: addLogCommands,
+  },
+  {
+    usage: 'storage',
+    description: 'format and inspect log directories',
+    configure: addStorageCommands,
+  },
+];
+
+const loadAdmin = (): typeof Admin => require('../admin');
+
+/** Parses the command line and runs its command. Rejects with ExitError if the line is invalid. */
 export async function runWithYargs(
   args: readonly string[],
   importYargs: ImportYargs,
 ): Promise<void> {
   const { default: yargs } = await importYargs();
-  const { version } = require('../../../package.json') as { readonly version: string };
+  const { version }: { version: string } = require('../../../package.json');
   const parser = yargs(args)
     .scriptName('ottla')
     .usage('$0 <command>\n\nA Kafka-compatible broker for tests, CI and development.');
-  for (const [usage, describe, options, run] of COMMANDS) {
-    parser.command(usage, describe, (inner) => options(inner, args), run);
+  for (const { usage, description, configure, run } of COMMANDS) {
+    parser.command(usage, description, (subparser) => configure(subparser, args), run);
   }
   // A cluster does not load these commands, which pull in the code for schemas.
-  if (args[0] !== 'cluster') {
-    const { addAdminCommands }: typeof Admin = require('../admin');
-    addAdminCommands(parser, args);
-  }
-  const typed = commandOf(args).replaceAll('%', '%%');
-  await parser
+  if (args[0] !== 'cluster') loadAdmin().addAdminCommands(parser, args);
+
+  parser
     .recommendCommands()
-    .wrap(Math.min(100, process.stdout.columns || 100))
+    .wrap(Math.min(MAX_HELP_COLUMNS, process.stdout.columns || MAX_HELP_COLUMNS))
     .demandCommand(1, 'ottla: the command is missing, for example `ottla start`.')
     .strict()
     .parserConfiguration({
@@ -79,49 +108,47 @@ export async function runWithYargs(
     .version(version)
     .help()
     .alias({ help: 'h', version: 'v' })
-    .detectLocale(false)
-    // With a suggestion, yargs does not say what was wrong. It reads % as a placeholder.
-    .updateStrings({
-      'Did you mean %s?': `Unknown argument: ${typed}. Did you mean %s?`,
-    })
-    .fail((message, error) => {
-      // yargs reports some invalid options with its own error class.
-      if (error && error.name !== 'YError') throw error;
-      throw new ExitError(
-        USAGE,
-        `${message}${hintFor(message, parser)}\nSee \`${helpFor(args[0])}\`.`,
-      );
-    })
-    .parseAsync();
+    .detectLocale(false);
+  configureErrors(parser, args);
+  await parser.parseAsync();
 }
 
-/** yargs suggests commands, but no options. */
-function hintFor(message: string, parser: Argv): string {
-  const unknown = /^Unknown arguments?: (.*)/.exec(message)?.[1]?.split(', ') ?? [];
-  const { key } = (parser as Argv & { getOptions(): { key: object } }).getOptions();
-  const meant = Object.keys(key).filter((option) =>
-    unknown.some((name) => option.startsWith(`${name}-`) || isTypo(name, option)),
+function configureErrors(parser: Argv, args: readonly string[]): void {
+  // With a suggestion, yargs does not say what was wrong. It reads % as a placeholder.
+  const firstOptionIndex = args.findIndex((arg) => arg.startsWith('-'));
+  const commandWords = firstOptionIndex < 0 ? args : args.slice(0, firstOptionIndex);
+  const command = commandWords.join(' ').replaceAll('%', '%%');
+  parser.updateStrings({ 'Did you mean %s?': `Unknown argument: ${command}. Did you mean %s?` });
+
+  parser.fail((message, error) => {
+    // yargs reports some invalid options with its own error class.
+    if (error && error.name !== 'YError') throw error;
+    const problem = appendSimilarOptions(message, parser);
+    throw new ExitError(USAGE, `${problem}\nSee \`${formatHelpCommand(args[0])}\`.`);
+  });
+}
+
+/** Adds suggestions to a message about unknown options. yargs suggests only commands. */
+function appendSimilarOptions(message: string, parser: Argv): string {
+  const unknownNames = /^Unknown arguments?: (.*)/.exec(message)?.[1]?.split(', ') ?? [];
+  const options = Object.keys((parser as InspectableParser).getOptions().key);
+  const suggestions = options.filter((option) =>
+    unknownNames.some((name) => option.startsWith(`${name}-`) || isTypo(name, option)),
   );
-  return meant.length === 0 ? '' : `. Did you mean --${meant.join(' or --')}?`;
+  if (suggestions.length === 0) return message;
+  return `${message}. Did you mean --${suggestions.join(' or --')}?`;
 }
 
-function helpFor(command: string | undefined): string {
-  const { ADMIN_USAGES }: typeof Admin = require('../admin');
-  const usages = [...COMMANDS.map(([usage]) => usage), ...ADMIN_USAGES];
-  const exists = usages.some((usage) => usage.split(' ')[0] === command);
-  return exists ? `ottla ${command} --help` : 'ottla --help';
+function formatHelpCommand(command: string | undefined): string {
+  const usages = [...COMMANDS.map(({ usage }) => usage), ...loadAdmin().ADMIN_USAGES];
+  const isKnown = usages.some((usage) => usage.split(' ')[0] === command);
+  return isKnown ? `ottla ${command} --help` : 'ottla --help';
 }
 
-/** The arguments before the first option. */
-function commandOf(args: readonly string[]): string {
-  const end = args.findIndex((word) => word.startsWith('-'));
-  return args.slice(0, end < 0 ? undefined : end).join(' ');
-}
-
-function startFlags(yargs: Argv, args: readonly string[]): Argv {
+function addStartOptions(yargs: Argv, args: readonly string[]): Argv {
   yargs.positional('file', { type: 'string', describe: 'server.properties or docker-compose.yml' });
-  // Only for the help: `main.ts` runs `start --test`.
   if (args.includes('--test')) return yargs.options(TEST_OPTIONS);
+
   yargs.option('test', TEST_OPTIONS.test);
   for (const [name, option] of Object.entries(START_OPTIONS)) {
     const { type, describe } = option;
@@ -130,41 +157,44 @@ function startFlags(yargs: Argv, args: readonly string[]): Argv {
   return yargs;
 }
 
-/** Only for the help: `main.ts` runs this command. */
-function execFlags(yargs: Argv): Argv {
-  return yargs.usage('$0 exec [file] [options] -- <command> [arguments]').options(BROKER_FLAGS);
-}
-
-function storage(yargs: Argv): Argv {
+function addStorageCommands(yargs: Argv): Argv {
   return yargs
-    .command('format', 'format the log directories of a node', formatFlags, async (argv) => {
-      printLine((await storageFormat(argv as unknown as FormatFlags)).lines.join('\n'));
-    })
-    .command('info', 'show information about the log directories of a node', configFlag, (argv) => {
-      const { lines, hasProblems } = storageInfoOf(readProperties(String(argv.config)));
-      printLine(lines.join('\n'));
-      if (hasProblems) process.exitCode = FAILED;
-    })
+    .command(
+      'format',
+      'format the log directories of a node',
+      (subparser) => addStorageOptions(subparser, Object.keys(FORMAT_OPTIONS)),
+      async (argv: unknown) => {
+        const { lines } = await storageFormat(argv as FormatFlags);
+        printLine(lines.join('\n'));
+      },
+    )
+    .command(
+      'info',
+      'show information about the log directories of a node',
+      (subparser) => addStorageOptions(subparser, ['config']),
+      (argv) => {
+        const { lines, hasProblems } = storageInfoOf(readProperties(String(argv.config)));
+        printLine(lines.join('\n'));
+        if (hasProblems) process.exitCode = FAILED;
+      },
+    )
     .command('random-uuid', 'print a new random id for a cluster or directory', {}, () =>
       printLine(newUuid()),
     )
     .demandCommand(1, 'ottla: the storage command is missing, for example `ottla storage info`.');
 }
 
-/** The options of `kafka-storage`, or `only` one of them. */
-function storageFlags(yargs: Argv, only?: string): Argv {
-  for (const [name, { describe, takes, aliases }] of Object.entries(FORMAT_OPTIONS)) {
-    if (only !== undefined && name !== only) continue;
+/** Declares those options of the script `kafka-storage` that `names` lists. */
+function addStorageOptions(yargs: Argv, names: readonly string[]): Argv {
+  for (const [name, option] of Object.entries(FORMAT_OPTIONS)) {
+    if (!names.includes(name)) continue;
     yargs.option(name, {
-      describe,
-      alias: aliases,
-      type: takes === 'nothing' ? 'boolean' : 'string',
+      describe: option.describe,
+      alias: option.aliases,
+      type: option.takes === 'nothing' ? 'boolean' : 'string',
       array: name === 'feature' || name === 'add-scram',
       demandOption: name === 'config' || name === 'cluster-id',
     });
   }
   return yargs;
 }
-
-const formatFlags = (yargs: Argv): Argv => storageFlags(yargs);
-const configFlag = (yargs: Argv): Argv => storageFlags(yargs, 'config');

@@ -5,11 +5,10 @@ import type { Argv } from 'yargs';
 import { systemErrorCode } from '../../base/system-error';
 import { prepareZstd } from '../../protocol/records/compression/zstd';
 import type { DumpOptions } from '../log/dump';
-import { printError, printLine } from '../shared/output';
+import { FAILED, printError, printLine } from '../shared/output';
 
-const CORRUPT = 1;
-
-export function logCommands(yargs: Argv): Argv {
+/** Declares the subcommands of `ottla log`. Each loads its code only when it runs. */
+export function addLogCommands(yargs: Argv): Argv {
   return yargs
     .option('json', { type: 'boolean', describe: 'print JSON, one object on each line' })
     .command(
@@ -20,39 +19,44 @@ export function logCommands(yargs: Argv): Argv {
           batches: { type: 'boolean', describe: 'show the headers of batches instead of records' },
           topic: { type: 'string', describe: 'decode records as those of this internal topic' },
         }),
-      (argv) => dumpCommand(argv.files, argv),
+      (argv) => runDump(argv.files, argv),
     )
     .command(
       'verify <dir>',
       "check a log directory or a partition's directory for corruption",
       (flags) => flags.positional('dir', { type: 'string', demandOption: true }),
-      (argv) => verifyCommand(argv.dir, argv.json === true),
+      (argv) => runVerify(argv.dir, argv),
     )
     .demandCommand(1, 'ottla: the log command is missing, for example `ottla log verify DIR`.');
 }
 
-async function dumpCommand(files: readonly string[], options: DumpOptions): Promise<void> {
+async function runDump(files: readonly string[], options: DumpOptions): Promise<void> {
   const { dumpFile }: typeof import('../log/dump') = require('../log/dump');
-  await prepare();
+  exitOnClosedPipe();
+  await prepareZstd();
+
   for (const file of files) {
-    // Throws for a wrong file name, which is not corruption.
+    // This throws for a wrong file name, which must not be reported as corruption.
     statSync(file);
-    const report = (problem: string): void => {
+    const reportProblem = (problem: string): void => {
       printError(`${file}: ${problem}`);
-      process.exitCode = CORRUPT;
+      process.exitCode = FAILED;
     };
-    for (const text of dumpFile(file, options, report)) {
-      if (!process.stdout.write(`${text}\n`)) await once(process.stdout, 'drain');
+    for (const text of dumpFile(file, options, reportProblem)) {
+      const canWriteMore = process.stdout.write(`${text}\n`);
+      if (!canWriteMore) await once(process.stdout, 'drain');
     }
   }
 }
 
-async function verifyCommand(dir: string, isJson: boolean): Promise<void> {
+async function runVerify(dir: string, options: { json: boolean | undefined }): Promise<void> {
   const { verify }: typeof import('../log/verify') = require('../log/verify');
-  await prepare();
+  exitOnClosedPipe();
+  await prepareZstd();
+
   const { checked, problems } = verify(dir);
-  if (problems.length > 0) process.exitCode = CORRUPT;
-  if (isJson) {
+  if (problems.length > 0) process.exitCode = FAILED;
+  if (options.json) {
     printLine(JSON.stringify({ ...checked, problems }));
     return;
   }
@@ -61,11 +65,10 @@ async function verifyCommand(dir: string, isJson: boolean): Promise<void> {
   printLine(counts.map(([name, count]) => `${name}: ${count}`).join(', '));
 }
 
-async function prepare(): Promise<void> {
+/** A reader such as `head` closes the pipe when it has seen enough, which is not a failure. */
+function exitOnClosedPipe(): void {
   process.stdout.on('error', (error) => {
-    // A reader such as `head` has closed the pipe.
     if (systemErrorCode(error) === 'EPIPE') process.exit();
     throw error;
   });
-  await prepareZstd();
 }

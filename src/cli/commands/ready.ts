@@ -1,99 +1,120 @@
 /** `ottla ready`: waits for a broker that was started in the background. It need not be ottla. */
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { splitList } from '../../base/split-list';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { ApiVersions } from '../../protocol/apis/api-versions';
 import { encodeBytes } from '../../protocol/codec/codec';
 import { writeRequestFrame } from '../../protocol/header';
+import type { Address } from '../../settings/listeners';
 import { string } from '../admin/command';
 import { COMMON_OPTIONS } from '../admin/run';
-import { parseAddress } from '../shared/connect';
-import { ExitError, FAILED, printLine, USAGE } from '../shared/output';
+import {
+  bootstrapServersOf,
+  parseAddress,
+  parseTimeoutSeconds,
+  splitBootstrapServers,
+} from '../shared/connect';
+import { ExitError, FAILED, printLine } from '../shared/output';
 import { retryUntilTimeout } from '../shared/retry';
-import { parseInteger } from '../shared/values';
 
 export interface ReadyOptions {
   readonly bootstrapServer?: string;
+  /** In seconds. */
   readonly timeout?: string;
 }
 
+const DEFAULT_TIMEOUT_SECONDS = 60;
+
 export const READY_OPTIONS = {
   'bootstrap-server': COMMON_OPTIONS['bootstrap-server'],
-  timeout: string('seconds to wait (60)'),
+  timeout: string(`seconds to wait (${DEFAULT_TIMEOUT_SECONDS})`),
 };
 
+interface ProbeResult {
+  readonly isReady: boolean;
+  readonly isPortOpen: boolean;
+  /** What to tell the user if the broker is not ready. */
+  readonly problem: string;
+}
+
+/** Even an attempt at the deadline gets this long. */
 const MIN_ATTEMPT_MS = 50;
 /** Reconnects after this long without a response, because a proxy may have dropped the request. */
-const ATTEMPT_MS = 5000;
+const MAX_ATTEMPT_MS = 5000;
 
+const REQUEST_VERSION = 0;
+/** An arbitrary number, which a broker repeats in its response. */
 const CORRELATION_ID = 7;
-/** Brokers respond to it before authentication. */
-const request = () =>
-  encodeBytes((writer) =>
-    writeRequestFrame(writer, ApiVersions, 0, CORRELATION_ID, 'ottla-cli', {}),
-  );
+/** A response starts with two int32s: its size and the correlation id. */
+const CORRELATION_ID_OFFSET = 4;
+const MIN_RESPONSE_BYTES = 8;
 
 /** Resolves when all addresses respond. Rejects with an ExitError after the timeout. */
-export async function readyCommand({ bootstrapServer, timeout }: ReadyOptions): Promise<void> {
-  const seconds = parseInteger('--timeout', String(timeout ?? '60'), 86_400, 1);
-  const deadlineMs = performance.now() + 1000 * seconds;
-  const servers = bootstrapServer ?? (process.env.KAFKA_BOOTSTRAP_SERVERS || 'localhost:9092');
-  const addresses = splitList(String(servers)).map((name) => ({ name, ...parseAddress(name) }));
-  if (addresses.length === 0) throw new ExitError(USAGE, 'ottla: the bootstrap server is empty.');
+export async function runReady(options: ReadyOptions): Promise<void> {
+  // The values need `String`, because yargs passes an array for an option that is repeated.
+  const timeoutSeconds = parseTimeoutSeconds(String(options.timeout ?? DEFAULT_TIMEOUT_SECONDS));
+  const servers = splitBootstrapServers(String(bootstrapServersOf(options)));
+  const addresses = servers.map((name) => ({ name, ...parseAddress(name) }));
+
+  const deadlineMs = performance.now() + 1000 * timeoutSeconds;
+  const ignoreWarning = () => undefined;
+  const isNotReady = (error: unknown) => error instanceof ExitError;
   for (const address of addresses) {
-    const attempt = async (): Promise<void> => {
-      const problem = await problemOf(address, deadlineMs);
-      if (problem === undefined) return;
+    const checkReady = async (): Promise<void> => {
+      const { isReady, problem } = await probeBroker(address, deadlineMs);
+      if (isReady) return;
       throw new ExitError(
         FAILED,
-        `ottla: ${address.name} is not ready after ${seconds} s (${problem}): check the ` +
+        `ottla: ${address.name} is not ready after ${timeoutSeconds} s (${problem}): check the ` +
           'output of the broker, or specify its address with --bootstrap-server.',
       );
     };
-    const isNotReady = (error: unknown) => error instanceof ExitError;
-    await retryUntilTimeout(deadlineMs - performance.now(), () => undefined, attempt, isNotReady);
+    await retryUntilTimeout(deadlineMs - performance.now(), ignoreWarning, checkReady, isNotReady);
   }
-  printLine(`ready on ${addresses.map(({ name }) => name).join(',')}`);
+  printLine(`ready on ${servers.join(',')}`);
 }
 
-type Address = ReturnType<typeof parseAddress>;
+async function probeBroker({ host, port }: Address, deadlineMs: number): Promise<ProbeResult> {
+  const plainResult = await sendProbe(connect({ host, port }), deadlineMs);
+  if (plainResult.isReady || !plainResult.isPortOpen) return plainResult;
 
-/** Resolves with undefined if the broker responds. */
-async function problemOf({ host, port }: Address, deadlineMs: number): Promise<string | undefined> {
-  const problem = await sendProbe(connect({ host, port }), deadlineMs);
-  if (problem !== NO_RESPONSE) return problem;
   // The listener may need TLS. Its certificate does not matter, because no secret is sent.
-  const socket = connectTls({ host, port, rejectUnauthorized: false });
-  return (await sendProbe(socket, deadlineMs)) && problem;
+  const tlsSocket = connectTls({ host, port, rejectUnauthorized: false });
+  const tlsResult = await sendProbe(tlsSocket, deadlineMs);
+  return tlsResult.isReady ? tlsResult : plainResult;
 }
 
-const NO_RESPONSE = 'the port is open, but no broker responds';
+/**
+ * Sends ApiVersions, which brokers answer before authentication, and closes the socket. An open
+ * port proves nothing: Docker and other proxies accept connections before the broker does.
+ */
+function sendProbe(socket: Socket, deadlineMs: number): Promise<ProbeResult> {
+  const remainingMs = deadlineMs - performance.now();
+  const timeoutMs = Math.min(MAX_ATTEMPT_MS, Math.max(MIN_ATTEMPT_MS, remainingMs));
+  const result = { isReady: false, isPortOpen: false, problem: 'the connection timed out' };
+  let response = Buffer.alloc(0);
 
-/** An open port proves nothing: Docker and other proxies accept connections before the broker. */
-function sendProbe(socket: Socket, deadlineMs: number): Promise<string | undefined> {
-  const timeoutMs = Math.min(ATTEMPT_MS, Math.max(MIN_ATTEMPT_MS, deadlineMs - performance.now()));
-  let problem = 'the connection timed out';
-  let received = Buffer.alloc(0);
-  let isReady = false;
   socket.setTimeout(timeoutMs, () => socket.destroy());
   socket.once('connect', () => {
-    problem = NO_RESPONSE;
+    result.isPortOpen = true;
+    result.problem = 'the port is open, but no broker responds';
   });
   socket.on('data', (data: Buffer) => {
-    received = Buffer.concat([received, data]);
-    if (received.length < 8) return;
-    isReady = received.readInt32BE(4) === CORRELATION_ID;
+    response = Buffer.concat([response, data]);
+    if (response.length < MIN_RESPONSE_BYTES) return;
+    result.isReady = response.readInt32BE(CORRELATION_ID_OFFSET) === CORRELATION_ID;
     socket.destroy();
   });
   socket.on('error', (error) => {
     const code = systemErrorCode(error) ?? errorMessage(error);
     // A listener that requires a client certificate is up, but would never respond.
-    isReady ||= /CERTIFICATE_REQUIRED/.test(code);
-    if (problem !== NO_RESPONSE) problem = code;
+    if (code.includes('CERTIFICATE_REQUIRED')) result.isReady = true;
+    if (!result.isPortOpen) result.problem = code;
   });
-  socket.write(request());
-  return new Promise((resolve) =>
-    socket.once('close', () => resolve(isReady ? undefined : problem)),
+
+  const request = encodeBytes((writer) =>
+    writeRequestFrame(writer, ApiVersions, REQUEST_VERSION, CORRELATION_ID, 'ottla-cli', {}),
   );
+  socket.write(request);
+  return new Promise((resolve) => socket.once('close', () => resolve(result)));
 }

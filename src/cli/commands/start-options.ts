@@ -1,5 +1,4 @@
-/** The options of `ottla start`. */
-
+/** Declares and parses the options of `ottla start`. `cluster` and `exec` share some of them. */
 import { parseArgs } from 'node:util';
 import { splitList } from '../../base/split-list';
 import type { PlannedTopic } from '../../broker/plan/node-plan';
@@ -11,27 +10,27 @@ import {
   REGISTRY_PORT,
 } from '../../settings/http-port';
 import { ExitError, USAGE } from '../shared/output';
-import { MAX_PARTITIONS, parseInteger } from '../shared/values';
+import { MAX_PARTITIONS, parseInteger, parsePort } from '../shared/values';
 
-type Value<Option> = Option extends { type: 'boolean' }
-  ? boolean
-  : Option extends { multiple: true } | { array: true }
-    ? readonly string[]
-    : string;
+/** `parseArgs` and yargs have different names for an option that can be repeated. */
+type Repeatable = { multiple: true } | { array: true };
+type TextValue<Option> = Option extends Repeatable ? readonly string[] : string;
+type Value<Option> = Option extends { type: 'boolean' } ? boolean : TextValue<Option>;
 /** The values for a table of options, as the user typed them. */
-export type OptionsOf<Table> = { readonly [Name in keyof Table]?: Value<Table[Name]> };
+export type OptionValues<Table> = { readonly [Name in keyof Table]?: Value<Table[Name]> };
 
-/** The flags of `ottla start`, and what only the options of a test broker can say. */
-export type StartOptions = OptionsOf<typeof START_OPTIONS> & {
+/** The arguments of `ottla start`. A test broker also sets fields for which there is no flag. */
+export type StartOptions = OptionValues<typeof START_OPTIONS> & {
+  /** The path of a properties file or a compose file. */
   readonly file?: string;
   readonly acls?: readonly string[];
-  /** They replace `--topics`, which cannot have settings. */
+  /** Replaces `--topics`, which cannot express the settings of a topic. */
   readonly plannedTopics?: readonly PlannedTopic[];
   /** Passwords for the names in `--user`. The missing ones are generated. */
   readonly passwords?: ReadonlyMap<string, string | undefined>;
 };
 
-/** Used by `parseArgs` and by yargs. */
+/** Both `parseArgs` and yargs, which prints the help, read this table. */
 export const START_OPTIONS = {
   port: { type: 'string', describe: 'port for clients; 0 chooses a free port (9092)' },
   host: { type: 'string', describe: 'host to listen on (localhost)' },
@@ -71,8 +70,8 @@ export const START_OPTIONS = {
 
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 
-/** Undefined if yargs must print the help or an error. */
-export function parseStart(args: readonly string[]): StartOptions | undefined {
+/** Parses the arguments after `start`. Returns undefined if they are invalid or ask for help. */
+export function parseStartArgs(args: readonly string[]): StartOptions | undefined {
   try {
     const { values, positionals } = parseArgs({
       args: [...args],
@@ -80,35 +79,43 @@ export function parseStart(args: readonly string[]): StartOptions | undefined {
       allowPositionals: true,
     });
     if (positionals.length > 1) return undefined;
-    return { ...values, ...(positionals[0] === undefined ? {} : { file: positionals[0] }) };
+    const [file] = positionals;
+    return file === undefined ? values : { ...values, file };
   } catch {
+    // The caller passes the arguments on to yargs, which prints the help or a better error.
     return undefined;
   }
 }
 
 export const isComposeFile = (file = ''): boolean => /\.ya?ml$/i.test(file);
 
-/** The settings that `--http-port`, `--no-http` and `--console` stand for. Throws ExitError. */
-export function httpFlags(options: StartOptions): Map<string, string> {
-  const { 'http-port': port, 'no-http': isRefused, console: hasConsole } = options;
-  const properties = new Map<string, string>();
-  if (port !== undefined) properties.set(HTTP_PORT, `${parseInteger('--http-port', port, 65_535)}`);
-  if (hasConsole === true) properties.set(CONSOLE_ENABLE, 'true');
-  if (isRefused !== true) return properties;
-  if (properties.size === 0) return new Map([[HTTP_PORT, NO_HTTP_PORT]]);
-  throw new ExitError(USAGE, 'ottla: --no-http cannot be used with --http-port or --console.');
-}
+/**
+ * Converts `--http-port`, `--no-http`, `--console` and `--registry-port` to settings. Throws
+ * ExitError if a port is invalid, or if the flags contradict each other.
+ */
+export function toHttpSettings(options: StartOptions): Map<string, string> {
+  const { 'http-port': httpPort, 'registry-port': registryPort, host } = options;
+  const settings = new Map<string, string>();
+  if (httpPort !== undefined) settings.set(HTTP_PORT, String(parsePort('--http-port', httpPort)));
+  if (options.console) settings.set(CONSOLE_ENABLE, 'true');
+  if (options['no-http']) {
+    if (httpPort !== undefined || options.console) {
+      throw new ExitError(USAGE, 'ottla: --no-http cannot be used with --http-port or --console.');
+    }
+    settings.set(HTTP_PORT, NO_HTTP_PORT);
+  }
 
-/** The settings that `--registry-port` stands for. */
-export function registryFlags({ 'registry-port': port, host }: StartOptions): Map<string, string> {
-  if (port === undefined) return new Map();
-  const properties = new Map([[REGISTRY_PORT, `${parseInteger('--registry-port', port, 65_535)}`]]);
-  return host === undefined ? properties : properties.set(REGISTRY_HOST, host);
+  if (registryPort !== undefined) {
+    settings.set(REGISTRY_PORT, String(parsePort('--registry-port', registryPort)));
+    if (host !== undefined) settings.set(REGISTRY_HOST, host);
+  }
+  return settings;
 }
 
 /**
- * Parses the values of `--topics`: lists of `name` or `name:partitions`. Throws ExitError. Topics
- * that exist stay as they are, so that the same command works again with the same data.
+ * Parses the values of `--topics`: lists of `name` or `name:partitions`. Topics that exist stay as
+ * they are, so that the same command works again with the same data. Throws ExitError for an
+ * invalid number of partitions.
  */
 export function topicsOf(lists: readonly string[] = []): PlannedTopic[] {
   return lists.flatMap(splitList).map((item) => {
@@ -119,9 +126,9 @@ export function topicsOf(lists: readonly string[] = []): PlannedTopic[] {
   });
 }
 
-/** Parses the value of `--log-level`. Throws ExitError. */
-export function logLevelOf(text: string): (typeof LOG_LEVELS)[number] {
-  const level = LOG_LEVELS.find((known) => known === text);
+/** Parses the value of `--log-level`. Throws ExitError for an unknown level. */
+export function parseLogLevel(text: string): (typeof LOG_LEVELS)[number] {
+  const level = LOG_LEVELS.find((name) => name === text);
   if (level !== undefined) return level;
   throw new ExitError(USAGE, `ottla: --log-level must be one of ${LOG_LEVELS.join(', ')}.`);
 }

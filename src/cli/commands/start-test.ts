@@ -8,11 +8,11 @@ import { errorMessage } from '../../base/system-error';
 import { checkOptions } from '../../testing/options/check';
 import type { EntryPoint } from '../../testing/options/table';
 import type { BrokerOptions } from '../../testing/options/types';
-import { type ChildBroker, startChildBroker } from '../exec/child-broker';
-import { BROKER_FLAGS, parseFlags } from '../exec/flags';
+import { type ChildBroker, type EndOptions, startChildBroker } from '../exec/child-broker';
+import { BROKER_FLAGS, type FlagValues, parseFlags } from '../exec/flags';
 import { mergeOptions } from '../exec/merge';
 import { chooseBroker } from '../exec/runner-broker';
-import { ExitError, FAILED, printLine, reportFailure, USAGE } from '../shared/output';
+import { ExitError, FAILED, printError, printLine, reportFailure, USAGE } from '../shared/output';
 import { onParentExit, onStopSignal } from '../shared/signals';
 
 export const TEST_OPTIONS = {
@@ -26,44 +26,60 @@ export const TEST_OPTIONS = {
   shared: { type: 'string', describe: 'All workers of the --runner with this id share a broker.' },
 } as const;
 
-type Flags = ReturnType<typeof parseCommandLine>;
+type Flags = FlagValues & {
+  readonly runner?: string;
+  readonly 'several-workers'?: boolean;
+  readonly shared?: string;
+};
 
-/** They also pass `shared` and `resetBeforeEach`, which they implement, to have them validated. */
-const PRESETS: readonly unknown[] = ['jest', 'vitest', 'node:test'];
-/** `--test` does what these flags do, so they are accepted. */
-const IMPLIED = /^--(memory|control|json|stop-at-eof)$/;
+/** These presets implement `shared` and `resetBeforeEach`, and pass them here for validation. */
+const PRESET_RUNNERS = ['jest', 'vitest', 'node:test'];
+/** `--test` does what these flags do, so it accepts and ignores them. */
+const IMPLIED_FLAGS = ['--memory', '--control', '--json', '--stop-at-eof'];
+const SENTENCE_END = /\.(?:\s|$)/;
+const STDIN_FD = 0;
 
-/** `args` are the arguments after `start`. */
-export async function startTestCommand(args: readonly string[]): Promise<void> {
+/**
+ * Starts a broker, prints its addresses as a line of JSON, and exits when the parent no longer
+ * needs it. `args` are the arguments after `start`.
+ */
+export async function runStartTest(args: readonly string[]): Promise<void> {
   const flags = parseCommandLine(args);
   // The parent may be gone, or may have closed its end of a pipe.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
+
   let broker: ChildBroker | undefined;
   let isEnding = false;
-  onEnd((stopsCleanly) => {
+  onEnd((endOptions) => {
     if (broker === undefined) process.exit(FAILED);
     // A parent that exits also closes its pipe, but the result must be reported only once.
-    if (!isEnding) void broker.end(stopsCleanly).catch(reportFailure).then(process.exit);
+    if (isEnding) return;
     isEnding = true;
+    void broker.end(endOptions).catch(reportFailure).then(process.exit);
   });
+
   try {
-    broker = await start(flags);
+    broker = await startBroker(flags);
   } catch (error) {
     // A runner shows the error as that of a test, so it must not be mixed with the log.
-    const printAsJson = (message: string) =>
-      printLine(JSON.stringify({ ready: false, error: message }));
-    process.exit(reportFailure(error, flags.runner === undefined ? undefined : printAsJson));
+    const print = flags.runner === undefined ? printError : printErrorAsJson;
+    process.exit(reportFailure(error, print));
   }
   printLine(JSON.stringify(broker.readyLine));
 }
 
-function start(flags: Flags): Promise<ChildBroker> {
+function printErrorAsJson(message: string): void {
+  printLine(JSON.stringify({ ready: false, error: message }));
+}
+
+function startBroker(flags: Flags): Promise<ChildBroker> {
   const { runner, shared: sharedRunId, 'several-workers': hasSeveralWorkers = false } = flags;
   const flagOptions = parseFlags(flags);
   checkOptions('command', flagOptions);
-  const entryPoint = PRESETS.includes(runner) ? 'runner' : 'command';
+  const entryPoint = runner !== undefined && PRESET_RUNNERS.includes(runner) ? 'runner' : 'command';
   const options = mergeOptions(readOptions('OTTLA_OPTIONS', entryPoint), flagOptions);
   const defaults = readOptions('OTTLA_DEFAULT_OPTIONS', 'command');
+
   if (runner !== undefined) {
     return chooseBroker({ runner, options, defaults, hasSeveralWorkers, sharedRunId });
   }
@@ -85,15 +101,19 @@ function readOptions(variable: string, entryPoint: EntryPoint): BrokerOptions {
   return options;
 }
 
-function parseCommandLine(args: readonly string[]) {
+function parseCommandLine(args: readonly string[]): Flags {
   try {
-    const ownArgs = args.filter((arg) => !IMPLIED.test(arg));
-    const parsed = parseArgs({ args: ownArgs, options: TEST_OPTIONS, allowPositionals: true });
-    const [file, other] = [Reflect.get(parsed.values, 'file') ?? [], parsed.positionals].flat();
-    if (other !== undefined) throw new Error(`there can be only one file, but '${other}' follows`);
-    return { ...parsed.values, file };
+    const { values, positionals }: { values: Flags; positionals: string[] } = parseArgs({
+      args: args.filter((arg) => !IMPLIED_FLAGS.includes(arg)),
+      options: TEST_OPTIONS,
+      allowPositionals: true,
+    });
+    const files = values.file === undefined ? positionals : [values.file, ...positionals];
+    if (files.length > 1) throw new Error(`there can be only one file, but '${files[1]}' follows`);
+    return { ...values, file: files[0] };
   } catch (error) {
-    const [problem] = errorMessage(error).split(/\.(?:\s|$)/);
+    // After its first sentence, `parseArgs` gives general advice, which the help replaces.
+    const [problem] = errorMessage(error).split(SENTENCE_END);
     throw new ExitError(USAGE, `ottla: ${problem}. See \`ottla start --test --help\`.`);
   }
 }
@@ -102,17 +122,18 @@ function parseCommandLine(args: readonly string[]) {
  * Calls `listener` when the parent exits, closes its pipe to this process, or sends a signal. A
  * parent that writes `stop` to the pipe asks for a clean stop, which names the remaining clients.
  */
-function onEnd(listener: (stopsCleanly: boolean) => void): void {
-  const end = () => listener(false);
-  const input = fstatSync(0);
+function onEnd(listener: (options: EndOptions) => void): void {
+  const end = () => listener({ stopsCleanly: false });
+  const input = fstatSync(STDIN_FD);
   // Many languages give a child an empty file by default. Its EOF is not a request to stop.
   const hasPipe = !input.isCharacterDevice() && !input.isFile();
   if (hasPipe) {
     process.stdin.on('end', end).on('error', end);
     process.stdin.on('data', (data) => {
-      if (String(data).trim() === 'stop') listener(true);
+      if (String(data).trim() === 'stop') listener({ stopsCleanly: true });
     });
   }
+
   onParentExit(end);
   onStopSignal((signal) => {
     // Ctrl-C reaches all processes of a terminal, but the parent may need its broker to clean up.

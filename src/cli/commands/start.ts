@@ -1,124 +1,155 @@
 /** `ottla start`: runs one node, or those of a compose file, until a signal stops them. */
 
 import { existsSync } from 'node:fs';
+import { invariant } from '../../base/invariant';
 import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
 import { logDirs } from '../../broker/format/log-dirs';
 import { toSettings } from '../../broker/plan/node-plan';
 import { workerFile } from '../../broker/worker-file';
 import { startAndKeepAlive } from '../../platform/clock/keep-alive';
 import { nodePlatform } from '../../platform/node';
-import type { Platform } from '../../platform/platform';
+import type { Logger, Platform } from '../../platform/platform';
 import { disablesHttpPort } from '../../settings/http-port';
 import { advertisedAddresses, hostAndPort, type ListenerConfig } from '../../settings/listeners';
 import { type Properties, Settings } from '../../settings/settings';
-import { type ClientFiles, shortPath, writeClientFiles } from '../client-files';
-import { type HttpUrls, httpLines, isInteractive, warnIfUnavailable } from '../shared/http-port';
+import { type ClientFiles, shortenPath, writeClientFiles } from '../client-files';
+import {
+  formatServiceLines,
+  type HttpUrls,
+  isInteractive,
+  warnIfUnavailable,
+} from '../shared/http-port';
 import { printLine } from '../shared/output';
 import { writeReadyFile } from '../shared/ready-file';
 import { exitOnFailure, stopAtEof, stopOnSignals } from '../shared/signals';
-import { run } from '../start/run';
-import type { Running, RunningNode } from '../start/run-embedded';
-import { type NodeSetup, nodePlan, readSources } from '../start/setup';
-import { isComposeFile, logLevelOf, type StartOptions } from './start-options';
+import { runNodes } from '../start/run';
+import type { Deployment, RunningNode, TestBroker } from '../start/run-embedded';
+import { type NodeSetup, planNode, readSources } from '../start/setup';
+import { isComposeFile, parseLogLevel, type StartOptions } from './start-options';
 
-export async function startCommand(options: StartOptions): Promise<void> {
-  const platform = nodePlatform({ level: logLevelOf(options['log-level'] ?? 'warn'), workerFile });
-  const { log } = platform;
-  const setups = await setupsOf(options, platform);
+/** A script that starts a single node needs no banner, and starts faster without loading it. */
+const loadBanner = (): typeof import('../start/banner') => require('../start/banner');
+
+/** Starts the nodes and prints their addresses. They keep running after this has resolved. */
+export async function runStart(options: StartOptions): Promise<void> {
+  const platform = nodePlatform({
+    level: parseLogLevel(options['log-level'] ?? 'warn'),
+    workerFile,
+  });
+  const setups = await planClusters(options, platform);
+
   const signals = stopOnSignals();
-  if (options['stop-at-eof'] === true) stopAtEof(signals);
-  const running = await startAndKeepAlive(() => run(setups, options, platform));
-  exitOnFailure(running);
-  const openIfInteractive = async () => {
-    if (!isInteractive(options)) return;
-    const mayOpen = (properties: Properties) => !disablesHttpPort(properties);
-    await warnIfUnavailable(running.openHttpPorts(mayOpen), log);
-  };
-  const [node, ...others] = running.clusters.flat() as [RunningNode, ...RunningNode[]];
-  if (others.length > 0) {
-    await openIfInteractive();
-    printLine(banner().clusterLines(running, options.json === true));
+  if (options['stop-at-eof']) stopAtEof(signals);
+  const deployment = await startAndKeepAlive(() => runNodes(setups, options, platform));
+  exitOnFailure(deployment);
+
+  if (setups.flat().length === 1) {
+    await announceNode(deployment, options, platform);
   } else {
-    const { access } = running;
-    const listeners = clientListeners(node);
-    const files =
-      access && writeClientFiles(options, access, advertisedAddresses(listeners).join());
-    printLine(readyLine(node, running, options.json === true, files));
-    await openIfInteractive();
-    const http = httpLines(urlsOf(node));
-    if (isInteractive(options)) {
-      const settings = new Settings(toSettings(node.setup.plan));
-      const dirs = options.memory === true ? [] : logDirs(platform.disk, settings).all;
-      const command = process.env.npm_command === undefined ? 'ottla' : 'npx ottla';
-      printLine(banner().startupBanner({ listeners, dirs, files, command, http }));
-    } else if (options.json !== true) {
-      for (const line of http) printLine(line);
-    }
-    void warnOfUnknownHosts(node.listeners, log);
+    if (isInteractive(options)) await openDefaultHttpPorts(deployment, platform.log);
+    const { formatClustersJson, formatClusters } = loadBanner();
+    printLine(options.json ? formatClustersJson(deployment) : formatClusters(deployment));
   }
-  signals.onNodeStarted(running);
-  // For the health check of the image. If the container already has a node, keep its file.
-  const { OTTLA_READY_FILE: readyFile } = process.env;
+  signals.onNodeStarted(deployment);
+
+  // The image's health check reads this file. If the container already has a node, keep its file.
+  const readyFile = process.env.OTTLA_READY_FILE;
   if (readyFile && !existsSync(readyFile)) writeReadyFile(readyFile);
 }
 
-async function setupsOf(options: StartOptions, platform: Platform): Promise<NodeSetup[][]> {
+/** Returns the nodes of each cluster. Only a compose file can describe more than one node. */
+async function planClusters(options: StartOptions, platform: Platform): Promise<NodeSetup[][]> {
   const variables = process.env;
   if (!isComposeFile(options.file)) {
-    return [
-      [{ plan: nodePlan(options, await readSources(options, variables, platform.log)), variables }],
-    ];
+    const sources = await readSources(options, variables, platform.log);
+    return [[{ plan: planNode(options, sources), variables }]];
   }
-  const {
-    composeOf,
-    composeSetups,
-  }: typeof import('../start/compose') = require('../start/compose');
-  return composeSetups(await composeOf(options, variables, platform.log), options, platform);
+  const planner: typeof import('../start/compose') = require('../start/compose');
+  const compose = await planner.readComposeFile(options, variables, platform.log);
+  return planner.planComposeNodes(compose, options, platform);
 }
 
-const banner = (): typeof import('../start/banner') => require('../start/banner');
+/** Writes the files for the clients of a single node, and prints how to reach it. */
+async function announceNode(
+  deployment: Deployment,
+  options: StartOptions,
+  { disk, log }: Platform,
+): Promise<void> {
+  const { access, helpers } = deployment;
+  const [node] = deployment.clusters.flat();
+  invariant(node !== undefined, 'a node has started');
+  const listeners = getClientListeners(node);
+  const files = access && writeClientFiles(options, access, advertisedAddresses(listeners).join());
+  const format = options.json ? formatReadyJson : formatReadyText;
+  printLine(format(node, files, helpers));
 
-const urlsOf = ({ host }: RunningNode): HttpUrls => ({
+  if (isInteractive(options)) {
+    await openDefaultHttpPorts(deployment, log);
+    const settings = new Settings(toSettings(node.setup.plan));
+    const dirs = options.memory ? [] : logDirs(disk, settings).all;
+    const command = process.env.npm_command === undefined ? 'ottla' : 'npx ottla';
+    const httpLines = formatHttpLines(node);
+    printLine(loadBanner().formatBanner({ listeners, dirs, files, command, httpLines }));
+  } else if (!options.json) {
+    for (const line of formatHttpLines(node)) printLine(line);
+  }
+  void warnOfUnknownHosts(node.listeners, log);
+}
+
+function openDefaultHttpPorts(deployment: Deployment, log: Logger): Promise<void> {
+  const canOpen = (properties: Properties) => !disablesHttpPort(properties);
+  return warnIfUnavailable(deployment.openHttpPorts(canOpen), log);
+}
+
+function formatReadyText(node: RunningNode, files?: ClientFiles, helpers?: TestBroker): string {
+  const listeners = getClientListeners(node);
+  const servers = formatAddresses(listeners);
+  // A node that is only a controller has no listener for clients.
+  let text = `ottla ready on ${servers || formatAddresses(node.listeners)}`;
+
+  const advertisedServers = advertisedAddresses(listeners).join(',');
+  if (advertisedServers !== servers) text += `, advertised as ${advertisedServers}`;
+
+  const paths = Object.values(files?.clientProperties ?? {});
+  if (files?.caCertificate !== undefined) paths.push(files.caCertificate);
+  if (paths.length > 0) text += `; clients need ${paths.map(shortenPath).join(', ')}`;
+
+  if (!helpers?.controlUrl) return text;
+  return `${text}\nOTTLA_URL=${helpers.controlUrl}\nOTTLA_TOKEN=${helpers.controlToken}`;
+}
+
+function formatReadyJson(node: RunningNode, files?: ClientFiles, helpers?: TestBroker): string {
+  const listeners = getClientListeners(node);
+  return JSON.stringify({
+    ready: true,
+    nodeId: node.nodeId,
+    clusterId: node.clusterId,
+    bootstrapServers: formatAddresses(listeners),
+    advertised: advertisedAddresses(listeners),
+    listeners: node.listeners.map(({ name, host, port }) => ({ name, host, port })),
+    ...files,
+    ...getUrls(node),
+    controlUrl: helpers?.controlUrl,
+    controlToken: helpers?.controlToken,
+    pid: process.pid,
+  });
+}
+
+function formatHttpLines(node: RunningNode): string[] {
+  const urls = getUrls(node);
+  const lines = formatServiceLines(urls);
+  if (urls.httpUrl !== undefined) lines.push(`  Metrics  ${urls.httpUrl}/metrics`);
+  return lines;
+}
+
+const formatAddresses = (listeners: readonly ListenerConfig[]): string =>
+  listeners.map(hostAndPort).join(',');
+
+const getUrls = ({ host }: RunningNode): HttpUrls => ({
   httpUrl: host.httpPort?.url,
   consoleUrl: host.httpPort?.consoleUrl,
   registryUrl: host.registries[0]?.url,
 });
 
-const clientListeners = ({ listeners }: RunningNode): readonly ListenerConfig[] =>
+const getClientListeners = ({ listeners }: RunningNode): readonly ListenerConfig[] =>
   listeners.filter((listener) => !listener.isForControllers);
-
-function readyLine(
-  broker: RunningNode,
-  { helpers }: Running,
-  isJson: boolean,
-  files: ClientFiles | undefined,
-): string {
-  const clients = clientListeners(broker);
-  const bootstrapServers = clients.map(hostAndPort).join(',');
-  const advertised = advertisedAddresses(clients);
-  const { controlUrl, controlToken } = helpers ?? {};
-  if (!isJson) {
-    const advertisedServers = advertised.join(',');
-    const note =
-      advertisedServers === bootstrapServers ? '' : `, advertised as ${advertisedServers}`;
-    const address = bootstrapServers || broker.listeners.map(hostAndPort).join(',');
-    const paths = [...Object.values(files?.clientProperties ?? {}), files?.caCertificate ?? []];
-    const needed = paths.flat().map(shortPath);
-    const hint = needed.length === 0 ? '' : `; clients need ${needed.join(', ')}`;
-    const control = controlUrl ? `\nOTTLA_URL=${controlUrl}\nOTTLA_TOKEN=${controlToken}` : '';
-    return `ottla ready on ${address}${note}${hint}${control}`;
-  }
-  return JSON.stringify({
-    ready: true,
-    nodeId: broker.nodeId,
-    clusterId: broker.clusterId,
-    bootstrapServers,
-    advertised,
-    listeners: broker.listeners.map(({ name, host, port }) => ({ name, host, port })),
-    ...files,
-    ...urlsOf(broker),
-    controlUrl,
-    controlToken,
-    pid: process.pid,
-  });
-}

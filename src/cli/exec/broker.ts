@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { invariant } from '../../base/invariant';
 import { InUseError } from '../../base/operator-error';
-import { clientListeners, planOf, protocolOf } from '../../broker/plan/node-plan';
+import { errorMessage } from '../../base/system-error';
+import { clientListeners, type NodePlan, planOf, protocolOf } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import type { Platform } from '../../platform/platform';
 import { withFastDefaults } from '../../settings/differences';
@@ -15,26 +16,68 @@ import { planTopics } from '../../testing/embed/topics';
 import { checkCombination } from '../../testing/options/check';
 import type { BrokerOptions } from '../../testing/options/types';
 import { collectSettings, parseUsers } from '../../testing/options/values';
+import { PLUMBING } from '../../testing/plumbing';
 import type { HelperOptions } from '../../testing/with-helpers';
-import { clientAccess, writeClientFiles } from '../client-files';
+import { type ClientFiles, prepareClientAccess, writeClientFiles } from '../client-files';
 import { isComposeFile, type StartOptions } from '../commands/start-options';
 import { ExitError, USAGE } from '../shared/output';
-import { run } from '../start/run';
-import type { Running } from '../start/run-embedded';
-import { nodePlan, readSources, type Sources } from '../start/setup';
+import { runNodes } from '../start/run';
+import type { Deployment, TestBroker } from '../start/run-embedded';
+import { type NodeSetup, planNode, readSources, type Sources } from '../start/setup';
 import { createDuplicateCounter } from './duplicate';
 import { lockUntilExit } from './local-socket';
-import { checkExports, commandVariables } from './variables';
+import { buildCommandVariables, checkExports } from './variables';
 
-interface Started extends Pick<Running, 'failed' | 'access'> {
-  readonly broker: NonNullable<Running['helpers']>;
+export interface StartedBroker extends Pick<Deployment, 'failed' | 'access'> {
+  readonly broker: TestBroker;
+  /** The files that clients need for a login or for TLS, if they need either. */
+  readonly files?: ClientFiles | undefined;
 }
 
-/** Like the lists of a plan, these settings describe one node. */
+/** These settings describe one node, so the nodes of a cluster cannot share them. */
 const PER_NODE_SETTINGS = [
+  // The rack, the log directories, and how to format those.
   /^(broker\.rack|(metadata\.)?log\.dirs?|ottla\.format\..*)$/,
+  // The listeners and their protocols.
   /listener|^security\.inter\.broker\.protocol$/,
 ];
+
+/**
+ * Starts a broker or cluster with the test helpers, and adds the variables for its clients to
+ * `broker.env`. It counts the records of the option `duplicate` in `duplicatesFile`.
+ *
+ * Each option must have passed `checkOptions`. Rejects with an ArgumentError, ExitError or
+ * OperatorError that says which option or setting is wrong.
+ */
+export async function startForTests(
+  options: BrokerOptions,
+  platform: Platform,
+  duplicatesFile: string,
+): Promise<StartedBroker> {
+  checkCombination('command', options);
+  checkExports(options);
+  if (options.clientFiles !== undefined) await lockClientFiles(resolve(options.clientFiles));
+
+  const flags = toStartFlags(options);
+  const onDuplicated = options.duplicate && createDuplicateCounter(duplicatesFile);
+  const { broker, failed, access } = await keepProcessAlive(() =>
+    planAndStart({ ...options, onDuplicated }, flags, platform),
+  );
+
+  const files = access && writeClientFiles(flags, access, broker.bootstrapServers);
+  Object.assign(broker.env, buildCommandVariables(options, broker, files));
+  return { broker, failed, access, files };
+}
+
+/** Returns a message about the injected faults that never hit a request, if there are any. */
+export async function describeUnusedFaults(broker: TestBroker): Promise<string | undefined> {
+  try {
+    await broker[PLUMBING].checkFaults();
+    return undefined;
+  } catch (error) {
+    return errorMessage(error);
+  }
+}
 
 /** Returns the path of a file that does not exist yet, and that this process deletes at exit. */
 export function reserveTemporaryFile(): string {
@@ -43,31 +86,10 @@ export function reserveTemporaryFile(): string {
   return file;
 }
 
-/**
- * Each option must have passed `checkOptions`. Rejects with an ArgumentError, ExitError or
- * OperatorError that says which option or setting is wrong.
- */
-export async function startForTests(
-  options: BrokerOptions,
-  platform: Platform,
-  duplicatesFile: string,
-) {
-  checkCombination('command', options);
-  checkExports(options);
-  if (options.clientFiles !== undefined) await lockClientFiles(resolve(options.clientFiles));
-  const flags = toStartFlags(options);
-  const onDuplicated = options.duplicate && createDuplicateCounter(duplicatesFile);
-  const { broker, failed, access } = await keepProcessAlive(() =>
-    start({ ...options, onDuplicated }, flags, platform),
-  );
-  const files = access && writeClientFiles(flags, access, broker.bootstrapServers);
-  Object.assign(broker.env, commandVariables(options, broker, files));
-  return { broker, failed, access, files };
-}
-
 /** A second broker would overwrite the files with its own address, passwords and certificate. */
 async function lockClientFiles(dir: string): Promise<void> {
-  if (await lockUntilExit(`client files ${dir}`)) return;
+  const hasLock = await lockUntilExit(`client files ${dir}`);
+  if (hasLock) return;
   throw new InUseError(
     `The directory ${dir} is in use.`,
     "Give each broker its own directory for 'clientFiles'.",
@@ -96,46 +118,73 @@ function toStartFlags(options: BrokerOptions): StartOptions {
     'client-files': options.clientFiles,
     'log-level': options.logLevel,
   } satisfies { [Name in keyof StartOptions]: StartOptions[Name] | undefined };
+  // The type allows only missing fields, but its readers treat undefined ones alike.
   return flags as StartOptions;
 }
 
-async function start(
+async function planAndStart(
   options: BrokerOptions & HelperOptions,
   flags: StartOptions,
   platform: Platform,
-): Promise<Started> {
-  const { nodes } = options;
+): Promise<StartedBroker> {
+  const { nodes: nodeCount } = options;
   const { log, variables } = platform;
-  const ofCompose = (): typeof import('../start/compose') => require('../start/compose');
-  const compose = isComposeFile(flags.file) && (await ofCompose().composeOf(flags, variables, log));
-  const sources = () => readSources(flags, variables, log);
-  if (nodes !== undefined && (nodes > 1 || (compose && !compose.isSingleNode))) {
-    const first = compose ? ofCompose().firstBroker(compose, flags, nodes) : await sources();
-    return startSeveral(options, flags, first, { ...platform, variables: first.variables });
+  let setups: NodeSetup[][];
+  if (isComposeFile(flags.file)) {
+    const planner: typeof import('../start/compose') = require('../start/compose');
+    const compose = await planner.readComposeFile(flags, variables, log);
+    if (nodeCount !== undefined && (nodeCount > 1 || !compose.isSingleNode)) {
+      const sources = planner.readFirstBroker(compose, flags, nodeCount);
+      return startUniformCluster(options, flags, sources, platform);
+    }
+    setups = await planner.planComposeNodes(compose, flags, platform);
+  } else {
+    const sources = await readSources(flags, variables, log);
+    if (nodeCount !== undefined && nodeCount > 1) {
+      return startUniformCluster(options, flags, sources, platform);
+    }
+    const use = flags.memory ? 'tests with one broker in memory' : 'tests';
+    setups = [[{ plan: planNode(flags, sources, { use, port: 0 }), variables }]];
   }
-  const use = flags.memory ? 'tests with one broker in memory' : 'tests';
-  const setups = compose
-    ? await ofCompose().composeSetups(compose, flags, platform)
-    : [[{ plan: nodePlan(flags, await sources(), { use, port: '0' }), variables }]];
-  const { helpers, failed, access } = await run(setups, flags, platform, options);
+
+  const { helpers, failed, access } = await runNodes(setups, flags, platform, options);
   invariant(helpers !== undefined, 'the broker of a command has helpers');
   return { broker: helpers, failed, access };
 }
 
-/** For `--nodes`: ottla lays out the cluster, and drops what the sources say about one node. */
-async function startSeveral(
+/** Starts the cluster of `--nodes`. ottla chooses the listeners and directories of its nodes. */
+async function startUniformCluster(
   options: BrokerOptions & HelperOptions,
   flags: StartOptions,
-  { existing, set, isForKafka }: Sources,
-  platform: Platform,
-): Promise<Started> {
-  const secured = clientListeners(existing).find(({ name }) =>
-    /SASL|SSL/.test(protocolOf(existing, name) ?? ''),
+  { basePlan, overrides, usesKafkaDefaults, variables }: Sources,
+  basePlatform: Platform,
+): Promise<StartedBroker> {
+  checkListenersAreReplaceable(options, basePlan);
+  const platform = { ...basePlatform, variables };
+
+  const sharedSettings = [...basePlan.settings].filter(
+    ([name]) => !PER_NODE_SETTINGS.some((pattern) => pattern.test(name)),
   );
-  if (secured !== undefined) {
+  const userSettings = merge(new Map(sharedSettings), overrides);
+  const settings = usesKafkaDefaults ? userSettings : withFastDefaults(userSettings, 'tests');
+
+  const filesDir = options.clientFiles ?? options.dataDir;
+  const accessFlags = filesDir === undefined ? flags : { ...flags, 'client-files': filesDir };
+  const access = prepareClientAccess(accessFlags, planOf(settings), platform, () => 'localhost');
+
+  const clusterOptions = { ...options, topics: basePlan.topics, control: true };
+  const broker = await startNodes(platform, clusterOptions, settings, access);
+  return { broker, failed: broker.failed, access };
+}
+
+function checkListenersAreReplaceable(options: BrokerOptions, plan: NodePlan): void {
+  const secureListener = clientListeners(plan).find(({ name }) =>
+    /SASL|SSL/.test(protocolOf(plan, name) ?? ''),
+  );
+  if (secureListener !== undefined) {
     throw new ExitError(
       USAGE,
-      `ottla: with --nodes, the listener ${secured.name} would lose its security. Remove ` +
+      `ottla: with --nodes, the listener ${secureListener.name} would lose its security. Remove ` +
         '--nodes, or use --user and --tls instead of that listener.',
     );
   }
@@ -143,15 +192,4 @@ async function startSeveral(
     if (options[name] === undefined) continue;
     throw new ExitError(USAGE, `ottla: with --nodes the host is localhost: remove '${name}'.`);
   }
-  const shared = [...existing.settings].filter(
-    ([name]) => !PER_NODE_SETTINGS.some((of) => of.test(name)),
-  );
-  const merged = merge(new Map(shared), set);
-  const settings = isForKafka ? merged : withFastDefaults(merged, 'tests');
-  const filesDir = options.clientFiles ?? options.dataDir;
-  const accessFlags = filesDir === undefined ? flags : { ...flags, 'client-files': filesDir };
-  const access = clientAccess(accessFlags, planOf(settings), platform, () => 'localhost');
-  const layout = { ...options, topics: existing.topics, control: true };
-  const broker = await startNodes(platform, layout, settings, access);
-  return { broker, failed: broker.failed, access };
 }

@@ -1,24 +1,31 @@
 /** The broker that `ottla start --test` runs for its parent process. */
-import { errorMessage } from '../../base/system-error';
 import { workerFile } from '../../broker/worker-file';
 import { openLogFile } from '../../platform/logging/log-file';
 import { nodePlatform } from '../../platform/node';
 import type { ReadyLine } from '../../testing/control/api';
 import { infoOf } from '../../testing/control/methods';
 import type { BrokerOptions } from '../../testing/options/types';
-import { PLUMBING } from '../../testing/plumbing';
 import { FAILED, printError } from '../shared/output';
 import { exitOnFailure } from '../shared/signals';
-import { reserveTemporaryFile, startForTests } from './broker';
+import { describeUnusedFaults, reserveTemporaryFile, startForTests } from './broker';
 import { printDuplicates } from './duplicate';
 
 export interface ChildBroker {
+  /** What the parent needs to connect. The command prints it as JSON. */
   readonly readyLine: ReadyLine;
   /** Call it once, when the parent no longer needs the broker. Resolves with the exit code. */
-  end(stopsCleanly: boolean): Promise<number>;
+  end(options: EndOptions): Promise<number>;
 }
 
-/** With `execDuplicatesFile`, `ottla exec` prints the count of the option `duplicate`. */
+export interface EndOptions {
+  /** Whether to shut down even a broker in memory, which otherwise just ends with its process. */
+  readonly stopsCleanly: boolean;
+}
+
+/**
+ * Starts a broker in this process. When it ends, it prints how many records the option `duplicate`
+ * has affected. With `execDuplicatesFile`, it counts them there for `ottla exec` to print instead.
+ */
 export async function startChildBroker(
   options: BrokerOptions,
   execDuplicatesFile?: string,
@@ -32,11 +39,12 @@ export async function startChildBroker(
   const duplicatesFile = execDuplicatesFile ?? reserveTemporaryFile();
   const { broker, failed } = await startForTests(options, platform, duplicatesFile);
   exitOnFailure({ failed });
+
   const { controlUrl = '', controlToken = '' } = broker;
   return {
     readyLine: { ready: true, ...infoOf(broker), controlUrl, controlToken, pid: process.pid },
-    async end(stopsCleanly) {
-      const unusedFaults = await broker[PLUMBING].checkFaults().then(() => undefined, errorMessage);
+    async end({ stopsCleanly }) {
+      const unusedFaults = await describeUnusedFaults(broker);
       if (unusedFaults !== undefined) printError(`ottla: ${unusedFaults}`);
       // A count of 0 is not a failure, because this broker may have served only some tests.
       if (duplicate?.length && !execDuplicatesFile) printDuplicates(duplicatesFile, duplicate);

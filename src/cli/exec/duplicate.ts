@@ -1,6 +1,6 @@
 /**
- * Counts the records of the option `duplicate`. All brokers under one `ottla exec` append to one
- * file, and do so at once, because they may be killed.
+ * Counts the records that the option `duplicate` has duplicated. All brokers under one `ottla exec`
+ * append lines of `topic count` to one file. They do so immediately, because they may be killed.
  */
 import { readFileSync } from 'node:fs';
 import { openLogFile } from '../../platform/logging/log-file';
@@ -12,18 +12,25 @@ export function createDuplicateCounter(file: string): (topic: string, count: num
   return (topic, count) => append(`${topic} ${count}\n`);
 }
 
-/** Returns the number of records of these topics that were duplicated. */
+/** Prints how many records of each topic were duplicated, and returns the total. */
 export function printDuplicates(file: string, topics: readonly string[]): number {
+  const counts = readCounts(file, topics);
+  const total = [...counts.values()].reduce((sum, count) => sum + count, 0);
+  const records = total === 1 ? '1 record' : `${total} records`;
+  const details = [...counts].map(([topic, count]) => `${count} in ${topic}`).join(', ');
+
+  const sentences = [`ottla: duplicated ${records} (${details}).`];
+  if (total === 0) sentences.push('Check the names. Records in transactions are not duplicated.');
+  printError(sentences.join(' '));
+  return total;
+}
+
+function readCounts(file: string, topics: readonly string[]): Map<string, number> {
   const counts = new Map(topics.map((topic) => [topic, 0]));
-  const lines = readFileSync(file, 'utf8');
-  for (const [, topic = '', count] of lines.matchAll(/^(.+) (\d+)$/gm)) {
+  const text = readFileSync(file, 'utf8');
+  for (const [, topic = '', count] of text.matchAll(/^(.+) (\d+)$/gm)) {
     const earlierCount = counts.get(topic);
     if (earlierCount !== undefined) counts.set(topic, earlierCount + Number(count));
   }
-  const total = [...counts.values()].reduce((sum, count) => sum + count);
-  const records = total === 1 ? '1 record' : `${total} records`;
-  const details = [...counts].map(([topic, count]) => `${count} in ${topic}`).join(', ');
-  const advice = total > 0 ? '' : ' Check the names. Records in transactions are not duplicated.';
-  printError(`ottla: duplicated ${records} (${details}).${advice}`);
-  return total;
+  return counts;
 }

@@ -1,17 +1,15 @@
-/** The flags of `ottla exec` and `ottla start --test`, which are derived from the options. */
+/**
+ * Derives the flags of `ottla exec` and `ottla start --test` from the table of a test broker's
+ * options, and converts their values back to options. `dataDir` becomes `--data-dir`, for example.
+ */
 import { resolve } from 'node:path';
 import { toKebabCase } from '../../base/kebab-case';
 import { splitList } from '../../base/split-list';
-import {
-  listOptions,
-  type OptionDefinition,
-  type OptionType,
-  PORT_RANGE,
-} from '../../testing/options/table';
+import { listOptions, type OptionDefinition, type OptionType } from '../../testing/options/table';
 import type { BrokerOptions } from '../../testing/options/types';
 import { topicsOf } from '../commands/start-options';
 import { ExitError, USAGE } from '../shared/output';
-import { parseInteger, settingsOf } from '../shared/values';
+import { MAX_INT32, parseInteger, parsePort, settingsOf } from '../shared/values';
 
 /** Both `parseArgs` and yargs, which prints the help, understand this. */
 interface Flag {
@@ -20,9 +18,15 @@ interface Flag {
   readonly describe: string;
 }
 
-type FlagValues = Readonly<Record<string, string | boolean | (string | boolean)[] | undefined>>;
+/** What `parseArgs` has found, by the name of the flag. */
+export type FlagValues = Readonly<
+  Record<string, string | boolean | (string | boolean)[] | undefined>
+>;
 
 const REPEATABLE_TYPES: readonly OptionType[] = ['list', 'lines', 'topics', 'users', 'settings'];
+
+/** Matches a name without a password after one with a password, as in `alice=a,b`. */
+const AMBIGUOUS_USERS = /=.*,[^=,]*(,|$)/;
 
 export const BROKER_FLAGS = defineFlags();
 
@@ -46,25 +50,28 @@ function describeFlag({ type, description, choices }: OptionDefinition): string 
   if (type === 'duration') return `${description} In milliseconds.`;
   if (type === 'settings') return `${description} Repeat the flag for each name=value.`;
   if (type === 'lines') return `${description} Repeat the flag for each.`;
-  return REPEATABLE_TYPES.includes(type)
-    ? `${description} Separate items with commas.`
-    : description;
+  if (REPEATABLE_TYPES.includes(type)) return `${description} Separate items with commas.`;
+  return description;
 }
 
-/** Converts the values that `parseArgs` has found for `BROKER_FLAGS`. Throws ExitError. */
+/** Converts the values of `BROKER_FLAGS` to options. Throws ExitError for an invalid value. */
 export function parseFlags(values: FlagValues): BrokerOptions {
   const options: Record<string, unknown> = {};
   for (const option of listOptions('command')) {
-    const names = [toKebabCase(option.name), option.flagAlias ?? []].flat();
-    const usedName = names.find((name) => values[name] !== undefined);
-    if (usedName === undefined) continue;
-    const texts = names.flatMap((name) => values[name] ?? []).map(String);
-    options[option.name] = parseValue(option, `--${usedName}`, texts);
+    const names = [toKebabCase(option.name)];
+    if (option.flagAlias) names.push(option.flagAlias);
+    const usedNames = names.filter((name) => values[name] !== undefined);
+    if (usedNames.length === 0) continue;
+
+    const texts = usedNames.flatMap((name) => values[name]).map(String);
+    options[option.name] = parseValue(option, `--${usedNames[0]}`, texts);
   }
   return options;
 }
 
-function parseValue({ type, range, choices }: OptionDefinition, flag: string, texts: string[]) {
+/** `texts` has a value for each use of the flag. Unless it is repeatable, the last one counts. */
+function parseValue(option: OptionDefinition, flag: string, texts: string[]): unknown {
+  const { type, range, choices } = option;
   const text = texts.at(-1) ?? '';
   if (choices !== undefined && !choices.includes(text)) {
     throw new ExitError(USAGE, `ottla: ${flag} must be one of ${choices.join(', ')}.`);
@@ -74,9 +81,9 @@ function parseValue({ type, range, choices }: OptionDefinition, flag: string, te
       return true;
     case 'integer':
     case 'duration':
-      return parseInteger(flag, text, range?.max ?? 2 ** 31 - 1, range?.min);
+      return parseInteger(flag, text, range?.max ?? MAX_INT32, range?.min);
     case 'ports':
-      return text.split(',').map((port) => parseInteger(flag, port, PORT_RANGE.max));
+      return text.split(',').map((port) => parsePort(flag, port));
     case 'list':
       return texts.flatMap(splitList);
     case 'users':
@@ -94,7 +101,7 @@ function parseValue({ type, range, choices }: OptionDefinition, flag: string, te
 
 /** Throws ExitError for `alice=a,b`, which could be one user or two. */
 function splitUsers(text: string): string[] {
-  if (!/=.*,[^=,]*(,|$)/.test(text)) return splitList(text);
+  if (!AMBIGUOUS_USERS.test(text)) return splitList(text);
   throw new ExitError(
     USAGE,
     'ottla: in --users, put the names without a password first. A password with a comma needs ' +
@@ -102,12 +109,12 @@ function splitUsers(text: string): string[] {
   );
 }
 
-/** A process that inherits the options can have another working directory. */
+/** Makes all paths absolute, for a process that inherits the options in another directory. */
 export function resolvePaths(options: BrokerOptions): BrokerOptions {
-  const resolved: Record<string, unknown> = { ...options };
+  const resolvedOptions: Record<string, unknown> = { ...options };
   for (const { name, type } of listOptions('command')) {
-    const value = resolved[name];
-    if (type === 'path' && typeof value === 'string') resolved[name] = resolve(value);
+    const value = resolvedOptions[name];
+    if (type === 'path' && typeof value === 'string') resolvedOptions[name] = resolve(value);
   }
-  return resolved;
+  return resolvedOptions;
 }

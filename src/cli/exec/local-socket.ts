@@ -8,11 +8,12 @@ import { rmSync } from 'node:fs';
 import { connect, createServer, Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { systemErrorCode } from '../../base/system-error';
 
-/** The limit of macOS. That of Linux is slightly higher. */
+/** The longest path of a Unix socket on macOS. The limit of Linux is slightly higher. */
 const MAX_PATH_BYTES = 103;
+const HASH_DIGITS = 24;
 const RETRY_MS = 50;
 /** A socket also refuses connections between `bind` and `listen`, but never this often. */
 const MAX_REFUSALS = 40;
@@ -25,41 +26,54 @@ export async function listenOrConnect(name: string): Promise<Server | Socket> {
   const path = choosePath(name);
   let refusals = 0;
   for (;;) {
-    try {
-      const server = createServer().listen(path);
-      await once(server, 'listening');
-      // This deletes the file.
-      process.on('exit', () => server.close());
-      return server;
-    } catch (error) {
-      if (systemErrorCode(error) !== 'EADDRINUSE') throw error;
-    }
+    const server = await tryListen(path);
+    if (server !== undefined) return server;
+
     try {
       const socket = connect(path);
       await once(socket, 'connect');
       return socket;
     } catch (error) {
       const code = systemErrorCode(error);
-      // With the other two codes, the server has just closed.
+      const hasServerJustClosed = code === 'ENOENT' || code === 'ECONNRESET';
       if (code === 'ECONNREFUSED') refusals += 1;
-      else if (code !== 'ENOENT' && code !== 'ECONNRESET') throw error;
+      else if (!hasServerJustClosed) throw error;
     }
+
     // A server that was killed leaves its file behind.
     if (refusals >= MAX_REFUSALS) rmSync(path, { force: true });
-    else await setTimeout(RETRY_MS);
+    else await sleep(RETRY_MS);
   }
 }
 
-/** Returns false if another process has the lock. */
+/** Takes the lock with this name until the process exits. Returns false if another one has it. */
 export async function lockUntilExit(name: string): Promise<boolean> {
   const endpoint = await listenOrConnect(name);
-  if (endpoint instanceof Server) endpoint.unref().on('connection', (socket) => socket.destroy());
-  else endpoint.destroy();
-  return endpoint instanceof Server;
+  if (endpoint instanceof Server) {
+    endpoint.unref().on('connection', (socket) => socket.destroy());
+    return true;
+  }
+  endpoint.destroy();
+  return false;
+}
+
+/** Returns undefined if the path is in use. */
+async function tryListen(path: string): Promise<Server | undefined> {
+  try {
+    const server = createServer().listen(path);
+    await once(server, 'listening');
+    // Closing the server deletes its file.
+    process.on('exit', () => server.close());
+    return server;
+  } catch (error) {
+    if (systemErrorCode(error) === 'EADDRINUSE') return undefined;
+    throw error;
+  }
 }
 
 function choosePath(name: string): string {
-  const file = `ottla-${createHash('sha256').update(name).digest('hex').slice(0, 24)}`;
+  const hash = createHash('sha256').update(name).digest('hex');
+  const file = `ottla-${hash.slice(0, HASH_DIGITS)}`;
   if (process.platform === 'win32') return `\\\\.\\pipe\\${file}`;
   const path = join(tmpdir(), file);
   return Buffer.byteLength(path) <= MAX_PATH_BYTES ? path : join('/tmp', file);

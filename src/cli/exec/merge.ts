@@ -1,17 +1,27 @@
-/** The rule of precedence for all test runners and languages (docs/reference/options.md). */
+/**
+ * Merges the options that a test broker gets from its runner, its suite and `ottla exec`. All test
+ * runners and languages share these rules of precedence (docs/reference/options.md).
+ */
 import { HTTP_PORT, REGISTRY_PORT } from '../../settings/http-port';
 import { merge, overridesSetting } from '../../settings/merge';
 import { OPTIONS } from '../../testing/options/table';
 import type { BrokerOptions } from '../../testing/options/types';
 import { collectSettings, parseUsers, stringifySettings } from '../../testing/options/values';
 
-/** Returns the options for a test runner's own broker under `ottla exec`. */
+/**
+ * Returns the options for a broker that a test suite starts under `ottla exec`. Those of `exec`
+ * win, except for the ports and files that its own broker occupies.
+ */
 export function inheritOptions(
   suiteOptions: BrokerOptions,
   execOptions: BrokerOptions,
 ): BrokerOptions {
-  // The broker of `exec` is using these ports and files.
-  const { port, registryPort, httpPort, dataDir, clientFiles, logFile, ...inherited } = execOptions;
+  const { port, registryPort, httpPort, dataDir, clientFiles, logFile, ...inheritedOptions } =
+    execOptions;
+  // A level that was meant for a file would flood the output of the tests.
+  if (logFile !== undefined) delete inheritedOptions.logLevel;
+
+  // The suite's broker opens the same services, by default on free ports.
   const settings = { ...execOptions.settings };
   const execSettings = collectSettings(execOptions);
   const freePorts: Record<string, number> = {};
@@ -21,51 +31,42 @@ export function inheritOptions(
     delete settings[name];
     freePorts[name] = 0;
   }
+
+  // Inherited listeners would have the same port as the broker of `exec`.
   const hasListeners =
     execOptions.file !== undefined ||
     'listeners' in settings ||
     (execOptions.env && suiteOptions.file === undefined);
-  const defaults = { settings: freePorts, ...(hasListeners && { port: 0 }) };
-  // A level that was meant for a file would flood the output of the tests.
-  if (logFile !== undefined) delete inherited.logLevel;
-  return mergeOptions(mergeOptions(defaults, suiteOptions), { ...inherited, settings });
+  const defaults = hasListeners ? { settings: freePorts, port: 0 } : { settings: freePorts };
+  return mergeOptions(mergeOptions(defaults, suiteOptions), { ...inheritedOptions, settings });
 }
 
-/** Both must be valid. Where they disagree, `overrides` wins. */
+/**
+ * Merges two sets of valid options. Exports, topics, users and settings add up. Where the two
+ * disagree, `overrides` wins.
+ */
 export function mergeOptions(base: BrokerOptions, overrides: BrokerOptions): BrokerOptions {
-  const merged: Record<string, unknown> = { ...base, ...overrides };
+  const options: Record<string, unknown> = { ...base, ...overrides };
   const overridingSettings = stringifySettings('settings', overrides.settings);
   for (const { name, setting } of OPTIONS) {
-    const baseValue: unknown = Reflect.get(base, name);
-    const override: unknown = Reflect.get(overrides, name);
-    if (baseValue === undefined) continue;
-    if (override !== undefined) {
-      merged[name] = mergeValues(name, baseValue, override);
-    } else if (setting !== undefined && overridesSetting(overridingSettings, setting)) {
-      // Otherwise `strict: true` would win against `--set ottla.strict=false`.
-      delete merged[name];
-    }
+    if (setting === undefined || Reflect.get(overrides, name) !== undefined) continue;
+    // Otherwise `strict: true` would win against `--set ottla.strict=false`.
+    if (overridesSetting(overridingSettings, setting)) delete options[name];
   }
-  return merged;
-}
 
-/** Where a list has a name twice, the code that reads the option lets the later item win. */
-function mergeValues(name: string, base: unknown, override: unknown): unknown {
-  const values = [base, override];
-  switch (name) {
-    case 'export':
-    case 'topics':
-      return values.flat();
-    case 'users':
-      // The application logs in as the first user, so that one comes from `override` too.
-      return ([override, ...values] as BrokerOptions['users'][]).flatMap(listUsers);
-    case 'settings':
-      return Object.fromEntries(
-        merge(...(values as object[]).map((settings) => stringifySettings('settings', settings))),
-      );
-    default:
-      return override;
+  // Where a list has a name twice, the code that reads the option lets the later item win.
+  for (const name of ['export', 'topics'] as const) {
+    if (base[name] && overrides[name]) options[name] = [base[name], overrides[name]].flat();
   }
+  if (base.users && overrides.users) {
+    // The application logs in as the first user, so that one comes from `overrides` too.
+    options.users = [overrides.users, base.users, overrides.users].flatMap(listUsers);
+  }
+  if (base.settings && overrides.settings) {
+    const baseSettings = stringifySettings('settings', base.settings);
+    options.settings = Object.fromEntries(merge(baseSettings, overridingSettings));
+  }
+  return options;
 }
 
 const listUsers = (users: BrokerOptions['users']): string[] =>

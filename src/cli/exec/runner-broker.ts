@@ -7,6 +7,7 @@ import { Server, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { inspect } from 'node:util';
 import { InUseError, OperatorError } from '../../base/operator-error';
+import { asError } from '../../base/system-error';
 import { connectBroker } from '../../testing/connect-broker';
 import type { ReadyLine } from '../../testing/control/api';
 import { infoOf } from '../../testing/control/methods';
@@ -35,7 +36,7 @@ export interface Worker {
 const INSPECT_OPTIONS = { sorted: true, depth: null, maxArrayLength: null, maxStringLength: null };
 const SHARED_FIX = "set the option 'shared' if your tests need no reset";
 const JAVA_FIX = 'run one test at a time in one JVM (-DforkCount=1, or maxParallelForks = 1)';
-/** How each runner gets by with one broker. */
+/** What a user must do so that each runner needs only one broker. */
 const ONE_BROKER_FIXES = new Map([
   ['jest', `${SHARED_FIX}, or else run Jest with --runInBand`],
   ['vitest', `${SHARED_FIX}, or else run Vitest with --no-file-parallelism`],
@@ -45,18 +46,20 @@ const ONE_BROKER_FIXES = new Map([
   ['spring', JAVA_FIX],
 ]);
 
-/** Rejects with an error that says which option is wrong. */
+/** Finds or starts the broker for a worker. Rejects with an error that names a wrong option. */
 export async function chooseBroker(worker: Worker): Promise<ChildBroker> {
   // These two configure the runner, and not the broker.
   const { shared = false, resetBeforeEach = false, ...suiteOptions } = worker.options;
   checkCombination('runner', { shared, resetBeforeEach });
+
   const exec = readExecContext();
   if (exec !== undefined && Object.keys(suiteOptions).length === 0) {
     const broker = await useExecBroker(exec, worker);
     if (broker !== undefined) return broker;
   }
-  const withDefaults = mergeOptions(worker.defaults, suiteOptions);
-  const options = exec ? inheritOptions(withDefaults, exec.options) : withDefaults;
+
+  const workerOptions = mergeOptions(worker.defaults, suiteOptions);
+  const options = exec ? inheritOptions(workerOptions, exec.options) : workerOptions;
   const start = () =>
     startOwnBroker(options, exec).catch((error: unknown) => {
       throw explainCollision(error, worker, exec);
@@ -65,19 +68,29 @@ export async function chooseBroker(worker: Worker): Promise<ChildBroker> {
   return shareBroker(`${worker.sharedRunId} ${inspect(options, INSPECT_OPTIONS)}`, start);
 }
 
-async function startOwnBroker(options: BrokerOptions, exec: ExecContext | undefined) {
-  const broker = await startChildBroker(options, exec?.options.duplicate && exec.duplicatesFile);
+async function startOwnBroker(
+  options: BrokerOptions,
+  exec: ExecContext | undefined,
+): Promise<ChildBroker> {
+  const duplicatesFile = exec?.options.duplicate ? exec.duplicatesFile : undefined;
+  const broker = await startChildBroker(options, duplicatesFile);
   if (exec !== undefined) writeFileSync(exec.bypassedFile, '');
   const { consoleUrl } = broker.readyLine;
   if (exec?.options.console) printError(`ottla: the console of the tests is at ${consoleUrl}`);
   return broker;
 }
 
-/** Returns undefined if this worker needs a broker of its own. */
+/** Connects to the broker of `ottla exec`. Returns undefined if this worker needs its own. */
 async function useExecBroker(exec: ExecContext, worker: Worker): Promise<ChildBroker | undefined> {
   const { controlUrl, controlToken, waitTimeout, usedFile } = exec;
   const isShared = worker.sharedRunId !== undefined;
-  if (!isShared && (worker.hasSeveralWorkers || !(await lockUntilExit(usedFile)))) return undefined;
+  if (!isShared) {
+    // Workers reset their broker, so only one at a time can use this one.
+    if (worker.hasSeveralWorkers) return undefined;
+    const hasLock = await lockUntilExit(usedFile);
+    if (!hasLock) return undefined;
+  }
+
   const broker = await connectBroker(controlUrl, { token: controlToken, waitTimeout });
   // The first worker keeps what a script has prepared before the tests.
   if (!isShared && existsSync(usedFile)) {
@@ -115,35 +128,46 @@ function readLine(socket: Socket): Promise<string | undefined> {
   });
 }
 
-/** The broker outlives its own worker for as long as other workers use it. */
-async function serveBroker(server: Server, starting: Promise<ChildBroker>): Promise<ChildBroker> {
+/**
+ * Sends the ready line to each worker that connects. The broker outlives its own worker until all
+ * of those have disconnected.
+ */
+async function serveBroker(
+  server: Server,
+  pendingBroker: Promise<ChildBroker>,
+): Promise<ChildBroker> {
   const disconnects = new Set<Promise<unknown>>();
   server.on('connection', (socket) => {
     disconnects.add(new Promise((resolve) => socket.on('close', resolve)));
     socket.on('error', () => socket.destroy()).resume();
-    starting.then(
+    pendingBroker.then(
       ({ readyLine }) => socket.write(`${JSON.stringify(readyLine)}\n`),
       () => socket.destroy(),
     );
   });
-  const broker = await starting;
+
+  const broker = await pendingBroker;
   return {
     readyLine: broker.readyLine,
-    async end(stopsCleanly) {
+    async end(options) {
       // The loop also visits the connections that arrive while it waits.
       for (const disconnect of disconnects) await disconnect;
       // A worker that comes now gets no line, and starts a new broker after this one is gone.
       server.removeAllListeners('connection');
-      return broker.end(stopsCleanly);
+      return broker.end(options);
     },
   };
 }
 
-/** The usual advice is to stop the other program, but here that is probably another test broker. */
+/**
+ * Rewrites the error for a port or directory that is in use. Its usual advice is to stop the other
+ * program, but here that is probably another test broker. Returns other errors unchanged.
+ */
 function explainCollision(error: unknown, worker: Worker, exec: ExecContext | undefined): unknown {
   // The reader of compose files wraps an error to add the name of the service.
-  const collision = [error, (error as Error).cause].find((cause) => cause instanceof InUseError);
+  const collision = [error, asError(error).cause].find((cause) => cause instanceof InUseError);
   if (collision === undefined) return error;
+
   const sentences = [collision.problem];
   if (worker.sharedRunId === undefined) {
     const fix = ONE_BROKER_FIXES.get(worker.runner) ?? 'run one worker';

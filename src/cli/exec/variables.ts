@@ -5,66 +5,49 @@ import type { BrokerOptions } from '../../testing/options/types';
 import { collectSettings, parseUsers } from '../../testing/options/values';
 import type { ClientFiles } from '../client-files';
 import { ExitError, USAGE } from '../shared/output';
-import type { Running } from '../start/run-embedded';
+import type { TestBroker } from '../start/run-embedded';
 
-/** What `--export NAME=…` can contain, and whether the options provide it. */
-const PLACEHOLDERS = {
-  brokers: () => true,
-  host: () => true,
-  port: () => true,
-  protocol: (options: BrokerOptions) => hasUsers(options) || options.tls === true,
-  user: hasUsers,
-  password: hasUsers,
-  properties: ({ users }: BrokerOptions) => parseUsers(users).size > 0,
-  ca: ({ tls }: BrokerOptions) => tls === true,
-  registry: (options: BrokerOptions) => {
-    const settings = collectSettings(options);
-    return settings.has(REGISTRY_PORT) || settings.has(REGISTRY_URL);
-  },
-};
+/** A value of `--export`, such as `URL={host}:{port}`. */
+interface Export {
+  readonly name: string;
+  readonly template: string;
+}
+
 const PLACEHOLDER = /\{(\w+)\}/g;
+const VARIABLE_NAME = /^[\w.-]+$/;
+const FIRST_SERVER = /^(?<host>.*?):(?<port>\d+)(?:,|$)/;
 
-/** The files of `users` and `tls`. Variables without a value are not set. */
-const FILE_VARIABLES = {
-  KAFKA_SSL_CA_LOCATION: 'ca',
-  KAFKA_COMMAND_CONFIG: 'properties',
-} as const;
-
-function hasUsers(options: BrokerOptions): boolean {
-  return parseUsers(options.users).size > 0 || options.usersFile !== undefined;
-}
-
-/** A name without a value stands for the addresses of the brokers. */
-function parseExport(text: string): readonly [name: string, template: string] {
-  const [name = '', ...value] = text.split('=');
-  return [name, value.length === 0 ? '{brokers}' : value.join('=')];
-}
-
-/** Call it before the broker starts. Throws ExitError. */
+/**
+ * Checks the values of `--export` before the broker starts. Throws ExitError for an invalid name,
+ * or for a placeholder that has no value with these options.
+ */
 export function checkExports(options: BrokerOptions): void {
-  const usable = Object.entries(PLACEHOLDERS)
-    .filter(([, isProvided]) => isProvided(options))
-    .map(([name]) => `{${name}}`);
-  for (const [name, template] of (options.export ?? []).map(parseExport)) {
-    if (!/^[\w.-]+$/.test(name)) {
+  const placeholders = listPlaceholders(options);
+  for (const { name, template } of parseExports(options)) {
+    if (!VARIABLE_NAME.test(name)) {
       throw new ExitError(USAGE, `ottla: --export needs one NAME or NAME=value, not '${name}'.`);
     }
-    const unknown = template.match(PLACEHOLDER)?.find((one) => !usable.includes(one));
-    if (unknown === undefined) continue;
-    throw new ExitError(
-      USAGE,
-      `ottla: --export ${name} has ${unknown}, but these options offer only ${usable.join(', ')}.`,
-    );
+    for (const [placeholder] of template.matchAll(PLACEHOLDER)) {
+      if (placeholders.includes(placeholder)) continue;
+      throw new ExitError(
+        USAGE,
+        `ottla: --export ${name} has ${placeholder}, ` +
+          `but these options offer only ${placeholders.join(', ')}.`,
+      );
+    }
   }
 }
 
-/** `{host}` and `{port}` are those of the first broker, and `{user}` is the first user. */
-export function commandVariables(
+/**
+ * Returns the broker's usual variables, the paths of the files for clients, and the variables of
+ * `--export`. `{host}` and `{port}` are those of the first broker, and `{user}` is the first user.
+ */
+export function buildCommandVariables(
   options: BrokerOptions,
-  { env, bootstrapServers, registryUrl }: NonNullable<Running['helpers']>,
+  { env, bootstrapServers, registryUrl }: TestBroker,
   files: ClientFiles | undefined,
 ): Record<string, string> {
-  const [, host, port] = /^(.*?):(\d+)(?:,|$)/.exec(bootstrapServers) ?? [];
+  const { host, port } = FIRST_SERVER.exec(bootstrapServers)?.groups ?? {};
   const user = env.KAFKA_SASL_USERNAME;
   const values: Record<string, string | undefined> = {
     brokers: bootstrapServers,
@@ -77,13 +60,36 @@ export function commandVariables(
     ca: files?.caCertificate,
     registry: registryUrl,
   };
+
   const variables = { ...env };
-  for (const [name, placeholder] of Object.entries(FILE_VARIABLES)) {
-    const value = values[placeholder];
-    if (value !== undefined) variables[name] = value;
-  }
-  for (const [name, template] of (options.export ?? []).map(parseExport)) {
-    variables[name] = template.replace(PLACEHOLDER, (all, key: string) => values[key] ?? all);
+  if (values.ca !== undefined) variables.KAFKA_SSL_CA_LOCATION = values.ca;
+  if (values.properties !== undefined) variables.KAFKA_COMMAND_CONFIG = values.properties;
+  for (const { name, template } of parseExports(options)) {
+    variables[name] = template.replace(PLACEHOLDER, (match, key: string) => values[key] ?? match);
   }
   return variables;
+}
+
+/** Returns the placeholders for which a broker with these options will have a value. */
+function listPlaceholders(options: BrokerOptions): string[] {
+  const hasUsers = parseUsers(options.users).size > 0;
+  const hasLogin = hasUsers || options.usersFile !== undefined;
+  const settings = collectSettings(options);
+
+  const placeholders = ['{brokers}', '{host}', '{port}'];
+  if (hasLogin || options.tls) placeholders.push('{protocol}');
+  if (hasLogin) placeholders.push('{user}', '{password}');
+  if (hasUsers) placeholders.push('{properties}');
+  if (options.tls) placeholders.push('{ca}');
+  if (settings.has(REGISTRY_PORT) || settings.has(REGISTRY_URL)) placeholders.push('{registry}');
+  return placeholders;
+}
+
+/** A name without a value stands for the addresses of the brokers. */
+function parseExports({ export: texts = [] }: BrokerOptions): Export[] {
+  return texts.map((text) => {
+    const nameEnd = text.indexOf('=');
+    if (nameEnd < 0) return { name: text, template: '{brokers}' };
+    return { name: text.slice(0, nameEnd), template: text.slice(nameEnd + 1) };
+  });
 }

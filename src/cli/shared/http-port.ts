@@ -2,36 +2,45 @@
 import { OperatorError } from '../../base/operator-error';
 import type { Logger } from '../../platform/platform';
 
+/** The URLs that a node or cluster serves. Each is undefined if that service is off. */
 export interface HttpUrls {
   readonly httpUrl?: string | undefined;
   readonly consoleUrl?: string | undefined;
   readonly registryUrl?: string | undefined;
 }
 
-/** In an interactive terminal, the HTTP port opens by default. */
+/** Whether a person reads the output in a terminal. If so, the HTTP port opens by default. */
 export const isInteractive = ({ json }: { readonly json?: boolean }): boolean =>
   json !== true && process.stdout.isTTY === true;
 
-/** A port that opens only by default must not stop the broker if it is in use. */
-export const warnIfUnavailable = <Port>(opening: Promise<Port>, log: Logger) =>
-  opening.catch((error: unknown) => {
-    if (!(error instanceof OperatorError) || error.cause === undefined) throw error;
+/**
+ * Waits for a port that the user has not asked for. If it is unavailable, logs a warning and
+ * resolves with undefined, because that must not stop the broker.
+ */
+export async function warnIfUnavailable<Port>(
+  pendingPort: Promise<Port>,
+  log: Logger,
+): Promise<Port | undefined> {
+  try {
+    return await pendingPort;
+  } catch (error) {
+    const isListenError = error instanceof OperatorError && error.cause !== undefined;
+    if (!isListenError) throw error;
     log.warn('cannot open the HTTP port', { reason: error.message });
     return undefined;
-  });
+  }
+}
 
-export const consoleLine = (url: string | undefined): string =>
-  `  Console  ${url ?? 'off; a broker with logins or ACLs needs --console'}`;
+/** Returns the lines about the schema registry and the console, as far as their ports are open. */
+export function formatServiceLines({ httpUrl, consoleUrl, registryUrl }: HttpUrls): string[] {
+  const lines: string[] = [];
+  if (registryUrl !== undefined) lines.push(`  Registry ${registryUrl}`);
+  if (httpUrl !== undefined) {
+    lines.push(`  Console  ${consoleUrl ?? 'off; a broker with logins or ACLs needs --console'}`);
+  }
+  return lines;
+}
 
-/** For the line of one node. */
-export const metricsNote = (httpUrl: string | undefined): string =>
-  httpUrl === undefined ? '' : `, ${httpUrl}/metrics`;
-
-export const registryLines = (url: string | undefined): string[] =>
-  url === undefined ? [] : [`  Registry ${url}`];
-
-/** For a single node. None without a port. */
-export const httpLines = ({ httpUrl, consoleUrl, registryUrl }: HttpUrls): string[] => [
-  ...registryLines(registryUrl),
-  ...(httpUrl === undefined ? [] : [consoleLine(consoleUrl), `  Metrics  ${httpUrl}/metrics`]),
-];
+/** Adds the URL of the metrics to the line about a node of a cluster, if it has an HTTP port. */
+export const appendMetricsUrl = (line: string, httpUrl: string | undefined): string =>
+  httpUrl === undefined ? line : `${line}, ${httpUrl}/metrics`;

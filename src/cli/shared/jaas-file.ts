@@ -1,52 +1,80 @@
-/** Reads the JAAS file that the options of Java name, for a broker or for a tool. */
+/**
+ * Reads the JAAS file that a variable such as KAFKA_OPTS names. Setups for Apache Kafka keep the
+ * SASL logins of brokers and tools there, in sections like `KafkaClient { Module required …; };`.
+ */
 import { readFileSync } from 'node:fs';
 import type { Properties } from '../../settings/settings';
 import { ExitError, USAGE } from './output';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
-const javaOptionsOf = ({ KAFKA_OPTS, EXTRA_ARGS, JAVA_TOOL_OPTIONS }: Variables): string =>
-  [KAFKA_OPTS, EXTRA_ARGS, JAVA_TOOL_OPTIONS].join(' ');
+interface JaasSection {
+  /** The prefix of a section such as `internal.KafkaServer`. */
+  readonly listener: string | undefined;
+  /** The login modules, in the form of `sasl.jaas.config`. */
+  readonly login: string;
+}
 
-export const jaasPathOf = (variables: Variables): string | undefined =>
-  /-Djava\.security\.auth\.login\.config=+["']?(?:file:)?([^\s"']+)/.exec(
-    javaOptionsOf(variables),
-  )?.[1];
+/** Captures the path, which can follow `==`, a quote or `file:`. */
+const JAAS_OPTION = /-Djava\.security\.auth\.login\.config=+["']?(?:file:)?([^\s"']+)/;
+/** Captures strings, so that `//` in a password or URL does not start a comment. */
+const STRING_OR_COMMENT = /("(?:\\.|[^"\\])*")|\/\/.*|\/\*[\s\S]*?\*\//g;
+/** The body of a section ends at the first `}` outside of a string. */
+const SECTION =
+  /(?:(?<listener>[\w-]+)\.)?(?<name>\w+)\s*\{(?<body>(?:"(?:\\.|[^"\\])*"|[^"}])*)\}/g;
+/** A login module ends at the first `;` outside of a string. */
+const LOGIN_MODULE = /(?:"(?:\\.|[^"\\])*"|[^";])+;/g;
+const SYSTEM_PROPERTY = /(?:^|\s)-D([^\s=]+)=(\S*)/g;
+const PLACEHOLDER = /\$\{([^{}:]+)\}/g;
+
+/** Returns the path of the JAAS file, if the options for Java in these variables name one. */
+export function jaasPathOf(variables: Variables): string | undefined {
+  return JAAS_OPTION.exec(joinJavaOptions(variables))?.[1];
+}
 
 /**
- * The sections `name` and `<listener>.name`. `login` has the form of `sasl.jaas.config`. Throws
- * ExitError.
+ * Returns the sections `name` and `<listener>.name` of a JAAS file. Throws ExitError if one of them
+ * uses a system property that the variables do not define.
  */
-export function jaasSections(text: string, name: string, variables: Variables) {
-  const quotedOrComment = /("(?:\\.|[^"\\])*")|\/\/.*|\/\*[\s\S]*?\*\//g;
-  const sections = text
-    .replace(quotedOrComment, '$1')
-    .matchAll(/(?:([\w-]+)\.)?(\w+)\s*\{((?:"(?:\\.|[^"\\])*"|[^"}])*)\}/g);
-  return [...sections]
-    .filter(([, , found]) => found === name)
-    .map(([, listener, , body = '']) => {
-      const modules: string[] = body.match(/(?:"(?:\\.|[^"\\])*"|[^";])+;/g) ?? [];
-      const login = modules.map((module) => module.trim()).join(' ');
-      return { listener, login: withSystemProperties(login, javaOptionsOf(variables)) };
-    });
+export function jaasSections(text: string, name: string, variables: Variables): JaasSection[] {
+  const sections: JaasSection[] = [];
+  const textWithoutComments = text.replace(STRING_OR_COMMENT, '$1');
+  for (const { groups } of textWithoutComments.matchAll(SECTION)) {
+    if (groups?.name !== name) continue;
+    const modules = groups.body?.match(LOGIN_MODULE) ?? [];
+    const login = modules.map((module) => module.trim()).join(' ');
+    sections.push({ listener: groups.listener, login: expandSystemProperties(login, variables) });
+  }
+  return sections;
 }
 
-/** Without `sasl.jaas.config`, Java uses the section KafkaClient of the file in KAFKA_OPTS. */
-export function withJaasLogin(properties: Properties, env: Variables): Properties {
-  const path = jaasPathOf(env);
+/** Gives a SASL client without `sasl.jaas.config` the section `KafkaClient`, as Java does. */
+export function withJaasLogin(properties: Properties, variables: Variables): Properties {
+  const path = jaasPathOf(variables);
   const usesSasl = /sasl/i.test(properties.get('security.protocol') ?? '');
   if (path === undefined || !usesSasl || properties.has('sasl.jaas.config')) return properties;
-  const [section] = jaasSections(readFileSync(path, 'utf8'), 'KafkaClient', env);
-  return section ? new Map([...properties, ['sasl.jaas.config', section.login]]) : properties;
+
+  const [section] = jaasSections(readFileSync(path, 'utf8'), 'KafkaClient', variables);
+  return section ? new Map(properties).set('sasl.jaas.config', section.login) : properties;
 }
 
-/** In a JAAS file, Java replaces `${name}` with the value of the option `-Dname=value`. */
-function withSystemProperties(login: string, javaOptions: string): string {
-  const options = javaOptions.matchAll(/(?:^|\s)-D([^\s=]+)=(\S*)/g);
-  const values = new Map([...options].map(([, name, value]) => [name, value]));
-  return login.replace(/\$\{([^{}:]+)\}/g, (all, name: string) => {
-    const value = values.get(name);
-    if (value !== undefined) return value.replace(/["\\]/g, '\\$&');
-    throw new ExitError(USAGE, `ottla: the JAAS file has ${all}: add -D${name}=… to KAFKA_OPTS.`);
+/** Replaces `${name}` with the value of the option `-Dname=value`, as Java does. */
+function expandSystemProperties(login: string, variables: Variables): string {
+  const matches = joinJavaOptions(variables).matchAll(SYSTEM_PROPERTY);
+  const systemProperties = new Map(Array.from(matches, ([, name, value]) => [name, value]));
+  return login.replace(PLACEHOLDER, (placeholder, name: string) => {
+    const value = systemProperties.get(name);
+    if (value === undefined) {
+      throw new ExitError(
+        USAGE,
+        `ottla: the JAAS file has ${placeholder}: add -D${name}=… to KAFKA_OPTS.`,
+      );
+    }
+    // The value becomes part of a quoted string.
+    return value.replace(/["\\]/g, '\\$&');
   });
+}
+
+function joinJavaOptions({ KAFKA_OPTS, EXTRA_ARGS, JAVA_TOOL_OPTIONS }: Variables): string {
+  return [KAFKA_OPTS, EXTRA_ARGS, JAVA_TOOL_OPTIONS].join(' ');
 }

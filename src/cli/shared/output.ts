@@ -1,4 +1,4 @@
-/** The output and exit codes of the command. */
+/** Prints the results and errors of all commands, and chooses the exit code for an error. */
 import { types } from 'node:util';
 import { ArgumentError } from '../../base/argument-error';
 import { InvariantError } from '../../base/invariant';
@@ -16,13 +16,14 @@ export class ExitError extends Error {
   }
 }
 
-/** An admin command or the disk of a running node has failed, or an unexpected error. */
+/** The exit code if an admin command or a running node's disk fails, or for an unknown error. */
 export const FAILED = 1;
-/** An error that the user can fix, such as a wrong option. */
+/** The exit code for an error that the user can fix, such as a wrong option. */
 export const USAGE = 2;
-/** A bug in ottla (`EX_SOFTWARE` in sysexits.h). */
+/** The exit code for a bug in ottla (`EX_SOFTWARE` in sysexits.h). */
 const BUG = 70;
 
+/** Prints to standard output, which is reserved for results, because scripts read it. */
 export function printLine(line: string): void {
   process.stdout.write(`${line}\n`);
 }
@@ -33,10 +34,13 @@ export const write = (data: string | Buffer): Promise<void> =>
     process.stdout.write(data, (error) => (error ? reject(error) : resolve()));
   });
 
-/** Windows reports a closed pipe with the second error code. */
-export const isClosedPipe = (error: unknown): boolean =>
-  /^(EPIPE|EOF)$/.test(systemErrorCode(error) ?? '');
+/** Whether a write failed because its reader, such as `head`, has gone. Windows calls that EOF. */
+export function isClosedPipe(error: unknown): boolean {
+  const code = systemErrorCode(error);
+  return code === 'EPIPE' || code === 'EOF';
+}
 
+/** Prints an error, a warning or a note to standard error. */
 export function printError(line: string): void {
   process.stderr.write(`${line}\n`);
 }
@@ -47,7 +51,7 @@ export function reportFailure(error: unknown, print = printError): number {
     print(error.message);
     return error.exitCode;
   }
-  // Its message starts with the name of what was called.
+  // This message needs no prefix, because it starts with the name of what was called.
   if (error instanceof ArgumentError) {
     print(error.message);
     return USAGE;
@@ -65,10 +69,14 @@ export function reportCrash(error: unknown): number {
     printError(`ottla: ${error.message}`);
     return FAILED;
   }
-  const isBug = error instanceof InvariantError;
-  const what = types.isNativeError(error) ? (error.stack ?? error.message) : String(error);
-  printError(isBug ? `ottla: stopped because of a bug: ${what}` : `ottla: ${what}`);
-  return isBug ? BUG : FAILED;
+
+  const details = types.isNativeError(error) ? (error.stack ?? error.message) : String(error);
+  if (error instanceof InvariantError) {
+    printError(`ottla: stopped because of a bug: ${details}`);
+    return BUG;
+  }
+  printError(`ottla: ${details}`);
+  return FAILED;
 }
 
 /** Whether a system call failed, for example because the disk is full. */

@@ -1,12 +1,21 @@
-/** Reads and writes `server.properties` files. */
+/** Reads and writes Java's properties files, such as `server.properties`. */
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { errorMessage } from '../../base/system-error';
 import type { Properties } from '../../settings/settings';
 import { decodeTextFile } from '../../settings/text-file';
 import { ExitError, USAGE } from './output';
 
+/** Matches the names of settings whose values are paths, such as `log.dirs`. */
 const PATH_SETTING = /\.(dirs?|location|paths)$/;
+const ESCAPE_OR_LINE_BREAK = /\\[\s\S]|\n/g;
+/** These escapes make sense in a path: a doubled backslash, and a Unicode character. */
+const INTENDED_ESCAPE = /\\(\\|u[0-9a-fA-F]{4})/g;
+const BACKSLASH_BEFORE_NAME = /\\[\p{L}\p{N}._]/u;
 
+/** A start without a properties file does not pay for loading this package. */
+const loadDotProperties = (): typeof import('dot-properties') => require('dot-properties');
+
+/** Reads a properties file. Throws ExitError if it is unreadable or has an unescaped path. */
 export function readProperties(file: string): Properties {
   let text: string;
   try {
@@ -14,11 +23,13 @@ export function readProperties(file: string): Properties {
   } catch (error) {
     throw new ExitError(USAGE, `ottla: cannot read the properties file: ${errorMessage(error)}`);
   }
-  const { Pair, parseLines } = require('dot-properties') as typeof import('dot-properties');
+
+  const { Pair, parseLines } = loadDotProperties();
   const properties = new Map<string, string>();
-  for (const line of parseLines(text, true)) {
+  for (const line of parseLines(text, /* ast */ true)) {
     if (!(line instanceof Pair)) continue;
-    if (PATH_SETTING.test(line.key) && hasSingleBackslash(text.slice(...line.range.slice(2)))) {
+    const [, , valueStart, valueEnd] = line.range;
+    if (PATH_SETTING.test(line.key) && hasSingleBackslash(text.slice(valueStart, valueEnd))) {
       throw new ExitError(
         USAGE,
         `ottla: ${line.key} in ${file} has a single backslash, which is an escape in a ` +
@@ -31,31 +42,33 @@ export function readProperties(file: string): Properties {
 }
 
 /**
- * The images of Kafka copy variables into a properties file, so people write `\n` in certificates,
- * and end the lines of a JAAS configuration with a backslash. Paths stay as they are, for Windows.
+ * Resolves the escapes in a setting that comes from an environment variable. The images of Kafka
+ * copy variables into a properties file, so people write `\n` in certificates, and end the lines of
+ * a JAAS configuration with a backslash. Paths stay as they are, for Windows.
  */
 export function unescapeValue(setting: string, value: string): string {
   if (!value.includes('\\') || PATH_SETTING.test(setting)) return value;
-  const { parse } = require('dot-properties') as typeof import('dot-properties');
+
   // A line break without a backslash is part of the value.
-  const written = value.replace(/\\[\s\S]|\n/g, (found) => (found === '\n' ? '\\n' : found));
-  return String(parse(`value=${written}`).value);
+  const rawValue = value.replace(ESCAPE_OR_LINE_BREAK, (match) => (match === '\n' ? '\\n' : match));
+  return String(loadDotProperties().parse(`value=${rawValue}`).value);
 }
 
 /** Java reads `C:\kafka\data` as `C:kafkadata`, and the data would silently go there. */
-const hasSingleBackslash = (written: string): boolean =>
-  /\\[\p{L}\p{N}._]/u.test(written.replace(/\\(\\|u[0-9a-fA-F]{4})/g, '/'));
+const hasSingleBackslash = (rawValue: string): boolean =>
+  BACKSLASH_BEFORE_NAME.test(rawValue.replace(INTENDED_ESCAPE, '/'));
 
-/** Settings can contain passwords, so the file is private. */
+/** Writes a properties file. It is private, because settings can contain passwords. */
 export function writeProperties(file: string, properties: Properties): void {
-  const { stringify } = require('dot-properties') as typeof import('dot-properties');
-  writePrivate(file, `${stringify(Object.fromEntries(properties), { lineWidth: null })}\n`);
+  const text = loadDotProperties().stringify(Object.fromEntries(properties), { lineWidth: null });
+  writePrivate(file, `${text}\n`);
 }
 
-/** Only the user who runs ottla can read the file, even if others could read the one before. */
+/** Writes a file that only the current user can read. */
 export function writePrivate(file: string, text: string): void {
-  const temporary = `${file}.tmp`;
-  rmSync(temporary, { force: true });
-  writeFileSync(temporary, text, { mode: 0o600, flag: 'wx' });
-  renameSync(temporary, file);
+  // An existing file would keep its permissions, so a new one replaces it.
+  const temporaryFile = `${file}.tmp`;
+  rmSync(temporaryFile, { force: true });
+  writeFileSync(temporaryFile, text, { mode: 0o600, flag: 'wx' });
+  renameSync(temporaryFile, file);
 }

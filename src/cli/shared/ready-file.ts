@@ -3,7 +3,10 @@ import { futimesSync, openSync, writeSync } from 'node:fs';
 
 const TOUCH_INTERVAL_MS = 2_000;
 
-/** The file holds the process id, and its mtime shows that the event loop is still running. */
+/**
+ * Writes the process id to the file, and keeps touching it until the process exits. A recent
+ * modification time shows that the event loop is still running.
+ */
 export function writeReadyFile(path: string): void {
   const file = openSync(path, 'w');
   writeSync(file, `${process.pid}\n`);

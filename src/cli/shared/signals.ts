@@ -22,45 +22,47 @@ const STOP_SIGNALS: readonly NodeJS.Signals[] =
   process.platform === 'win32' ? ['SIGINT', 'SIGBREAK', 'SIGHUP'] : ['SIGTERM', 'SIGINT'];
 
 type Listener = (signal: NodeJS.Signals, isFirst: boolean) => void;
+type StoppableNode = Pick<KafkaNode, 'stop'>;
 
-let listener: Listener | undefined;
-let hasReceived = false;
+let currentListener: Listener | undefined;
+let hasReceivedSignal = false;
 /** The first signal, for as long as npm may forward a duplicate. */
 let recentSignal: NodeJS.Signals | undefined;
 
-/** From now on, `next` gets each stop signal except duplicates, replacing the last listener. */
-export function onStopSignal(next: Listener): void {
-  if (listener === undefined) {
-    for (const signal of STOP_SIGNALS) process.on(signal, () => receive(signal));
+/** Passes each stop signal except duplicates to `listener`, which replaces any earlier one. */
+export function onStopSignal(listener: Listener): void {
+  if (currentListener === undefined) {
+    for (const signal of STOP_SIGNALS) process.on(signal, () => handleSignal(signal));
   }
-  listener = next;
+  currentListener = listener;
 }
 
-function receive(signal: NodeJS.Signals): void {
+function handleSignal(signal: NodeJS.Signals): void {
   if (signal === recentSignal) return;
-  const isFirst = !hasReceived;
-  hasReceived = true;
+
+  const isFirst = !hasReceivedSignal;
+  hasReceivedSignal = true;
   if (isFirst) {
     recentSignal = signal;
-    const endEcho = (): void => {
+    const clearRecentSignal = (): void => {
       recentSignal = undefined;
     };
     // If shutdown blocks the event loop, timers run before a duplicate that arrived meanwhile.
-    setTimeout(() => setImmediate(endEcho), DUPLICATE_MS).unref();
+    // An immediate runs after it.
+    setTimeout(() => setImmediate(clearRecentSignal), DUPLICATE_MS).unref();
   }
-  listener?.(signal, isFirst);
+  currentListener?.(signal, isFirst);
 }
 
-/**
- * From now on, the first signal calls `stop` with the exit code that a shell gives that signal.
- * The second one calls `kill` and exits.
- */
+/** Returns the exit code that a shell reports for a process that this signal has ended. */
+export const toExitCode = (signal: NodeJS.Signals): number => 128 + constants.signals[signal];
+
+/** Makes the first signal call `stop` with its exit code. The second one calls `kill` and exits. */
 export function onStop(stop: (exitCode: number) => void, kill?: () => void): void {
   onStopSignal((signal, isFirst) => {
-    const exitCode = 128 + constants.signals[signal];
-    if (isFirst) return stop(exitCode);
+    if (isFirst) return stop(toExitCode(signal));
     kill?.();
-    process.exit(exitCode);
+    process.exit(toExitCode(signal));
   });
 }
 
@@ -68,28 +70,32 @@ export interface Signals {
   /** Stops the node, like the first signal. */
   stop(): void;
   /** Call this when the node has started. It stops immediately if a signal came before. */
-  onNodeStarted(broker: Pick<KafkaNode, 'stop'>): void;
+  onNodeStarted(node: StoppableNode): void;
 }
 
-/** For a command that is about to start a node. */
+/** Makes a signal stop the node that the caller is about to start, and then exit the process. */
 export function stopOnSignals(): Signals {
-  let running: Pick<KafkaNode, 'stop'> | undefined;
-  let endOfStart: NodeJS.Timeout | undefined;
-  let isRequested = false;
+  let startedNode: StoppableNode | undefined;
+  let exitTimer: NodeJS.Timeout | undefined;
+  let isStopping = false;
   const requestStop = (exitCode: number): void => {
-    if (isRequested) return;
-    isRequested = true;
-    if (running !== undefined) void stop(running);
-    // The node has not accepted any data, so a crash loses nothing.
-    else endOfStart = setTimeout(() => process.exit(exitCode), START_MS).unref();
+    if (isStopping) return;
+    isStopping = true;
+    if (startedNode === undefined) {
+      // The node has not accepted any data, so a crash loses nothing.
+      exitTimer = setTimeout(() => process.exit(exitCode), START_MS).unref();
+    } else {
+      void stopAndExit(startedNode);
+    }
   };
+
   onStop(requestStop);
   return {
-    stop: () => requestStop(128 + constants.signals.SIGTERM),
-    onNodeStarted(broker) {
-      running = broker;
-      clearTimeout(endOfStart);
-      if (isRequested) void stop(broker);
+    stop: () => requestStop(toExitCode('SIGTERM')),
+    onNodeStarted(node) {
+      startedNode = node;
+      clearTimeout(exitTimer);
+      if (isStopping) void stopAndExit(node);
     },
   };
 }
@@ -100,40 +106,48 @@ export function exitOnFailure({ failed }: Pick<KafkaNode, 'failed'>): void {
   failed.catch((error: unknown) => process.exit(reportCrash(error)));
 }
 
-/** For `--stop-at-eof`. On Windows, a program has no signal that stops another one cleanly. */
-export function stopAtEof(running: Pick<Signals, 'stop'>): void {
+/**
+ * Stops `target` when standard input closes, for `--stop-at-eof`. On Windows, a program has no
+ * signal that stops another one cleanly.
+ */
+export function stopAtEof(target: Pick<Signals, 'stop'>): void {
   const { stdin } = process;
-  stdin.on('end', () => running.stop()).resume();
+  stdin.on('end', () => target.stop()).resume();
   // An open standard input must not keep the process alive after a failed startup.
   if ('unref' in stdin) stdin.unref();
 }
 
 /**
- * Calls `end` when the process that started this one has exited, even by SIGKILL. The end of a pipe
- * does not always show that, because forked children of the parent keep it open.
+ * Calls `listener` repeatedly once the parent process has exited, even by SIGKILL. The end of a
+ * pipe does not always show that, because forked children of the parent keep it open.
  * This keeps the process alive.
  */
-export function onParentExit(end: () => void): void {
-  const parent = process.ppid;
-  const isGone = (): boolean => {
-    // Windows keeps the old id. Other systems give an orphan a new parent.
-    if (process.platform !== 'win32') return process.ppid !== parent;
-    try {
-      return !process.kill(parent, 0);
-    } catch (error) {
-      return systemErrorCode(error) === 'ESRCH';
-    }
-  };
-  setInterval(() => isGone() && end(), PARENT_CHECK_MS);
+export function onParentExit(listener: () => void): void {
+  const parentPid = process.ppid;
+  setInterval(() => {
+    if (hasParentExited(parentPid)) listener();
+  }, PARENT_CHECK_MS);
 }
 
-async function stop(broker: Pick<KafkaNode, 'stop'>): Promise<void> {
-  let toldAtMs = Date.now();
+function hasParentExited(parentPid: number): boolean {
+  // Windows keeps the old id. Other systems give an orphan a new parent.
+  if (process.platform !== 'win32') return process.ppid !== parentPid;
   try {
-    await broker.stop((closed, total) => {
-      if (total <= QUIET_STOP_PARTITIONS || Date.now() - toldAtMs < PROGRESS_MS) return;
-      toldAtMs = Date.now();
-      printError(`ottla: stopping, ${closed} of ${total} logs closed`);
+    // Signal 0 only tests whether the process exists.
+    process.kill(parentPid, 0);
+    return false;
+  } catch (error) {
+    return systemErrorCode(error) === 'ESRCH';
+  }
+}
+
+async function stopAndExit(node: StoppableNode): Promise<void> {
+  let lastReportMs = Date.now();
+  try {
+    await node.stop((closedLogs, totalLogs) => {
+      if (totalLogs <= QUIET_STOP_PARTITIONS || Date.now() - lastReportMs < PROGRESS_MS) return;
+      lastReportMs = Date.now();
+      printError(`ottla: stopping, ${closedLogs} of ${totalLogs} logs closed`);
     });
     process.exit(0);
   } catch (error) {

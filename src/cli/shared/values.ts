@@ -2,38 +2,38 @@
 import type { Properties } from '../../settings/settings';
 import { ExitError, USAGE } from './output';
 
+/** The most partitions that a list of topics, such as `orders:6`, can give one topic. */
 export const MAX_PARTITIONS = 10_000;
+export const MAX_INT32 = 2 ** 31 - 1;
+export const MAX_PORT = 65_535;
+/** Kafka's usual port for clients. */
+export const DEFAULT_PORT = 9092;
 
-/** Parses the values of `--set`. Throws ExitError. */
+/** Parses the `key=value` pairs of a repeated flag. Throws ExitError if one has no key. */
 export function settingsOf(pairs: readonly string[], flag = '--set'): Properties {
-  return new Map(
-    pairs.map((pair) => {
-      const equals = pair.indexOf('=');
-      if (equals < 1) throw new ExitError(USAGE, `ottla: ${flag} needs key=value, not '${pair}'.`);
-      return [pair.slice(0, equals), pair.slice(equals + 1)] as const;
-    }),
-  );
-}
-
-/** Parses the value of an option that needs a number. Throws ExitError. */
-export function parseInteger(flag: string, text: string, most: number, least = 0): number {
-  const value = /^\d+$/.test(text) ? Number(text) : Number.NaN;
-  if (!(value >= least && value <= most)) {
-    throw new ExitError(
-      USAGE,
-      `ottla: ${flag} needs a number from ${least} to ${most}, not '${text}'.`,
-    );
+  const settings = new Map<string, string>();
+  for (const pair of pairs) {
+    const keyEnd = pair.indexOf('=');
+    if (keyEnd < 1) throw new ExitError(USAGE, `ottla: ${flag} needs key=value, not '${pair}'.`);
+    settings.set(pair.slice(0, keyEnd), pair.slice(keyEnd + 1));
   }
-  return value;
+  return settings;
 }
 
-/** Parses an option with an int32, if it is given. Throws ExitError. */
-export const parseOptionalInteger = (
-  name: string,
-  value?: string,
-  least = 0,
-): number | undefined =>
-  value === undefined ? undefined : parseInteger(name, value, 2 ** 31 - 1, least);
+/** Parses the value of a flag. Throws ExitError unless it is an integer from `min` to `max`. */
+export function parseInteger(flag: string, text: string, max: number, min = 0): number {
+  const value = Number(text);
+  if (/^\d+$/.test(text) && value >= min && value <= max) return value;
+  throw new ExitError(USAGE, `ottla: ${flag} needs a number from ${min} to ${max}, not '${text}'.`);
+}
+
+/** Like `parseInteger`, for a flag that takes an int32 and can be omitted. */
+export function parseOptionalInteger(flag: string, text?: string, min = 0): number | undefined {
+  return text === undefined ? undefined : parseInteger(flag, text, MAX_INT32, min);
+}
+
+/** Like `parseInteger`, for a flag that takes a TCP port. */
+export const parsePort = (flag: string, text: string): number => parseInteger(flag, text, MAX_PORT);
 
 export interface TopicSelection {
   readonly topic: string;
@@ -41,10 +41,17 @@ export interface TopicSelection {
   readonly only: number | undefined;
 }
 
-/** Parses values such as `orders` and `orders:0,1`. */
-export const topicSelections = (values: readonly string[]): TopicSelection[] =>
-  values.flatMap((value) => {
-    const [topic = '', numbers] = value.split(/:(.*)/s);
-    const all = numbers?.split(',') ?? [undefined];
-    return all.map((one) => ({ topic, only: parseOptionalInteger(`--topic ${topic}:`, one) }));
+/** Parses values such as `orders` and `orders:0,1`. Throws ExitError for an invalid partition. */
+export function topicSelections(values: readonly string[]): TopicSelection[] {
+  return values.flatMap((value): TopicSelection[] => {
+    const topicEnd = value.indexOf(':');
+    if (topicEnd < 0) return [{ topic: value, only: undefined }];
+
+    const topic = value.slice(0, topicEnd);
+    const partitions = value.slice(topicEnd + 1).split(',');
+    return partitions.map((text) => ({
+      topic,
+      only: parseInteger(`--topic ${topic}:`, text, MAX_INT32),
+    }));
   });
+}

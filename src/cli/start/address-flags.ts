@@ -14,7 +14,7 @@ import { type Endpoint, isWildcardAddress } from '../../settings/listeners';
 import { Settings } from '../../settings/settings';
 import { ExitError, USAGE } from '../shared/output';
 
-export interface AddressFlags {
+interface AddressFlags {
   readonly port: number | undefined;
   readonly host: string | undefined;
   readonly advertisedHost: string | undefined;
@@ -25,54 +25,72 @@ export interface AddressFlags {
 }
 
 /**
- * Changes the listener that applications use. Other listeners of a single node move to free ports
- * if the port is 0 or is theirs, and to the host if it is a loopback address. Throws ExitError or
- * OperatorError.
+ * Changes the address of the listener that applications use. Other listeners of a single node move
+ * to free ports if the port is 0 or is theirs, and to the host if it is a loopback address. Throws
+ * ExitError if there is no listener for clients, and OperatorError for invalid settings.
  */
-export function withAddressFlags(plan: NodePlan, flags: AddressFlags): NodePlan {
-  const { port, host, advertisedHost, advertisesPort } = flags;
-  const { listeners: before, advertised: given } = plan;
-  const clients = clientListeners(plan);
-  const main =
-    named(clients, flags.mainListener) ?? mainListener(clients, given, interBrokerName(plan));
-  if (main === undefined) {
-    throw new ExitError(
-      USAGE,
-      'ottla: --port, --host and --advertised-host change a listener for clients, but the ' +
-        'setting listeners contains none.',
-    );
-  }
+export function applyAddressFlags(plan: NodePlan, flags: AddressFlags): NodePlan {
+  const { port, host } = flags;
+  const target = findTargetListener(plan, flags);
   const isSingleNode = isSingleNodeCluster(new Settings(toSettings(plan)));
-  const moved = before
-    .filter((other) => isSingleNode && other !== main && (port === 0 || port === other.port))
-    .map(({ name }) => name);
-  const ofOther = (endpoint: Endpoint): Endpoint =>
-    moved.includes(endpoint.name) ? { ...endpoint, port: 0 } : endpoint;
+
+  const needsFreePort = (listener: Endpoint): boolean =>
+    isSingleNode && listener !== target && (port === 0 || port === listener.port);
+  const movedNames = plan.listeners.filter(needsFreePort).map(({ name }) => name);
+  const movePortIfNeeded = (endpoint: Endpoint): Endpoint =>
+    movedNames.includes(endpoint.name) ? { ...endpoint, port: 0 } : endpoint;
 
   // A user who chooses a loopback address does not expect an open listener for controllers.
-  const isLocal = isSingleNode && host !== undefined && isLoopback(host);
-  const listeners = before.map((one) =>
-    one === main
-      ? { ...one, host: host ?? one.host, port: port ?? one.port }
-      : ofOther(isLocal && !isLoopback(one.host) ? { ...one, host } : one),
-  );
-  // Once advertised.listeners is set, clients learn only the listeners that it contains.
-  const all = clients.map((one) => (isWildcardAddress(one.host) ? { ...one, host: '' } : one));
-  const advertised = (given.length === 0 && advertisedHost !== undefined ? all : given).map(
-    (one) =>
-      one.name !== main.name
-        ? ofOther(one)
-        : {
-            name: one.name,
-            host: advertisedHost ?? reachableHost(one.host, host),
-            port: advertisesPort || one.port === main.port ? (port ?? one.port) : one.port,
-          },
-  );
-  // They contain the former address of this node, which would now look like another node.
-  const bootstrapServers = moved.length > 0 ? [] : plan.bootstrapServers;
+  const isLoopbackOnly = isSingleNode && host !== undefined && isLoopback(host);
+  const listeners = plan.listeners.map((listener) => {
+    if (listener === target) {
+      return { ...listener, host: host ?? listener.host, port: port ?? listener.port };
+    }
+    const newHost = isLoopbackOnly && !isLoopback(listener.host) ? host : listener.host;
+    return movePortIfNeeded({ ...listener, host: newHost });
+  });
+
+  const advertised = listAdvertised(plan, flags).map((endpoint) => {
+    if (endpoint.name !== target.name) return movePortIfNeeded(endpoint);
+    const followsListener = flags.advertisesPort || endpoint.port === target.port;
+    return {
+      name: endpoint.name,
+      host: chooseAdvertisedHost(endpoint.host, flags),
+      port: followsListener && port !== undefined ? port : endpoint.port,
+    };
+  });
+
+  // The bootstrap servers have this node's former address, which would now look like another node.
+  const bootstrapServers = movedNames.length > 0 ? [] : plan.bootstrapServers;
   return { ...plan, listeners, advertised, bootstrapServers };
 }
 
-/** Clients cannot reach a listener at a loopback address if `--host` names another address. */
-const reachableHost = (advertised: string, host: string | undefined): string =>
-  host !== undefined && !isWildcardAddress(host) && isLoopback(advertised) ? host : advertised;
+function findTargetListener(plan: NodePlan, flags: AddressFlags): Endpoint {
+  const candidates = clientListeners(plan);
+  const listener =
+    named(candidates, flags.mainListener) ??
+    mainListener(candidates, plan.advertised, interBrokerName(plan));
+  if (listener !== undefined) return listener;
+  throw new ExitError(
+    USAGE,
+    'ottla: --port, --host and --advertised-host change a listener for clients, but the ' +
+      'setting listeners contains none.',
+  );
+}
+
+/** Returns the entries of `advertised.listeners` before the flags change them. */
+function listAdvertised(plan: NodePlan, { advertisedHost }: AddressFlags): readonly Endpoint[] {
+  if (plan.advertised.length > 0 || advertisedHost === undefined) return plan.advertised;
+  // Once the setting exists, clients learn only the listeners in it, so it must have them all.
+  // Kafka reads an empty host as the name of this machine.
+  return clientListeners(plan).map((listener) =>
+    isWildcardAddress(listener.host) ? { ...listener, host: '' } : listener,
+  );
+}
+
+function chooseAdvertisedHost(currentHost: string, { host, advertisedHost }: AddressFlags): string {
+  if (advertisedHost !== undefined) return advertisedHost;
+  // Clients cannot reach a listener at a loopback address if `--host` names another address.
+  if (host !== undefined && !isWildcardAddress(host) && isLoopback(currentHost)) return host;
+  return currentHost;
+}

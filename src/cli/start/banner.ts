@@ -1,91 +1,115 @@
-/** What `ottla start` shows for several nodes, and below the ready line of one on a terminal. */
-
+/**
+ * Formats the longer messages of `ottla start`: the banner of a single node in a terminal, and the
+ * overview of a compose file with several nodes.
+ */
 import { isLoopback } from '../../base/addresses';
 import { isController } from '../../broker/plan/node-plan';
 import { hostAndPort, type ListenerConfig } from '../../settings/listeners';
-import { type ClientFiles, shortPath } from '../client-files';
-import { consoleLine, metricsNote, registryLines } from '../shared/http-port';
-import type { Running, RunningNode } from './run-embedded';
+import { type ClientFiles, shortenPath } from '../client-files';
+import { appendMetricsUrl, formatServiceLines, type HttpUrls } from '../shared/http-port';
+import { DEFAULT_PORT } from '../shared/values';
+import type { Deployment, RunningNode } from './run-embedded';
 
-export interface BannerOptions {
+interface BannerOptions {
   /** The listeners for clients. */
   readonly listeners: readonly ListenerConfig[];
-  /** Empty if the data is in memory. */
+  /** The log directories. There are none if the data is in memory. */
   readonly dirs: readonly string[];
   readonly files: ClientFiles | undefined;
   /** How the user runs ottla, for example `npx ottla`. */
   readonly command: string;
   /** The lines about the HTTP port. */
-  readonly http?: readonly string[];
+  readonly httpLines?: readonly string[];
 }
 
-export function startupBanner(screen: BannerOptions): string {
-  const { listeners, dirs, files, command, http = [] } = screen;
-  const data = dirs.join(', ') || 'in memory, lost when the broker stops';
-  const lines = ['', ...http, `  Data     ${data}`, '  Stop     Ctrl-C', ''];
+/** Tells a new user where the data is, how to stop the node, and how to send a first message. */
+export function formatBanner(options: BannerOptions): string {
+  const { listeners, dirs, httpLines = [] } = options;
+  const dataLocation = dirs.join(', ') || 'in memory, lost when the broker stops';
+  const lines = ['', ...httpLines, `  Data     ${dataLocation}`, '  Stop     Ctrl-C', ''];
+
   const listener = listeners.find(({ advertised }) => isLoopback(advertised.host)) ?? listeners[0];
-  if (listener === undefined) return lines.join('\n');
-  const address = hostAndPort(listener);
-  const [file] = Object.values(files?.clientProperties ?? {});
-  const isOpen = listener.protocol === 'PLAINTEXT';
-  const options =
-    (address === 'localhost:9092' ? '' : ` -b ${address}`) +
-    (isOpen ? '' : ` --command-config ${file === undefined ? 'FILE' : shortPath(file)}`);
-  return [
-    ...lines,
-    '  Send and read a first message in another terminal:',
-    `    echo hello | ${command} produce greetings${options}`,
-    `    ${command} consume greetings${options}`,
-    ...(isOpen || file !== undefined ? [] : [`  FILE contains ${needs(listener, files)}`]),
-    '',
-  ].join('\n');
+  if (listener !== undefined) lines.push(...formatFirstSteps(listener, options), '');
+  return lines.join('\n');
 }
 
-const needs = ({ protocol }: ListenerConfig, files: ClientFiles | undefined): string =>
-  protocol === 'SSL' && files?.caCertificate !== undefined
-    ? `the lines security.protocol=SSL and ssl.ca.location=${files.caCertificate}`
-    : `the client settings for ${protocol}: see docs/reference/commands.md`;
+function formatFirstSteps(listener: ListenerConfig, { files, command }: BannerOptions): string[] {
+  const address = hostAndPort(listener);
+  const [configFile] = Object.values(files?.clientProperties ?? {}).map(shortenPath);
+  const needsConfig = listener.protocol !== 'PLAINTEXT';
+  const args = ['greetings'];
+  if (address !== `localhost:${DEFAULT_PORT}`) args.push('-b', address);
+  if (needsConfig) args.push('--command-config', configFile ?? 'FILE');
 
-/** The fields at the top level of the JSON are of the first cluster. */
-export function clusterLines({ clusters, helpers }: Running, isJson: boolean): string {
-  const { controlUrl, controlToken } = helpers ?? {};
-  const serversOf = (nodes: readonly RunningNode[]) =>
-    nodes.flatMap(({ address }) => address ?? []).join(',');
-  const consoleOf = (nodes: readonly RunningNode[]) =>
-    nodes.map(({ host }) => host.httpPort?.consoleUrl).find(Boolean);
-  const registryOf = (nodes: readonly RunningNode[]) =>
-    nodes.map(({ host }) => host.registries[0]?.url).find(Boolean);
-  if (isJson) {
-    const [first = []] = clusters;
-    return JSON.stringify({
-      ready: true,
-      clusterId: first[0]?.clusterId,
-      bootstrapServers: serversOf(first),
-      nodes: clusters.flat().map(({ setup, nodeId, address, host }) => ({
-        service: setup.service,
-        nodeId,
-        address,
-        isController: isController(setup.plan),
-        httpUrl: host.httpPort?.url,
-        registryUrl: host.registries[0]?.url,
-      })),
-      consoleUrl: consoleOf(first),
-      registryUrl: registryOf(first),
-      controlUrl,
-      controlToken,
-      pid: process.pid,
-    });
+  const lines = [
+    '  Send and read a first message in another terminal:',
+    `    echo hello | ${command} produce ${args.join(' ')}`,
+    `    ${command} consume ${args.join(' ')}`,
+  ];
+  if (needsConfig && configFile === undefined) {
+    lines.push(describeConfigFile(listener, files?.caCertificate));
   }
-  return [
-    ...clusters.flatMap((nodes) => [
-      `ottla ready on ${serversOf(nodes)}`,
-      ...nodes.map(
-        ({ setup, nodeId, address = 'controller', host }) =>
-          `  ${setup.service}: node ${nodeId}, ${address}${metricsNote(host.httpPort?.url)}`,
-      ),
-      ...registryLines(registryOf(nodes)),
-      ...(nodes.some(({ host }) => host.httpPort) ? [consoleLine(consoleOf(nodes))] : []),
-    ]),
-    ...(controlUrl ? [`OTTLA_URL=${controlUrl}`, `OTTLA_TOKEN=${controlToken}`] : []),
-  ].join('\n');
+  return lines;
+}
+
+function describeConfigFile({ protocol }: ListenerConfig, caFile: string | undefined): string {
+  if (protocol === 'SSL' && caFile !== undefined) {
+    return `  FILE contains the lines security.protocol=SSL and ssl.ca.location=${caFile}`;
+  }
+  return `  FILE contains the client settings for ${protocol}: see docs/reference/commands.md`;
+}
+
+/** Lists the addresses of each cluster and of its nodes. */
+export function formatClusters({ clusters, helpers }: Deployment): string {
+  const lines: string[] = [];
+  for (const nodes of clusters) {
+    lines.push(`ottla ready on ${formatBootstrapServers(nodes)}`);
+    for (const { setup, nodeId, address, host } of nodes) {
+      const line = `  ${setup.service}: node ${nodeId}, ${address ?? 'controller'}`;
+      lines.push(appendMetricsUrl(line, host.httpPort?.url));
+    }
+    lines.push(...formatServiceLines(findUrls(nodes)));
+  }
+  if (helpers?.controlUrl) {
+    lines.push(`OTTLA_URL=${helpers.controlUrl}`, `OTTLA_TOKEN=${helpers.controlToken}`);
+  }
+  return lines.join('\n');
+}
+
+/** Returns the line for `--json`. `nodes` covers all clusters, the other fields only the first. */
+export function formatClustersJson({ clusters, helpers }: Deployment): string {
+  const [firstCluster = []] = clusters;
+  const { consoleUrl, registryUrl } = findUrls(firstCluster);
+  return JSON.stringify({
+    ready: true,
+    clusterId: firstCluster[0]?.clusterId,
+    bootstrapServers: formatBootstrapServers(firstCluster),
+    nodes: clusters.flat().map(({ setup, nodeId, address, host }) => ({
+      service: setup.service,
+      nodeId,
+      address,
+      isController: isController(setup.plan),
+      httpUrl: host.httpPort?.url,
+      registryUrl: host.registries[0]?.url,
+    })),
+    consoleUrl,
+    registryUrl,
+    controlUrl: helpers?.controlUrl,
+    controlToken: helpers?.controlToken,
+    pid: process.pid,
+  });
+}
+
+function formatBootstrapServers(nodes: readonly RunningNode[]): string {
+  const addresses = nodes.map((node) => node.address);
+  return addresses.filter((address) => address !== undefined).join(',');
+}
+
+/** Takes each URL from the first node that serves it. */
+function findUrls(nodes: readonly RunningNode[]): HttpUrls {
+  return {
+    httpUrl: nodes.map(({ host }) => host.httpPort?.url).find(Boolean),
+    consoleUrl: nodes.map(({ host }) => host.httpPort?.consoleUrl).find(Boolean),
+    registryUrl: nodes.map(({ host }) => host.registries[0]?.url).find(Boolean),
+  };
 }

@@ -1,7 +1,10 @@
-/** Combines the plans of a compose file with the options of the command. */
-
+/**
+ * Prepares the brokers of a compose file to run in this process. `cli/compose` reads a plan for
+ * each of them, and this file applies the options of `ottla start` or `ottla exec` to those plans.
+ */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { invariant } from '../../base/invariant';
 import { randomPassword } from '../../broker/plan/client-access';
 import {
   hasOtherNodes,
@@ -28,15 +31,27 @@ import { type Compose, inFile, readCompose, serviceNotes } from '../compose/read
 import { checkNode, explainStartupError } from '../compose/validation';
 import { adaptToHost } from '../container/adapt-to-host';
 import { ExitError, printError, USAGE } from '../shared/output';
-import { parseInteger, settingsOf } from '../shared/values';
+import { MAX_PORT, parseInteger, settingsOf } from '../shared/values';
 import {
   DEFAULT_DIR,
-  flagProperties,
   MEMORY_DIR,
   type NodeSetup,
-  nodePlan,
+  planNode,
   type Sources,
+  toFlagSettings,
 } from './setup';
+
+interface PlannedCluster {
+  readonly nodes: readonly PlacedNode[];
+  /** Infinite if some brokers run elsewhere, because their number is then unknown. */
+  readonly brokerCount: number;
+}
+
+/**
+ * A listener may need a free port, and its node one for an additional listener. The third is spare,
+ * because a port that is free now can be one that the file names.
+ */
+const FREE_PORTS_PER_LISTENER = 3;
 
 /** These flags describe one node, or generate secrets that the file's security settings lack. */
 const SINGLE_NODE_FLAGS = [
@@ -49,88 +64,125 @@ const SINGLE_NODE_FLAGS = [
   'tls',
 ] as const;
 
-/** Rejects with an ExitError that says what is wrong. */
-export const composeOf = (options: StartOptions, shell: NodeJS.ProcessEnv, log: Logger) =>
-  readCompose(
-    options.file ?? '',
-    {
-      shell,
-      overriding: options.env === true ? shell : {},
-      topics: options.plannedTopics ?? topicsOf(options.topics),
-    },
-    log,
-  );
+/** Reads the compose file of the options. Rejects with an ExitError that says what is wrong. */
+export function readComposeFile(
+  options: StartOptions,
+  shell: NodeJS.ProcessEnv,
+  log: Logger,
+): Promise<Compose> {
+  invariant(options.file !== undefined, 'the options name a compose file');
+  const topics = options.plannedTopics ?? topicsOf(options.topics);
+  return readCompose(options.file, { shell, overriding: options.env ? shell : {}, topics }, log);
+}
 
-/** The nodes of each cluster. Rejects with an ExitError or OperatorError. */
-export async function composeSetups(
+/**
+ * Returns the nodes of each cluster, and prints notes about what differs from the file. Rejects
+ * with an ExitError or OperatorError if a flag or setting is invalid.
+ */
+export async function planComposeNodes(
   compose: Compose,
   options: StartOptions,
   platform: Platform,
 ): Promise<NodeSetup[][]> {
+  const clusters = compose.isSingleNode
+    ? [await planSingleNode(compose.clusters[0].nodes[0], options, platform.log)]
+    : await planSeveralNodes(compose, options, platform);
+
   const notes: string[] = [];
-  const setupOf = ({ service, plan, variables, mainListener }: PlacedNode, brokers: number) => {
-    notes.push(...serviceNotes(service, checkNode(service, plan, brokers)));
-    const registry = checkRegistry(plan, options);
+  const createSetup = (node: PlacedNode, brokerCount: number): NodeSetup => {
+    const { service, plan, variables, mainListener } = node;
+    notes.push(...serviceNotes(service, checkNode(service, plan, brokerCount)));
+    const registry = planRegistry(plan, options);
     notes.push(...serviceNotes(service, registry.notes));
-    const explain = (error: unknown) => explainStartupError(service, error);
     return {
-      plan: capReplicas(registry.plan, brokers),
+      plan: capReplicas(registry.plan, brokerCount),
       variables,
       service: service.name,
       mainListener,
-      explain,
+      explain: (error) => explainStartupError(service, error),
     };
   };
-  const clusters = compose.isSingleNode
-    ? [await singleNode(compose.clusters[0].nodes[0], options, platform.log)]
-    : await severalNodes(compose, options, platform);
   const setups = await inFile(compose.file, () =>
-    clusters.map(({ nodes, brokers }) => nodes.map((node) => setupOf(node, brokers))),
+    clusters.map(({ nodes, brokerCount }) => nodes.map((node) => createSetup(node, brokerCount))),
   );
   printNotes(options, [...notes, ...compose.notes]);
   return setups;
 }
 
-/** The brokers of a compose file must start even if its schema registry cannot. */
-function checkRegistry(given: NodePlan, options: StartOptions) {
-  const isAskedFor =
+/** Returns the sources for `--nodes`, which gives all brokers the settings of the file's first. */
+export function readFirstBroker(
+  compose: Compose,
+  options: StartOptions,
+  brokerCount: number,
+): Sources {
+  const [node] = compose.clusters[0].nodes;
+  printNotes(options, compose.notes);
+  return toSources({ ...node, plan: capReplicas(node.plan, brokerCount) }, options);
+}
+
+/** Drops a schema registry of the file that cannot work, because the brokers must still start. */
+function planRegistry(plan: NodePlan, options: StartOptions): { plan: NodePlan; notes: string[] } {
+  const isSetByFlag =
     options['registry-port'] !== undefined || settingsOf(options.set ?? []).has(REGISTRY_PORT);
-  if (isAskedFor || !given.settings.has(REGISTRY_PORT)) return { plan: given, notes: [] };
+  if (isSetByFlag || !plan.settings.has(REGISTRY_PORT)) return { plan, notes: [] };
+
   const { loginsOf }: typeof Access = require('../../tools/endpoints/registry-access');
-  const logins = loginsOf({ settings: new Settings(toSettings(given)), listeners: [] });
+  // The result is undefined if clients need no login, and empty if a password is not enough.
+  const logins = loginsOf({ settings: new Settings(toSettings(plan)), listeners: [] });
   if (logins?.length === 0) {
     const note = 'The schema registry is not served: no listener accepts just a password.';
-    return { plan: withoutSettings(given, [REGISTRY_PORT]), notes: [note] };
+    return { plan: withoutSettings(plan, [REGISTRY_PORT]), notes: [note] };
   }
   return {
-    plan: options.port === '0' ? withSettings(given, [[REGISTRY_PORT, '0']]) : given,
+    plan: options.port === '0' ? withSettings(plan, [[REGISTRY_PORT, '0']]) : plan,
     notes: logins ? ['The schema registry requires a user of this broker, with HTTP Basic.'] : [],
   };
 }
 
-async function singleNode(node: PlacedNode, options: StartOptions, log: Logger) {
-  const sources = sourcesOf(node, options);
-  const isAlone = !hasOtherNodes(node.plan);
+async function planSingleNode(
+  node: PlacedNode,
+  options: StartOptions,
+  log: Logger,
+): Promise<PlannedCluster> {
+  const sources = toSources(node, options);
+  if (hasOtherNodes(node.plan)) {
+    const plan = planNode(options, { ...sources, basePlan: await adaptToHost(node.plan, log) });
+    return { nodes: [{ ...node, plan }], brokerCount: Number.POSITIVE_INFINITY };
+  }
+
   // The bootstrap server is the container, which would now look like another node.
-  const existing = isAlone
-    ? { ...node.plan, bootstrapServers: [] }
-    : await adaptToHost(node.plan, log);
-  const given = nodePlan(options, { ...sources, existing });
-  const keepsHosts =
+  let plan = planNode(options, { ...sources, basePlan: { ...node.plan, bootstrapServers: [] } });
+  const hasExplicitHosts =
     (options.host ?? options['advertised-host']) !== undefined ||
-    sources.set.has('listeners') ||
-    sources.set.has('advertised.listeners') ||
-    !isAlone;
-  const plan = keepsHosts ? given : restrictToLoopback(given);
-  // The other nodes run elsewhere, so their number is unknown.
-  return { nodes: [{ ...node, plan }], brokers: isAlone ? 1 : Number.POSITIVE_INFINITY };
+    sources.overrides.has('listeners') ||
+    sources.overrides.has('advertised.listeners');
+  if (!hasExplicitHosts) plan = restrictToLoopback(plan);
+  return { nodes: [{ ...node, plan }], brokerCount: 1 };
 }
 
-async function severalNodes(
+async function planSeveralNodes(
   compose: Compose,
   options: StartOptions,
   { network, random }: Platform,
-) {
+): Promise<PlannedCluster[]> {
+  const dir = options.memory ? MEMORY_DIR : resolve(options.data ?? DEFAULT_DIR);
+  checkClusterFlags(compose, options, dir);
+  const clusters = applyClusterFlags(compose, options, dir);
+
+  const listeners = clusters.flatMap(({ nodes }) => nodes).flatMap(({ plan }) => plan.listeners);
+  const usedPorts = new Set(listeners.map(({ port }) => port));
+  const candidates = await freePorts(network, random, FREE_PORTS_PER_LISTENER * listeners.length);
+  const sparePorts = candidates.filter((port) => !usedPorts.has(port));
+  const resources = {
+    freePort: () => sparePorts.pop() ?? 0,
+    secret: randomPassword(random) + randomPassword(random),
+  };
+  return inFile(compose.file, () =>
+    clusters.map((cluster) => ({ ...cluster, nodes: formCluster(cluster.nodes, resources) })),
+  );
+}
+
+function checkClusterFlags(compose: Compose, options: StartOptions, dir: string): void {
   const flag = SINGLE_NODE_FLAGS.find((name) => options[name] !== undefined);
   if (flag !== undefined) {
     throw new ExitError(
@@ -139,7 +191,6 @@ async function severalNodes(
         'Change the file instead.',
     );
   }
-  const dir = options.memory ? MEMORY_DIR : resolve(options.data ?? DEFAULT_DIR);
   if (!options.memory && existsSync(join(dir, META_PROPERTIES_FILE))) {
     throw new ExitError(
       USAGE,
@@ -147,75 +198,57 @@ async function severalNodes(
         'Choose another directory with --data.',
     );
   }
-  let moved = 0;
-  const httpPorts = new Set<number>();
-  const withFlags = (node: PlacedNode): PlacedNode => {
-    const given = options.port === undefined ? node.plan : withPort(node, options.port, moved++);
-    const own = new Map([['log.dirs', join(dir, node.service.name)]]);
-    const plan = withSettings(
-      given,
-      merge(sourcesOf(node, options).set, flagProperties(options), own),
-    );
+}
+
+/** Applies the flags to all nodes, and gives each its own ports and a directory below `dir`. */
+function applyClusterFlags(compose: Compose, options: StartOptions, dir: string): PlannedCluster[] {
+  const allNodes = compose.clusters.flatMap(({ nodes }) => nodes);
+  const usedHttpPorts = new Set<number>();
+  const applyFlags = (node: PlacedNode): PlacedNode => {
+    const basePlan = applyPortFlag(node, allNodes.indexOf(node), options);
+    const { overrides } = toSources(node, options);
+    const dirSetting = new Map([['log.dirs', join(dir, node.service.name)]]);
+    const plan = withSettings(basePlan, merge(overrides, toFlagSettings(options), dirSetting));
     // A controller has no schema registry, so it must not take the port.
     const { settings } = isBroker(plan) ? plan : withoutSettings(plan, [REGISTRY_PORT]);
-    return { ...node, plan: { ...plan, settings: withOwnHttpPort(settings, httpPorts) } };
+    return { ...node, plan: { ...plan, settings: withOwnHttpPort(settings, usedHttpPorts) } };
   };
-  const clusters = compose.clusters.map(({ nodes, brokers }) => ({
-    nodes: nodes.map(withFlags),
-    brokers,
+  return compose.clusters.map(({ nodes, brokers }) => ({
+    nodes: nodes.map(applyFlags),
+    brokerCount: brokers,
   }));
-  const used = clusters.flatMap(({ nodes }) => nodes).flatMap(({ plan }) => plan.listeners);
-  // Each node needs at most one more listener, and each free port can be one that the file names.
-  const free = (await freePorts(network, random, 3 * used.length)).filter(
-    (port) => !used.some((listener) => listener.port === port),
-  );
-  const resources = {
-    freePort: () => free.pop() ?? 0,
-    secret: randomPassword(random) + randomPassword(random),
-  };
-  return inFile(compose.file, () =>
-    clusters.map(({ nodes, brokers }) => ({ nodes: formCluster(nodes, resources), brokers })),
-  );
 }
 
 /** The brokers get `--port` and the ports after it. All other listeners get free ports. */
-function withPort({ plan, mainListener }: PlacedNode, text: string, index: number): NodePlan {
-  const first = parseInteger('--port', text, 65_535 - index);
-  const moved = (at: Endpoint) => ({
-    ...at,
-    port: at.name === mainListener && first > 0 ? first + index : 0,
-  });
-  return { ...plan, listeners: plan.listeners.map(moved), advertised: plan.advertised.map(moved) };
-}
+function applyPortFlag(node: PlacedNode, nodeIndex: number, options: StartOptions): NodePlan {
+  const { plan, mainListener } = node;
+  if (options.port === undefined) return plan;
 
-/** For `--nodes`: all brokers get the settings of the first one in the file. */
-export function firstBroker(compose: Compose, options: StartOptions, brokers: number) {
-  const [node] = compose.clusters[0].nodes;
-  printNotes(options, compose.notes);
-  return sourcesOf({ ...node, plan: capReplicas(node.plan, brokers) }, options);
+  const firstPort = parseInteger('--port', options.port, MAX_PORT - nodeIndex);
+  const move = (endpoint: Endpoint): Endpoint => ({
+    ...endpoint,
+    port: endpoint.name === mainListener && firstPort > 0 ? firstPort + nodeIndex : 0,
+  });
+  return { ...plan, listeners: plan.listeners.map(move), advertised: plan.advertised.map(move) };
 }
 
 /** A compose file means the same as `--env` with the variables of its service. */
-function sourcesOf({ plan, variables, mainListener }: PlacedNode, options: StartOptions): Sources {
-  const set = settingsOf(options.set ?? []);
-  const all = merge(toSettings(plan), set);
-  const providers = new ConfigProviders(all, { files: nodeFiles, variables });
-  return {
-    existing: plan,
-    set: providers.resolveAll(set),
-    variables,
-    mainListener,
-    isForKafka: true,
-  };
+function toSources({ plan, variables, mainListener }: PlacedNode, options: StartOptions): Sources {
+  const rawOverrides = settingsOf(options.set ?? []);
+  const rawSettings = merge(toSettings(plan), rawOverrides);
+  const providers = new ConfigProviders(rawSettings, { files: nodeFiles, variables });
+  const overrides = providers.resolveAll(rawOverrides);
+  return { basePlan: plan, overrides, variables, mainListener, usesKafkaDefaults: true };
 }
 
 /** A topic cannot have more replicas than there are brokers. */
-const capReplicas = (plan: NodePlan, brokers: number): NodePlan => ({
-  ...plan,
-  topics: plan.topics.map((topic) =>
-    (topic.replicationFactor ?? 0) > brokers ? { ...topic, replicationFactor: brokers } : topic,
-  ),
-});
+function capReplicas(plan: NodePlan, brokerCount: number): NodePlan {
+  const topics = plan.topics.map((topic) => {
+    const hasTooMany = (topic.replicationFactor ?? 0) > brokerCount;
+    return hasTooMany ? { ...topic, replicationFactor: brokerCount } : topic;
+  });
+  return { ...plan, topics };
+}
 
 /** These lines are not in the log, because `ottla exec` shows its log only after a failure. */
 function printNotes(options: StartOptions, notes: readonly string[]): void {

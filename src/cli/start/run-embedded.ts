@@ -1,4 +1,7 @@
-/** Runs nodes like embedded brokers: several in one process, or with the test helpers. */
+/**
+ * Runs the nodes of a command in the way that the library embeds brokers in tests. `run.ts` loads
+ * this file only if there are several nodes in the process, or if they need the test helpers.
+ */
 import { invariant } from '../../base/invariant';
 import type { KafkaNode } from '../../broker/node';
 import { interBrokerName, mainListener, named, withDefaults } from '../../broker/plan/node-plan';
@@ -23,67 +26,75 @@ import type { NodeSetup } from './setup';
 
 export interface RunningNode extends Pick<KafkaNode, 'nodeId' | 'clusterId' | 'listeners'> {
   readonly setup: NodeSetup;
-  /** For applications. Only the brokers of embedded clusters have it. */
+  /** The `host:port` for applications. Only the brokers of embedded clusters have it. */
   readonly address?: string | undefined;
+  /** Has the HTTP port and the schema registries of the node. */
   readonly host: NodeHost;
 }
 
-export interface Running extends Pick<KafkaNode, 'failed' | 'stop'> {
+/** The test helpers of a broker or cluster, with its addresses. */
+export type TestBroker = WithHelpers & { readonly bootstrapServers: string };
+
+/** All nodes that a command runs in its process. */
+export interface Deployment extends Pick<KafkaNode, 'failed' | 'stop'> {
   readonly clusters: readonly (readonly RunningNode[])[];
   /** The test helpers of the first cluster. */
-  readonly helpers?: (WithHelpers & { readonly bootstrapServers: string }) | undefined;
+  readonly helpers?: TestBroker | undefined;
   /** Undefined if clients need neither a password nor TLS. */
   readonly access: StoredAccess | undefined;
-  /** Opens the port of each node that has none, if `isWanted`. Rejects with an OperatorError. */
+  /** Opens the missing HTTP ports of the selected nodes, or rejects with an OperatorError. */
   readonly openHttpPorts: EmbeddedCluster['openHttpPorts'];
 }
 
-/** The result stays valid if a test restarts a node. If it rejects, nothing stays open. */
+interface EmbeddingOptions {
+  /** Only the brokers of `ottla exec` and `ottla start --test` have these options. */
+  readonly testOptions: HelperOptions | undefined;
+  readonly access?: StoredAccess | undefined;
+}
+
+/**
+ * Starts a cluster for each list in `setups`. The result stays valid if a test restarts a node. If
+ * this rejects, nothing stays open.
+ */
 export async function runEmbedded(
   setups: readonly (readonly NodeSetup[])[],
-  { memory, control }: StartOptions,
+  { memory = false, control = false }: StartOptions,
   platform: Platform,
-  {
-    testOptions,
-    access,
-  }: { testOptions: HelperOptions | undefined; access?: StoredAccess | undefined },
-): Promise<Running> {
+  { testOptions, access }: EmbeddingOptions,
+): Promise<Deployment> {
   const isForTests = testOptions !== undefined;
-  const isSingle = setups.flat().length === 1;
-  const hasHelpers = isForTests || control === true;
-  const hasJournal = isSingle ? isForTests : hasHelpers;
-  const embedded = ({ plan }: NodeSetup) => ({
+  const isSingleNode = setups.flat().length === 1;
+  const hasHelpers = isForTests || control;
+  const hasJournal = isSingleNode ? isForTests : hasHelpers;
+  const toMember = ({ plan }: NodeSetup) => ({
     plan: withDefaults(plan, hasJournal ? [JOURNAL_SIZE] : []),
-    localHost: isSingle ? localHost : () => 'localhost',
+    localHost: isSingleNode ? localHost : () => 'localhost',
   });
-  const all = setups.map(
-    (nodes) =>
-      new EmbeddedCluster(platform, nodes.map(embedded), {
-        hasHelpers,
-        isInMemory: memory === true,
-        access,
-      }),
-  );
-  const stop = async () => void (await Promise.all(all.map((cluster) => cluster.stop())));
+  const clusterOptions = { hasHelpers, isInMemory: memory, access };
+  const clusters = setups.map((nodeSetups) => ({
+    nodeSetups,
+    cluster: new EmbeddedCluster(platform, nodeSetups.map(toMember), clusterOptions),
+  }));
+  const stop = async (): Promise<void> => {
+    await Promise.all(clusters.map(({ cluster }) => cluster.stop()));
+  };
+
   try {
-    const clusters = await Promise.all(all.map((cluster, at) => start(cluster, setups[at] ?? [])));
-    const [first] = all as [EmbeddedCluster];
-    const brokers = clusters[0]?.flatMap(({ address }) => address ?? []) ?? [];
-    const main = { brokers, bootstrapServers: brokers.join(',') };
-    const security = clientSecurity(access);
-    const createTopics = first.createTopics.bind(first);
-    const broker = isSingle
-      ? { ...runningBroker(first, security), ...(isForTests && main) }
-      : { ...main, clusterId: first.clusterId, security, createTopics };
+    const nodesByCluster = await Promise.all(
+      clusters.map(({ cluster, nodeSetups }) => startCluster(cluster, nodeSetups)),
+    );
+    invariant(clusters[0] && nodesByCluster[0], 'a command runs at least one cluster');
+    const helperOptions = { testOptions, access, isSingleNode };
+    const helpers = hasHelpers
+      ? await addHelpers(clusters[0].cluster, nodesByCluster[0], helperOptions)
+      : undefined;
     return {
-      clusters,
+      clusters: nodesByCluster,
       access,
-      helpers: hasHelpers
-        ? await withHelpers(first, { ...testOptions, control: true }, broker)
-        : undefined,
-      failed: Promise.race(all.map(({ failed }) => failed)),
+      helpers,
+      failed: Promise.race(clusters.map(({ cluster }) => cluster.failed)),
       async openHttpPorts(isWanted) {
-        for (const cluster of all) await cluster.openHttpPorts(isWanted);
+        for (const { cluster } of clusters) await cluster.openHttpPorts(isWanted);
       },
       stop,
     };
@@ -93,26 +104,56 @@ export async function runEmbedded(
   }
 }
 
-async function start(
+async function startCluster(
   cluster: EmbeddedCluster,
   setups: readonly NodeSetup[],
 ): Promise<RunningNode[]> {
+  const members = cluster.nodes.map((node, index) => {
+    const setup = setups[index];
+    invariant(setup !== undefined, 'each node was created from a setup');
+    return { node, setup };
+  });
   await cluster.openHttpPorts(enablesHttpPort);
+
   // `cluster.start` awaits the same starts, but these reject first and name the settings' source.
-  const starts = cluster.nodes.map((node, at) =>
-    node.start().catch((error: unknown) => Promise.reject(setups[at]?.explain?.(error) ?? error)),
+  const nodeStarts = members.map(({ node, setup }) =>
+    node.start().catch((error: unknown) => {
+      throw setup.explain?.(error) ?? error;
+    }),
   );
-  await Promise.all([...starts, cluster.start(setups.flatMap(({ plan }) => plan.topics))]);
-  return cluster.nodes.map((node, at) => runningNode(node, setups[at] as NodeSetup));
+  const topics = setups.flatMap(({ plan }) => plan.topics);
+  await Promise.all([...nodeStarts, cluster.start(topics)]);
+  return members.map(({ node, setup }) => toRunningNode(node, setup));
 }
 
-function runningNode(node: EmbeddedNode, setup: NodeSetup): RunningNode {
+function toRunningNode(node: EmbeddedNode, setup: NodeSetup): RunningNode {
   invariant(node.broker !== undefined, 'the node has started');
   const { nodeId, clusterId, listeners } = node.broker;
   // A client can use only one listener, because listeners may differ in their security.
-  const all = node.listeners.map(({ name, advertised }) => ({ ...advertised, name }));
-  const main =
-    named(all, setup.mainListener) ?? mainListener(all, all, interBrokerName(setup.plan));
-  const address = main && hostAndPort(main);
+  const endpoints = node.listeners.map(({ name, advertised }) => ({ ...advertised, name }));
+  const endpoint =
+    named(endpoints, setup.mainListener) ??
+    mainListener(endpoints, endpoints, interBrokerName(setup.plan));
+  const address = endpoint && hostAndPort(endpoint);
   return { setup, nodeId, clusterId, listeners, address, host: node.nodeHost };
+}
+
+/** Creates the test helpers of a running cluster, and serves them on a control port. */
+function addHelpers(
+  cluster: EmbeddedCluster,
+  nodes: readonly RunningNode[],
+  { testOptions, access, isSingleNode }: EmbeddingOptions & { readonly isSingleNode: boolean },
+): Promise<TestBroker> {
+  const options = { ...testOptions, control: true };
+  const security = clientSecurity(access);
+  const brokers = nodes.map((node) => node.address).filter((address) => address !== undefined);
+  const addresses = { brokers, bootstrapServers: brokers.join(',') };
+  if (isSingleNode) {
+    const broker = runningBroker(cluster, security);
+    // Tests get only the address of the listener for applications.
+    return withHelpers(cluster, options, testOptions ? { ...broker, ...addresses } : broker);
+  }
+  const createTopics = cluster.createTopics.bind(cluster);
+  const clusterInfo = { ...addresses, clusterId: cluster.clusterId, security, createTopics };
+  return withHelpers(cluster, options, clusterInfo);
 }

@@ -9,6 +9,7 @@ import {
   clientListeners,
   hasOtherNodes,
   type NodePlan,
+  type PlannedTopic,
   planOf,
   withDefaults,
   withSettings,
@@ -20,18 +21,23 @@ import { ConfigProviders } from '../../settings/config-providers';
 import { type Use, withFastDefaults } from '../../settings/differences';
 import { merge } from '../../settings/merge';
 import { isKnownSetting, type Properties } from '../../settings/settings';
-import { httpFlags, registryFlags, type StartOptions, topicsOf } from '../commands/start-options';
+import { type StartOptions, toHttpSettings, topicsOf } from '../commands/start-options';
+import type * as AdaptToHost from '../container/adapt-to-host';
+import type * as Translate from '../container/translate';
+import type * as Variables from '../container/variables';
 import { ExitError, USAGE } from '../shared/output';
 import { readProperties } from '../shared/properties-file';
-import { parseInteger, settingsOf } from '../shared/values';
+import { DEFAULT_PORT, MAX_INT32, parseInteger, parsePort, settingsOf } from '../shared/values';
 
 /** The path of the data on the disk in memory. */
 export const MEMORY_DIR = '/ottla';
 export const DEFAULT_DIR = 'ottla-data';
-const MAX_NODE_ID = 2 ** 31 - 1;
+/** Kafka's usual port for controllers. */
+const DEFAULT_CONTROLLER_PORT = 9093;
 
+/** Everything that a command needs to start one node. */
 export interface NodeSetup {
-  /** Without placeholders. */
+  /** The placeholders of config providers, such as `${env:NAME}`, are already replaced. */
   readonly plan: NodePlan;
   /** The environment of the node. With a docker-compose file, it is that of the service. */
   readonly variables: NodeJS.ProcessEnv;
@@ -43,61 +49,89 @@ export interface NodeSetup {
   readonly explain?: (error: unknown) => unknown;
 }
 
-/** Without placeholders. */
+/** The settings from all sources except flags and defaults, with their placeholders replaced. */
 export interface Sources extends Pick<NodeSetup, 'variables' | 'mainListener'> {
   /** The settings of the properties file, if there is one. */
-  readonly file?: Properties | undefined;
+  readonly fileSettings?: Properties | undefined;
   /** What the file says, and with `--env` also the environment. It has all topics. */
-  readonly existing: NodePlan;
-  readonly set: Properties;
-  /** A complete file, or the variables of an image, imply Kafka's defaults. */
-  readonly isForKafka: boolean;
+  readonly basePlan: NodePlan;
+  /** The settings of `--set`. */
+  readonly overrides: Properties;
+  /** A complete file, or the variables of an image, imply Kafka's defaults instead of ottla's. */
+  readonly usesKafkaDefaults: boolean;
 }
 
-export interface Defaults {
+interface Defaults {
+  /** Selects the defaults that ottla uses in place of Kafka's slower ones. */
   readonly use: Use;
-  readonly port: string;
+  /** The port for clients. 0 chooses a free one. */
+  readonly port: number;
 }
 
-/** Adds the flags and the defaults. Throws ExitError or OperatorError. */
-export function nodePlan(
+/**
+ * Completes the sources with the flags and the defaults. Throws ExitError for an invalid flag, and
+ * OperatorError for an invalid setting.
+ */
+export function planNode(
   options: StartOptions,
-  { file, existing, set, mainListener, isForKafka }: Sources,
-  defaults: Defaults = { use: 'development', port: '9092' },
+  sources: Sources,
+  defaults: Defaults = { use: 'development', port: DEFAULT_PORT },
 ): NodePlan {
-  const { port, host, 'advertised-host': advertisedHost, data } = options;
-  const portIn = (text: string) => parseInteger('--port', text, 65_535);
-  const given = withSettings(existing, merge(set, flagProperties(options)));
-  // A complete file means the same as it does for Kafka.
-  const isComplete = file?.has('process.roles') || hasOtherNodes(existing);
-  const dir = isComplete && file ? [] : [['log.dirs', resolve(DEFAULT_DIR)] as const];
-  let plan = withDefaults(given, dir);
-  const isDefault = !isComplete && given.listeners.length === 0;
-  if (!isComplete) {
-    const address = { host: host ?? 'localhost', port: portIn(port ?? defaults.port) };
-    // 9093 is Kafka's usual port for controllers.
-    const controllerPort = () => (isDefault && address.port === 9092 ? 9093 : 0);
-    const firstId = data === undefined ? 1 : nodeIdOf(nodeDisk(), data);
-    plan = completeSingleNode(withDefaultListener(plan, address), { firstId, controllerPort });
-    if (!isForKafka) plan = { ...plan, settings: withFastDefaults(plan.settings, defaults.use) };
+  const { fileSettings, basePlan, overrides } = sources;
+  let plan = withSettings(basePlan, merge(overrides, toFlagSettings(options)));
+
+  // A complete file means the same as it does for Kafka, so ottla adds nothing to it.
+  const isComplete = fileSettings?.has('process.roles') || hasOtherNodes(basePlan);
+  if (!isComplete || fileSettings === undefined) {
+    plan = withDefaults(plan, [['log.dirs', resolve(DEFAULT_DIR)]]);
   }
-  if (isDefault && given.advertised.length === 0) {
-    if (advertisedHost === undefined) return plan;
-    const advertised = clientListeners(plan).map((at) => ({ ...at, host: advertisedHost }));
-    return { ...plan, advertised };
+  if (isComplete) return overrideAddresses(plan, options, sources);
+
+  const hasAddresses = plan.listeners.length > 0 || plan.advertised.length > 0;
+  plan = addSingleNodeDefaults(plan, options, defaults);
+  if (!sources.usesKafkaDefaults) {
+    plan = { ...plan, settings: withFastDefaults(plan.settings, defaults.use) };
   }
-  if ((port ?? host ?? advertisedHost) === undefined) return plan;
-  const { withAddressFlags }: typeof import('./address-flags') = require('./address-flags');
-  return withAddressFlags(plan, {
-    port: port === undefined ? undefined : portIn(port),
-    host,
-    advertisedHost,
-    mainListener,
-    advertisesPort: !set.has('advertised.listeners'),
+  if (hasAddresses) return overrideAddresses(plan, options, sources);
+
+  // The default listener already has the values of `--host` and `--port`.
+  const host = options['advertised-host'];
+  if (host === undefined) return plan;
+  return { ...plan, advertised: clientListeners(plan).map((listener) => ({ ...listener, host })) };
+}
+
+function addSingleNodeDefaults(
+  plan: NodePlan,
+  options: StartOptions,
+  defaults: Defaults,
+): NodePlan {
+  const { host = 'localhost', data: dataDir } = options;
+  const port = options.port === undefined ? defaults.port : parsePort('--port', options.port);
+  const hasUsualPorts = plan.listeners.length === 0 && port === DEFAULT_PORT;
+  const firstId = dataDir === undefined ? 1 : nodeIdOf(nodeDisk(), dataDir);
+  return completeSingleNode(withDefaultListener(plan, { host, port }), {
+    firstId,
+    controllerPort: () => (hasUsualPorts ? DEFAULT_CONTROLLER_PORT : 0),
   });
 }
 
-function fileProperties(file: string): Properties {
+/** Applies `--port`, `--host` and `--advertised-host` to listeners that the user has configured. */
+function overrideAddresses(plan: NodePlan, options: StartOptions, sources: Sources): NodePlan {
+  const { port, host, 'advertised-host': advertisedHost } = options;
+  if ((port ?? host ?? advertisedHost) === undefined) return plan;
+
+  const { applyAddressFlags }: typeof import('./address-flags') = require('./address-flags');
+  return applyAddressFlags(plan, {
+    port: port === undefined ? undefined : parsePort('--port', port),
+    host,
+    advertisedHost,
+    mainListener: sources.mainListener,
+    advertisesPort: !sources.overrides.has('advertised.listeners'),
+  });
+}
+
+/** Reads `server.properties`. Throws ExitError if it has variables or is meant for ZooKeeper. */
+function readServerProperties(file: string): Properties {
   const properties = readProperties(file);
   const names = [...properties.keys()];
   if (names.some((name) => name.startsWith('KAFKA_')) && !names.some(isKnownSetting)) {
@@ -107,9 +141,11 @@ function fileProperties(file: string): Properties {
         '`ottla start --env`, or name a docker-compose file that ends with .yml or .yaml.',
     );
   }
-  if (!properties.has('zookeeper.connect') || properties.has('process.roles')) return properties;
-  const { linesToDelete }: typeof import('./zookeeper') = require('./zookeeper');
-  throw new ExitError(USAGE, linesToDelete(file));
+  if (properties.has('zookeeper.connect') && !properties.has('process.roles')) {
+    const { explainConversion }: typeof import('./zookeeper') = require('./zookeeper');
+    throw new ExitError(USAGE, explainConversion(file));
+  }
+  return properties;
 }
 
 /** Reads the settings of the file, the environment and `--set`, and replaces their placeholders. */
@@ -118,49 +154,69 @@ export async function readSources(
   variables: NodeJS.ProcessEnv,
   log: Logger,
 ): Promise<Sources> {
+  const { file, env: readsEnvironment } = options;
   const topics = options.plannedTopics ?? topicsOf(options.topics);
-  const inFile = options.file === undefined ? new Map() : fileProperties(options.file);
-  const inSet = settingsOf(options.set ?? []);
+  const rawFileSettings = file === undefined ? new Map() : readServerProperties(file);
+  const rawOverrides = settingsOf(options.set ?? []);
+  const rawEnvSettings = readsEnvironment ? readEnvironment(variables) : new Map();
+
   // One source can define a provider that another one uses.
-  const all = merge(inFile, options.env ? environmentSettings(variables) : new Map(), inSet);
-  const providers = new ConfigProviders(all, { files: nodeFiles, variables });
-  const [settings, set] = [providers.resolveAll(inFile), providers.resolveAll(inSet)];
-  const file = options.file === undefined ? undefined : settings;
-  const sources = { file, set, variables, isForKafka: options.env || inFile.has('process.roles') };
-  if (!options.env) return { ...sources, existing: planOf(settings, topics) };
-  const { translate }: typeof import('../container/translate') = require('../container/translate');
-  const {
-    adaptToHost,
-  }: typeof import('../container/adapt-to-host') = require('../container/adapt-to-host');
-  // No port mapping exists here, so the legacy `port` setting must be the advertised port.
-  const own = { ...variables, KAFKA_PORT: variables.KAFKA_ADVERTISED_PORT };
-  const container = { variables: own, locate: (path: string) => path, file: inFile };
+  const rawSettings = merge(rawFileSettings, rawEnvSettings, rawOverrides);
+  const providers = new ConfigProviders(rawSettings, { files: nodeFiles, variables });
+  const fileSettings = providers.resolveAll(rawFileSettings);
+  const sources = {
+    fileSettings: file === undefined ? undefined : fileSettings,
+    overrides: providers.resolveAll(rawOverrides),
+    variables,
+    usesKafkaDefaults: readsEnvironment || rawFileSettings.has('process.roles'),
+  };
+  if (!readsEnvironment) return { ...sources, basePlan: planOf(fileSettings, topics) };
+
+  // `--env` plans the node as a container would, and then adapts it to this machine.
+  const { translate }: typeof Translate = require('../container/translate');
+  const { adaptToHost }: typeof AdaptToHost = require('../container/adapt-to-host');
+  const container = {
+    // No port mapping exists here, so the legacy `port` setting must be the advertised port.
+    variables: { ...variables, KAFKA_PORT: variables.KAFKA_ADVERTISED_PORT },
+    locate: (path: string) => path,
+    file: rawFileSettings,
+  };
   const { plan } = translate(container, log, providers);
-  const named = [...plan.topics.map(({ replicationFactor: _, ...topic }) => topic), ...topics];
-  const created = [...new Map(named.map((topic) => [topic.topic, topic])).values()];
-  return { ...sources, existing: await adaptToHost({ ...plan, topics: created }, log) };
+  return { ...sources, basePlan: await adaptToHost(mergeTopics(plan, topics), log) };
 }
 
-function environmentSettings(variables: NodeJS.ProcessEnv): Properties {
-  const ofImage: typeof import('../container/variables') = require('../container/variables');
-  return ofImage.variablesAsSettings(variables);
+function readEnvironment(variables: NodeJS.ProcessEnv): Properties {
+  const { variablesAsSettings }: typeof Variables = require('../container/variables');
+  return variablesAsSettings(variables);
 }
 
-export function flagProperties(options: StartOptions): Properties {
-  if (options.memory === true && options.data !== undefined) {
+/** The topics of the plan lose their replication factor, and `topics` replace their namesakes. */
+function mergeTopics(plan: NodePlan, topics: readonly PlannedTopic[]): NodePlan {
+  const topicsByName = new Map<string, PlannedTopic>();
+  for (const { replicationFactor: _, ...topic } of plan.topics) {
+    topicsByName.set(topic.topic, topic);
+  }
+  for (const topic of topics) topicsByName.set(topic.topic, topic);
+  return { ...plan, topics: [...topicsByName.values()] };
+}
+
+/** Converts the flags that stand for settings. Throws ExitError if they are invalid or conflict. */
+export function toFlagSettings(options: StartOptions): Properties {
+  const { 'node-id': nodeId, memory, data, durable, strict } = options;
+  if (memory && data !== undefined) {
     throw new ExitError(USAGE, 'ottla: --data and --memory cannot be used together.');
   }
-  if (options.memory === true && options.durable === true) {
+  if (memory && durable) {
     throw new ExitError(USAGE, 'ottla: --durable and --memory cannot be used together.');
   }
-  const { 'node-id': nodeId, memory, data, durable, strict } = options;
-  const properties = new Map([...httpFlags(options), ...registryFlags(options)]);
+
+  const settings = toHttpSettings(options);
   if (nodeId !== undefined) {
-    properties.set('node.id', String(parseInteger('--node-id', nodeId, MAX_NODE_ID)));
+    settings.set('node.id', String(parseInteger('--node-id', nodeId, MAX_INT32)));
   }
-  if (strict === true) properties.set('ottla.strict', 'true');
-  if (durable === true) properties.set('log.flush.interval.messages', '1');
-  if (memory === true) properties.set('log.dirs', MEMORY_DIR);
-  if (data !== undefined) properties.set('log.dirs', resolve(data));
-  return properties;
+  if (strict) settings.set('ottla.strict', 'true');
+  if (durable) settings.set('log.flush.interval.messages', '1');
+  if (memory) settings.set('log.dirs', MEMORY_DIR);
+  if (data !== undefined) settings.set('log.dirs', resolve(data));
+  return settings;
 }

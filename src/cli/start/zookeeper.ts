@@ -5,22 +5,29 @@ import { REMOVED } from '../container/other-versions';
 
 /** Settings that `listeners` and `advertised.listeners` have replaced. */
 const OLD_ADDRESS = /^(advertised\.)?(port|host\.name)$/;
+/** In a properties file, `=`, `:` or white space separates the name from the value. */
+const SETTING_LINE = /^\s*(?<name>[\w.]+)[\s=:]*(?<value>.*)$/;
 
-/** The message for the user. It contains no values, because they can be secret. */
-export function linesToDelete(file: string): string {
-  const lines = readFileSync(file, 'utf8')
-    .split(/\r?\n/)
-    .flatMap((line, index) => {
-      const [, name = '', value = ''] = /^\s*([\w.]+)[\s=:]*(.*)$/.exec(line) ?? [];
-      const start = `  line ${index + 1}: ${name}`;
-      if (OLD_ADDRESS.test(name)) return [`${start} (use --port, --host or --advertised-host)`];
-      // In ZooKeeper mode, -1 meant a generated broker id.
-      const isGeneratedId = name === 'broker.id' && value.trim() === '-1';
-      return isGeneratedId || REMOVED.some((pattern) => pattern.test(name)) ? [start] : [];
-    });
+/** Returns a message that lists the lines to delete. It omits their values, which can be secret. */
+export function explainConversion(file: string): string {
+  const fileLines = readFileSync(file, 'utf8').split(/\r?\n/);
+  const obsoleteLines: string[] = [];
+  for (const [index, line] of fileLines.entries()) {
+    const { name, value } = SETTING_LINE.exec(line)?.groups ?? {};
+    if (name === undefined) continue;
+
+    // In ZooKeeper mode, -1 meant a generated broker id.
+    const isGeneratedId = name === 'broker.id' && value?.trim() === '-1';
+    if (OLD_ADDRESS.test(name)) {
+      obsoleteLines.push(`  line ${index + 1}: ${name} (use --port, --host or --advertised-host)`);
+    } else if (isGeneratedId || REMOVED.some((pattern) => pattern.test(name))) {
+      obsoleteLines.push(`  line ${index + 1}: ${name}`);
+    }
+  }
+
   return [
     `ottla: ${file} is for a broker with ZooKeeper, which ottla does not need. Delete these lines:`,
-    ...lines,
+    ...obsoleteLines,
     'Then the file runs a single node. Give it an empty directory (log.dirs or --data), because',
     'the topics of the old directory are described in ZooKeeper. For several nodes see',
     'docs/guides/clusters.md.',

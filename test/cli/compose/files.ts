@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { toSettings } from '../../../src/broker/plan/node-plan';
 import type { StartOptions } from '../../../src/cli/commands/start-options';
-import { composeOf, composeSetups } from '../../../src/cli/start/compose';
+import { planComposeNodes, readComposeFile } from '../../../src/cli/start/compose';
 import type { NodeSetup } from '../../../src/cli/start/setup';
 import { nodePlatform } from '../../../src/platform/node';
 import { Sandbox } from '../command';
@@ -19,13 +19,13 @@ export class ComposeFiles extends Sandbox {
   }
 
   read(content: string | object, options: StartOptions = {}, shell = {}) {
-    return composeOf({ file: this.file(content), ...options }, shell, platform.log);
+    return readComposeFile({ file: this.file(content), ...options }, shell, platform.log);
   }
 
   /** The nodes of each cluster. */
   async setups(content: string | object, options: StartOptions = {}, shell = {}) {
     const compose = await this.read(content, options, shell);
-    return composeSetups(compose, { 'log-level': 'silent', ...options }, platform);
+    return planComposeNodes(compose, { 'log-level': 'silent', ...options }, platform);
   }
 
   async singleNode(content: string | object, options: StartOptions = {}, shell = {}) {
