@@ -21,7 +21,7 @@ import {
   type UnionType,
 } from './types';
 
-/** A type that is used at many levels would repeat its problems exponentially often. */
+/** Without a limit, a type that is used at many levels repeats its problems exponentially. */
 const MAX_PROBLEMS = 50;
 
 /** For each kind of reader, the other kinds that it can read. */
@@ -55,8 +55,8 @@ export function findIncompatibilities(reader: Type, writer: Type, roles: Roles):
 }
 
 /**
- * Has one method for each rule. The paths in a result are relative to the method's arguments, so
- * the result for two records is valid wherever the schemas use them.
+ * Has one method for each rule. The paths in a result are relative to the compared types, which
+ * have the empty path. The result for two records is thus valid wherever the schemas use them.
  */
 class Comparison {
   /** A recursive use of a record adds no problem to those that its first use reports. */
@@ -133,6 +133,7 @@ class Comparison {
       const compareFields = () => this.#compareFields(reader, writer, location.depth + 1);
       return this.#recordResults.getOrCompute(reader, writer, compareFields);
     }
+    // Primitive types have no content.
     return [];
   }
 
@@ -180,7 +181,7 @@ class Comparison {
     const [writerField, secondMatch] = [readerField.name, ...readerField.aliases]
       .map((name) => writer.fields.get(name))
       .filter((field) => field !== undefined);
-    if (writerField === undefined) return this.#checkAddedField(readerField, location);
+    if (writerField === undefined) return this.#checkReaderOnlyField(readerField, location);
     if (secondMatch !== undefined) {
       const reason =
         `${location.subject} matches both ${writerField.name} and ${secondMatch.name} ` +
@@ -190,7 +191,7 @@ class Comparison {
     return prefixPaths('/type', this.compare(readerField.type, writerField.type, location));
   }
 
-  #checkAddedField(field: Field, { subject }: Location): Incompatibility[] {
+  #checkReaderOnlyField(field: Field, { subject }: Location): Incompatibility[] {
     if (field.default !== undefined) return [];
     const { reader, writer } = this.roles;
     const reason = `${subject} has no default in ${reader}, and ${writer} lacks it.`;

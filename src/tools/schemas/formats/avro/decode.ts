@@ -40,7 +40,7 @@ class Decoder {
   #position = 0;
   #json = '';
   #pendingChunks: string[] = [];
-  /** This includes the pending chunks. */
+  /** The length of `#json` and `#pendingChunks` together. */
   #jsonLength = 0;
 
   constructor(
@@ -57,7 +57,7 @@ class Decoder {
     if (this.#position < size) {
       throw new DataError(`The value ends after ${this.#position} of ${size} bytes.`);
     }
-    this.#flush();
+    this.#joinPendingChunks();
     return this.#json;
   }
 
@@ -88,17 +88,18 @@ class Decoder {
   #decodeCollection(collection: CollectionType): void {
     const isMap = collection.kind === 'map';
     this.#append(isMap ? '{' : '[');
-    let remainingInBlock = this.#readBlockCount();
+    let remainingInBlock = this.#readBlockItemCount();
     for (let index = 0; remainingInBlock > 0; index++) {
       const key = isMap ? this.#readString() : index;
       if (index > 0) this.#append(',');
       this.#decodeMember(key, collection.itemType);
       remainingInBlock--;
-      if (remainingInBlock === 0) remainingInBlock = this.#readBlockCount();
+      if (remainingInBlock === 0) remainingInBlock = this.#readBlockItemCount();
     }
     this.#append(isMap ? '}' : ']');
   }
 
+  /** A string is the key of a member in an object. A number is an index, for error messages. */
   #decodeMember(key: string | number, type: Type): void {
     if (typeof key === 'string') this.#append(`${JSON.stringify(key)}:`);
     this.#path.push(key);
@@ -135,7 +136,7 @@ class Decoder {
     }
   }
 
-  #readBlockCount(): number {
+  #readBlockItemCount(): number {
     const count = Number(this.#readInteger('long'));
     // The size in bytes follows a negative count, for readers that skip the block.
     if (count < 0) this.#readInteger('long');
@@ -193,10 +194,10 @@ class Decoder {
       );
     }
     this.#pendingChunks.push(text);
-    if (this.#pendingChunks.length === MAX_PENDING_CHUNKS) this.#flush();
+    if (this.#pendingChunks.length === MAX_PENDING_CHUNKS) this.#joinPendingChunks();
   }
 
-  #flush(): void {
+  #joinPendingChunks(): void {
     this.#json += this.#pendingChunks.join('');
     this.#pendingChunks = [];
   }

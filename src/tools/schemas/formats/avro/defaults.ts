@@ -21,7 +21,7 @@ export function parseDefault(type: Type, json: Json | undefined): Json | undefin
   return JAVA_DOUBLE_LITERAL.test(literal) ? new JsonNumber(literal) : json;
 }
 
-/** Checks defaults against their types. It caches its verdicts, so changed types need a new one. */
+/** Checks defaults against their types. Verdicts are cached, so discard it if a type changes. */
 export class DefaultValidator {
   /** A default that contains itself is infinite, and therefore invalid. */
   readonly #recordVerdicts = new PairCache<RecordType, Json, boolean>({ resultOnCycle: false });
@@ -48,7 +48,10 @@ export class DefaultValidator {
         return type.branches.some((branch) => this.isValid(branch, json, depth));
       case 'record':
         return isObject(json) && this.#areFieldsValid(type, json, depth + 1);
-      default:
+      case 'string':
+      case 'bytes':
+      case 'enum':
+      case 'fixed':
         return typeof json === 'string';
     }
   }
@@ -60,6 +63,7 @@ export class DefaultValidator {
   #areFieldsValid(record: RecordType, json: JsonObject, depth: number): boolean {
     return this.#recordVerdicts.getOrCompute(record, json, () =>
       [...record.fields.values()].every((field) => {
+        // An explicit null overrides the field's default, so `??` would be wrong.
         const value = json.has(field.name) ? json.get(field.name) : field.default;
         return value !== undefined && this.isValid(field.type, value, depth);
       }),
@@ -75,7 +79,7 @@ export function normalizeDefault(declaredType: Type, json: Json): Json | undefin
   const type = declaredType.kind === 'union' ? declaredType.branches[0] : declaredType;
   if (type === undefined) return json;
 
-  if (Array.isArray(json)) return json.map((item) => normalizeMember(type, item));
+  if (Array.isArray(json)) return json.map((item, index) => normalizeMember(type, item, index));
   if (isObject(json)) {
     return new Map(Array.from(json, ([key, member]) => [key, normalizeMember(type, member, key)]));
   }
@@ -85,12 +89,17 @@ export function normalizeDefault(declaredType: Type, json: Json): Json | undefin
 }
 
 /** Inside an array or an object, a value that cannot be converted stays as it is. */
-function normalizeMember(parent: Type, member: Json, key?: string): Json {
-  if (isCollection(parent)) return normalizeDefault(parent.itemType, member) ?? member;
-  if (parent.kind !== 'record' || key === undefined) return member;
-  const field = parent.fields.get(key);
-  if (field === undefined) return member;
-  return normalizeDefault(field.type, member) ?? member;
+function normalizeMember(parent: Type, member: Json, key: string | number): Json {
+  const type = findMemberType(parent, key);
+  if (type === undefined) return member;
+  const normalizedMember = normalizeDefault(type, member);
+  return normalizedMember === undefined ? member : normalizedMember;
+}
+
+function findMemberType(parent: Type, key: string | number): Type | undefined {
+  if (isCollection(parent)) return parent.itemType;
+  if (parent.kind !== 'record' || typeof key !== 'string') return undefined;
+  return parent.fields.get(key)?.type;
 }
 
 function normalizeNumber({ kind }: Type, json: JsonNumber): Json | undefined {

@@ -7,7 +7,7 @@ import { findBytesLogicalType, findIntegerLogicalType, isUuidString } from './lo
 import { encodeVarint, type IntegerKind, isInRange, prefixWithLength } from './numbers';
 import type { ScalarType } from './types';
 
-/** Decoding gives this many digits without an exponent only for a long. */
+/** Decoding prints large floats with an exponent, so this many plain digits suggest a long. */
 const LONG_LITERAL = /^-?\d{16,}$/;
 
 /** The bytes of a value. */
@@ -119,6 +119,7 @@ function encodeBytes(type: ScalarType, json: Json, context: ScalarContext): Enco
   return { ...content, bytes: prefixWithLength(content.bytes) };
 }
 
+/** In a default, each character of a string stands for one byte. */
 function parseDefaultBytes(json: Json): Encoded | undefined {
   if (typeof json !== 'string') return undefined;
   return { bytes: Buffer.from(json, 'latin1'), isExact: false };

@@ -18,8 +18,12 @@ import {
   type UnionType,
 } from './types';
 
-/** Defaults inside defaults can make a small value exponentially large. Each level copies once. */
+/**
+ * Limits the work for one value, which nested defaults can make exponentially large. Each level of
+ * nesting copies the bytes inside it, so a byte can count several times.
+ */
 const MAX_COPIED_BYTES = 128 * 1024 * 1024;
+/** An array or a map is a series of blocks, and ends with a block of zero items. */
 const END_OF_BLOCKS = markExact(encodeVarint(0));
 
 /** How far the encoder got before it failed. A record adds one for each field that did fit. */
@@ -63,7 +67,7 @@ class Encoder {
 
   encode(type: Type, json: Json, location: Location): Result {
     if (location.depth > MAX_DEPTH) throw new DataError(`The value has over ${MAX_DEPTH} levels.`);
-    return this.#encodeByKind(type, json, location) ?? rejectValue(type, json, location);
+    return this.#encodeByKind(type, json, location) ?? createTypeFailure(type, json, location);
   }
 
   /** Returns undefined if the JSON is not the kind of value that the type needs. */
@@ -91,7 +95,9 @@ class Encoder {
 
   #encodeRecord(record: RecordType, json: JsonObject, location: Location): Result {
     for (const key of json.keys()) {
-      if (!location.isDefault && !record.fields.has(key)) return rejectKey(record, key, location);
+      if (!location.isDefault && !record.fields.has(key)) {
+        return createUnknownFieldFailure(record, key, location);
+      }
     }
 
     const parts: Encoded[] = [];
@@ -105,13 +111,14 @@ class Encoder {
 
   #encodeField(field: Field, json: Json | undefined, location: Location): Result {
     if (json !== undefined) return this.encode(field.type, json, location);
-    if (field.default === undefined) return rejectValue(field.type, undefined, location);
+    if (field.default === undefined) return createTypeFailure(field.type, undefined, location);
 
     let result = this.#defaultResults.get(field);
     if (result === undefined) {
       result = this.encode(field.type, field.default, { ...location, isDefault: true });
       this.#defaultResults.set(field, result);
     }
+    // Decoding would show a field that the user has left out.
     return isFailure(result) ? result : { bytes: result.bytes, isExact: false };
   }
 
@@ -135,13 +142,14 @@ class Encoder {
   /** Prefers the form that decoding gives, then Avro's `{"type": value}`, then any other form. */
   #encodeUnion(union: UnionType, json: Json, location: Location): Result {
     const matches: BranchMatch[] = [];
-    let closestFailure = rejectValue(union, json, location);
+    let closestFailure = createTypeFailure(union, json, location);
     for (const [index, branch] of union.branches.entries()) {
       const result = this.#encodeBranch(branch, index, json, location);
       if (!isFailure(result)) matches.push({ ...result, branch });
       else if (result.progress > closestFailure.progress) closestFailure = result;
     }
-    if (location.isDefault) return matches[0] ?? rejectValue(union, json, location);
+    // A default cannot name its branch, so it takes the first one that fits.
+    if (location.isDefault) return matches[0] ?? createTypeFailure(union, json, location);
 
     const exactMatches = matches.filter((match) => match.isExact);
     const exactResult = chooseMatch(exactMatches, json, location);
@@ -201,17 +209,22 @@ function findBranch({ branches }: UnionType, name: string): Type | undefined {
   return shortMatches.length === 1 ? shortMatches[0] : undefined;
 }
 
-/** Returns the first match, if any, or a failure if the choice could change the meaning. */
+/**
+ * Returns the first match, or a failure if another match would give the value a different meaning.
+ * Returns undefined if `matches` is empty.
+ */
 function chooseMatch(
   matches: readonly BranchMatch[],
   json: Json,
   { path }: Location,
 ): Result | undefined {
   // An int and a long mean the same, but two records may be different events.
-  const rivals = matches.filter(({ isExact, branch }) => !isExact || branch.kind === 'record');
-  if (rivals.length <= 1) return matches[0];
+  const ambiguousMatches = matches.filter(
+    ({ isExact, branch }) => !isExact || branch.kind === 'record',
+  );
+  if (ambiguousMatches.length <= 1) return matches[0];
 
-  const taggedForms = rivals.map(({ branch }) => `{"${branch.name}": …}`);
+  const taggedForms = ambiguousMatches.map(({ branch }) => `{"${branch.name}": …}`);
   const expected = `${formatList(taggedForms, ' or ')}, because it fits several types`;
   return {
     createError: () => createMismatchError(path, expected, json),
@@ -219,7 +232,7 @@ function chooseMatch(
   };
 }
 
-function rejectKey(record: RecordType, key: string, { path }: Location): Failure {
+function createUnknownFieldFailure(record: RecordType, key: string, { path }: Location): Failure {
   const createError = () => {
     const names = formatList([...record.fields.keys()]);
     return new DataError(
@@ -230,7 +243,7 @@ function rejectKey(record: RecordType, key: string, { path }: Location): Failure
 }
 
 /** `json` is undefined if the value is missing. */
-function rejectValue(type: Type, json: Json | undefined, { path }: Location): Failure {
+function createTypeFailure(type: Type, json: Json | undefined, { path }: Location): Failure {
   return {
     createError: () => createMismatchError(path, describeValidValues(type), json),
     progress: PROGRESS.wrongType,
@@ -264,7 +277,9 @@ function describeValidValues(type: Type): string {
       return formatList(type.branches.map(describeValidValues), ' or ') || 'nothing';
     case 'array':
       return `an ${formatType(type)}`;
-    default:
+    case 'boolean':
+    case 'string':
+    case 'map':
       return `a ${formatType(type)}`;
   }
 }

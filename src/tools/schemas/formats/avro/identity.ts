@@ -3,6 +3,9 @@ import { type Json, printJson } from '../json';
 import { toJavaJson } from './java-json';
 import { type Declaration, isCollection, isNamed, type NamedType, type Type } from './types';
 
+/** A piece of the identity. Nothing reads it back, so its values need no keys. */
+type IdentityPart = string | number | undefined | readonly IdentityPart[];
+
 /** The named types that the walk has reached so far, by full name. */
 type NamedTypes = Map<string, NamedType>;
 
@@ -13,39 +16,39 @@ type NamedTypes = Map<string, NamedType>;
  */
 export function computeIdentity(root: Type): string {
   const namedTypes: NamedTypes = new Map();
-  const parts = [describeUse(root, namedTypes)];
+  const parts = [visitType(root, namedTypes)];
   // The loop also visits the types that it adds, so a long chain of names needs no deep recursion.
   for (const type of namedTypes.values()) {
-    parts.push([type.kind, describeDeclaration(type), describeContent(type, namedTypes)]);
+    parts.push([type.kind, describeDeclaration(type), visitContent(type, namedTypes)]);
   }
   return JSON.stringify(parts);
 }
 
-/** Describes a named type only by its name, and adds it to `namedTypes`. */
-function describeUse(type: Type, namedTypes: NamedTypes): unknown {
+/** Describes a use of a type. A named type gives only its name, and is added to `namedTypes`. */
+function visitType(type: Type, namedTypes: NamedTypes): IdentityPart {
   if (isNamed(type)) {
     if (!namedTypes.has(type.name)) namedTypes.set(type.name, type);
     return type.name;
   }
   if (type.kind === 'union') {
-    return [type.kind, type.branches.map((branch) => describeUse(branch, namedTypes))];
+    return [type.kind, type.branches.map((branch) => visitType(branch, namedTypes))];
   }
-  const items = isCollection(type) && describeUse(type.itemType, namedTypes);
+  const items = isCollection(type) ? visitType(type.itemType, namedTypes) : undefined;
   return [type.kind, printCanonicalJson(type.properties), items];
 }
 
-function describeDeclaration({ name, doc, aliases, properties }: Declaration): unknown {
+function describeDeclaration({ name, doc, aliases, properties }: Declaration): IdentityPart {
   return [name, doc, [...aliases].sort(), printCanonicalJson(properties)];
 }
 
-function describeContent(type: NamedType, namedTypes: NamedTypes): unknown {
+function visitContent(type: NamedType, namedTypes: NamedTypes): IdentityPart {
   if (type.kind === 'fixed') return type.size;
   if (type.kind === 'enum') return [type.symbols, type.default];
   return Array.from(type.fields.values(), (field) => [
     describeDeclaration(field),
-    describeUse(field.type, namedTypes),
+    visitType(field.type, namedTypes),
     field.order,
-    field.default !== undefined && printCanonicalJson(field.default),
+    field.default === undefined ? undefined : printCanonicalJson(field.default),
   ]);
 }
 

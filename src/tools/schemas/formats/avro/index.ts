@@ -37,7 +37,9 @@ class AvroSchema implements Schema {
   readonly #root: Type;
   /** The top-level types of the references, which the printed schema uses without defining them. */
   readonly #referencedNames: readonly string[];
+  /** Why the schema cannot be registered as a new one. */
   readonly #validationError: string | undefined;
+  /** Why Confluent's registry would reject the schema even in a lookup. */
   readonly #confluentError: string | undefined;
   #valueType: ValueType | undefined;
 
@@ -52,6 +54,7 @@ class AvroSchema implements Schema {
   }
 
   print(form: Form): string {
+    // Without `#referencedNames`, the text defines the referenced types itself.
     if (form === 'resolved') return printSchema(this.#root, 'stored');
     const { text, validationError } = this.identify(form);
     if (validationError !== undefined) throw new SchemaError(validationError);

@@ -2,6 +2,7 @@
  * Spells the numbers in an Avro schema as Java does after parsing them. Confluent's registry stores
  * and compares that spelling, so `1e2` and `100.0` must give the same schema.
  */
+import { invariant } from '../../../../base/invariant';
 import { type Json, JsonNumber } from '../json';
 import { mapNumbers } from '../schema-json';
 
@@ -29,7 +30,8 @@ export function toJavaDouble(number: number): Json {
   if (magnitude === 0 || (magnitude >= PLAIN_RANGE.start && magnitude < PLAIN_RANGE.end)) {
     return new JsonNumber(ensureFraction(String(number)));
   }
-  const [mantissa = '', exponent] = number.toExponential().split('e');
+  const [mantissa, exponent] = number.toExponential().split('e');
+  invariant(mantissa !== undefined, 'a number in exponential form has a mantissa');
   return new JsonNumber(`${ensureFraction(mantissa)}E${Number(exponent)}`);
 }
 

@@ -89,6 +89,7 @@ export function isUuidString(type: Type): boolean {
   return type.kind === 'string' && type.properties.get('logicalType') === 'uuid';
 }
 
+/** The raw value counts ticks since 1970, where a tick is one `unit`. */
 function createTimestampType(
   kind: 'timestamp' | 'local timestamp',
   unit: TimeUnit,
@@ -156,14 +157,16 @@ function createDateType(): LogicalType<bigint> {
   };
 }
 
-/** Returns undefined if the precision or the scale is invalid. */
+/** Returns undefined if the precision or the scale is invalid. `bytes` has no `fixedSize`. */
 function createDecimalType(
   properties: JsonObject,
   fixedSize?: number,
 ): LogicalType<Buffer> | undefined {
-  // A property that is not an int becomes NaN, which fails each comparison.
-  const precision = Number(parseInteger(properties.get('precision'), 'int'));
-  const scale = properties.has('scale') ? Number(parseInteger(properties.get('scale'), 'int')) : 0;
+  const precision = readIntProperty(properties, 'precision');
+  const scale = properties.has('scale') ? readIntProperty(properties, 'scale') : 0;
+  if (precision === undefined || scale === undefined) return undefined;
+
+  // One bit of a `fixed` holds the sign.
   const magnitudeBits = fixedSize === undefined ? Infinity : 8 * fixedSize - 1;
   const maxPrecision = Math.log10(2) * magnitudeBits;
   const isValid = precision > 0 && precision <= maxPrecision && scale >= 0 && scale <= precision;
@@ -181,6 +184,11 @@ function createDecimalType(
       return toTwosComplement(unscaled, fixedSize);
     },
   };
+}
+
+function readIntProperty(properties: JsonObject, key: string): number | undefined {
+  const integer = parseInteger(properties.get(key), 'int');
+  return integer === undefined ? undefined : Number(integer);
 }
 
 /** The bytes hold two more Avro values: the unscaled number as `bytes`, and the scale as an int. */

@@ -26,7 +26,7 @@ export function isInRange(integer: bigint, kind: IntegerKind): boolean {
   return BigInt.asIntN(INTEGER_BITS[kind], integer) === integer;
 }
 
-/** Reads a JSON number that has no point or exponent and is in range. Else returns undefined. */
+/** Returns undefined unless the JSON is a number in range that has no point or exponent. */
 export function parseInteger(json: Json | undefined, kind: IntegerKind): bigint | undefined {
   if (!(json instanceof JsonNumber) || !INTEGER_LITERAL.test(json.text)) return undefined;
   const integer = BigInt(json.text);

@@ -3,8 +3,9 @@
  * over two schemas, or over a schema and a value, could otherwise take exponential time.
  */
 
-/** Compares keys by identity, as a `Map` does. */
-export class PairCache<First, Second, Result> {
+/** Stores one result for each pair of keys, which it compares by identity. */
+export class PairCache<First, Second, Result extends NonNullable<unknown>> {
+  /** The results by first and second key. A pair that is being computed has `#resultOnCycle`. */
   readonly #rows = new Map<First, Map<Second, Result | undefined>>();
   readonly #resultOnCycle: Result | undefined;
 

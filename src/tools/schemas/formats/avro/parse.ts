@@ -3,7 +3,7 @@
  * is what an error message calls the current place, for example `The field id of Order`.
  */
 import { checkNameLength, SchemaError } from '../format';
-import { isObject, type Json, type JsonObject, printJson } from '../json';
+import { getString, isObject, type Json, type JsonObject, printJson } from '../json';
 import { parseSchemaJson } from '../schema-json';
 import { DefaultValidator, parseDefault } from './defaults';
 import { parseInteger } from './numbers';
@@ -19,6 +19,8 @@ import {
   isPrimitiveKind,
   type NamedType,
   type RecordType,
+  SORT_ORDERS,
+  type SortOrder,
   stripNamespace,
   type Type,
   type UnionType,
@@ -41,10 +43,9 @@ const ENUM_KEYS = [...TYPE_KEYS, 'default'];
 const FIELD_KEYS = ['name', 'type', 'doc', 'default', 'order', 'aliases'];
 
 const NAMED_KINDS = ['record', 'error', 'enum', 'fixed'];
-const SORT_ORDERS = ['ascending', 'descending', 'ignore'];
 const MAX_QUOTED_DEFAULT_LENGTH = 60;
 
-/** Strings match too, because `//` inside one is no comment. Either may lack its end. */
+/** Matches a string or a comment, even if unterminated. `//` inside a string is no comment. */
 const STRING_OR_COMMENT = /"[^"\\]*(?:\\.[^"\\]*)*"?|\/\/[^\r\n]*|\/\*.*?(?:\*\/|$)/gs;
 const ASCII_NAME = /^[A-Za-z_]\w*$/;
 const UNICODE_NAME = /^[\p{L}_][\p{L}\p{Nd}_]*$/u;
@@ -59,19 +60,26 @@ interface FieldDefault {
 
 /** Parses a series of schemas, each of which may use the named types of the earlier ones. */
 export class Parser {
-  /**
-   * Describes the first invalid name or default. The parser does not throw for those, because older
-   * registries accepted them, and so records with such schemas exist.
-   */
-  validationError: string | undefined;
-  /** Describes the first invalid name that Confluent's registry rejects even in a lookup. */
-  confluentError: string | undefined;
-
   readonly #definedTypes = new Map<string, NamedType>();
   /** Placeholders for the types that were used before their definition, which fills them in. */
   readonly #forwardReferences = new Map<string, NamedType>();
   #defaultsToRecheck: FieldDefault[] = [];
   #defaultValidator = new DefaultValidator();
+  #validationError: string | undefined;
+  #confluentError: string | undefined;
+
+  /**
+   * Describes the first invalid name or default. The parser does not throw for those, because older
+   * registries accepted them, and so records with such schemas exist.
+   */
+  get validationError(): string | undefined {
+    return this.#validationError;
+  }
+
+  /** Describes the first invalid name that Confluent's registry rejects even in a lookup. */
+  get confluentError(): string | undefined {
+    return this.#confluentError;
+  }
 
   /** Returns the top-level type. Throws a SchemaError if the text is not a schema. */
   parse(text: string): Type {
@@ -85,9 +93,9 @@ export class Parser {
     }
 
     // Java checks each default twice: at its field, where a forward reference counts as an empty
-    // record, and again when all types are complete.
+    // record, and again when all types are complete. The cached verdicts are stale by then.
     this.#defaultValidator = new DefaultValidator();
-    for (const fieldDefault of this.#defaultsToRecheck) this.#checkDefault(fieldDefault);
+    for (const fieldDefault of this.#defaultsToRecheck) this.#noteInvalidDefault(fieldDefault);
     this.#defaultsToRecheck = [];
     return type;
   }
@@ -101,14 +109,14 @@ export class Parser {
 
     const properties: JsonObject = isObject(json) ? omitKeys(json, TYPE_KEYS) : new Map();
     if (isPrimitiveKind(kind)) return { kind, name: kind, properties };
-    if (!isObject(json)) return this.#resolveName(kind, namespace);
+    if (!isObject(json)) return this.#resolveOrDeclare(kind, namespace);
     if (kind === 'array' || kind === 'map') {
       const key = ITEM_KEYS[kind];
       if (!json.has(key)) throw new SchemaError(`${subject} has a type ${kind} without "${key}".`);
       const itemType = this.#parseType(json.get(key), namespace, subject);
       return { kind, name: kind, properties, itemType };
     }
-    if (!NAMED_KINDS.includes(kind)) return this.#resolveName(kind, namespace);
+    if (!NAMED_KINDS.includes(kind)) return this.#resolveOrDeclare(kind, namespace);
     return this.#define(this.#parseNamedType(json, kind, namespace));
   }
 
@@ -133,10 +141,10 @@ export class Parser {
     const aliases = parseAliases(json, subject).map((alias) =>
       qualifyName(alias, getNamespace(name)),
     );
-    this.#checkNames([stripNamespace(name)], subject);
+    this.#noteInvalidNames([stripNamespace(name)], subject);
     // A lookup accepts any namespace and any alias, so these never set `confluentError`.
     const otherNames = [...name.split('.'), ...aliases.map(stripNamespace)];
-    this.validationError ??= findNameError(otherNames, ASCII_NAME, subject);
+    this.#validationError ??= findNameError(otherNames, ASCII_NAME, subject);
 
     const declaration: Declaration = {
       name,
@@ -155,7 +163,7 @@ export class Parser {
     if (!isStringArray(symbols)) {
       throw new SchemaError(`${subject} needs "symbols", an array of strings.`);
     }
-    this.#checkNames(symbols, subject);
+    this.#noteInvalidNames(symbols, subject);
     const duplicate = findDuplicate(symbols);
     if (duplicate !== undefined) {
       throw new SchemaError(`${subject} has the symbol ${duplicate} twice.`);
@@ -179,7 +187,7 @@ export class Parser {
     }
 
     const names = fields.map((field) => field.name);
-    this.#checkNames(names, subject);
+    this.#noteInvalidNames(names, subject);
     const duplicate = findDuplicate(names);
     if (duplicate !== undefined) {
       throw new SchemaError(`${subject} has the field ${duplicate} twice.`);
@@ -188,7 +196,7 @@ export class Parser {
   }
 
   #parseField(json: Json, recordName: string): Field {
-    const name = isObject(json) ? getString(json, 'name') : undefined;
+    const name = getString(json, 'name');
     if (!isObject(json) || name === undefined) {
       throw new SchemaError(`Each field of ${recordName} must be an object with a "name".`);
     }
@@ -199,7 +207,7 @@ export class Parser {
     const defaultValue = parseDefault(type, json.get('default'));
     if (defaultValue !== undefined) {
       const fieldDefault = { type, value: defaultValue, subject };
-      this.#checkDefault(fieldDefault);
+      this.#noteInvalidDefault(fieldDefault);
       this.#defaultsToRecheck.push(fieldDefault);
     }
     return {
@@ -214,7 +222,7 @@ export class Parser {
   }
 
   /** Returns the type with this name, or a placeholder if its definition is still to come. */
-  #resolveName(name: string, namespace: string): NamedType {
+  #resolveOrDeclare(name: string, namespace: string): NamedType {
     const fullName = qualifyName(name, namespace);
     const type =
       this.#definedTypes.get(fullName) ??
@@ -251,16 +259,16 @@ export class Parser {
     return definition;
   }
 
-  #checkNames(names: readonly string[], subject: string): void {
-    this.validationError ??= findNameError(names, ASCII_NAME, subject);
-    this.confluentError ??= findNameError(names, UNICODE_NAME, subject);
+  #noteInvalidNames(names: readonly string[], subject: string): void {
+    this.#validationError ??= findNameError(names, ASCII_NAME, subject);
+    this.#confluentError ??= findNameError(names, UNICODE_NAME, subject);
   }
 
-  #checkDefault({ type, value, subject }: FieldDefault): void {
-    if (this.validationError !== undefined || this.#defaultValidator.isValid(type, value)) return;
+  #noteInvalidDefault({ type, value, subject }: FieldDefault): void {
+    if (this.#validationError !== undefined || this.#defaultValidator.isValid(type, value)) return;
     const text = printJson(value).slice(0, MAX_QUOTED_DEFAULT_LENGTH);
     const message = `${subject} has the default ${text}, which does not fit ${formatType(type)}.`;
-    this.validationError = message;
+    this.#validationError = message;
   }
 }
 
@@ -282,10 +290,11 @@ function parseFixed(json: JsonObject, declaration: Declaration, subject: string)
   return { ...declaration, kind: 'fixed', size: Number(size) };
 }
 
-function parseSortOrder(json: JsonObject, subject: string): string {
+function parseSortOrder(json: JsonObject, subject: string): SortOrder {
   if (!json.has('order')) return 'ascending';
-  const order = getString(json, 'order')?.toLowerCase();
-  if (order !== undefined && SORT_ORDERS.includes(order)) return order;
+  const declaredOrder = getString(json, 'order')?.toLowerCase();
+  const order = SORT_ORDERS.find((name) => name === declaredOrder);
+  if (order !== undefined) return order;
   throw new SchemaError(`${subject} needs the "order" ascending, descending or ignore.`);
 }
 
@@ -321,11 +330,6 @@ function findDuplicate(names: readonly string[]): string | undefined {
 function qualifyName(name: string, namespace: string): string {
   const isFullName = namespace === '' || name.includes('.');
   return checkNameLength(isFullName ? name : `${namespace}.${name}`);
-}
-
-function getString(json: JsonObject, key: string): string | undefined {
-  const value = json.get(key);
-  return typeof value === 'string' ? value : undefined;
 }
 
 function isStringArray(json: Json | undefined): json is string[] {

@@ -24,7 +24,8 @@ import {
 
 /**
  * - `stored` keeps the author's order of properties and aliases.
- * - `normalized` sorts them, and drops `error` and a type's empty doc or empty namespace.
+ * - `normalized` sorts them, prints `error` as `record`, and omits the doc or the namespace of a
+ *   type if it is empty.
  * - `shape` has only what must be equal if a schema defines a type twice.
  */
 type Style = 'stored' | 'normalized' | 'shape';
@@ -75,9 +76,11 @@ class JsonBuilder {
   }
 
   #buildNamedType(type: NamedType, namespace: string, depth: number): Json {
+    // Nested types are compared where they are defined, so a shape needs only their names.
     const isInsideShape = this.#style === 'shape' && depth > 0;
-    if (isInsideShape || this.#definedNames.has(type.name))
+    if (isInsideShape || this.#definedNames.has(type.name)) {
       return shortenName(type.name, namespace);
+    }
     this.#definedNames.add(type.name);
 
     const json = this.#buildHeader(type, namespace);
@@ -123,7 +126,7 @@ class JsonBuilder {
     json.set('name', field.name);
     json.set('type', this.buildType(field.type, namespace, depth));
     if (field.doc !== undefined && this.#style !== 'shape') json.set('doc', field.doc);
-    this.#addValue(json, 'default', this.#getDefault(field));
+    this.#addIfDefined(json, 'default', this.#getDefault(field));
     if (field.order !== 'ascending') json.set('order', field.order);
 
     const aliases = this.#listAliases(field);
@@ -138,13 +141,17 @@ class JsonBuilder {
   }
 
   /** If the style sorts properties, `leadingKeys` come before all others. */
-  #addProperties(json: JsonObject, properties: JsonObject, leadingKeys: string[] = []): void {
+  #addProperties(
+    json: JsonObject,
+    properties: JsonObject,
+    leadingKeys: readonly string[] = [],
+  ): void {
     const keys = [...properties.keys()];
     const orderedKeys = this.#isSorted ? new Set([...leadingKeys, ...keys.sort()]) : keys;
-    for (const key of orderedKeys) this.#addValue(json, key, properties.get(key));
+    for (const key of orderedKeys) this.#addIfDefined(json, key, properties.get(key));
   }
 
-  #addValue(json: JsonObject, key: string, value: Json | undefined): void {
+  #addIfDefined(json: JsonObject, key: string, value: Json | undefined): void {
     if (value !== undefined) json.set(key, toJavaJson(value, { sortKeys: this.#isSorted }));
   }
 
@@ -153,6 +160,7 @@ class JsonBuilder {
     return this.#isSorted ? [...aliases].sort() : [...aliases];
   }
 
+  /** An alias like `.Order` names a type without a namespace. */
   #formatAlias(alias: string, type: NamedType): string {
     const dropsLeadingDot = this.#style === 'stored' && alias.startsWith('.');
     return shortenName(dropsLeadingDot ? alias.slice(1) : alias, getNamespace(type.name));

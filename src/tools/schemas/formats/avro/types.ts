@@ -22,6 +22,9 @@ const PRIMITIVE_KINDS = [
 ] as const;
 type PrimitiveKind = (typeof PRIMITIVE_KINDS)[number];
 
+export const SORT_ORDERS = ['ascending', 'descending', 'ignore'] as const;
+export type SortOrder = (typeof SORT_ORDERS)[number];
+
 /** The key under which a schema gives the type of a collection's items. */
 export const ITEM_KEYS = { array: 'items', map: 'values' } as const;
 
@@ -45,8 +48,7 @@ export interface Field extends Declaration {
   readonly type: Type;
   /** Undefined if the field has no default. Null is a default like any other. */
   readonly default: Json | undefined;
-  /** The sort order: `ascending`, `descending` or `ignore`. */
-  readonly order: string;
+  readonly order: SortOrder;
 }
 
 interface PrimitiveType extends SchemaNode {
@@ -95,7 +97,6 @@ export function isNamed(type: Type): type is NamedType {
   return type.kind === 'record' || type.kind === 'enum' || type.kind === 'fixed';
 }
 
-/** Whether the type is an array or a map. */
 export function isCollection(type: Type): type is CollectionType {
   return type.kind === 'array' || type.kind === 'map';
 }

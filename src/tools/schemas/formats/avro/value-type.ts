@@ -33,7 +33,11 @@ function toForm(type: Type, getRow: (innerType: Type) => number): Form {
       return { kind: 'number' };
     case 'fixed':
       return { kind: 'bytes' };
-    default:
+    case 'null':
+    case 'boolean':
+    case 'float':
+    case 'bytes':
+    case 'string':
       return { kind: type.kind };
   }
 }

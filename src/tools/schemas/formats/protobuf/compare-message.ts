@@ -1,7 +1,7 @@
 /**
  * Confluent's rules for two versions of one Protobuf message. Fields match by number, and oneofs
  * and nested messages by name. The rules never look into another message. They return it as a
- * dependency, which `compare.ts` then follows.
+ * dependency, which `compare.ts` then follows. A plain field is one that is not in a oneof.
  */
 import type { Incompatibility, Roles } from '../format';
 import type { Definition, FieldType, Names } from './names';
@@ -35,7 +35,7 @@ export interface MessagePair {
 /** Another pair that must be compatible too. */
 interface Dependency {
   readonly pair: MessagePair;
-  /** What to report if it is not, in addition to its own problems. */
+  /** The problem of the field that uses `pair`, to be reported if `pair` is incompatible. */
   readonly problem?: Incompatibility;
 }
 
@@ -45,7 +45,7 @@ interface ComparisonResult {
 }
 
 interface ResolvedField {
-  readonly label: string;
+  readonly label: Field['label'];
   readonly isGroup: boolean;
   readonly type: FieldType;
 }
@@ -85,14 +85,14 @@ class MessageComparison {
   readonly #reader: Definition;
   readonly #writer: Definition;
   readonly #context: ComparisonContext;
-  /** The writer's fields outside of oneofs. Those that moved into a oneof are taken out. */
+  /** The fields by number. `#compareOneofs` removes those that the reader has in a oneof. */
   readonly #plainWriterFields: Map<number, Field>;
 
   constructor({ reader, writer }: MessagePair, context: ComparisonContext) {
     this.#reader = reader;
     this.#writer = writer;
     this.#context = context;
-    this.#plainWriterFields = indexFields(writer.block);
+    this.#plainWriterFields = indexFieldsByNumber(writer.block);
   }
 
   run(): ComparisonResult {
@@ -113,23 +113,33 @@ class MessageComparison {
   }
 
   #compareOneofs(): void {
-    const writerOneofs = indexChildren(this.#writer.block, 'oneof');
-    const writerMembers = [...writerOneofs.values()].flatMap((oneof) => oneof.fields);
-    const writerMemberNumbers = new Set(writerMembers.map((field) => field.number));
+    const writerOneofs = indexChildrenByName(this.#writer.block, 'oneof');
+    const writerOneofFields = [...writerOneofs.values()].flatMap((oneof) => oneof.fields);
+    const writerOneofNumbers = new Set(writerOneofFields.map((field) => field.number));
     for (const readerOneof of listChildren(this.#reader.block, 'oneof')) {
-      this.#checkMovedFields(readerOneof, writerMemberNumbers);
+      const movedNames = this.#takeMovedFields(readerOneof);
+      this.#checkMovedFields(readerOneof, movedNames, writerOneofNumbers);
       const writerOneof = writerOneofs.get(readerOneof.name);
       if (writerOneof !== undefined) this.#compareOneofFields(readerOneof, writerOneof);
     }
   }
 
-  /** A reader keeps one field of a oneof, so it loses data if the writer can set two of them. */
-  #checkMovedFields(oneof: Block, writerMemberNumbers: ReadonlySet<number>): void {
+  /** Removes the fields of a reader's oneof from `#plainWriterFields`, and returns their names. */
+  #takeMovedFields(oneof: Block): string[] {
     const movedNames: string[] = [];
     for (const { name, number } of oneof.fields) {
       const hasMoved = this.#plainWriterFields.delete(number);
       if (hasMoved) movedNames.push(name);
     }
+    return movedNames;
+  }
+
+  /** A reader keeps one field of a oneof, so it loses data if the writer can set two of them. */
+  #checkMovedFields(
+    oneof: Block,
+    movedNames: readonly string[],
+    writerOneofNumbers: ReadonlySet<number>,
+  ): void {
     if (movedNames.length === 0) return;
 
     const { roles } = this.#context;
@@ -139,14 +149,14 @@ class MessageComparison {
       'at the same time.';
     if (movedNames.length > 1) {
       this.#report('MULTIPLE_FIELDS_MOVED_TO_ONEOF', oneof.name, reason);
-    } else if (oneof.fields.some(({ number }) => writerMemberNumbers.has(number))) {
+    } else if (oneof.fields.some(({ number }) => writerOneofNumbers.has(number))) {
       this.#report('FIELD_MOVED_TO_EXISTING_ONEOF', oneof.name, reason);
     }
   }
 
   #compareOneofFields(readerOneof: Block, writerOneof: Block): void {
     const { roles } = this.#context;
-    const readerFields = indexFields(readerOneof);
+    const readerFields = indexFieldsByNumber(readerOneof);
     for (const writerField of writerOneof.fields) {
       const path = `${writerOneof.name}/${writerField.number}`;
       const readerField = readerFields.get(writerField.number);
@@ -163,7 +173,7 @@ class MessageComparison {
 
   #comparePlainFields(): void {
     const { roles } = this.#context;
-    const readerFields = indexFields(this.#reader.block);
+    const readerFields = indexFieldsByNumber(this.#reader.block);
     for (const [number, writerField] of this.#plainWriterFields) {
       const readerField = readerFields.get(number);
       if (readerField !== undefined) {
@@ -225,8 +235,8 @@ class MessageComparison {
 
   #compareNestedMessages(): void {
     const { roles } = this.#context;
-    const readerBlocks = indexChildren(this.#reader.block, 'message');
-    for (const [name, writerBlock] of indexChildren(this.#writer.block, 'message')) {
+    const readerBlocks = indexChildrenByName(this.#reader.block, 'message');
+    for (const [name, writerBlock] of indexChildrenByName(this.#writer.block, 'message')) {
       if (isMapEntry(writerBlock)) continue;
       const writer = { block: writerBlock, file: this.#writer.file };
       const readerBlock = readerBlocks.get(name);
@@ -334,10 +344,10 @@ function getLocalName({ block, file }: Definition): string {
   return block.scope.slice(file.scope.length + 1);
 }
 
-function indexFields(block: Block): Map<number, Field> {
+function indexFieldsByNumber(block: Block): Map<number, Field> {
   return new Map(block.fields.map((field) => [field.number, field]));
 }
 
-function indexChildren(block: Block, kind: BlockKind): Map<string, Block> {
+function indexChildrenByName(block: Block, kind: BlockKind): Map<string, Block> {
   return new Map(listChildren(block, kind).map((child) => [child.name, child]));
 }

@@ -16,8 +16,14 @@ interface PairNode {
   readonly pair: MessagePair;
   /** The problems of the pair itself, without those that its dependencies cause. */
   problems: Incompatibility[];
-  /** The pairs that are incompatible if this one is, each with the problem to report for it. */
-  readonly dependents: { readonly node: PairNode; readonly problem: Incompatibility | undefined }[];
+  /** The pairs that are incompatible if this one is. */
+  readonly dependents: Dependent[];
+}
+
+interface Dependent {
+  readonly node: PairNode;
+  /** What to report for the field that uses the message. A mere declaration reports nothing. */
+  readonly problem: Incompatibility | undefined;
 }
 
 /** Returns why `reader` cannot read all data of `writer`, or an empty list if it can. */
@@ -32,12 +38,12 @@ export function findIncompatibilities(
 }
 
 /**
- * Starts at the two files, and compares each pair once. It works through a queue, because a chain
+ * Starts at the two files, and compares each pair once. It avoids recursion, because a chain
  * of imported messages can be too long for the stack.
  */
 function compareReachablePairs(context: ComparisonContext): PairNode[] {
   const nodes = new Map<string, PairNode>();
-  const enqueue = (pair: MessagePair): PairNode => {
+  const getOrAddNode = (pair: MessagePair): PairNode => {
     const key = `${pair.writer.block.scope} ${pair.reader.block.scope}`;
     const node = nodes.get(key) ?? { pair, problems: [], dependents: [] };
     nodes.set(key, node);
@@ -45,7 +51,7 @@ function compareReachablePairs(context: ComparisonContext): PairNode[] {
   };
 
   const { reader, writer } = context;
-  enqueue({
+  getOrAddNode({
     reader: { block: reader.file, file: reader.file },
     writer: { block: writer.file, file: writer.file },
   });
@@ -54,7 +60,7 @@ function compareReachablePairs(context: ComparisonContext): PairNode[] {
     const { problems, dependencies } = compareMessages(node.pair, context);
     node.problems = problems;
     for (const { pair, problem } of dependencies) {
-      const dependency = enqueue(pair);
+      const dependency = getOrAddNode(pair);
       dependency.dependents.push({ node, problem });
     }
   }

@@ -46,7 +46,10 @@ import {
   rejectMessageSet,
 } from './wire';
 
-/** A message can take two levels of JSON, and `parseJson` must be able to read the result. */
+/**
+ * `parseJson` must be able to read the result. A message in a list or a map takes two levels of
+ * JSON, and the values of the innermost message need room too.
+ */
 const MAX_MESSAGE_DEPTH = MAX_DEPTH / 2 - 2;
 
 /**
@@ -99,8 +102,11 @@ class Decoder {
 
   /** Returns undefined if neither the schema nor its imports define the packed message. */
   #unpackAny(members: JsonObject, path: string): Json | undefined {
-    const url = members.get('type_url') ?? null;
-    const bytes = readBytesJson(members.get('value') ?? null);
+    const url = members.get('type_url');
+    const packedValue = members.get('value');
+    // A schema can redefine `Any` without these fields.
+    if (url === undefined || packedValue === undefined) return undefined;
+    const bytes = readBytesJson(packedValue);
     const message = findMessageByUrl(this.registry, url);
     if (message === undefined || bytes === undefined) return undefined;
 
@@ -110,7 +116,7 @@ class Decoder {
   }
 
   #decodeFields(message: DescMessage, bytes: Uint8Array, path: string): JsonObject {
-    this.#spend(message.fields.length);
+    this.#spendBudget(message.fields.length);
     const { occurrencesByField, unknownFields } = this.#groupByField(message, bytes, path);
     const extensions = [...occurrencesByField.keys()].filter(({ kind }) => kind === 'extension');
 
@@ -122,7 +128,7 @@ class Decoder {
         throw new DataError(`The required field ${appendPath(path, key)} is missing.`);
       }
       if (occurrences === undefined && !hasImplicitDefault(field)) continue;
-      this.#spend(key.length + COSTS.keyPunctuation);
+      this.#spendBudget(key.length + COSTS.keyPunctuation);
       members.set(key, this.#decodeField(field, occurrences ?? [], appendPath(path, key)));
     }
     if (unknownFields.length > 0) {
@@ -137,7 +143,7 @@ class Decoder {
     const unknownFields: Uint8Array[] = [];
     const oneofChoices = new Map<DescOneof, RecordField>();
     for (const occurrence of this.#readOccurrences(bytes, path)) {
-      const field = fieldTable.get(occurrence.number);
+      const field = fieldTable.get(occurrence.fieldNumber);
       if (field === undefined) {
         unknownFields.push(bytes.subarray(occurrence.start, occurrence.end));
         continue;
@@ -153,7 +159,7 @@ class Decoder {
     return { occurrencesByField, unknownFields };
   }
 
-  #decodeField(field: RecordField, occurrences: Occurrence[], path: string): Json {
+  #decodeField(field: RecordField, occurrences: readonly Occurrence[], path: string): Json {
     const type = getElementType(field);
     if (field.fieldKind === 'map') return this.#decodeMap(field.mapKey, type, occurrences, path);
     if (field.fieldKind === 'list') return this.#decodeList(field, occurrences, path);
@@ -163,15 +169,15 @@ class Decoder {
   #decodeMap(
     keyType: ScalarType,
     valueType: ElementType,
-    entries: Occurrence[],
+    entries: readonly Occurrence[],
     path: string,
   ): JsonObject {
     const map: JsonObject = new Map();
     for (const entry of entries) {
       checkWireType(entry, WireType.LengthDelimited, path);
       const parts = this.#readOccurrences(entry.body, path);
-      const keys = parts.filter(({ number }) => number === MAP_KEY_NUMBER);
-      const values = parts.filter(({ number }) => number === MAP_VALUE_NUMBER);
+      const keys = parts.filter(({ fieldNumber }) => fieldNumber === MAP_KEY_NUMBER);
+      const values = parts.filter(({ fieldNumber }) => fieldNumber === MAP_VALUE_NUMBER);
       if (keys.length + values.length < parts.length) {
         throw new DataError(
           `${describeFieldPath(path)} has an entry with more than a key and a value.`,
@@ -186,7 +192,7 @@ class Decoder {
   }
 
   /** A reader must accept both packed and unpacked numbers, whichever the schema declares. */
-  #decodeList(field: RecordField, occurrences: Occurrence[], path: string): Json[] {
+  #decodeList(field: RecordField, occurrences: readonly Occurrence[], path: string): Json[] {
     const type = getElementType(field);
     const wireType = getFieldWireType(field);
     const isPackable = !isMessage(type) && wireType !== WireType.LengthDelimited;
@@ -208,7 +214,7 @@ class Decoder {
    */
   #decodeValue(
     type: ElementType,
-    occurrences: Occurrence[],
+    occurrences: readonly Occurrence[],
     path: string,
     wireType = getWireType(type),
   ): Json {
@@ -220,10 +226,11 @@ class Decoder {
       return this.#readNumeric(type, new BinaryReader(body ?? ZEROS), path);
     }
     const bytes = Buffer.from(body ?? []);
-    this.#spend(bytes.length);
+    this.#spendBudget(bytes.length);
     if (type === ScalarType.BYTES) return toBytesJson(bytes);
-    if (!isUtf8(bytes))
+    if (!isUtf8(bytes)) {
       throw new DataError(`${describeFieldPath(path)} is a string, but is not UTF-8.`);
+    }
     return bytes.toString();
   }
 
@@ -231,7 +238,7 @@ class Decoder {
   #readNumeric(type: ScalarType | DescEnum, reader: BinaryReader, path: string): Json {
     const scalarName = isScalar(type) ? getScalarName(type) : 'int32';
     const value = guardRead(path, () => reader[scalarName]());
-    this.#spend(COSTS.number);
+    this.#spendBudget(COSTS.number);
     if (!isScalar(type)) return this.#decodeEnum(type, Number(value));
     if (typeof value === 'boolean') return value;
     if (type === ScalarType.FLOAT) return toFloatJson(shortestFloat(Number(value)));
@@ -242,15 +249,15 @@ class Decoder {
   #decodeEnum(type: DescEnum, number: number): Json {
     const name = type.value[number]?.name;
     if (name === undefined) return new JsonNumber(String(number));
-    this.#spend(name.length);
+    this.#spendBudget(name.length);
     return type.typeName === NULL_TYPE_NAME ? null : name;
   }
 
   #readOccurrences(bytes: Uint8Array, path: string): Occurrence[] {
-    return readOccurrences(bytes, path, () => this.#spend(COSTS.occurrence));
+    return readOccurrences(bytes, path, () => this.#spendBudget(COSTS.occurrence));
   }
 
-  #spend(cost: number): void {
+  #spendBudget(cost: number): void {
     this.#budget -= cost;
     if (this.#budget < 0) throw new DataError('The record is too large to decode.');
   }

@@ -69,7 +69,7 @@ class Encoder {
 
   encodeMessage(message: DescMessage, json: Json, path: string): Uint8Array {
     rejectMessageSet(message);
-    const input = this.#expand(message, json, path);
+    const input = this.#expandShortForm(message, json, path);
     const values = this.#matchFields(message, input);
     for (const field of message.fields) {
       if (field.presence === Presence.LEGACY_REQUIRED && !values.has(field)) {
@@ -90,15 +90,16 @@ class Encoder {
   }
 
   /** Replaces the short form of a well-known type with its fields. */
-  #expand(message: DescMessage, json: Json, path: string): MessageInput {
+  #expandShortForm(message: DescMessage, json: Json, path: string): MessageInput {
     const shortForm = SHORT_FORMS.get(message.typeName);
     const fields =
       message.typeName === ANY_TYPE_NAME ? this.#packAny(json, path) : shortForm?.expand(json);
     if (fields !== undefined) {
       return { members: new Map(Object.entries(fields)), path, isShortForm: true };
     }
-    if (!isObject(json))
+    if (!isObject(json)) {
       throw createMismatchError(path, shortForm?.description ?? 'an object', json);
+    }
     return { members: json, path, isShortForm: false };
   }
 
@@ -179,7 +180,7 @@ class Encoder {
     const path = appendPath(input.path, UNKNOWN_FIELDS_KEY);
     const bytes = encodeScalar(ScalarType.BYTES, json, path);
     const fieldTable = getFieldTable(this.registry, message);
-    if (readOccurrences(bytes, path).some(({ number }) => fieldTable.has(number))) {
+    if (readOccurrences(bytes, path).some(({ fieldNumber }) => fieldTable.has(fieldNumber))) {
       throw createMismatchError(path, 'fields that the schema does not have', json);
     }
     writer.raw(bytes);
@@ -223,7 +224,7 @@ function checkForConflict(
   }
 }
 
-/** For all other fields, null means that the field is not set. */
+/** Whether null is a value of the field's type. Otherwise, null means that the field is unset. */
 function canHoldNull(field: RecordField): boolean {
   if (field.fieldKind === 'enum') return field.enum.typeName === NULL_TYPE_NAME;
   return field.fieldKind === 'message' && field.message.typeName === VALUE_TYPE_NAME;
@@ -234,7 +235,7 @@ function isDefaultValue(body: Uint8Array, wireType: WireType): boolean {
   return body.every((byte) => byte === 0);
 }
 
-/** A key in JSON is always a string. Integers may be strings anyway, but booleans may not. */
+/** A key in JSON is a string. `encodeScalar` accepts that for an integer, but not a boolean. */
 function encodeMapKey(type: ScalarType, key: string, path: string): Uint8Array {
   const isBoolean = type === ScalarType.BOOL && (key === 'true' || key === 'false');
   return encodeScalar(type, isBoolean ? key === 'true' : key, path);
@@ -262,8 +263,9 @@ function encodeScalar(type: ScalarType, json: Json, path: string): Uint8Array {
     }
     case 'bytes': {
       const bytes = readBytesJson(json);
-      if (bytes === undefined)
+      if (bytes === undefined) {
         throw createMismatchError(path, 'bytes such as {"$base64":"AQI="}', json);
+      }
       return bytes;
     }
     case 'bool':
@@ -272,8 +274,9 @@ function encodeScalar(type: ScalarType, json: Json, path: string): Uint8Array {
     case 'float':
     case 'double': {
       const number = readFloatJson(json, name);
-      if (number === undefined)
+      if (number === undefined) {
         throw createMismatchError(path, `a number that a ${name} can hold`, json);
+      }
       return new BinaryWriter()[name](number).finish();
     }
     case 'int32':
@@ -282,7 +285,11 @@ function encodeScalar(type: ScalarType, json: Json, path: string): Uint8Array {
     case 'fixed32':
     case 'sfixed32':
       return new BinaryWriter()[name](Number(parseInteger(type, json, path))).finish();
-    default:
+    case 'int64':
+    case 'uint64':
+    case 'sint64':
+    case 'fixed64':
+    case 'sfixed64':
       return new BinaryWriter()[name](parseInteger(type, json, path)).finish();
   }
 }

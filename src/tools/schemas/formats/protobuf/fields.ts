@@ -7,6 +7,7 @@ import {
   type FileRegistry,
   ScalarType,
 } from '@bufbuild/protobuf';
+import { invariant } from '../../../../base/invariant';
 
 /** A field that a record can have: one that its message declares, or an extension. */
 export type RecordField = DescField | DescExtension;
@@ -75,12 +76,14 @@ export function isMessage(type: ElementType): type is DescMessage {
 
 /** Returns the name that the type has in a .proto file. */
 export function getScalarName(type: ScalarType): ScalarName {
+  // TypeScript types both the reverse lookup of an enum and `toLowerCase` as a plain string.
   return ScalarType[type].toLowerCase() as ScalarName;
 }
 
 /** Returns the width and signedness of a type, which must be one of the integer types. */
 export function getIntegerLayout(type: ScalarType): { bits: number; isSigned: boolean } {
   const name = getScalarName(type);
+  invariant(name.endsWith('32') || name.endsWith('64'), 'only integer types have a layout');
   return {
     bits: name.endsWith('32') ? 32 : 64,
     isSigned: !name.startsWith('uint') && !name.startsWith('fixed'),

@@ -38,8 +38,8 @@ type PendingMessages = Map<string, DescriptorProto>;
 
 /**
  * Returns the text of the file, or throws a SchemaError if the descriptor is malformed. A
- * descriptor has only the numbers of custom options, so the text lacks those that the registry does
- * not define. `loadRegistry` is called only if there are custom options.
+ * descriptor has only the numbers of custom options, so `loadRegistry` supplies their definitions.
+ * It is called only if there are custom options. The text lacks those without a definition.
  */
 export function printDescriptor(file: FileDescriptorProto, loadRegistry?: () => Registry): string {
   return new DescriptorPrinter(file, loadRegistry).print();
@@ -63,7 +63,10 @@ class DescriptorPrinter {
     return this.file.syntax === 'proto3';
   }
 
-  /** Prints what files and messages have in common. The fields must have taken their groups. */
+  /**
+   * Prints what files and messages have in common. Print a message's fields first, because that
+   * removes their groups from `messages`.
+   */
   #printDefinitions(
     parent: FileDescriptorProto | DescriptorProto,
     messages: PendingMessages,
@@ -129,10 +132,7 @@ class DescriptorPrinter {
       return `${label} ${printFieldType(field)} ${checkWord(field.name)} ${assignment};`;
     }
 
-    const group = messages.get(field.typeName.slice(field.typeName.lastIndexOf('.') + 1));
-    if (group === undefined)
-      throw new SchemaError(`The group ${checkWord(field.name)} has no type.`);
-    messages.delete(group.name);
+    const group = takeGroupMessage(field, messages);
     const header = `${label} group ${checkWord(group.name)} ${assignment}`;
     return `${header} ${wrapInBraces(this.#printMessageBody(group))}`;
   }
@@ -193,6 +193,7 @@ class DescriptorPrinter {
     if (options === undefined) return [];
     const schema = DESCRIPTOR_SCHEMAS.get(options.$typeName);
     invariant(schema !== undefined, 'descriptor.proto defines each message of options');
+    // The library keeps custom options as unknown fields.
     const registry = options.$unknown === undefined ? undefined : this.loadRegistry?.();
     const values = parseTextFormat(toText(schema, options, { registry }));
 
@@ -206,6 +207,15 @@ class DescriptorPrinter {
     }
     return assignments;
   }
+}
+
+/** Removes the message of a group from `messages`, and returns it. */
+function takeGroupMessage(field: FieldDescriptorProto, messages: PendingMessages): DescriptorProto {
+  const name = field.typeName.slice(field.typeName.lastIndexOf('.') + 1);
+  const group = messages.get(name);
+  if (group === undefined) throw new SchemaError(`The group ${checkWord(field.name)} has no type.`);
+  messages.delete(name);
+  return group;
 }
 
 function printHeader(file: FileDescriptorProto): string[] {

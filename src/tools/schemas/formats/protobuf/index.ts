@@ -46,7 +46,7 @@ const BASE64 = /^[A-Za-z\d+/]+={0,2}$/;
 /** Matches how a syntax error starts, as in `At line 1, column 2, the`. */
 const ERROR_LOCATION = /^At line.*?, the/;
 const FINAL_PERIOD = /\.$/;
-/** The normalized text and the descriptor have the full name wherever the text has a short one. */
+/** Limits how much a schema grows when normalizing or serializing it expands its short names. */
 const MAX_LENGTH_OF_FULL_NAMES = 16 * 1024 * 1024;
 
 /** The files that a schema refers to, by import path. */
@@ -118,16 +118,23 @@ class ProtobufSchema implements Schema {
     this.#references = references;
     // Normalizing resolves every name, so it also rejects a file that uses an unknown type.
     this.#normalizedFile = normalizeFile(file, this.names);
-    if (this.names.resolvedLength > MAX_LENGTH_OF_FULL_NAMES) {
+    if (this.names.resolvedNamesLength > MAX_LENGTH_OF_FULL_NAMES) {
       throw new SchemaError('The fully qualified names in the schema are too long in total.');
     }
   }
 
   print(form: Form): string {
-    if (form === 'normalized') return this.#printNormalized();
-    if (form === 'serialized') return this.#printSerialized();
-    if (form === 'ignore_extensions') return printFileWithoutExtensions(this.file);
-    return printFile(this.file);
+    switch (form) {
+      case 'normalized':
+        return this.#printNormalized();
+      case 'serialized':
+        return this.#printSerialized();
+      case 'ignore_extensions':
+        return printFileWithoutExtensions(this.file);
+      case 'stored':
+      case 'resolved':
+        return printFile(this.file);
+    }
   }
 
   identify(form: Form): SchemaIdentity {

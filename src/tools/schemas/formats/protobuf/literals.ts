@@ -23,7 +23,7 @@ const ESCAPES_BY_CHARACTER = new Map(
 
 /** Matches control characters, quotes and backslashes. */
 const UNSAFE_IN_UTF8 = /[^ -\xff]|["'\\]/g;
-/** Also matches all other bytes that are not printable ASCII. */
+/** Matches quotes, backslashes, and all bytes that are not printable ASCII. */
 const UNSAFE_IN_ASCII = /[^ -~]|["'\\]/g;
 /** Adjacent `\u` escapes match together, because two of them can form a surrogate pair. */
 const ESCAPE_SEQUENCE =
@@ -48,7 +48,7 @@ export function quote(content: string | Uint8Array): string {
   return `"${text}"`;
 }
 
-/** Returns the inside of a literal that has only printable ASCII. */
+/** Escapes the bytes so that only printable ASCII remains. It adds no quotes. */
 export function escapeToAscii(bytes: Buffer): string {
   return escapeMatches(bytes, UNSAFE_IN_ASCII);
 }
@@ -71,8 +71,9 @@ function decodeEscape(sequence: string): string {
   const afterBackslash = sequence.slice(1);
   if (OCTAL_ESCAPE.test(sequence)) return String.fromCharCode(Number.parseInt(afterBackslash, 8));
   if (HEX_ESCAPE.test(sequence)) return decodeHexDigits(sequence);
-  if (UNICODE_ESCAPE.test(sequence))
+  if (UNICODE_ESCAPE.test(sequence)) {
     return Buffer.from(decodeHexDigits(sequence)).toString('latin1');
+  }
   return CHARACTERS_BY_ESCAPE.get(sequence) ?? afterBackslash;
 }
 

@@ -12,10 +12,12 @@ import { guardRead } from './wire';
 
 /** A tag has the wire type in its lowest bits, and the field number above them. */
 const WIRE_TYPE_BITS = 3;
+/** An error in the indexes concerns the whole value, whose field path is empty. */
+const ROOT_PATH = '';
 
 type Parent = DescFile | DescMessage;
 
-interface SplitPayload {
+interface PayloadParts {
   readonly message: DescMessage;
   /** The bytes after the indexes. */
   readonly body: Buffer;
@@ -32,25 +34,31 @@ export function listMessages(file: DescFile): DescMessage[] {
  */
 export function selectMessage(file: DescFile, name: string | undefined): DescMessage {
   const messages = listMessages(file);
-  const hasName = ({ typeName }: DescMessage) =>
-    typeName === name || typeName === `${file.proto.package}.${name}`;
-  const message = name === undefined ? messages[0] : messages.find(hasName);
-  if (message !== undefined) return message;
+  if (name === undefined) {
+    const [firstMessage] = messages;
+    if (firstMessage !== undefined) return firstMessage;
+    throw new DataError('The schema has no message at all. It has: none.');
+  }
 
-  if (name === undefined) throw new DataError('The schema has no message at all. It has: none.');
+  const fullName = `${file.proto.package}.${name}`;
+  const message = messages.find(({ typeName }) => typeName === name || typeName === fullName);
+  if (message !== undefined) return message;
   const typeNames = messages.map(({ typeName }) => typeName).join(', ') || 'none';
   throw new DataError(`The schema has no message ${name}. It has: ${typeNames}.`);
 }
 
-/** Reads the indexes of a payload. Throws a DataError unless they name exactly one message. */
-export function splitPayload(file: DescFile, payload: Buffer): SplitPayload {
+/**
+ * Reads the indexes of a payload. Throws a DataError unless they name exactly one message, or the
+ * payload starts with a field of the first message instead.
+ */
+export function splitPayload(file: DescFile, payload: Buffer): PayloadParts {
   const reader = new BinaryReader(payload);
   try {
     const message = readIndexes(file, reader);
     return { message, body: payload.subarray(reader.pos) };
   } catch (error) {
     // @kafkajs/confluent-schema-registry writes no indexes, but starts with a field's tag.
-    const tag = guardRead('', () => new BinaryReader(payload).uint32());
+    const tag = guardRead(ROOT_PATH, () => new BinaryReader(payload).uint32());
     const fieldNumber = tag >>> WIRE_TYPE_BITS;
     const [firstMessage] = file.messages;
     if (!firstMessage?.fields.some((field) => field.number === fieldNumber)) throw error;
@@ -58,11 +66,11 @@ export function splitPayload(file: DescFile, payload: Buffer): SplitPayload {
   }
 }
 
-/** Returns the start of a payload. Throws a DataError if no indexes name only this message. */
+/** Returns the start of a payload. Throws a DataError for a group or an ambiguous index. */
 export function encodeIndexes(message: DescMessage): Uint8Array {
   const indexes: number[] = [];
   for (let child: DescMessage | undefined = message; child !== undefined; child = child.parent) {
-    indexes.unshift(findIndex(child));
+    indexes.unshift(getUnambiguousIndex(child));
   }
 
   const writer = new BinaryWriter();
@@ -74,7 +82,7 @@ export function encodeIndexes(message: DescMessage): Uint8Array {
 }
 
 function readIndexes(file: DescFile, reader: BinaryReader): DescMessage {
-  const readInteger = () => guardRead('', () => reader.sint32());
+  const readInteger = () => guardRead(ROOT_PATH, () => reader.sint32());
   const count = readInteger();
   if (count < 0) throw new DataError('The record does not start with the indexes of its message.');
   if (count === 0) return resolveIndex(file, 0);
@@ -84,7 +92,7 @@ function readIndexes(file: DescFile, reader: BinaryReader): DescMessage {
   return message;
 }
 
-function findIndex(message: DescMessage): number {
+function getUnambiguousIndex(message: DescMessage): number {
   const parent = message.parent ?? message.file;
   const index = listIndexedChildren(parent).names.indexOf(message.name);
   if (index === -1) throw new DataError(`${message.typeName} is a group, so it has no index.`);

@@ -5,7 +5,7 @@ import {
   type Field,
   type File,
   isMapEntry,
-  listInnerBlocks,
+  listChildrenAndGroups,
   MAP_KEY_NUMBER,
   MAP_VALUE_NUMBER,
   SCALAR_TYPE,
@@ -44,11 +44,11 @@ interface Extension {
 export class Names {
   readonly #types = new Map<string, TypeDefinition>();
   readonly #extensions = new Map<string, Extension>();
-  #resolvedLength = 0;
+  #resolvedNamesLength = 0;
 
   /**
-   * `files` is keyed by import path, and hides equal paths and names in `fallback`. Throws a
-   * SchemaError if one file defines a type twice.
+   * `files` is keyed by import path. Lookups turn to `fallback` for the paths and names that these
+   * files lack. Throws a SchemaError if one file defines a type twice.
    */
   constructor(
     private readonly files: ReadonlyMap<string, File>,
@@ -57,9 +57,12 @@ export class Names {
     for (const [importPath, file] of files) this.#register({ block: file, file, importPath });
   }
 
-  /** The total length of the full names that all lookups have found so far. */
-  get resolvedLength(): number {
-    return this.#resolvedLength;
+  /**
+   * The total length of the full names that lookups have found so far. Each lookup adds to it, so
+   * that callers can limit how much a schema grows when its names are expanded.
+   */
+  get resolvedNamesLength(): number {
+    return this.#resolvedNamesLength;
   }
 
   /** Returns the file with this import path, if there is one. */
@@ -121,7 +124,8 @@ export class Names {
       }
       this.#types.set(block.scope, definition);
     }
-    for (const child of listInnerBlocks(block)) this.#register({ ...definition, block: child });
+    for (const child of listChildrenAndGroups(block))
+      this.#register({ ...definition, block: child });
   }
 
   #search<Entry>(
@@ -134,7 +138,7 @@ export class Names {
     for (const fullName of generateFullNames(block.scope, name)) {
       const entry = table.get(fullName) ?? fallbackTable?.get(fullName);
       if (entry === undefined) continue;
-      this.#resolvedLength += fullName.length;
+      this.#resolvedNamesLength += fullName.length;
       return entry;
     }
     return undefined;

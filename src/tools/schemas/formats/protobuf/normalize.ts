@@ -32,6 +32,7 @@ export function normalizeFile(file: File, names: Names): File {
   );
   return {
     ...normalizeBlock(file, names),
+    // The normalized text omits proto2, which is the default.
     syntax: file.syntax === 'proto3' ? file.syntax : '',
     imports: [...uniqueImports.values()].sort((a, b) => compareText(a.path, b.path)),
   };
@@ -85,11 +86,10 @@ function normalizeChildren(block: Block, names: Names): Block[] {
     } else if (child.kind !== 'oneof') {
       declarations.push(child);
     } else if (child.fields.length > 0) {
-      const lowestNumber = child.fields.reduce(
-        (min, field) => Math.min(min, field.number),
-        Infinity,
-      );
-      oneofs.push({ oneof: normalizeBlock(child, names), lowestNumber });
+      oneofs.push({
+        oneof: normalizeBlock(child, names),
+        lowestNumber: findLowestFieldNumber(child),
+      });
     }
   }
 
@@ -99,6 +99,10 @@ function normalizeChildren(block: Block, names: Names): Block[] {
     .map((child) => normalizeBlock(child, names))
     .filter((child) => !isMapEntry(child));
   return oneofs.map(({ oneof }) => oneof).concat(otherBlocks);
+}
+
+function findLowestFieldNumber({ fields }: Block): number {
+  return fields.reduce((lowest, field) => Math.min(lowest, field.number), Infinity);
 }
 
 /** Returns one statement for each range, followed by one for each name. */
@@ -131,14 +135,14 @@ function simplifyRange(range: Range): Range {
  * one value. For example, `(rule).min = 1` becomes `(shop.rule) = { min: 1 }`.
  */
 export function normalizeOptions(options: readonly Option[], block: Block, names: Names): Option[] {
-  const result: Option[] = [];
+  const resolvedOptions: Option[] = [];
   const mergedValues: MessageValue = new Map();
   for (const { path, value } of options) {
     const [declaredName, ...fieldNames] = path;
     const extension = names.findExtension(block, declaredName);
     const name = extension === undefined ? declaredName : `(${extension.name})`;
     if (extension === undefined || extension.field.label === 'repeated') {
-      result.push({ path: [name, ...fieldNames], value });
+      resolvedOptions.push({ path: [name, ...fieldNames], value });
       continue;
     }
     const keys = fieldNames.map((fieldName) => names.toTextFormatKey(block, fieldName));
@@ -148,15 +152,17 @@ export function normalizeOptions(options: readonly Option[], block: Block, names
       value: normalizeValue(value, block, names),
     });
   }
-  for (const [name, value] of mergedValues) result.push({ path: [name], value });
+  for (const [name, value] of mergedValues) resolvedOptions.push({ path: [name], value });
 
   const getSortKey = (option: Option) => option.path[0].replace(/[()]/g, '');
-  return result
+  return resolvedOptions
     .map(({ path, value }) => ({ path, value: normalizeValue(value, block, names) }))
     .sort((a, b) => compareText(getSortKey(a), getSortKey(b)));
 }
 
-/** If an option is set again, a message adds to the earlier value, and any other replaces it. */
+/**
+ * Sets an option. A message or a field adds to an earlier value, and any other value replaces it.
+ */
 function mergeOption(mergedValues: MessageValue, { path, value }: Option): void {
   const [name, ...keys] = path;
   if (keys.length > 0) {

@@ -1,6 +1,7 @@
 /**
  * Parses the options in a .proto file, whose values use Protobuf's text format. It checks only the
- * grammar, and throws a SchemaError if that is wrong.
+ * grammar, and throws a SchemaError if that is wrong. Valid syntax that Confluent's registry
+ * rejects is only noted in the scanner.
  */
 import { checkNameLength } from '../format';
 import { quote } from './literals';
@@ -24,18 +25,18 @@ export function parseOptionList(scanner: Scanner): Option[] {
 /** Parses `name = value`. */
 export function parseOption(scanner: Scanner): Option {
   const [firstPart, ...otherParts] = parseName(scanner).match(NAME_PART) ?? [];
-  if (firstPart === undefined) scanner.fail('the name of an option');
+  if (firstPart === undefined) scanner.failExpecting('the name of an option');
   scanner.expect('=');
   return { path: [firstPart, ...otherParts], value: parseValue(scanner) };
 }
 
-/** A token includes its dots, so a name has several only because of parentheses or white space. */
+/** Joins the tokens of a name. Dots do not end a token, but parentheses and white space do. */
 function parseName(scanner: Scanner): string {
   let name = '';
   do {
     const isExtension = scanner.token === '(';
     if (ENDS_WITH_FIELD_AND_DOT.test(name)) {
-      scanner.reportRejected(isExtension ? REJECTED.extensionAfterField : REJECTED.gapInName);
+      scanner.noteRejected(isExtension ? REJECTED.extensionAfterField : REJECTED.gapInName);
     }
     const part = isExtension ? parseExtensionName(scanner) : scanner.readWord('a name');
     name = checkNameLength(name + part);
@@ -64,12 +65,12 @@ function parseSingleValue(scanner: Scanner): OptionValue {
   if (scanner.isAtString) return quote(scanner.readString());
   if (scanner.token === '{') return parseMessage(scanner, '{', '}');
   if (scanner.token === '<') {
-    scanner.reportRejected(REJECTED.angleBrackets);
+    scanner.noteRejected(REJECTED.angleBrackets);
     return parseMessage(scanner, '<', '>');
   }
 
   const sign = scanner.readDetachedSign();
-  if (scanner.token.includes('+')) scanner.reportRejected(REJECTED.plus);
+  if (scanner.token.includes('+')) scanner.noteRejected(REJECTED.plusInExponent);
   return sign + scanner.readWord('a value');
 }
 
@@ -79,7 +80,7 @@ function parseMessage(scanner: Scanner, opening: string, closing: string): Messa
   scanner.readUntil(closing, () => {
     const key = parseKey(scanner);
     // The colon is optional before a list or a message.
-    if (scanner.token === '[') scanner.reportRejected(REJECTED.listWithoutColon);
+    if (scanner.token === '[') scanner.noteRejected(REJECTED.listWithoutColon);
     if (!OPENING_BRACKETS.includes(scanner.token)) scanner.expect(':');
     addValue(message, key, parseValue(scanner));
     scanner.acceptOneOf(',', ';');
@@ -97,7 +98,7 @@ function parseKey(scanner: Scanner): string {
     checkNameLength(key);
   } while (key.endsWith('/'));
 
-  if (key.includes('/')) scanner.reportRejected(REJECTED.typeUrl);
+  if (key.includes('/')) scanner.noteRejected(REJECTED.typeUrl);
   if (!hasBrackets) return key;
   scanner.expect(']');
   return `${key}]`;

@@ -17,7 +17,7 @@ import {
   findOption,
   getMaxNumber,
   type Import,
-  listInnerBlocks,
+  listChildrenAndGroups,
   type Option,
   type Range,
   type Reservation,
@@ -70,8 +70,9 @@ class Parser {
   parse(): File {
     const { scanner } = this;
     const file = this.#file;
-    if (scanner.token === 'edition')
-      scanner.fail('proto2 or proto3, as editions are not supported');
+    if (scanner.token === 'edition') {
+      scanner.failExpecting('proto2 or proto3, as editions are not supported');
+    }
     if (scanner.accept('syntax')) file.syntax = this.#parseSyntax();
     while (!scanner.isAtEnd) {
       if (scanner.accept('package')) file.name = this.#parsePackage();
@@ -86,7 +87,7 @@ class Parser {
     return this.#file.syntax === 'proto3';
   }
 
-  #parseSyntax(): string {
+  #parseSyntax(): File['syntax'] {
     const { scanner } = this;
     scanner.expect('=');
     const start = scanner.position;
@@ -121,9 +122,11 @@ class Parser {
     const { scanner } = this;
     const { token } = scanner;
     const { kind } = block;
-    if (this.#isInGroup && !GROUP_KEYWORDS.includes(token)) scanner.reportRejected(REJECTED.group);
+    if (this.#isInGroup && !GROUP_KEYWORDS.includes(token)) {
+      scanner.noteRejected(REJECTED.complexGroup);
+    }
     if (token === ';') {
-      if (kind === 'oneof') scanner.reportRejected(REJECTED.emptyStatement);
+      if (kind === 'oneof') scanner.noteRejected(REJECTED.emptyStatement);
       scanner.expect(';');
       return;
     }
@@ -142,14 +145,14 @@ class Parser {
     } else if (kind === 'message' || kind === 'oneof' || kind === 'extend') {
       block.fields.push(this.#parseField(kind));
     } else {
-      scanner.fail([...CHILD_KINDS[kind], 'option'].join(' or '));
+      scanner.failExpecting([...CHILD_KINDS[kind], 'option'].join(' or '));
     }
   }
 
   #parseBlock(kind: BlockKind): Block {
     const { scanner } = this;
     if (kind === 'service') {
-      if (this.#serviceNames.has(scanner.token)) scanner.reportRejected(REJECTED.secondService);
+      if (this.#serviceNames.has(scanner.token)) scanner.noteRejected(REJECTED.duplicateService);
       this.#serviceNames.add(scanner.token);
     }
 
@@ -170,12 +173,12 @@ class Parser {
     this.scanner.readUntil('}', () => this.#parseStatement(block));
   }
 
-  #parseRpcArgument(name: string): Field {
+  #parseRpcArgument(name: 'request' | 'response'): Field {
     const { scanner } = this;
     scanner.expect('(');
     const label = scanner.acceptOneOf('stream') ?? '';
     const type = scanner.readDottedName();
-    if (SCALAR_TYPE.test(type)) scanner.reportRejected(REJECTED.scalarArgument);
+    if (SCALAR_TYPE.test(type)) scanner.noteRejected(REJECTED.scalarArgument);
     scanner.expect(')');
     return { label, type, name, number: 0, options: [] };
   }
@@ -193,7 +196,7 @@ class Parser {
     const reservations = scanner.readList(() =>
       scanner.isAtString ? quote(scanner.readString()) : this.#parseRange(block),
     );
-    scanner.expectDocumentedEnd();
+    scanner.expectSemicolonAndCheckComment();
     return reservations;
   }
 
@@ -201,6 +204,7 @@ class Parser {
     const { scanner } = this;
     scanner.expect('extensions');
     const ranges = scanner.readList(() => this.#parseRange(block));
+    // Beyond the limit, options stay unread, so that their bracket is a syntax error.
     const options = ranges.length <= MAX_RANGES_WITH_OPTIONS ? parseOptionList(scanner) : [];
     scanner.expect(';');
     return { ranges, options };
@@ -211,13 +215,13 @@ class Parser {
     const start = scanner.readInt32();
     if (!scanner.accept('to')) return { start };
     if (scanner.accept('max')) return { start, end: getMaxNumber(block) };
-    if (scanner.token.toLowerCase().startsWith('0x')) scanner.reportRejected(REJECTED.hex);
+    if (scanner.token.toLowerCase().startsWith('0x')) scanner.noteRejected(REJECTED.hexNumber);
     return { start, end: scanner.readInt32() };
   }
 
   #parseEnumValue(): Field {
     const assignment = this.#parseAssignment();
-    this.scanner.expectDocumentedEnd();
+    this.scanner.expectSemicolonAndCheckComment();
     return { ...assignment, label: '', type: '' };
   }
 
@@ -227,24 +231,26 @@ class Parser {
     const type = scanner.readDottedName();
     if (type === 'map' && label === '' && scanner.token === '<') return this.#parseMapField();
     if (type === 'map' || (type === 'group' && this.#isProto3)) {
-      scanner.reportRejected(REJECTED.keywordAsType);
+      scanner.noteRejected(REJECTED.keywordAsType);
     }
 
     const field = { ...this.#parseAssignment(), label, type };
-    if (hasRejectedDefault(field)) scanner.reportRejected(REJECTED.quotedDefault);
+    if (hasRejectedDefault(field)) scanner.noteRejected(REJECTED.quotedDefault);
     if (type === 'group' && !this.#isProto3) return this.#parseGroupBody(field);
-    scanner.expectDocumentedEnd();
+    scanner.expectSemicolonAndCheckComment();
     return field;
   }
 
   #parseLabel(parentKind: BlockKind): Field['label'] {
     const { scanner } = this;
-    if (this.#isProto3 && scanner.token === 'required') scanner.fail('a label that proto3 has');
+    if (this.#isProto3 && scanner.token === 'required') {
+      scanner.failExpecting('a label that proto3 has');
+    }
     if (parentKind === 'oneof') return '';
 
     const label = scanner.acceptOneOf(...LABELS);
     if (label === undefined && !this.#isProto3 && scanner.token !== 'map') {
-      scanner.fail('optional, required or repeated, because the file is proto2');
+      scanner.failExpecting('optional, required or repeated, because the file is proto2');
     }
     return label ?? '';
   }
@@ -257,13 +263,15 @@ class Parser {
     const type = scanner.readDottedName();
     scanner.expect('>');
     const assignment = this.#parseAssignment();
-    scanner.expectDocumentedEnd();
+    scanner.expectSemicolonAndCheckComment();
     return { ...assignment, label: '', keyType, type };
   }
 
   /** A group declares both a message, and a field with the same name in lower case. */
   #parseGroupBody(header: Field): Field {
-    if (this.#isInGroup || header.options.length > 0) this.scanner.reportRejected(REJECTED.group);
+    if (this.#isInGroup || header.options.length > 0) {
+      this.scanner.noteRejected(REJECTED.complexGroup);
+    }
     const group = createBlock('message', header.name);
     const wasInGroup = this.#isInGroup;
     this.#isInGroup = true;
@@ -304,5 +312,5 @@ function createBlock(kind: BlockKind, name: string): Block {
 function assignScopes(block: Block, outerScope: string): void {
   const hasOwnScope = block.kind !== 'oneof' && block.kind !== 'extend' && block.name !== '';
   block.scope = hasOwnScope ? checkNameLength(`${outerScope}.${block.name}`) : outerScope;
-  for (const child of listInnerBlocks(block)) assignScopes(child, block.scope);
+  for (const child of listChildrenAndGroups(block)) assignScopes(child, block.scope);
 }

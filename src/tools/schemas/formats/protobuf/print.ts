@@ -10,6 +10,7 @@ import {
   type File,
   getMaxNumber,
   getSignature,
+  type Import,
   listChildren,
   type Option,
   type OptionValue,
@@ -18,7 +19,7 @@ import {
   type Reservation,
 } from './tree';
 
-const IMPORT_ORDER = ['', 'public', 'weak'];
+const IMPORT_ORDER: readonly Import['modifier'][] = ['', 'public', 'weak'];
 
 /** Returns the text of the file, in which statements of the same kind stand together. */
 export function printFile(file: File): string {
@@ -50,14 +51,14 @@ export function printValue(value: OptionValue): string {
 }
 
 function removeExtensions(block: Block): Block {
-  const isKept = ({ path: [name] }: Option) =>
+  const isStandardOrConfluent = ({ path: [name] }: Option) =>
     !name.startsWith('(') || name.startsWith('(confluent.');
   return {
     ...block,
-    options: block.options.filter(isKept),
+    options: block.options.filter(isStandardOrConfluent),
     fields: block.fields.map((field) => ({
       ...field,
-      options: field.options.filter(isKept),
+      options: field.options.filter(isStandardOrConfluent),
       group: field.group && removeExtensions(field.group),
     })),
     blocks: block.blocks.filter((child) => child.kind !== 'extend').map(removeExtensions),
@@ -109,8 +110,9 @@ function printBody(block: Block): string {
 
 function printField({ label, type, keyType, name, number, options, group }: Field): string {
   const assignment = `= ${number}${printOptionList(options)}`;
-  if (group !== undefined)
+  if (group !== undefined) {
     return joinWords(label, 'group', group.name, assignment, printBody(group));
+  }
   const fullType = keyType === undefined ? type : `map<${keyType}, ${type}>`;
   return `${joinWords(label, fullType, name, assignment)};`;
 }
@@ -133,7 +135,7 @@ function printOptionStatements(block: Block): string[] {
 /** Prints a space and the options in brackets, or nothing if there are none. */
 function printOptionList(options: readonly Option[]): string {
   if (options.length === 0) return '';
-  // The sort is stable, so it only moves the pseudo-options to the end.
+  // Ordinary options all have the rank -1, so the stable sort only moves the others to the end.
   const getRank = (option: Option) => PSEUDO_OPTIONS.indexOf(option.path[0]);
   const items = [...options].sort((a, b) => getRank(a) - getRank(b)).map(printOption);
   return items.length === 1 ? ` [${items[0]}]` : ` [${joinItems(items)}]`;

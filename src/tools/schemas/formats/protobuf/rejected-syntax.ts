@@ -33,11 +33,11 @@ export const REJECTED = {
     construct: 'white space or a comment after a minus sign',
     fix: 'Remove it.',
   },
-  plus: {
+  plusInExponent: {
     construct: 'a plus sign in an exponent',
     fix: 'Remove it.',
   },
-  hex: {
+  hexNumber: {
     construct: 'a hexadecimal number here',
     fix: 'Use a decimal one.',
   },
@@ -61,7 +61,7 @@ export const REJECTED = {
     construct: 'an extra semicolon in a oneof',
     fix: 'Remove it.',
   },
-  group: {
+  complexGroup: {
     construct: 'a group with anything but plain fields',
     fix: 'Use a message.',
   },
@@ -77,7 +77,7 @@ export const REJECTED = {
     construct: 'map and group as names of types',
     fix: 'Use the full name of the type.',
   },
-  secondService: {
+  duplicateService: {
     construct: 'a second service with the same name',
     fix: 'Rename it.',
   },

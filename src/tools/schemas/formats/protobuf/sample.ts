@@ -1,6 +1,7 @@
 /** Creates the Protobuf value with which the console's form for producing a record starts. */
 import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf';
 import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt';
+import { invariant } from '../../../../base/invariant';
 import type { Json, JsonObject } from '../json';
 import { SAMPLE_NUMBER, SAMPLE_STRING, type SampleLimits } from '../sample';
 import { toBytesJson } from '../values';
@@ -16,7 +17,7 @@ export function createSample(message: DescMessage, limits: SampleLimits): Json |
     const members: JsonObject = new Map();
     for (const field of message.fields) {
       if (field.presence === Presence.EXPLICIT) continue;
-      const value = createFieldValue(field, limits);
+      const value = createFieldSample(field, limits);
       if (value === undefined) return undefined;
       members.set(field.name, value);
     }
@@ -24,13 +25,29 @@ export function createSample(message: DescMessage, limits: SampleLimits): Json |
   });
 }
 
-function createFieldValue(field: DescField, limits: SampleLimits): Json | undefined {
+function createFieldSample(field: DescField, limits: SampleLimits): Json | undefined {
   limits.count(1);
-  if (field.fieldKind === 'list') return [];
-  if (field.fieldKind === 'map') return new Map();
-  if (field.fieldKind === 'message') return createSample(field.message, limits);
-  if (field.fieldKind === 'enum') return field.enum.values[0]?.name;
-  if (field.scalar === ScalarType.STRING) return SAMPLE_STRING;
-  if (field.scalar === ScalarType.BYTES) return toBytesJson(Buffer.of(0));
-  return field.scalar === ScalarType.BOOL ? true : SAMPLE_NUMBER;
+  switch (field.fieldKind) {
+    case 'list':
+      return [];
+    case 'map':
+      return new Map();
+    case 'message':
+      return createSample(field.message, limits);
+    case 'enum': {
+      const [firstValue] = field.enum.values;
+      invariant(firstValue !== undefined, 'an enum without values gets no descriptor');
+      return firstValue.name;
+    }
+    case 'scalar':
+      return createScalarSample(field.scalar);
+  }
+}
+
+function createScalarSample(type: ScalarType): Json {
+  if (type === ScalarType.STRING) return SAMPLE_STRING;
+  if (type === ScalarType.BYTES) return toBytesJson(Buffer.of(0));
+  if (type === ScalarType.BOOL) return true;
+  // All other scalar types are numbers.
+  return SAMPLE_NUMBER;
 }

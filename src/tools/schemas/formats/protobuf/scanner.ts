@@ -69,14 +69,14 @@ export class Scanner {
     return STRING_START.test(this.#token);
   }
 
-  /** Returns whether it has consumed the token. */
+  /** Consumes the next token if it equals `token`, and returns whether it did. */
   accept(token: string): boolean {
     if (this.#token !== token) return false;
     this.#advance();
     return true;
   }
 
-  /** Returns the token that it has consumed, if any. */
+  /** Consumes and returns the next token if it is among `tokens`, or else returns undefined. */
   acceptOneOf<Token extends string>(...tokens: Token[]): Token | undefined {
     const match = tokens.find((token) => token === this.#token);
     if (match !== undefined) this.#advance();
@@ -84,14 +84,14 @@ export class Scanner {
   }
 
   expect(token: string): void {
-    if (this.#token !== token) this.fail(`"${token}"`);
+    if (this.#token !== token) this.failExpecting(`"${token}"`);
     this.#advance();
   }
 
   /** Reads a token that matches. `expected` names it in the error, for example `a name`. */
   read(pattern: RegExp, expected: string): string {
     const token = this.#token;
-    if (!pattern.test(token)) this.fail(expected);
+    if (!pattern.test(token)) this.failExpecting(expected);
     this.#advance();
     return token;
   }
@@ -104,7 +104,7 @@ export class Scanner {
   readDottedName(): string {
     let name = checkNameLength(this.readWord('a name'));
     while (this.#token.startsWith('.') || (name.endsWith('.') && this.isAtWord)) {
-      this.reportRejected(REJECTED.gapInName);
+      this.noteRejected(REJECTED.gapInName);
       name = checkNameLength(name + this.readWord('a name'));
     }
     return name;
@@ -119,20 +119,20 @@ export class Scanner {
     return Buffer.concat(parts);
   }
 
-  /** Reads a minus sign that a gap separates from its number. Any other is part of the number. */
+  /** Reads a minus sign that stands alone. One that touches its number is part of that token. */
   readDetachedSign(): '-' | '' {
     if (this.#token !== '-') return '';
-    this.reportRejected(REJECTED.gapInNumber);
+    this.noteRejected(REJECTED.gapInNumber);
     this.#advance();
     return '-';
   }
 
   readInt32(): number {
-    if (this.#token.toLowerCase().startsWith('-0x')) this.reportRejected(REJECTED.hex);
+    if (this.#token.toLowerCase().startsWith('-0x')) this.noteRejected(REJECTED.hexNumber);
     const sign = this.readDetachedSign();
     const number = Number(sign + normalizeNumber(this.#token));
     const isInRange = number >= MIN_INT32 && number <= MAX_INT32;
-    if (!isInRange) this.fail('a 32-bit integer');
+    if (!isInRange) this.failExpecting('a 32-bit integer');
     this.read(INTEGER, 'an integer');
     return number;
   }
@@ -147,7 +147,7 @@ export class Scanner {
   /** Reads the items of one level of nesting, and the bracket that closes it. */
   readUntil(closingBracket: string, readItem: () => void): void {
     this.#depth++;
-    if (this.#depth > MAX_NESTING) this.fail(`at most ${MAX_NESTING} levels of nesting`);
+    if (this.#depth > MAX_NESTING) this.failExpecting(`at most ${MAX_NESTING} levels of nesting`);
     while (this.#token !== closingBracket && !this.isAtEnd) readItem();
     this.expect(closingBracket);
     this.#depth--;
@@ -157,22 +157,24 @@ export class Scanner {
    * Reads the semicolon of a statement for which Confluent's parser takes a trailing comment as
    * documentation. That parser requires a line feed after such a comment.
    */
-  expectDocumentedEnd(): void {
+  expectSemicolonAndCheckComment(): void {
     const start = this.#position + 1;
     const comment = this.#matchAt(PADDED_BLOCK_COMMENT, start);
     if (comment !== undefined && this.text[start + comment.length] !== '\n') {
-      this.reportRejected(REJECTED.trailingComment, start);
+      this.noteRejected(REJECTED.trailingComment, start);
     }
     this.expect(';');
   }
 
-  /** Sets `confluentError` unless it is set already. Parsing goes on. */
-  reportRejected(syntax: RejectedSyntax, position = this.#position): void {
+  /**
+   * Keeps the first syntax that Confluent's parser rejects in `confluentError`. Parsing goes on.
+   */
+  noteRejected(syntax: RejectedSyntax, position = this.#position): void {
     this.#confluentError ??= formatRejection(syntax, this.formatLocation(position));
   }
 
   /** Throws a SchemaError which says that the text has `token` instead of `expected`. */
-  fail(expected: string): never {
+  failExpecting(expected: string): never {
     const location = this.formatLocation(this.#position);
     const actual = this.isAtEnd ? 'its end' : this.#token.slice(0, MAX_QUOTED_TOKEN_LENGTH);
     throw new SchemaError(`At ${location}, the schema has ${actual} instead of ${expected}.`);
@@ -201,12 +203,12 @@ export class Scanner {
     const isComment = gap.startsWith('/');
     if (isComment) {
       const endsFile = this.#position + gap.length === this.text.length;
-      if (endsFile && (gap === '//' || gap === '// ')) this.reportRejected(REJECTED.emptyComment);
+      if (endsFile && (gap === '//' || gap === '// ')) this.noteRejected(REJECTED.emptyComment);
       return;
     }
     const space = UNUSUAL_SPACE.exec(gap);
     if (space === null) return;
-    this.reportRejected(describeRejectedSpace(space[0]), this.#position + space.index);
+    this.noteRejected(describeRejectedSpace(space[0]), this.#position + space.index);
   }
 
   #matchAt(stickyPattern: RegExp, position: number): string | undefined {

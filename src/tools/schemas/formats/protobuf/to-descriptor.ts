@@ -220,7 +220,7 @@ class DescriptorBuilder {
   }
 
   #buildExtensions(block: Block): wkt.FieldDescriptorProto[] {
-    const extendee = this.#resolveMessageName(block, block.name);
+    const extendee = this.#useMessageName(block, block.name);
     const fields = block.fields.map((field) => this.#buildField(block, field));
     for (const field of fields) field.extendee = extendee;
     return fields;
@@ -231,7 +231,7 @@ class DescriptorBuilder {
       name: field.name,
       number: field.number,
       label: toLabel(field),
-      ...this.#resolveType(block, field.type),
+      ...this.#useType(block, field.type),
       options: this.#buildOptions(wkt.FieldOptionsSchema, block, field.options),
     });
     if (field.group !== undefined) proto.type = Type.GROUP;
@@ -292,8 +292,8 @@ class DescriptorBuilder {
     const { request, response } = getSignature(rpc);
     const proto = create(wkt.MethodDescriptorProtoSchema, {
       name: rpc.name,
-      inputType: this.#resolveMessageName(rpc, request.type),
-      outputType: this.#resolveMessageName(rpc, response.type),
+      inputType: this.#useMessageName(rpc, request.type),
+      outputType: this.#useMessageName(rpc, response.type),
       options: this.#buildOptions(wkt.MethodOptionsSchema, rpc),
     });
     // An explicit `false` would be serialized, so these stay unset otherwise.
@@ -335,11 +335,12 @@ class DescriptorBuilder {
   }
 
   /** The parser also accepts a scalar type where a message belongs. That gives an empty name. */
-  #resolveMessageName(block: Block, name: string): string {
-    return this.#resolveType(block, name).typeName ?? '';
+  #useMessageName(block: Block, name: string): string {
+    return this.#useType(block, name).typeName ?? '';
   }
 
-  #resolveType(block: Block, name: string): TypeReference {
+  /** Resolves a type, and adds the file that defines it to `#usedPaths`. */
+  #useType(block: Block, name: string): TypeReference {
     const { name: typeName, definition } = this.names.resolveType(block, name);
     // Only scalar types lack a definition, and `Type` has all their names in upper case.
     if (definition === undefined) return { type: Type[name.toUpperCase() as keyof typeof Type] };
@@ -361,7 +362,7 @@ function addSyntheticOneofs(message: wkt.DescriptorProto): void {
   }
 }
 
-/** The registry accepts a text that breaks these rules, but its records have no clear meaning. */
+/** Rejects duplicate fields and invalid numbers. The parser accepts them, as Confluent's does. */
 function checkFields(message: Block): void {
   const names = new Set<string>();
   const numbers = new Set<number>();
@@ -416,6 +417,7 @@ function toMapEntryName(map: Field): string {
   return `${pascalCaseName}Entry`;
 }
 
+/** Drops underscores, and capitalizes the character after them. */
 function toCamelCase(name: string): string {
   return name.replace(/_+(.?)/g, (_match, letter: string) => letter.toUpperCase());
 }

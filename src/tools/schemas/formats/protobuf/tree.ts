@@ -13,11 +13,11 @@ export const SCALAR_TYPE = /^(double|float|bool|string|bytes|([su]?int|s?fixed)(
 export const MAP_KEY_NUMBER = 1;
 export const MAP_VALUE_NUMBER = 2;
 /** These are written like options, but a descriptor has them as attributes of the field. */
-export const PSEUDO_OPTIONS = ['default', 'json_name'];
+export const PSEUDO_OPTIONS: readonly string[] = ['default', 'json_name'];
 
 export interface File extends Block {
-  /** `proto2` or `proto3`. It is empty if the file does not say, which means proto2. */
-  syntax: string;
+  /** Empty if the file has no `syntax` statement, which means proto2. */
+  syntax: '' | 'proto2' | 'proto3';
   readonly imports: Import[];
   /** Why Confluent's registry would reject the file, although ottla can read it. */
   confluentError?: string | undefined;
@@ -53,6 +53,7 @@ export interface Field {
   /** Only a map has a key type. */
   readonly keyType?: string | undefined;
   readonly name: string;
+  /** The request and the response of an rpc have no number, and get 0. */
   readonly number: number;
   readonly options: readonly Option[];
   /** If the field is a group of proto2, this is the message that it declares. */
@@ -94,7 +95,7 @@ export function listChildren(block: Block, kind: BlockKind): Block[] {
 }
 
 /** Returns all blocks that are directly inside `block`, including its groups. */
-export function listInnerBlocks(block: Block): Block[] {
+export function listChildrenAndGroups(block: Block): Block[] {
   return block.blocks.concat(listGroups(block.fields));
 }
 
@@ -115,7 +116,7 @@ export function findOption(options: readonly Option[], name: string): OptionValu
   return options.filter(({ path }) => path[0] === name).at(-1)?.value;
 }
 
-/** Whether this is the message that a descriptor has for a map. Its text keeps such messages. */
+/** Whether the message is the entry of a map, as in a file that was printed from a descriptor. */
 export function isMapEntry(block: Block): boolean {
   return findOption(block.options, 'map_entry') === 'true';
 }

@@ -23,8 +23,8 @@ import { ANY_TYPE_NAME, isBoxedInAny, NULL_TYPE_NAME, SHORT_FORMS } from './well
  * Anything that gets a row in the table of types. `untyped` stands for arbitrary JSON, and
  * `envelope` for a record with the `ENVELOPE_KEYS`.
  */
-type Node = ElementType | RecordField | 'untyped' | 'envelope';
-type GetRow = (node: Node) => number;
+type TypeNode = ElementType | RecordField | 'untyped' | 'envelope';
+type GetRow = (node: TypeNode) => number;
 
 /** The keys that an `Any` has beside the fields of its message, or in their place. */
 const ENVELOPE_KEYS = ['@type', 'type_url', 'value'];
@@ -43,18 +43,19 @@ export function buildValueTypes(
   file: DescFile,
 ): Map<DescMessage, ValueType> {
   const messages = listMessages(file);
-  const table = tableOf<Node>(messages, (node, getRow) => toForm(node, registry, getRow));
+  const table = tableOf<TypeNode>(messages, (node, getRow) => toForm(node, registry, getRow));
   return new Map(messages.map((message, row) => [message, { table, row }]));
 }
 
-function toForm(node: Node, registry: FileRegistry, getRow: GetRow): Form {
+function toForm(node: TypeNode, registry: FileRegistry, getRow: GetRow): Form {
   if (node === 'untyped') return { kind: 'any' };
   if (node === 'envelope') {
     return { kind: 'record', fields: ENVELOPE_KEYS.map((key) => [key, getRow('untyped')]) };
   }
   if (typeof node === 'number') return toScalarForm(node);
-  if (node.kind === 'field' || node.kind === 'extension')
+  if (node.kind === 'field' || node.kind === 'extension') {
     return toFieldForm(node, registry, getRow);
+  }
   if (node.typeName === NULL_TYPE_NAME) return { kind: 'null' };
   if (node.kind === 'enum') return toEnumForm(node);
   if (node.typeName === ANY_TYPE_NAME) return toAnyForm(registry, getRow);
@@ -75,7 +76,7 @@ function toFieldForm(field: RecordField, registry: FileRegistry, getRow: GetRow)
   return toForm(type, registry, getRow);
 }
 
-/** If a number has several names, decoding gives only the one in `value`. */
+/** If a number has several names, decoding gives only the one in the index `type.value`. */
 function toEnumForm(type: DescEnum): Form {
   return { kind: 'enum', values: Object.values(type.value).map(({ name }) => name) };
 }
@@ -93,6 +94,7 @@ function toMessageForm(message: DescMessage, registry: FileRegistry, getRow: Get
   // A wrapper has the type of its only field.
   if (shortForm !== undefined) return { kind: 'union', of: message.fields.map(getRow) };
 
+  // The table has each field under several keys.
   const uniqueFields = new Set(getFieldTable(registry, message).values());
   const fields = Array.from(uniqueFields, (field) => [getJsonKey(field), getRow(field)] as const);
   fields.push([UNKNOWN_FIELDS_KEY, getRow(ScalarType.BYTES)]);

@@ -16,15 +16,18 @@ import {
 import { type Json, JsonNumber, type JsonObject } from '../json';
 import { formatIsoTime, readBytesJson, readTimeJson, toBytesJson } from '../values';
 
-/** A schema can redefine a well-known type, so a short form cannot rely on its usual fields. */
+/**
+ * Converts between a message's fields and its short form. A schema can redefine a well-known type,
+ * so the usual fields can be missing or have other types.
+ */
 interface ShortForm {
   /** Tells searches what the short form means. A wrapper has the kind of its only field instead. */
   readonly kind?: LogicalKind | 'string' | 'any';
   /** Names the valid values in an error message. */
   readonly description: string;
-  /** Returns the short form of decoded fields, or undefined if it cannot express them. */
+  /** Returns the short form, which can be null, or undefined if it cannot express the fields. */
   shorten(fields: JsonObject): Json | undefined;
-  /** Returns the fields for a short form, or undefined if the value is none. */
+  /** Returns the fields for a short form, or undefined if the JSON is not in that form. */
   expand(json: Json): Record<string, Json> | undefined;
 }
 
@@ -80,6 +83,7 @@ const DURATION: ShortForm = {
     const parts = typeof json === 'string' ? DURATION_TEXT.exec(json)?.groups : undefined;
     if (parts === undefined) return undefined;
     const { sign, seconds, fraction = '' } = parts;
+    // The encoder accepts integers in strings.
     return { seconds: `${sign}${seconds}`, nanos: `${sign}${fraction.padEnd(NANOS_DIGITS, '0')}` };
   },
 };
@@ -104,7 +108,8 @@ const DECIMAL: ShortForm = {
   kind: 'decimal',
   description: 'a decimal number such as "12.50"',
   shorten(fields) {
-    const bytes = readBytesJson(fields.get('value') ?? null);
+    const value = fields.get('value');
+    const bytes = value === undefined ? undefined : readBytesJson(value);
     const scale = getNumber(fields, 'scale');
     if (bytes === undefined || scale === undefined) return undefined;
     return formatDecimalBytes(bytes.length === 0 ? Buffer.of(0) : bytes, scale);
@@ -126,6 +131,7 @@ const VALUE: ShortForm = {
   description: 'any value',
   shorten(fields) {
     const [value] = fields.values();
+    // A `Value` in which no field is set also shows as null.
     return value ?? null;
   },
   expand(json) {

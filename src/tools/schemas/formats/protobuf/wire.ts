@@ -10,7 +10,7 @@ import { type ElementType, getElementType, isGroup, isMessage, type RecordField 
 
 /** One tagged value. A field can occur any number of times in a message. */
 export interface Occurrence {
-  readonly number: number;
+  readonly fieldNumber: number;
   readonly wireType: WireType;
   /** The value without its tags and its length. */
   readonly body: Uint8Array;
@@ -64,25 +64,26 @@ export function readOccurrences(
 
 function readOccurrence(reader: BinaryReader): Occurrence {
   const start = reader.pos;
-  const [number, wireType] = reader.tag();
+  const [fieldNumber, wireType] = reader.tag();
   const tagSize = reader.pos - start;
-  let body = wireType === WireType.LengthDelimited ? reader.bytes() : reader.skip(wireType, number);
+  let body =
+    wireType === WireType.LengthDelimited ? reader.bytes() : reader.skip(wireType, fieldNumber);
   // Skipping a group includes its end tag, which is as long as its start tag.
   if (wireType === WireType.StartGroup) body = body.subarray(0, -tagSize);
-  return { number, wireType, body, start, end: reader.pos };
+  return { fieldNumber, wireType, body, start, end: reader.pos };
 }
 
 /** Writes a value with its tag, and with the length or end tag that its wire type needs. */
 export function writeOccurrence(
   writer: BinaryWriter,
-  number: number,
+  fieldNumber: number,
   wireType: WireType,
   body: Uint8Array,
 ): void {
-  writer.tag(number, wireType);
+  writer.tag(fieldNumber, wireType);
   if (wireType === WireType.LengthDelimited) writer.uint32(body.length);
   writer.raw(body);
-  if (wireType === WireType.StartGroup) writer.tag(number, WireType.EndGroup);
+  if (wireType === WireType.StartGroup) writer.tag(fieldNumber, WireType.EndGroup);
 }
 
 /** Calls `read`, and turns the plain errors of the library's reader into a DataError for `path`. */
