@@ -84,6 +84,12 @@ describe('a sample of Protobuf', () => {
         required google.protobuf.BoolValue flag = 3; }`;
     expect(sampleOf(sourceOf('PROTOBUF', schema))).toEqual({ id: 'text', flag: true });
   });
+
+  test('has null for a required Value', () => {
+    const schema = `import "google/protobuf/struct.proto";
+      message Order { required google.protobuf.Value extra = 1; }`;
+    expect(sampleOf(sourceOf('PROTOBUF', schema))).toEqual({ extra: null });
+  });
 });
 
 describe('a sample of JSON Schema', () => {

@@ -21,7 +21,9 @@ export function createSample(message: DescMessage, limits: SampleLimits): Json |
       if (value === undefined) return undefined;
       members.set(field.name, value);
     }
-    return SHORT_FORMS.get(message.typeName)?.shorten(members) ?? members;
+    const shortValue = SHORT_FORMS.get(message.typeName)?.shorten(members);
+    // Null is a valid short form, so `??` would be wrong.
+    return shortValue === undefined ? members : shortValue;
   });
 }
 
