@@ -42,7 +42,7 @@ export class RequestError extends Error {
     super(message);
   }
 
-  /** Wraps a failure that the server reported in a response body, by default with status 200. */
+  /** Wraps a failure from a response body. Streams and partial writes fail with status 200. */
   static fromFailure(failure: Failure, status = OK): RequestError {
     return new RequestError(failure.error, status, failure.kafkaError);
   }
@@ -65,7 +65,7 @@ export async function get<T>(
 ): Promise<T> {
   const response = await sendRequest(path, query, { signal: abortSignal ?? null });
   const isStream = response.headers.get('content-type')?.includes('ndjson');
-  if (!isStream) return detectOffline(response.json(), abortSignal);
+  if (!isStream) return awaitOrMarkOffline(response.json(), abortSignal);
 
   const chunks: unknown[][] = [];
   for await (const lines of parseLines(response, abortSignal)) chunks.push(lines);
@@ -81,7 +81,7 @@ export async function post<T = unknown>(path: string, body: object): Promise<T> 
   };
   const response = await sendRequest(path, {}, init);
   actionCount.value++;
-  return detectOffline(response.json());
+  return awaitOrMarkOffline(response.json());
 }
 
 /**
@@ -103,7 +103,7 @@ async function sendRequest(path: string, query: Params, init: RequestInit): Prom
   const headers = { authorization: `Bearer ${sentToken}`, ...init.headers };
   // The URL is relative, so that the console works behind a proxy with a path prefix.
   const url = `api${path}${formatQuery(query)}`;
-  const response = await detectOffline(fetch(url, { ...init, headers }), init.signal);
+  const response = await awaitOrMarkOffline(fetch(url, { ...init, headers }), init.signal);
   isOffline.value = false;
   if (response.ok) return response;
 
@@ -114,7 +114,7 @@ async function sendRequest(path: string, query: Params, init: RequestInit): Prom
   // The console reports errors in JSON, but a proxy may use another format.
   const isJson = response.headers.get('content-type')?.includes('json');
   if (!isJson) throw new RequestError(`The server responded with status ${status}.`, status);
-  const failure: Failure = await detectOffline(response.json(), init.signal);
+  const failure: Failure = await awaitOrMarkOffline(response.json(), init.signal);
   throw RequestError.fromFailure(failure, status);
 }
 
@@ -122,7 +122,7 @@ async function sendRequest(path: string, query: Params, init: RequestInit): Prom
  * Awaits a network operation. If it fails or times out, sets `isOffline` and throws a RequestError.
  * If the caller cancelled it, rethrows the original error.
  */
-async function detectOffline<T>(
+async function awaitOrMarkOffline<T>(
   operation: Promise<T>,
   abortSignal?: AbortSignal | null,
 ): Promise<T> {
@@ -136,6 +136,7 @@ async function detectOffline<T>(
   }
 }
 
+/** Parses newline-delimited JSON, and yields the lines that each network chunk completes. */
 async function* parseLines<Line>(
   { body }: Response,
   abortSignal?: AbortSignal,
@@ -144,7 +145,7 @@ async function* parseLines<Line>(
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   let partialLine = '';
   while (true) {
-    const { done, value: chunk } = await detectOffline(reader.read(), abortSignal);
+    const { done, value: chunk } = await awaitOrMarkOffline(reader.read(), abortSignal);
     if (done) return;
 
     const lastNewline = chunk.lastIndexOf('\n');
@@ -166,8 +167,8 @@ async function* parseLines<Line>(
   }
 }
 
-/** Compares all keys, because a regular line can have a field `error` among others. */
+/** Tells whether a line has only the fields of a failure. Regular lines can have `error` too. */
 function isFailure(line: unknown): line is Failure {
-  const keys = Object.keys(line ?? {}).join();
-  return keys === 'error' || keys === 'error,kafkaError';
+  if (typeof line !== 'object' || line === null || !('error' in line)) return false;
+  return Object.keys(line).every((key) => key === 'error' || key === 'kafkaError');
 }

@@ -15,8 +15,8 @@ const TIME_UNITS = [
 
 /** Adds thousands separators: `1,204`. A string is a 64-bit integer, which stays exact. */
 export function formatNumber(value: number | string): string {
-  const number = typeof value === 'string' ? BigInt(value) : value;
-  return number.toLocaleString('en-US');
+  const numericValue = typeof value === 'string' ? BigInt(value) : value;
+  return numericValue.toLocaleString('en-US');
 }
 
 /** Formats a count with its noun, for example `1 partition` or `1,204 records`. */
@@ -62,10 +62,12 @@ export function zoneAt(timestampMs: number): string {
   return minutes === 0 ? `UTC${sign}${hours}` : `UTC${sign}${hours}:${pad(minutes)}`;
 }
 
-/** A local time, for example `2026-01-31`, `14:05:09.250` and `UTC+1`. */
 interface TimeParts {
+  /** For example `2026-01-31`. */
   readonly date: string;
+  /** For example `14:05:09.250`. */
   readonly time: string;
+  /** For example `UTC+1`. */
   readonly zone: string;
 }
 

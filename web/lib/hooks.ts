@@ -23,7 +23,7 @@ type WithUrl<State> = State & { readonly url: string };
 export interface Read<T> {
   /** The last response for this path and query. It survives later failures, except a 404. */
   readonly data: T | undefined;
-  /** Why the last request failed. If there is also `data`, it is stale. */
+  /** Why the last request failed. While this is set, `data` is stale. */
   readonly error: Error | undefined;
 }
 
@@ -53,15 +53,20 @@ export function useRead<T>(
         const data = await get<T>(path, query, abortSignal);
         setState({ url, data, error: undefined });
       } catch (error) {
-        if (stopSignal.aborted) return undefined;
+        if (stopSignal.aborted) return 'stop';
         reportFailure(asError(error));
-        if (isNetworkError(error)) return RETRY_DELAY_MS;
+        if (isNetworkError(error)) return { delayMs: RETRY_DELAY_MS };
       }
-      return intervalMs === NO_POLLING ? undefined : intervalMs;
+      return intervalMs === NO_POLLING ? 'stop' : { delayMs: intervalMs };
     });
   }, [url, intervalMs, isTabVisible.value, actionCount.value]);
 
   return state?.url === url ? state : { data: undefined, error: undefined };
+}
+
+/** Tells whether a read has neither succeeded nor failed yet. */
+export function isPending({ data, error }: Read<unknown>): boolean {
+  return data === undefined && error === undefined;
 }
 
 /** How the last connection of a stream ended. */
@@ -89,32 +94,32 @@ export function useStream<Line>(
 ): StreamHandle {
   const url = `${path}${formatQuery(query)}`;
   const latestOnLines = useLatest(onLines);
-  const [lastOutcome, setOutcome] = useState<WithUrl<StreamOutcome>>();
+  const [lastOutcome, setLastOutcome] = useState<WithUrl<StreamOutcome>>();
   const outcome = lastOutcome?.url === url ? lastOutcome : undefined;
   const hasEnded = outcome?.isFinal ?? false;
 
   useEffect(() => {
     if (path === undefined || !isTabVisible.value || hasEnded) return undefined;
-    setOutcome(undefined);
+    setLastOutcome(undefined);
     return startRepeating(async (stopSignal) => {
       try {
         for await (const lines of streamLines<Line>(path, query, stopSignal)) {
-          if (stopSignal.aborted) return undefined;
-          setOutcome(undefined);
+          if (stopSignal.aborted) return 'stop';
+          setLastOutcome(undefined);
           latestOnLines.current(lines);
         }
-        setOutcome({ url, isFinal: true });
-        return undefined;
+        setLastOutcome({ url, isFinal: true });
+        return 'stop';
       } catch (error) {
-        if (stopSignal.aborted) return undefined;
+        if (stopSignal.aborted) return 'stop';
         const isRetriable = isNetworkError(error) || isServerError(error);
-        setOutcome({ url, isFinal: !isRetriable, error: asError(error) });
-        return isRetriable ? RETRY_DELAY_MS : undefined;
+        setLastOutcome({ url, isFinal: !isRetriable, error: asError(error) });
+        return isRetriable ? { delayMs: RETRY_DELAY_MS } : 'stop';
       }
     });
   }, [url, isTabVisible.value, hasEnded]);
 
-  return { error: outcome?.error, restart: () => setOutcome(undefined) };
+  return { error: outcome?.error, restart: () => setLastOutcome(undefined) };
 }
 
 interface ActionHandle<Args extends unknown[]> {
@@ -163,19 +168,19 @@ function isServerError(error: unknown): boolean {
 }
 
 /**
- * Runs `task` now, and again after the milliseconds that it returns, until it returns undefined.
+ * Runs `task` now, and again after the delay that it returns, until it returns `stop`.
  * Returns a function that aborts the current run and cancels the next one.
  */
 function startRepeating(
-  task: (stopSignal: AbortSignal) => Promise<number | undefined>,
+  task: (stopSignal: AbortSignal) => Promise<{ delayMs: number } | 'stop'>,
 ): () => void {
   const controller = new AbortController();
   let timer: number | undefined;
 
   const run = async () => {
-    const delayMs = await task(controller.signal);
-    if (delayMs === undefined || controller.signal.aborted) return;
-    timer = window.setTimeout(run, delayMs);
+    const nextRun = await task(controller.signal);
+    if (nextRun === 'stop' || controller.signal.aborted) return;
+    timer = window.setTimeout(run, nextRun.delayMs);
   };
   void run();
 

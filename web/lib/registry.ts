@@ -23,7 +23,11 @@ const READ_PATH = '/schemas/read';
 export const REGISTRY_MS = 10_000;
 
 /** The display name of each schema type. */
-export const TYPE_TITLES = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' };
+export const TYPE_TITLES: Readonly<Record<SchemaType, string>> = {
+  AVRO: 'Avro',
+  PROTOBUF: 'Protobuf',
+  JSON: 'JSON Schema',
+};
 
 /** Polls a resource. Reads nothing if the console has no registry, or while `query` is false. */
 export function useRegistry<Name extends Resource>(

@@ -21,8 +21,8 @@ export const route = signal({ view: DEFAULT_VIEW, params: new URLSearchParams() 
 
 /** Keeps `route` in sync with the address bar. Call it once, before the first render. */
 export function followLocation(): void {
-  readLocation();
-  addEventListener('hashchange', readLocation);
+  applyLocation();
+  addEventListener('hashchange', applyLocation);
 }
 
 /** Returns a parameter of the URL. A component that calls this re-renders when the URL changes. */
@@ -41,7 +41,7 @@ export function go(link: string, { replace = false }: NavigationOptions = {}): v
   if (replace) history.replaceState(null, '', link);
   else history.pushState(null, '', link);
   // The History API fires no `hashchange` event.
-  readLocation();
+  applyLocation();
 }
 
 /** Builds the link to a view. */
@@ -64,7 +64,8 @@ export function formatQuery(params: Params): string {
   return query.size === 0 ? '' : `?${query}`;
 }
 
-function readLocation(): void {
+/** Updates `route` from the address bar, and stores the token if the URL has one. */
+function applyLocation(): void {
   const token = parseTokenLink(location.hash);
   if (token !== undefined) {
     setToken(token);

@@ -5,7 +5,7 @@ const STORAGE_KEY = 'ottla-token';
 const CHANNEL_NAME = 'ottla-token';
 /** The message that asks other tabs for their token. Every other message is a token. */
 const TOKEN_REQUEST = null;
-/** The token goes into an HTTP header, where other characters are not safe. */
+/** The characters that are safe in the HTTP header that carries the token. */
 const PRINTABLE_ASCII = /^[\x20-\x7e]+$/;
 
 /** The token of this tab, or undefined if it has not received one. */

@@ -8,30 +8,6 @@ import type { View, ViewModule } from './views';
 /** Shows a view once it has loaded. It loads only on mount, so give each view its own `key`. */
 export function LazyView({ view }: { view: View }) {
   const renderError = useRenderError();
-  const { Component, loadError } = useViewComponent(view);
-
-  const error = loadError ?? renderError;
-  if (error !== undefined) {
-    return (
-      <Empty title="This view could not be shown">
-        <ErrorBox error={error} />
-        <Button onClick={() => location.reload()}>Reload</Button>
-      </Empty>
-    );
-  }
-  return Component ? <Component /> : <Loading />;
-}
-
-/** Returns what a child threw while rendering. The URL may be the cause, so a new URL clears it. */
-function useRenderError(): Error | undefined {
-  const [error, resetError] = useErrorBoundary((thrown) => reportError(thrown));
-  useEffect(() => {
-    if (error) resetError();
-  }, [route.value]);
-  return error;
-}
-
-function useViewComponent(view: View) {
   const [viewModule, setViewModule] = useState<ViewModule>();
   const [loadError, setLoadError] = useState<Error>();
   const [wasOfflineOnMount] = useState(isOffline.value);
@@ -45,5 +21,24 @@ function useViewComponent(view: View) {
     if (loadError && wasOfflineOnMount && !isOffline.value) location.reload();
   }, [loadError, isOffline.value]);
 
-  return { Component: viewModule?.default, loadError };
+  const error = loadError ?? renderError;
+  if (error !== undefined) {
+    return (
+      <Empty title="This view could not be shown">
+        <ErrorBox error={error} />
+        <Button onClick={() => location.reload()}>Reload</Button>
+      </Empty>
+    );
+  }
+  const Component = viewModule?.default;
+  return Component ? <Component /> : <Loading />;
+}
+
+/** Returns what a child threw while rendering. The URL may be the cause, so a new URL clears it. */
+function useRenderError(): Error | undefined {
+  const [error, resetError] = useErrorBoundary((thrown) => reportError(thrown));
+  useEffect(() => {
+    if (error) resetError();
+  }, [route.value]);
+  return error;
 }

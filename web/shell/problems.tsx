@@ -31,6 +31,7 @@ export function Problems() {
   );
   if (activeProblems.length === 0) return null;
 
+  // While a group is open, the problems of others collapse to just the headline.
   const countWhenCollapsed = openGroup === undefined ? 1 : 0;
   const listedProblems = isExpanded ? activeProblems : activeProblems.slice(0, countWhenCollapsed);
   const canToggle = isExpanded || activeProblems.length > countWhenCollapsed;
@@ -82,7 +83,7 @@ function ProblemItem({ problem }: { problem: Problem }) {
   );
 }
 
-/** Identifies a problem across polls. */
+/** Identifies a problem across polls. Without a group, only its sentence tells clients apart. */
 function getProblemKey({ cause, group, sentence }: Problem): string {
   return `${cause} ${group ?? sentence}`;
 }

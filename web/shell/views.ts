@@ -36,7 +36,7 @@ const VIEWS: readonly View[] = [
   },
 ];
 
-/** Lists the views that the server supports. Without `info`, it lists those of every server. */
+/** Lists the views that the server supports. Until `info` has loaded, it omits optional views. */
 export function listAvailableViews(info: Info | undefined): View[] {
   return VIEWS.filter(({ isAvailable }) => {
     if (isAvailable === undefined) return true;

@@ -7,6 +7,7 @@ export type Point = readonly [timeMs: number, value: number | null];
 
 /** The width and height of the SVG coordinate system, which the styles stretch to fit. */
 const PLOT_SIZE = 100;
+const MIN_SAMPLES_FOR_LINE = 2;
 
 interface ChartProps {
   /** The name of the value, for example `Unread`. */
@@ -17,6 +18,7 @@ interface ChartProps {
 
 /** A chart with axes. Its caption shows the value under the pointer, or else the latest value. */
 export function Chart({ label, points }: ChartProps) {
+  // The pointer's position in the plot, from 0 at the left edge to 1 at the right.
   const [pointerFraction, setPointerFraction] = useState<number>();
   const samples = toSamples(points);
   const maxValue = findMaxValue(samples);
@@ -25,14 +27,14 @@ export function Chart({ label, points }: ChartProps) {
     pointerFraction === undefined
       ? undefined
       : samples.find(({ timeFraction }) => timeFraction >= pointerFraction);
-  const captionValue = (hoveredSample ?? samples.at(-1))?.value ?? null;
+  const captionValue = (hoveredSample ?? samples.at(-1))?.value;
 
   return (
     <figure class="chart">
       <figcaption>
         <span class="muted">{label}</span>
         <strong class="number">
-          {captionValue === null ? 'unknown' : formatRounded(captionValue)}
+          {captionValue === undefined ? 'unknown' : formatRounded(captionValue)}
         </strong>
         {hoveredSample && <span class="muted">at {formatSampleTime(hoveredSample)}</span>}
       </figcaption>
@@ -51,7 +53,9 @@ export function Chart({ label, points }: ChartProps) {
         onPointerLeave={() => setPointerFraction(undefined)}
       >
         <Plot samples={samples} axisMax={axisMax} />
-        {samples.length < 2 && <small>The chart grows over the next minutes.</small>}
+        {samples.length < MIN_SAMPLES_FOR_LINE && (
+          <small>The chart grows over the next minutes.</small>
+        )}
         {hoveredSample && <i style={{ left: `${100 * hoveredSample.timeFraction}%` }} />}
       </div>
       <div class="chart-times">
@@ -66,7 +70,7 @@ export function Chart({ label, points }: ChartProps) {
 export function Sparkline({ points = [] }: { points: readonly Point[] | undefined }) {
   const samples = toSamples(points);
   const maxValue = findMaxValue(samples);
-  if (samples.length < 2 || maxValue === 0) return null;
+  if (samples.length < MIN_SAMPLES_FOR_LINE || maxValue === 0) return null;
   return (
     <span class="sparkline">
       <Plot samples={samples} axisMax={maxValue} />
@@ -78,7 +82,8 @@ interface Sample {
   readonly timeMs: number;
   /** The position on the time axis, from 0 for the first sample to 1 for the last. */
   readonly timeFraction: number;
-  readonly value: number | null;
+  /** Undefined for a gap. */
+  readonly value: number | undefined;
 }
 
 function toSamples(points: readonly Point[]): Sample[] {
@@ -87,7 +92,7 @@ function toSamples(points: readonly Point[]): Sample[] {
   const spanMs = Math.max(...timesMs) - startMs;
   return points.map(([timeMs, value]) => {
     const timeFraction = spanMs === 0 ? 1 : (timeMs - startMs) / spanMs;
-    return { timeMs, timeFraction, value };
+    return { timeMs, timeFraction, value: value ?? undefined };
   });
 }
 
@@ -101,7 +106,7 @@ interface PlotProps {
 function Plot({ samples, axisMax }: PlotProps) {
   let linePath = '';
   let areaPath = '';
-  for (const run of projectRuns(samples, axisMax)) {
+  for (const run of toCoordinateRuns(samples, axisMax)) {
     const [start] = run;
     if (start === undefined) continue;
     const polyline = run.map(({ x, y }) => `${x},${y}`).join('L');
@@ -124,11 +129,11 @@ interface Coordinates {
 }
 
 /** Converts samples to SVG coordinates. Each gap starts a new run, so a run can be empty. */
-function projectRuns(samples: readonly Sample[], axisMax: number): Coordinates[][] {
+function toCoordinateRuns(samples: readonly Sample[], axisMax: number): Coordinates[][] {
   let run: Coordinates[] = [];
   const runs = [run];
   for (const { timeFraction, value } of samples) {
-    if (value === null) {
+    if (value === undefined) {
       run = [];
       runs.push(run);
     } else {

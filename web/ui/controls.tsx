@@ -1,6 +1,6 @@
 /** The basic controls: icons, buttons, the search box, checkboxes and drop-down lists. */
-import type { ButtonHTMLAttributes, ComponentChildren } from 'preact';
-import { useRef } from 'preact/hooks';
+import type { ButtonHTMLAttributes, ComponentChildren, InputHTMLAttributes } from 'preact';
+import { useId, useRef } from 'preact/hooks';
 import { info } from '../lib/info';
 import { useShortcut } from '../lib/keyboard';
 
@@ -103,6 +103,7 @@ export function Search({ label, value, onInput, onEnter }: SearchProps) {
 
 function selectFirstSearchBox(): void {
   const inputs = [...document.querySelectorAll<HTMLInputElement>('.search input')];
+  // A hidden element has no offset parent.
   const firstVisibleInput = inputs.find((input) => input.offsetParent !== null);
   firstVisibleInput?.select();
 }
@@ -136,7 +137,7 @@ interface SelectProps<Value extends string> {
   onChange: (value: Value) => void;
 }
 
-/** A drop-down list. */
+/** A drop-down list in the order of `options`. JavaScript sorts integer keys to the front. */
 export function Select<Value extends string>({
   label,
   value,
@@ -147,6 +148,7 @@ export function Select<Value extends string>({
     <select
       aria-label={label}
       value={value}
+      // The element can only report one of the keys of `options`.
       onChange={(event) => onChange(event.currentTarget.value as Value)}
     >
       {Object.entries<string | undefined>(options).map(([optionValue, text]) => (
@@ -155,6 +157,33 @@ export function Select<Value extends string>({
         </option>
       ))}
     </select>
+  );
+}
+
+interface ComboBoxProps
+  extends Pick<
+    InputHTMLAttributes,
+    'class' | 'aria-label' | 'placeholder' | 'required' | 'maxLength' | 'onFocus' | 'onBlur'
+  > {
+  value: string;
+  onInput: (value: string) => void;
+  suggestions: readonly string[];
+}
+
+/** A text input for which the browser offers suggestions while the user types. */
+export function ComboBox({ onInput, suggestions, ...attributes }: ComboBoxProps) {
+  const listId = useId();
+  return (
+    <>
+      <input
+        {...attributes}
+        list={listId}
+        spellcheck={false}
+        autocomplete="off"
+        onInput={(event) => onInput(event.currentTarget.value)}
+      />
+      <Suggestions id={listId} values={suggestions} />
+    </>
   );
 }
 

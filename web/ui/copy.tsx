@@ -78,7 +78,7 @@ export function Code({ text, label = 'Copy' }: CodeProps) {
 async function writeToClipboard(text: string): Promise<void> {
   if (isSecureContext) return navigator.clipboard.writeText(text);
 
-  // A page from another machine has no Clipboard API without TLS, so it needs the deprecated way.
+  // The Clipboard API requires HTTPS or localhost. Elsewhere, only `execCommand` can copy.
   const handleCopy = (event: ClipboardEvent) => {
     event.clipboardData?.setData('text/plain', text);
     event.preventDefault();

@@ -39,7 +39,8 @@ export function Divider() {
         event.currentTarget.setPointerCapture(event.pointerId);
       }}
       onPointerMove={({ currentTarget, pointerId, clientX }) => {
-        if (currentTarget.hasPointerCapture(pointerId)) setDetailWidth(innerWidth - clientX);
+        if (currentTarget.hasPointerCapture(pointerId))
+          saveDetailWidth(windowWidthPx.value - clientX);
       }}
     />
   );
@@ -61,16 +62,16 @@ export function getDetailWidthPx(): number {
 function handleKeyDown(event: KeyboardEvent): void {
   switch (event.key) {
     case 'ArrowLeft':
-      setDetailWidth(getDetailWidthPx() + ARROW_KEY_STEP_PX);
+      saveDetailWidth(getDetailWidthPx() + ARROW_KEY_STEP_PX);
       break;
     case 'ArrowRight':
-      setDetailWidth(getDetailWidthPx() - ARROW_KEY_STEP_PX);
+      saveDetailWidth(getDetailWidthPx() - ARROW_KEY_STEP_PX);
       break;
     case 'Home':
-      setDetailWidth(innerWidth);
+      saveDetailWidth(windowWidthPx.value);
       break;
     case 'End':
-      setDetailWidth(0);
+      saveDetailWidth(0);
       break;
     case 'Enter':
       resetDetailWidth();
@@ -81,7 +82,8 @@ function handleKeyDown(event: KeyboardEvent): void {
   event.preventDefault();
 }
 
-function setDetailWidth(widthPx: number): void {
+/** Stores the requested width as it is. `getDetailWidthPx` applies the limits. */
+function saveDetailWidth(widthPx: number): void {
   // The fraction must be positive, because a stored 0 loads as "not chosen".
   chosenFraction.value = Math.max(1, widthPx) / windowWidthPx.value;
   localStorage.setItem(STORAGE_KEY, String(chosenFraction.value));

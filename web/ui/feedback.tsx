@@ -27,7 +27,7 @@ export function Notice({ tone = 'neutral', children }: NoticeProps) {
   );
 }
 
-/** Shows the message of an error, below Kafka's name for it. Shows nothing without an error. */
+/** Shows an error's message and Kafka error name, or nothing if `error` is undefined. */
 export function ErrorBox({ error }: { error: Error | undefined }) {
   if (error === undefined) return null;
 
@@ -96,7 +96,7 @@ export function Loaded<T>({ read, children: renderData }: LoadedProps<T>) {
   );
 }
 
-const announcement = signal('');
+const announcement = signal<string | undefined>(undefined);
 let announcementTimer: number | undefined;
 
 /** Confirms for a few seconds that an action has worked. It replaces any earlier announcement. */
@@ -104,7 +104,7 @@ export function announce(sentence: string): void {
   announcement.value = visible(sentence.slice(0, MAX_ANNOUNCEMENT_LENGTH));
   clearTimeout(announcementTimer);
   announcementTimer = window.setTimeout(() => {
-    announcement.value = '';
+    announcement.value = undefined;
   }, ANNOUNCEMENT_DURATION_MS);
 }
 

@@ -7,7 +7,10 @@ import { Button } from './controls';
 import { CopyCommand } from './copy';
 import { ErrorBox, Notice } from './feedback';
 
-/** This omits the submit button, so that pressing Enter twice cannot delete anything. */
+/**
+ * The controls that can get the focus when a form opens. The submit button is not among them, so
+ * that pressing Enter twice cannot delete anything.
+ */
 const INITIAL_FOCUS_SELECTOR = 'input, select, textarea, [name=cancel]';
 
 interface FormProps {
@@ -19,7 +22,7 @@ interface FormProps {
   onCancel?: () => void;
   /** What will happen, for example `Moves 3 partitions back by 1,204 records.` */
   effect?: ComponentChildren;
-  /** Marks an action that cannot be undone. Such a form needs an `effect`. */
+  /** Marks an action that cannot be undone. Its `effect` then appears as a warning. */
   isDestructive?: boolean;
   /** Disables the submit button. */
   isDisabled?: boolean;
@@ -120,7 +123,7 @@ interface TextFieldProps {
   isRequired?: boolean;
   /** Makes the field accept only integers, with this minimum. */
   min?: number;
-  /** Makes the field a text area with this many lines. */
+  /** Makes the field a text area with this many lines. It takes precedence over `min`. */
   rows?: number | undefined;
 }
 

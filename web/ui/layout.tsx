@@ -1,6 +1,7 @@
 /** The structure of a view: a toolbar, a list, a detail pane beside it, and their sections. */
 import type { ComponentChildren, RefObject } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import { invariant } from '../../src/base/invariant';
 import { useShortcut } from '../lib/keyboard';
 import { Button } from './controls';
 import { Divider, getDetailWidthPx } from './divider';
@@ -85,9 +86,11 @@ export function Detail({ label, title, actions, onClose, children }: DetailProps
 function usePaneFocus(paneRef: RefObject<HTMLElement | null>): void {
   useLayoutEffect(() => {
     const pane = paneRef.current;
-    const list = pane?.parentElement?.querySelector<HTMLElement>('.list');
+    invariant(pane !== null, 'the pane is mounted before layout effects run');
+    const list = pane.parentElement?.querySelector<HTMLElement>('.list');
+    // A hidden element has no offset parent.
     const isListHidden = list?.offsetParent === null;
-    if (isListHidden && !pane?.contains(document.activeElement)) pane?.focus();
+    if (isListHidden && !pane.contains(document.activeElement)) pane.focus();
 
     const recoverLostFocus = () => {
       if (document.activeElement === document.body) list?.querySelector('table')?.focus();
@@ -150,7 +153,7 @@ export function Tabs<Tab extends string>({ label, tabs, value, onChange }: TabsP
   const listRef = useRef<HTMLDivElement>(null);
   const names = Object.keys(tabs) as Tab[];
 
-  const moveSelection = (step: number) => {
+  const moveSelection = (step: -1 | 1) => {
     const index = (names.indexOf(value) + step + names.length) % names.length;
     const button = listRef.current?.querySelectorAll('button')[index];
     button?.focus();

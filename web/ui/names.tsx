@@ -6,7 +6,7 @@ import { visible } from '../lib/format';
 import { info } from '../lib/info';
 import { href } from '../lib/route';
 
-/** An id can have 32,767 characters, but no screen shows more than this in a line. */
+/** Group and client ids can be 32,767 characters long, far more than any screen shows. */
 const MAX_DISPLAY_LENGTH = 300;
 /** How many characters at the end of a long name stay visible when space is short. */
 const TAIL_LENGTH = 8;
@@ -36,7 +36,6 @@ interface NameLinkProps {
   to: string;
 }
 
-/** Shows a name as a link. */
 export function NameLink({ text, to }: NameLinkProps) {
   // Without a label, screen readers would read the head and the tail as two words.
   const label = text === '' ? undefined : formatName(text);
@@ -63,6 +62,7 @@ export function ClientLink({ clientId }: { clientId: string }) {
   return <NameLink text={clientId} to={href('clients', { clientId })} />;
 }
 
+/** Cuts the middle out of an overlong name, and escapes invisible characters. */
 function formatName(text: string): string {
   if (text.length <= MAX_DISPLAY_LENGTH) return visible(text);
   const halfLength = MAX_DISPLAY_LENGTH / 2;

@@ -2,12 +2,13 @@
  * Shows the server's answer to "Why does this consumer get nothing?". The answer arrives as a list
  * of plain strings and names, so that topics, groups and clients can become links.
  */
-import type { Part } from '../../src/tools/explain/sentence';
+import type { VNode } from 'preact';
+import type { Named, Part } from '../../src/tools/explain/sentence';
 import { visible } from '../lib/format';
 import { ClientLink, GroupLink, TopicLink } from './names';
 
 const LEADING_PUNCTUATION = /^[,.:;)]/;
-const LINKED_KINDS = ['topic', 'group', 'client'];
+const LINKED_KINDS: readonly Named['kind'][] = ['topic', 'group', 'client'];
 const MAX_QUOTED_LENGTH = 1000;
 
 /**
@@ -31,7 +32,7 @@ export function Sentence({ parts }: { parts: readonly Part[] }) {
   return <>{nodes}</>;
 }
 
-function NamedPart({ part }: { part: Exclude<Part, string> }) {
+function NamedPart({ part }: { part: Named }): VNode {
   switch (part.kind) {
     case 'topic':
       return <TopicLink topic={part.name} />;
@@ -39,7 +40,9 @@ function NamedPart({ part }: { part: Exclude<Part, string> }) {
       return <GroupLink group={part.name} />;
     case 'client':
       return <ClientLink clientId={part.name} />;
-    default:
+    case 'transaction':
+    case 'command':
+    case 'code':
       return <code class="quoted">{visible(part.name.slice(0, MAX_QUOTED_LENGTH))}</code>;
   }
 }

@@ -48,7 +48,7 @@ interface AmountProps extends UnknownProps {
   value: Count | null | undefined;
 }
 
-/** Shows a number of records, with "up to" if it is only an upper bound. */
+/** Shows a number of records, with "up to" if the count is only an upper bound. */
 export function Amount({ value, why }: AmountProps) {
   if (value == null) return <Unknown why={why} />;
   if (value.isExact) return <Num value={value.count} />;
@@ -77,7 +77,7 @@ interface TimeProps {
   isShort?: boolean;
 }
 
-/** Shows a local time with milliseconds and the zone, or the raw number if it is no valid date. */
+/** Shows a local time with milliseconds and the zone, or the raw number if it is out of range. */
 export function Time({ ms, isShort }: TimeProps) {
   if (ms == null) return <Unknown />;
   const parts = timeParts(Number(ms));

@@ -50,6 +50,7 @@ export function getMinTableWidthPx<Row>(columns: readonly Column<Row>[]): number
   return sumWidths(columns, MIN_FLEXIBLE_SCALE);
 }
 
+/** Adds up the widths in pixels. A flexible column counts as `flexibleScale` times its minimum. */
 function sumWidths<Row>(columns: readonly Column<Row>[], flexibleScale = 1): number {
   let totalPx = 0;
   for (const { width, minWidth = DEFAULT_MIN_WIDTH_PX } of columns) {

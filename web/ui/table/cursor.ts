@@ -18,7 +18,7 @@ interface CursorOptions<Row> {
 }
 
 interface Cursor<Row> {
-  /** The index of the cursor's row. It is 0 at first, and if that row has disappeared. */
+  /** The index of the cursor's row. It is 0 initially, and after that row has disappeared. */
   readonly index: number;
   readonly handleKeyDown: (event: TargetedKeyboardEvent<HTMLTableElement>) => void;
   readonly handleRowClick: (event: MouseEvent, row: Row) => void;
@@ -30,15 +30,15 @@ export function useCursor<Row>(
   { getKey, selectedKey, onOpen, viewport }: CursorOptions<Row>,
 ): Cursor<Row> {
   const [cursorKey, setCursorKey] = useState(selectedKey);
-  const findIndex = (key: string) => rows.findIndex((row) => getKey(row) === key);
-  const index = cursorKey === undefined ? 0 : Math.max(0, findIndex(cursorKey));
+  const findRowIndex = (key: string) => rows.findIndex((row) => getKey(row) === key);
+  const index = cursorKey === undefined ? 0 : Math.max(0, findRowIndex(cursorKey));
 
   // A link can select a row before the rows have loaded.
   const hasRows = rows.length > 0;
   useLayoutEffect(() => {
     if (selectedKey === undefined) return;
     setCursorKey(selectedKey);
-    const selectedIndex = findIndex(selectedKey);
+    const selectedIndex = findRowIndex(selectedKey);
     if (selectedIndex >= 0) viewport.scrollToRow(selectedIndex);
   }, [selectedKey, hasRows]);
 
@@ -56,7 +56,7 @@ export function useCursor<Row>(
     const row = rows[index];
     if (row === undefined || isEventInside(event, 'input, select')) return;
 
-    const step = getStepForKey(event.key, viewport);
+    const step = getStepForKeystroke(event.key, viewport);
     if (step !== undefined) {
       event.preventDefault();
       table.focus({ preventScroll: true });
@@ -76,10 +76,10 @@ export function useCursor<Row>(
 }
 
 /** Returns by how many rows a key moves the cursor down, or undefined if it does not move it. */
-function getStepForKey(key: string, { heightInRows }: Viewport): number | undefined {
+function getStepForKeystroke(key: string, { heightInRows }: Viewport): number | undefined {
   // A page excludes two rows: the header, and the partly visible row at the bottom.
   const pageRows = Math.max(1, heightInRows - 2);
-  const stepByKey: Record<string, number> = {
+  const stepByKey: Partial<Record<string, number>> = {
     ArrowDown: 1,
     ArrowUp: -1,
     PageDown: pageRows,

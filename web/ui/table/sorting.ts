@@ -15,7 +15,8 @@ const collator = new Intl.Collator('en', { numeric: true });
 
 /** Reads the order from the URL. Returns undefined if the user has not chosen one. */
 export function getSortOrder(sortParam: string | undefined): SortOrder | undefined {
-  const text = sortParam && param(sortParam);
+  if (sortParam === undefined) return undefined;
+  const text = param(sortParam);
   if (text === undefined) return undefined;
   if (text.startsWith('-')) return { columnTitle: text.slice(1), direction: 'descending' };
   return { columnTitle: text, direction: 'ascending' };
@@ -24,7 +25,8 @@ export function getSortOrder(sortParam: string | undefined): SortOrder | undefin
 /** Sorts by a column, or reverses the order if the table is already sorted by it. */
 export function toggleSortOrder<Row>(sortParam: string, { title, isNumber }: Column<Row>): void {
   const order = getSortOrder(sortParam);
-  const sortsDescending = order?.columnTitle === title ? order.direction === 'ascending' : isNumber;
+  const isCurrentColumn = order?.columnTitle === title;
+  const sortsDescending = isCurrentColumn ? order.direction === 'ascending' : isNumber;
   setParams({ [sortParam]: sortsDescending ? `-${title}` : title }, { replace: true });
 }
 
@@ -43,13 +45,15 @@ export function useSortedRows<Row>(
 ): readonly Row[] {
   const lastRender = useRef({ rows, route: route.value });
 
+  // `columns` and `getKey` are new on each render, so as dependencies they would defeat the memo.
   const orderedRows = useMemo(() => {
     const sortedRows = order ? sortRows(rows, columns, order) : rows;
     if (!isFrozen) return sortedRows;
 
     const previousRows = lastRender.current.rows;
     const hasNavigated = lastRender.current.route !== route.value;
-    // The response to a search can arrive long after the URL has changed.
+    // The response to a search can arrive long after the URL has changed. It shows as a
+    // different number of rows while the search box has the focus.
     const isSearchResult =
       rows.length !== previousRows.length && document.activeElement?.matches('.search input');
     if (hasNavigated || isSearchResult) return sortedRows;
@@ -66,11 +70,12 @@ function sortRows<Row>(
   order: SortOrder,
 ): readonly Row[] {
   const sortBy = columns.find(({ title }) => title === order.columnTitle)?.sortBy;
+  // The URL can name a column that does not exist or is not sortable.
   if (sortBy === undefined) return rows;
-  return rows.toSorted((left, right) => compareKeys(sortBy(left), sortBy(right), order));
+  return rows.toSorted((left, right) => compareSortKeys(sortBy(left), sortBy(right), order));
 }
 
-function compareKeys(left: SortKey, right: SortKey, { direction }: SortOrder): number {
+function compareSortKeys(left: SortKey, right: SortKey, { direction }: SortOrder): number {
   // Null comes last in both directions.
   if (left === right) return 0;
   if (left === null) return 1;

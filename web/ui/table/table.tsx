@@ -28,7 +28,10 @@ interface TableProps<Row> {
   maxRows?: number;
   /** Appears below the header if there are no rows. */
   empty?: ComponentChildren;
-  /** Reports whether the user points at the rows or has scrolled, so that a live list can pause. */
+  /**
+   * Reports whether the user points at the rows or has scrolled, so that a live list can pause.
+   * Without this callback, the table itself keeps the order while the user points at it.
+   */
   onHold?: (isHeld: boolean) => void;
   /** Reports which rows are rendered. `endIndex` is exclusive. */
   onRange?: (startIndex: number, endIndex: number) => void;
@@ -40,7 +43,7 @@ interface TableProps<Row> {
 export function Table<Row>(props: TableProps<Row>) {
   const { label, keyOf: getKey, selected: selectedKey, sortParam, maxRows, empty } = props;
   const { onOpen, onHold, onRange, rowClass } = props;
-  const id = useId();
+  const tableId = useId();
   const containerRef = useRef<HTMLDivElement>(null);
   const [isHovered, setHovered] = useState(false);
 
@@ -49,12 +52,12 @@ export function Table<Row>(props: TableProps<Row>) {
     columns: allColumns,
     order: getSortOrder(sortParam),
     getKey,
-    // A refresh must not move another row under the pointer. A live list pauses itself instead.
+    // A refresh must not move another row under the pointer.
     isFrozen: isHovered && onHold === undefined,
   });
   const viewport = useViewport(containerRef, rows.length);
   const { startIndex, endIndex } = viewport;
-  const columns = fitColumns(allColumns, viewport.widthPx);
+  const visibleColumns = fitColumns(allColumns, viewport.widthPx);
   const cursor = useCursor(rows, { getKey, selectedKey, onOpen, viewport });
   const isCursorRendered = cursor.index >= startIndex && cursor.index < endIndex;
   useTabStopsInCursorRow(containerRef);
@@ -67,18 +70,19 @@ export function Table<Row>(props: TableProps<Row>) {
     onRange?.(startIndex, endIndex);
   }, [startIndex, endIndex]);
 
+  const getRowId = (index: number) => `${tableId}-${index}`;
   const renderRow = (row: Row, index: number) => {
     const cursorClass = index === cursor.index ? 'cursor' : '';
     return (
       <tr
         key={getKey(row)}
-        id={`${id}-${index}`}
+        id={getRowId(index)}
         class={`${cursorClass} ${rowClass?.(row) ?? ''}`}
         aria-rowindex={HEADER_ROWS + index + 1}
         aria-selected={onOpen && getKey(row) === selectedKey}
         onClick={(event) => cursor.handleRowClick(event, row)}
       >
-        {columns.map(({ title, cell, isNumber }) => (
+        {visibleColumns.map(({ title, cell, isNumber }) => (
           <td key={title} class={isNumber ? 'right' : undefined}>
             {cell(row)}
           </td>
@@ -94,15 +98,15 @@ export function Table<Row>(props: TableProps<Row>) {
         role="grid"
         tabIndex={0}
         class={onOpen && 'opens'}
-        style={{ minWidth: `${getMinTableWidthPx(columns)}px` }}
+        style={{ minWidth: `${getMinTableWidthPx(visibleColumns)}px` }}
         aria-label={label}
         aria-rowcount={HEADER_ROWS + rows.length}
-        aria-activedescendant={isCursorRendered ? `${id}-${cursor.index}` : undefined}
+        aria-activedescendant={isCursorRendered ? getRowId(cursor.index) : undefined}
         onKeyDown={cursor.handleKeyDown}
       >
         <thead>
           <tr aria-rowindex={1}>
-            {columns.map((column) => (
+            {visibleColumns.map((column) => (
               <HeaderCell key={column.title} column={column} sortParam={sortParam} />
             ))}
           </tr>

@@ -10,8 +10,8 @@ export function toBase64(bytes: Uint8Array): string {
   return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
 }
 
-/** Decodes UTF-8. Invalid bytes become U+FFFD. A byte order mark stays, as part of the record. */
-export function toText(bytes: Uint8Array): string {
+/** Decodes UTF-8. Invalid bytes become U+FFFD. Keeps a byte order mark, which is data. */
+export function decodeUtf8(bytes: Uint8Array): string {
   return new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
 }
 
@@ -20,7 +20,7 @@ export function toHex(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join(' ');
 }
 
-/** Parses pairs of hexadecimal digits, and ignores white space. Throws at anything else. */
+/** Parses pairs of hexadecimal digits, and ignores white space. Throws on other input. */
 export function fromHex(text: string): Uint8Array {
   const digits = text.replace(/\s/g, '');
   const hasInvalidDigit = /[^\da-f]/i.test(digits);

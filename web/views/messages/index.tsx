@@ -22,7 +22,9 @@ import './messages.css';
 
 /** Shows the records that the URL selects, and beside them the open record or form. */
 export default function Messages() {
+  // The table is held while the user points at its rows or has scrolled it.
   const [isTableHeld, setTableHeld] = useState(false);
+  // The condition in the filter form, or undefined while that form is closed.
   const [editedCondition, setEditedCondition] = useState<string>();
 
   const filter = pickParams('topic', 'partition', 'internal', 'search', 'where', 'formats');
@@ -87,7 +89,10 @@ function Toolbar({ onAddFilter }: { onAddFilter: () => void }) {
   );
 }
 
-/** Returns the topic of the filter, unless the rows show that the server took it as a prefix. */
+/**
+ * Returns the one topic that the list is limited to, or undefined. If no topic has the exact name
+ * in the filter, the server treats it as a prefix, which only the rows reveal.
+ */
 function findSingleTopic(rows: readonly Row[]): string | undefined {
   const topic = getLiteralTopic();
   return rows.every((row) => row.topic === topic) ? topic : undefined;
@@ -97,14 +102,14 @@ function findSingleTopic(rows: readonly Row[]): string | undefined {
 function renderPane(filter: Params, singleTopic: string | undefined) {
   const pane = param('pane');
   const recordId = param('record');
+  const initialTopic = singleTopic ?? '';
+
   if (pane === 'export') return <ExportPane filter={filter} singleTopic={singleTopic} />;
   if (pane === 'import' && !info().isReadOnly) {
-    return <ImportPane initialTopic={singleTopic ?? ''} />;
+    return <ImportPane initialTopic={initialTopic} />;
   }
   if (pane === 'produce' && !info().isReadOnly) {
-    return (
-      <ProducePane key={recordId} copiedRecordId={recordId} initialTopic={singleTopic ?? ''} />
-    );
+    return <ProducePane key={recordId} copiedRecordId={recordId} initialTopic={initialTopic} />;
   }
   return recordId ? <RecordPane recordId={recordId} /> : undefined;
 }

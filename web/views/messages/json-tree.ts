@@ -1,6 +1,6 @@
 /**
  * Parses JSON for display. Unlike `JSON.parse`, it keeps the digits of numbers and duplicate keys.
- * The result is a flat list of tokens, one for each line, and indexes that describe their nesting.
+ * The result is a flat list of tokens (scalars and brackets), with indexes for their nesting.
  */
 import { invariant } from '../../../src/base/invariant';
 import {
@@ -38,13 +38,13 @@ export function treeOf(source: string): JsonTree {
   const openBrackets: Bracket[] = [];
 
   for (const [index, token] of tokens.entries()) {
-    const innermost = openBrackets.at(-1);
+    const enclosingBracket = openBrackets.at(-1);
     if (isClosing(token)) {
-      invariant(innermost !== undefined, 'the tokenizer only closes brackets that are open');
-      closers.set(innermost.index, { index, memberCount: innermost.memberCount });
+      invariant(enclosingBracket !== undefined, 'the tokenizer only closes brackets that are open');
+      closers.set(enclosingBracket.index, { index, memberCount: enclosingBracket.memberCount });
       openBrackets.pop();
-    } else if (innermost !== undefined) {
-      innermost.memberCount += 1;
+    } else if (enclosingBracket !== undefined) {
+      enclosingBracket.memberCount += 1;
     }
     parentIndexes.push(openBrackets.at(-1)?.index);
     if (isOpening(token)) openBrackets.push({ index, memberCount: 0 });

@@ -5,6 +5,7 @@ import type { Row } from './types';
 /** Kafka's value for a record without a timestamp. 64-bit integers arrive as strings. */
 export const NO_TIMESTAMP = '-1';
 
+/** What to call a transaction marker, by the outcome of its transaction. */
 const MARKER_LABELS = {
   committed: 'commit marker',
   aborted: 'abort marker',
@@ -12,6 +13,7 @@ const MARKER_LABELS = {
   unknown: 'control marker',
 };
 
+/** The badge of a record whose transaction is not known to be committed, by its outcome. */
 const UNCOMMITTED_STATES = {
   aborted: {
     label: 'aborted',

@@ -13,8 +13,11 @@ import { type Params, param, setParams } from '../../lib/route';
 /** The parameters that hold a list, with one item in each line. */
 export type ListParam = 'where' | 'columns' | 'formats';
 
+/** The parameters that the server's endpoints accept under the same name. */
+type ServerParam = ListParam | 'topic' | 'partition' | 'internal' | 'search' | 'from' | 'before';
+
 /** The parameter changes that return to the live list. */
-export const LIVE_POSITION = { before: undefined, from: undefined, order: undefined };
+export const LIVE_POSITION = { before: undefined, from: undefined, order: undefined } as const;
 
 /** Matches the cursors that the buttons Older and Newer set. */
 const PAGING_CURSOR = /^(offsets|row):/;
@@ -22,7 +25,7 @@ const PAGING_CURSOR = /^(offsets|row):/;
 const SEEK_CURSOR = /^(earliest|offset:|time:)/;
 
 /** Returns the current values of some parameters, to pass them on to the server. */
-export function pickParams(...names: string[]): Params {
+export function pickParams(...names: ServerParam[]): Params {
   return Object.fromEntries(names.map((name) => [name, param(name)]));
 }
 
@@ -58,7 +61,7 @@ export function isOldestFirst(): boolean {
 }
 
 /** Goes to an adjacent page and keeps the order. Without a cursor, it goes to the live list. */
-export function turnPage(direction: 'before' | 'from', cursor: string | null | undefined): void {
+export function turnPage(direction: 'before' | 'from', cursor: string | undefined): void {
   const order = cursor && isOldestFirst() ? 'oldest' : undefined;
   setParams({ ...LIVE_POSITION, [direction]: cursor, order });
 }
@@ -72,41 +75,42 @@ export function withPagingReset(changes: Params): Params {
   return isPaging ? { ...LIVE_POSITION, ...changes } : changes;
 }
 
-/** Returns the items of a list parameter. */
-export function getList(name: ListParam): string[] {
+/** Returns the items of a list parameter. An absent parameter is an empty list. */
+export function getListParam(name: ListParam): string[] {
   return param(name)?.split('\n').filter(Boolean) ?? [];
 }
 
 /** Replaces a list parameter, without duplicates. `otherChanges` share its history entry. */
-export function setList(
+export function setListParam(
   name: ListParam,
   items: readonly string[],
   otherChanges: Params = {},
 ): void {
   const text = [...new Set(items)].join('\n');
   const changes = { ...otherChanges, [name]: text || undefined };
+  // Of the lists, only `where` changes which records are selected.
   setParams(name === 'where' ? withPagingReset(changes) : changes);
 }
 
 /** Adds a column for a field. If there are then too many, it drops the oldest. */
 export function addColumn(field: Field): void {
-  const columns = [...getList('columns'), fieldText(field)];
-  setList('columns', columns.slice(-MAX_COLUMNS));
+  const columns = [...getListParam('columns'), fieldText(field)];
+  setListParam('columns', columns.slice(-MAX_COLUMNS));
 }
 
-/** Returns the format that the user has chosen for a field of a topic, if any. */
+/** Returns the format chosen for a field of a topic, or undefined for auto-detection. */
 export function getChosenFormat(topic: string, field: Field): string | undefined {
   const prefix = buildFormatPrefix(topic, field);
-  const choice = getList('formats').find((item) => item.startsWith(prefix));
+  const choice = getListParam('formats').find((item) => item.startsWith(prefix));
   return choice?.slice(prefix.length);
 }
 
 /** Chooses the format of a field in all records of a topic. Undefined restores auto-detection. */
 export function setChosenFormat(topic: string, field: Field, format: string | undefined): void {
   const prefix = buildFormatPrefix(topic, field);
-  const choices = getList('formats').filter((item) => !item.startsWith(prefix));
+  const choices = getListParam('formats').filter((item) => !item.startsWith(prefix));
   if (format !== undefined) choices.push(prefix + format);
-  setList('formats', choices);
+  setListParam('formats', choices);
 }
 
 /** Builds the part before the format in an item of `formats`, such as `orders:key=long`. */

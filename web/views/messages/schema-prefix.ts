@@ -9,8 +9,8 @@ import type { KeyOrValue, RecordDetail, RecordHeader } from './types';
 const ID_MAGIC_BYTE = 0;
 const ID_PREFIX_BYTES = 5;
 const GUID_PREFIX_BYTES = 17;
-/** Avoids decoding a large payload only for its start. It must be a multiple of 4. */
-const MAX_BASE64_LENGTH = 400;
+/** How much of a payload to decode to get its prefix. Base64 requires a multiple of 4. */
+const LEADING_BASE64_CHARACTERS = 400;
 
 /** Returns the name of the header that can hold the schema reference. */
 export function getSchemaHeaderName(source: KeyOrValue): string {
@@ -25,6 +25,7 @@ export function mayReferToSchema(detail: RecordDetail, source: KeyOrValue): bool
 
   const bytes = readLeadingBytes(detail, source);
   if (bytes.length < ID_PREFIX_BYTES || bytes[0] !== ID_MAGIC_BYTE) return false;
+  // An id of 0 suggests ordinary data that starts with zeros, such as a small 64-bit integer.
   const idBytes = bytes.subarray(1, ID_PREFIX_BYTES);
   return idBytes.some((byte) => byte !== 0);
 }
@@ -40,7 +41,8 @@ function findSchemaHeader(detail: RecordDetail, source: KeyOrValue): RecordHeade
   return detail.headers.findLast(({ key }) => key === getSchemaHeaderName(source));
 }
 
+/** Returns the start of the schema header, or else of the payload. Null has no bytes. */
 function readLeadingBytes(detail: RecordDetail, source: KeyOrValue): Uint8Array {
   const payload = findSchemaHeader(detail, source)?.value ?? detail[source];
-  return fromBase64(payload?.base64.slice(0, MAX_BASE64_LENGTH) ?? '');
+  return fromBase64(payload?.base64.slice(0, LEADING_BASE64_CHARACTERS) ?? '');
 }

@@ -4,6 +4,7 @@ import { post, type ResponseOf } from '../../lib/api';
 import { Checkbox, Field } from '../../ui';
 import { TopicInput } from './topic-input';
 
+/** Where a form writes its records. */
 export interface Target {
   readonly topic: string;
   /** Whether to create the topic if it does not exist. */
@@ -34,7 +35,6 @@ interface TargetControlProps {
   onChange: (target: Target) => void;
 }
 
-/** Edits the name of the topic. */
 export function TargetTopicField({ target, onChange }: TargetControlProps) {
   return (
     <Field label="Topic">
@@ -43,7 +43,6 @@ export function TargetTopicField({ target, onChange }: TargetControlProps) {
   );
 }
 
-/** Edits whether a missing topic is created. */
 export function CreateTopicCheckbox({ target, onChange }: TargetControlProps) {
   return (
     <Checkbox

@@ -1,6 +1,6 @@
 /** Loads one record in full, for the record pane and for producing a copy of it. */
 import { useRef } from 'preact/hooks';
-import { type Read, useRead } from '../../lib/hooks';
+import { isPending, type Read, useRead } from '../../lib/hooks';
 import { pickParams } from './query';
 import { parseRecordId } from './record-id';
 import type { LoadedRecord } from './types';
@@ -10,12 +10,12 @@ const POLL_INTERVAL_MS = 5000;
 /** Polls a record, decoded in the chosen formats and with the matches of the current search. */
 export function useRecord(id: string): Read<LoadedRecord> {
   const query = { ...parseRecordId(id), ...pickParams('search', 'where', 'formats') };
-  const { data, error } = useRead<LoadedRecord>('/messages/record', query, POLL_INTERVAL_MS);
+  const read = useRead<LoadedRecord>('/messages/record', query, POLL_INTERVAL_MS);
 
   // While the same record reloads in another format, keep the old data. Otherwise its components
   // would unmount, and lose their focus and folding.
-  const lastResult = useRef({ id, data });
-  const isReloading = data === undefined && error === undefined && lastResult.current.id === id;
-  if (!isReloading) lastResult.current = { id, data };
-  return { data: lastResult.current.data, error };
+  const lastResult = useRef({ id, data: read.data });
+  const isReloading = isPending(read) && lastResult.current.id === id;
+  if (!isReloading) lastResult.current = { id, data: read.data };
+  return { data: lastResult.current.data, error: read.error };
 }

@@ -11,7 +11,7 @@ import { useUnmountSignal } from './use-unmount-signal';
 
 type ExportChunk = ResponseOf<typeof exportMessages>;
 
-/** The browser holds the whole file until it saves it. */
+/** Limits memory use, because the browser holds the whole file before saving it. */
 const MAX_EXPORT_BYTES = 1024 ** 3;
 
 interface ExportPaneProps {
@@ -21,7 +21,7 @@ interface ExportPaneProps {
   singleTopic: string | undefined;
 }
 
-/** Describes what the file will contain, and downloads it. Closing the pane cancels that. */
+/** Describes what the file will contain, and downloads it. Closing the pane aborts the download. */
 export function ExportPane({ filter, singleTopic }: ExportPaneProps) {
   const unmountSignal = useUnmountSignal();
   const [status, setStatus] = useState('');
@@ -38,6 +38,7 @@ export function ExportPane({ filter, singleTopic }: ExportPaneProps) {
       closePane();
       return;
     }
+    // The pane stays open, so that the user sees that the file may be incomplete.
     const records = plural(undecodedCount, 'record');
     setStatus(`The filter could not check ${records}, because no schema decodes them.`);
   };
@@ -91,7 +92,8 @@ async function fetchExport(
     blobs.push(blob);
     totalBytes += blob.size;
     if (totalBytes > MAX_EXPORT_BYTES) {
-      throw new Error('The file would exceed 1 GiB. Use a filter, or ottla consume.');
+      const limit = formatBytes(MAX_EXPORT_BYTES);
+      throw new Error(`The file would exceed ${limit}. Use a filter, or ottla consume.`);
     }
 
     // Every record ends with a newline.

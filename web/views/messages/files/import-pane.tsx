@@ -71,6 +71,7 @@ export function ImportPane({ initialTopic }: { initialTopic: string }) {
   );
 }
 
+/** Builds the equivalent command, with an example file name until the user has chosen a file. */
 function buildCommand(topic: string, fileName = 'messages.ndjson'): string {
   const produceCommand = ottlaCommand(['produce', topic, '--input', 'json']);
   return `${produceCommand} < ${shellCommand([fileName])}`;

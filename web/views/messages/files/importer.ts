@@ -6,13 +6,15 @@ import { RequestError } from '../../../lib/api';
 import { formatNumber, plural } from '../../../lib/format';
 import { isNetworkError } from '../../../lib/hooks';
 import { type ProduceOptions, type ProduceResult, produceLines } from '../target';
+import { InvalidLineError } from './line-batches';
 
 /** Sends the batches of one import, and counts what has been written. */
 export class Importer {
   readonly #options: ProduceOptions;
   readonly #onProgress: (status: string) => void;
-  #writtenRecords = 0;
-  #completedLines = 0;
+  #writtenRecordCount = 0;
+  /** How many lines from the start of the file a retry can skip. */
+  #completedLineCount = 0;
 
   constructor(options: ProduceOptions, onProgress: (status: string) => void) {
     this.#options = options;
@@ -21,32 +23,29 @@ export class Importer {
 
   /** A sentence that says how many records have been written so far. */
   get summary(): string {
-    return `Wrote ${plural(this.#writtenRecords, 'record')} to ${this.#options.topic}.`;
+    return `Wrote ${plural(this.#writtenRecordCount, 'record')} to ${this.#options.topic}.`;
   }
 
   /** Writes the next lines and reports the progress. Throws unless all of them were written. */
   async writeBatch(lines: readonly string[]): Promise<void> {
     const { written, invalid, failure } = await this.#send(lines);
-    for (const { messages } of written) this.#writtenRecords += messages;
+    for (const { messages } of written) this.#writtenRecordCount += messages;
     if (failure) {
       this.#reportPartialWrite(lines, written);
       throw RequestError.fromFailure(failure);
     }
 
     // `invalid.line` is an index into the batch, and so the number of valid lines before it.
-    this.#completedLines += invalid?.line ?? lines.length;
+    this.#completedLineCount += invalid?.line ?? lines.length;
     this.#reportCompletedLines();
-    if (invalid) {
-      const lineNumber = formatNumber(this.#completedLines + 1);
-      throw new Error(`Line ${lineNumber} is invalid: ${invalid.why}.`);
-    }
+    if (invalid) throw new InvalidLineError(this.#completedLineCount + 1, invalid.why);
   }
 
   async #send(lines: readonly string[]): Promise<ProduceResult> {
     try {
       return await produceLines(lines, this.#options);
     } catch (error) {
-      // Possibly only the response was lost.
+      // The server may have written the batch before the connection failed.
       if (isNetworkError(error)) {
         const range = this.#formatLineRange(lines);
         this.#onProgress(`${this.summary} The server may also have written lines ${range}.`);
@@ -56,8 +55,8 @@ export class Importer {
   }
 
   #reportCompletedLines(): void {
-    const records = plural(this.#writtenRecords, 'record');
-    const lines = plural(this.#completedLines, 'line');
+    const records = plural(this.#writtenRecordCount, 'record');
+    const lines = plural(this.#completedLineCount, 'line');
     this.#onProgress(`Wrote ${records} to ${this.#options.topic}, from the first ${lines}.`);
   }
 
@@ -72,8 +71,8 @@ export class Importer {
 
   /** Formats the line numbers of the current batch, for example `1,001 to 2,000`. */
   #formatLineRange(lines: readonly string[]): string {
-    const firstLine = formatNumber(this.#completedLines + 1);
-    const lastLine = formatNumber(this.#completedLines + lines.length);
+    const firstLine = formatNumber(this.#completedLineCount + 1);
+    const lastLine = formatNumber(this.#completedLineCount + lines.length);
     return `${firstLine} to ${lastLine}`;
   }
 }

@@ -1,18 +1,23 @@
 /** Splits a file into batches of lines for an import, without loading all of it into memory. */
-import { formatNumber } from '../../../lib/format';
+import { formatBytes, formatNumber } from '../../../lib/format';
 
-/** The server accepts no more lines in a request. */
+/** The server's limit for the number of lines in one request. */
 const MAX_BATCH_LINES = 1000;
-/** A longer line gets a batch of its own. */
+/** Keeps requests small. A line that exceeds this gets a batch of its own. */
 const MAX_BATCH_CHARACTERS = 200_000;
-/** The server accepts no larger request. This is also how much of the file is read at a time. */
+/** The server's limit for the size of a request. The file is read in chunks of this size. */
 const MAX_LINE_BYTES = 3 * 1024 * 1024;
 const NEWLINE = 0x0a;
 
 /** Without `fatal`, the import would silently replace invalid bytes. */
 const strictDecoder = new TextDecoder('utf-8', { fatal: true });
 
-class InvalidLineError extends Error {}
+/** A line of the file cannot be imported. `lineNumber` counts from 1. */
+export class InvalidLineError extends Error {
+  constructor(lineNumber: number, reason: string, options?: ErrorOptions) {
+    super(`Line ${formatNumber(lineNumber)} is invalid: ${reason}.`, options);
+  }
+}
 
 /**
  * Yields the lines of a file in batches, one for each request. A batch can be empty. If a line is
@@ -50,9 +55,7 @@ async function* readLines(file: Blob): AsyncGenerator<string> {
     // A partial line at the end is read again as the start of the next chunk.
     const completeLength = isLastChunk ? chunk.length : chunk.lastIndexOf(NEWLINE) + 1;
     if (completeLength === 0) {
-      throw new InvalidLineError(
-        `Line ${formatNumber(lineNumber)} is invalid: it is longer than 3 MiB.`,
-      );
+      throw new InvalidLineError(lineNumber, `it is longer than ${formatBytes(MAX_LINE_BYTES)}`);
     }
 
     for (const lineBytes of splitLines(chunk.subarray(0, completeLength))) {
@@ -78,7 +81,6 @@ function decodeLine(bytes: Uint8Array, lineNumber: number): string {
   try {
     return strictDecoder.decode(bytes);
   } catch (cause) {
-    const message = `Line ${formatNumber(lineNumber)} is invalid: it is not UTF-8.`;
-    throw new InvalidLineError(message, { cause });
+    throw new InvalidLineError(lineNumber, 'it is not UTF-8', { cause });
   }
 }

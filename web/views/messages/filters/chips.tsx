@@ -1,7 +1,7 @@
 /** The chips above the record list, one for each active filter, added column and chosen format. */
 import { visible } from '../../../lib/format';
 import { Button } from '../../../ui';
-import { getList, type ListParam, setList } from '../query';
+import { getListParam, type ListParam, setListParam } from '../query';
 
 interface ChipsProps {
   /** Runs when the user clicks the text of a filter. */
@@ -10,9 +10,9 @@ interface ChipsProps {
 
 /** Shows the chips for the current URL, or nothing if there are none. */
 export function Chips({ onEditCondition }: ChipsProps) {
-  const conditions = getList('where');
-  const columns = getList('columns');
-  const formats = getList('formats');
+  const conditions = getListParam('where');
+  const columns = getListParam('columns');
+  const formats = getListParam('formats');
   if (conditions.length + columns.length + formats.length === 0) return null;
 
   return (
@@ -77,7 +77,7 @@ function Chip({ kind, text, onEdit, onRemove }: ChipProps) {
 }
 
 function removeItem(listName: ListParam, index: number): void {
-  setList(listName, getList(listName).toSpliced(index, 1));
+  setListParam(listName, getListParam(listName).toSpliced(index, 1));
 }
 
 /** Turns `orders:key=long` into `orders: key as long`. */

@@ -1,5 +1,5 @@
 /** The form above the record list that adds or changes a filter on a field. */
-import { useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import {
   fieldText,
   hasOperand,
@@ -10,14 +10,15 @@ import {
 import { timeParts, visible } from '../../../lib/format';
 import { info } from '../../../lib/info';
 import { createEscapeHandler, saveFocus } from '../../../lib/keyboard';
-import { Button, Select, Suggestions } from '../../../ui';
+import { Button, ComboBox, Select } from '../../../ui';
 import { getFieldPath, treeOf } from '../json-tree';
-import { getList, setList } from '../query';
+import { getListParam, setListParam } from '../query';
 import type { KeyOrValue, Row } from '../types';
 import { type ConditionDraft, findConditionError, formatDraft, toDraft } from './condition';
 
 const MAX_SAMPLED_ROWS = 50;
 const MAX_SUGGESTED_JSON_FIELDS = 100;
+/** The user completes `header.` with the name of a header. */
 const BUILT_IN_FIELDS = ['key', 'value', 'header.', 'partition', 'offset', 'timestamp'];
 const OPERATOR_OPTIONS = Object.fromEntries(OPERATORS.map((operator) => [operator, operator]));
 
@@ -34,6 +35,16 @@ interface ConditionFormProps {
 export function ConditionForm({ condition, rows, onClose }: ConditionFormProps) {
   const [draft, setDraft] = useState(() => toDraft(condition));
   const [errorMessage, setErrorMessage] = useState<string>();
+  const formRef = useRef<HTMLFormElement>(null);
+  // Sample the rows only once, so that a live list does not keep changing the suggestions.
+  const hasRows = rows.length > 0;
+  const suggestions = useMemo(() => suggestFields(rows), [hasRows]);
+
+  useLayoutEffect(() => {
+    const restoreFocus = saveFocus();
+    formRef.current?.querySelector('input')?.focus();
+    return restoreFocus;
+  }, []);
 
   const updateDraft = (changes: Partial<ConditionDraft>) => {
     setDraft({ ...draft, ...changes });
@@ -43,7 +54,7 @@ export function ConditionForm({ condition, rows, onClose }: ConditionFormProps) 
   const handleSubmit = (event: Event) => {
     event.preventDefault();
     const newCondition = formatDraft(draft);
-    const conditions = replaceOrAppend(getList('where'), condition, newCondition);
+    const conditions = replaceOrAppend(getListParam('where'), condition, newCondition);
     const problem =
       conditions.length > MAX_CONDITIONS
         ? `The list accepts at most ${MAX_CONDITIONS} filters.`
@@ -52,26 +63,34 @@ export function ConditionForm({ condition, rows, onClose }: ConditionFormProps) 
       setErrorMessage(problem);
       return;
     }
-    setList('where', conditions);
+    setListParam('where', conditions);
     onClose();
   };
 
   return (
     <form
+      ref={formRef}
       class="condition"
       aria-label="Filter by a field"
       onSubmit={handleSubmit}
       onKeyDown={createEscapeHandler(onClose)}
     >
       <div class="row">
-        <FieldInput draft={draft} onChange={updateDraft} rows={rows} />
+        <ComboBox
+          aria-label="Field"
+          placeholder="value.amount"
+          required
+          value={draft.field}
+          suggestions={suggestions}
+          onInput={(field) => updateDraft({ field })}
+        />
         <Select<Operator>
           label="Comparison"
           value={draft.operator}
           options={OPERATOR_OPTIONS}
           onChange={(operator) => updateDraft({ operator })}
         />
-        <OperandInput draft={draft} onChange={updateDraft} />
+        <OperandInput draft={draft} onInput={(operand) => updateDraft({ operand })} />
         <Button type="submit" kind="primary">
           Apply
         </Button>
@@ -93,48 +112,12 @@ function replaceOrAppend(items: readonly string[], oldItem: string, newItem: str
   return index < 0 ? [...items, newItem] : items.with(index, newItem);
 }
 
-interface DraftInputProps {
+interface OperandInputProps {
   draft: ConditionDraft;
-  onChange: (changes: Partial<ConditionDraft>) => void;
+  onInput: (operand: string) => void;
 }
 
-interface FieldInputProps extends DraftInputProps {
-  rows: readonly Row[];
-}
-
-/** The first input, which takes the focus when the form opens and returns it when it closes. */
-function FieldInput({ draft, onChange, rows }: FieldInputProps) {
-  const suggestionsId = useId();
-  const inputRef = useRef<HTMLInputElement>(null);
-  // Sample the rows only once, so that a live list does not keep changing the suggestions.
-  const hasRows = rows.length > 0;
-  const suggestions = useMemo(() => suggestFields(rows), [hasRows]);
-
-  useLayoutEffect(() => {
-    const restoreFocus = saveFocus();
-    inputRef.current?.focus();
-    return restoreFocus;
-  }, []);
-
-  return (
-    <>
-      <input
-        ref={inputRef}
-        list={suggestionsId}
-        aria-label="Field"
-        placeholder="value.amount"
-        required
-        spellcheck={false}
-        autocomplete="off"
-        value={draft.field}
-        onInput={(event) => onChange({ field: event.currentTarget.value })}
-      />
-      <Suggestions id={suggestionsId} values={suggestions} />
-    </>
-  );
-}
-
-function OperandInput({ draft, onChange }: DraftInputProps) {
+function OperandInput({ draft, onInput }: OperandInputProps) {
   const today = timeParts(info().nowMs)?.date;
   const isEnabled = hasOperand(draft.operator);
   return (
@@ -145,7 +128,7 @@ function OperandInput({ draft, onChange }: DraftInputProps) {
       spellcheck={false}
       autocomplete="off"
       value={isEnabled ? draft.operand : ''}
-      onInput={(event) => onChange({ operand: event.currentTarget.value })}
+      onInput={(event) => onInput(event.currentTarget.value)}
     />
   );
 }

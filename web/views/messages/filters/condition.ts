@@ -47,7 +47,7 @@ export function isAddressable(field: Field): boolean {
   return isValidCondition(`${fieldText(field)} exists`);
 }
 
-/** Splits a condition into the inputs. Invalid text goes into the first, to be corrected there. */
+/** Splits a condition into the inputs. Invalid text goes into `field` for correction. */
 export function toDraft(text: string): ConditionDraft {
   if (!isValidCondition(text)) return { field: text, operator: '=', operand: '' };
   const condition = parseCondition(text);
@@ -60,7 +60,7 @@ export function toDraft(text: string): ConditionDraft {
 
 /** Joins the inputs into the text of a condition, which may be invalid. */
 export function formatDraft({ field, operator, operand }: ConditionDraft): string {
-  // The user may have typed the whole condition into the first input.
+  // The user may have typed the whole condition into the input for the field.
   if (operand === '' && isValidCondition(field)) return field.trim();
 
   const words = [field.trim(), operator];
@@ -71,6 +71,7 @@ export function formatDraft({ field, operator, operand }: ConditionDraft): strin
   return words.join(' ').trim();
 }
 
+/** Formats an operand for editing. A timestamp becomes a local time. */
 function formatOperand({ field, operand, isQuoted }: Condition): string {
   const localTime = field.source === 'timestamp' ? timeParts(Number(operand)) : undefined;
   if (localTime) return `${localTime.date} ${localTime.time}`;

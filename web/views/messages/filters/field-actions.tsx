@@ -1,7 +1,7 @@
 /** The buttons that turn a field of the open record into a column or a filter of the list. */
 import { type Field, fieldText, MAX_CONDITIONS } from '../../../../src/base/record-filter';
 import { Button } from '../../../ui';
-import { addColumn, getList, setList } from '../query';
+import { addColumn, getListParam, setListParam } from '../query';
 import { isValidCondition } from './condition';
 
 interface FieldActionsProps {
@@ -29,13 +29,16 @@ interface FilterButtonProps {
   label: string;
 }
 
-/** Adds the filter `field = operand`. Shows nothing if that is too long, or one filter too many. */
+/**
+ * Adds the filter `field = operand`. The button is hidden if the server would reject the condition,
+ * or if the list already has the maximum number of filters.
+ */
 export function FilterButton({ field, operand, label }: FilterButtonProps) {
   const condition = `${fieldText(field)} = ${operand}`;
-  const conditions = [...getList('where'), condition];
+  const conditions = [...getListParam('where'), condition];
   if (conditions.length > MAX_CONDITIONS || !isValidCondition(condition)) return null;
   return (
-    <Button icon="filter" onClick={() => setList('where', conditions)}>
+    <Button icon="filter" onClick={() => setListParam('where', conditions)}>
       {label}
     </Button>
   );

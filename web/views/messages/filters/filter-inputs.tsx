@@ -24,6 +24,9 @@ const POSITION_TITLES = {
   time: 'From time',
 };
 
+/** `page` stands for any cursor that the buttons Older and Newer have set. */
+type Position = keyof typeof POSITION_TITLES | 'page';
+
 /** Shows the inputs for the search text, the topic, the partition and the position. */
 export function FilterInputs() {
   const search = useDebouncedInput(param('search') ?? '', (text) =>
@@ -58,25 +61,28 @@ function PositionInputs() {
   const argument = useDebouncedInput(urlArgument, (text) =>
     CURSOR_NUMBER.test(text) ? { from: `${kind}:${text}` } : {},
   );
-  // The buttons Older and Newer set cursors of other kinds.
-  const isPaging = !Object.hasOwn(POSITION_TITLES, kind);
+  const position = isSelectablePosition(kind) ? kind : 'page';
 
   return (
     <>
-      <Select<string>
+      <Select<Position>
         label="Position"
-        value={isPaging ? 'page' : kind}
-        options={isPaging ? { ...POSITION_TITLES, page: 'Other page' } : POSITION_TITLES}
-        onChange={(newKind) => setParams({ ...LIVE_POSITION, ...buildInitialCursor(newKind) })}
+        value={position}
+        options={position === 'page' ? { ...POSITION_TITLES, page: 'Other page' } : POSITION_TITLES}
+        onChange={(choice) => setParams({ ...LIVE_POSITION, ...buildInitialCursor(choice) })}
       />
-      {kind === 'offset' && <NumberInput label="Offset" {...argument} />}
-      {kind === 'time' && <TimeInput {...argument} />}
+      {position === 'offset' && <NumberInput label="Offset" {...argument} />}
+      {position === 'time' && <TimeInput {...argument} />}
     </>
   );
 }
 
-function buildInitialCursor(kind: string): Params {
-  switch (kind) {
+function isSelectablePosition(kind: string): kind is keyof typeof POSITION_TITLES {
+  return Object.hasOwn(POSITION_TITLES, kind);
+}
+
+function buildInitialCursor(position: Position): Params {
+  switch (position) {
     case 'latest':
       return { before: 'latest' };
     case 'earliest':
@@ -85,7 +91,8 @@ function buildInitialCursor(kind: string): Params {
       return { from: 'offset:0' };
     case 'time':
       return { from: `time:${info().nowMs - DEFAULT_LOOKBACK_MS}` };
-    default:
+    case 'live':
+    case 'page':
       return {};
   }
 }

@@ -8,6 +8,8 @@ import type { PayloadPreview, Row } from '../types';
 
 /** How much stays visible before the first match, if the column is too narrow for all the text. */
 const CONTEXT_CHARACTERS = 12;
+/** A match from this position on could be cut off, so the text before it must be able to shrink. */
+const LATE_MATCH_START = 2 * CONTEXT_CHARACTERS;
 
 /** Shows the key of a record. The cell is blank for markers and unreadable batches. */
 export function KeyCell({ row }: { row: Row }) {
@@ -76,6 +78,7 @@ function Preview({ preview, nullLabel = 'null' }: PreviewProps) {
   );
 }
 
+/** Warns that decoding has failed, or else gives the size of binary data. */
 function DecodingBadge({ preview }: { preview: PayloadPreview }) {
   const { decodeError, schema, format, encoding, size } = preview;
   if (!decodeError) return encoding === 'bytes' ? <Badge>{plural(size, 'byte')}</Badge> : null;
@@ -104,7 +107,7 @@ function PreviewText({ preview }: { preview: PayloadPreview }) {
   const className = isBinary ? 'preview muted' : 'preview';
 
   const firstMatchStart = marks[0]?.start ?? 0;
-  if (firstMatchStart < 2 * CONTEXT_CHARACTERS) {
+  if (firstMatchStart < LATE_MATCH_START) {
     return (
       <span class={className}>
         {preview.isExcerpt && '…'}

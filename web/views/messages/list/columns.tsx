@@ -8,7 +8,7 @@ import { info } from '../../../lib/info';
 import { windowWidthPx } from '../../../lib/window';
 import { type Column, getDetailWidthPx, None, Num, TopicLink } from '../../../ui';
 import { NO_TIMESTAMP, RecordTime } from '../labels';
-import { getList } from '../query';
+import { getListParam } from '../query';
 import type { Row } from '../types';
 import { getRowSchema, KeyCell, SchemaCell, ValueCell } from './cells';
 
@@ -17,13 +17,17 @@ const CHARACTER_WIDTH_PX = 7.3;
 const CELL_PADDING_PX = 24;
 /** Widths grow in steps of this many characters, so that new rows seldom shift the columns. */
 const WIDTH_STEP_CHARACTERS = 4;
-/** A column of text can grow to this fraction of the list, or to this width if that is more. */
-const TEXT_COLUMN_LIMIT = { fraction: 0.2, widthPx: 120 };
+/** The fraction of the list's width to which a column of text can grow. */
+const MAX_TEXT_COLUMN_FRACTION = 0.2;
+/** The limit for a column of text never falls below this, however narrow the list is. */
+const MIN_TEXT_COLUMN_LIMIT_PX = 120;
 /** Raises the limit for keys of internal topics, where the key is the most informative part. */
 const DECODED_KEY_LIMIT_FACTOR = 2.5;
 /** The room for a badge and the first few bytes in hexadecimal. */
 const BINARY_KEY_CHARACTERS = 24;
 const VERSION_BADGE_CHARACTERS = 4;
+const TIME_WIDTH_PX = 150;
+const DATE_AND_TIME_WIDTH_PX = 245;
 
 const PARTITION_COLUMN: Column<Row> = {
   title: 'Partition',
@@ -53,8 +57,8 @@ export function buildColumns(
 ): (Column<Row> | false)[] {
   const listWidthPx = windowWidthPx.value - (hasPane ? getDetailWidthPx() : 0);
   const maxPx = Math.max(
-    TEXT_COLUMN_LIMIT.widthPx,
-    Math.round(TEXT_COLUMN_LIMIT.fraction * listWidthPx),
+    MIN_TEXT_COLUMN_LIMIT_PX,
+    Math.round(MAX_TEXT_COLUMN_FRACTION * listWidthPx),
   );
   const hasDecodedKeys = rows.some(({ key }) => key?.isDecoded && !key.schema);
   const maxKeyPx = hasDecodedKeys && !hasPane ? DECODED_KEY_LIMIT_FACTOR * maxPx : maxPx;
@@ -89,7 +93,7 @@ function buildTimeColumn(rows: readonly Row[]): Column<Row> {
   );
   return {
     title: 'Time',
-    width: showsDates ? 245 : 150,
+    width: showsDates ? DATE_AND_TIME_WIDTH_PX : TIME_WIDTH_PX,
     isOptional: true,
     cell: (row) => <RecordTime row={row} isShort />,
   };
@@ -131,7 +135,7 @@ function buildSchemaColumn(rows: readonly Row[], maxPx: number): Column<Row> {
 }
 
 function buildFieldColumns(rows: readonly Row[], maxPx: number): Column<Row>[] {
-  return getList('columns').map((field, index) => {
+  return getListParam('columns').map((field, index) => {
     const shortName = field.replace(/^value\./, '');
     // Titles must be unique. The space keeps a field named `Key` apart from the built-in column.
     const title = `${visible(shortName)} `;

@@ -7,22 +7,23 @@ import { Button, Code, Empty, IfWritable, Loading, ottlaCommand } from '../../..
 import { isValidCondition } from '../filters/condition';
 import {
   getCursor,
-  getList,
+  getListParam,
   getLiteralTopic,
   isLive,
   isSearchActive,
   LIVE_POSITION,
   openPane,
-  setList,
+  setListParam,
 } from '../query';
 import type { Feed } from './feed';
 import type { FeedStream } from './use-feed';
 
 const EXAMPLE_TOPIC = 'orders';
 
-/** Chooses the explanation. It shows nothing if a notice above the list gives the reason. */
+/** Explains why the list is empty, unless a notice above the list already gives the reason. */
 export function EmptyList({ stream }: { stream: FeedStream }) {
   const { feed, error, isStopped } = stream;
+  // The server sends `end` once it has read the whole page.
   const { end } = feed;
   if (end === undefined) {
     if (isStopped) return <NoMatches feed={feed} />;
@@ -33,7 +34,8 @@ export function EmptyList({ stream }: { stream: FeedStream }) {
   const selectionExists = param('topic') === undefined || end.partitions > 0;
   if (selectionExists && isSearchActive()) return <NoMatches feed={feed} />;
   if (end.problems) return null;
-  if (end.older || end.newer) return <NoRecordsAtPosition />;
+  const hasOtherPages = Boolean(end.older || end.newer);
+  if (hasOtherPages) return <NoRecordsAtPosition />;
   if (selectionExists) return <HowToProduce title="No records yet" />;
   if (param('partition') !== undefined) {
     return <HowToProduce title="This partition does not exist" />;
@@ -44,7 +46,7 @@ export function EmptyList({ stream }: { stream: FeedStream }) {
 function NoMatches({ feed }: { feed: Feed }) {
   const searchText = param('search') ?? '';
   const convertSearchToFilter = () =>
-    setList('where', [...getList('where'), searchText], { search: undefined });
+    setListParam('where', [...getListParam('where'), searchText], { search: undefined });
 
   return (
     <Empty title="Nothing found">

@@ -3,6 +3,7 @@
  * connection sends `start`, then a page as `progress` lines, then `end`. For the live list, `live`
  * and `failed` lines follow until the client disconnects.
  */
+import type { TopicPartition } from '../../../../src/base/ids';
 import { formatRecordId } from '../record-id';
 import type { EndLine, LiveLine, ProgressLine, Row, StreamLine } from '../types';
 
@@ -87,12 +88,13 @@ function applyProgress(feed: Feed, line: ProgressLine, order: PageOrder): Feed {
 }
 
 function applyLiveLine(feed: Feed, line: LiveLine): Feed {
-  const earlierPendingRows = updateRows(feed.pendingRows, line);
+  const earlierPendingRows = applyLogChanges(feed.pendingRows, line);
+  // The count can exceed the rows that were kept, so it resets only when all of them are removed.
   const earlierPendingCount = earlierPendingRows.length === 0 ? 0 : feed.pendingCount;
   const undecodedCount = feed.liveUndecoded.count + line.undecoded.count;
   return {
     ...feed,
-    rows: updateRows(feed.rows, line),
+    rows: applyLogChanges(feed.rows, line),
     // The extra row tells `flushPendingRows` that the list has overflowed.
     pendingRows: [...line.rows, ...earlierPendingRows].slice(0, MAX_ROWS + 1),
     pendingCount: earlierPendingCount + line.rows.length,
@@ -104,8 +106,9 @@ function applyLiveLine(feed: Feed, line: LiveLine): Feed {
 }
 
 /** Removes the rows that are no longer in the log, and updates the outcomes of transactions. */
-function updateRows(rows: readonly Row[], line: LiveLine): Row[] {
+function applyLogChanges(rows: readonly Row[], line: LiveLine): Row[] {
   const removedPartitions = new Set(line.gone);
+  // The server identifies a batch by the name of its partition and its checksum.
   const outcomeByBatch = new Map(
     line.ended.map(({ name, crc, outcome }) => [`${name} ${crc}`, outcome]),
   );
@@ -118,6 +121,6 @@ function updateRows(rows: readonly Row[], line: LiveLine): Row[] {
   });
 }
 
-function formatPartition({ topic, partition }: Row): string {
+function formatPartition({ topic, partition }: TopicPartition): string {
   return `${topic}-${partition}`;
 }

@@ -1,4 +1,4 @@
-/** The line below the record list. */
+/** The status line below the record list of the Messages view. */
 import { formatBytes, formatNumber, plural } from '../../../lib/format';
 import { isNetworkError } from '../../../lib/hooks';
 import { param, setParams } from '../../../lib/route';
@@ -86,13 +86,15 @@ function formatAmountRead({ offsetsRead, offsets, bytesRead }: ProgressLine): st
 
 function PageButtons({ feed }: { feed: Feed }) {
   const olderCursor = getOlderCursor(feed);
+  // The newest page has no such cursor, and Newer then returns to the live list.
+  const newerCursor = feed.end?.newer ?? undefined;
   if (isLive() && !olderCursor) return null;
   return (
     <span class="cell">
       <Button
         kind="quiet"
         disabled={isLive() || !feed.end}
-        onClick={() => turnPage('from', feed.end?.newer)}
+        onClick={() => turnPage('from', newerCursor)}
       >
         Newer
       </Button>
@@ -103,9 +105,10 @@ function PageButtons({ feed }: { feed: Feed }) {
   );
 }
 
-function getOlderCursor({ rows, isTrimmed, end }: Feed): string | null | undefined {
+/** Returns the cursor of the next older page, or undefined if no older page is known. */
+function getOlderCursor({ rows, isTrimmed, end }: Feed): string | undefined {
   const oldestRow = rows.at(-1);
-  // The server's cursor would skip the rows that the live list has dropped since.
+  // The server's cursor would skip the rows that the live list has dropped to make room.
   if (isTrimmed && oldestRow) return `row:${formatRecordId(oldestRow)}:${oldestRow.timestamp}`;
-  return end?.older;
+  return end?.older ?? undefined;
 }

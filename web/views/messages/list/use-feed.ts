@@ -5,10 +5,12 @@ import { formatQuery, type Params } from '../../../lib/route';
 import type { StreamLine } from '../types';
 import { applyLine, EMPTY_FEED, type Feed, flushPendingRows } from './feed';
 
+/** The state of the record list, with the controls of the connection that fills it. */
 export interface FeedStream {
   readonly feed: Feed;
   /** Why the last connection failed. */
   readonly error: Error | undefined;
+  /** Whether the user has stopped the search. */
   readonly isStopped: boolean;
   /** Shows the rows that have arrived while the list was paused. */
   readonly showPendingRows: () => void;
@@ -31,13 +33,13 @@ export function useFeed(query: Params, { isPaused }: { isPaused: boolean }): Fee
   const initialState: FeedState = { queryString, feed: EMPTY_FEED, isStopped: false };
   const [storedState, setState] = useState(initialState);
   // Resetting in an effect would show the rows of the previous query for one more render.
-  const resetIfOutdated = (candidate: FeedState) =>
+  const getCurrentOrInitial = (candidate: FeedState) =>
     candidate.queryString === queryString ? candidate : initialState;
-  const state = resetIfOutdated(storedState);
+  const state = getCurrentOrInitial(storedState);
 
   const updateFeed = (update: (feed: Feed) => Feed) =>
     setState((previousState) => {
-      const currentState = resetIfOutdated(previousState);
+      const currentState = getCurrentOrInitial(previousState);
       return { ...currentState, feed: update(currentState.feed) };
     });
   const showPendingRows = () => updateFeed(flushPendingRows);

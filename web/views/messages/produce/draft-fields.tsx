@@ -10,6 +10,7 @@ type TextByFormat = Partial<Record<DraftFormat, string>>;
 
 const FORMAT_TITLES: TextByFormat = { text: 'Text', hex: 'Hex', base64: 'Base64', null: 'Null' };
 const PLACEHOLDERS: TextByFormat = { null: 'null', schema: 'its fields as JSON' };
+/** How the inputs of the key and the value differ. Without `rows`, an input has one line. */
 const PAYLOAD_INPUTS = {
   key: { label: 'Key', rows: undefined, nullTitle: 'Null' },
   value: { label: 'Value', rows: 10, nullTitle: 'Null (tombstone)' },
@@ -19,7 +20,7 @@ const PAYLOAD_INPUTS = {
 export function PayloadFields({ editor }: { editor: PayloadEditor }) {
   const { source, draft, choice, message, sampleProblem, topicSubject } = editor;
   const { label, rows, nullTitle } = PAYLOAD_INPUTS[source];
-  const formatTitles = { ...FORMAT_TITLES, null: nullTitle };
+  const formatTitles: TextByFormat = { ...FORMAT_TITLES, null: nullTitle };
   if (info().hasRegistry) formatTitles.schema = 'Schema';
 
   return (

@@ -3,8 +3,10 @@
  * creates drafts from existing records, and turns drafts into the line of JSON that both the server
  * and `ottla produce --input json` accept.
  */
+
+import { invariant } from '../../../../src/base/invariant';
 import { compactJson } from '../../../../src/base/json-tokens';
-import { fromBase64, fromHex, toBase64, toHex, toText } from '../bytes';
+import { decodeUtf8, fromBase64, fromHex, toBase64, toHex } from '../bytes';
 import type { Payload } from '../types';
 
 /** How the text becomes bytes. With `schema`, the text is JSON that a schema encodes. */
@@ -25,24 +27,25 @@ export interface RecordDraft {
   readonly key: Draft;
   readonly value: Draft;
   readonly headers: readonly HeaderDraft[];
-  /** The text of the input. If it is empty, the key chooses the partition. */
+  /** The partition number as typed. If it is empty, the key chooses the partition. */
   readonly partition: string;
 }
 
+/** What an error message calls the invalid part of a record. */
 type PartName = 'key' | 'value' | 'header';
 
 /** Larger binary data is edited as base64, which is more compact. */
 const MAX_HEX_BYTES = 1024;
 
 /** Creates a draft that reproduces the exact bytes of a payload, as text where possible. */
-export function copyPayload(
+export function createDraft(
   payload: Payload | null,
   { isMultiline }: { isMultiline: boolean },
 ): Draft {
   if (payload === null) return { format: 'null', text: '' };
 
   const bytes = fromBase64(payload.base64);
-  const text = toText(bytes);
+  const text = decodeUtf8(bytes);
   // A text area normalizes carriage returns, and a single-line input drops all line breaks.
   const alteredCharacters = isMultiline ? /\r/ : /[\r\n]/;
   if (payload.isText && !alteredCharacters.test(text)) return { format: 'text', text };
@@ -92,6 +95,8 @@ function isBinary({ format, originalBase64 }: Draft): boolean {
 function encodeAsBase64({ format, text, originalBase64 }: Draft, partName: PartName): string {
   if (originalBase64 !== undefined) return originalBase64;
   if (format === 'text') return toBase64(new TextEncoder().encode(text));
+
+  invariant(format === 'hex' || format === 'base64', 'null and schema drafts are written as JSON');
   try {
     return toBase64(format === 'hex' ? fromHex(text) : fromBase64(text));
   } catch (cause) {

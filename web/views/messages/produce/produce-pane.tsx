@@ -7,7 +7,7 @@ import { closePane } from '../query';
 import { CreateTopicCheckbox, type Target, TargetTopicField } from '../target';
 import type { RecordDetail, RecordHeader } from '../types';
 import { useRecord } from '../use-record';
-import { copyPayload, type HeaderDraft } from './draft';
+import { createDraft, type HeaderDraft } from './draft';
 import { HeaderFields, PayloadFields } from './draft-fields';
 import { buildProduceCommand, produceRecord } from './submit';
 import { usePayloadEditor } from './use-payload-editor';
@@ -15,9 +15,9 @@ import { usePayloadEditor } from './use-payload-editor';
 const BLANK_HEADER: HeaderDraft = { name: '', format: 'text', text: '' };
 
 interface ProducePaneProps {
-  /** The record that the user wants to produce again, if any. */
+  /** The record to produce again, or undefined for a blank form. */
   copiedRecordId: string | undefined;
-  /** The topic of a blank form. It can be empty. */
+  /** The topic with which a blank form starts, or the empty string. */
   initialTopic: string;
 }
 
@@ -69,7 +69,7 @@ function ProduceForm({ initialTopic, initialPartition, copiedRecord }: ProduceFo
   // The initial partition means nothing in another topic.
   const defaultPartition = target.topic === initialTopic ? initialPartition : '';
   const partition = typedPartition ?? defaultPartition;
-  const content = { target, partition, keyEditor, valueEditor, headers };
+  const formContent = { target, partition, keyEditor, valueEditor, headers };
   // An early click must not write plain text to a topic that turns out to have a schema.
   const isLoading = keyEditor.isLoading || valueEditor.isLoading;
 
@@ -77,9 +77,9 @@ function ProduceForm({ initialTopic, initialPartition, copiedRecord }: ProduceFo
     <Form
       submit="Produce"
       isDisabled={isLoading}
-      onSubmit={() => produceRecord(content)}
+      onSubmit={() => produceRecord(formContent)}
       onCancel={closePane}
-      command={buildProduceCommand(content)}
+      command={buildProduceCommand(formContent)}
     >
       <div class="row">
         <TargetTopicField target={target} onChange={setTarget} />
@@ -119,5 +119,5 @@ function ProduceForm({ initialTopic, initialPartition, copiedRecord }: ProduceFo
 }
 
 function copyHeader({ key, value }: RecordHeader): HeaderDraft {
-  return { name: key, ...copyPayload(value, { isMultiline: false }) };
+  return { name: key, ...createDraft(value, { isMultiline: false }) };
 }

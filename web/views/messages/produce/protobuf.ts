@@ -14,8 +14,10 @@ export interface ProtobufMessage {
 
 /** The file or a message, while the scan is inside it. */
 interface Scope {
+  /** The prefix for nested names: the package, or the full name of the message. */
   name: string;
   readonly path: readonly number[];
+  /** How many messages the scan has found directly inside this scope. */
   messageCount: number;
 }
 
@@ -40,9 +42,11 @@ export function listMessages(schema: string): ProtobufMessage[] {
 
   for (const [index, token] of tokens.entries()) {
     const scope = openScopes.at(-1) ?? fileScope;
+    // A message starts with three tokens: `message`, its name, and `{`.
+    const opensMessage = token === '{' && tokens[index - 2] === 'message';
     if (token === 'package' && openScopes.length === 0) {
       fileScope.name = tokens[index + 1] ?? '';
-    } else if (token === '{' && tokens[index - 2] === 'message') {
+    } else if (opensMessage) {
       const name = [scope.name, tokens[index - 1]].filter(Boolean).join('.');
       const path = [...scope.path, scope.messageCount];
       scope.messageCount += 1;

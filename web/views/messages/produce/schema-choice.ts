@@ -10,7 +10,7 @@ export interface SchemaChoice {
   readonly version?: string | undefined;
   /** The Protobuf message that the user has chosen. The default is the first one. */
   readonly messageName?: string | undefined;
-  /** The Protobuf message of a copied record, which has only indexes for it and no name. */
+  /** The indexes by which a copied record names its Protobuf message. Overrides `messageName`. */
   readonly messagePath?: readonly number[];
 }
 
@@ -18,9 +18,9 @@ export interface SchemaChoice {
 export interface MessageSelection {
   /** All messages of the schema. The list is empty while it loads, and for other schema types. */
   readonly availableNames: readonly string[];
-  /** The name of the chosen message, if there is one and it is known. */
+  /** The name of the chosen message. Undefined if none is chosen, or while `isUnresolved`. */
   readonly name: string | undefined;
-  /** Whether the choice has a path whose name is not known, or not yet. */
+  /** True if the choice has a `messagePath`, but the schema has not loaded or lacks that path. */
   readonly isUnresolved: boolean;
 }
 

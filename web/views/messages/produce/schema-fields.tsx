@@ -1,8 +1,7 @@
 /** The fields of the produce form that choose a subject, a version and a Protobuf message. */
-import { useId } from 'preact/hooks';
 import { visible } from '../../../lib/format';
 import { useRegistry } from '../../../lib/registry';
-import { Field, Select, Suggestions } from '../../../ui';
+import { ComboBox, Field, Select } from '../../../ui';
 import type { KeyOrValue } from '../types';
 import type { MessageSelection, SchemaChoice } from './schema-choice';
 
@@ -36,20 +35,16 @@ export function SchemaFields(props: SchemaFieldsProps) {
 }
 
 function SubjectField({ source, choice, subjects, onChange }: RegistryFieldProps) {
-  const suggestionsId = useId();
   const { subject } = choice;
   const suggestions = subjects.filter((name) => name.includes(subject) && name !== subject);
   return (
     <Field label={`Subject of the ${source}`}>
-      <input
-        list={suggestionsId}
+      <ComboBox
         required
-        spellcheck={false}
-        autocomplete="off"
         value={subject}
-        onInput={(event) => onChange({ subject: event.currentTarget.value })}
+        suggestions={suggestions.slice(0, MAX_SUGGESTIONS)}
+        onInput={(text) => onChange({ subject: text })}
       />
-      <Suggestions id={suggestionsId} values={suggestions.slice(0, MAX_SUGGESTIONS)} />
     </Field>
   );
 }
@@ -85,6 +80,7 @@ function VersionField({ source, choice, message, subjects, onChange }: RegistryF
 function MessageField({ source, choice, message, onChange }: SchemaFieldsProps) {
   const { subject, version } = choice;
   const { availableNames } = message;
+  // If the message of a copied record is not in the schema, the user must choose one.
   const defaultName = message.isUnresolved ? undefined : availableNames[0];
   const selectedName = message.name ?? defaultName;
   const hasAlternatives = availableNames.some((name) => name !== selectedName);

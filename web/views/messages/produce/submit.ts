@@ -7,23 +7,14 @@ import { shellCommand } from '../../../lib/format';
 import { announce, ottlaCommand } from '../../../ui';
 import { getSchemaHeaderName } from '../schema-prefix';
 import { produceLines, type Target } from '../target';
-import {
-  type Draft,
-  formatRecordLine,
-  type HeaderDraft,
-  needsSchemaEncoding,
-  type RecordDraft,
-} from './draft';
+import { type Draft, formatRecordLine, needsSchemaEncoding, type RecordDraft } from './draft';
 import { fetchMessageSelection, type SchemaChoice } from './schema-choice';
 import type { PayloadEditor } from './use-payload-editor';
 
-interface FormContent {
+interface FormContent extends Pick<RecordDraft, 'partition' | 'headers'> {
   readonly target: Target;
-  /** The text of the input. If it is empty, the key chooses the partition. */
-  readonly partition: string;
   readonly keyEditor: PayloadEditor;
   readonly valueEditor: PayloadEditor;
-  readonly headers: readonly HeaderDraft[];
 }
 
 const SCHEMA_FLAGS = {
@@ -49,7 +40,10 @@ export async function produceRecord(form: FormContent): Promise<void> {
   );
 }
 
-/** Builds a shell command that writes the same record. Returns undefined if there is none. */
+/**
+ * Builds a shell command that writes the same record. Returns undefined if a draft is invalid, or
+ * if no single command can express the record.
+ */
 export function buildProduceCommand(form: FormContent): string | undefined {
   const schemaEditors = listEditorsToEncode(form);
   // Without the name of the message, the command would use the first one of the schema.
@@ -89,7 +83,7 @@ async function encodeWithSchema(editor: PayloadEditor): Promise<Draft> {
   const { source, draft } = editor;
   if (!needsSchemaEncoding(draft)) return draft;
 
-  const choice = getChoice(editor);
+  const choice = requireSchemaChoice(editor);
   // The user can submit the form before the schema has loaded.
   const message = editor.message.isUnresolved
     ? await fetchMessageSelection(choice)
@@ -108,13 +102,13 @@ async function encodeWithSchema(editor: PayloadEditor): Promise<Draft> {
 
 function buildSchemaFlags(editor: PayloadEditor): string[] {
   const flags = SCHEMA_FLAGS[editor.source];
-  const { subject, version } = getChoice(editor);
+  const { subject, version } = requireSchemaChoice(editor);
   const args = [flags.subject, version === undefined ? subject : `${subject}:${version}`];
   if (editor.message.name !== undefined) args.push(flags.message, editor.message.name);
   return args;
 }
 
-function getChoice({ choice }: PayloadEditor): SchemaChoice {
+function requireSchemaChoice({ choice }: PayloadEditor): SchemaChoice {
   invariant(choice !== undefined, 'an editor with the format "schema" has a choice of schema');
   return choice;
 }

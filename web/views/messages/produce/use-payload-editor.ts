@@ -1,16 +1,16 @@
 /**
- * The state of the key or the value in the produce form. It stores only what the user has set.
- * Until then, the format follows the topic: if that has a subject, the form uses its schema and
- * starts with a sample of it.
+ * The state of the key or the value in the produce form. It stores only the user's edits, and
+ * derives the rest from the topic. If the registry has a subject for the topic, the default is that
+ * subject's schema, with sample JSON as the text.
  */
 import { useState } from 'preact/hooks';
 import type { sampleJson } from '../../../../src/tools/console/schemas';
 import type { ResponseOf } from '../../../lib/api';
-import { NO_POLLING, type Read, useRead } from '../../../lib/hooks';
+import { isPending, NO_POLLING, type Read, useRead } from '../../../lib/hooks';
 import { info } from '../../../lib/info';
 import { linesOf } from '../../schemas/text';
 import type { KeyOrValue, RecordDetail } from '../types';
-import { copyPayload, type Draft, type DraftFormat } from './draft';
+import { createDraft, type Draft, type DraftFormat } from './draft';
 import {
   findSchemaChoice,
   type MessageSelection,
@@ -23,6 +23,7 @@ export interface PayloadEditor {
   readonly draft: Draft;
   /** The schema. It is present exactly if the format of the draft is `schema`. */
   readonly choice: SchemaChoice | undefined;
+  /** The Protobuf message that `choice` refers to. */
   readonly message: MessageSelection;
   /** The subject that is named after the topic, if the registry has it. */
   readonly topicSubject: string | undefined;
@@ -66,10 +67,12 @@ export function usePayloadEditor(
   const choice = format === 'schema' ? resolveChoice(edits, topic, defaultSubject) : undefined;
   const message = useMessageSelection(choice);
 
-  const needsSample = edits.text === undefined && choice && isRegistered(choice.subject);
+  const needsSample =
+    edits.text === undefined && choice !== undefined && isRegistered(choice.subject);
   const sample = useSample(needsSample ? choice : undefined, message.name);
   const text = edits.text ?? formatJsonForInput(sample.json, source);
 
+  // After any edit, the bytes of the copied record no longer match the draft.
   const applyEdits = (changes: Edits) =>
     setEdits({ ...edits, ...changes, originalBase64: undefined });
   const chooseSchema = (newChoice: SchemaChoice) => {
@@ -95,7 +98,7 @@ function copyFromRecord(record: RecordDetail, source: KeyOrValue): Edits {
   const payload = record[source];
   const choice = findSchemaChoice(record, source);
   if (choice === undefined || payload?.decoded === undefined) {
-    return copyPayload(payload, { isMultiline: source === 'value' });
+    return createDraft(payload, { isMultiline: source === 'value' });
   }
   const text = formatJsonForInput(payload.decoded, source);
   return { format: 'schema', text, choice, originalBase64: payload.base64 };
@@ -108,6 +111,7 @@ function resolveFormat(
 ): DraftFormat {
   if (edits.format !== undefined) return edits.format;
   if (topicSubject !== undefined) return 'schema';
+  // A record has no key until the user types one.
   return source === 'key' && edits.text === undefined ? 'null' : 'text';
 }
 
@@ -135,8 +139,4 @@ function useSample(choice: SchemaChoice | undefined, messageName: string | undef
 /** Pretty-prints the JSON of a value. The input for the key has only one line. */
 function formatJsonForInput(json: string, source: KeyOrValue): string {
   return source === 'key' ? json : linesOf(json).join('\n');
-}
-
-function isPending(read: Read<unknown>): boolean {
-  return read.data === undefined && read.error === undefined;
 }

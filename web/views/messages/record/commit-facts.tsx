@@ -29,7 +29,7 @@ export function useCommitFacts({
 
   return {
     'Committed by':
-      groupsAhead.length > 0 ? <GroupLinks groups={groupsAhead} /> : <NoGroups read={read} />,
+      groupsAhead.length > 0 ? <GroupLinks groups={groupsAhead} /> : <NoCommitsLabel read={read} />,
     'Not committed by': groupsBehind.length > 0 && <GroupLinks groups={groupsBehind} />,
     'Not checked': uncheckedCount > 0 && plural(uncheckedCount, 'group'),
   };
@@ -47,8 +47,8 @@ function GroupLinks({ groups }: Pick<Commits, 'groups'>) {
   );
 }
 
-/** Claims that no group has committed only if the server has checked them all. */
-function NoGroups({ read }: { read: Read<Commits> }) {
+/** Stands in for an empty list. It says "no group" only if the server has checked every group. */
+function NoCommitsLabel({ read }: { read: Read<Commits> }) {
   if (read.error) return <Unknown why={read.error.message} />;
   if (read.data === undefined) return <span class="muted">…</span>;
   if (read.data.unknown > 0) return <Unknown />;

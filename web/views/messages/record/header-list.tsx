@@ -34,23 +34,24 @@ export function HeaderList({ record, headers }: HeaderListProps) {
   const [requestedCount, setRequestedCount] = useState(INITIAL_HEADER_COUNT);
   if (headers.length === 0) return <p class="muted">This record has no headers.</p>;
 
-  const count = Math.max(requestedCount, headers.findIndex(hasMatch) + 1);
+  const countThroughFirstMatch = headers.findIndex(isMatchingHeader) + 1;
+  const visibleCount = Math.max(requestedCount, countThroughFirstMatch);
   return (
     <>
       <dl class="headers">
-        {headers.slice(0, count).map((header, index) => (
+        {headers.slice(0, visibleCount).map((header, index) => (
           <HeaderItem key={index} record={record} header={header} />
         ))}
       </dl>
-      {count < headers.length && (
-        <ShowMoreButton onClick={() => setRequestedCount(SHOW_MORE_FACTOR * count)} />
+      {visibleCount < headers.length && (
+        <ShowMoreButton onClick={() => setRequestedCount(SHOW_MORE_FACTOR * visibleCount)} />
       )}
     </>
   );
 }
 
 /** Tells whether the name or the value of a header matches the search or a filter. */
-export function hasMatch({ marks: nameMarks, value }: RecordHeader): boolean {
+export function isMatchingHeader({ marks: nameMarks, value }: RecordHeader): boolean {
   return nameMarks.length > 0 || (value !== null && value.marks.length > 0);
 }
 
@@ -65,9 +66,9 @@ function HeaderItem({ record, header }: HeaderItemProps) {
   const isNull = header.value === null;
   const field: Field = { source: 'header', name: header.key, path: [] };
   const hasActions = isAddressable(field);
-  // Plain text seldom needs another format, so its list appears only with the other actions.
+  // Plain text seldom needs another format, so the selector appears only with the actions.
   const isPlainText = payload.isText && payload.format === undefined;
-  const showsFormat = hasActions && (showsActions || !isPlainText);
+  const showsFormatSelect = hasActions && (showsActions || !isPlainText);
 
   return (
     <div>
@@ -88,7 +89,7 @@ function HeaderItem({ record, header }: HeaderItemProps) {
       </dt>
       <dd class="header-line">
         <span class="mono">{isNull ? <Badge>null</Badge> : <InlineValue payload={payload} />}</span>
-        {showsFormat && <FormatSelect record={record} field={field} payload={payload} />}
+        {showsFormatSelect && <FormatSelect record={record} field={field} payload={payload} />}
         {payload.size > 0 && <CopyPayloadButton field={field} payload={payload} />}
       </dd>
       {showsActions && (

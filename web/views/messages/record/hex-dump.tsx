@@ -4,7 +4,7 @@ import { toHex } from '../bytes';
 import { HEX_CHARACTERS_PER_BYTE, type Mark, MarkedText, sliceMarks, toHexMarks } from '../marks';
 
 const BYTES_PER_LINE = { narrow: 8, wide: 16 };
-/** A narrower pane has no room for a wide line. */
+/** The pane width from which the wide layout fits. */
 const MIN_WIDE_PANE_PX = 595;
 const OFFSET_DIGITS = 6;
 const COLUMN_GAP = '  ';

@@ -12,7 +12,7 @@ import { type Mark, MarkedText } from '../marks';
 const INDENT_CHARACTERS = 2;
 /** Deeper lines are indented no further, so that they still have room. */
 const MAX_INDENT_DEPTH = 24;
-const MAX_KEY_IN_LABEL = 100;
+const MAX_LABEL_KEY_LENGTH = 100;
 
 /** What all lines of a viewer have in common. */
 export interface JsonDocument {
@@ -33,7 +33,7 @@ interface TokenProps {
 }
 
 interface JsonLineProps extends TokenProps {
-  /** Only an opening bracket can be folded. */
+  /** Hides the members of an object or array. It must be false for any other token. */
   isFolded: boolean;
   onToggleFold: () => void;
   /** Shows the buttons that turn this field into a column or a filter. */
@@ -55,7 +55,8 @@ export function JsonLine({
   const { key } = token;
   const indent = INDENT_CHARACTERS * Math.min(token.depth, MAX_INDENT_DEPTH);
   const memberCount = json.tree.closers.get(index)?.memberCount ?? 0;
-  const foldTarget = token.step?.slice(0, MAX_KEY_IN_LABEL) ?? 'everything';
+  // `step` is the token's key or array index, which the root lacks.
+  const foldTarget = token.step?.slice(0, MAX_LABEL_KEY_LENGTH) ?? 'everything';
   const isBracket = isOpening(token) || isClosing(token);
 
   return (
@@ -121,13 +122,13 @@ interface FoldedMembersProps extends TokenProps {
 function FoldedMembers({ json, index, onUnfold }: FoldedMembersProps) {
   const closingBracket = json.tree.closers.get(index);
   invariant(closingBracket !== undefined, 'only an object or array can be folded');
-  const firstToken = getToken(json.tree, index);
-  const lastToken = getToken(json.tree, closingBracket.index);
+  const openingToken = getToken(json.tree, index);
+  const closingToken = getToken(json.tree, closingBracket.index);
 
   const { memberCount } = closingBracket;
-  const summary = plural(memberCount, firstToken.text === '[' ? 'item' : 'key');
+  const summary = plural(memberCount, openingToken.text === '[' ? 'item' : 'key');
   const hidesMatch = json.marks.some(
-    ({ start, end }) => start < lastToken.at && end > firstToken.at,
+    ({ start, end }) => start < closingToken.at && end > openingToken.at,
   );
   return (
     <>
@@ -136,8 +137,8 @@ function FoldedMembers({ json, index, onUnfold }: FoldedMembersProps) {
           {hidesMatch ? <mark>{summary}</mark> : summary}
         </button>
       )}
-      {lastToken.text}
-      {lastToken.hasComma && ','}
+      {closingToken.text}
+      {closingToken.hasComma && ','}
     </>
   );
 }

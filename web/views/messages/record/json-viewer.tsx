@@ -18,10 +18,11 @@ interface JsonViewerProps {
 /** Renders the first `maxLines` lines that are not hidden inside a folded object or array. */
 export function JsonViewer({ json, maxLines, onShowMore }: JsonViewerProps) {
   const { tree, maxTokenLength } = json;
+  // The token whose key the user has clicked to show its actions.
   const [selectedIndex, setSelectedIndex] = useState<number>();
   const folding = useFolding(tree);
 
-  const { indexes, hasMoreLines } = listVisibleTokens(tree, folding, maxLines);
+  const { indexes, hasMoreLines } = findVisibleTokenIndexes(tree, folding, maxLines);
   const hasTruncatedToken = indexes.some((index) => {
     const { key = '', text } = getToken(tree, index);
     return Math.max(key.length, text.length) > maxTokenLength;
@@ -86,7 +87,7 @@ function useFolding(tree: JsonTree): Folding {
   };
 }
 
-function listVisibleTokens(tree: JsonTree, folding: Folding, maxLines: number) {
+function findVisibleTokenIndexes(tree: JsonTree, folding: Folding, maxLines: number) {
   const indexes: number[] = [];
   let index = ROOT_INDEX;
   while (index < tree.tokens.length && indexes.length < maxLines) {

@@ -8,7 +8,7 @@ import type { PayloadProps } from './payload';
 export const SHOW_MORE_FACTOR = 4;
 
 const AUTOMATIC = 'auto';
-const MAX_HEADER_NAME_IN_LABEL = 100;
+const MAX_LABEL_NAME_LENGTH = 100;
 
 /** Lets the user choose the format of this field for all records of the topic. */
 export function FormatSelect({ record, field, payload }: PayloadProps) {
@@ -50,5 +50,5 @@ export function ShowMoreButton({ onClick }: { onClick: () => void }) {
 }
 
 function describeField({ source, name }: Field): string {
-  return name === undefined ? source : `header ${name.slice(0, MAX_HEADER_NAME_IN_LABEL)}`;
+  return name === undefined ? source : `header ${name.slice(0, MAX_LABEL_NAME_LENGTH)}`;
 }

@@ -24,7 +24,7 @@ export function PayloadSection({ record, source, payload, isRaw }: PayloadSectio
   const showsSchemaFields = !isRaw && payload?.schema !== undefined;
   const hasContent = payload !== null && (payload.size > 0 || showsSchemaFields);
   if (hasContent) {
-    // The key resets "Show more" when the user switches between decoded and raw content.
+    // The `key` prop resets "Show more" when the user switches between decoded and raw content.
     return (
       <ContentSection
         key={isRaw}

@@ -5,7 +5,7 @@
 import { useState } from 'preact/hooks';
 import { visible } from '../../../lib/format';
 import { Notice } from '../../../ui';
-import { MarkedText } from '../marks';
+import { type Mark, MarkedText } from '../marks';
 import { HexDump } from './hex-dump';
 import { JsonViewer } from './json-viewer';
 import type { ParsedPayload, PayloadProps } from './payload';
@@ -22,14 +22,17 @@ const EXCERPT_CONTEXT_CHARACTERS = 100;
 /** Shows a payload, below notices about a failed decoding or a match that is out of sight. */
 export function PayloadViewer({ record, field, payload }: PayloadProps) {
   const [requestedPages, setRequestedPages] = useState(1);
-  const matchPage = findPageOfFirstMatch(payload);
+  const [firstMatch] = payload.marks;
+  const matchPage = firstMatch ? findPageNumber(payload, firstMatch.start) : 1;
   const initialPages = matchPage <= MAX_INITIAL_PAGES ? matchPage : 1;
   const pageCount = Math.max(requestedPages, initialPages);
 
   return (
     <>
       <DecodeErrorNotice record={record} payload={payload} />
-      {matchPage > pageCount && <DistantMatchNotice payload={payload} />}
+      {firstMatch && matchPage > pageCount && (
+        <DistantMatchNotice payload={payload} match={firstMatch} />
+      )}
       <Pages
         field={field}
         payload={payload}
@@ -99,12 +102,11 @@ function DecodeErrorNotice({ record, payload }: Omit<PayloadProps, 'field'>) {
   );
 }
 
-function DistantMatchNotice({ payload }: { payload: ParsedPayload }) {
+function DistantMatchNotice({ payload, match }: { payload: ParsedPayload; match: Mark }) {
   if (payload.isBinary) return <Notice>The first match comes after what is shown below.</Notice>;
 
-  const matchStart = getFirstMatchStart(payload);
-  const excerptStart = Math.max(0, matchStart - EXCERPT_CONTEXT_CHARACTERS);
-  const excerpt = payload.text.slice(excerptStart, matchStart + EXCERPT_CONTEXT_CHARACTERS);
+  const excerptStart = Math.max(0, match.start - EXCERPT_CONTEXT_CHARACTERS);
+  const excerpt = payload.text.slice(excerptStart, match.start + EXCERPT_CONTEXT_CHARACTERS);
   return (
     <Notice>
       The first match comes after what is shown below:
@@ -115,18 +117,12 @@ function DistantMatchNotice({ payload }: { payload: ParsedPayload }) {
   );
 }
 
-/** Returns the number of the page with the first match, counting from 1. */
-function findPageOfFirstMatch(payload: ParsedPayload): number {
-  const matchStart = getFirstMatchStart(payload);
+/** Returns the page that has the byte or character at `position`, counting from 1. */
+function findPageNumber(payload: ParsedPayload, position: number): number {
   if (payload.jsonTree) {
-    const lineIndex = payload.jsonTree.tokens.findLastIndex((token) => token.at <= matchStart);
+    const lineIndex = payload.jsonTree.tokens.findLastIndex((token) => token.at <= position);
     return Math.floor(Math.max(0, lineIndex) / JSON_LINES_PER_PAGE) + 1;
   }
   const pageSize = payload.isBinary ? BYTES_PER_PAGE : CHARACTERS_PER_PAGE;
-  return Math.floor(matchStart / pageSize) + 1;
-}
-
-/** Returns where the first match starts, or 0 if nothing matches. */
-function getFirstMatchStart({ marks }: ParsedPayload): number {
-  return marks[0]?.start ?? 0;
+  return Math.floor(position / pageSize) + 1;
 }

@@ -1,12 +1,12 @@
 /** Prepares a key, value or header value for display as JSON, text or bytes. */
 import { useMemo } from 'preact/hooks';
 import type { Field } from '../../../../src/base/record-filter';
-import { fromBase64, toText } from '../bytes';
+import { decodeUtf8, fromBase64 } from '../bytes';
 import { type JsonTree, treeOf } from '../json-tree';
 import { type Mark, parseMarks } from '../marks';
 import type { LoadedRecord, Payload } from '../types';
 
-interface Content {
+interface ParsedContent {
   readonly bytes: Uint8Array;
   /** Whether the payload is shown as bytes instead of text. */
   readonly isBinary: boolean;
@@ -16,7 +16,7 @@ interface Content {
   readonly jsonTree: JsonTree | undefined;
 }
 
-export interface ParsedPayload extends Omit<Payload, 'marks'>, Content {
+export interface ParsedPayload extends Omit<Payload, 'marks'>, ParsedContent {
   /** The matches of the search: in `bytes` for binary data, and otherwise in `text`. */
   readonly marks: readonly Mark[];
 }
@@ -43,11 +43,11 @@ export function toRawPayload({ base64, size, isText, encoding, marks }: Payload)
   return { base64, size, isText, encoding: 'bytes', marks: byteMarks };
 }
 
-function parseContent(payload: Payload): Content {
+function parseContent(payload: Payload): ParsedContent {
   const bytes = fromBase64(payload.base64);
   if (payload.encoding === 'bytes') return { bytes, isBinary: true, text: '', jsonTree: undefined };
 
-  const text = payload.decoded ?? toText(bytes);
+  const text = payload.decoded ?? decodeUtf8(bytes);
   return { bytes, isBinary: false, text, jsonTree: detectJson(text, payload) };
 }
 
@@ -56,5 +56,6 @@ function detectJson(text: string, { format, encoding }: Payload): JsonTree | und
   const tree = treeOf(text);
   if (!tree.isComplete) return undefined;
   // A lone number or `true` is valid JSON too, but is more likely meant as text.
-  return encoding === 'json' || tree.tokens.length > 1 ? tree : undefined;
+  const isObjectOrArray = tree.tokens.length > 1;
+  return encoding === 'json' || isObjectOrArray ? tree : undefined;
 }

@@ -23,8 +23,11 @@ import type { LoadedRecord, RecordDetail } from '../types';
 import { useRecord } from '../use-record';
 import { BatchFacts } from './batch-facts';
 import { useCommitFacts } from './commit-facts';
-import { HeaderList, hasMatch } from './header-list';
+import { HeaderList, isMatchingHeader } from './header-list';
 import { PayloadSection } from './payload-section';
+
+const TABS = ['value', 'headers', 'bytes', 'batch'] as const;
+type Tab = (typeof TABS)[number];
 
 /** Loads and shows the record with an id of the form `topic:partition:offset`. */
 export function RecordPane({ recordId }: { recordId: string }) {
@@ -91,19 +94,19 @@ interface RecordTabsProps {
 }
 
 function RecordTabs({ record, detail }: RecordTabsProps) {
-  const tab = param('tab') ?? 'value';
+  const tab = TABS.find((name) => name === param('tab')) ?? 'value';
   useLayoutEffect(scrollToFirstMatch, [tab]);
 
   const headersTitle = `Headers (${formatNumber(detail.headerCount)})`;
   const titles = {
     value: 'Value',
-    headers: detail.headers.some(hasMatch) ? <mark>{headersTitle}</mark> : headersTitle,
+    headers: detail.headers.some(isMatchingHeader) ? <mark>{headersTitle}</mark> : headersTitle,
     bytes: 'Bytes',
     batch: 'Batch',
   };
   return (
     <>
-      <Tabs<string>
+      <Tabs<Tab>
         label="Parts of the record"
         tabs={titles}
         value={tab}
@@ -115,12 +118,7 @@ function RecordTabs({ record, detail }: RecordTabsProps) {
   );
 }
 
-interface TabContentProps extends RecordTabsProps {
-  /** The name from the URL. An unknown one shows the key and the value. */
-  tab: string;
-}
-
-function TabContent({ tab, record, detail }: TabContentProps) {
+function TabContent({ tab, record, detail }: RecordTabsProps & { tab: Tab }) {
   if (tab === 'headers') return <HeaderList record={record} headers={detail.headers} />;
   if (tab === 'batch') return <BatchFacts detail={detail} />;
   if (tab === 'value' && record.kind === 'marker') {
