@@ -81,6 +81,7 @@ async function script(line: string, input = '') {
       warn: (text) => {
         output += text;
       },
+      isOutputClosed: () => false,
       onStop: () => undefined,
     },
   );

@@ -46,6 +46,7 @@ interface AclChange {
   readonly entries: readonly AclEntry[];
 }
 
+/** A change whose pattern is literal or prefixed, as that of a new ACL must be. */
 interface AclAddition extends AclChange {
   readonly pattern: Pick<Acl, keyof ResourcePattern>;
 }
@@ -97,10 +98,11 @@ export const ACLS: Tool = {
   },
   unsupported: ['bootstrap-controller', 'authorizer', 'zk-tls-config-file'],
   async run(args, context) {
+    const action = args.requireOneOf(['list', 'add', 'remove']);
     checkOptions(args);
-    if (args.has('list')) return list(args, context);
-    if (args.has('add')) return add(args, context);
-    return remove(args, context);
+
+    const handlers = { list: runList, add: runAdd, remove: runRemove };
+    await handlers[action](args, context);
   },
   formatFailure(error) {
     const reason =
@@ -112,10 +114,6 @@ export const ACLS: Tool = {
 };
 
 function checkOptions(args: Arguments): void {
-  if (args.filterPresent(['list', 'add', 'remove']).length !== 1) {
-    throw new UsageError('use exactly one of --list, --add and --remove');
-  }
-
   const allowOptions = ['allow-principal', 'allow-host'];
   const denyOptions = ['deny-principal', 'deny-host'];
   args.checkExcludes('list', ['producer', 'consumer', ...allowOptions, ...denyOptions]);
@@ -130,7 +128,7 @@ function checkOptions(args: Arguments): void {
   args.checkNeedsOneOf('consumer', ['group']);
 }
 
-async function list(args: Arguments, { connect, print }: ToolContext): Promise<void> {
+async function runList(args: Arguments, { connect, print }: ToolContext): Promise<void> {
   const patterns = parsePatterns(args);
   const filters = patterns.length > 0 ? patterns.map(toFilter) : [MATCH_ALL_FILTER];
   const principals = parsePrincipals(args, 'principal');
@@ -145,7 +143,7 @@ async function list(args: Arguments, { connect, print }: ToolContext): Promise<v
   }
 }
 
-async function add(args: Arguments, { connect, print }: ToolContext): Promise<void> {
+async function runAdd(args: Arguments, { connect, print }: ToolContext): Promise<void> {
   const additions = parseChanges(args).map(toAddition);
   const client = await connect();
   for (const addition of additions) await addMissingEntries(client, addition, print);
@@ -186,7 +184,10 @@ async function addMissingEntries(
   await client.retry(() => createAcls(client, newAcls));
 }
 
-async function remove(args: Arguments, { connect, openInput, print }: ToolContext): Promise<void> {
+async function runRemove(
+  args: Arguments,
+  { connect, openInput, print }: ToolContext,
+): Promise<void> {
   const changes = parseChanges(args);
   const client = await connect();
   if (args.has('force')) {
@@ -252,6 +253,7 @@ function parsePatterns(args: Arguments): ResourcePattern[] {
       patterns.push({ resourceType, name, patternType });
     }
   }
+  // As in Kafka, `--cluster` selects nothing with another pattern type.
   if (args.has('cluster') && patternType === 'literal') patterns.push(CLUSTER_PATTERN);
   return patterns;
 }

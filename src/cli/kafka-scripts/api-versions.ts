@@ -30,8 +30,8 @@ const NO_RESPONSE = 'ERROR: null';
 export const API_VERSIONS: Tool = {
   summary: 'prints the versions of the requests that each broker supports',
   options: CONNECTION_OPTIONS,
-  async run(_args, { open, print, warn }) {
-    const client = open();
+  async run(_args, { createClient, print, warn }) {
+    const client = createClient();
     // A node that is still starting can respond before it lists any broker.
     const firstResponse = await client.metadata([]);
     if (firstResponse.brokers.length === 0) await waitForBrokers(client, warn);
@@ -39,7 +39,7 @@ export const API_VERSIONS: Tool = {
     const { brokers } = await client.metadata([]);
     const descriptions = await Promise.all(
       sortLikeHashMap(brokers, hashBroker).map(async ({ nodeId, host, port, rack }) => {
-        const versions = await describeVersions(client, nodeId, warn);
+        const versions = await fetchVersionsText(client, nodeId, warn);
         return `${host}:${port} (id: ${nodeId} rack: ${rack} isFenced: false) -> ${versions}`;
       }),
     );
@@ -52,7 +52,7 @@ function hashBroker({ host, nodeId, port, rack }: Broker): number {
   return combineHashes([javaHash(host), nodeId, port, javaHash(rack ?? ''), NOT_FENCED_HASH]);
 }
 
-async function describeVersions(
+async function fetchVersionsText(
   client: ClusterClient,
   nodeId: NodeId,
   warn: Warn,

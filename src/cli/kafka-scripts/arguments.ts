@@ -35,10 +35,8 @@ export interface Syntax {
 
 /** A parsed command line. The methods take the name of an option without dashes, never an alias. */
 export class Arguments {
-  /** The arguments that are not part of an option. */
-  readonly positionals: string[] = [];
-  /** The names of the options in the order of the command line, with repetitions. */
-  readonly optionOrder: string[] = [];
+  readonly #positionals: string[] = [];
+  readonly #optionOrder: string[] = [];
   readonly #valuesByOption = new Map<string, string[]>();
 
   /** Parses `argv`. Throws a UsageError if an option is unknown or lacks its value. */
@@ -48,11 +46,21 @@ export class Arguments {
   ) {
     const remainingWords = [...argv];
     for (let word = remainingWords.shift(); word !== undefined; word = remainingWords.shift()) {
-      if (syntax.options === undefined) this.positionals.push(word);
-      else if (word === '--') this.positionals.push(...remainingWords.splice(0));
+      if (syntax.options === undefined) this.#positionals.push(word);
+      else if (word === '--') this.#positionals.push(...remainingWords.splice(0));
       else if (isOption(word)) this.#readOption(word, remainingWords);
-      else this.positionals.push(word);
+      else this.#positionals.push(word);
     }
+  }
+
+  /** The arguments that are not part of an option. */
+  get positionals(): readonly string[] {
+    return this.#positionals;
+  }
+
+  /** The names of the options in the order of the command line, with repetitions. */
+  get optionOrder(): readonly string[] {
+    return this.#optionOrder;
   }
 
   has(name: string): boolean {
@@ -66,6 +74,14 @@ export class Arguments {
   /** Returns those of the options that are on the command line. */
   filterPresent<Name extends string>(names: readonly Name[]): Name[] {
     return names.filter((name) => this.has(name));
+  }
+
+  /** Returns the one of the options that is present. Throws a UsageError for none or several. */
+  requireOneOf<Name extends string>(names: readonly Name[]): Name {
+    const [name, secondName] = this.filterPresent(names);
+    if (name !== undefined && secondName === undefined) return name;
+    const leadingNames = names.slice(0, -1).join(', --');
+    throw new UsageError(`use exactly one of --${leadingNames} and --${names.at(-1)}`);
   }
 
   /** Returns the values of an option that can be repeated. */
@@ -125,7 +141,7 @@ export class Arguments {
     const { name, takes } = this.#findOption(spelling);
     const values = this.#valuesByOption.get(name) ?? [];
     this.#valuesByOption.set(name, values);
-    this.optionOrder.push(name);
+    this.#optionOrder.push(name);
     if (takes === 'nothing') return;
 
     const canTakeNextWord = takes === 'value' || !isOption(remainingWords[0] ?? '');
@@ -186,7 +202,7 @@ export function listOptions(syntax: Syntax): NamedOption[] {
   return Object.entries(options).map(([name, option]) => ({ name, ...option }));
 }
 
-/** Parses a decimal integer. If `text` is none, throws a UsageError that starts with `label`. */
+/** Parses a decimal integer. For other text, throws a UsageError that starts with `label`. */
 export function parseSignedInteger(label: string, text: string): number {
   if (!/^[+-]?\d+$/.test(text)) throw new UsageError(`${label} must be an integer, not '${text}'`);
   return Number(text);

@@ -22,7 +22,13 @@ import {
 } from '../../tools/admin/users';
 import { queuePasswords } from '../container/zookeeper/pending-passwords';
 import { UsageError } from './arguments';
-import { type ConfigChanges, DEFAULT_ENTITY, type Entities, QUOTA_TYPES } from './configs-options';
+import {
+  type ConfigChanges,
+  DEFAULT_ENTITY,
+  type Entities,
+  hasQuotas,
+  QUOTA_TYPES,
+} from './configs-options';
 import { ToolError } from './java-errors';
 import { sortLikeHashMap } from './java-order';
 import type { ToolContext } from './tool';
@@ -30,7 +36,7 @@ import type { ToolContext } from './tool';
 /** Matches `password=…` and `iterations=…,password=…`. */
 const CREDENTIAL = /^(?:iterations=(?<iterations>-?\d+),)?password=(?<password>.*)$/;
 /** This value of `iterations` selects the default number. */
-const DEFAULT_ITERATIONS = '-1';
+const USE_DEFAULT_ITERATIONS = '-1';
 
 /** Prints the quotas of the entities and, for users, the mechanisms of their passwords. */
 export async function describeClients(
@@ -57,8 +63,8 @@ export async function alterClients(
   changes: ConfigChanges,
   context: ToolContext,
 ): Promise<void> {
-  const changesPasswords = [...changes.keys()].some(isMechanism);
-  if (!changesPasswords) return changeQuotas(toQuotaEntity(entities), changes, context);
+  const hasPasswordChange = [...changes.keys()].some(isMechanism);
+  if (!hasPasswordChange) return changeQuotas(toQuotaEntity(entities), changes, context);
 
   if (!canHavePasswords(entities)) {
     throw new UsageError('only a user with a name can have a password');
@@ -73,9 +79,13 @@ function canHavePasswords(entities: Entities): boolean {
   return entities.every(({ type, name }) => type === 'users' && name !== DEFAULT_ENTITY);
 }
 
+/** In the admin client, the name null means the default, and undefined matches every name. */
 function toQuotaEntity(entities: Entities): QuotaEntity {
   return Object.fromEntries(
-    entities.map(({ type, name }) => [QUOTA_TYPES[type], name === DEFAULT_ENTITY ? null : name]),
+    entities.map(({ type, name }) => {
+      invariant(hasQuotas(type), 'The caller handles the entities that have settings.');
+      return [QUOTA_TYPES[type], name === DEFAULT_ENTITY ? null : name];
+    }),
   );
 }
 
@@ -110,16 +120,17 @@ function formatJavaDouble(value: number): string {
 async function changePasswords(
   user: string,
   changes: ConfigChanges,
-  { connect, env, zookeeper }: ToolContext,
+  { connect, env, zookeeperAddress }: ToolContext,
 ): Promise<void> {
   const passwords = parsePasswords(changes);
 
   // With ZooKeeper, users could be added before any broker ran. So new passwords may have to wait
   // for the broker that this container starts later.
   const additions = [...passwords.values()].filter((password) => password !== null);
-  if (zookeeper && additions.length === passwords.size) {
+  const hasDeletion = additions.length < passwords.size;
+  if (zookeeperAddress && !hasDeletion) {
     const pendingPasswords = additions.map((password) => ({ ...password, user }));
-    const isQueued = await queuePasswords(zookeeper, pendingPasswords, env);
+    const isQueued = await queuePasswords(zookeeperAddress, pendingPasswords, env);
     if (isQueued) return;
   }
 
@@ -140,17 +151,18 @@ function parsePasswords(changes: ConfigChanges): Map<Mechanism, NewPassword | nu
   const passwords = new Map<Mechanism, NewPassword | null>();
   for (const mechanism of mechanisms) {
     const text = changes.get(mechanism);
-    passwords.set(mechanism, typeof text === 'string' ? parsePassword(mechanism, text) : null);
+    invariant(text !== undefined, 'The mechanisms are the keys of the changes.');
+    passwords.set(mechanism, text === null ? null : parsePassword(mechanism, text));
   }
   return passwords;
 }
 
 function parsePassword(mechanism: Mechanism, text: string): NewPassword {
-  const { iterations = DEFAULT_ITERATIONS, password } = CREDENTIAL.exec(text)?.groups ?? {};
+  const { iterations = USE_DEFAULT_ITERATIONS, password } = CREDENTIAL.exec(text)?.groups ?? {};
   if (password === undefined) {
     throw new UsageError(`${mechanism} needs [password=…] or [iterations=…,password=…]`);
   }
-  if (iterations === DEFAULT_ITERATIONS) return { mechanism, password };
+  if (iterations === USE_DEFAULT_ITERATIONS) return { mechanism, password };
   return { mechanism, password, iterations: Number(iterations) };
 }
 

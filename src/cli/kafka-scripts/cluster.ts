@@ -94,8 +94,8 @@ function formatStatus(clusterId: string | null, quorum: Quorum): string[] {
     'LeaderId:': quorum.leaderId,
     'LeaderEpoch:': quorum.leaderEpoch,
     'HighWatermark:': quorum.highWatermark,
-    'MaxFollowerLag:': computeLag(leader, slowestVoter),
-    'MaxFollowerLagTimeMs:': computeLagMs(leader, slowestVoter),
+    'MaxFollowerLag:': computeOffsetLag(leader, slowestVoter),
+    'MaxFollowerLagTimeMs:': computeTimeLagMs(leader, slowestVoter),
     'CurrentVoters:': formatReplicas(quorum.currentVoters),
     'CurrentObservers:': formatReplicas(quorum.observers),
   };
@@ -104,15 +104,17 @@ function formatStatus(clusterId: string | null, quorum: Quorum): string[] {
   );
 }
 
-function computeLag(leader: Replica | undefined, replica: Replica | undefined): number {
+/** Counts offsets. A replica that the response does not list counts as an empty log. */
+function computeOffsetLag(leader: Replica | undefined, replica: Replica | undefined): number {
   return (leader?.logEndOffset ?? 0) - (replica?.logEndOffset ?? 0);
 }
 
-function computeLagMs(leader: Replica | undefined, replica: Replica | undefined): number {
+function computeTimeLagMs(leader: Replica | undefined, replica: Replica | undefined): number {
   if (leader === replica) return 0;
   const leaderMs = leader?.lastCaughtUpTimestamp ?? UNKNOWN_TIME;
   const replicaMs = replica?.lastCaughtUpTimestamp ?? UNKNOWN_TIME;
-  return leaderMs < 0 || replicaMs < 0 ? UNKNOWN_TIME : leaderMs - replicaMs;
+  if (leaderMs === UNKNOWN_TIME || replicaMs === UNKNOWN_TIME) return UNKNOWN_TIME;
+  return leaderMs - replicaMs;
 }
 
 /** Builds the JSON by hand, because Kafka puts a space after each colon and comma. */
@@ -132,7 +134,7 @@ function formatReplication(quorum: Quorum, formatTime: (timestampMs: number) => 
     String(replica.replicaId),
     replica.replicaDirectoryId,
     String(replica.logEndOffset),
-    String(computeLag(leader, replica)),
+    String(computeOffsetLag(leader, replica)),
     formatTime(replica.lastFetchTimestamp),
     formatTime(replica.lastCaughtUpTimestamp),
     status,
@@ -144,9 +146,10 @@ function formatReplication(quorum: Quorum, formatTime: (timestampMs: number) => 
     if (voter !== leader) rows.push(toRow(voter, 'Follower'));
   }
   for (const observer of quorum.observers) rows.push(toRow(observer, 'Observer'));
+  // Kafka ends every cell with a tab, even the last one.
   return alignCells(rows).map((cells) => `${cells.join('\t')}\t`);
 }
 
 function formatAge(timestampMs: number): string {
-  return timestampMs < 0 ? String(timestampMs) : `${Date.now() - timestampMs} ms ago`;
+  return timestampMs === UNKNOWN_TIME ? String(timestampMs) : `${Date.now() - timestampMs} ms ago`;
 }

@@ -17,11 +17,17 @@ import { readPropertiesOption } from './properties';
 /** The name that stands for the default of all entities of a type. */
 export const DEFAULT_ENTITY = '';
 
+/** A value of `--entity-type`. */
+export type EntityType = keyof typeof RESOURCE_TYPES | keyof typeof QUOTA_TYPES;
+
 export interface Entity {
-  /** The value of `--entity-type`. */
-  readonly type: string;
+  readonly type: EntityType;
   /** A name or `DEFAULT_ENTITY`. Undefined selects every entity of the type. */
   readonly name: string | undefined;
+}
+
+interface UncheckedEntity extends Pick<Entity, 'name'> {
+  readonly type: string;
 }
 
 /** One entity, or a user together with a client id. */
@@ -31,26 +37,34 @@ export type Entities = readonly [Entity, ...Entity[]];
 export type ConfigChanges = ReadonlyMap<string, string | null>;
 
 /** The entity types that have settings, with their names in the admin client. */
-export const RESOURCE_TYPES: Readonly<Record<string, Resource['type']>> = {
+export const RESOURCE_TYPES = {
   topics: 'topic',
   brokers: 'broker',
   'broker-loggers': 'broker-logger',
   'client-metrics': 'client-metrics',
   groups: 'group',
-};
+} as const satisfies Record<string, Resource['type']>;
 
 /** The entity types that have quotas, with their names in the admin client. */
-export const QUOTA_TYPES: Readonly<Record<string, QuotaEntityType>> = {
+export const QUOTA_TYPES = {
   users: 'user',
   clients: 'client-id',
   ips: 'ip',
-};
+} as const satisfies Record<string, QuotaEntityType>;
 
 const ENTITY_TYPES = [...Object.keys(RESOURCE_TYPES), ...Object.keys(QUOTA_TYPES)].sort();
 const TYPES_WITH_DEFAULTS = ['brokers', ...Object.keys(QUOTA_TYPES)].sort();
 
 const VALID_KEY = /^[\w$.-]+$/;
 const BRACKETS = /[[\]]/g;
+
+export function hasSettings(type: string): type is keyof typeof RESOURCE_TYPES {
+  return Object.hasOwn(RESOURCE_TYPES, type);
+}
+
+export function hasQuotas(type: string): type is keyof typeof QUOTA_TYPES {
+  return Object.hasOwn(QUOTA_TYPES, type);
+}
 
 /** Declares the options that `parseEntities` reads. */
 export function defineEntityOptions(): Record<string, Option> {
@@ -85,13 +99,12 @@ export function parseEntities(args: Arguments): Entities {
   if (entities.length > 1 && types.join(',') !== 'clients,users') {
     throw new UsageError('only the entity types users and clients can be combined');
   }
-  checkEntity(firstEntity);
-  return [firstEntity, ...otherEntities];
+  return [validateEntity(firstEntity), ...otherEntities.map(validateEntity)];
 }
 
 /** Parses options such as `--topic orders` and `--user-defaults`. */
-function parseShortForms(args: Arguments): Entity[] {
-  const entities: Entity[] = [];
+function parseShortForms(args: Arguments): UncheckedEntity[] {
+  const entities: UncheckedEntity[] = [];
   for (const type of ENTITY_TYPES) {
     for (const name of args.getAll(toNameOption(type))) entities.push({ type, name });
   }
@@ -102,7 +115,7 @@ function parseShortForms(args: Arguments): Entity[] {
 }
 
 /** Pairs the nth `--entity-type` with the nth of all `--entity-name` and `--entity-default`. */
-function parseLongForms(args: Arguments): Entity[] {
+function parseLongForms(args: Arguments): UncheckedEntity[] {
   const explicitNames = [...args.getAll('entity-name')];
   const names: (string | undefined)[] = [];
   for (const option of args.optionOrder) {
@@ -115,8 +128,8 @@ function parseLongForms(args: Arguments): Entity[] {
   return types.map((type, index) => ({ type, name: names[index] }));
 }
 
-function checkEntity({ type, name }: Entity): void {
-  if (!ENTITY_TYPES.includes(type)) {
+function validateEntity({ type, name }: UncheckedEntity): Entity {
+  if (!hasSettings(type) && !hasQuotas(type)) {
     throw new UsageError(`--entity-type must be one of ${ENTITY_TYPES.join(', ')}, not ${type}`);
   }
   if (name === DEFAULT_ENTITY && !TYPES_WITH_DEFAULTS.includes(type)) {
@@ -127,6 +140,7 @@ function checkEntity({ type, name }: Entity): void {
   // Requests carry the id of a broker as a string, so it is parsed only to reject other names.
   const isNamedByBrokerId = type === 'brokers' || type === 'broker-loggers';
   if (isNamedByBrokerId && name) parseSignedInteger('the id of a broker', name);
+  return { type, name };
 }
 
 /** Returns the changes for `--alter`. Its UsageErrors quote no values, which can be secret. */
@@ -172,8 +186,9 @@ export function toSingular(type: string): string {
   return type.slice(0, -1);
 }
 
+/** Returns the option that names an entity of the type, such as `topic` for `--topic orders`. */
 function toNameOption(type: string): string {
-  return RESOURCE_TYPES[type] ?? toSingular(type);
+  return hasSettings(type) ? RESOURCE_TYPES[type] : toSingular(type);
 }
 
 function toDefaultsOption(type: string): string {

@@ -2,9 +2,12 @@
  * `kafka-configs` describes and changes the settings of topics, brokers and groups, with the same
  * output as Kafka's script. `client-configs.ts` handles quotas and passwords.
  */
-import { ChannelError } from '../../client/channel';
 import { Errors } from '../../protocol/errors';
-import { type ClusterClient, ResponseError } from '../../tools/admin/cluster-client';
+import {
+  type ClusterClient,
+  isUnsupportedApiError,
+  ResponseError,
+} from '../../tools/admin/cluster-client';
 import {
   alterConfigs,
   type ConfigSource,
@@ -19,6 +22,8 @@ import {
   DEFAULT_ENTITY,
   defineEntityOptions,
   type Entities,
+  type EntityType,
+  hasSettings,
   parseConfigChanges,
   parseEntities,
   RESOURCE_TYPES,
@@ -27,6 +32,9 @@ import {
 import { CONNECTION_OPTIONS, ZOOKEEPER_OPTION } from './connection';
 import { compareStrings, sortNamesLikeHashMap } from './java-order';
 import type { Tool, ToolContext } from './tool';
+
+/** Whether to show every setting, or only those that were set on the entity at run time. */
+type Scope = 'all' | 'dynamic';
 
 /** The constants of Java's `ConfigEntry.ConfigSource`. */
 const SOURCE_NAMES: Readonly<Record<ConfigSource, string>> = {
@@ -56,30 +64,27 @@ export const CONFIGS: Tool = {
   },
   unsupported: ['bootstrap-controller', 'zk-tls-config-file'],
   async run(args, context) {
-    if (args.filterPresent(['describe', 'alter']).length !== 1) {
-      throw new UsageError('use exactly one of --describe and --alter');
-    }
+    const action = args.requireOneOf(['describe', 'alter']);
     args.checkExcludes('describe', ['add-config', 'delete-config']);
 
     const entities = parseEntities(args);
-    if (args.has('alter')) await alter(entities, args, context);
-    else await describe(entities, args, context);
+    if (action === 'alter') await runAlter(entities, args, context);
+    else await runDescribe(entities, args, context);
   },
 };
 
-async function alter(entities: Entities, args: Arguments, context: ToolContext): Promise<void> {
+async function runAlter(entities: Entities, args: Arguments, context: ToolContext): Promise<void> {
   const changes = parseConfigChanges(args);
-  if (entities.some(({ name }) => name === undefined)) {
+  const [{ type, name }, ...otherEntities] = entities;
+  if (name === undefined || otherEntities.some((entity) => entity.name === undefined)) {
     throw new UsageError('--alter needs --entity-name or --entity-default for each entity type');
   }
 
-  const { type, name } = entities[0];
-  const resourceType = RESOURCE_TYPES[type];
-  if (resourceType === undefined) {
-    await alterClients(entities, changes, context);
-  } else {
+  if (hasSettings(type)) {
     const client = await context.connect();
-    await client.retry(() => alterConfigs(client, toResource(resourceType, name), changes));
+    await client.retry(() => alterConfigs(client, toResource(RESOURCE_TYPES[type], name), changes));
+  } else {
+    await alterClients(entities, changes, context);
   }
 
   await context.print(
@@ -89,35 +94,37 @@ async function alter(entities: Entities, args: Arguments, context: ToolContext):
   );
 }
 
-async function describe(entities: Entities, args: Arguments, context: ToolContext): Promise<void> {
-  const [entity] = entities;
-  const resourceType = RESOURCE_TYPES[entity.type];
-  if (resourceType === undefined) return describeClients(entities, context);
+async function runDescribe(
+  entities: Entities,
+  args: Arguments,
+  context: ToolContext,
+): Promise<void> {
+  const [{ type, name: selectedName }] = entities;
+  if (!hasSettings(type)) return describeClients(entities, context);
 
+  const resourceType = RESOURCE_TYPES[type];
   const client = await context.connect();
-  const fetchNames = () => client.retry(() => listNames(client, resourceType));
+  const fetchNames = () => client.retry(() => listEntityNames(client, resourceType));
   const scope = args.has('all') ? 'all' : 'dynamic';
-  if (entity.name && scope === 'dynamic') {
+  const hasExplicitName = selectedName !== undefined && selectedName !== DEFAULT_ENTITY;
+  if (hasExplicitName && scope === 'dynamic') {
     const existingNames = await fetchNames();
-    if (!existingNames.includes(entity.name)) {
-      const label = toSingular(entity.type);
+    if (!existingNames.includes(selectedName)) {
+      const label = toSingular(type);
       return context.print(
-        `The ${label} '${entity.name}' doesn't exist and doesn't have dynamic config.`,
+        `The ${label} '${selectedName}' doesn't exist and doesn't have dynamic config.`,
       );
     }
   }
 
-  const names = entity.name === undefined ? await fetchNames() : [entity.name];
+  const names = selectedName === undefined ? await fetchNames() : [selectedName];
   for (const name of names) {
-    await context.print(formatHeading(entity.type, name, scope));
+    await context.print(formatHeading(type, name, scope));
     await context.print(...(await fetchConfigLines(client, resourceType, name, scope)));
   }
 }
 
-/** Whether to show every setting, or only those that were set on the entity at run time. */
-type Scope = 'all' | 'dynamic';
-
-function formatHeading(entityType: string, name: string, scope: Scope): string {
+function formatHeading(entityType: EntityType, name: string, scope: Scope): string {
   if (name === DEFAULT_ENTITY) return `Default configs for ${entityType} in the cluster are:`;
   if (scope === 'all') return `All configs for ${toSingular(entityType)} ${name} are:`;
   return `Dynamic configs for ${toSingular(entityType)} ${name} are:`;
@@ -143,12 +150,12 @@ async function fetchConfigLines(
 }
 
 /** The admin client uses the name `default` for the default of all brokers. */
-function toResource(type: Resource['type'], name: string | undefined): Resource {
-  return { type, name: name || 'default' };
+function toResource(type: Resource['type'], name: string): Resource {
+  return { type, name: name === DEFAULT_ENTITY ? 'default' : name };
 }
 
 /** Lists the entities of a type in the order in which Kafka's script prints them. */
-async function listNames(
+async function listEntityNames(
   client: ClusterClient,
   type: Resource['type'],
 ): Promise<readonly string[]> {
@@ -182,8 +189,7 @@ async function listConfiguredGroups(client: ClusterClient): Promise<readonly str
     // Many users may see their groups, but not the settings of the cluster.
     const isDenied =
       error instanceof ResponseError && error.code === Errors.CLUSTER_AUTHORIZATION_FAILED;
-    const isBrokerTooOld = error instanceof ChannelError && error.failure === 'unsupported';
-    if (isDenied || isBrokerTooOld) return [];
+    if (isDenied || isUnsupportedApiError(error)) return [];
     throw error;
   }
 }

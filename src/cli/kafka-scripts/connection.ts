@@ -35,6 +35,7 @@ export const ZOOKEEPER_OPTION = defineValue(
 
 interface ClusterConnection {
   readonly client: ClusterClient;
+  /** Null if the cluster does not report its id. */
   readonly clusterId: string | null;
 }
 
@@ -58,13 +59,15 @@ export function readClientProperties(
 }
 
 /** Creates a client that has not connected yet. Throws if a property is missing or invalid. */
-export function openClient(
+export function createToolClient(
   properties: Properties,
   env: Environment,
   wrapTransport?: (transport: Transport) => Transport,
 ): ClusterClient {
   if (!properties.has('bootstrap.servers')) throw new UsageError('--bootstrap-server is missing');
   const timeoutMs = getIntegerProperty(properties, 'default.api.timeout.ms') ?? DEFAULT_TIMEOUT_MS;
+  // The first argument holds the options of ottla's own commands, which would override the
+  // properties. Kafka's scripts have none of them.
   return clientOf({}, withJaasLogin(properties, env), timeoutMs, wrapTransport);
 }
 
@@ -73,6 +76,7 @@ export function waitForBrokers(client: ClusterClient, warn: Warn, minBrokers = 1
   return retryUntilTimeout(client.timeoutMs, warn, async () => {
     const { brokers } = await client.metadata([]);
     if (brokers.length >= minBrokers) return;
+    // No broker sent this code. It is retriable, which makes `retryUntilTimeout` try again.
     throw new ApiError(
       Errors.LEADER_NOT_AVAILABLE,
       `${brokers.length} of ${minBrokers} brokers are running`,
@@ -98,9 +102,9 @@ export async function waitForCluster(
 
 function waitForActiveController(
   properties: Properties,
-  { open, warn }: ToolContext,
+  { createClient, warn }: ToolContext,
 ): Promise<ClusterConnection> {
-  const bootstrapClient = open(properties);
+  const bootstrapClient = createClient(properties);
   return retryUntilTimeout(bootstrapClient.timeoutMs, warn, async () => {
     const {
       clusterId,
@@ -113,6 +117,6 @@ function waitForActiveController(
     }
 
     const leaderProperties = new Map(properties).set('bootstrap.servers', hostAndPort(leader));
-    return { client: open(leaderProperties), clusterId };
+    return { client: createClient(leaderProperties), clusterId };
   });
 }

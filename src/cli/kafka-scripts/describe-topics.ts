@@ -7,6 +7,7 @@ import { invariant } from '../../base/invariant';
 import { inHashMapOrder, javaHash } from '../../base/java-hash-map';
 import { type ClusterClient, partitionName } from '../../tools/admin/cluster-client';
 import { describeConfigs } from '../../tools/admin/configs';
+import { NO_LEADER } from '../../tools/admin/partitions';
 import {
   type PartitionDetails,
   partitionDetails,
@@ -37,9 +38,11 @@ interface Reassignment {
 }
 
 interface Partition extends PartitionDetails {
+  /** Undefined unless the replicas are being moved. */
   readonly reassignment: Reassignment | undefined;
 }
 
+type FieldValue = string | number | readonly (string | number)[];
 type PartitionFilter = (partition: Partition, minIsr: number) => boolean;
 
 const FILTERS_BY_OPTION: Readonly<Record<string, PartitionFilter>> = {
@@ -117,6 +120,7 @@ function formatSummary({ name, topicId, partitions, overrides }: TopicDescriptio
 
 function formatPartition(topic: string, partition: Partition, args: Arguments): string {
   // Kafka looks up a topic id with an older request, which has no eligible leader replicas (ELR).
+  // Old brokers omit them too, whereas null stands for an empty list.
   const hasElr = !args.has('topic-id') && partition.eligibleLeaderReplicas !== undefined;
   const fields = formatFields({
     Topic: topic,
@@ -133,7 +137,7 @@ function formatPartition(topic: string, partition: Partition, args: Arguments): 
 }
 
 /** Joins the fields that have a value with tabs. Commas separate the items of an array. */
-function formatFields(fields: Readonly<Record<string, unknown>>): string {
+function formatFields(fields: Readonly<Record<string, FieldValue | undefined>>): string {
   return Object.entries(fields)
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}: ${value}`)
@@ -141,7 +145,7 @@ function formatFields(fields: Readonly<Record<string, unknown>>): string {
 }
 
 function hasLeader({ leaderId }: Partition): boolean {
-  return leaderId >= 0;
+  return leaderId !== NO_LEADER;
 }
 
 /** Replicas that a reassignment is still adding do not count. */

@@ -18,7 +18,7 @@ import { type Arguments, defineFlag, defineValue, splitKeyValue, UsageError } fr
 import { CONNECTION_OPTIONS, CONTROLLER_OPTION, waitForCluster } from './connection';
 import { extractError, formatJavaMessage } from './java-errors';
 import { compareStrings } from './java-order';
-import type { Tool, ToolContext } from './tool';
+import type { Tool, ToolContext, Warn } from './tool';
 
 const COMMANDS = ['describe', 'upgrade', 'downgrade', 'disable', 'version-mapping'] as const;
 type Command = (typeof COMMANDS)[number];
@@ -35,6 +35,8 @@ interface Update {
 const MAX_LEVEL = 2 ** 15 - 1;
 const FEATURE_WIDTH = 40;
 const LEVEL_WIDTH = 15;
+
+const PAST_PARTICIPLES = { upgrade: 'upgraded', downgrade: 'downgraded', disable: 'disabled' };
 
 const COMMAND_OPTIONS = {
   'node-id': defineValue('with describe: the broker to query'),
@@ -63,12 +65,14 @@ export const FEATURE_TOOL: Tool = {
     const command = parseCommand(args);
     switch (command) {
       case 'describe':
-        await describe(args, context);
+        await runDescribe(args, context);
         return 0;
       case 'version-mapping':
         await context.print(...formatVersionMapping(args));
         return 0;
-      default:
+      case 'upgrade':
+      case 'downgrade':
+      case 'disable':
         return runUpdate(command, args, context);
     }
   },
@@ -89,7 +93,7 @@ function parseCommand(args: Arguments): Command {
   return command;
 }
 
-async function describe(args: Arguments, context: ToolContext): Promise<void> {
+async function runDescribe(args: Arguments, context: ToolContext): Promise<void> {
   const brokerId = args.getInteger('node-id');
   if (brokerId !== undefined && (brokerId < 0 || args.has('bootstrap-controller'))) {
     throw new UsageError('ottla supports --node-id only for a broker, with --bootstrap-server');
@@ -167,20 +171,26 @@ async function sendUpdate(
     updateFeatures(client, levels, { type, validateOnly: isDryRun }),
   );
 
-  // A script for an older Kafka can ask for an upgrade to a level below the current one. An ottla
-  // broker accepts that without changing the level, which the user should know.
-  if (command === 'upgrade') {
-    for (const { feature, level } of features) {
-      const requestedLevel = levels.get(feature);
-      if (requestedLevel !== undefined && requestedLevel < level) {
-        context.warn(`${feature} stays at ${level}.`);
-      }
-    }
-  }
+  if (command === 'upgrade') warnOfUnchangedLevels(features, levels, context.warn);
   return new Map(results.map((result) => [result.feature, extractError(result)]));
 }
 
-const PARTICIPLES = { upgrade: 'upgraded', downgrade: 'downgraded', disable: 'disabled' };
+/**
+ * A script for an older Kafka can ask for an upgrade to a level below the current one. An ottla
+ * broker accepts that without changing the level, which the user should know.
+ */
+function warnOfUnchangedLevels(
+  currentLevels: readonly { feature: string; level: number }[],
+  requestedLevels: ReadonlyMap<string, number>,
+  warn: Warn,
+): void {
+  for (const { feature, level } of currentLevels) {
+    const requestedLevel = requestedLevels.get(feature);
+    if (requestedLevel !== undefined && requestedLevel < level) {
+      warn(`${feature} stays at ${level}.`);
+    }
+  }
+}
 
 function formatOutcome(
   { command, levels, isDryRun }: Update,
@@ -190,8 +200,8 @@ function formatOutcome(
   const target = command === 'disable' ? '' : ` to ${levels.get(feature)}`;
   if (error === undefined) {
     return isDryRun
-      ? `${feature} can be ${PARTICIPLES[command]}${target}.`
-      : `${feature} was ${PARTICIPLES[command]}${target}.`;
+      ? `${feature} can be ${PAST_PARTICIPLES[command]}${target}.`
+      : `${feature} was ${PAST_PARTICIPLES[command]}${target}.`;
   }
 
   const reason = formatJavaMessage(error, 'updateFeatures');

@@ -1,7 +1,14 @@
 /** `kafka-get-offsets` prints an offset of each selected partition, as Kafka's script does. */
 import type { TopicPartition } from '../../base/ids';
 import { type ClusterClient, partitionName } from '../../tools/admin/cluster-client';
-import { listOffsets, type PartitionState, partitionsOfAll } from '../../tools/admin/partitions';
+import {
+  EARLIEST,
+  hasLeader,
+  LATEST,
+  listOffsets,
+  type PartitionState,
+  partitionsOfAll,
+} from '../../tools/admin/partitions';
 import {
   type Arguments,
   defineFlag,
@@ -12,15 +19,15 @@ import {
 import { CONNECTION_OPTIONS } from './connection';
 import { ToolError } from './java-errors';
 import { compareStrings } from './java-order';
-import type { Tool, Warn } from './tool';
+import type { Tool } from './tool';
 import { compileTopicPattern } from './topic-pattern';
 
 type PartitionFilter = (partition: TopicPartition) => boolean;
 
 /** The timestamps that have a special meaning in a ListOffsets request. */
 const SPECIAL_TIMESTAMPS = new Map([
-  ['latest', -1],
-  ['earliest', -2],
+  ['latest', LATEST],
+  ['earliest', EARLIEST],
   ['max-timestamp', -3],
   ['earliest-local', -4],
   ['latest-tiered', -5],
@@ -49,8 +56,11 @@ export const GET_OFFSETS: Tool = {
     const client = await connect();
     const topics = await fetchTopicNames(client, args);
     const lines = await client.retry(async () => {
-      const partitions = await partitionsOfAll(client, topics);
-      return fetchOffsetLines(client, partitions.filter(isSelected), timestamp, warn);
+      const allPartitions = await partitionsOfAll(client, topics);
+      const partitions = allPartitions.filter(isSelected);
+      if (partitions.length === 0) throw new ToolError('no partition matches these options');
+      if (!partitions.every(hasLeader)) warn('Partitions without a leader are left out.');
+      return fetchOffsetLines(client, partitions.filter(hasLeader), timestamp);
     });
     if (lines.length > 0) await print(lines.join('\n'));
   },
@@ -68,20 +78,17 @@ async function fetchOffsetLines(
   client: ClusterClient,
   partitions: readonly PartitionState[],
   timestamp: number,
-  warn: Warn,
 ): Promise<string[]> {
-  if (partitions.length === 0) throw new ToolError('no partition matches these options');
-  const onlinePartitions = partitions.filter(({ leader }) => leader >= 0);
-  if (onlinePartitions.length < partitions.length) {
-    warn('Partitions without a leader are left out.');
-  }
-  const offsets = await listOffsets(client, onlinePartitions, timestamp, 'uncommitted');
+  const offsets = await listOffsets(client, partitions, timestamp, 'uncommitted');
 
   // Kafka sorts the names as strings, so partition 10 comes before partition 2.
-  onlinePartitions.sort((left, right) => compareStrings(partitionName(left), partitionName(right)));
+  const sortedPartitions = [...partitions].sort((left, right) =>
+    compareStrings(partitionName(left), partitionName(right)),
+  );
   const lines: string[] = [];
-  for (const { topic, partition } of onlinePartitions) {
+  for (const { topic, partition } of sortedPartitions) {
     const offset = offsets.get(partitionName({ topic, partition }));
+    // A partition has no offset for a time after its last record.
     if (offset !== undefined) lines.push(`${topic}:${partition}:${offset}`);
   }
   return lines;

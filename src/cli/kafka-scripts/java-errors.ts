@@ -36,7 +36,7 @@ interface ItemResult {
   readonly errorMessage?: string | null;
 }
 
-/** Returns the error that a part of a response reports, if any. */
+/** Returns the error that a part of a response reports, or undefined if it reports none. */
 export function extractError(result: ItemResult | undefined): ResponseError | undefined {
   if (result === undefined || result.errorCode === Errors.NONE) return undefined;
   return new ResponseError(result.errorCode, 'the cluster', result.errorMessage || undefined);
@@ -68,6 +68,7 @@ export function formatExecutionException(error: unknown, adminCall: string): str
 
 function getExceptionClass(error: unknown): string {
   if (!(error instanceof ApiError)) {
+    // No broker responded: the client either ran out of time or could not log in.
     return isTemporary(error) ? 'TimeoutException' : 'SaslAuthenticationException';
   }
   if (error.code === Errors.NON_EMPTY_GROUP) return 'GroupNotEmptyException';

@@ -127,8 +127,8 @@ function readPassword(file: string): string {
 function parseInitialVoters(flags: FormatFlags, settings: Settings): FormatOptions['initial'] {
   const controllers = flags['initial-controllers'];
   const joinsLater = flags['no-initial-controllers'];
-  const choices = [flags.standalone, controllers !== undefined, joinsLater].filter(Boolean);
-  if (choices.length > 1) {
+  const voterFlags = [flags.standalone, controllers !== undefined, joinsLater].filter(Boolean);
+  if (voterFlags.length > 1) {
     throw new ExitError(
       USAGE,
       'ottla: use only one of --standalone, --initial-controllers and --no-initial-controllers.',
@@ -141,6 +141,7 @@ function parseInitialVoters(flags: FormatFlags, settings: Settings): FormatOptio
   if (joinsLater) return { kind: 'none' };
   if (!flags.standalone) return undefined;
 
+  // A listener without a host name is recorded as `localhost`.
   const listeners = readListeners(settings, () => 'localhost');
   const controllerListener = listeners.find((listener) => listener.isForControllers);
   const { host = 'localhost', port = 0 } = controllerListener?.advertised ?? {};

@@ -62,12 +62,14 @@ export function buildClientProperties(
   // Redpanda's admin API needs no login, so a health check names no user. If the broker of this
   // container requires one, the client logs in as the user in RP_BOOTSTRAP_USER.
   const usesBootstrapUser = api === 'admin' && localBroker.get('protocol') === 'SASL_PLAINTEXT';
-  const defaults = bootstrapUser(usesBootstrapUser ? env : {});
-  const user = flags.user ?? settings.get('user') ?? defaults.user;
+  // Without the variable, only the mechanism has a default.
+  const defaultLogin = bootstrapUser(usesBootstrapUser ? env : {});
+  const user = flags.user ?? settings.get('user') ?? defaultLogin.user;
   if (user === undefined) return properties;
 
-  const password = flags.password ?? settings.get('pass') ?? defaults.password ?? '';
-  const mechanism = flags['sasl-mechanism'] ?? settings.get('sasl.mechanism') ?? defaults.mechanism;
+  const password = flags.password ?? settings.get('pass') ?? defaultLogin.password ?? '';
+  const mechanism =
+    flags['sasl-mechanism'] ?? settings.get('sasl.mechanism') ?? defaultLogin.mechanism;
   properties.set('security.protocol', 'SASL_PLAINTEXT');
   properties.set('sasl.mechanism', mechanism.toUpperCase());
   properties.set('sasl.jaas.config', formatJaasConfig(user, password));
@@ -95,7 +97,7 @@ function rejectTlsVariables(env: Environment): void {
   }
 }
 
-/** Reads the `address` and `protocol` of the broker that has started in this container, if any. */
+/** Reads the `address` and `protocol` of this container's broker. Empty if none has started. */
 function readLocalBroker(): Properties {
   const file = addressFile();
   return existsSync(file) ? readProperties(file) : new Map();

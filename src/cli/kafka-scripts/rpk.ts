@@ -11,7 +11,8 @@ import {
   type ClusterMetadata,
   ResponseError,
 } from '../../tools/admin/cluster-client';
-import { createTopics, listTopics } from '../../tools/admin/topics';
+import { NO_LEADER } from '../../tools/admin/partitions';
+import { createTopics, listTopics, type TopicListing } from '../../tools/admin/topics';
 import { RPK_OPTIONS } from '../container/redpanda/rpk-options';
 import { splitRpkArgs } from '../container/redpanda/settings';
 import { FAILED } from '../shared/output';
@@ -45,15 +46,17 @@ interface Command {
   run(context: CommandContext): Promise<number>;
 }
 
+/** Redpanda's name for a partition: `kafka/topic/index`. */
+type PartitionPath = string;
+
 interface Health {
   /** The reasons why the cluster is unhealthy, as Redpanda names them. */
   readonly reasons: readonly string[];
   readonly controllerId: NodeId;
   readonly allNodes: readonly NodeId[];
   readonly downNodes: readonly NodeId[];
-  /** The names of partitions, as `kafka/topic/index`. */
-  readonly leaderless: readonly string[];
-  readonly underReplicated: readonly string[];
+  readonly leaderlessPartitions: readonly PartitionPath[];
+  readonly underReplicatedPartitions: readonly PartitionPath[];
 }
 
 const SUMMARY =
@@ -128,13 +131,13 @@ function assessHealth({ brokers, topics, controllerId }: ClusterMetadata): Healt
   // The metadata lists only running brokers. The others are known from their replicas.
   const runningNodes = new Set(brokers.map(({ nodeId }) => nodeId));
   const knownNodes = new Set(runningNodes);
-  const leaderless: string[] = [];
-  const underReplicated: string[] = [];
+  const leaderlessPartitions: PartitionPath[] = [];
+  const underReplicatedPartitions: PartitionPath[] = [];
   for (const topic of topics) {
     for (const { partitionIndex, leaderId, replicaNodes, isrNodes } of topic.partitions) {
       const name = `kafka/${topic.name}/${partitionIndex}`;
-      if (leaderId < 0) leaderless.push(name);
-      if (isrNodes.length < replicaNodes.length) underReplicated.push(name);
+      if (leaderId === NO_LEADER) leaderlessPartitions.push(name);
+      if (isrNodes.length < replicaNodes.length) underReplicatedPartitions.push(name);
       for (const nodeId of replicaNodes) knownNodes.add(nodeId);
     }
   }
@@ -143,13 +146,20 @@ function assessHealth({ brokers, topics, controllerId }: ClusterMetadata): Healt
 
   const reasons: string[] = [];
   if (downNodes.length > 0) reasons.push('nodes_down');
-  if (leaderless.length > 0) reasons.push('leaderless_partitions');
-  if (underReplicated.length > 0) reasons.push('under_replicated_partitions');
-  return { reasons, controllerId, allNodes, downNodes, leaderless, underReplicated };
+  if (leaderlessPartitions.length > 0) reasons.push('leaderless_partitions');
+  if (underReplicatedPartitions.length > 0) reasons.push('under_replicated_partitions');
+  return {
+    reasons,
+    controllerId,
+    allNodes,
+    downNodes,
+    leaderlessPartitions,
+    underReplicatedPartitions,
+  };
 }
 
 function formatHealth(health: Health): string {
-  const { reasons, leaderless, underReplicated } = health;
+  const { reasons, leaderlessPartitions, underReplicatedPartitions } = health;
   const formatList = (items: readonly (string | number)[]): string => `[${items.join(' ')}]`;
   const table = formatRows([
     ['Healthy:', String(reasons.length === 0)],
@@ -157,8 +167,11 @@ function formatHealth(health: Health): string {
     ['Controller ID:', String(health.controllerId)],
     ['All nodes:', formatList(health.allNodes)],
     ['Nodes down:', formatList(health.downNodes)],
-    [`Leaderless partitions (${leaderless.length}):`, formatList(leaderless)],
-    [`Under-replicated partitions (${underReplicated.length}):`, formatList(underReplicated)],
+    [`Leaderless partitions (${leaderlessPartitions.length}):`, formatList(leaderlessPartitions)],
+    [
+      `Under-replicated partitions (${underReplicatedPartitions.length}):`,
+      formatList(underReplicatedPartitions),
+    ],
   ]);
   return formatSection('CLUSTER HEALTH OVERVIEW', table);
 }
@@ -212,9 +225,7 @@ async function runTopicCreate({ client, print, flags, topics }: CommandContext):
   return exitCode;
 }
 
-function formatTopics(
-  topics: readonly { topic: string; partitions: number; replicationFactor: number }[],
-): string {
+function formatTopics(topics: readonly TopicListing[]): string {
   const rows = topics.map(({ topic, partitions, replicationFactor }) => [
     topic,
     String(partitions),

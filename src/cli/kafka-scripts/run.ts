@@ -11,8 +11,8 @@ import { explain } from '../shared/connect';
 import { ExitError, FAILED, isSystemError } from '../shared/output';
 import { Arguments, listOptions, type NamedOption, UsageError } from './arguments';
 import {
+  createToolClient,
   findZooKeeperAddress,
-  openClient,
   readClientProperties,
   waitForBrokers,
 } from './connection';
@@ -35,6 +35,7 @@ export async function toolCommand(
   const terminal = createProcessTerminal();
   const exitCode = await keepProcessAlive(() => runTool(name, tool, argv, terminal));
   // An open standard input or a pending lookup of a host name would keep the process alive.
+  // The callback of an empty write runs when all earlier output has been flushed.
   process.stdout.write('', () => process.stderr.write('', () => process.exit(exitCode)));
 }
 
@@ -59,7 +60,7 @@ export async function runTool(
 /** One run of a tool. It records how the tool connected, to give fitting advice after a failure. */
 class Invocation {
   readonly #clients: ClusterClient[] = [];
-  #commandConfig: string | undefined;
+  #commandConfigPath: string | undefined;
 
   constructor(
     private readonly name: string,
@@ -90,7 +91,7 @@ class Invocation {
       terminal.warn(`${name}: unexpected arguments are ignored. Are quotes missing?`);
     }
 
-    this.#commandConfig = args.getAll('command-config')[0];
+    this.#commandConfigPath = args.getAll('command-config')[0];
     const exitCode = await tool.run(args, this.#createContext(args));
     return exitCode ?? 0;
   }
@@ -118,27 +119,35 @@ class Invocation {
 
   #createContext(args: Arguments): ToolContext {
     const { env, warn } = this.terminal;
-    const zookeeper = findZooKeeperAddress(args);
+    const zookeeperAddress = findZooKeeperAddress(args);
 
-    const open = (properties: Properties = readClientProperties(args)): ClusterClient => {
-      const client = openClient(properties, env, zookeeper ? ignoringLoopback : undefined);
+    const createClient = (properties: Properties = readClientProperties(args)): ClusterClient => {
+      const wrapTransport = zookeeperAddress ? ignoringLoopback : undefined;
+      const client = createToolClient(properties, env, wrapTransport);
       this.#clients.push(client);
       return client;
     };
     const connect = async (properties?: Properties): Promise<ClusterClient> => {
       const isDestructive = args.hasAny('delete', 'remove');
       const servers =
-        zookeeper && (await bootstrapServersBehind(zookeeper, env, warn, isDestructive));
-      const client = open(properties ?? readClientProperties(args, servers));
+        zookeeperAddress &&
+        (await bootstrapServersBehind(zookeeperAddress, env, warn, isDestructive));
+      const client = createClient(properties ?? readClientProperties(args, servers));
       await waitForBrokers(client, warn);
       return client;
     };
-    return { ...this.terminal, print: (...lines) => this.#print(lines), open, connect, zookeeper };
+    return {
+      ...this.terminal,
+      print: (...lines) => this.#print(lines),
+      createClient,
+      connect,
+      zookeeperAddress,
+    };
   }
 
   #explainRequestError(error: unknown): string | undefined {
     const hasConnected = this.#clients.some((client) => client.hasConnected);
-    return explain(error, { hasConnected }, { commandConfig: this.#commandConfig });
+    return explain(error, { hasConnected }, { commandConfig: this.#commandConfigPath });
   }
 
   #print(lines: readonly string[]): Promise<void> {

@@ -87,10 +87,12 @@ async function runFormat(args: Arguments, { env, print }: ToolContext): Promise<
  */
 async function readNodeConfig(args: Arguments, env: Environment): Promise<NodeConfig> {
   const properties = readProperties(args.getRequired('config'));
+  // The container image sets this variable.
   const isInImage = env.OTTLA_READY_FILE !== undefined;
   if (!isInImage || properties.has('process.roles')) return { properties, isSingleNode: false };
 
   const { log } = nodePlatform({ level: 'error' });
+  // The file's settings count as overrides, so that they take precedence over the variables.
   const container = {
     variables: env,
     locate: (path: string) => path,

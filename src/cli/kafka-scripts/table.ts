@@ -4,7 +4,7 @@ export interface Column<Row> {
   readonly heading: string;
   /** A fixed width. A longer value shifts the rest of its line to the right. */
   readonly width?: number;
-  /** The column has at least this width, and grows to fit its longest value. */
+  /** The column has at least this width, and grows to fit its values. Overrides `width`. */
   readonly minWidth?: number;
   /** The default is true. */
   readonly isVisible?: boolean;
@@ -22,7 +22,8 @@ export function formatTable<Row>(rows: readonly Row[], columns: readonly Column<
     .map((column) => formatColumn(rows, column));
 
   const lines: string[] = [];
-  for (let index = 0; index <= rows.length; index += 1) {
+  const lineCount = 1 + rows.length;
+  for (let index = 0; index < lineCount; index += 1) {
     lines.push(cellsByColumn.map((cells) => cells[index]).join(' '));
   }
   return lines;

@@ -35,21 +35,21 @@ export interface Terminal {
   /** Writes to standard output. Resolves when the reader is ready for more. */
   write(data: string | Buffer): Promise<void>;
   /** Whether a `write` found standard output closed. */
-  isOutputClosed?(): boolean;
+  isOutputClosed(): boolean;
   /** From now on, the first SIGINT or SIGTERM calls `stop` instead of exiting. */
   onStop(stop: (exitCode: number) => void): void;
 }
 
 export interface ToolContext extends Terminal {
   /** The address of ZooKeeper, if the options name that instead of brokers. */
-  readonly zookeeper?: string | undefined;
+  readonly zookeeperAddress: string | undefined;
   readonly print: Print;
   /**
    * Creates a client, which connects with its first request and is closed when the tool ends. By
    * default, its properties come from the command line.
    */
-  open(properties?: Properties): ClusterClient;
-  /** Like `open`, but waits up to `default.api.timeout.ms` (60 s) until a broker responds. */
+  createClient(properties?: Properties): ClusterClient;
+  /** Like `createClient`, but waits up to `default.api.timeout.ms` until a broker responds. */
   connect(properties?: Properties): Promise<ClusterClient>;
 }
 

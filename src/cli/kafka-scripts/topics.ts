@@ -2,7 +2,7 @@
  * `kafka-topics` lists, creates, describes, extends and deletes topics. Its output and the messages
  * of its ToolErrors are Kafka's, word for word. `describe-topics.ts` formats `--describe`.
  */
-import { type NodeId, ZERO_UUID } from '../../base/ids';
+import { type NodeId, type Uuid, ZERO_UUID } from '../../base/ids';
 import { ApiError, Errors } from '../../protocol/errors';
 import type { ClusterClient } from '../../tools/admin/cluster-client';
 import { addPartitions, createTopics, deleteTopic, type NewTopic } from '../../tools/admin/topics';
@@ -15,7 +15,7 @@ import { compareStrings } from './java-order';
 import type { Tool, ToolContext } from './tool';
 import { compileTopicPattern } from './topic-pattern';
 
-const ACTIONS = ['create', 'alter', 'list', 'describe', 'delete'] as const;
+const ACTIONS = ['list', 'describe', 'create', 'alter', 'delete'] as const;
 type Action = (typeof ACTIONS)[number];
 
 /** The options that only some actions accept. */
@@ -73,13 +73,16 @@ export const TOPICS: Tool = {
   },
   unsupported: ['delete-config', 'disable-rack-aware', 'force'],
   async run(args, context) {
-    const [action, ...otherActions] = args.filterPresent(ACTIONS);
-    if (action === undefined || otherActions.length > 0) {
-      throw new UsageError('use exactly one of --list, --describe, --create, --alter and --delete');
-    }
+    const action = args.requireOneOf(ACTIONS);
     checkOptions(action, args);
 
-    const handlers = { create, alter, list, describe, delete: remove };
+    const handlers = {
+      list: runList,
+      describe: runDescribe,
+      create: runCreate,
+      alter: runAlter,
+      delete: runDelete,
+    };
     await handlers[action](args, context);
   },
   formatFailure: (error) =>
@@ -105,7 +108,7 @@ function needsTopicOption(action: Action, args: Arguments): boolean {
   return action !== 'list';
 }
 
-async function create(args: Arguments, { connect, print, warn }: ToolContext): Promise<void> {
+async function runCreate(args: Arguments, { connect, print, warn }: ToolContext): Promise<void> {
   const newTopic: NewTopic = {
     topic: args.getRequired('topic'),
     partitions: args.getInteger('partitions'),
@@ -142,7 +145,7 @@ function checkCounts({ replicationFactor = 1, partitions = 1 }: NewTopic): void 
   if (partitions < 1) throw new ToolError('The partitions must be greater than 0');
 }
 
-async function alter(args: Arguments, { connect }: ToolContext): Promise<void> {
+async function runAlter(args: Arguments, { connect }: ToolContext): Promise<void> {
   const partitionCount = args.getInteger('partitions');
   if (partitionCount === undefined) throw new UsageError('--alter needs --partitions');
   const replicas = parseReplicaAssignment(args);
@@ -151,7 +154,7 @@ async function alter(args: Arguments, { connect }: ToolContext): Promise<void> {
   await changeTopics(client, args, (name) => addPartitions(client, name, partitionCount, replicas));
 }
 
-async function remove(args: Arguments, { connect }: ToolContext): Promise<void> {
+async function runDelete(args: Arguments, { connect }: ToolContext): Promise<void> {
   const client = await connect();
   await changeTopics(client, args, (name) => deleteTopic(client, name));
 }
@@ -173,14 +176,14 @@ async function changeTopics(
   if (errors.length > 0) throw errors[0];
 }
 
-async function list(args: Arguments, { connect, print }: ToolContext): Promise<void> {
+async function runList(args: Arguments, { connect, print }: ToolContext): Promise<void> {
   const client = await connect();
   const topics = await fetchTopics(client, args, args.get('topic'));
   // Kafka prints an empty line if there are no topics.
   await print(topics.map(({ name }) => name).join('\n'));
 }
 
-async function describe(args: Arguments, { connect, print }: ToolContext): Promise<void> {
+async function runDescribe(args: Arguments, { connect, print }: ToolContext): Promise<void> {
   if (args.has('if-exists') && args.has('topic') && args.has('topic-id')) {
     await print(
       'Only topic id will be used when both --topic and --topic-id are specified and topicId ' +
@@ -189,6 +192,7 @@ async function describe(args: Arguments, { connect, print }: ToolContext): Promi
   }
 
   const client = await connect();
+  // As in Kafka, the zero id means that no id was given.
   const topicId = args.get('topic-id') ?? ZERO_UUID;
   const lines = await client.retry(async () => {
     const topics =
@@ -209,7 +213,7 @@ async function selectByPattern(client: ClusterClient, args: Arguments): Promise<
   return topics;
 }
 
-async function selectById(client: ClusterClient, args: Arguments, id: string): Promise<Topic[]> {
+async function selectById(client: ClusterClient, args: Arguments, id: Uuid): Promise<Topic[]> {
   const allTopics = await fetchTopics(client, args);
   const topics = allTopics.filter(({ topicId }) => topicId === id);
   if (topics.length === 0 && !args.has('if-exists')) {

@@ -5,6 +5,7 @@
 import { once } from 'node:events';
 import { accessSync, constants } from 'node:fs';
 import { connect } from 'node:net';
+import { MAX_PORT } from '../../base/addresses';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { bootstrapServersBehind } from '../container/zookeeper/find-brokers';
 import { parseConnect, probe } from '../container/zookeeper/messages';
@@ -28,7 +29,7 @@ interface CommandContext extends ToolContext {
 interface Command {
   /** The names of the positional arguments, for the help. */
   readonly parameters: readonly string[];
-  /** Whether it takes any number of arguments. Otherwise `run` gets one for each parameter. */
+  /** Whether `run` takes any number of values, instead of one for each parameter. */
   readonly isVariadic?: boolean;
   readonly run: (context: CommandContext, ...values: string[]) => Promise<void> | void;
 }
@@ -36,7 +37,6 @@ interface Command {
 const ATTEMPT_TIMEOUT_MS = 5_000;
 /** Even if the user allows 0 seconds, one request to the cluster must be able to succeed. */
 const MIN_KAFKA_TIMEOUT_MS = 1_000;
-const MAX_PORT = 65_535;
 const DECIMAL_NUMBER = /^\d+(\.\d+)?$/;
 /** Matches `://host:` in a listener such as `PLAINTEXT://host:9092`. */
 const LISTENER_HOST = /:\/\/.*?:/g;
@@ -111,11 +111,12 @@ function defineServiceCommand(readyPath: string): Command {
 }
 
 async function waitForKafka(
-  { args, env, open, warn, zookeeper }: CommandContext,
+  { args, env, createClient, warn, zookeeperAddress }: CommandContext,
   minBrokers: string,
   seconds: string,
 ): Promise<void> {
-  const discoveredServers = zookeeper && (await bootstrapServersBehind(zookeeper, env, warn));
+  const discoveredServers =
+    zookeeperAddress && (await bootstrapServersBehind(zookeeperAddress, env, warn));
   const servers = args.get('bootstrap-server') ?? discoveredServers;
 
   const properties = new Map(readPropertiesOption(args, 'command-config'));
@@ -123,7 +124,7 @@ async function waitForKafka(
   const timeoutMs = Math.max(MIN_KAFKA_TIMEOUT_MS, parseTimeoutMs(seconds));
   properties.set('default.api.timeout.ms', String(timeoutMs));
 
-  await waitForBrokers(open(properties), warn, parseSignedInteger('BROKERS', minBrokers));
+  await waitForBrokers(createClient(properties), warn, parseSignedInteger('BROKERS', minBrokers));
 }
 
 /** Accepts a real ZooKeeper as well as ottla's substitute for it. */

@@ -4,6 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { text as readText } from 'node:stream/consumers';
+import { invariant } from '../../base/invariant';
 import type { ClusterMetadata } from '../../tools/admin/cluster-client';
 import { substituteCommand } from '../container/zookeeper/command';
 import { bootstrapServersBehind, listBrokers } from '../container/zookeeper/find-brokers';
@@ -12,6 +13,12 @@ import { hasBrokerVariables, readRole } from '../container/zookeeper/role';
 import { UsageError } from './arguments';
 import { ToolError } from './java-errors';
 import type { Environment, Tool, ToolContext } from './tool';
+
+interface BrokerRegistry {
+  /** Whether the substitute knows a cluster or a broker. Only then does `/brokers` exist. */
+  readonly hasCluster: boolean;
+  readonly brokerIds: readonly string[];
+}
 
 const STATUS_TIMEOUT_MS = 5_000;
 const SHELL_SUMMARY = 'supports `ls` for /, /brokers, /brokers/ids and /brokers/topics';
@@ -71,12 +78,14 @@ async function runInForeground(configFile: string | undefined, env: Environment)
 }
 
 function startDaemon(configFile: string | undefined): void {
-  const ottlaScript = process.argv[1] ?? '';
+  const ottlaScript = process.argv[1];
+  invariant(ottlaScript !== undefined, 'Node.js runs the command from a script.');
   const args = [ottlaScript, 'zookeeper-server-start'];
   if (configFile) args.push(configFile);
 
   // The foreground process determines the container's health, so the daemon gets no ready file.
-  // Next to a broker it never writes that file, but needs the path to share a secret with it.
+  // If the container also runs a broker, the daemon keeps the path: it never writes the file then,
+  // but needs the path to share a secret with that broker.
   const env = { ...process.env };
   if (!hasBrokerVariables(process.env)) env.OTTLA_READY_FILE = '';
 
@@ -121,7 +130,11 @@ async function runShell(
 }
 
 /** Returns the children that the path of an `ls` command would have in Kafka's ZooKeeper. */
-async function runLs(address: string, command: string, context: ToolContext): Promise<string[]> {
+async function runLs(
+  address: string,
+  command: string,
+  context: ToolContext,
+): Promise<readonly string[]> {
   const path = LS_COMMAND.exec(command)?.[1];
   const registry = await fetchBrokerRegistry(address, context.env);
   // For a real ZooKeeper, ottla lists only `/zookeeper`, which always exists.
@@ -134,15 +147,10 @@ async function runLs(address: string, command: string, context: ToolContext): Pr
   if (path === '/brokers') return ['ids', 'topics'];
   if (path === '/brokers/ids' && registry) return registry.brokerIds;
 
+  // Only the brokers know the topics, and the broker ids if there is no registry.
   const { brokers, topics } = await fetchMetadata(address, context);
   if (path === '/brokers/ids') return brokers.map(({ nodeId }) => String(nodeId));
   return topics.map(({ name }) => name ?? '').sort();
-}
-
-interface BrokerRegistry {
-  /** Whether the substitute knows a cluster or a broker. Only then does `/brokers` exist. */
-  readonly hasCluster: boolean;
-  readonly brokerIds: string[];
 }
 
 /**

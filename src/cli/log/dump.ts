@@ -35,31 +35,33 @@ export interface DumpOptions {
 }
 
 type ReportProblem = (problem: string) => void;
+/** One item of a file, such as a record. Its fields depend on the file, and all are printed. */
+type Entry = object;
 type Row = Record<string, string | undefined>;
 
 interface FileReader {
-  readonly fileName: RegExp;
-  read(path: string, options: DumpOptions, report: ReportProblem): Iterable<object>;
+  readonly namePattern: RegExp;
+  read(path: string, options: DumpOptions, report: ReportProblem): Iterable<Entry>;
 }
 
 const READERS: readonly FileReader[] = [
-  { fileName: /\.(log|checkpoint)$/, read: readSegment },
-  { fileName: /\.index$/, read: readOffsetIndex },
-  { fileName: /\.timeindex$/, read: readTimeIndex },
-  { fileName: /\.txnindex$/, read: readTransactionIndex },
-  { fileName: /\.snapshot$/, read: readProducerSnapshot },
-  { fileName: /^leader-epoch-checkpoint$/, read: (path) => decodeEpochs(disk.readFile(path)) },
-  { fileName: /-offset-checkpoint$/, read: readOffsetCheckpoint },
+  { namePattern: /\.(log|checkpoint)$/, read: readSegment },
+  { namePattern: /\.index$/, read: readOffsetIndex },
+  { namePattern: /\.timeindex$/, read: readTimeIndex },
+  { namePattern: /\.txnindex$/, read: readTransactionIndex },
+  { namePattern: /\.snapshot$/, read: readProducerSnapshot },
+  { namePattern: /^leader-epoch-checkpoint$/, read: (path) => decodeEpochs(disk.readFile(path)) },
+  { namePattern: /-offset-checkpoint$/, read: readOffsetCheckpoint },
   {
-    fileName: /^partition\.metadata$/,
+    namePattern: /^partition\.metadata$/,
     read: (path) => [{ topicId: decodePartitionMetadata(disk.readFile(path)) }],
   },
   {
-    fileName: /^meta\.properties$/,
+    namePattern: /^meta\.properties$/,
     read: (path) => [{ ...readMetaProperties(disk, dirname(path)) }],
   },
   {
-    fileName: /^(quorum-state|\.kafka_cleanshutdown)$/,
+    namePattern: /^(quorum-state|\.kafka_cleanshutdown)$/,
     read: (path) => [{ ...JSON.parse(disk.readFile(path).toString()) }],
   },
 ];
@@ -67,7 +69,7 @@ const READERS: readonly FileReader[] = [
 /** A broker appends one of these to the name of a file while it writes or deletes it. */
 const TEMPORARY_SUFFIX = /\.(deleted|cleaned|swap|part|tmp)$/;
 
-/** A segment does not fit into memory as a string, so each table has at most about this size. */
+// A segment does not fit into one string, so a new table begins at either of these two limits.
 const MAX_TABLE_ROWS = 1000;
 const MAX_TABLE_CHARACTERS = 1024 * 1024;
 /** One long cell would make all rows wide. Only the last column is never truncated. */
@@ -83,7 +85,7 @@ export function* dumpFile(
   report: ReportProblem,
 ): Generator<string> {
   const entries = readUntilCorruption(findReader(file), file, options, report);
-  if (options.json === true) {
+  if (options.json) {
     for (const entry of entries) yield JSON.stringify(toJsonValue({ file, ...entry }));
   } else {
     yield `${file}:`;
@@ -93,7 +95,7 @@ export function* dumpFile(
 
 function findReader(file: string): FileReader {
   const name = basename(file).replace(TEMPORARY_SUFFIX, '');
-  const reader = READERS.find(({ fileName }) => fileName.test(name));
+  const reader = READERS.find(({ namePattern }) => namePattern.test(name));
   if (reader !== undefined) return reader;
   throw new ExitError(
     USAGE,
@@ -107,7 +109,7 @@ function* readUntilCorruption(
   path: string,
   options: DumpOptions,
   report: ReportProblem,
-): Generator<object> {
+): Generator<Entry> {
   try {
     yield* reader.read(path, options, report);
   } catch (error) {
@@ -115,27 +117,23 @@ function* readUntilCorruption(
   }
 }
 
-function readOffsetCheckpoint(path: string): object[] {
+function readOffsetCheckpoint(path: string): Entry[] {
   return Array.from(decodeOffsets(disk.readFile(path)), ([key, offset]) => {
     const [topic, partition] = key.split(' ');
     return { topic, partition: Number(partition), offset };
   });
 }
 
-function* readSegment(
-  path: string,
-  options: DumpOptions,
-  report: ReportProblem,
-): Generator<object> {
+function* readSegment(path: string, options: DumpOptions, report: ReportProblem): Generator<Entry> {
   const topic = findTopic(path, options);
   for (const { position, bytes } of readBatches(path)) {
     const { records, problem } = decodeBatch(bytes, topic);
     if (problem !== undefined) report(`the batch at position ${position} ${problem}`);
 
     const header = { position, ...readHeader(bytes), isValid: problem === undefined };
-    if (options.batches === true) {
+    if (options.batches) {
       yield header;
-    } else if (options.json === true) {
+    } else if (options.json) {
       yield { ...header, records };
     } else if (records.length === 0) {
       // A table has a row for each record, so this batch would otherwise be invisible.
@@ -146,12 +144,12 @@ function* readSegment(
   }
 }
 
-/** Returns the topic that decides how records are decoded, or '' if it is unknown. */
-function findTopic(path: string, options: DumpOptions): string {
+/** Returns the topic that decides how records are decoded, or undefined if it is unknown. */
+function findTopic(path: string, options: DumpOptions): string | undefined {
   const isMetadataSnapshot = basename(path).includes('.checkpoint');
   if (isMetadataSnapshot) return METADATA_TOPIC;
   const dirName = basename(dirname(resolve(path)));
-  return options.topic ?? parsePartitionDir(dirName)?.topic ?? '';
+  return options.topic ?? parsePartitionDir(dirName)?.topic;
 }
 
 function readHeader(bytes: Buffer): { readonly lastOffset: Offset } & Record<string, unknown> {
@@ -170,7 +168,7 @@ function readHeader(bytes: Buffer): { readonly lastOffset: Offset } & Record<str
   return header;
 }
 
-function toRecordEntry(record: DecodedRecord, batchBytes: Buffer): object {
+function toRecordEntry(record: DecodedRecord, batchBytes: Buffer): Entry {
   return {
     offset: record.offset,
     time: timeOf(record.timestamp),
@@ -183,7 +181,7 @@ function toRecordEntry(record: DecodedRecord, batchBytes: Buffer): object {
   };
 }
 
-function* formatTables(entries: Iterable<object>): Generator<string> {
+function* formatTables(entries: Iterable<Entry>): Generator<string> {
   let rows: Row[] = [];
   let characterCount = 0;
   for (const entry of entries) {
@@ -215,6 +213,7 @@ function formatRows(rows: readonly Row[]): string {
   return table(rows, usedColumns);
 }
 
+/** Returns undefined for a missing value, as `JSON.stringify` does. */
 function formatCell(value: unknown): string | undefined {
   const jsonValue = toJsonValue(value);
   return typeof jsonValue === 'string' ? jsonValue : JSON.stringify(jsonValue);
@@ -235,8 +234,12 @@ function toJsonValue(value: unknown): unknown {
     const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
     return isUtf8(bytes) ? bytes.toString() : { base64: bytes.toString('base64') };
   }
-  if (Symbol.iterator in value) return Array.from(value as Iterable<unknown>, toJsonValue);
+  if (isIterable(value)) return Array.from(value, toJsonValue);
   return Object.fromEntries(
     Object.entries(value).map(([name, field]) => [name, toJsonValue(field)]),
   );
+}
+
+function isIterable(value: object): value is Iterable<unknown> {
+  return Symbol.iterator in value;
 }

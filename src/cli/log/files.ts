@@ -19,6 +19,12 @@ import { abortedAt, TRANSACTION_ENTRY_BYTES } from '../../storage/segment/transa
 /** The real disk, from which `ottla log` only reads. */
 export const disk = nodeDisk();
 
+export interface StoredBatch {
+  /** Where the batch begins in its file, in bytes. */
+  readonly position: number;
+  readonly bytes: Buffer;
+}
+
 /** The entry of an offset index: where in the segment the batch with this last offset begins. */
 export interface OffsetIndexEntry {
   readonly offset: Offset;
@@ -32,6 +38,7 @@ export interface TimeIndexEntry {
 }
 
 const CORRUPTION_ERRORS = [OperatorError, CorruptRecordError, MalformedFrameError, SyntaxError];
+const TRANSACTION_ENTRY_VERSION = 0;
 const INT32_BYTES = 4;
 const INT64_BYTES = 8;
 /** Comparing whole pages is much faster than looking at each byte of an index's padding. */
@@ -45,19 +52,19 @@ export function describeReadError(error: unknown): string {
 }
 
 /** Yields the complete batches of a file. Throws CorruptLogError if something else follows them. */
-export function* readBatches(path: string): Generator<{ position: number; bytes: Buffer }> {
+export function* readBatches(path: string): Generator<StoredBatch> {
   const file = disk.open(path, 'read');
   try {
-    const end = file.length();
+    const fileSize = file.length();
     const header = Buffer.alloc(BATCH_OVERHEAD);
-    for (let position = 0; position < end; ) {
+    for (let position = 0; position < fileSize; ) {
       file.read(header, 0, header.length, position);
-      const size = batchSizeAt(header, 0, end - position);
+      const size = batchSizeAt(header, 0, fileSize - position);
       if (size === TORN || size === CORRUPT) {
         const state = size === TORN ? 'incomplete' : 'invalid';
         throw new CorruptLogError(
           `the batch at position ${position} is ${state}: ` +
-            `the last ${end - position} bytes cannot be read`,
+            `the last ${fileSize - position} bytes cannot be read`,
         );
       }
       const bytes = Buffer.alloc(size);
@@ -96,7 +103,7 @@ export function* readTransactionIndex(path: string): Generator<AbortedTransactio
   const entries = new MemoryIndexEntries(TRANSACTION_ENTRY_BYTES, bytes);
   for (let slot = 0; slot < entries.count; slot++) {
     const version = bytes.readInt16BE(slot * TRANSACTION_ENTRY_BYTES);
-    if (version !== 0) {
+    if (version !== TRANSACTION_ENTRY_VERSION) {
       throw new CorruptLogError(`entry ${slot} has the unknown version ${version}`);
     }
     yield abortedAt(entries, slot);

@@ -1,5 +1,11 @@
 /** Decodes the records of a batch, including control records and those of internal topics. */
-import { METADATA_TOPIC, type Offset } from '../../base/ids';
+import {
+  METADATA_TOPIC,
+  OFFSETS_TOPIC,
+  type Offset,
+  SHARE_STATE_TOPIC,
+  TRANSACTIONS_TOPIC,
+} from '../../base/ids';
 import { GROUP_RECORDS } from '../../group/records';
 import { decodeMetadataRecord } from '../../metadata/records/metadata-record';
 import * as batch from '../../protocol/records/batch';
@@ -26,6 +32,13 @@ export interface DecodedRecord extends RecordContents, Pick<BatchRecord, 'timest
   readonly offset: Offset;
 }
 
+export interface DecodedBatch {
+  /** The records that could be decoded. */
+  readonly records: readonly DecodedRecord[];
+  /** What is wrong with the batch, such as "has a wrong CRC". The caller adds its position. */
+  readonly problem: string | undefined;
+}
+
 type Decoder = (record: BatchRecord) => RecordContents;
 
 const keepBytes: Decoder = ({ key, value }) => ({ key, value });
@@ -43,7 +56,7 @@ function createCoordinatorDecoder(table: RecordTable): Decoder {
   };
 }
 
-/** Every command loads this file, so the code of share groups loads with their first record. */
+/** Few logs have records of share groups, so their code loads with the first such record. */
 let shareDecoder: Decoder | undefined;
 const decodeShareRecord: Decoder = (record) => {
   const { SHARE_RECORDS }: typeof Share = require('../../share/coordinator/records');
@@ -53,17 +66,10 @@ const decodeShareRecord: Decoder = (record) => {
 
 const DECODERS_BY_TOPIC: ReadonlyMap<string, Decoder> = new Map([
   [METADATA_TOPIC, ({ value }) => ({ key: null, ...decodeMetadataRecord(value ?? NO_BYTES) })],
-  ['__consumer_offsets', createCoordinatorDecoder(GROUP_RECORDS)],
-  ['__transaction_state', createCoordinatorDecoder(TRANSACTION_RECORDS)],
-  ['__share_group_state', decodeShareRecord],
+  [OFFSETS_TOPIC, createCoordinatorDecoder(GROUP_RECORDS)],
+  [TRANSACTIONS_TOPIC, createCoordinatorDecoder(TRANSACTION_RECORDS)],
+  [SHARE_STATE_TOPIC, decodeShareRecord],
 ]);
-
-export interface DecodedBatch {
-  /** The records that could be decoded. */
-  readonly records: readonly DecodedRecord[];
-  /** What is wrong with the batch, such as "has a wrong CRC". The caller adds its position. */
-  readonly problem: string | undefined;
-}
 
 /** Whether a batch has message format 0 or 1, which Kafka wrote before 0.11 (KIP-98). */
 export function isLegacyBatch(bytes: Buffer): boolean {
@@ -71,13 +77,14 @@ export function isLegacyBatch(bytes: Buffer): boolean {
 }
 
 /** Decodes as many records as possible, even with a wrong CRC. Corruption does not throw. */
-export function decodeBatch(storedBytes: Buffer, topic: string): DecodedBatch {
+export function decodeBatch(storedBytes: Buffer, topic: string | undefined): DecodedBatch {
   const records: DecodedRecord[] = [];
-  const problem = hasValidCrc(storedBytes, 0, storedBytes.length) ? undefined : 'has a wrong CRC';
+  const crcProblem = hasValidCrc(storedBytes, 0, storedBytes.length)
+    ? undefined
+    : 'has a wrong CRC';
   try {
     const bytes = isLegacyBatch(storedBytes) ? storedMessageToBatch(storedBytes) : storedBytes;
-    const decodeData = DECODERS_BY_TOPIC.get(topic) ?? keepBytes;
-    const decode = batch.isControl(bytes, 0) ? decodeControlRecord : decodeData;
+    const decode = selectDecoder(bytes, topic);
     let minOffsetDelta = 0;
     for (const record of readRecords(bytes)) {
       const { offset, offsetDelta, timestamp, headers } = record;
@@ -88,7 +95,13 @@ export function decodeBatch(storedBytes: Buffer, topic: string): DecodedBatch {
       minOffsetDelta = offsetDelta + 1;
     }
   } catch (error) {
-    return { records, problem: problem ?? `has an invalid record: ${describeReadError(error)}` };
+    return { records, problem: crcProblem ?? `has an invalid record: ${describeReadError(error)}` };
   }
-  return { records, problem };
+  return { records, problem: crcProblem };
+}
+
+function selectDecoder(batchBytes: Buffer, topic: string | undefined): Decoder {
+  if (batch.isControl(batchBytes, 0)) return decodeControlRecord;
+  if (topic === undefined) return keepBytes;
+  return DECODERS_BY_TOPIC.get(topic) ?? keepBytes;
 }

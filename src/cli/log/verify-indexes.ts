@@ -1,5 +1,6 @@
 /** Compares the three indexes of a segment with its batches. */
 import type { Offset } from '../../base/ids';
+import { NO_TIMESTAMP } from '../../protocol/records/batch';
 import { type SegmentSuffix, segmentPath } from '../../storage/files/names';
 import type { AbortedTransaction } from '../../storage/producers/ongoing-transactions';
 import * as header from '../../storage/segment/batch-header';
@@ -9,6 +10,7 @@ import {
   readOffsetIndex,
   readTimeIndex,
   readTransactionIndex,
+  type StoredBatch,
   type TimeIndexEntry,
 } from './files';
 import type { Findings } from './findings';
@@ -23,15 +25,16 @@ interface IndexedSegment {
 }
 
 /**
- * Checks the indexes of one segment. Pass each batch to `add`, and then call `finish`. The batches
+ * Checks the indexes of one segment. Pass each batch to `checkBatch`, and then call `finish`. The
+ * batches
  * confirm the entries of each index in order, so the first entry that remains is wrong.
  */
 export class IndexCheck {
   readonly #offsetIndex: IndexCursor<OffsetIndexEntry>;
   readonly #timeIndex: IndexCursor<TimeIndexEntry>;
   readonly #transactionIndex: IndexCursor<AbortedTransaction>;
-  /** The greatest timestamp of the batches so far, or -1 if none had one. */
-  #maxTimestamp = -1;
+  /** The greatest timestamp of the batches so far, in milliseconds. */
+  #maxTimestamp = NO_TIMESTAMP;
   /** The offset of the first abort marker that the transaction index lacks. */
   #unindexedAbortOffset: Offset | undefined;
 
@@ -44,8 +47,8 @@ export class IndexCheck {
     this.#transactionIndex = this.#load('.txnindex', readTransactionIndex);
   }
 
-  /** Confirms the entries for the batch at `position`. `abort` is set if it is an abort marker. */
-  add(position: number, bytes: Buffer, abort: AbortMarker | undefined): void {
+  /** Confirms the entries for a batch. `abort` is set if the batch is an abort marker. */
+  checkBatch({ position, bytes }: StoredBatch, abort: AbortMarker | undefined): void {
     const lastOffset = header.lastOffset(bytes, 0);
     this.#offsetIndex.confirm(
       (entry) => entry.position === position && entry.offset === lastOffset,
@@ -59,6 +62,7 @@ export class IndexCheck {
     this.#reportUnconfirmed(this.#offsetIndex);
 
     this.#reportUnconfirmed(this.#timeIndex);
+    // An index that looks empty can have an entry for time 0, whose zeros resemble padding.
     const indexedTimestamp = this.#timeIndex.entries?.at(-1)?.timestamp ?? 0;
     if (indexedTimestamp < this.#maxTimestamp) {
       this.#reportMissing(
@@ -82,7 +86,7 @@ export class IndexCheck {
     // A segment gets its transaction index only with its first abort marker.
     const isOptional = !hasCompleteIndexes || suffix === '.txnindex';
     if (isOptional && !disk.exists(file)) return new IndexCursor(file, []);
-    const entries = this.findings.read(file, () => [...read(file)]);
+    const entries = this.findings.readOrReport(file, () => [...read(file)]);
     return new IndexCursor(file, entries);
   }
 
@@ -101,7 +105,7 @@ export class IndexCheck {
   }
 
   #confirmAbort(abort: AbortMarker, markerOffset: Offset): void {
-    // An offset before the last gap cannot be checked, because its batch may be gone.
+    // An offset before the log's last gap cannot be checked, because its batch may be gone.
     const isPlausible = (indexedOffset: Offset, logOffset: Offset | undefined): boolean =>
       indexedOffset === logOffset || (indexedOffset >= 0 && indexedOffset < abort.gapEndOffset);
     const isIndexed = this.#transactionIndex.confirm(
@@ -114,7 +118,7 @@ export class IndexCheck {
     if (!isIndexed && abort.firstOffset !== undefined) this.#unindexedAbortOffset ??= markerOffset;
   }
 
-  #reportUnconfirmed({ file, nextEntry }: IndexCursor<object>): void {
+  #reportUnconfirmed({ file, nextEntry }: IndexCursor<unknown>): void {
     if (nextEntry === undefined) return;
     this.findings.add(
       file,
@@ -122,9 +126,9 @@ export class IndexCheck {
     );
   }
 
-  #reportMissing(index: IndexCursor<object>, problem: string): void {
-    const isReported = index.entries === undefined || index.nextEntry !== undefined;
-    if (this.segment.hasCompleteIndexes && !isReported) this.findings.add(index.file, problem);
+  #reportMissing(index: IndexCursor<unknown>, problem: string): void {
+    const hasOtherProblem = index.entries === undefined || index.nextEntry !== undefined;
+    if (this.segment.hasCompleteIndexes && !hasOtherProblem) this.findings.add(index.file, problem);
   }
 }
 

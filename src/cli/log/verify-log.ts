@@ -1,15 +1,17 @@
 /** Reads every batch of one log, and checks its offsets and leader epochs. */
 import { join } from 'node:path';
 import { METADATA_TOPIC, type Offset } from '../../base/ids';
+import { NO_LEADER_EPOCH } from '../../protocol/records/batch';
 import {
   parseSegmentFile,
   SEGMENT_SUFFIXES,
+  type SegmentFileName,
   type SegmentSuffix,
   segmentPath,
 } from '../../storage/files/names';
 import { decodeEpochs, EPOCH_FILE, LeaderEpochCache } from '../../storage/log/leader-epochs';
 import * as header from '../../storage/segment/batch-header';
-import { disk, readBatches } from './files';
+import { disk, readBatches, type StoredBatch } from './files';
 import type { Findings } from './findings';
 import { type DecodedRecord, decodeBatch, isLegacyBatch } from './records';
 import { IndexCheck } from './verify-indexes';
@@ -28,31 +30,33 @@ interface LogToVerify {
 
 /** Adds a log's problems to `findings`. Returns its end offset, unless its end is corrupt. */
 export function verifyLog(findings: Findings, log: LogToVerify): Offset | undefined {
-  findings.checked.logs++;
-  return findings.read(log.path, () => new LogCheck(findings, log).run());
+  findings.countChecked('logs');
+  return findings.readOrReport(log.path, () => new LogCheck(findings, log).run());
 }
 
 class LogCheck {
-  readonly #files;
+  readonly #files: readonly SegmentFileName[];
   readonly #producers: ProducerCheck;
   readonly #epochFile: string;
-  /** Undefined once the file is known to be wrong. */
+  /** The contents of the epoch file. Undefined once that file is known to be wrong. */
   #epochs: LeaderEpochCache | undefined;
-  /** Undefined before the first segment and after corruption. */
+  /** Where the next batch should begin. Undefined before the first segment and after corruption. */
   #nextOffset: Offset | undefined;
-  /** The leader epoch of the previous batch, or -1 if it had none. */
-  #leaderEpoch = -1;
+  #previousEpoch = NO_LEADER_EPOCH;
   #mayHaveGaps: boolean;
 
   constructor(
     private readonly findings: Findings,
     private readonly log: LogToVerify,
   ) {
-    this.#files = disk.list(log.path).flatMap(({ name }) => parseSegmentFile(name) ?? []);
+    this.#files = disk
+      .list(log.path)
+      .map(({ name }) => parseSegmentFile(name))
+      .filter((file) => file !== undefined);
     this.#producers = new ProducerCheck(findings, log.path, this.#listBaseOffsets('.snapshot'));
     this.#mayHaveGaps = log.mayBeCompacted;
     this.#epochFile = join(log.path, EPOCH_FILE);
-    this.#epochs = findings.read(this.#epochFile, (file) => this.#readEpochs(file));
+    this.#epochs = findings.readOrReport(this.#epochFile, (file) => this.#readEpochs(file));
   }
 
   run(): Offset | undefined {
@@ -131,11 +135,11 @@ class LogCheck {
   #checkSegment(baseOffset: Offset, indexes: IndexCheck | undefined): void {
     const { findings, log } = this;
     const file = segmentPath(log.path, baseOffset, '.log');
-    findings.checked.segments++;
-    this.#checkContinuity(baseOffset, (problem) => findings.add(file, `the segment ${problem}`));
-    const isReadable = findings.read(file, () => {
-      for (const { position, bytes } of readBatches(file)) {
-        this.#checkBatch(file, position, bytes, indexes);
+    findings.countChecked('segments');
+    this.#advanceToOffset(baseOffset, (problem) => findings.add(file, `the segment ${problem}`));
+    const isReadable = findings.readOrReport(file, () => {
+      for (const batch of readBatches(file)) {
+        this.#checkBatch(file, batch, indexes);
       }
       return true;
     });
@@ -146,8 +150,7 @@ class LogCheck {
 
   #checkBatch(
     file: string,
-    position: number,
-    bytes: Buffer,
+    { position, bytes }: StoredBatch,
     indexes: IndexCheck | undefined,
   ): void {
     const { findings, log } = this;
@@ -155,8 +158,8 @@ class LogCheck {
     const report = (text: string): void =>
       findings.add(file, `the batch at position ${position} (offset ${baseOffset}) ${text}`);
     const { records, problem } = decodeBatch(bytes, log.topic);
-    findings.checked.batches++;
-    findings.checked.records += records.length;
+    findings.countChecked('batches');
+    findings.countChecked('records', records.length);
     if (problem !== undefined) {
       report(problem);
       this.#skipCorruption();
@@ -164,20 +167,21 @@ class LogCheck {
     }
 
     // In the formats 0 and 1, a batch has only its last offset.
-    if (!isLegacyBatch(bytes)) this.#checkContinuity(baseOffset, report);
+    if (!isLegacyBatch(bytes)) this.#advanceToOffset(baseOffset, report);
     this.#nextOffset = header.lastOffset(bytes, 0) + 1;
-    // Compaction removes records without a key, so it has not reached this offset.
+    // Compaction removes records without a key, so it has not come this far and left no gaps.
     if (!header.isControl(bytes, 0) && records.some(({ key }) => key === null)) {
       this.#mayHaveGaps = false;
     }
 
     records.forEach(log.onRecord);
     this.#checkEpoch(bytes, report);
-    const abort = this.#producers.add(bytes, report);
-    indexes?.add(position, bytes, abort);
+    const abort = this.#producers.checkBatch(bytes, report);
+    indexes?.checkBatch({ position, bytes }, abort);
   }
 
-  #checkContinuity(offset: Offset, report: (problem: string) => void): void {
+  /** Continues at `offset`, and reports an overlap or an unexpected gap before it. */
+  #advanceToOffset(offset: Offset, report: (problem: string) => void): void {
     const expectedOffset = this.#nextOffset ?? offset;
     this.#nextOffset = offset;
     if (offset === expectedOffset) return;
@@ -197,8 +201,10 @@ class LogCheck {
   #checkEpoch(bytes: Buffer, report: (problem: string) => void): void {
     const epoch = header.leaderEpoch(bytes, 0);
     const offset = header.lastOffset(bytes, 0);
-    if (epoch < this.#leaderEpoch) report(`has leader epoch ${epoch} after ${this.#leaderEpoch}`);
-    this.#leaderEpoch = epoch;
+    if (epoch < this.#previousEpoch) {
+      report(`has leader epoch ${epoch} after ${this.#previousEpoch}`);
+    }
+    this.#previousEpoch = epoch;
 
     const isCheckpointed = offset >= this.log.startOffset && offset < this.log.recoveryPoint;
     if (this.#epochs === undefined || epoch < 0 || !isCheckpointed) return;

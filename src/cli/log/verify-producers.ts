@@ -1,5 +1,8 @@
-/** Follows the producers through a log, and compares them with its producer snapshots. */
-import type { Offset, ProducerId } from '../../base/ids';
+/**
+ * Follows the producers through a log, and compares them with its producer snapshots. A gap is a
+ * range of offsets that compaction, retention or corruption has made unreadable.
+ */
+import type { Offset, ProducerEpoch, ProducerId } from '../../base/ids';
 import * as batch from '../../protocol/records/batch';
 import { transactionMarkerOf } from '../../protocol/records/control';
 import { segmentPath } from '../../storage/files/names';
@@ -11,9 +14,11 @@ import type { Findings } from './findings';
 /** What the log says about an aborted transaction, for comparison with the transaction index. */
 export interface AbortMarker {
   readonly producerId: ProducerId;
-  /** The first record that was seen of the transaction. Undefined if there was none. */
+  /** The transaction's first offset since the last gap, or undefined if it has no record there. */
   readonly firstOffset: Offset | undefined;
-  /** Where the oldest other transaction that was seen begins, or else the next offset. */
+  /**
+   * Where the oldest open transaction since that gap begins, or else the offset after the marker.
+   */
   readonly lastStableOffset: Offset;
   /** No batch is missing from here on. A transaction can begin earlier without being seen. */
   readonly gapEndOffset: Offset;
@@ -21,33 +26,35 @@ export interface AbortMarker {
 
 /** What the batches since the last gap say about a producer. */
 interface Producer {
-  readonly epoch: number;
+  readonly epoch: ProducerEpoch;
+  /** Undefined if the producer has only transaction markers in this epoch. */
   readonly lastSequence: number | undefined;
 }
 
-/** Checks the producers of one log. Pass each batch to `add`, and then call `finish`. */
+/** Checks the producers of one log. Pass each batch to `checkBatch`, and then call `finish`. */
 export class ProducerCheck {
   readonly #producers = new Map<ProducerId, Producer>();
-  /** The first record that was seen of each open transaction, oldest first. */
-  readonly #transactionStarts = new Map<ProducerId, Offset>();
+  /** The first known offset of each open transaction, oldest first. */
+  readonly #transactionStartOffsets = new Map<ProducerId, Offset>();
+  /** Where the last gap ends. Undefined until a batch follows that gap. */
   #gapEndOffset: Offset | undefined;
 
   constructor(
     private readonly findings: Findings,
     private readonly partitionDir: string,
-    /** The offsets of the snapshots that are still to be checked, ascending. */
-    private snapshotOffsets: readonly Offset[],
+    /** In ascending order. */
+    private uncheckedSnapshotOffsets: readonly Offset[],
   ) {}
 
   /** Forgets all producers at a gap in the log, because any of them can have lost batches there. */
   reset(): void {
     this.#producers.clear();
-    this.#transactionStarts.clear();
+    this.#transactionStartOffsets.clear();
     this.#gapEndOffset = undefined;
   }
 
-  /** Checks the epoch and the sequence of the next batch. Describes it if it is an abort marker. */
-  add(bytes: Buffer, report: (problem: string) => void): AbortMarker | undefined {
+  /** Checks the epoch and sequence of the next batch. Returns a value only for an abort marker. */
+  checkBatch(bytes: Buffer, report: (problem: string) => void): AbortMarker | undefined {
     const baseOffset = header.baseOffset(bytes, 0);
     this.#checkSnapshotsUpTo(baseOffset);
     this.#gapEndOffset ??= baseOffset;
@@ -57,33 +64,37 @@ export class ProducerCheck {
     // Compaction has emptied such a batch, which may have begun a transaction.
     if (isEmpty) this.#gapEndOffset = header.lastOffset(bytes, 0) + 1;
     const producerId = batch.producerId(bytes, 0);
-    this.#updateProducer(producerId, bytes, report);
+    this.#checkAndUpdateProducer(producerId, bytes, report);
 
-    const firstOffset = this.#transactionStarts.get(producerId);
+    const firstOffset = this.#transactionStartOffsets.get(producerId);
     if (!batch.isControl(bytes, 0)) {
       const startsTransaction =
         batch.isTransactional(bytes, 0) && !isEmpty && firstOffset === undefined;
-      if (startsTransaction) this.#transactionStarts.set(producerId, baseOffset);
+      if (startsTransaction) this.#transactionStartOffsets.set(producerId, baseOffset);
       return undefined;
     }
 
-    this.#transactionStarts.delete(producerId);
+    this.#transactionStartOffsets.delete(producerId);
     if (transactionMarkerOf(bytes, 0)?.type !== 'abort') return undefined;
-    const [oldestStart] = this.#transactionStarts.values();
-    const lastStableOffset = oldestStart ?? baseOffset + 1;
+    const [oldestStartOffset] = this.#transactionStartOffsets.values();
+    const lastStableOffset = oldestStartOffset ?? baseOffset + 1;
     return { producerId, firstOffset, lastStableOffset, gapEndOffset: this.#gapEndOffset };
   }
 
   /** Checks the remaining snapshots. `endOffset` is undefined if the end of the log is corrupt. */
   finish(endOffset: Offset | undefined): void {
     this.#checkSnapshotsUpTo(endOffset ?? Number.POSITIVE_INFINITY);
-    for (const offset of this.snapshotOffsets) {
+    for (const offset of this.uncheckedSnapshotOffsets) {
       const file = segmentPath(this.partitionDir, offset, '.snapshot');
       this.findings.add(file, `the producer snapshot is after the end of the log, ${endOffset}`);
     }
   }
 
-  #updateProducer(producerId: ProducerId, bytes: Buffer, report: (problem: string) => void): void {
+  #checkAndUpdateProducer(
+    producerId: ProducerId,
+    bytes: Buffer,
+    report: (problem: string) => void,
+  ): void {
     const epoch = batch.producerEpoch(bytes, 0);
     const producer = this.#producers.get(producerId);
     if (producer !== undefined && epoch < producer.epoch) {
@@ -105,15 +116,15 @@ export class ProducerCheck {
   }
 
   #checkSnapshotsUpTo(maxOffset: Offset): void {
-    for (const offset of this.snapshotOffsets) {
+    for (const offset of this.uncheckedSnapshotOffsets) {
       if (offset > maxOffset) return;
       this.#checkSnapshot(segmentPath(this.partitionDir, offset, '.snapshot'));
-      this.snapshotOffsets = this.snapshotOffsets.slice(1);
+      this.uncheckedSnapshotOffsets = this.uncheckedSnapshotOffsets.slice(1);
     }
   }
 
   #checkSnapshot(file: string): void {
-    const states = this.findings.read(file, readProducerSnapshot);
+    const states = this.findings.readOrReport(file, readProducerSnapshot);
     if (states === undefined) return;
     const statesById = new Map(states.map((state) => [state.producerId, state]));
     for (const [id, producer] of this.#producers) {
@@ -133,10 +144,10 @@ export class ProducerCheck {
     { epoch, lastSequence }: Producer,
     state: ProducerStateEntry | undefined,
   ): string | undefined {
-    const start = this.#transactionStarts.get(id);
+    const offset = this.#transactionStartOffsets.get(id);
     const isOpenInSnapshot = state !== undefined && state.currentTxnFirstOffset >= 0;
-    if (start !== undefined && !isOpenInSnapshot) {
-      return `producer ${id} has an open transaction at offset ${start} in the log, but none here`;
+    if (offset !== undefined && !isOpenInSnapshot) {
+      return `producer ${id} has an open transaction at offset ${offset} in the log, but none here`;
     }
     if (state === undefined) return undefined;
     if (state.producerEpoch !== epoch) {

@@ -5,6 +5,7 @@ import {
   METADATA_TOPIC,
   type Offset,
   type TopicPartition,
+  type Uuid,
 } from '../../base/ids';
 import type { RecordValue } from '../../metadata/records/metadata-record';
 import { parsePartitionDir, parseSegmentFile } from '../../storage/files/names';
@@ -44,7 +45,7 @@ export function verify(path: string): Findings {
   const findings = new Findings();
   const isPartitionDir = disk.list(path).some(({ name }) => parseSegmentFile(name) !== undefined);
   if (isPartitionDir) {
-    new DirCheck(dirname(resolve(path)), findings).checkPartition(basename(resolve(path)));
+    new LogDirCheck(dirname(resolve(path)), findings).checkPartition(basename(resolve(path)));
     return findings;
   }
 
@@ -56,7 +57,7 @@ export function verify(path: string): Findings {
       `ottla: ${path} is neither a log directory nor a partition's directory.`,
     );
   }
-  for (const dir of dirs) new DirCheck(dir, findings).checkAll();
+  for (const dir of dirs) new LogDirCheck(dir, findings).checkAll();
   return findings;
 }
 
@@ -77,12 +78,20 @@ function readCheckpoint(file: string): OffsetCheckpoint | undefined {
   return bytes.length === 0 ? undefined : decodeOffsets(bytes);
 }
 
+function isMetadataRecord<Type extends 'TopicRecord' | 'ConfigRecord'>(
+  record: DecodedRecord,
+  type: Type,
+): record is DecodedRecord & { readonly value: RecordValue<Type> } {
+  return record.type === type;
+}
+
 /** Checks the partitions of one log directory. */
-class DirCheck {
+class LogDirCheck {
   readonly #hadCleanShutdown: boolean;
-  readonly #checkpoints = new Map<string, OffsetCheckpoint | undefined>();
+  /** The contents of the checkpoint files that could be read, by file name. */
+  readonly #checkpoints = new Map<string, OffsetCheckpoint>();
   /** The id of each topic according to the metadata log, if that is in this directory. */
-  readonly #topicIds = new Map<string, string>();
+  readonly #topicIds = new Map<string, Uuid>();
   readonly #compactedTopics = new Set<string>();
   #compactsByDefault = false;
 
@@ -93,13 +102,15 @@ class DirCheck {
     this.#hadCleanShutdown = disk.exists(join(path, CLEAN_SHUTDOWN_FILE));
     for (const name of CHECKPOINT_FILES) {
       const file = join(path, name);
-      if (disk.exists(file)) this.#checkpoints.set(name, findings.read(file, readCheckpoint));
+      if (!disk.exists(file)) continue;
+      const checkpoint = findings.readOrReport(file, readCheckpoint);
+      if (checkpoint !== undefined) this.#checkpoints.set(name, checkpoint);
     }
   }
 
   checkAll(): void {
     const { path, findings } = this;
-    findings.read(join(path, META_PROPERTIES_FILE), (file) => {
+    findings.readOrReport(join(path, META_PROPERTIES_FILE), (file) => {
       if (readMetaProperties(disk, path) === undefined) findings.add(file, 'the file is missing');
     });
 
@@ -123,7 +134,7 @@ class DirCheck {
       path,
       topic,
       recoveryPoint,
-      startOffset: this.#findCheckpoint(START_OFFSET_FILE, partition) ?? 0,
+      startOffset: this.#findCheckpointedOffset(START_OFFSET_FILE, partition) ?? 0,
       mayBeCompacted: this.#mayBeCompacted(partition),
       onRecord: (record) => this.#trackMetadata(record),
     });
@@ -132,13 +143,13 @@ class DirCheck {
     if (endOffset !== undefined) this.#checkEndOffset(path, partition, endOffset);
   }
 
-  #findCheckpoint(fileName: string, partition: TopicPartition): Offset | undefined {
+  #findCheckpointedOffset(fileName: string, partition: TopicPartition): Offset | undefined {
     return this.#checkpoints.get(fileName)?.get(checkpointKey(partition));
   }
 
   #findRecoveryPoint(partition: TopicPartition): Offset {
     if (this.#hadCleanShutdown) return Number.POSITIVE_INFINITY;
-    return this.#findCheckpoint(RECOVERY_POINT_FILE, partition) ?? 0;
+    return this.#findCheckpointedOffset(RECOVERY_POINT_FILE, partition) ?? 0;
   }
 
   #mayBeCompacted(partition: TopicPartition): boolean {
@@ -147,7 +158,7 @@ class DirCheck {
       !areSettingsKnown ||
       this.#compactsByDefault ||
       this.#compactedTopics.has(partition.topic) ||
-      this.#findCheckpoint(CLEANER_OFFSET_FILE, partition) !== undefined
+      this.#findCheckpointedOffset(CLEANER_OFFSET_FILE, partition) !== undefined
     );
   }
 
@@ -157,6 +168,7 @@ class DirCheck {
     const existingKeys = new Set(partitions.map(checkpointKey));
     for (const key of this.#checkpoints.get(RECOVERY_POINT_FILE)?.keys() ?? []) {
       if (existingKeys.has(key)) continue;
+      // The key is `topic partition`, and the directory is `topic-partition`.
       const missingDir = join(this.path, key.replace(' ', '-'));
       this.findings.add(missingDir, "the partition's directory is missing");
     }
@@ -166,7 +178,7 @@ class DirCheck {
     // After a crash, only the recovery point guarantees that records exist.
     const fileNames = this.#hadCleanShutdown ? CHECKPOINT_FILES : [RECOVERY_POINT_FILE];
     for (const fileName of fileNames) {
-      const offset = this.#findCheckpoint(fileName, partition) ?? 0;
+      const offset = this.#findCheckpointedOffset(fileName, partition) ?? 0;
       if (offset <= endOffset) continue;
       this.findings.add(path, `the log ends at offset ${endOffset}, but ${fileName} has ${offset}`);
       return;
@@ -174,18 +186,18 @@ class DirCheck {
   }
 
   #checkTopicId(path: string, topic: string): void {
-    this.findings.read(join(path, PARTITION_METADATA_FILE), (file) => {
+    this.findings.readOrReport(join(path, PARTITION_METADATA_FILE), (file) => {
       const id = decodePartitionMetadata(disk.readFile(file));
-      const expectedId = this.#topicIds.get(topic) ?? id;
-      if (id === expectedId) return;
+      const expectedId = this.#topicIds.get(topic);
+      if (expectedId === undefined || id === expectedId) return;
       this.findings.add(file, `the topic id is ${id}, but the metadata log has ${expectedId}`);
     });
   }
 
   #checkQuorumFiles(path: string): void {
     for (const { name } of disk.list(path)) {
-      this.findings.read(join(path, name), (file) => {
-        // `read` reports the SyntaxError of a corrupt file.
+      this.findings.readOrReport(join(path, name), (file) => {
+        // `readOrReport` reports the SyntaxError of a corrupt file.
         if (name === 'quorum-state') JSON.parse(`${disk.readFile(file)}`);
         if (name.endsWith('.checkpoint')) this.#checkMetadataSnapshot(file);
       });
@@ -207,12 +219,11 @@ class DirCheck {
   }
 
   /** Records the ids of topics, and which were compacted at any time and so can have gaps. */
-  #trackMetadata({ type, value }: DecodedRecord): void {
-    if (type === 'TopicRecord') {
-      const { name, topicId } = value as RecordValue<'TopicRecord'>;
-      this.#topicIds.set(name, topicId);
-    } else if (type === 'ConfigRecord') {
-      const setting = value as RecordValue<'ConfigRecord'>;
+  #trackMetadata(record: DecodedRecord): void {
+    if (isMetadataRecord(record, 'TopicRecord')) {
+      this.#topicIds.set(record.value.name, record.value.topicId);
+    } else if (isMetadataRecord(record, 'ConfigRecord')) {
+      const setting = record.value;
       if (setting.value?.includes('compact') !== true) return;
       if (setting.name === 'cleanup.policy') this.#compactedTopics.add(setting.resourceName);
       if (setting.name === 'log.cleanup.policy') this.#compactsByDefault = true;

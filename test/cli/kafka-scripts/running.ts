@@ -34,6 +34,7 @@ export class Running {
       openInput: () => this.input,
       write: async (data) => this.#add('stdout', `${data}`),
       warn: (text) => this.#add('stderr', `${text}\n`),
+      isOutputClosed: () => false,
       onStop: (stop) => {
         this.#stop = stop;
       },

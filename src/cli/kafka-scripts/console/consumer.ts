@@ -10,7 +10,7 @@ import { getBooleanProperty, getIntegerProperty } from '../properties';
 import type { Tool } from '../tool';
 import { compileFullMatch } from '../topic-pattern';
 import { defineConsumerOptions, findGroupId } from './consumer-options';
-import { type ClientSyntax, readConsoleProperties, warnOfUnused } from './options';
+import { type ClientSyntax, readConsoleProperties, warnOfIgnored } from './options';
 import { printMessages } from './print-messages';
 
 type Subscription = Omit<SubscriberOptions, 'warn'>;
@@ -23,7 +23,7 @@ const SYNTAX: ClientSyntax = {
 };
 
 /** These change what Java's consumer does, so users get a warning that this one ignores them. */
-const UNUSED_PROPERTIES = [
+const IGNORED_PROPERTIES = [
   'group.protocol',
   'group.instance.id',
   'partition.assignment.strategy',
@@ -56,14 +56,14 @@ export const CONSUMER: Tool = {
   async run(args, context) {
     const properties = readConsoleProperties(args, SYNTAX);
     const subscription = parseSubscription(args, properties);
-    const unusedProperties = UNUSED_PROPERTIES.filter((name) => properties.has(name));
-    warnOfUnused(unusedProperties, context.warn);
+    const ignoredProperties = IGNORED_PROPERTIES.filter((name) => properties.has(name));
+    warnOfIgnored(ignoredProperties, context.warn);
 
     return printMessages(args, context, {
       syntax: SYNTAX,
       properties,
       skipsInvalidMessages: args.has('skip-message-on-error'),
-      openReader: (client, warn) => new Subscriber(client, { ...subscription, warn }),
+      createReader: (client, warn) => new Subscriber(client, { ...subscription, warn }),
     });
   },
 };
@@ -74,7 +74,7 @@ function parseSubscription(args: Arguments, properties: Properties): Subscriptio
   if (args.has('offset')) args.checkPresent('partition');
 
   const pattern = args.get('include');
-  const resetPolicy = properties.get('auto.offset.reset')?.trim() ?? getDefaultStart(args);
+  const resetPolicy = properties.get('auto.offset.reset')?.trim() ?? getDefaultStartPosition(args);
   if (args.has('from-beginning') && resetPolicy !== 'earliest') {
     throw new UsageError(`--from-beginning contradicts auto.offset.reset=${resetPolicy}`);
   }
@@ -91,19 +91,23 @@ function parseSubscription(args: Arguments, properties: Properties): Subscriptio
   };
 }
 
-function getDefaultStart(args: Arguments): 'earliest' | 'latest' {
+function getDefaultStartPosition(args: Arguments): 'earliest' | 'latest' {
   return args.has('from-beginning') ? 'earliest' : 'latest';
 }
 
+/** Decides whether the consumer joins a group or reads a single partition without one. */
 function parseSource(args: Arguments, properties: Properties): Source {
   const group = findGroupId(args, properties);
   const partition = args.getInteger('partition');
   if (partition === undefined) return parseGroupSource(group, properties);
   if (group !== undefined) throw new UsageError('--partition cannot be used with a group');
 
-  const text = args.get('offset')?.toLowerCase() ?? getDefaultStart(args);
-  if (NUMERIC_OFFSET.test(text)) return { partition, offset: Number(text) };
-  const offset = parseChoice('an --offset that is not a number', text, ['earliest', 'latest']);
+  const offsetText = args.get('offset')?.toLowerCase() ?? getDefaultStartPosition(args);
+  if (NUMERIC_OFFSET.test(offsetText)) return { partition, offset: Number(offsetText) };
+  const offset = parseChoice('an --offset that is not a number', offsetText, [
+    'earliest',
+    'latest',
+  ]);
   return { partition, offset };
 }
 

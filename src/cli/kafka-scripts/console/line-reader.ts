@@ -16,9 +16,10 @@ const DEFAULT_SEPARATORS = {
 };
 type SeparatorName = keyof typeof DEFAULT_SEPARATORS;
 
+/** The text on both sides of a separator. */
 interface SplitText {
-  readonly head: string;
-  readonly tail: string;
+  readonly before: string;
+  readonly after: string;
 }
 
 /** Turns lines into messages. It counts the lines for its error messages. */
@@ -46,13 +47,13 @@ export class LineReader {
     const headerSplit = this.#isEnabled('parse.headers')
       ? this.#split(line, 'headers.delimiter')
       : undefined;
-    const body = headerSplit?.tail ?? line;
+    const body = headerSplit?.after ?? line;
     const keySplit = this.#isEnabled('parse.key') ? this.#split(body, 'key.separator') : undefined;
 
     return {
-      key: this.#toBytes(keySplit?.head),
-      value: this.#toBytes(keySplit?.tail ?? body),
-      headers: this.#parseHeaders(headerSplit?.head),
+      key: this.#toBytes(keySplit?.before),
+      value: this.#toBytes(keySplit?.after ?? body),
+      headers: this.#parseHeaders(headerSplit?.before),
       timestamp: Date.now(),
     };
   }
@@ -81,11 +82,11 @@ export class LineReader {
 
   #parseHeader(pair: string): Header {
     const parts = this.#split(pair, 'headers.key.separator');
-    const key = parts?.head ?? pair;
+    const key = parts?.before ?? pair;
     if (key === this.#nullMarker) {
       throw new ToolError(`the key of a header on line ${this.#lineNumber} is the null marker`);
     }
-    return { key, value: this.#toBytes(parts?.tail) };
+    return { key, value: this.#toBytes(parts?.after) };
   }
 
   /** Splits at the first separator. With `ignore.error`, returns undefined if there is none. */
@@ -93,7 +94,7 @@ export class LineReader {
     const separator = this.#getSeparator(separatorName);
     const index = text.indexOf(separator);
     if (index >= 0) {
-      return { head: text.slice(0, index), tail: text.slice(index + separator.length) };
+      return { before: text.slice(0, index), after: text.slice(index + separator.length) };
     }
     if (this.#isEnabled('ignore.error')) return undefined;
     throw new ToolError(`line ${this.#lineNumber} has no ${separatorName}: '${text}'`);

@@ -41,6 +41,7 @@ export function createFormatter(properties: Properties): Formatter {
     if (isPrinted) fieldFormatters.push(formatField);
   }
 
+  // Despite its name, this property separates all fields.
   const fieldSeparator = properties.get('key.separator') ?? '\t';
   const lineSeparator = properties.get('line.separator') ?? '\n';
   return (message) => {

@@ -50,7 +50,7 @@ export function findDeprecatedOptions(
   return options.filter(({ deprecatedName }) => args.has(deprecatedName));
 }
 
-/** Tells the user that these options or properties have no effect, if there are any. */
-export function warnOfUnused(names: readonly string[], warn: Warn): void {
+/** Tells the user that these options or properties have no effect. Silent for an empty list. */
+export function warnOfIgnored(names: readonly string[], warn: Warn): void {
   if (names.length > 0) warn(`ottla's version of this tool does not use ${names.join(', ')}.`);
 }

@@ -42,14 +42,15 @@ interface ConsoleConsumer<Message> {
   /** Whether the tool continues if a message cannot be deserialized. */
   readonly skipsInvalidMessages: boolean;
   /** Creates the reader, which calls `warn` for each failure after which it continues. */
-  openReader(client: ClusterClient, warn: Warn): Reader<Message>;
+  createReader(client: ClusterClient, warn: Warn): Reader<Message>;
 }
 
 interface LoopOptions {
   readonly format: Formatter;
   readonly skipsInvalidMessages: boolean;
+  /** Infinity means no limit. */
   readonly maxMessages: number;
-  /** How long to wait for the next message. A negative value means forever. */
+  /** How long to wait for the next message. Infinity means forever. */
   readonly timeoutMs: number;
   /** Returns the message for a failed request, or undefined for any other error. */
   explainError(error: unknown): string | undefined;
@@ -71,8 +72,8 @@ export async function printMessages<Message extends PrintableMessage>(
   const commandConfig = args.get(resolveOptionName(args, consumer.syntax.configOption));
 
   await prepareZstd();
-  const client = context.open(consumer.properties);
-  const reader = consumer.openReader(client, createWarnOnce(context.warn));
+  const client = context.createClient(consumer.properties);
+  const reader = consumer.createReader(client, createWarnOnce(context.warn));
 
   let exitCode = 0;
   context.onStop((signalExitCode) => {
@@ -84,7 +85,7 @@ export async function printMessages<Message extends PrintableMessage>(
     format,
     skipsInvalidMessages: consumer.skipsInvalidMessages,
     maxMessages: maxMessages === NO_LIMIT ? Number.POSITIVE_INFINITY : maxMessages,
-    timeoutMs,
+    timeoutMs: timeoutMs < 0 ? Number.POSITIVE_INFINITY : timeoutMs,
     explainError: (error) => explain(error, client, { commandConfig }),
   });
   const messageCount = await loop.run();
@@ -121,9 +122,9 @@ class PrintLoop<Message extends PrintableMessage> {
         if (messages.length === 0) break;
 
         this.#hasUnprintedMessages = true;
-        await this.#print(messages);
+        await this.#printAndSettle(messages);
         messageCount += messages.length;
-        if (this.terminal.isOutputClosed?.()) break;
+        if (this.terminal.isOutputClosed()) break;
         this.#hasUnprintedMessages = false;
       }
     } finally {
@@ -147,16 +148,16 @@ class PrintLoop<Message extends PrintableMessage> {
 
   #startTimeout(): NodeJS.Timeout | undefined {
     const { timeoutMs } = this.options;
-    if (timeoutMs < 0) return undefined;
+    if (timeoutMs === Number.POSITIVE_INFINITY) return undefined;
 
-    const giveUp = (): void => {
+    const onTimeout = (): void => {
       this.terminal.warn(`ERROR no message has arrived for ${timeoutMs} ms (TimeoutException)`);
       this.reader.stop();
     };
-    return setTimeout(giveUp, Math.min(timeoutMs, MAX_TIMER_MS));
+    return setTimeout(onTimeout, Math.min(timeoutMs, MAX_TIMER_MS));
   }
 
-  async #print(messages: readonly Message[]): Promise<void> {
+  async #printAndSettle(messages: readonly Message[]): Promise<void> {
     const lines: Buffer[] = [];
     const outcomes = new Map<Message, Outcome>();
     try {
@@ -168,7 +169,7 @@ class PrintLoop<Message extends PrintableMessage> {
     } finally {
       // If an invalid message ends the tool, those before it are still printed.
       await this.terminal.write(Buffer.concat(lines));
-      if (!this.terminal.isOutputClosed?.()) {
+      if (!this.terminal.isOutputClosed()) {
         for (const [message, outcome] of outcomes) this.reader.settle?.(message, outcome);
       }
     }
@@ -184,7 +185,7 @@ class PrintLoop<Message extends PrintableMessage> {
     }
   }
 
-  /** A member that does not leave blocks its group until its session expires. */
+  /** Tries to leave the group, which otherwise waits for this member's session to expire. */
   async #close(): Promise<void> {
     try {
       await Promise.race([

@@ -29,7 +29,7 @@ import {
   getRenamedPairs,
   type RenamedOption,
   readConsoleProperties,
-  warnOfUnused,
+  warnOfIgnored,
 } from './options';
 
 type SendBatch = (messages: readonly NewMessage[]) => Promise<void>;
@@ -43,7 +43,7 @@ const SYNTAX: ClientSyntax = {
 const READER_PROPERTY: RenamedOption = { name: 'reader-property', deprecatedName: 'property' };
 
 /** These tune Java's producer. This one sends at once, retries and waits for all replicas. */
-const UNUSED_OPTIONS = [
+const IGNORED_OPTIONS = [
   'timeout',
   'request-required-acks',
   'request-timeout-ms',
@@ -54,10 +54,10 @@ const UNUSED_OPTIONS = [
   'socket-buffer-size',
 ];
 /** These change what Java's producer writes, so users get a warning that this one ignores them. */
-const UNUSED_PROPERTIES = /^(transactional\.id|partitioner\..*|interceptor\.classes)$/;
+const IGNORED_PROPERTY_PATTERN = /^(transactional\.id|partitioner\..*|interceptor\.classes)$/;
 
 const DEFAULT_BATCH_BYTES = 16 * 1024;
-const DEFAULT_MAX_BLOCK_MS = '60000';
+const DEFAULT_MAX_BLOCK_MS = 60_000;
 /** How long to wait for pending writes after a signal. */
 const FLUSH_TIMEOUT_MS = 2_000;
 /** On a terminal, this precedes each line that the user types. */
@@ -83,7 +83,7 @@ export const PRODUCER: Tool = {
     property: defineValue('the old name of --reader-property'),
     'producer-property': defineValue('the old name of --command-property'),
     'producer.config': defineValue('the old name of --command-config'),
-    ...Object.fromEntries(UNUSED_OPTIONS.map((name) => [name, defineValue('has no effect')])),
+    ...Object.fromEntries(IGNORED_OPTIONS.map((name) => [name, defineValue('has no effect')])),
   },
   unsupported: ['line-reader', 'max-partition-memory-bytes'],
   async run(args, context) {
@@ -154,7 +154,7 @@ async function createLineWriter(
     ...getRenamedPairs(args, READER_PROPERTY),
   ]);
   const reader = new LineReader(readerProperties);
-  const sendBatch = await createSender(topic, args, context);
+  const sendBatch = await createBatchSender(topic, args, context);
   // With a limit of 0, every message is a batch of its own.
   const maxBytes = args.has('sync') ? 0 : (args.getInteger('batch-size') ?? DEFAULT_BATCH_BYTES);
 
@@ -169,19 +169,21 @@ async function createLineWriter(
   };
 }
 
-async function createSender(
+async function createBatchSender(
   topic: string,
   args: Arguments,
-  { open, warn }: ToolContext,
+  { createClient, warn }: ToolContext,
 ): Promise<SendBatch> {
   const properties = readProducerProperties(args);
-  const unusedOptions = args.filterPresent(UNUSED_OPTIONS).map((name) => `--${name}`);
-  const unusedProperties = [...properties.keys()].filter((name) => UNUSED_PROPERTIES.test(name));
-  warnOfUnused([...unusedOptions, ...unusedProperties], warn);
+  const ignoredOptions = args.filterPresent(IGNORED_OPTIONS).map((name) => `--${name}`);
+  const ignoredProperties = [...properties.keys()].filter((name) =>
+    IGNORED_PROPERTY_PATTERN.test(name),
+  );
+  warnOfIgnored([...ignoredOptions, ...ignoredProperties], warn);
 
   const compression = parseCompression(args);
   if (compression === 'zstd') await prepareZstd();
-  const client = open(properties);
+  const client = createClient(properties);
   const openProducer = async (): Promise<Producer> => {
     await waitForBrokers(client, warn);
     return Producer.open(client, topic, { compression, creationMs: client.timeoutMs });
@@ -196,7 +198,8 @@ async function createSender(
       const isClusterError = isRequestError(error) || error instanceof NotFoundError;
       if (args.has('sync') || !isClusterError) throw error;
       warn(`ERROR ${messages.length} messages may not be in ${topic}: ${error.message}`);
-      // The sequence number that the broker expects is now unknown, so a new producer must follow.
+      // The sequence number that the broker expects is now unknown, so the next batch needs a new
+      // producer.
       producer = undefined;
     }
   };
@@ -205,8 +208,9 @@ async function createSender(
 /** The client has only one timeout, which here takes the value of `max.block.ms`. */
 function readProducerProperties(args: Arguments): Properties {
   const properties = readConsoleProperties(args, SYNTAX);
-  const text = args.get('max-block-ms') ?? properties.get('max.block.ms') ?? DEFAULT_MAX_BLOCK_MS;
-  const maxBlockMs = parseSignedInteger('max.block.ms', text.trim());
+  const text = args.get('max-block-ms') ?? properties.get('max.block.ms');
+  const maxBlockMs =
+    text === undefined ? DEFAULT_MAX_BLOCK_MS : parseSignedInteger('max.block.ms', text.trim());
   properties.set('default.api.timeout.ms', String(maxBlockMs));
   return properties;
 }

@@ -79,7 +79,7 @@ export const SHARE_CONSUMER: Tool = {
       syntax: SYNTAX,
       properties,
       skipsInvalidMessages: args.has('reject-message-on-error'),
-      openReader: (client, warn) => new ShareReader(client, options, warn),
+      createReader: (client, warn) => new ShareReader(client, options, warn),
     });
   },
 };
@@ -126,9 +126,10 @@ class ShareReader implements Reader<Delivery> {
     while (!this.#isStopped) {
       const result = deferred<Delivery[]>();
       this.#interruptPoll = () => result.resolve([]);
-      this.#lastFetch = this.#fetch(maxMessages).then(result.resolve, result.reject);
+      this.#lastFetch = this.#acknowledgeAndFetch(maxMessages).then(result.resolve, result.reject);
 
       const deliveries = await result.promise;
+      // The broker acquires whole batches, so it can deliver more than was requested.
       if (deliveries.length > 0) return deliveries.slice(0, maxMessages);
     }
     return [];
@@ -152,7 +153,7 @@ class ShareReader implements Reader<Delivery> {
   }
 
   /** After a temporary failure, this resolves with no messages, so that `poll` tries again. */
-  async #fetch(maxMessages: number): Promise<Delivery[]> {
+  async #acknowledgeAndFetch(maxMessages: number): Promise<Delivery[]> {
     await this.#sendAcknowledgements();
     try {
       if (!this.#hasFoundTopic) await this.#findOrCreateTopic();

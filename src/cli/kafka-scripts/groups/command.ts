@@ -20,7 +20,9 @@ import { type GroupKind, listGroupsOfKind } from './lookup';
 /** Does the work of a tool for the groups that `--group` or `--all-groups` selects. */
 export type GroupAction = (client: ClusterClient, groups: readonly string[]) => Promise<unknown>;
 
-const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'];
+const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'] as const;
+export type ActionName = (typeof ACTIONS)[number];
+
 const DEFAULT_TIMEOUT_MS = 30_000;
 
 export const GROUP_OPTIONS = {
@@ -41,12 +43,17 @@ export const GROUP_OPTIONS = {
 export const TOPIC_OPTION = defineValue('name or name:0,1 for some partitions; can be repeated');
 export const ALL_TOPICS_OPTION = defineFlag('all partitions in which the group has an offset');
 
-/** Checks the combinations of options that all three tools forbid. Throws a UsageError. */
-export function checkGroupOptions(args: Arguments): void {
-  if (args.filterPresent(ACTIONS).length !== 1) {
+/** Returns the chosen action. Throws a UsageError for options that none of the tools combines. */
+export function parseActionName(args: Arguments): ActionName {
+  const [actionName, secondName] = args.filterPresent(ACTIONS);
+  if (actionName === undefined || secondName !== undefined) {
     throw new UsageError(`use exactly one of --${ACTIONS.join(', --')}`);
   }
+  checkCombinations(args);
+  return actionName;
+}
 
+function checkCombinations(args: Arguments): void {
   for (const action of ['describe', 'delete', 'reset-offsets']) {
     args.checkNeedsOneOf(action, ['group', 'all-groups']);
   }

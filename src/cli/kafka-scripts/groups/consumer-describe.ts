@@ -2,7 +2,7 @@
  * `kafka-consumer-groups --describe` prints a table with the offsets, the members or the state of
  * each group. The columns, their widths and the order of the rows are those of Kafka's script.
  */
-import type { Offset, TopicPartition } from '../../../base/ids';
+import type { LeaderEpoch, Offset, TopicPartition } from '../../../base/ids';
 import { Errors } from '../../../protocol/errors';
 import {
   type ClusterClient,
@@ -28,12 +28,15 @@ import {
 import { findConsumerGroup } from './lookup';
 
 interface OffsetRow extends TopicPartition {
+  /** Null if the group has not committed an offset. */
   readonly committedOffset: Offset | null;
+  /** Null if the end of the log is unknown. */
   readonly endOffset: Offset | null;
-  readonly leaderEpoch: number | undefined;
+  /** Undefined without `--verbose`, or if the commit has no epoch. */
+  readonly leaderEpoch: LeaderEpoch | undefined;
   /** The member to which the partition is assigned. */
   readonly member: Member | undefined;
-  /** The position of that member in the table. */
+  /** The position of that member in the table. Without a member, it is past the last one. */
   readonly memberRank: number;
 }
 
@@ -173,6 +176,7 @@ function buildMemberTable(description: GroupDescription, { isVerbose }: TableOpt
     { heading: 'CLIENT-ID', minWidth: MIN_NAME_WIDTH, getValue: (member) => member.clientId },
     {
       heading: '#PARTITIONS',
+      // As the last column, it has a trailing space in Kafka's output.
       width: isVerbose ? 15 : 16,
       getValue: (member) => member.assignment.length,
     },

@@ -3,6 +3,7 @@
  * Its output and exit codes are those of Kafka's script.
  */
 import { isRequestError } from '../../../tools/admin/cluster-client';
+import type { GroupListing } from '../../../tools/admin/groups';
 import { topicSelections } from '../../shared/values';
 import { type Arguments, defineOptionalValue } from '../arguments';
 import { formatExecutionException, formatJavaException, ToolError } from '../java-errors';
@@ -10,10 +11,11 @@ import { sortNamesLikeHashMap } from '../java-order';
 import { formatTable, measureWidth } from '../table';
 import type { Print, Tool, ToolContext } from '../tool';
 import {
+  type ActionName,
   ALL_TOPICS_OPTION,
-  checkGroupOptions,
   GROUP_OPTIONS,
   type GroupAction,
+  parseActionName,
   parseChoices,
   runGroupAction,
   TOPIC_OPTION,
@@ -44,12 +46,6 @@ const TYPES = ['Classic', 'Consumer'];
 /** In the table of `--list`, Kafka adds this many spaces to the column of the groups. */
 const GROUP_COLUMN_PADDING = 10;
 
-interface ListRow {
-  readonly group: string;
-  readonly type: string;
-  readonly state: string;
-}
-
 export const CONSUMER_GROUPS: Tool = {
   summary: 'lists, describes and deletes consumer groups, and changes their offsets',
   options: {
@@ -64,12 +60,12 @@ export const CONSUMER_GROUPS: Tool = {
   },
   unsupported: ['validate-regex', 'zookeeper', 'new-consumer'],
   async run(args, context) {
-    checkGroupOptions(args);
+    const actionName = parseActionName(args);
     args.checkNeedsOneOf('type', ['list']);
     args.checkNeedsOneOf('delete-offsets', ['topic']);
     args.checkExcludes('topic', ['list', 'describe', 'delete']);
 
-    const action = createAction(args, context);
+    const action = createAction(actionName, args, context);
     try {
       await runGroupAction('consumer', action, args, context);
     } catch (error) {
@@ -80,21 +76,26 @@ export const CONSUMER_GROUPS: Tool = {
   },
 };
 
-function createAction(args: Arguments, context: ToolContext): GroupAction {
+function createAction(name: ActionName, args: Arguments, context: ToolContext): GroupAction {
   const { print } = context;
-  if (args.has('list')) return createConsumerListAction(args, print);
-  if (args.has('reset-offsets')) return createResetAction(args, context);
-  if (args.has('delete-offsets')) {
-    const group = args.getRequired('group');
-    const selections = topicSelections(args.getAll('topic'));
-    return (client) => deleteCommittedOffsets(client, group, selections, print);
+  switch (name) {
+    case 'list':
+      return createConsumerListAction(args, print);
+    case 'describe':
+      return (client, groups) => describeConsumerGroups(client, groups, args, context);
+    case 'delete':
+      return (client, groups) => deleteGroups(client, { kind: 'consumer', groups }, print);
+    case 'reset-offsets':
+      return createResetAction(args, context);
+    case 'delete-offsets': {
+      const group = args.getRequired('group');
+      const selections = topicSelections(args.getAll('topic'));
+      return (client) => deleteCommittedOffsets(client, group, selections, print);
+    }
   }
-  if (args.has('delete')) {
-    return (client, groups) => deleteGroups(client, 'consumer', groups, print);
-  }
-  return (client, groups) => describeConsumerGroups(client, groups, args, context);
 }
 
+/** Words a failure as Kafka's script does, which depends on the action. */
 function formatReason(error: Error, args: Arguments): string {
   if (error instanceof ToolError) return error.message;
   if (args.has('list')) return formatExecutionException(error, 'listGroups');
@@ -109,8 +110,9 @@ function createConsumerListAction(args: Arguments, print: Print): GroupAction {
     const listings = await listGroupsOfKind(client, 'consumer');
     if (!args.hasAny('type', 'state')) return print(...listings.map(({ group }) => group));
 
-    const rows: ListRow[] = [];
+    const rows: GroupListing[] = [];
     for (const listing of listings) {
+      // The admin client has the type in lower case, but Kafka prints it capitalized.
       const type = types.find((name) => name.toLowerCase() === listing.type);
       if (type !== undefined && states.includes(listing.state)) rows.push({ ...listing, type });
     }
@@ -118,7 +120,7 @@ function createConsumerListAction(args: Arguments, print: Print): GroupAction {
   };
 }
 
-function formatListTable(rows: readonly ListRow[], args: Arguments): string[] {
+function formatListTable(rows: readonly GroupListing[], args: Arguments): string[] {
   const groups = rows.map(({ group }) => group);
   const groupWidth = measureWidth(groups, MIN_NAME_WIDTH) + GROUP_COLUMN_PADDING;
   return formatTable(rows, [
@@ -135,16 +137,16 @@ function createResetAction(args: Arguments, { print, warn }: ToolContext): Group
   }
 
   return async (client, groups) => {
-    const results: ResetRow[][] = [];
+    const rowsPerGroup: ResetRow[][] = [];
     for (const group of sortNamesLikeHashMap(groups)) {
       const description = await findConsumerGroup(client, group);
       // A reset creates a group that does not exist yet.
       if (description === undefined || description.state === 'Empty') {
-        results.push(await resetGroup(client, group));
+        rowsPerGroup.push(await resetGroup(client, group));
       } else {
         await print(formatActiveGroupError(group, description.state));
       }
     }
-    await print(...formatResetResult('consumer', groups, results.flat(), args));
+    await print(...formatResetResult('consumer', groups, rowsPerGroup.flat(), args));
   };
 }

@@ -26,7 +26,14 @@ import type { Print } from '../tool';
 import { formatError, MIN_NAME_WIDTH, PARTITION_COLUMNS } from './format';
 import { type GroupKind, listGroupsOfKind } from './lookup';
 
-interface OffsetDeletion {
+export interface GroupDeletion {
+  readonly kind: GroupKind;
+  readonly groups: readonly string[];
+  /** The groups that are only reported as failed, each with the reason. */
+  readonly undeletableGroups?: ReadonlyMap<string, string>;
+}
+
+interface OffsetDeletionResult {
   readonly topic: string;
   /** This is missing if the partitions of the topic could not be listed. */
   readonly partition?: number;
@@ -67,21 +74,18 @@ function formatNotEmpty(kind: 'share' | 'streams', group: string): string {
   return `${ERRORS_PACKAGE}.GroupNotEmptyException: ${label} group '${group}' is not EMPTY.`;
 }
 
-/**
- * Deletes the groups, prints the outcome, and resolves with those that it has deleted. A group in
- * `undeletableGroups` is only reported as failed, with the reason in that map.
- */
+/** Deletes the groups, prints the outcome, and resolves with those that it has deleted. */
 export async function deleteGroups(
   client: ClusterClient,
-  kind: GroupKind,
-  groups: readonly string[],
+  { kind, groups, undeletableGroups }: GroupDeletion,
   print: Print,
-  undeletableGroups?: ReadonlyMap<string, string>,
 ): Promise<string[]> {
   const deletedGroups: string[] = [];
   const failureLines: string[] = [];
   for (const group of sortNamesLikeHashMap(groups)) {
-    const reason = undeletableGroups?.get(group) ?? (await tryDeleteGroup(client, group));
+    let reason = undeletableGroups?.get(group);
+    if (reason === undefined) reason = await tryDeleteGroup(client, group);
+
     if (reason === undefined) deletedGroups.push(group);
     else failureLines.push(`* Group '${group}' could not be deleted due to: ${reason}`);
   }
@@ -134,7 +138,7 @@ export async function deleteCommittedOffsets(
     .catch(toResponseError);
 
   let summary: string;
-  let deletions: OffsetDeletion[];
+  let deletions: OffsetDeletionResult[];
   if (outcome instanceof ResponseError) {
     deletions = partitions.map((partition) => ({ ...partition, error: outcome }));
     summary = formatError(formatJavaMessage(outcome));
@@ -151,9 +155,9 @@ export async function deleteCommittedOffsets(
 async function expandSelections(
   client: ClusterClient,
   selections: readonly TopicSelection[],
-): Promise<{ partitions: TopicPartition[]; failedTopics: OffsetDeletion[] }> {
+): Promise<{ partitions: TopicPartition[]; failedTopics: OffsetDeletionResult[] }> {
   const partitions: TopicPartition[] = [];
-  const failedTopics: OffsetDeletion[] = [];
+  const failedTopics: OffsetDeletionResult[] = [];
   for (const selection of selections) {
     const { topic } = selection;
     if (selection.only !== undefined) {
@@ -167,9 +171,10 @@ async function expandSelections(
   return { partitions, failedTopics };
 }
 
-function formatOffsetDeletions(deletions: readonly OffsetDeletion[]): string[] {
+function formatOffsetDeletions(deletions: readonly OffsetDeletionResult[]): string[] {
   // Kafka sorts by the concatenation of topic and partition, with -1 for an unknown partition.
-  const toSortKey = ({ topic, partition = -1 }: OffsetDeletion): string => `${topic}${partition}`;
+  const toSortKey = ({ topic, partition = -1 }: OffsetDeletionResult): string =>
+    `${topic}${partition}`;
   const rows = [...deletions].sort((left, right) =>
     compareStrings(toSortKey(left), toSortKey(right)),
   );
@@ -215,5 +220,6 @@ export async function deleteStartOffsets(
 function toResponseError(error: unknown): ResponseError {
   if (error instanceof ResponseError) return error;
   if (!(error instanceof NotFoundError)) throw error;
+  // Without a message from the broker, the error gets the default message of Java's client.
   return new ResponseError(Errors.UNKNOWN_TOPIC_OR_PARTITION, error.message, undefined);
 }

@@ -2,7 +2,6 @@
  * Finds groups for Kafka's three group tools. All kinds of groups share one namespace, but each
  * tool must see only those of its own kind.
  */
-import type { Offset, TopicPartition } from '../../../base/ids';
 import { javaHash } from '../../../base/java-hash-map';
 import { CONSUMER_PROTOCOL_TYPE } from '../../../protocol/consumer-protocol';
 import { Errors } from '../../../protocol/errors';
@@ -11,24 +10,18 @@ import {
   describeGroup,
   describeGroupOfType,
   type GroupDescription,
+  type GroupListing,
   listGroupsUnsorted,
 } from '../../../tools/admin/groups';
-import { committedOffsets } from '../../../tools/admin/offsets';
+import { committedOffsets, type PartitionOffset } from '../../../tools/admin/offsets';
 import { ToolError } from '../java-errors';
 import { sortLikeHashMap } from '../java-order';
 
 /** The groups that a tool works on. Consumer groups include those of the classic protocol. */
 export type GroupKind = 'consumer' | 'share' | 'streams';
 
-interface GroupListing {
-  readonly group: string;
-  readonly type: string;
-  readonly protocol: string;
-  readonly state: string;
-}
-
 /** The offsets of a group. The keys have the form `topic-partition`. */
-export type OffsetsByPartition = ReadonlyMap<string, TopicPartition & { readonly offset: Offset }>;
+export type OffsetsByPartition = ReadonlyMap<string, PartitionOffset>;
 
 /** Lists the groups of one kind, in the order in which Kafka prints them. */
 export async function listGroupsOfKind(

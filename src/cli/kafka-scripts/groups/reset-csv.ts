@@ -4,14 +4,13 @@
  * the group, and the file may omit it.
  */
 import { readFileSync } from 'node:fs';
-import type { Offset, TopicPartition } from '../../../base/ids';
 import { errorMessage } from '../../../base/system-error';
+import type { NewOffset } from '../../../tools/admin/offsets';
 import { type Arguments, parseSignedInteger, UsageError } from '../arguments';
 
 /** The offset that a reset gives to a group in one partition. */
-export interface ResetRow extends TopicPartition {
+export interface ResetRow extends NewOffset {
   readonly group: string;
-  readonly newOffset: Offset;
 }
 
 /** Matches a quoted field, in which `""` stands for a quote, or else all up to the next comma. */
@@ -19,7 +18,7 @@ const FIELD = /"(?:[^"]|"")*"|[^,]+/g;
 
 /** Kafka's CSV library quotes every longer value. */
 const MAX_UNQUOTED_LENGTH = 24;
-/** It also quotes a value with any character that precedes the hyphen in ASCII. */
+/** That library also quotes a value with any character that precedes the hyphen in ASCII. */
 const NEEDS_QUOTES = /[^\x2d-\uffff]/;
 
 /** Returns the lines for `--export`. As in Kafka, the last one is empty. */
@@ -36,7 +35,7 @@ export function formatResetCsv(rows: readonly ResetRow[], args: Arguments): stri
 export function readResetCsv(args: Arguments): ResetRow[] {
   const file = args.getRequired('from-file');
   const defaultGroup = findSingleGroup(args);
-  return readLines(file).map((line, index) =>
+  return readNonEmptyLines(file).map((line, index) =>
     parseLine(line, `line ${index + 1} of ${file}`, defaultGroup),
   );
 }
@@ -46,7 +45,7 @@ function findSingleGroup(args: Arguments): string | undefined {
   return groups.length === 1 ? groups[0] : undefined;
 }
 
-function readLines(file: string): string[] {
+function readNonEmptyLines(file: string): string[] {
   try {
     return readFileSync(file, 'utf8').split(/\r?\n/).filter(Boolean);
   } catch (error) {

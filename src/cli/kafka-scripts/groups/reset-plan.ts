@@ -3,7 +3,6 @@
  * `--to-earliest`. Nothing here changes the group: `reset.ts` commits the plan.
  */
 import { groupBy } from '../../../base/group-by';
-import type { Offset, TopicPartition } from '../../../base/ids';
 import { isoDurationMs } from '../../../base/iso-duration';
 import {
   type ClusterClient,
@@ -11,7 +10,7 @@ import {
   partitionName,
 } from '../../../tools/admin/cluster-client';
 import { sharePartitions } from '../../../tools/admin/group-offsets';
-import { committedOffsets, planOffsets } from '../../../tools/admin/offsets';
+import { committedOffsets, type OffsetMove, planOffsets } from '../../../tools/admin/offsets';
 import { type PartitionState, type Position, partitionsOf } from '../../../tools/admin/partitions';
 import { type TopicSelection, topicSelections } from '../../shared/values';
 import { type Arguments, UsageError } from '../arguments';
@@ -22,15 +21,7 @@ import { formatError } from './format';
 import { fetchInputOffsets, type GroupKind, type OffsetsByPartition } from './lookup';
 import { type ResetRow, readResetCsv } from './reset-csv';
 
-interface PlannedOffset extends TopicPartition {
-  /** The offset before the reset, or null if the group has none. */
-  readonly committed: Offset | null;
-  readonly newOffset: Offset;
-  /** The distance from `newOffset` to the end of the partition. */
-  readonly newLag: number;
-}
-
-type Plan = readonly PlannedOffset[];
+type Plan = readonly OffsetMove[];
 type Planner = (client: ClusterClient, group: string) => Promise<Plan>;
 
 /** Matches an ISO 8601 date and time, with an optional zone such as `Z`, `+01` or `+01:00`. */
@@ -52,13 +43,13 @@ function createFilePlanner(rows: readonly ResetRow[], print: Print): Planner {
 
     const topicPlans: Plan[] = [];
     for (const topicRows of groupBy(groupRows, ({ topic }) => topic).values()) {
-      topicPlans.push(await client.retry(() => planTopic(client, group, topicRows)));
+      topicPlans.push(await client.retry(() => planTopicFromFile(client, group, topicRows)));
     }
     return topicPlans.flat();
   };
 }
 
-async function planTopic(
+async function planTopicFromFile(
   client: ClusterClient,
   group: string,
   rows: readonly ResetRow[],
@@ -78,6 +69,7 @@ function createPositionPlanner(kind: GroupKind, args: Arguments, print: Print): 
   const allTopicsOption = kind === 'streams' ? 'all-input-topics' : 'all-topics';
   args.checkNeedsOneOf('reset-offsets', [topicOption, allTopicsOption]);
   const position = parsePosition(args);
+  // Without selections, the plan covers every partition in which the group has an offset.
   const selections = args.has(allTopicsOption)
     ? undefined
     : topicSelections(args.getAll(topicOption));
@@ -113,7 +105,7 @@ async function fetchCurrentOffsets(
   return new Map(partitions.map((partition) => [partitionName(partition), partition]));
 }
 
-function keepCommittedOffset(row: PlannedOffset): PlannedOffset {
+function keepCommittedOffset(row: OffsetMove): OffsetMove {
   // A share group has -1 in a partition that it has not read yet.
   if (row.committed === null || row.committed < 0) return row;
   return { ...row, newOffset: row.committed };
@@ -149,7 +141,7 @@ function parsePosition(args: Arguments): Position {
   if (dateTime !== undefined) return toTimePosition(parseDateTimeMs(dateTime));
 
   const duration = args.get('by-duration');
-  if (duration !== undefined) return toTimePosition(Date.now() - parseDurationMs(duration));
+  if (duration !== undefined) return toTimePosition(Date.now() - parseIsoDurationMs(duration));
 
   // `--to-current` also moves to the end where the group has no offset.
   return { kind: args.has('to-earliest') ? 'earliest' : 'latest' };
@@ -169,7 +161,7 @@ function parseDateTimeMs(text: string): number {
   throw new UsageError(`--to-datetime needs a time such as 2026-01-31T12:00:00.000, not '${text}'`);
 }
 
-function parseDurationMs(text: string): number {
+function parseIsoDurationMs(text: string): number {
   const durationMs = isoDurationMs(text);
   if (durationMs !== undefined) return durationMs;
   throw new UsageError(`--by-duration needs a duration such as P1DT2H30M, not '${text}'`);
@@ -183,14 +175,16 @@ async function fetchSelectedPartitions(
   const selectedPartitions: PartitionState[] = [];
   const missingNames: string[] = [];
   for (const [topic, selectionsInTopic] of groupBy(selections, (selection) => selection.topic)) {
-    const partitions = await fetchPartitions(client, topic);
+    const partitions = await fetchTopicPartitions(client, topic);
     const indexes = new Set(selectionsInTopic.map((selection) => selection.only));
     const isWholeTopic = indexes.has(undefined);
     for (const state of partitions) {
       if (isWholeTopic || indexes.has(state.partition)) selectedPartitions.push(state);
     }
     for (const index of indexes) {
-      if (index !== undefined && index >= partitions.length) missingNames.push(`${topic}-${index}`);
+      if (index !== undefined && index >= partitions.length) {
+        missingNames.push(partitionName({ topic, partition: index }));
+      }
     }
   }
 
@@ -200,7 +194,10 @@ async function fetchSelectedPartitions(
   return selectedPartitions;
 }
 
-async function fetchPartitions(client: ClusterClient, topic: string): Promise<PartitionState[]> {
+async function fetchTopicPartitions(
+  client: ClusterClient,
+  topic: string,
+): Promise<PartitionState[]> {
   try {
     return await partitionsOf(client, topic);
   } catch (error) {

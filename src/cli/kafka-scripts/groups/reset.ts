@@ -27,7 +27,7 @@ const TARGET_OPTIONS = {
   'from-file': defineValue('to the offsets in a file that --export wrote'),
 };
 
-/** The further targets of a reset that `kafka-share-groups` does not have. */
+/** The targets of a reset that `kafka-share-groups` does not have. */
 export const RELATIVE_TARGET_OPTIONS = {
   'shift-by': defineValue('by this number of offsets, which can be negative'),
   'by-duration': defineValue('to this long ago: P1DT2H30M'),
@@ -49,7 +49,7 @@ export function createResetter(kind: GroupKind, args: Arguments, print: Print): 
   return async (client, group) => {
     const plan = await planReset(client, group);
     const rows = sortLikeHashMap(plan, hashPartition).map((row) => ({ group, ...row }));
-    if (args.has('execute') && rows.length > 0) await commit(client, kind, group, rows);
+    if (args.has('execute') && rows.length > 0) await commitOffsets(client, kind, group, rows);
     return rows;
   };
 }
@@ -67,7 +67,7 @@ function checkResetOptions(kind: GroupKind, args: Arguments): void {
 }
 
 /** As in Kafka, only the commit reveals that the name belongs to a group of another kind. */
-async function commit(
+async function commitOffsets(
   client: ClusterClient,
   kind: GroupKind,
   group: string,

@@ -12,11 +12,12 @@ import { comparePartitions, compareStrings } from '../java-order';
 import { type Column, formatTable } from '../table';
 import type { Print, Tool, ToolContext } from '../tool';
 import {
+  type ActionName,
   ALL_TOPICS_OPTION,
-  checkGroupOptions,
   createListAction,
   GROUP_OPTIONS,
   type GroupAction,
+  parseActionName,
   runGroupAction,
 } from './command';
 import { deleteGroups, deleteStartOffsets, findUndeletableGroups } from './delete';
@@ -44,41 +45,47 @@ export const SHARE_GROUPS: Tool = {
     ...RESET_OPTIONS,
   },
   async run(args, context) {
-    checkGroupOptions(args);
+    const actionName = parseActionName(args);
     args.checkNeedsOneOf('delete-offsets', ['topic']);
     args.checkNeedsOneOf('topic', ['reset-offsets', 'delete-offsets']);
     args.checkExcludes('all-topics', ['topic', 'from-file', 'delete']);
     args.checkExcludes('topic', ['from-file']);
 
-    const action = createAction(args, context);
+    const action = createAction(actionName, args, context);
     try {
       await runGroupAction('share', action, args, context);
     } catch (error) {
       // Kafka's script prints the failure and exits with 0, unless a reset cannot even begin.
       const exitsWithZero =
-        error instanceof ToolError || (isRequestError(error) && !args.has('reset-offsets'));
+        error instanceof ToolError || (isRequestError(error) && actionName !== 'reset-offsets');
       if (!exitsWithZero) throw error;
       await context.print(formatCommandFailure('share', formatReason(error, args)));
     }
   },
 };
 
-function createAction(args: Arguments, context: ToolContext): GroupAction {
+function createAction(name: ActionName, args: Arguments, context: ToolContext): GroupAction {
   const { print } = context;
-  if (args.has('list')) return createListAction('share', STATES, args, print);
-  if (args.has('describe')) return (client, groups) => describe(client, groups, args, context);
-  if (args.has('reset-offsets')) return createResetAction(args, print);
-  if (args.has('delete')) {
-    return async (client, groups) => {
-      const undeletableGroups = await findUndeletableGroups(client, 'share', groups);
-      await deleteGroups(client, 'share', groups, print, undeletableGroups);
-    };
+  switch (name) {
+    case 'list':
+      return createListAction('share', STATES, args, print);
+    case 'describe':
+      return (client, groups) => describeShareGroups(client, groups, args, context);
+    case 'delete':
+      return async (client, groups) => {
+        const undeletableGroups = await findUndeletableGroups(client, 'share', groups);
+        await deleteGroups(client, { kind: 'share', groups, undeletableGroups }, print);
+      };
+    case 'reset-offsets':
+      return createResetAction(args, print);
+    case 'delete-offsets': {
+      const group = args.getRequired('group');
+      return (client) => deleteStartOffsets(client, group, args.getAll('topic'), print);
+    }
   }
-
-  const group = args.getRequired('group');
-  return (client) => deleteStartOffsets(client, group, args.getAll('topic'), print);
 }
 
+/** Words a failure as Kafka's script does, which depends on the action. */
 function formatReason(error: unknown, args: Arguments): string {
   if (error instanceof ToolError) return error.message;
   if (args.has('describe')) return formatJavaException(error, 'describeShareGroups');
@@ -101,7 +108,7 @@ function createResetAction(args: Arguments, print: Print): GroupAction {
 }
 
 /** Fetches all groups first, so that it prints no table if one of them is missing. */
-async function describe(
+async function describeShareGroups(
   client: ClusterClient,
   groups: readonly string[],
   args: Arguments,

@@ -84,6 +84,7 @@ async function buildOffsetTable(
     { heading: 'CURRENT-OFFSET', width: 15, isVisible: isVerbose, getValue: (row) => row.offset },
     { heading: 'LEADER-EPOCH', width: 15, isVisible: isVerbose, getValue: (row) => row.epoch },
     { heading: 'LOG-END-OFFSET', width: 15, isVisible: isVerbose, getValue: (row) => row.end },
+    // Kafka pads the last column only with `--verbose`.
     { heading: 'OFFSET-LAG', width: isVerbose ? 15 : 0, getValue: (row) => row.lag },
   ]);
 }

@@ -12,14 +12,20 @@ import { formatExecutionException, formatJavaException, ToolError } from '../jav
 import { sortNamesLikeHashMap } from '../java-order';
 import type { Print, Tool } from '../tool';
 import {
-  checkGroupOptions,
+  type ActionName,
   createListAction,
   GROUP_OPTIONS,
   type GroupAction,
+  parseActionName,
   runGroupAction,
   TOPIC_OPTION,
 } from './command';
-import { deleteCommittedOffsets, deleteGroups, findUndeletableGroups } from './delete';
+import {
+  deleteCommittedOffsets,
+  deleteGroups,
+  findUndeletableGroups,
+  type GroupDeletion,
+} from './delete';
 import { formatCommandFailure, formatError } from './format';
 import { fetchInputOffsets, findGroupState } from './lookup';
 import {
@@ -63,8 +69,10 @@ export const STREAMS_GROUPS: Tool = {
   },
   unsupported: ['topology'],
   async run(args, context) {
+    const actionName = parseActionName(args);
     checkOptions(args);
-    const action = createAction(args, context.print);
+
+    const action = createAction(actionName, args, context.print);
     try {
       await runGroupAction('streams', action, args, context);
       return 0;
@@ -77,7 +85,6 @@ export const STREAMS_GROUPS: Tool = {
 };
 
 function checkOptions(args: Arguments): void {
-  checkGroupOptions(args);
   args.checkNeedsOneOf('delete-offsets', ['input-topic', 'all-input-topics']);
   args.checkNeedsOneOf('input-topic', ['reset-offsets', 'delete-offsets']);
   args.checkExcludes('all-input-topics', ['delete']);
@@ -87,14 +94,22 @@ function checkOptions(args: Arguments): void {
   args.checkNeedsOneOf('delete-internal-topic', ['execute']);
 }
 
-function createAction(args: Arguments, print: Print): GroupAction {
-  if (args.has('list')) return createListAction('streams', STATES, args, print);
-  if (args.has('reset-offsets')) return createResetAction(args, print);
-  if (args.has('delete-offsets')) return createDeleteOffsetsAction(args, print);
-  if (args.has('delete')) return createDeleteAction(args, print);
-  return (client, groups) => describeStreamsGroups(client, groups, args, print);
+function createAction(name: ActionName, args: Arguments, print: Print): GroupAction {
+  switch (name) {
+    case 'list':
+      return createListAction('streams', STATES, args, print);
+    case 'describe':
+      return (client, groups) => describeStreamsGroups(client, groups, args, print);
+    case 'delete':
+      return createDeleteAction(args, print);
+    case 'reset-offsets':
+      return createResetAction(args, print);
+    case 'delete-offsets':
+      return createDeleteOffsetsAction(args, print);
+  }
 }
 
+/** Words a failure as Kafka's script does, which depends on the action. */
 function formatReason(error: Error, args: Arguments): string {
   if (error instanceof ToolError) return error.message;
   if (args.has('describe')) return formatJavaException(error, 'describeStreamsGroups');
@@ -126,7 +141,7 @@ async function selectInputPartitions(
 function createResetAction(args: Arguments, print: Print): GroupAction {
   const resetGroup = createResetter('streams', args, print);
   return async (client, groups) => {
-    const results: ResetRow[][] = [];
+    const rowsPerGroup: ResetRow[][] = [];
     for (const group of sortNamesLikeHashMap(groups)) {
       const state = await findGroupState(client, 'streams', group);
       if (state !== undefined && state !== 'Empty') {
@@ -134,11 +149,11 @@ function createResetAction(args: Arguments, print: Print): GroupAction {
         continue;
       }
 
-      results.push(await resetGroup(client, group));
-      // Without a streams group, the name may be mistyped or belong to another kind of group.
+      rowsPerGroup.push(await resetGroup(client, group));
+      // Without a streams group, the name may be mistyped, so no topic is deleted.
       if (state !== undefined) await deleteTopicsAfterReset(client, group, args, print);
     }
-    await print(...formatResetResult('streams', groups, results.flat(), args));
+    await print(...formatResetResult('streams', groups, rowsPerGroup.flat(), args));
   };
 }
 
@@ -150,7 +165,7 @@ async function deleteTopicsAfterReset(
   print: Print,
 ): Promise<void> {
   const topics = args.has('delete-all-internal-topics')
-    ? await findInternalTopics(client, group, print)
+    ? await planTopicDeletion(client, group, print)
     : args.getAll('delete-internal-topic');
   const [failure] = await deleteTopics(client, topics);
   if (failure === undefined) return;
@@ -170,11 +185,12 @@ function createDeleteAction(args: Arguments, print: Print): GroupAction {
     if (args.has('delete-all-internal-topics')) {
       for (const group of groups) {
         if (undeletableGroups.has(group)) continue;
-        topicsByGroup.set(group, await findInternalTopics(client, group, print));
+        topicsByGroup.set(group, await planTopicDeletion(client, group, print));
       }
     }
 
-    const deletedGroups = await deleteGroups(client, 'streams', groups, print, undeletableGroups);
+    const deletion: GroupDeletion = { kind: 'streams', groups, undeletableGroups };
+    const deletedGroups = await deleteGroups(client, deletion, print);
     await deleteTopicsOfGroups(client, deletedGroups, topicsByGroup, print);
   };
 }
@@ -209,10 +225,10 @@ async function deleteTopicsOfGroups(
 }
 
 /**
- * Finds the changelogs and repartition topics that Kafka Streams has named. A topology can also use
- * a user's topic for these purposes. That must not be deleted, so it is only reported.
+ * Lists the changelogs and repartition topics that Kafka Streams has named. A topology can also use
+ * a user's topic for these purposes. Such a topic must stay, so this prints a message instead.
  */
-async function findInternalTopics(
+async function planTopicDeletion(
   client: ClusterClient,
   group: string,
   print: Print,

@@ -19,6 +19,7 @@ async function rpk(line: string, env = {}) {
     openInput: () => process.stdin,
     write: async (text) => add(text),
     warn: add,
+    isOutputClosed: () => false,
     onStop: () => undefined,
   });
   return { exitCode, output };
