@@ -1,8 +1,8 @@
 /**
- * Moves the listeners of a container to this machine. Each one gets the port under which Docker
- * would publish it, and none is more exposed than it would be in Docker.
+ * Moves the listeners of a compose file's nodes from their containers to this machine. Each gets
+ * the port under which Docker would publish it, and none is more exposed than it would be in
+ * Docker.
  */
-
 import { isIP } from 'node:net';
 import { isLoopback } from '../../base/addresses';
 import { withDefaultListener } from '../../broker/plan/complete-plans';
@@ -11,165 +11,235 @@ import { addressesOf, isThisMachine } from '../../platform/network/host-names';
 import { type Endpoint, isWildcardAddress } from '../../settings/listeners';
 import type { ComposeNode } from './brokers';
 import type { Service } from './file';
-import { hostBindingsOf, usesHostPort } from './ports';
-import { withServiceContext } from './validation';
+import { findHostBindings, type HostBinding, usesHostPort } from './ports';
+import { toServiceError } from './validation';
 
+/** A node whose plan has addresses of this machine instead of the container's. */
 export interface PlacedNode extends ComposeNode {
   /** The listener for applications on this machine. Undefined for a controller. */
   readonly mainListener: string | undefined;
 }
 
+/** A listener with the host and port that it has inside the container. */
 interface Listener extends Endpoint {
   readonly advertised: Endpoint | undefined;
   readonly isForControllers: boolean;
   readonly isForBrokers: boolean;
   /** Undefined if the file does not publish the port. */
-  readonly published: { readonly address: string; readonly port: number | undefined } | undefined;
+  readonly published: HostBinding | undefined;
 }
 
-/** Names that containers use for the Docker host. */
+/** The state that all nodes of a file share while they get their addresses. */
+interface Placement {
+  readonly services: readonly Service[];
+  readonly isSingleNode: boolean;
+  /** The ports of this machine that listeners have taken so far. */
+  readonly takenPorts: Set<number>;
+}
+
+const ANY_FREE_PORT = 0;
+const DEFAULT_LISTENER = { host: '', port: 9092 };
+/** Matches the names that containers use for the Docker host. */
 const DOCKER_HOST =
   /(\.(docker|containers|lima|minikube|orb|rancher-desktop)\.internal|^docker\.for\..*)$/;
-/** Usually that of Docker's bridge, or of the machine on which the file was written. */
+/** Such an address usually belongs to Docker's bridge, or to the machine of the file's author. */
 const PRIVATE_ADDRESS = /^(10|172\.(1[6-9]|2\d|3[01])|192\.168|169\.254)\.[\d.]+$/;
+/** Ranks the candidates for the main listener. Each criterion outweighs all later ones together. */
+const WEIGHTS = { advertised: 16, published: 8, loopback: 4, externalHost: 2, clientsOnly: 1 };
 
-/** A listener whose port is not published and not free gets port 0. Throws OperatorError. */
+/**
+ * Gives the listeners of all nodes their addresses on this machine. A listener whose port is
+ * neither published nor available gets port 0. Throws an OperatorError if two nodes publish the
+ * same port.
+ */
 export async function placeNodes(
   nodes: readonly ComposeNode[],
   services: readonly Service[],
 ): Promise<PlacedNode[]> {
-  const all = nodes.map((node) => ({ node, listeners: listenersOf(node) }));
-  const owners = new Map<number, Service>();
-  for (const { node, listeners } of all) {
-    for (const { port = 0 } of listeners.flatMap(({ published }) => published ?? [])) {
-      const owner = owners.get(port);
-      withServiceContext(node.service, () => {
-        if (port > 0 && owner !== undefined && owner !== node.service)
-          throw new Error(`ports has ${port}, which ${owner.name} publishes too.`);
-      });
-      owners.set(port, node.service);
-    }
-  }
-  const placed: PlacedNode[] = [];
-  for (const { node, listeners } of all) {
-    const others = services.filter((other) => other !== node.service);
-    const portOf = ({ port, advertised, published }: Listener): number => {
-      if (published?.port !== undefined) return published.port;
-      const isForHost = advertised !== undefined && isLoopback(advertised.host);
-      // In a cluster, clients do not expect the container's ports here, and another program may use
-      // them.
-      const wanted = isForHost ? advertised.port || port : nodes.length === 1 ? port : 0;
-      if (owners.has(wanted) || others.some(({ ports }) => usesHostPort(ports, wanted))) return 0;
-      owners.set(wanted, node.service);
-      return wanted;
-    };
-    placed.push(await placeNode(node, listeners, portOf, services));
-  }
-  return placed;
-}
-
-function listenersOf({ plan, service }: ComposeNode): Listener[] {
-  const controllers = plan.controllerNames.length > 0 ? plan.controllerNames : ['CONTROLLER'];
-  return withDefaultListener(plan, { host: '', port: 9092 }).listeners.map((one) => {
-    const advertised = named(plan.advertised, one.name);
-    const isForOthers = advertised !== undefined && !isLocal(advertised.host, [service]);
-    const places = hostBindingsOf(service.ports, one.port);
-    const suitable = places.filter(
-      ({ address }) => address === '' || isLoopback(address) !== isForOthers,
-    );
-    return {
-      ...one,
-      advertised,
-      isForControllers: controllers.includes(one.name),
-      isForBrokers: one.name === interBrokerName(plan),
-      published: suitable.find(({ port }) => port === advertised?.port) ?? suitable[0] ?? places[0],
-    };
-  });
-}
-
-/** Whether the host is this machine, or a container. */
-const isLocal = (host: string, services: readonly Service[]): boolean =>
-  isWildcardAddress(host) || isLoopback(host) || services.some(({ hosts }) => hosts.includes(host));
-
-async function placeNode(
-  node: ComposeNode,
-  listeners: readonly Listener[],
-  portOf: (listener: Listener) => number,
-  services: readonly Service[],
-): Promise<PlacedNode> {
-  const notes = [...node.notes];
-  const main = mainOf(listeners, services);
-  const [bound, told]: [Endpoint[], Endpoint[]] = [[], []];
-  for (const listener of listeners) {
-    const { name, published, advertised } = listener;
-    const port = portOf(listener);
-    const address = isLoopback(listener.host) ? 'localhost' : (published?.address ?? 'localhost');
-    const host = address || (isWildcardAddress(listener.host) ? listener.host : '');
-    // Clients of `localhost` may try either loopback address.
-    bound.push({ name, port, host: host === '127.0.0.1' || host === '::1' ? 'localhost' : host });
-    if (advertised === undefined) continue;
-    // Containers can use a second listener under a name that this machine does not know.
-    const isNeededHere =
-      listener === main ||
-      listener.isForBrokers ||
-      listener.isForControllers ||
-      published === undefined;
-    const staysHere =
-      isLocal(advertised.host, services) ||
-      (isNeededHere && !(await isReachable(advertised.host, isLoopback(host))));
-    if (staysHere)
-      told.push({ name, port, host: isLoopback(advertised.host) ? advertised.host : 'localhost' });
-    else told.push({ ...advertised, port: advertised.port || port });
-    if (staysHere && listener === main && !isLocal(advertised.host, services)) {
-      notes.push(
-        `Clients on this machine cannot reach ${advertised.host}, ` +
-          `so the listener ${name} is advertised as localhost.`,
-      );
-    } else if (!staysHere && isLoopback(host)) {
-      notes.push(
-        `Only this machine can reach the listener ${name}. ` +
-          'For others, publish its port in the file, or use --host.',
-      );
-    }
-  }
-  const unmatched = node.plan.advertised.filter(({ name }) => !named(bound, name));
-  const plan = { ...node.plan, listeners: bound, advertised: [...told, ...unmatched] };
-  return { ...node, plan, notes, mainListener: main?.name };
-}
-
-/** A public IP address can belong to a proxy or a router in front of this machine. */
-async function isReachable(host: string, listensOnLoopback: boolean): Promise<boolean> {
-  if (DOCKER_HOST.test(host) || PRIVATE_ADDRESS.test(host))
-    return !listensOnLoopback && isThisMachine(host);
-  return isIP(host) !== 0 || (await addressesOf(host)).length > 0;
-}
-
-/** The listener that the author of the file most likely intended for this machine. */
-function mainOf(
-  listeners: readonly Listener[],
-  services: readonly Service[],
-): Listener | undefined {
-  const rank = ({ advertised, published, isForBrokers }: Listener): number =>
-    (advertised === undefined ? 0 : 16) +
-    (published === undefined ? 0 : 8) +
-    (isLoopback(advertised?.host ?? '') ? 4 : 0) +
-    (isLocal(advertised?.host ?? '', services) ? 0 : 2) +
-    (isForBrokers ? 0 : 1);
-  return listeners
-    .filter(({ isForControllers }) => !isForControllers)
-    .sort((one, other) => rank(other) - rank(one))[0];
+  const takenPorts = collectPublishedPorts(nodes);
+  const placement = { services, isSingleNode: nodes.length === 1, takenPorts };
+  const placedNodes: PlacedNode[] = [];
+  for (const node of nodes) placedNodes.push(await placeNode(node, placement));
+  return placedNodes;
 }
 
 /**
- * Other machines cannot use a listener that is advertised as `localhost`, so it does not stay open
- * to them, even if Docker published its port.
+ * Binds each listener that is advertised as `localhost` to loopback, even if Docker would publish
+ * its port. Other machines could not use it anyway.
  */
 export function restrictToLoopback(plan: NodePlan): NodePlan {
-  const listeners = plan.listeners.map((one) => {
-    const host = named(plan.advertised, one.name)?.host ?? 'localhost';
-    return isLoopback(host) && !isLoopback(one.host)
-      ? { ...one, host: host === '127.0.0.1' ? 'localhost' : host }
-      : one;
+  const listeners = plan.listeners.map((listener) => {
+    const advertisedHost = named(plan.advertised, listener.name)?.host ?? 'localhost';
+    if (!isLoopback(advertisedHost) || isLoopback(listener.host)) return listener;
+    return { ...listener, host: advertisedHost === '127.0.0.1' ? 'localhost' : advertisedHost };
   });
   return { ...plan, listeners };
+}
+
+function collectPublishedPorts(nodes: readonly ComposeNode[]): Set<number> {
+  const ownerByPort = new Map<number, Service>();
+  for (const node of nodes) {
+    for (const { published } of describeListeners(node)) {
+      const port = published?.port ?? ANY_FREE_PORT;
+      if (port === ANY_FREE_PORT) continue;
+
+      const owner = ownerByPort.get(port);
+      if (owner !== undefined && owner !== node.service) {
+        const conflict = new Error(`ports has ${port}, which ${owner.name} publishes too.`);
+        throw toServiceError(node.service, conflict);
+      }
+      ownerByPort.set(port, node.service);
+    }
+  }
+  return new Set(ownerByPort.keys());
+}
+
+function describeListeners({ plan, service }: ComposeNode): Listener[] {
+  const controllerNames = plan.controllerNames.length > 0 ? plan.controllerNames : ['CONTROLLER'];
+  return withDefaultListener(plan, DEFAULT_LISTENER).listeners.map((endpoint) => {
+    const advertised = named(plan.advertised, endpoint.name);
+    return {
+      ...endpoint,
+      advertised,
+      isForControllers: controllerNames.includes(endpoint.name),
+      isForBrokers: endpoint.name === interBrokerName(plan),
+      published: chooseBinding(service, endpoint.port, advertised),
+    };
+  });
+}
+
+/** A file can publish a port several times. This prefers the advertised binding. */
+function chooseBinding(
+  service: Service,
+  containerPort: number,
+  advertised: Endpoint | undefined,
+): HostBinding | undefined {
+  const isForLocalClients = advertised === undefined || isLocal(advertised.host, [service]);
+  const bindings = findHostBindings(service.ports, containerPort);
+  const suitableBindings = bindings.filter(
+    ({ address }) => address === '' || isLoopback(address) === isForLocalClients,
+  );
+  const exactBinding = suitableBindings.find(({ port }) => port === advertised?.port);
+  return exactBinding ?? suitableBindings[0] ?? bindings[0];
+}
+
+async function placeNode(node: ComposeNode, placement: Placement): Promise<PlacedNode> {
+  const listeners = describeListeners(node);
+  const mainListener = chooseMainListener(listeners, placement.services);
+  const boundEndpoints: Endpoint[] = [];
+  const advertisedEndpoints: Endpoint[] = [];
+  const notes = [...node.notes];
+
+  for (const listener of listeners) {
+    const host = chooseBindHost(listener);
+    const port = takePort(listener, node.service, placement);
+    const bound = { name: listener.name, port, host };
+    boundEndpoints.push(bound);
+
+    const isMain = listener === mainListener;
+    const { endpoint, note } = await advertise(listener, { bound, isMain }, placement.services);
+    if (endpoint !== undefined) advertisedEndpoints.push(endpoint);
+    if (note !== undefined) notes.push(note);
+  }
+
+  const unboundEndpoints = node.plan.advertised.filter(({ name }) => !named(boundEndpoints, name));
+  const advertised = [...advertisedEndpoints, ...unboundEndpoints];
+  const plan = { ...node.plan, listeners: boundEndpoints, advertised };
+  return { ...node, plan, notes, mainListener: mainListener?.name };
+}
+
+/** Returns the listener that the author of the file most likely intended for this machine. */
+function chooseMainListener(
+  listeners: readonly Listener[],
+  services: readonly Service[],
+): Listener | undefined {
+  const candidates = listeners.filter(({ isForControllers }) => !isForControllers);
+  candidates.sort((left, right) => scoreListener(right, services) - scoreListener(left, services));
+  return candidates[0];
+}
+
+function scoreListener(listener: Listener, services: readonly Service[]): number {
+  const advertisedHost = listener.advertised?.host ?? '';
+  let score = 0;
+  if (listener.advertised !== undefined) score += WEIGHTS.advertised;
+  if (listener.published !== undefined) score += WEIGHTS.published;
+  if (isLoopback(advertisedHost)) score += WEIGHTS.loopback;
+  if (!isLocal(advertisedHost, services)) score += WEIGHTS.externalHost;
+  if (!listener.isForBrokers) score += WEIGHTS.clientsOnly;
+  return score;
+}
+
+/** Returns the host to listen on. An empty one means all interfaces. */
+function chooseBindHost({ host, published }: Listener): string {
+  if (isLoopback(host) || published === undefined) return 'localhost';
+  // Clients of `localhost` may try either loopback address.
+  if (published.address === '127.0.0.1' || published.address === '::1') return 'localhost';
+  if (published.address !== '') return published.address;
+  return isWildcardAddress(host) ? host : '';
+}
+
+function takePort(listener: Listener, service: Service, placement: Placement): number {
+  if (listener.published?.port !== undefined) return listener.published.port;
+
+  const { services, takenPorts } = placement;
+  const port = choosePreferredPort(listener, placement);
+  const isPublishedElsewhere = services.some(
+    (other) => other !== service && usesHostPort(other.ports, port),
+  );
+  if (takenPorts.has(port) || isPublishedElsewhere) return ANY_FREE_PORT;
+  takenPorts.add(port);
+  return port;
+}
+
+function choosePreferredPort({ port, advertised }: Listener, { isSingleNode }: Placement): number {
+  if (advertised !== undefined && isLoopback(advertised.host)) return advertised.port || port;
+  // The clients of a cluster do not expect the container's ports on this machine, and another
+  // program may use them.
+  return isSingleNode ? port : ANY_FREE_PORT;
+}
+
+/** Chooses the address that a listener advertises, with a note if it may surprise the user. */
+async function advertise(
+  listener: Listener,
+  { bound, isMain }: { bound: Endpoint; isMain: boolean },
+  services: readonly Service[],
+): Promise<{ endpoint?: Endpoint; note?: string }> {
+  const { name, advertised, published, isForBrokers, isForControllers } = listener;
+  if (advertised === undefined) return {};
+  if (isLoopback(advertised.host)) return { endpoint: { ...bound, host: advertised.host } };
+  const localEndpoint = { ...bound, host: 'localhost' };
+  if (isLocal(advertised.host, services)) return { endpoint: localEndpoint };
+
+  // Any other listener may serve containers, under a name that this machine does not know.
+  const isUsedLocally = isMain || isForBrokers || isForControllers || published === undefined;
+  if (isUsedLocally && !(await isReachable(advertised.host, bound.host))) {
+    if (!isMain) return { endpoint: localEndpoint };
+    const note =
+      `Clients on this machine cannot reach ${advertised.host}, ` +
+      `so the listener ${name} is advertised as localhost.`;
+    return { endpoint: localEndpoint, note };
+  }
+
+  const endpoint = { ...advertised, port: advertised.port || bound.port };
+  if (!isLoopback(bound.host)) return { endpoint };
+  const note =
+    `Only this machine can reach the listener ${name}. ` +
+    'For others, publish its port in the file, or use --host.';
+  return { endpoint, note };
+}
+
+/** Whether the host is this machine, or the container of one of the services. */
+function isLocal(host: string, services: readonly Service[]): boolean {
+  if (isWildcardAddress(host) || isLoopback(host)) return true;
+  return services.some(({ hosts }) => hosts.includes(host));
+}
+
+async function isReachable(advertisedHost: string, boundHost: string): Promise<boolean> {
+  if (DOCKER_HOST.test(advertisedHost) || PRIVATE_ADDRESS.test(advertisedHost)) {
+    return !isLoopback(boundHost) && isThisMachine(advertisedHost);
+  }
+  // A public IP address can belong to a proxy or a router in front of this machine.
+  if (isIP(advertisedHost) !== 0) return true;
+  const addresses = await addressesOf(advertisedHost);
+  return addresses.length > 0;
 }

@@ -1,5 +1,7 @@
-/** Finds the services that run a node of Kafka or Redpanda, their settings, and their clusters. */
-
+/**
+ * Finds the services of a compose file that run a node of Kafka or Redpanda, reads the settings
+ * that each would have in its container, and groups the nodes into clusters.
+ */
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import { isLoopback } from '../../base/addresses';
@@ -13,14 +15,16 @@ import { translate } from '../container/translate';
 import { readProperties } from '../shared/properties-file';
 import { settingsOf } from '../shared/values';
 import type { Service } from './file';
-import { mountedPath } from './mounts';
-import { type Call, callsOf } from './shell';
+import { findHostPath } from './mounts';
+import { type Call, findCalls } from './shell';
 import { UNKNOWN } from './shell-words';
-import { checkIdentity, checkUnset, withServiceContext } from './validation';
+import { checkIdentity, checkUnsetReferences, withServiceContext } from './validation';
 import type { Variables } from './variables';
 
+/** A broker or controller, as the compose file describes it. */
 export interface ComposeNode {
   readonly service: Service;
+  /** The environment of the node, including what its command exports. */
   readonly variables: Variables;
   /** The node's plan inside the container, but without its data directories. */
   readonly plan: NodePlan;
@@ -28,182 +32,246 @@ export interface ComposeNode {
   readonly peers: readonly string[];
   /** The ports in the container on which it serves the schema registry. */
   readonly registryPorts: readonly number[];
+  /** Warnings for the user, in complete sentences. */
   readonly notes: readonly string[];
 }
 
+// These patterns accept an image from any registry, with any tag or digest.
 const BROKER_IMAGE =
   /(^|\/)(ottla|kafka|kafka-native|cp-(enterprise-)?kafka|cp-server|confluent-local)([:@]|$)/;
 const BITNAMI_IMAGE = /(^|\/)bitnami\w*\//;
 const REDPANDA_IMAGE = /(^|\/)redpanda([:@]|$)/;
 const REGISTRY_IMAGE = /(^|\/)(ottla|cp-schema-registry)([:@]|$)/;
+const IMAGE_TAG = /:[^/]*$/;
+
+/** Matches service names such as `zk`, `zk-1` and `zoo2`. */
+const SHORT_ZOOKEEPER_NAME = /^(zk|zoo)[-_]?\d*$/;
+/** Matches the position before `/chroot` in `host:2181/chroot`. */
+const CHROOT_START = /(?=\/.)/;
+/** Matches the variables that configure a broker, but no client. */
 const BROKER_VARIABLE =
   /^KAFKA_(CFG_)?(PROCESS_ROLES|(ADVERTISED_)?LISTENERS|ADVERTISED_HOST_NAME)$/;
+/** Matches the programs with which the images start a broker. */
 export const START_PROGRAM =
   /^(run|launch|kafka-server-start|start-kafka|(.*[-_])?entrypoint|ottla)$/;
+/** Matches the programs of a container that only runs tools, or idles. */
 const CLIENT_PROGRAM = /^(kafka-(?!storage)|rpk$|sleep$|tail$)/;
 /** These are paths in the container. On this machine, they could hold the data of a real Kafka. */
 const DIR_SETTINGS = ['log.dirs', 'log.dir', 'metadata.log.dir'];
 
-export const isZookeeper = ({ name, image }: Service): boolean =>
-  /zookeeper/i.test(`${name} ${image.replace(/:[^/]*$/, '')}`) || /^(zk|zoo)[-_]?\d*$/.test(name);
-
-export const hasKafkaImage = ({ image }: Service): boolean =>
-  BROKER_IMAGE.test(image) || REDPANDA_IMAGE.test(image);
-
-/** A service that only runs tools has the same image, but none of the variables. */
-export const runsRegistry = ({ image, variables, hosts }: Service): boolean =>
-  REGISTRY_IMAGE.test(image) && isRegistry(variables, hosts);
-
-/** Empty if there is none. */
+/** Returns the services that run a broker or controller, in the order of the file. */
 export function findBrokers(services: readonly Service[]): Service[] {
   const candidates = services.filter((service) => !runsRegistry(service));
-  const all = candidates.map((service) => {
-    const calls = callsOf(service, service.command);
-    const runs = (pattern: RegExp) => calls.some(({ program }) => pattern.test(program));
-    // A container that creates topics has the same image, and often the same variables.
-    const starts = service.command.length === 0 || runs(START_PROGRAM);
-    const hasVariables = Object.keys(service.variables).some((name) => BROKER_VARIABLE.test(name));
-    return {
-      service,
-      isRedpanda: redpandaFlags(service) !== undefined,
-      hasImage: BROKER_IMAGE.test(service.image),
-      isConfigured: hasVariables && (starts || !runs(CLIENT_PROGRAM)),
-      starts: starts && !isZookeeper(service),
-    };
-  });
-  // An application can share its `env_file` with the broker. So only the best matches count.
-  const kinds = [
-    all.filter(({ hasImage, isConfigured }) => hasImage && isConfigured),
-    all.filter(({ isConfigured }) => isConfigured),
-    all.filter(({ hasImage, starts }) => hasImage && starts),
-  ];
-  const surest = kinds.find((kind) => kind.length > 0) ?? [];
-  return all.filter((one) => one.isRedpanda || surest.includes(one)).map(({ service }) => service);
-}
-
-/** Undefined unless the service starts Redpanda. */
-function redpandaFlags(service: Service): string[] | undefined {
-  const { image, command } = service;
-  const isRedpanda = REDPANDA_IMAGE.test(image);
-  if (command.length === 0) return isRedpanda ? [] : undefined;
-  return callsOf(service, command)
-    .map(({ program, args }) => (program === 'entrypoint' ? args : [program, ...args]))
-    .filter((words) => isRedpanda || splitRpkArgs(words).includes('redpanda'))
-    .map(startFlags)
-    .find((flags) => flags !== undefined);
-}
-
-/** `overriding` are variables of the shell. Throws an Error that names the service. */
-export function readNode(service: Service, overriding: Variables, log: Logger): ComposeNode {
-  return withServiceContext(service, () => {
-    const [problem] = service.problems;
-    if (problem !== undefined) throw new Error(problem);
-    const locate = (path: string) => mountedPath(service.mounts, path);
-    const flags = redpandaFlags(service);
-    if (flags === undefined) return kafkaNode(service, overriding, log);
-    const { variables } = service;
-    const { plan, seeds, registries, notes } = redpandaNode(flags, { variables, locate });
-    return {
-      service,
-      variables,
-      plan,
-      peers: seeds.map(({ host }) => host),
-      registryPorts: registries.map(({ port }) => port),
-      notes,
-    };
-  });
-}
-
-function kafkaNode(service: Service, overriding: Variables, log: Logger): ComposeNode {
-  const notes = checkUnset(service);
-  const locate = (path: string) =>
-    mountedPath(service.mounts, posix.resolve(service.workingDir, path));
-  const calls = callsOf(service, service.command);
-  const start = calls.filter(({ program }) => START_PROGRAM.test(program)).at(-1);
-  const isKnown = ([name, value = '']: readonly [string, string | undefined]): boolean => {
-    if (!value.includes(UNKNOWN)) return true;
-    notes.push(
-      `ottla does not run its command, so it does not know the value assigned to ${name}.`,
-    );
-    return false;
-  };
-  const exported = Object.entries(start?.exported ?? {}).filter(([name]) =>
-    /^KAFKA_|^CLUSTER_ID$/.test(name),
+  const kafkaServices = findKafkaServices(candidates);
+  return candidates.filter(
+    (service) => kafkaServices.includes(service) || findRedpandaFlags(service) !== undefined,
   );
-  const variables = withoutCommands({
-    // The image itself sets this variable.
-    ...(BITNAMI_IMAGE.test(service.image) && { BITNAMI_APP_NAME: 'kafka' }),
-    ...service.variables,
-    ...Object.fromEntries(exported.filter(isKnown)),
-    ...overriding,
-  });
-  const [path, ...rest] = start?.program === 'kafka-server-start' ? start.args : [];
-  const file = path === undefined ? undefined : locate(path);
-  const overrides = [
-    ...settingsOf(
-      rest.filter((word) => word.includes('=')),
-      '--override',
-    ),
-  ];
-  const { plan: all, zookeeper = '' } = translate(
-    {
-      variables,
-      locate,
-      file: file !== undefined && existsSync(file) ? readProperties(file) : undefined,
-      overrides: new Map([...overrides, ...scramUsers(calls)].filter(isKnown)),
-    },
-    log,
-  );
-  checkIdentity(toSettings(all));
-  const plan = withoutSettings(all, DIR_SETTINGS);
-  const [servers, root = ''] = zookeeper.split(/(?=\/.)/);
-  const addresses =
-    plan.roles.length > 0
-      ? [...plan.voters, ...plan.bootstrapServers].map(({ host, port }) => [host, port] as const)
-      : splitList(servers).map((server) => server.split(':'));
-  const peers = addresses.flatMap(([host = '', port]) => {
-    if (!isLoopback(host)) return host + root;
-    return service.isOnHostNetwork ? `localhost:${port}${root}` : [];
-  });
-  const registryPorts = splitList(plan.settings.get(REGISTRY_PORT)).map(Number);
-  return { service, variables, plan, peers, registryPorts, notes };
 }
 
 /**
- * wurstmeister/kafka runs commands that find the host and the published port. Outside a container
- * they must not run, and the results are known. `addresses.ts` corrects the port.
+ * Reads the node that a service of `findBrokers` runs. For Kafka, `variableOverrides` replace the
+ * variables of the service. Throws an OperatorError that names the service.
  */
-function withoutCommands(variables: Variables): Variables {
-  const answered = (value = '') =>
-    value.replaceAll('_{HOSTNAME_COMMAND}', 'localhost').replaceAll('_{PORT_COMMAND}', '0');
-  return Object.fromEntries(
-    Object.entries(variables).map(([name, value]) => [name, answered(value)]),
-  );
+export function readNode(service: Service, variableOverrides: Variables, log: Logger): ComposeNode {
+  return withServiceContext(service, () => {
+    const [problem] = service.problems;
+    if (problem !== undefined) throw new Error(problem);
+
+    const redpandaFlags = findRedpandaFlags(service);
+    if (redpandaFlags !== undefined) return readRedpandaService(service, redpandaFlags);
+    return readKafkaService(service, variableOverrides, log);
+  });
 }
 
-/** The users of `kafka-storage format --add-scram`. */
-function scramUsers(calls: readonly Call[]): [string, string][] {
-  const users = calls
-    .filter(({ program }) => program === 'kafka-storage')
-    .flatMap(({ args }) =>
-      args.filter((_word, at) => ['--add-scram', '-S'].includes(args[at - 1] ?? '')),
-    );
-  return users.length === 0 ? [] : [['ottla.format.add.scram', users.join('\n')]];
-}
-
-/** Nodes belong to one cluster if one names the other, or if both name the same peer. */
-export function clustersOf<Node extends ComposeNode>(nodes: readonly Node[]): Node[][] {
-  const names = (one: ComposeNode, other: ComposeNode): boolean =>
-    one.peers.some((peer) => other.peers.includes(peer) || other.service.hosts.includes(peer));
+/** Groups the nodes. Two belong together if one names the other, or both name the same peer. */
+export function groupIntoClusters<Node extends ComposeNode>(nodes: readonly Node[]): Node[][] {
   const clusters: Node[][] = [];
-  for (const first of nodes) {
-    if (clusters.flat().includes(first)) continue;
-    const members = new Set([first]);
+  for (const seed of nodes) {
+    if (clusters.some((cluster) => cluster.includes(seed))) continue;
+
+    // The iteration also visits the members that it adds.
+    const members = new Set([seed]);
     for (const member of members) {
-      for (const other of nodes)
-        if (names(member, other) || names(other, member)) members.add(other);
+      for (const node of nodes) {
+        if (refersTo(member, node) || refersTo(node, member)) members.add(node);
+      }
     }
     clusters.push(nodes.filter((node) => members.has(node)));
   }
   return clusters;
+}
+
+/** Whether the name or the image of the service suggests ZooKeeper. */
+export function isZookeeper({ name, image }: Service): boolean {
+  const repository = image.replace(IMAGE_TAG, '');
+  return /zookeeper/i.test(`${name} ${repository}`) || SHORT_ZOOKEEPER_NAME.test(name);
+}
+
+/** Whether the service has an image of Kafka or Redpanda, whatever it runs in it. */
+export function hasKafkaImage({ image }: Service): boolean {
+  return BROKER_IMAGE.test(image) || REDPANDA_IMAGE.test(image);
+}
+
+/** Whether the service runs a schema registry, and not just the tools in a registry's image. */
+export function runsRegistry({ image, variables, hosts }: Service): boolean {
+  return REGISTRY_IMAGE.test(image) && isRegistry(variables, hosts);
+}
+
+function refersTo(node: ComposeNode, other: ComposeNode): boolean {
+  return node.peers.some(
+    (peer) => other.peers.includes(peer) || other.service.hosts.includes(peer),
+  );
+}
+
+/** An application can share its `env_file` with the broker, so only the best matches count. */
+function findKafkaServices(services: readonly Service[]): Service[] {
+  const configuredServices = services.filter(isConfiguredAsBroker);
+  const bestMatches = configuredServices.filter(({ image }) => BROKER_IMAGE.test(image));
+  if (bestMatches.length > 0) return bestMatches;
+  if (configuredServices.length > 0) return configuredServices;
+  return services.filter(
+    (service) => BROKER_IMAGE.test(service.image) && startsServer(service) && !isZookeeper(service),
+  );
+}
+
+function isConfiguredAsBroker(service: Service): boolean {
+  if (!Object.keys(service.variables).some((name) => BROKER_VARIABLE.test(name))) return false;
+  // A container that creates topics has the same image, and often the same variables.
+  return startsServer(service) || !runsProgram(service, CLIENT_PROGRAM);
+}
+
+function startsServer(service: Service): boolean {
+  return service.command.length === 0 || runsProgram(service, START_PROGRAM);
+}
+
+function runsProgram(service: Service, pattern: RegExp): boolean {
+  return findCalls(service, service.command).some(({ program }) => pattern.test(program));
+}
+
+/** Returns the flags of `redpanda start`, or undefined if the service does not start Redpanda. */
+function findRedpandaFlags(service: Service): string[] | undefined {
+  const hasRedpandaImage = REDPANDA_IMAGE.test(service.image);
+  if (service.command.length === 0) return hasRedpandaImage ? [] : undefined;
+  return findCalls(service, service.command)
+    .map(({ program, args }) => (program === 'entrypoint' ? args : [program, ...args]))
+    .filter((words) => hasRedpandaImage || splitRpkArgs(words).includes('redpanda'))
+    .map(startFlags)
+    .find((flags) => flags !== undefined);
+}
+
+function readRedpandaService(service: Service, flags: string[]): ComposeNode {
+  const { variables, mounts } = service;
+  const locate = (path: string) => findHostPath(mounts, path);
+  const { plan, seeds, registries, notes } = redpandaNode(flags, { variables, locate });
+  const peers = seeds.map(({ host }) => host);
+  const registryPorts = registries.map(({ port }) => port);
+  return { service, variables, plan, peers, registryPorts, notes };
+}
+
+function readKafkaService(
+  service: Service,
+  variableOverrides: Variables,
+  log: Logger,
+): ComposeNode {
+  const notes = checkUnsetReferences(service);
+  const calls = findCalls(service, service.command);
+  const startCall = calls.filter(({ program }) => START_PROGRAM.test(program)).at(-1);
+
+  // Bitnami's image sets this variable itself.
+  const imageVariables = BITNAMI_IMAGE.test(service.image) ? { BITNAMI_APP_NAME: 'kafka' } : {};
+  const variables = replaceCommandPlaceholders({
+    ...imageVariables,
+    ...service.variables,
+    ...Object.fromEntries(dropUnknownValues(findKafkaExports(startCall), notes)),
+    ...variableOverrides,
+  });
+
+  const locate = (path: string) =>
+    findHostPath(service.mounts, posix.resolve(service.workingDir, path));
+  const serverArgs = startCall?.program === 'kafka-server-start' ? startCall.args : [];
+  const [propertiesPath, ...flags] = serverArgs;
+  const hostPath = propertiesPath === undefined ? undefined : locate(propertiesPath);
+  const overrides = dropUnknownValues(findOverrides(flags, calls), notes);
+  const file = hostPath && existsSync(hostPath) ? readProperties(hostPath) : undefined;
+
+  const translation = translate({ variables, locate, file, overrides }, log);
+  checkIdentity(toSettings(translation.plan));
+
+  const plan = withoutSettings(translation.plan, DIR_SETTINGS);
+  const peers = listPeers(service, plan, translation.zookeeper);
+  const registryPorts = splitList(plan.settings.get(REGISTRY_PORT)).map(Number);
+  return { service, variables, plan, peers, registryPorts, notes };
+}
+
+function findKafkaExports(startCall: Call | undefined): Map<string, string> {
+  const variables = Object.entries(startCall?.exported ?? {});
+  return new Map(variables.filter(([name]) => name.startsWith('KAFKA_') || name === 'CLUSTER_ID'));
+}
+
+/** Returns the settings from `--override`, and the users of `kafka-storage format --add-scram`. */
+function findOverrides(
+  serverFlags: readonly string[],
+  calls: readonly Call[],
+): Map<string, string> {
+  const assignments = serverFlags.filter((word) => word.includes('='));
+  const overrides = new Map(settingsOf(assignments, '--override'));
+  const scramUsers = calls.flatMap(findScramUsers);
+  if (scramUsers.length > 0) overrides.set('ottla.format.add.scram', scramUsers.join('\n'));
+  return overrides;
+}
+
+function findScramUsers({ program, args }: Call): string[] {
+  if (program !== 'kafka-storage') return [];
+  return args.filter(
+    (_arg, index) => args[index - 1] === '--add-scram' || args[index - 1] === '-S',
+  );
+}
+
+/** Leaves out the values that only a running shell knows, and appends a note for each. */
+function dropUnknownValues(
+  values: ReadonlyMap<string, string>,
+  notes: string[],
+): Map<string, string> {
+  const knownValues = new Map<string, string>();
+  for (const [name, value] of values) {
+    if (value.includes(UNKNOWN)) {
+      notes.push(
+        `ottla does not run its command, so it does not know the value assigned to ${name}.`,
+      );
+    } else {
+      knownValues.set(name, value);
+    }
+  }
+  return knownValues;
+}
+
+/**
+ * wurstmeister/kafka runs commands that find the host and the published port. Outside a container
+ * they must not run, and the results are known. `placeNodes` later corrects the port.
+ */
+function replaceCommandPlaceholders(variables: Variables): Variables {
+  const replace = (value = '') =>
+    value.replaceAll('_{HOSTNAME_COMMAND}', 'localhost').replaceAll('_{PORT_COMMAND}', '0');
+  return Object.fromEntries(
+    Object.entries(variables).map(([name, value]) => [name, replace(value)]),
+  );
+}
+
+/** Each peer includes ZooKeeper's chroot, because several clusters can share one ZooKeeper. */
+function listPeers(service: Service, plan: NodePlan, zookeeperConnect = ''): string[] {
+  const [servers, chroot = ''] = zookeeperConnect.split(CHROOT_START);
+  const zookeepers = splitList(servers).map((server) => {
+    const [host = '', port] = server.split(':');
+    return { host, port };
+  });
+  const usesKraft = plan.roles.length > 0;
+  const addresses = usesKraft ? [...plan.voters, ...plan.bootstrapServers] : zookeepers;
+
+  const peers: string[] = [];
+  for (const { host, port } of addresses) {
+    // A loopback address leads to another container only on the host's network.
+    if (!isLoopback(host)) peers.push(`${host}${chroot}`);
+    else if (service.isOnHostNetwork) peers.push(`localhost:${port}${chroot}`);
+  }
+  return peers;
 }

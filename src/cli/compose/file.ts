@@ -1,13 +1,25 @@
-/** Reads the services of a compose file. Source: the Compose Specification. */
+/**
+ * Parses a compose file into `Service` objects, with `include`, `extends` and `${NAME}` resolved.
+ * This step knows nothing about Kafka. Source: the Compose Specification.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, posix, resolve } from 'node:path';
 import { splitList } from '../../base/split-list';
 import { errorMessage } from '../../base/system-error';
-import { environmentOf, type Fields, isMap, listOf, mapOf, namesOf, stringOf } from './fields';
+import {
+  type Fields,
+  isMap,
+  readEnvironment,
+  readList,
+  readMap,
+  readNames,
+  readString,
+  toList,
+} from './fields';
 import { type Mount, readMounts } from './mounts';
 import { ALL_PORTS, type PortMapping, readPorts } from './ports';
 import { splitWords } from './shell-words';
-import { interpolate, readVariables, type Variables } from './variables';
+import { interpolate, readEnvFile, type Variables } from './variables';
 
 export interface Service {
   readonly name: string;
@@ -18,9 +30,10 @@ export interface Service {
   /** The names and addresses of the container, which exist only in Docker's network. */
   readonly hosts: readonly string[];
   readonly isOnHostNetwork: boolean;
+  /** The container's environment, from `env_file` and `environment`. */
   readonly variables: Variables;
-  /** For each variable of the service, a variable of the shell that it needs and did not get. */
-  readonly unset: ReadonlyMap<string, string>;
+  /** Maps a variable of the container to the name of an unset `${NAME}` in its value. */
+  readonly unsetReferences: ReadonlyMap<string, string>;
   /** The arguments of `entrypoint` and `command`. Empty for the default of the image. */
   readonly command: readonly string[];
   /** The commands of `post_start`. */
@@ -30,195 +43,295 @@ export interface Service {
   readonly ports: readonly PortMapping[];
   readonly mounts: readonly Mount[];
   readonly dependsOn: readonly string[];
-  /** What is missing on this machine, such as an `env_file`. It matters only for brokers. */
+  /** What is missing on this machine, such as an `env_file`. It is an error only for brokers. */
   readonly problems: readonly string[];
 }
 
-/** One file, and the values for its `${NAME}`. */
-interface Source {
+interface ComposeFile {
   readonly path: string;
-  readonly top: Fields;
-  readonly outside: Variables;
+  readonly topLevel: Fields;
+  /** The values for `${NAME}`, from the user's shell and `.env`. */
+  readonly hostVariables: Variables;
 }
 
-/** Files and services that refer to each other more deeply than this form a cycle. */
-const MAX_DEPTH = 20;
-/** Large files use anchors in each of their many services. */
-const MAX_ALIASES = 100_000;
-const HOST_BINDING = 'com.docker.network.bridge.host_binding_ipv4';
+interface Networks {
+  /** The aliases and fixed addresses of the container. */
+  readonly hosts: readonly string[];
+  /** The address on this machine for published ports that name none. It can be empty. */
+  readonly defaultAddress: string;
+}
 
-/** `shell` has the values for `${NAME}`. Throws an Error that names the service and the field. */
-export function readServices(path: string, shell: Variables, depth = 0): Service[] {
+/** A longer chain of references between files or services counts as a cycle. */
+const MAX_DEPTH = 20;
+/** Large files use YAML anchors in each of their many services. */
+const MAX_ALIASES = 100_000;
+const HOST_BINDING_OPTION = 'com.docker.network.bridge.host_binding_ipv4';
+/** With `network_mode: service:NAME`, a container shares the network of another service. */
+const SHARED_NETWORK_PREFIX = 'service:';
+/** A path that starts with a variable may turn out to be absolute. */
+const RELATIVE_PATH = /^[^/$]/;
+/** Without a leading dot, the source of a volume may be a name. */
+const RELATIVE_VOLUME = /^\./;
+
+/**
+ * Reads the services of a file and of the files that it includes. `shellVariables` override those
+ * of `.env`. Throws an Error that names the invalid service and field.
+ */
+export function readServices(path: string, shellVariables: Variables, depth = 0): Service[] {
   if (depth > MAX_DEPTH) throw new Error('the compose files include each other.');
-  const dotEnv = join(dirname(path), '.env');
-  const outside = { ...(existsSync(dotEnv) ? readVariables(dotEnv, shell) : {}), ...shell };
-  const source = readSource(path, outside);
-  const included = listOf('include', source.top.include)
-    .flatMap((item) => (isMap(item) ? item.path : item))
-    .map((item) => resolve(dirname(path), interpolate(stringOf('include', item), outside)))
-    .flatMap((file) => readServices(file, outside, depth + 1));
-  const own = Object.keys(servicesIn(source)).map((name) => {
+  const dotEnvPath = join(dirname(path), '.env');
+  const dotEnv = existsSync(dotEnvPath) ? readEnvFile(dotEnvPath, shellVariables) : {};
+  const file = parseFile(path, { ...dotEnv, ...shellVariables });
+
+  const services = listIncludedPaths(file).flatMap((includedPath) =>
+    readServices(includedPath, file.hostVariables, depth + 1),
+  );
+  for (const name of Object.keys(findServiceDefinitions(file))) {
     try {
-      return readService(name, source, 0);
+      services.push(new ServiceReader(name, file).read());
     } catch (error) {
       throw new Error(`service ${name}: ${errorMessage(error)}`);
     }
-  });
-  return [...included, ...own];
+  }
+  return services;
 }
 
-function readSource(path: string, outside: Variables): Source {
+function parseFile(path: string, hostVariables: Variables): ComposeFile {
+  // Loading the parser on first use keeps start-up fast.
   const { parse }: typeof import('yaml') = require('yaml');
-  const options = {
+  const document: unknown = parse(readFileSync(path, 'utf8'), {
     merge: true,
     intAsBigInt: true,
     uniqueKeys: false,
     maxAliasCount: MAX_ALIASES,
     logLevel: 'error',
-  } as const;
-  return { path, top: mapOf('the file', parse(readFileSync(path, 'utf8'), options)), outside };
+  });
+  return { path, topLevel: readMap('the file', document), hostVariables };
 }
 
-/** In the first version of the format, the services are at the top level. */
-function servicesIn({ top }: Source): Fields {
-  if (top.services !== undefined) return mapOf('services', top.services);
-  return Object.fromEntries(
-    Object.entries(top).filter(([name, one]) => !name.startsWith('x-') && isMap(one) && one.image),
+function listIncludedPaths({ path, topLevel, hostVariables }: ComposeFile): string[] {
+  return readList('include', topLevel.include)
+    .flatMap((item) => (isMap(item) ? item.path : item))
+    .map((item) => resolve(dirname(path), interpolate(readString('include', item), hostVariables)));
+}
+
+function findServiceDefinitions({ topLevel }: ComposeFile): Fields {
+  if (topLevel.services !== undefined) return readMap('services', topLevel.services);
+
+  // In the first version of the format, the services are at the top level.
+  const services = Object.entries(topLevel).filter(
+    ([name, value]) => !name.startsWith('x-') && isMap(value) && value.image,
   );
+  return Object.fromEntries(services);
 }
 
-function readService(name: string, source: Source, depth: number): Service {
-  if (depth > MAX_DEPTH) throw new Error('it refers to itself.');
-  const { top, outside } = source;
-  const dir = dirname(source.path);
-  const problems: string[] = [];
-  const unset = new Map<string, string>();
-  const expand = (value: string, field?: string): string =>
-    interpolate(value, outside, (missing, demand) => {
-      if (field !== undefined) unset.set(field, missing);
-      if (demand !== undefined) problems.push(`set the variable ${missing}. ${demand}`.trim());
+/** Reads one service, and collects the unset variables and missing files that it refers to. */
+class ServiceReader {
+  readonly #fields: Fields;
+  readonly #problems: string[] = [];
+  readonly #unsetReferences = new Map<string, string>();
+
+  constructor(
+    readonly name: string,
+    readonly file: ComposeFile,
+    readonly depth = 0,
+  ) {
+    if (depth > MAX_DEPTH) throw new Error('it refers to itself.');
+    this.#fields = resolveExtends(name, file);
+  }
+
+  read(): Service {
+    const fields = this.#fields;
+    const variables = { ...this.#readEnvFiles(), ...this.#readEnvironment() };
+    const networkMode = this.#readText('network_mode');
+    const isOnHostNetwork = networkMode === 'host';
+    const networkOwner = this.#readNetworkOwner(networkMode);
+    const networks = readNetworks(fields, this.file);
+    const hosts = this.#readHosts(networks, networkOwner);
+    const profiles = readNames('profiles', fields.profiles);
+    const healthCheck = this.#readHealthCheck();
+
+    return {
+      name: this.name,
+      image: this.#readText('image'),
+      isActive: profiles.length === 0 || hasActiveProfile(profiles, this.file),
+      profiles,
+      hosts,
+      isOnHostNetwork,
+      variables,
+      unsetReferences: this.#unsetReferences,
+      command: [
+        ...this.#readWords('entrypoint', fields.entrypoint),
+        ...this.#readWords('command', fields.command),
+      ],
+      hooks: this.#readHooks(),
+      healthCheck,
+      workingDir: posix.resolve('/', this.#readText('working_dir')),
+      ports: isOnHostNetwork ? [ALL_PORTS] : this.#readPorts(networks, networkOwner),
+      mounts: this.#readMounts(),
+      dependsOn: readDependencies(fields),
+      problems: this.#problems,
+    };
+  }
+
+  #readEnvFiles(): Variables {
+    const variables: Variables = {};
+    for (const item of toList(this.#fields.env_file)) {
+      const entry: Fields = isMap(item) ? item : { path: item };
+      const relativePath = this.#expand(readString('env_file', entry.path));
+      const path = resolve(dirname(this.file.path), relativePath);
+      if (existsSync(path)) Object.assign(variables, readEnvFile(path, this.file.hostVariables));
+      else if (entry.required !== false) this.#problems.push(`env_file ${path} is missing.`);
+    }
+    return variables;
+  }
+
+  #readEnvironment(): Variables {
+    const variables: Variables = {};
+    for (const [name, text] of Object.entries(readEnvironment(this.#fields.environment))) {
+      const value = text === null ? this.file.hostVariables[name] : this.#expand(text, name);
+      if (value !== undefined) variables[name] = value;
+    }
+    return variables;
+  }
+
+  #readNetworkOwner(networkMode: string): Service | undefined {
+    if (!networkMode.startsWith(SHARED_NETWORK_PREFIX)) return undefined;
+    const ownerName = networkMode.slice(SHARED_NETWORK_PREFIX.length);
+    return new ServiceReader(ownerName, this.file, this.depth + 1).read();
+  }
+
+  #readHosts(networks: Networks, networkOwner: Service | undefined): string[] {
+    const hosts = [
+      this.name,
+      this.#readText('hostname'),
+      this.#readText('container_name'),
+      ...networks.hosts.map((host) => this.#expand(host)),
+    ];
+    if (networkOwner !== undefined) hosts.push(...networkOwner.hosts);
+    return hosts.filter((host) => host !== '');
+  }
+
+  #readHealthCheck(): string[] {
+    const { test } = readMap('healthcheck', this.#fields.healthcheck);
+    const listForm = Array.isArray(test) ? test : ['CMD-SHELL', test];
+    const [kind, ...command] = this.#readWords('test', listForm);
+    return kind === 'CMD' ? command : ['sh', '-c', ...command];
+  }
+
+  #readHooks(): string[][] {
+    const hooks = readList('post_start', this.#fields.post_start);
+    return hooks.map((hook) => this.#readWords('post_start', readMap('post_start', hook).command));
+  }
+
+  #readPorts(networks: Networks, networkOwner: Service | undefined): readonly PortMapping[] {
+    if (networkOwner !== undefined) return networkOwner.ports;
+
+    const defaultAddress = this.#expand(networks.defaultAddress);
+    try {
+      return readPorts(this.#fields.ports, defaultAddress, (text) => this.#expand(text));
+    } catch (error) {
+      // The port of an application often lacks a variable, and that must not stop the broker.
+      this.#problems.push(errorMessage(error));
+      return [];
+    }
+  }
+
+  #readMounts(): Mount[] {
+    const { path, topLevel, hostVariables } = this.file;
+    const expand = (text: string) => this.#expand(text);
+    return readMounts(this.#fields, { dir: dirname(path), topLevel, hostVariables, expand });
+  }
+
+  #readText(field: string): string {
+    return this.#expand(readString(field, this.#fields[field])).trim();
+  }
+
+  #readWords(field: string, value: unknown): string[] {
+    if (!Array.isArray(value)) return splitWords(this.#expand(readString(field, value)));
+    return value.map((word) => this.#expand(readString(`each item of ${field}`, word)));
+  }
+
+  /** Replaces each `${NAME}`. If `text` is the value of a variable, `variable` is its name. */
+  #expand(text: string, variable?: string): string {
+    return interpolate(text, this.file.hostVariables, (unsetName, requiredMessage) => {
+      if (variable !== undefined) this.#unsetReferences.set(variable, unsetName);
+      if (requiredMessage !== undefined) {
+        this.#problems.push(`set the variable ${unsetName}. ${requiredMessage}`.trim());
+      }
     });
-  const fields = fieldsOf(name, source, 0);
-  const text = (field: string): string => expand(stringOf(field, fields[field])).trim();
-  const words = (field: string, value: unknown): string[] =>
-    Array.isArray(value)
-      ? value.map((word) => expand(stringOf(`each item of ${field}`, word)))
-      : splitWords(expand(stringOf(field, value)));
-
-  const variables: Variables = {};
-  for (const item of [fields.env_file ?? []].flat()) {
-    const path = resolve(dir, expand(stringOf('env_file', isMap(item) ? item.path : item)));
-    if (existsSync(path)) Object.assign(variables, readVariables(path, outside));
-    else if (!isMap(item) || item.required !== false) problems.push(`env_file ${path} is missing.`);
   }
-  for (const [variable, value] of Object.entries(environmentOf(fields.environment))) {
-    const given = value === null ? outside[variable] : expand(value, variable);
-    if (given !== undefined) variables[variable] = given;
-  }
+}
 
-  const mode = text('network_mode');
-  const owner = mode.startsWith('service:')
-    ? readService(mode.slice(8), source, depth + 1)
-    : undefined;
-  const networks = networksOf(fields, top);
+function hasActiveProfile(profiles: readonly string[], { hostVariables }: ComposeFile): boolean {
+  const activeProfiles = splitList(hostVariables.COMPOSE_PROFILES);
+  return activeProfiles.some((profile) => profile === '*' || profiles.includes(profile));
+}
+
+function readDependencies(fields: Fields): string[] {
   const names = [
-    name,
-    text('hostname'),
-    text('container_name'),
-    ...networks.hosts.map((one) => expand(one)),
+    ...readNames('depends_on', fields.depends_on),
+    ...readNames('links', fields.links),
   ];
-  const profiles = namesOf('profiles', fields.profiles);
-  const active = splitList(outside.COMPOSE_PROFILES);
-  const { test } = mapOf('healthcheck', fields.healthcheck);
-  const [kind, ...check] = words('test', Array.isArray(test) ? test : ['CMD-SHELL', test]);
+  // A link can have the form `service:alias`.
+  return names.map((name) => name.replace(/:.*/, ''));
+}
+
+function readNetworks({ networks = ['default'] }: Fields, { topLevel }: ComposeFile): Networks {
+  const attachments = isMap(networks) ? Object.values(networks).filter(isMap) : [];
+  const hosts = attachments.flatMap((attachment) => [
+    ...readList('aliases', attachment.aliases),
+    attachment.ipv4_address,
+  ]);
+  const bindAddresses = readNames('networks', networks)
+    .map((name) => readMap(name, readMap('networks', topLevel.networks)[name]))
+    .map((network) => readMap('driver_opts', network.driver_opts)[HOST_BINDING_OPTION]);
   return {
-    name,
-    image: text('image'),
-    isActive: profiles.length === 0 || ['*', ...profiles].some((one) => active.includes(one)),
-    profiles,
-    hosts: [...names.filter(Boolean), ...(owner?.hosts ?? [])],
-    isOnHostNetwork: mode === 'host',
-    variables,
-    unset,
-    command: [...words('entrypoint', fields.entrypoint), ...words('command', fields.command)],
-    hooks: listOf('post_start', fields.post_start).map((hook) =>
-      words('post_start', mapOf('post_start', hook).command),
-    ),
-    healthCheck: kind === 'CMD' ? check : ['sh', '-c', ...check],
-    workingDir: posix.resolve('/', text('working_dir')),
-    ports:
-      mode === 'host'
-        ? [ALL_PORTS]
-        : (owner?.ports ?? portsOf(fields.ports, expand(networks.address), expand, problems)),
-    mounts: readMounts(fields, { dir, top, outside, text: (value) => expand(value) }),
-    dependsOn: [...namesOf('depends_on', fields.depends_on), ...namesOf('links', fields.links)].map(
-      (link) => link.replace(/:.*/, ''),
-    ),
-    problems,
+    hosts: hosts.map((host) => readString('networks', host)),
+    defaultAddress: readString(HOST_BINDING_OPTION, bindAddresses.find(Boolean)),
   };
 }
 
-/** A port of another service often lacks a variable, and that must not stop the broker. */
-function portsOf(
-  ports: unknown,
-  address: string,
-  expand: (value: string) => string,
-  problems: string[],
-) {
-  try {
-    return readPorts(ports, address, expand);
-  } catch (error) {
-    problems.push(errorMessage(error));
-    return [];
-  }
-}
-
-/** The other names of the container, and the default address for its published ports. */
-function networksOf({ networks = ['default'] }: Fields, top: Fields) {
-  const options = isMap(networks) ? Object.values(networks).filter(isMap) : [];
-  const hosts = options.flatMap((one) => [...listOf('aliases', one.aliases), one.ipv4_address]);
-  const addresses = namesOf('networks', networks)
-    .map((name) => mapOf(name, mapOf('networks', top.networks)[name]))
-    .map((network) => mapOf('driver_opts', network.driver_opts)[HOST_BINDING]);
-  return {
-    hosts: hosts.map((host) => stringOf('networks', host)),
-    address: stringOf(HOST_BINDING, addresses.find(Boolean)),
-  };
-}
-
-/** The fields of a service, together with those of the service that it `extends`. */
-function fieldsOf(name: string, source: Source, depth: number): Fields {
+/** Returns the fields of a service, merged with those of the service that it `extends`. */
+function resolveExtends(name: string, file: ComposeFile, depth = 0): Fields {
   if (depth > MAX_DEPTH) throw new Error('it extends itself.');
-  const services = servicesIn(source);
-  if (!(name in services))
+  const definitions = findServiceDefinitions(file);
+  if (!(name in definitions)) {
     throw new Error(`it refers to the service ${name}, which does not exist.`);
-  const own = mapOf('a service', services[name]);
-  if (own.extends === undefined) return own;
-  const { service, file } = isMap(own.extends) ? own.extends : { service: own.extends, file: '' };
-  const path = interpolate(stringOf('extends', file), source.outside);
-  const other =
-    path === '' ? source : readSource(resolve(dirname(source.path), path), source.outside);
-  const base = fieldsOf(stringOf('extends', service), other, depth + 1);
-  // The paths of the other file start in its own directory.
-  const moved = (value: unknown, isPath = /^\./): unknown => {
-    if (isMap(value))
-      return { ...value, source: moved(value.source), path: moved(value.path, /^[^/$]/) };
-    return typeof value === 'string' && isPath.test(value)
-      ? `${dirname(resolve(other.path))}/${value}`
-      : value;
-  };
-  const both = (field: string, move = (value: unknown) => value) => [
-    ...[base[field] ?? []].flat().map(move),
-    ...[own[field] ?? []].flat(),
-  ];
+  }
+  const fields = readMap('a service', definitions[name]);
+  if (fields.extends === undefined) return fields;
+
+  const reference: Fields = isMap(fields.extends) ? fields.extends : { service: fields.extends };
+  const basePath = interpolate(readString('extends', reference.file), file.hostVariables);
+  const baseFile =
+    basePath === '' ? file : parseFile(resolve(dirname(file.path), basePath), file.hostVariables);
+  const baseFields = resolveExtends(readString('extends', reference.service), baseFile, depth + 1);
+  return mergeFields(baseFields, fields, dirname(resolve(baseFile.path)));
+}
+
+/** Relative paths in `base` start in `baseDir`, the directory of the file that defines it. */
+function mergeFields(base: Fields, derived: Fields, baseDir: string): Fields {
+  const envFiles = toList(base.env_file).map((item) => rebasePath(item, baseDir, RELATIVE_PATH));
+  const volumes = toList(base.volumes).map((item) => rebasePath(item, baseDir, RELATIVE_VOLUME));
   return {
     ...base,
-    ...own,
-    environment: { ...environmentOf(base.environment), ...environmentOf(own.environment) },
-    env_file: both('env_file', (value) => moved(value, /^[^/$]/)),
-    volumes: both('volumes', (value) => moved(value)),
-    ports: both('ports'),
-    secrets: both('secrets'),
-    configs: both('configs'),
+    ...derived,
+    environment: { ...readEnvironment(base.environment), ...readEnvironment(derived.environment) },
+    env_file: [...envFiles, ...toList(derived.env_file)],
+    volumes: [...volumes, ...toList(derived.volumes)],
+    ports: [...toList(base.ports), ...toList(derived.ports)],
+    secrets: [...toList(base.secrets), ...toList(derived.secrets)],
+    configs: [...toList(base.configs), ...toList(derived.configs)],
   };
+}
+
+/** Prepends `dir` to the relative path in an item of `env_file` or `volumes`, in either syntax. */
+function rebasePath(item: unknown, dir: string, relativePattern: RegExp): unknown {
+  if (isMap(item)) {
+    const source = rebasePath(item.source, dir, RELATIVE_VOLUME);
+    const path = rebasePath(item.path, dir, RELATIVE_PATH);
+    return { ...item, source, path };
+  }
+  return typeof item === 'string' && relativePattern.test(item) ? `${dir}/${item}` : item;
 }

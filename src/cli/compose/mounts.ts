@@ -1,83 +1,117 @@
-/** The files that a service gets from `volumes`, `secrets` and `configs`. ottla only reads them. */
+/**
+ * Maps paths in a container to files on this machine, by the `volumes`, `secrets` and `configs` of
+ * its compose service. That is how ottla finds key stores, settings and scripts. It only reads
+ * them.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join, posix, resolve } from 'node:path';
-import { type Fields, isMap, listOf, mapOf, stringOf } from './fields';
-import type { Variables } from './variables';
+import { type Fields, isMap, readList, readMap, readString } from './fields';
+import type { Interpolator, Variables } from './variables';
 
 export interface Mount {
-  /** The path in the container. */
+  /** The absolute path in the container. */
   readonly target: string;
-  /** The path on this machine. Undefined for a volume that only Docker has. */
-  source(): string | undefined;
+  /**
+   * Returns the path on this machine, or undefined if only Docker has the data. For a secret or
+   * config that is not a file yet, each call writes a temporary file.
+   */
+  resolveSource(): string | undefined;
 }
 
-export interface MountSources {
-  /** Relative paths start here. */
+interface MountContext {
+  /** The directory in which relative paths start. */
   readonly dir: string;
-  /** The top level of the file, which defines the secrets and configs. */
-  readonly top: Fields;
-  readonly outside: Variables;
-  /** Replaces the variables in a value. */
-  readonly text: (value: string) => string;
+  /** The top level of the compose file, which defines the secrets and configs. */
+  readonly topLevel: Fields;
+  /** The variables of the user's shell and of `.env`. */
+  readonly hostVariables: Variables;
+  readonly expand: Interpolator;
 }
 
-/** `source:target[:mode]`. On Windows, the source can start with a drive letter. */
+/** Matches `source:target[:mode]`. On Windows, the source can start with a drive letter. */
 const SHORT_VOLUME = /^((?:[A-Za-z]:(?=[\\/].*:))?[^:]*):([^:]+)/;
-const DEFAULT_DIRS = { secrets: '/run/secrets', configs: '/' };
+/** Distinguishes a path from the name of a volume. */
+const HOST_PATH = /^[.~]|[\\/]/;
+const DEFAULT_TARGET_DIRS = { secrets: '/run/secrets', configs: '/' };
 
-export function readMounts(service: Fields, sources: MountSources): Mount[] {
-  return [
-    ...listOf('volumes', service.volumes).map((volume) => volumeOf(volume, sources)),
-    ...(['secrets', 'configs'] as const).flatMap((kind) =>
-      listOf(kind, service[kind]).map((item) => secretOf(kind, item, sources)),
-    ),
-  ];
+/** Reads the mounts from the fields of a service. Throws an Error that names an invalid field. */
+export function readMounts(service: Fields, context: MountContext): Mount[] {
+  const mounts = readList('volumes', service.volumes).map((item) => readVolume(item, context));
+  for (const kind of ['secrets', 'configs'] as const) {
+    for (const item of readList(kind, service[kind])) {
+      mounts.push(readSecretOrConfig(kind, item, context));
+    }
+  }
+  return mounts;
 }
 
-/** Where a file of the container is on this machine. Undefined if nothing is mounted there. */
-export function mountedPath(mounts: readonly Mount[], path: string): string | undefined {
-  const [nearest] = mounts
-    .map((mount) => ({ mount, rest: posix.relative(mount.target, posix.resolve('/', path)) }))
-    .filter(({ rest }) => rest.split('/')[0] !== '..')
-    .reverse()
-    .sort((one, other) => one.rest.length - other.rest.length);
-  const source = nearest?.mount.source();
-  return source && join(source, nearest?.rest ?? '');
+/**
+ * Returns where a file of the container is on this machine, or undefined if it is not mounted from
+ * here. The deepest mount wins, and among equally deep ones the last.
+ */
+export function findHostPath(mounts: readonly Mount[], containerPath: string): string | undefined {
+  const absolutePath = posix.resolve('/', containerPath);
+  let deepest: { mount: Mount; subpath: string } | undefined;
+  for (const mount of mounts) {
+    const subpath = posix.relative(mount.target, absolutePath);
+    if (subpath === '..' || subpath.startsWith('../')) continue;
+    if (deepest === undefined || subpath.length <= deepest.subpath.length) {
+      deepest = { mount, subpath };
+    }
+  }
+  if (deepest === undefined) return undefined;
+
+  const source = deepest.mount.resolveSource();
+  return source === undefined ? undefined : join(source, deepest.subpath);
 }
 
-function volumeOf(volume: unknown, { dir, text }: MountSources): Mount {
-  const read = (value: unknown) => text(stringOf('volumes', value));
-  const [source = '', target = ''] = isMap(volume)
-    ? [read(volume.source), read(volume.target)]
-    : (SHORT_VOLUME.exec(read(volume))?.slice(1) ?? ['', read(volume)]);
-  const isPath = (isMap(volume) && volume.type === 'bind') || /^[.~]|[\\/]/.test(source);
+function readVolume(volume: unknown, { dir, expand }: MountContext): Mount {
+  const readText = (value: unknown) => expand(readString('volumes', value));
+  const { source, target } = isMap(volume)
+    ? { source: readText(volume.source), target: readText(volume.target) }
+    : parseShortVolume(readText(volume));
+  const isBindMount = (isMap(volume) && volume.type === 'bind') || HOST_PATH.test(source);
   return {
     target: posix.resolve('/', target),
-    source: () => (isPath ? resolve(dir, source.replace(/^~/, homedir())) : undefined),
+    resolveSource: () => (isBindMount ? resolve(dir, source.replace(/^~/, homedir())) : undefined),
   };
 }
 
-function secretOf(kind: 'secrets' | 'configs', item: unknown, sources: MountSources): Mount {
-  const { dir, top, outside, text } = sources;
-  const read = (value: unknown) => text(stringOf(kind, value));
-  const name = read(isMap(item) ? item.source : item);
-  const { file, content, environment } = mapOf(name, mapOf(kind, top[kind])[name]);
-  const target = (isMap(item) && read(item.target)) || name;
+function parseShortVolume(text: string): { source: string; target: string } {
+  const match = SHORT_VOLUME.exec(text);
+  // An anonymous volume has only a target.
+  return { source: match?.[1] ?? '', target: match?.[2] ?? text };
+}
+
+function readSecretOrConfig(
+  kind: 'secrets' | 'configs',
+  item: unknown,
+  context: MountContext,
+): Mount {
+  const { dir, topLevel, hostVariables, expand } = context;
+  const readText = (value: unknown) => expand(readString(kind, value));
+  const reference: Fields = isMap(item) ? item : { source: item };
+  const name = readText(reference.source);
+  const definitions = readMap(kind, topLevel[kind]);
+  const { file, content, environment } = readMap(name, definitions[name]);
+
   return {
-    target: posix.resolve(DEFAULT_DIRS[kind], target),
-    source() {
-      if (file !== undefined) return resolve(dir, read(file));
-      const value = content === undefined ? outside[read(environment)] : read(content);
-      return value === undefined ? undefined : temporaryFile(value);
+    target: posix.resolve(DEFAULT_TARGET_DIRS[kind], readText(reference.target) || name),
+    resolveSource() {
+      if (file !== undefined) return resolve(dir, readText(file));
+      if (content !== undefined) return writeTemporaryFile(readText(content));
+      const value = hostVariables[readText(environment)];
+      return value === undefined ? undefined : writeTemporaryFile(value);
     },
   };
 }
 
+/** All temporary files share this directory, so that one exit listener removes them. */
 let temporaryDir: string | undefined;
 
-/** Only this user can read the file, and it is deleted when the process ends. */
-function temporaryFile(content: string): string {
+/** Returns the path of a new file that only this user can read. It lasts until the process ends. */
+function writeTemporaryFile(content: string): string {
   if (temporaryDir === undefined) {
     const dir = mkdtempSync(join(tmpdir(), 'ottla-compose-'));
     process.once('exit', () => rmSync(dir, { recursive: true, force: true }));

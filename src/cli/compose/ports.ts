@@ -1,69 +1,124 @@
-/** The field `ports` of a service. */
-import { isMap, listOf, stringOf } from './fields';
+/**
+ * Reads the field `ports` of a compose service, and tells where Docker would publish a port of the
+ * container. ottla listens at the same place, so that clients need no change.
+ */
+import { type Fields, isMap, readList, readString } from './fields';
+import type { Interpolator } from './variables';
 
-/** Ports of the container, and where Docker publishes them on this machine. */
-export interface PortMapping {
-  /** Empty for all interfaces. */
-  readonly address: string;
+/** Both ends are inclusive. */
+interface PortRange {
   readonly first: number;
   readonly last: number;
+}
+
+/** A range of the container's ports, and where Docker publishes it on this machine. */
+export interface PortMapping extends PortRange {
+  /** The address on this machine. Empty for all interfaces. */
+  readonly address: string;
   /** The number under which `first` is published. Undefined if Docker chooses one. */
   readonly firstOnHost: number | undefined;
 }
 
-/** With `network_mode: host`. */
-export const ALL_PORTS: PortMapping = { address: '', first: 0, last: 65_535, firstOnHost: 0 };
+/** Where Docker publishes one port on this machine. */
+export interface HostBinding {
+  /** Empty for all interfaces. */
+  readonly address: string;
+  /** Undefined if Docker chooses one. */
+  readonly port: number | undefined;
+}
 
-/** Only TCP ports. `text` replaces the variables in a value. An Error names the port. */
+/** The parts of one item of `ports`. An omitted part is empty. */
+interface PortEntry {
+  readonly target: string;
+  readonly published: string;
+  readonly address: string;
+  readonly protocol: string;
+  /** The ports before interpolation, for error messages. */
+  readonly sourceText: string;
+}
+
+const MAX_PORT = 65_535;
+/** Matches `9092` or `9092-9094`. */
+const PORT_RANGE = /^(\d+)(?:-(\d+))?$/;
+const IPV6_BRACKETS = /[[\]]/g;
+
+/** The effect of `network_mode: host`: each port of the container is that of this machine. */
+export const ALL_PORTS: PortMapping = { address: '', first: 0, last: MAX_PORT, firstOnHost: 0 };
+
+/** Reads the TCP items of `ports`. Throws an Error that quotes an invalid item. */
 export function readPorts(
   ports: unknown,
   defaultAddress: string,
-  text: (value: string) => string,
+  expand: Interpolator,
 ): PortMapping[] {
-  const read = (value: unknown) => text(stringOf('ports', value)).trim();
-  return listOf('ports', ports).flatMap((port) => {
-    const { target, published, address, protocol } = isMap(port)
-      ? {
-          target: read(port.target),
-          published: read(port.published),
-          address: read(port.host_ip),
-          protocol: read(port.protocol),
-        }
-      : shortForm(read(port));
-    if (!/^(tcp)?$/i.test(protocol)) return [];
-    const written = isMap(port) ? `${port.published ?? ''}:${port.target}` : String(port);
-    const [first, last] = rangeOf(target, written);
-    const firstOnHost = published === '' ? 0 : rangeOf(published, written)[0];
-    const host = (address || defaultAddress).replace(/[[\]]/g, '');
-    return [{ address: host, first, last, firstOnHost: firstOnHost || undefined }];
+  const mappings: PortMapping[] = [];
+  for (const item of readList('ports', ports)) {
+    const entry = isMap(item) ? readLongSyntax(item, expand) : readShortSyntax(item, expand);
+    const isTcp = entry.protocol === '' || entry.protocol.toLowerCase() === 'tcp';
+    if (isTcp) mappings.push(toMapping(entry, defaultAddress));
+  }
+  return mappings;
+}
+
+/** Returns each place on this machine at which a port of the container is published. */
+export function findHostBindings(
+  mappings: readonly PortMapping[],
+  containerPort: number,
+): HostBinding[] {
+  return mappings
+    .filter(({ first, last }) => first <= containerPort && containerPort <= last)
+    .map(({ address, first, firstOnHost }) => ({
+      address,
+      port: firstOnHost === undefined ? undefined : firstOnHost + containerPort - first,
+    }));
+}
+
+/** Whether a mapping reserves this port of this machine. `ALL_PORTS` reserves none. */
+export function usesHostPort(mappings: readonly PortMapping[], hostPort: number): boolean {
+  return mappings.some(({ first, last, firstOnHost }) => {
+    if (!firstOnHost) return false;
+    const lastOnHost = firstOnHost + last - first;
+    return firstOnHost <= hostPort && hostPort <= lastOnHost;
   });
 }
 
-/** `[[address:]published:]target[/protocol]`. An IPv6 address needs no brackets. */
-function shortForm(text: string) {
-  const [ports = '', protocol = ''] = text.split('/');
-  const [target = '', published = '', ...address] = ports.split(':').reverse();
-  return { target, published, address: address.reverse().join(':'), protocol };
+function readLongSyntax(item: Fields, expand: Interpolator): PortEntry {
+  return {
+    target: readText(item.target, expand),
+    published: readText(item.published, expand),
+    address: readText(item.host_ip, expand),
+    protocol: readText(item.protocol, expand),
+    sourceText: `${item.published ?? ''}:${item.target}`,
+  };
 }
 
-function rangeOf(text: string, written: string): [first: number, last: number] {
-  const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(text) ?? [];
-  if (Number(first) <= Number(last) && Number(last) <= 65_535) return [Number(first), Number(last)];
-  throw new Error(`ports has '${written}': use the form '19092:9092', and set its variables.`);
+/** Reads `[[address:]published:]target[/protocol]`. An IPv6 address needs no brackets. */
+function readShortSyntax(item: unknown, expand: Interpolator): PortEntry {
+  const [mapping = '', protocol = ''] = readText(item, expand).split('/');
+  const parts = mapping.split(':');
+  const target = parts.pop() ?? '';
+  const published = parts.pop() ?? '';
+  return { target, published, address: parts.join(':'), protocol, sourceText: String(item) };
 }
 
-/** The addresses on this machine at which a port of the container is published. */
-export const hostBindingsOf = (ports: readonly PortMapping[], port: number) =>
-  ports
-    .filter(({ first, last }) => first <= port && port <= last)
-    .map(({ address, first, firstOnHost }) => ({
-      address,
-      port: firstOnHost === undefined ? undefined : firstOnHost + port - first,
-    }));
+function readText(value: unknown, expand: Interpolator): string {
+  return expand(readString('ports', value)).trim();
+}
 
-/** Whether one of the entries takes this port of this machine. */
-export const usesHostPort = (ports: readonly PortMapping[], port: number): boolean =>
-  ports.some(
-    ({ first, last, firstOnHost = 0 }) =>
-      firstOnHost > 0 && firstOnHost <= port && port <= firstOnHost + last - first,
-  );
+function toMapping(entry: PortEntry, defaultAddress: string): PortMapping {
+  const { first, last } = parseRange(entry.target, entry.sourceText);
+  // Docker chooses the port if the file omits it or says 0.
+  const hostPort = parseRange(entry.published || '0', entry.sourceText).first;
+  const address = (entry.address || defaultAddress).replace(IPV6_BRACKETS, '');
+  return { address, first, last, firstOnHost: hostPort === 0 ? undefined : hostPort };
+}
+
+function parseRange(text: string, sourceText: string): PortRange {
+  const match = PORT_RANGE.exec(text);
+  if (match !== null) {
+    const first = Number(match[1]);
+    const last = Number(match[2] ?? first);
+    if (first <= last && last <= MAX_PORT) return { first, last };
+  }
+  throw new Error(`ports has '${sourceText}': use the form '19092:9092', and set its variables.`);
+}

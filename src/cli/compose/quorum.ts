@@ -1,4 +1,8 @@
-/** Forms a cluster on this machine from the nodes of a compose file. */
+/**
+ * Forms a cluster on this machine from the nodes of a compose file: gives them a common cluster id,
+ * fixed ports and a quorum of controllers, also if the file uses ZooKeeper or Redpanda.
+ */
+import { invariant } from '../../base/invariant';
 import { complete, FIRST_GENERATED_ID } from '../../broker/plan/complete-plans';
 import {
   hasTlsListener,
@@ -14,81 +18,117 @@ import { DEFAULT_CLUSTER_ID } from '../container/translate';
 import { type PlacedNode, restrictToLoopback } from './addresses';
 import { withServiceContext } from './validation';
 
-export interface Resources {
+interface ClusterResources {
   /** Returns another free port each time. */
   freePort(): number;
-  /** For controllers that ottla adds. */
+  /** Random text for the user name and password of the controllers that ottla adds. */
   readonly secret: string;
 }
 
-const CLUSTER_ID = 'ottla.format.cluster.id';
+const CLUSTER_ID_SETTING = 'ottla.format.cluster.id';
+/** With this id, Kafka generates one. */
+const UNASSIGNED_ID = '-1';
+const USER_SUFFIX_LENGTH = 8;
 
 /** Returns the nodes with complete plans. Throws an OperatorError that names the service. */
 export function formCluster(
   nodes: readonly PlacedNode[],
-  { freePort, secret }: Resources,
+  { freePort, secret }: ClusterResources,
 ): PlacedNode[] {
   const hasControllers = nodes.some(({ plan }) => isController(plan));
-  const clusterId =
-    nodes.map(({ plan }) => plan.settings.get(CLUSTER_ID)).find(Boolean) ?? DEFAULT_CLUSTER_ID;
-  const ids = nodes.map(({ plan }) => (idOf(plan) === '-1' ? undefined : idOf(plan)));
-  const plans = nodes.map(({ service, plan: given }, index) =>
-    withServiceContext(service, () => {
-      const id = ids[index];
-      const plan = withDefaults(
-        withoutSettings(given, ['node.id', 'broker.id', 'controller.quorum.auto.join.enable']),
-        [[CLUSTER_ID, clusterId], ...(id === undefined ? [] : [['node.id', id] as const])],
-      );
-      if (plan.settings.get(CLUSTER_ID) !== clusterId) {
-        throw new Error(`CLUSTER_ID must be ${clusterId}, as in the other nodes of its cluster.`);
-      }
-      if (id !== undefined && ids.indexOf(id) < index) {
-        throw new Error(`another node has the id ${id} too: change node.id or broker.id.`);
-      }
-      if (isController(plan) && !named(plan.listeners, plan.controllerNames[0] ?? 'CONTROLLER')) {
-        throw new Error('listeners must contain the first of controller.listener.names.');
-      }
-      // The first brokers replace ZooKeeper, or Redpanda's own quorum.
-      return hasControllers ? plan : { ...plan, roles: [], controllerNames: ['OTTLA_CONTROLLER'] };
-    }),
-  );
-  const completed = complete(
-    plans.map((plan) => withFixedPorts(plan, freePort)),
-    {
-      firstId: FIRST_GENERATED_ID,
-      controllerPort: freePort,
-      // No client can have this name, and so become a super user.
-      login: hasControllers
-        ? undefined
-        : { user: `ottla-${secret.slice(0, 8)}`, password: secret.slice(8) },
-      // A dynamic quorum would store the ports, which change on every run.
-      quorum: 'static',
-    },
-  );
-  return completed.map((plan, index) => {
+  const plans = assignIdentities(nodes)
+    .map((plan) => (hasControllers ? plan : clearRoles(plan)))
+    .map((plan) => assignPorts(plan, freePort));
+
+  const completePlans = complete(plans, {
+    firstId: FIRST_GENERATED_ID,
+    controllerPort: freePort,
+    login: hasControllers ? undefined : createControllerLogin(secret),
+    // A dynamic quorum would store the ports, which change on every run.
+    quorum: 'static',
+  });
+
+  return nodes.map((node, index) => {
+    const plan = completePlans[index];
+    invariant(plan !== undefined, 'Each node has a complete plan.');
     // The nodes find the controllers on localhost.
     const advertised = plan.advertised.filter(({ name }) => !plan.controllerNames.includes(name));
-    return {
-      ...(nodes[index] as PlacedNode),
-      plan: restrictToLoopback(withoutHostChecks({ ...plan, advertised })),
-    };
+    return { ...node, plan: restrictToLoopback(disableHostnameChecks({ ...plan, advertised })) };
   });
 }
 
-/** The nodes must know each other's ports before they start. */
-function withFixedPorts(plan: NodePlan, freePort: () => number): NodePlan {
-  const listeners = plan.listeners.map((at) => ({ ...at, port: at.port || freePort() }));
-  const advertised = plan.advertised.map((at) => ({
-    ...at,
-    port: at.port || (named(listeners, at.name)?.port ?? 0),
+/** Returns the plans with the id of their cluster. Throws if a node cannot be a member of it. */
+function assignIdentities(nodes: readonly PlacedNode[]): NodePlan[] {
+  const clusterIds = nodes.map(({ plan }) => plan.settings.get(CLUSTER_ID_SETTING));
+  const clusterId = clusterIds.find(Boolean) ?? DEFAULT_CLUSTER_ID;
+
+  const plans: NodePlan[] = [];
+  for (const node of nodes) {
+    withServiceContext(node.service, () => {
+      const plan = normalizeIdentity(node.plan, clusterId);
+      checkMember(plan, clusterId, plans);
+      plans.push(plan);
+    });
+  }
+  return plans;
+}
+
+/** Keeps the node's id only as `node.id`, and drops auto-join, since the quorum is static. */
+function normalizeIdentity(plan: NodePlan, clusterId: string): NodePlan {
+  const defaults = new Map([[CLUSTER_ID_SETTING, clusterId]]);
+  const nodeId = idOf(plan);
+  if (nodeId !== undefined && nodeId !== UNASSIGNED_ID) defaults.set('node.id', nodeId);
+
+  const droppedSettings = ['node.id', 'broker.id', 'controller.quorum.auto.join.enable'];
+  return withDefaults(withoutSettings(plan, droppedSettings), defaults);
+}
+
+function checkMember(plan: NodePlan, clusterId: string, otherPlans: readonly NodePlan[]): void {
+  if (plan.settings.get(CLUSTER_ID_SETTING) !== clusterId) {
+    throw new Error(`CLUSTER_ID must be ${clusterId}, as in the other nodes of its cluster.`);
+  }
+  const nodeId = idOf(plan);
+  if (nodeId !== undefined && otherPlans.some((other) => idOf(other) === nodeId)) {
+    throw new Error(`another node has the id ${nodeId} too: change node.id or broker.id.`);
+  }
+  if (isController(plan) && !named(plan.listeners, plan.controllerNames[0] ?? 'CONTROLLER')) {
+    throw new Error('listeners must contain the first of controller.listener.names.');
+  }
+}
+
+/** Without roles, the first brokers replace ZooKeeper or Redpanda's quorum as controllers. */
+function clearRoles(plan: NodePlan): NodePlan {
+  return { ...plan, roles: [], controllerNames: ['OTTLA_CONTROLLER'] };
+}
+
+/** The user is a super user. Its name is random, so that no client can have the same one. */
+function createControllerLogin(secret: string): { user: string; password: string } {
+  return {
+    user: `ottla-${secret.slice(0, USER_SUFFIX_LENGTH)}`,
+    password: secret.slice(USER_SUFFIX_LENGTH),
+  };
+}
+
+/** Replaces each port 0, because the nodes must know each other's ports before they start. */
+function assignPorts(plan: NodePlan, takeFreePort: () => number): NodePlan {
+  const listeners = plan.listeners.map((listener) => ({
+    ...listener,
+    port: listener.port || takeFreePort(),
   }));
+  const advertised = plan.advertised.map((endpoint) => {
+    const listener = named(listeners, endpoint.name);
+    if (endpoint.port !== 0 || listener === undefined) return endpoint;
+    return { ...endpoint, port: listener.port };
+  });
   return { ...plan, listeners, advertised };
 }
 
-/** The certificates are for the names of the containers. The nodes still check who signed them. */
-function withoutHostChecks(plan: NodePlan): NodePlan {
+/** The certificates name the containers, not localhost. The nodes still check who signed them. */
+function disableHostnameChecks(plan: NodePlan): NodePlan {
   if (!hasTlsListener(plan)) return plan;
   const setting = 'ssl.endpoint.identification.algorithm';
-  const ofListeners = [...plan.settings.keys()].filter((name) => name.endsWith(`.${setting}`));
-  return withSettings(withoutSettings(plan, ofListeners), [[setting, '']]);
+  const listenerOverrides = [...plan.settings.keys()].filter((name) =>
+    name.endsWith(`.${setting}`),
+  );
+  return withSettings(withoutSettings(plan, listenerOverrides), [[setting, '']]);
 }

@@ -1,32 +1,38 @@
-/** Turns a compose file into clusters of nodes for this machine, and reports what it omits. */
+/**
+ * Turns a compose file into clusters of nodes for this machine, for `ottla start FILE`. It finds
+ * the brokers, their addresses, schema registries and topics, and reports what it omits.
+ */
+import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
 import { isBroker, type PlannedTopic } from '../../broker/plan/node-plan';
 import type { Logger } from '../../platform/platform';
 import { ExitError, USAGE } from '../shared/output';
 import { type PlacedNode, placeNodes } from './addresses';
-import { clustersOf, findBrokers, isZookeeper, readNode, runsRegistry } from './brokers';
+import { findBrokers, groupIntoClusters, isZookeeper, readNode, runsRegistry } from './brokers';
 import { readServices, type Service } from './file';
 import { placeRegistries } from './registries';
-import { type CreatedTopic, topicsOf } from './topics';
+import { findCreatedTopics, type ServiceTopics } from './topics';
 import type { Variables } from './variables';
 
 export interface ComposeCluster {
   /** The brokers come first. The first one creates the topics of the cluster. */
   readonly nodes: readonly [PlacedNode, ...PlacedNode[]];
+  /** The number of nodes with the broker role. */
   readonly brokers: number;
 }
 
+/** What ottla runs in place of a compose file. */
 export interface Compose {
   readonly file: string;
   readonly isSingleNode: boolean;
-  /** Most files have one. */
+  /** Most files describe only one cluster. */
   readonly clusters: readonly [ComposeCluster, ...ComposeCluster[]];
-  /** Lines for the user. */
+  /** Warnings for the user about what ottla does differently from Docker, one line each. */
   readonly notes: readonly string[];
 }
 
-export interface ComposeOptions {
+interface ComposeOptions {
   /** The values for `${NAME}`. */
   readonly shell: Variables;
   /** Environment variables that override those of each broker. */
@@ -35,107 +41,159 @@ export interface ComposeOptions {
   readonly topics: readonly PlannedTopic[];
 }
 
-/** Rejects with an ExitError that says what is wrong. */
+const HOST_AND_PORT = /[\w.-]+:\d+/g;
+
+/** Plans the clusters of a compose file. Rejects with an ExitError if ottla cannot use the file. */
 export async function readCompose(
   file: string,
-  { shell, overriding, topics: firstTopics }: ComposeOptions,
+  options: ComposeOptions,
   log: Logger,
 ): Promise<Compose> {
-  const services = activeServices(file, shell);
-  const { nodes, notes: ofRegistries } = await inFile(file, async () => {
-    const brokers = findBrokers(services).map((service) => readNode(service, overriding, log));
-    return placeRegistries(await placeNodes(brokers, services), services);
-  });
-  const created = services.map((service) => ({
-    service,
-    ...topicsOf(service, needsBroker(service, nodes)),
-  }));
-  const notes = [
-    ...nodes.flatMap(({ service, notes }) => serviceNotes(service, notes)),
-    ...[...ofRegistries, ...created].flatMap(({ service, notes }) => serviceNotes(service, notes)),
-  ];
-  const [first, ...others] = clustersOf(nodes).map((members, index): ComposeCluster => {
-    const brokers = members.filter(({ plan }) => isBroker(plan));
-    const isOurs = ({ host }: CreatedTopic, creator: Service): boolean => {
-      const target =
-        nodes.find(({ service }) => service.hosts.includes(host)) ??
-        nodes.find(({ service }) => service === creator);
-      return target === undefined ? index === 0 : members.includes(target);
-    };
-    const topics = [
-      ...members.flatMap((node) => node.plan.topics),
-      ...created.flatMap(({ service, topics }) =>
-        topics.filter((topic) => isOurs(topic, service)).map(({ host: _host, ...topic }) => topic),
-      ),
-    ];
-    // The first command that creates a topic wins, as in Docker.
-    const all = [...firstTopics, ...topics].filter(
-      (topic, at, list) => list.findIndex((other) => other.topic === topic.topic) === at,
+  const services = readActiveServices(file, options.shell);
+  const { nodes, registryNotes } = await inFile(file, async () => {
+    const containerNodes = findBrokers(services).map((service) =>
+      readNode(service, options.overriding, log),
     );
-    const [head, ...rest] = [...new Set([...brokers, ...members])].map((node, at) => ({
-      ...node,
-      plan: { ...node.plan, topics: at === 0 ? all : [] },
-    }));
-    return { nodes: [head as PlacedNode, ...rest], brokers: brokers.length };
+    const placedNodes = await placeNodes(containerNodes, services);
+    return placeRegistries(placedNodes, services);
   });
-  if (first === undefined) {
-    throw new ExitError(
-      USAGE,
-      `ottla: cannot use ${file}: it has no Kafka service. Run \`ottla start\` without the file.`,
-    );
+  const serviceTopics = services.map((service) =>
+    findCreatedTopics(service, { usesBroker: needsBroker(service, nodes) }),
+  );
+
+  const [firstCluster, ...otherClusters] = groupIntoClusters(nodes).map((members) => {
+    const fileTopics = collectTopics(members, nodes, serviceTopics);
+    return toCluster(members, dropDuplicateTopics([...options.topics, ...fileTopics]));
+  });
+  if (firstCluster === undefined) {
+    throw createFileError(file, 'it has no Kafka service. Run `ottla start` without the file.');
   }
-  const replaced = created.filter(({ topics }) => topics.length > 0).map(({ service }) => service);
-  const left = services
-    .filter((one) => !replaced.includes(one) && !runsRegistry(one) && needsBroker(one, nodes))
-    .map(({ name }) => name);
-  if (left.length > 0) {
+
+  const reports = [...nodes, ...registryNotes, ...serviceTopics];
+  const notes = reports.flatMap((report) => serviceNotes(report.service, report.notes));
+  const clientNames = findContainerClients(serviceTopics, nodes).map(({ name }) => name);
+  if (clientNames.length > 0) {
     notes.push(
-      `${left.join(', ')} cannot reach a broker outside Docker. ` +
+      `${clientNames.join(', ')} cannot reach a broker outside Docker. ` +
         "For other containers, use ottla's image in the file: see docs/guides/containers.md.",
     );
   }
-  return { file, isSingleNode: nodes.length === 1, clusters: [first, ...others], notes };
+  return {
+    file,
+    isSingleNode: nodes.length === 1,
+    clusters: [firstCluster, ...otherClusters],
+    notes,
+  };
 }
 
-export const serviceNotes = ({ name }: Service, notes: readonly string[]): string[] =>
-  notes.map((note) => `service ${name}: ${note}`);
+/** Prefixes each note with the name of its service. */
+export function serviceNotes({ name }: Service, notes: readonly string[]): string[] {
+  return notes.map((note) => `service ${name}: ${note}`);
+}
 
-/** Adds the name of the file to an OperatorError of `work`. */
+/** Runs `work`, and turns an OperatorError into an ExitError that names the file. */
 export async function inFile<T>(file: string, work: () => T | Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
-    throw error instanceof OperatorError
-      ? new ExitError(USAGE, `ottla: cannot use ${file}: ${error.message}`)
-      : error;
+    if (error instanceof OperatorError) throw createFileError(file, error.message);
+    throw error;
   }
 }
 
-/** If no broker is in an active profile, the first profile that has a broker is activated. */
-function activeServices(file: string, shell: Variables): Service[] {
-  let all: Service[];
+function createFileError(file: string, reason: string): ExitError {
+  return new ExitError(USAGE, `ottla: cannot use ${file}: ${reason}`);
+}
+
+/** If no active profile has a broker, this also activates the first profile that has one. */
+function readActiveServices(file: string, shellVariables: Variables): Service[] {
+  let services: Service[];
   try {
-    all = readServices(file, shell);
+    services = readServices(file, shellVariables);
   } catch (error) {
-    throw new ExitError(USAGE, `ottla: cannot use ${file}: ${errorMessage(error)}`);
+    throw createFileError(file, errorMessage(error));
   }
-  const active = all.filter(({ isActive }) => isActive);
-  if (findBrokers(active).length > 0) return active;
-  const [profile = ''] = findBrokers(all)[0]?.profiles ?? [];
-  return all.filter(({ isActive, profiles }) => isActive || profiles.includes(profile));
+
+  const activeServices = services.filter(({ isActive }) => isActive);
+  if (findBrokers(activeServices).length > 0) return activeServices;
+
+  const brokerProfile = findBrokers(services)[0]?.profiles[0];
+  if (brokerProfile === undefined) return activeServices;
+  return services.filter(({ isActive, profiles }) => isActive || profiles.includes(brokerProfile));
+}
+
+/**
+ * Returns the topics that the file creates in the cluster of `members`. A command goes to the node
+ * that it names, or else to the node in whose container it runs, or else to the first node.
+ */
+function collectTopics(
+  members: readonly PlacedNode[],
+  allNodes: readonly PlacedNode[],
+  serviceTopics: readonly ServiceTopics[],
+): PlannedTopic[] {
+  const clusterTopics = members.flatMap(({ plan }) => plan.topics);
+  for (const { service, topics } of serviceTopics) {
+    const defaultNode = allNodes.find((node) => node.service === service) ?? allNodes[0];
+    for (const { host, ...topic } of topics) {
+      const target = allNodes.find((node) => node.service.hosts.includes(host)) ?? defaultNode;
+      if (members.some((member) => member === target)) clusterTopics.push(topic);
+    }
+  }
+  return clusterTopics;
+}
+
+/** The first command that creates a topic wins, as in Docker. */
+function dropDuplicateTopics(topics: readonly PlannedTopic[]): PlannedTopic[] {
+  const topicsByName = new Map<string, PlannedTopic>();
+  for (const topic of topics) {
+    if (!topicsByName.has(topic.topic)) topicsByName.set(topic.topic, topic);
+  }
+  return [...topicsByName.values()];
+}
+
+function toCluster(
+  members: readonly PlacedNode[],
+  topics: readonly PlannedTopic[],
+): ComposeCluster {
+  const brokers = members.filter(({ plan }) => isBroker(plan));
+  const controllers = members.filter(({ plan }) => !isBroker(plan));
+  const [firstNode, ...otherNodes] = [...brokers, ...controllers];
+  invariant(firstNode !== undefined, 'A cluster has at least one node.');
+  return {
+    nodes: [replaceTopics(firstNode, topics), ...otherNodes.map((node) => replaceTopics(node, []))],
+    brokers: brokers.length,
+  };
+}
+
+function replaceTopics(node: PlacedNode, topics: readonly PlannedTopic[]): PlacedNode {
+  return { ...node, plan: { ...node.plan, topics } };
+}
+
+/** Returns the services that need a broker, except those whose work ottla does itself. */
+function findContainerClients(
+  serviceTopics: readonly ServiceTopics[],
+  nodes: readonly PlacedNode[],
+): Service[] {
+  return serviceTopics
+    .filter(({ topics }) => topics.length === 0)
+    .map(({ service }) => service)
+    .filter((service) => !runsRegistry(service) && needsBroker(service, nodes));
 }
 
 /** Whether the service would look for a broker in Docker's network. */
 function needsBroker(service: Service, nodes: readonly PlacedNode[]): boolean {
   const brokers = nodes.map((node) => node.service);
   if (brokers.includes(service) || isZookeeper(service) || service.isOnHostNetwork) return false;
-  const text = [...Object.values(service.variables), ...service.command].join(' ');
-  const addresses: string[] = text.match(/[\w.-]+:\d+/g) ?? [];
-  const hosts = addresses.map((address) => address.replace(/:.*/, ''));
+
+  const configuration = [...Object.values(service.variables), ...service.command].join(' ');
+  const addresses: string[] = configuration.match(HOST_AND_PORT) ?? [];
+  const hosts = addresses.map((address) => address.slice(0, address.indexOf(':')));
   if (brokers.some((broker) => broker.hosts.some((host) => hosts.includes(host)))) return true;
-  const stillOpen = nodes
+
+  const usesExternalListener = nodes
     .flatMap(({ plan }) => plan.advertised)
-    .filter(({ host }) => host !== 'localhost');
-  if (stillOpen.some(({ host, port }) => addresses.includes(`${host}:${port}`))) return false;
+    .some(({ host, port }) => host !== 'localhost' && addresses.includes(`${host}:${port}`));
+  if (usesExternalListener) return false;
+
   return brokers.some(({ name }) => service.dependsOn.includes(name));
 }

@@ -1,4 +1,7 @@
-/** Assigns the schema registries of a file to its brokers, which serve them on published ports. */
+/**
+ * Replaces the schema registries of a compose file with the one that is built into ottla. A broker
+ * of the registry's cluster serves it, on the port that Docker would publish.
+ */
 import { isLoopback } from '../../base/addresses';
 import { SCHEMAS_TOPIC } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
@@ -7,57 +10,104 @@ import { isBroker, withoutSettings, withSettings } from '../../broker/plan/node-
 import { REGISTRY_COMPATIBILITY, REGISTRY_HOST, REGISTRY_PORT } from '../../settings/http-port';
 import { registryService } from '../container/registry/settings';
 import type { PlacedNode } from './addresses';
-import { clustersOf, runsRegistry } from './brokers';
+import { groupIntoClusters, runsRegistry } from './brokers';
 import type { Service } from './file';
-import { hostBindingsOf } from './ports';
+import { findHostBindings, type HostBinding } from './ports';
 
-type Pairs = [setting: string, value: string][];
+type RegistrySettings = Map<string, string>;
 
-/** A registry that no broker can serve gets a note, because the brokers work without it. */
-export function placeRegistries(nodes: readonly PlacedNode[], services: readonly Service[]) {
-  const hosted = new Map<PlacedNode, Pairs>();
-  const notes = services.filter(runsRegistry).map((service) => {
+interface ServiceNotes {
+  readonly service: Service;
+  readonly notes: readonly string[];
+}
+
+/** Matches what surrounds the host in `PLAINTEXT://kafka:9092`. */
+const PROTOCOL_OR_PORT = /^\w+:\/\/|:\d+/g;
+
+/**
+ * Returns the nodes with the settings of the registries that they serve. A registry that no broker
+ * can serve causes only a note, because the brokers work without it.
+ */
+export function placeRegistries(
+  nodes: readonly PlacedNode[],
+  services: readonly Service[],
+): { nodes: PlacedNode[]; registryNotes: ServiceNotes[] } {
+  const settingsByBroker = new Map<PlacedNode, RegistrySettings>();
+  const registryNotes: ServiceNotes[] = [];
+  for (const service of services.filter(runsRegistry)) {
     try {
-      return { service, notes: assign(service, nodes, hosted) };
+      const { broker, settings, notes } = planRegistry(service, nodes);
+      if (settingsByBroker.has(broker)) {
+        throw new OperatorError('The cluster already has a registry.');
+      }
+      settingsByBroker.set(broker, settings);
+      registryNotes.push({ service, notes });
     } catch (error) {
       if (!(error instanceof OperatorError)) throw error;
-      return { service, notes: [`This registry is not served. ${error.message}`] };
+      registryNotes.push({ service, notes: [`This registry is not served. ${error.message}`] });
     }
-  });
-  const placed = nodes.map((node) => {
-    const isAskedFor = node.plan.settings.has(REGISTRY_PORT);
-    const own = published(node.service, node.registryPorts, isAskedFor);
+  }
+
+  const configuredNodes = nodes.map((node) => {
+    const settings = settingsByBroker.get(node) ?? planBuiltInRegistry(node);
     const plan = withoutSettings(node.plan, [REGISTRY_PORT, REGISTRY_HOST]);
-    return { ...node, plan: withSettings(plan, hosted.get(node) ?? own) };
+    return { ...node, plan: withSettings(plan, settings) };
   });
-  return { nodes: placed, notes };
+  return { nodes: configuredNodes, registryNotes };
 }
 
-/** Records in `hosted` which broker serves the registry. Returns notes. Throws OperatorError. */
-function assign(service: Service, nodes: readonly PlacedNode[], hosted: Map<PlacedNode, Pairs>) {
-  const { listeners, client, topic, compatibility, notes } = registryService(service.variables);
+/** Chooses the broker that replaces a registry's service. Throws an OperatorError if none can. */
+function planRegistry(
+  service: Service,
+  nodes: readonly PlacedNode[],
+): { broker: PlacedNode; settings: RegistrySettings; notes: string[] } {
+  const registry = registryService(service.variables);
+  const { client, listeners, compatibility, topic } = registry;
   const servers = client.get('bootstrap.servers') ?? client.get('connection.url') ?? '';
-  const hosts = splitList(servers).map((server) => server.replace(/^\w+:\/\/|:\d+/g, ''));
-  const isNamed = ({ service: broker, peers, plan }: PlacedNode): boolean =>
-    [...broker.hosts, ...peers, ...plan.advertised.map(({ host }) => host)].some((name) =>
-      hosts.some((host) => host === name && (!isLoopback(host) || service.isOnHostNetwork)),
-    );
-  const cluster = clustersOf(nodes).find((members) => members.some(isNamed)) ?? [];
-  const broker = cluster.find(({ plan }) => isBroker(plan));
+  const broker = findBroker(service, servers, nodes);
   if (broker === undefined) throw new OperatorError(`No broker of the file is at ${servers}.`);
-  if (hosted.has(broker)) throw new OperatorError('The cluster already has a registry.');
-  const ports = listeners.map(({ port }) => port);
-  const level: Pairs = compatibility === undefined ? [] : [[REGISTRY_COMPATIBILITY, compatibility]];
-  hosted.set(broker, [...published(service, ports, true), ...level]);
-  const hasOtherTopic = topic !== undefined && topic !== SCHEMAS_TOPIC;
-  return [...notes, ...(hasOtherTopic ? [`Schemas are in _schemas, not in ${topic}.`] : [])];
+
+  const [binding] = listeners.flatMap(({ port }) => findHostBindings(service.ports, port));
+  const settings = toAddressSettings(binding);
+  if (compatibility !== undefined) settings.set(REGISTRY_COMPATIBILITY, compatibility);
+
+  const notes = [...registry.notes];
+  if (topic !== undefined && topic !== SCHEMAS_TOPIC) {
+    notes.push(`Schemas are in ${SCHEMAS_TOPIC}, not in ${topic}.`);
+  }
+  return { broker, settings, notes };
 }
 
-/** The first port that the file publishes. Without one, a requested registry gets a free port. */
-function published(service: Service, ports: readonly number[], isWanted: boolean): Pairs {
-  const [place] = ports.flatMap((port) => hostBindingsOf(service.ports, port));
-  if (place === undefined && !isWanted) return [];
-  // It may have no authentication, so only a file that names an address opens it to other machines.
-  const host: Pairs = place?.address ? [[REGISTRY_HOST, place.address]] : [];
-  return [[REGISTRY_PORT, String(place?.port ?? 0)], ...host];
+/** Returns the first broker of the cluster that the registry would reach at `servers`. */
+function findBroker(
+  registry: Service,
+  servers: string,
+  nodes: readonly PlacedNode[],
+): PlacedNode | undefined {
+  // A loopback address leads to another container only on the host's network.
+  const serverHosts = splitList(servers)
+    .map((server) => server.replace(PROTOCOL_OR_PORT, ''))
+    .filter((host) => !isLoopback(host) || registry.isOnHostNetwork);
+  const isAddressed = ({ service, peers, plan }: PlacedNode): boolean => {
+    const nodeHosts = [...service.hosts, ...peers, ...plan.advertised.map(({ host }) => host)];
+    return nodeHosts.some((host) => serverHosts.includes(host));
+  };
+
+  const cluster = groupIntoClusters(nodes).find((members) => members.some(isAddressed));
+  return cluster?.find(({ plan }) => isBroker(plan));
+}
+
+/** A registry in the broker's own container runs if the file publishes its port or asks for it. */
+function planBuiltInRegistry({ service, registryPorts, plan }: PlacedNode): RegistrySettings {
+  const [binding] = registryPorts.flatMap((port) => findHostBindings(service.ports, port));
+  if (binding === undefined && !plan.settings.has(REGISTRY_PORT)) return new Map();
+  return toAddressSettings(binding);
+}
+
+/** Without a published port, the registry gets port 0, which means any free port. */
+function toAddressSettings(binding: HostBinding | undefined): RegistrySettings {
+  const settings: RegistrySettings = new Map([[REGISTRY_PORT, String(binding?.port ?? 0)]]);
+  // A registry may have no authentication, so only an explicit address opens it to other machines.
+  if (binding?.address) settings.set(REGISTRY_HOST, binding.address);
+  return settings;
 }

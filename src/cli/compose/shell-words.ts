@@ -1,4 +1,7 @@
-/** Expands the variables in the words of a shell script. */
+/**
+ * Splits and expands the words in the commands of a compose file, without running a shell. It
+ * supports the expansions that scripts commonly use for lists of topics. Others yield UNKNOWN.
+ */
 import type { ParameterExpansionPart, ParameterOperation, Word, WordPart } from 'unbash' with {
   'resolution-mode': 'import',
 };
@@ -6,45 +9,70 @@ import type { ParameterExpansionPart, ParameterOperation, Word, WordPart } from 
 /** Stands for text that only a running shell knows, such as the output of a command. */
 export const UNKNOWN = '\0';
 
-/** The values of a variable. Only an array has several. Undefined if it is not set. */
+/** Returns the values of a variable, or undefined if it is not set. Only an array has several. */
 export type Lookup = (name: string) => readonly string[] | undefined;
 
-/** Separates the fields that a word expands to. */
-const BREAK = '\u0001';
+/** Marks the places at which an expanded word splits into fields. */
+const FIELD_BREAK = '\u0001';
+/** Matches a run of quoted strings, escaped characters and anything else but white space. */
+const WORD = /(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s'"\\])+/gs;
+/** Captures the text in single quotes, the text in double quotes, or an escaped character. */
+const QUOTED_TEXT = /'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)/gs;
+const ESCAPED_CHARACTER = /\\(.)/gs;
+/** Matches the array indexes that need no arithmetic. */
+const LITERAL_INDEX = /^([@*]|\d+)$/;
+/** Matches the operators that supply a default: `-`, `:-`, `=` and `:=`. */
+const DEFAULT_OPERATOR = /[-=]/;
+/** Matches the globs for all text before or after a separator, such as `*:` and `:*`. */
+const SEPARATOR_GLOB = /^(\*[:,;=|]|[:,;=|]\*)$/;
 
 /** Splits a `command` as Docker Compose does. It handles quotes, but not variables or operators. */
-export function splitWords(text: string): string[] {
-  const words = text.replaceAll('\\\n', '').match(/(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s'"\\])+/gs);
-  return (words ?? []).map((word) =>
-    word.replace(
-      /'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)/gs,
-      (_all, single, double, escaped) => single ?? double?.replace(/\\(.)/gs, '$1') ?? escaped,
-    ),
-  );
+export function splitWords(command: string): string[] {
+  const joinedLines = command.replaceAll('\\\n', '');
+  const words = joinedLines.match(WORD) ?? [];
+  return words.map(removeQuotes);
 }
 
-/** The fields that a word expands to. The value of an assignment is not split. */
-export function expandWord({ parts, value }: Word, lookup: Lookup, isSplit = true): string[] {
-  const text = parts?.map((part) => expandPart(part, lookup, isSplit)).join('') ?? value;
-  if (!isSplit) return [text.replaceAll(BREAK, ' ')];
+/** Expands an argument of a command. Unquoted variables split into fields at white space. */
+export function expandToFields({ parts, value }: Word, lookup: Lookup): string[] {
+  const text = parts?.map((part) => expandAndMarkFields(part, lookup)).join('') ?? value;
   const hasQuotes = parts?.some(({ type }) => type.endsWith('Quoted'));
-  return text === '' && hasQuotes ? [''] : text.split(BREAK).filter(Boolean);
+  if (text === '' && hasQuotes) return [''];
+  return text.split(FIELD_BREAK).filter((field) => field !== '');
 }
 
-function expandPart(part: WordPart, lookup: Lookup, isSplit: boolean): string {
+/** Expands a word without splitting it, as a shell does with the value of an assignment. */
+export function expandToString({ parts, value }: Word, lookup: Lookup): string {
+  const text = parts?.map((part) => expandPart(part, lookup)).join('') ?? value;
+  return text.replaceAll(FIELD_BREAK, ' ');
+}
+
+function removeQuotes(word: string): string {
+  return word.replace(QUOTED_TEXT, (_match, singleQuoted, doubleQuoted, escapedCharacter) => {
+    if (doubleQuoted !== undefined) return doubleQuoted.replace(ESCAPED_CHARACTER, '$1');
+    return singleQuoted ?? escapedCharacter;
+  });
+}
+
+function expandAndMarkFields(part: WordPart, lookup: Lookup): string {
+  const text = expandPart(part, lookup);
+  const isVariable = part.type === 'SimpleExpansion' || part.type === 'ParameterExpansion';
+  return isVariable ? text.replace(/\s+/g, FIELD_BREAK) : text;
+}
+
+function expandPart(part: WordPart, lookup: Lookup): string {
   if ('value' in part) return part.value;
-  const split = (value: string) => (isSplit ? value.replace(/\s+/g, BREAK) : value);
   switch (part.type) {
     case 'DoubleQuoted':
     case 'LocaleString':
-      return part.parts.map((inner) => expandPart(inner, lookup, false)).join('');
+      return part.parts.map((child) => expandPart(child, lookup)).join('');
     case 'BraceExpansion':
     case 'ExtendedGlob':
       return part.text.includes('$') ? UNKNOWN : part.text;
     case 'SimpleExpansion':
-      return split(expandParameter({ parameter: part.text.slice(1) }, lookup));
+      return expandParameter({ parameter: part.text.slice('$'.length) }, lookup);
     case 'ParameterExpansion':
-      return part.prefix === undefined ? split(expandParameter(part, lookup)) : UNKNOWN;
+      return part.prefix === undefined ? expandParameter(part, lookup) : UNKNOWN;
     default:
       return UNKNOWN;
   }
@@ -54,30 +82,47 @@ function expandPart(part: WordPart, lookup: Lookup, isSplit: boolean): string {
 function expandParameter(part: Partial<ParameterExpansionPart>, lookup: Lookup): string {
   const { parameter = '', operation } = part;
   const index = part.index?.text ?? '0';
-  if (!/^([@*]|\d+)$/.test(index)) return UNKNOWN;
+  if (!LITERAL_INDEX.test(index)) return UNKNOWN;
+
   const values = lookup(parameter);
-  const value = /[@*]/.test(parameter + index) ? values?.join(BREAK) : values?.[Number(index)];
-  if (operation?.type === 'Default' && /[-=]/.test(operation.operator)) {
-    const isSet = operation.operator.startsWith(':') ? Boolean(value) : value !== undefined;
-    return isSet ? (value ?? '') : expandWord(operation.operand, lookup, false).join('');
+  const isWholeArray = [parameter, index].some((text) => text === '@' || text === '*');
+  const value = isWholeArray ? values?.join(FIELD_BREAK) : values?.[Number(index)];
+  if (operation?.type === 'Default' && DEFAULT_OPERATOR.test(operation.operator)) {
+    const needsDefault =
+      value === undefined || (value === '' && operation.operator.startsWith(':'));
+    return needsDefault ? expandToString(operation.operand, lookup) : value;
   }
+
   // The image may define a variable that the file does not.
   if (value === undefined) return UNKNOWN;
   if (operation === undefined || operation.operator.endsWith('?')) return value;
-  return value.includes(UNKNOWN) ? UNKNOWN : applyOperation(value, operation);
+  return applyOperation(value, operation);
 }
 
 function applyOperation(value: string, operation: ParameterOperation): string {
+  if (value.includes(UNKNOWN)) return UNKNOWN;
   if (operation.type === 'Replace' && operation.operator === '//') {
-    const [from, to] = [operation.pattern.text, operation.replacement.text];
-    return /^[,;:]$/.test(from) && /^[ \w]?$/.test(to) ? value.replaceAll(from, to) : UNKNOWN;
+    return replaceSeparator(value, operation.pattern.text, operation.replacement.text);
   }
-  if (operation.type !== 'Remove') return UNKNOWN;
-  const { operator, operand } = operation;
-  if (!/^(\*[:,;=|]|[:,;=|]\*)$/.test(operand.text)) return UNKNOWN;
-  const separator = operand.text.replace('*', '');
-  const isFirst = operator === '%%' || operator === '#';
-  const at = isFirst ? value.indexOf(separator) : value.lastIndexOf(separator);
-  if (at < 0) return value;
-  return operator.startsWith('%') ? value.slice(0, at) : value.slice(at + 1);
+  if (operation.type === 'Remove') {
+    return cutAtSeparator(value, operation.operator, operation.operand.text);
+  }
+  return UNKNOWN;
+}
+
+function replaceSeparator(value: string, pattern: string, replacement: string): string {
+  const isSeparator = [',', ';', ':'].includes(pattern);
+  const isPlainCharacterOrEmpty = /^[ \w]?$/.test(replacement);
+  return isSeparator && isPlainCharacterOrEmpty ? value.replaceAll(pattern, replacement) : UNKNOWN;
+}
+
+/** `%` removes the shortest suffix and `#` the shortest prefix. Doubled, they are greedy. */
+function cutAtSeparator(value: string, operator: string, glob: string): string {
+  if (!SEPARATOR_GLOB.test(glob)) return UNKNOWN;
+
+  const separator = glob.replace('*', '');
+  const cutsAtFirst = operator === '%%' || operator === '#';
+  const position = cutsAtFirst ? value.indexOf(separator) : value.lastIndexOf(separator);
+  if (position < 0) return value;
+  return operator.startsWith('%') ? value.slice(0, position) : value.slice(position + 1);
 }

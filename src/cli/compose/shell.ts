@@ -8,21 +8,36 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { posix } from 'node:path';
 import type * as Bash from 'unbash' with { 'resolution-mode': 'import' };
 import type { Service } from './file';
-import { mountedPath } from './mounts';
-import { expandWord, UNKNOWN } from './shell-words';
-import type { Variables } from './variables';
+import { findHostPath } from './mounts';
+import {
+  assignVariable,
+  collectExports,
+  declareVariable,
+  expandRange,
+  expandWord,
+  forkScope,
+  markUnknown,
+  restoreShadowedValues,
+  type VariableScope,
+  visitBranch,
+} from './shell-scope';
+import { UNKNOWN } from './shell-words';
 
 const { forEachChild, parse }: typeof Bash = require('unbash');
 
+/** One invocation of a program. */
 export interface Call {
-  /** Without its directory and `.sh`. UNKNOWN for a syntax error, with the source in `args`. */
+  /**
+   * The name without its directory and `.sh`. It is UNKNOWN for code that cannot be evaluated, such
+   * as a syntax error. Then `args` may hold the source.
+   */
   readonly program: string;
   /** The program as written in the script. */
   readonly path: string;
-  /** They can contain UNKNOWN. */
+  /** The expanded arguments, which can contain UNKNOWN. */
   readonly args: readonly string[];
   /** The variables that the script has exported or set for this call. */
-  readonly exported: Variables;
+  readonly exported: Readonly<Record<string, string>>;
   /** Empty if the call always runs. */
   readonly conditions: readonly Condition[];
 }
@@ -30,374 +45,413 @@ export interface Call {
 /** The calls whose results decide whether another call runs. Empty if no call decides it. */
 export type Condition = readonly Call[];
 
-interface Scope {
+/** The `program` of a pseudo-call that says: the script writes to the settings file `args[0]`. */
+export const SETTINGS_WRITE = '>';
+
+interface Scope extends VariableScope {
   readonly conditions: readonly Condition[];
-  readonly values: Map<string, readonly string[]>;
-  readonly exported: Set<string>;
-  /** The outer values of the `local` variables of the current function. */
-  readonly shadowed: Map<string, readonly string[] | undefined>;
   readonly functions: Map<string, Bash.Function['body']>;
-  /** `$0`, `$1` and so on. */
-  readonly args: string[];
   readonly depth: number;
 }
 
+/** A command such as `exit`. The calls that it could skip inherit its conditions. */
+interface Jump {
+  readonly keyword: string;
+  readonly conditions: readonly Condition[];
+}
+
+type ForLoop = Bash.For | Bash.Select | Bash.ArithmeticFor;
+
+/** A condition that no call decides, such as a pattern of `case`. */
+const OPAQUE_CONDITION: Condition = [];
 /** These commands skip the rest of their script, function or loop. */
-const JUMPS = new Set(['exit', 'return', 'break', 'continue']);
+const JUMPS = ['exit', 'return', 'break', 'continue'];
 /** Scripts call these programs to choose a branch. Other programs before `&&` should succeed. */
-const TESTS = /^(\[\[?|test|[ef]?grep|false|return)$/;
+const TESTS = new Set(['[', '[[', 'test', 'grep', 'egrep', 'fgrep', 'false', 'return']);
 const SHELLS = new Set(['sh', 'bash', 'ash', 'dash', 'zsh']);
-/** These run the rest of their arguments. */
+/** These programs run the rest of their arguments. */
 const WRAPPERS = new Set(['exec', 'env', 'nohup', 'time', 'timeout', 'command', 'sudo']);
 const DECLARATIONS = new Set(['export', 'local', 'declare', 'readonly']);
-const ASSIGNMENT = /^([A-Za-z_]\w*)=(.*)$/s;
-const CREATES_TOPIC = /(\s--create|topic create)\b/;
-/** A redirection into a file with the settings of a broker. */
-const SETTINGS_FILE = />\s*["']?([\w./-]*\b(?:server|kafka|broker)\.properties)/g;
-/** These limits stop the evaluation of endless recursion, and of huge loops or values. */
+/** These commands change the variables that their arguments name. */
+const VARIABLE_MODIFIERS = new Set(['read', 'unset', 'let']);
+
+/** Matches an option of a wrapper, or the duration of `timeout`. */
+const WRAPPER_OPTION = /^(-|\d+[smh]?$)/;
+const SHELL_OPTION = /^[-+]/;
+/** Matches `-o` or `-euo`, after which a value such as `pipefail` follows. */
+const SHELL_OPTION_WITH_VALUE = /^-\w*o$/;
+/** Matches `-c`, also among other letters. */
+const INLINE_SCRIPT_OPTION = /^-\w*c\w*$/;
+const NON_SHELL_SHEBANG = /^#!(?!.*sh\b)/;
+const NONZERO_STATUS = /^-?[1-9]/;
+const ASSIGNMENT = /^[A-Za-z_]\w*=/;
+/** Matches `++`, `--` and `=`, but not `==` or `!=`. */
+const ARITHMETIC_ASSIGNMENT = /\+\+|--|(?<![=!])=(?!=)/;
+const TOPIC_CREATION = /(\s--create|topic create)\b/;
+const SUBSTITUTION_PUNCTUATION = /[\s\\()`"]+/g;
+/** Matches a redirection into a file with the settings of a broker, and captures its path. */
+const SETTINGS_REDIRECT = />\s*["']?([\w./-]*\b(?:server|kafka|broker)\.properties)/g;
+
+// These limits stop the evaluation of endless recursion, and of huge loops or files.
 const MAX_DEPTH = 30;
 const MAX_JUMPS = 100;
 const MAX_STEPS = 12_500;
-const MAX_BYTES = 256 * 1024;
+const MAX_SCRIPT_BYTES = 256 * 1024;
 
-/** The calls of one command of the service, in their order. */
-export function callsOf(service: Service, command: readonly string[]): Call[] {
-  const reader = new ScriptReader(service);
-  const values = Object.entries(service.variables).map(
-    ([name, value = '']) => [name, [value]] as const,
-  );
+/** Returns the calls that `command` would make in the container of the service, in their order. */
+export function findCalls(service: Service, command: readonly string[]): Call[] {
   const scope: Scope = {
     conditions: [],
-    values: new Map(values),
-    exported: new Set(),
-    shadowed: new Map(),
+    values: new Map(Object.entries(service.variables).map(([name, value = '']) => [name, [value]])),
+    exportedNames: new Set(),
+    shadowedValues: new Map(),
     functions: new Map(),
     args: [],
     depth: 0,
   };
+
+  const collector = new CallCollector(service);
   try {
-    reader.call(command, scope);
+    collector.visitCall(command, scope);
   } catch (error) {
     // Extreme nesting overflows the stack, also in the parser. The user gets a note instead.
     if ((error as Error).name !== 'RangeError') throw error;
-    reader.call([UNKNOWN], scope);
+    collector.visitCall([UNKNOWN], scope);
   }
-  return reader.calls;
+  return collector.calls;
 }
 
-class ScriptReader {
+class CallCollector {
   readonly calls: Call[] = [];
-  #steps = 0;
-  #jumps: { readonly word: string; readonly conditions: readonly Condition[] }[] = [];
+  #stepCount = 0;
+  #pendingJumps: Jump[] = [];
   /** After `cd`, a relative path could lead to the wrong file. */
-  #knowsDir = true;
+  #hasChangedDir = false;
 
   constructor(readonly service: Service) {}
 
-  call([path, ...args]: readonly string[], scope: Scope, isSourced = false): void {
+  /** Follows expanded words into the function or script that they call, or else records them. */
+  visitCall(words: readonly string[], scope: Scope, { isSourced = false } = {}): void {
+    const [path, ...args] = words;
     if (path === undefined) return;
-    const program = posix.basename(path).replace(/\.sh$/, '');
-    const inner = (words: string[]) => ({ ...scope, args: words, depth: scope.depth + 1 });
-    const body = scope.functions.get(path);
-    if (scope.depth > MAX_DEPTH) this.#add(path, args, scope);
-    else if (body !== undefined) {
-      const shadowed: Scope['shadowed'] = new Map();
-      this.#catchJumps(['return'], () =>
-        this.#command(body, { ...inner([path, ...args]), shadowed }),
-      );
-      for (const [name, value] of shadowed) {
-        if (value === undefined) scope.values.delete(name);
-        else scope.values.set(name, value);
-      }
+
+    const program = toProgramName(path);
+    const functionBody = scope.functions.get(path);
+    if (scope.depth > MAX_DEPTH) {
+      this.#record(path, args, scope);
+    } else if (functionBody !== undefined) {
+      this.#visitFunctionBody(functionBody, enterCall(scope, words));
     } else if (WRAPPERS.has(program)) {
-      const start = args.findIndex((word) => !/^(-|\d+[smh]?$)/.test(word));
-      if (start >= 0) this.#wrappedCommand(args.slice(start), scope);
-    } else if (path === 'source' || path === '.') this.call(args, scope, true);
-    else if (SHELLS.has(program)) {
-      const start = args.findIndex(
-        (word, at) => !/^[-+]/.test(word) && !/^-\w*o$/.test(args[at - 1] ?? ''),
-      );
-      const [first, ...rest] = start < 0 ? [] : args.slice(start);
-      const isInline = args.slice(0, start).some((word) => /^-\w*c\w*$/.test(word));
-      if (first !== undefined && isInline) this.#script(first, inner(rest));
-      else if (first !== undefined) this.call([first, ...rest], scope);
-      // Without a file, a shell runs its standard input. Only the first one has none.
-      else if (scope.depth > 0) this.#add(path, args, scope);
+      this.#visitWrapper(args, scope);
+    } else if (path === 'source' || path === '.') {
+      this.visitCall(args, scope, { isSourced: true });
+    } else if (SHELLS.has(program)) {
+      this.#visitShell(path, args, scope);
     } else {
-      const script = this.#mountedScript(path);
-      if (script !== undefined) this.#script(script, inner([path, ...args]), isSourced);
-      else this.#add(path, args, scope);
+      const script = this.#readMountedScript(path);
+      if (script === undefined) this.#record(path, args, scope);
+      else this.#visitScript(script, enterCall(scope, words), { isSourced });
     }
   }
 
-  #add(path: string, args: readonly string[], scope: Scope): void {
-    const program = posix.basename(path).replace(/\.sh$/, '');
-    const conditions = [...scope.conditions, ...this.#jumps.flatMap((jump) => jump.conditions)];
-    this.calls.push({ program, path, args, exported: exportedIn(scope), conditions });
-    if (program === 'cd' || program === 'pushd') this.#knowsDir = false;
-    const isFailure = /^(exit|return)$/.test(program) && /^-?[1-9]/.test(args[0] ?? '');
-    if (JUMPS.has(program) && !isFailure) {
-      // `break 2` leaves more than its own loop.
-      const word = args.length > 0 && /^(break|continue)$/.test(program) ? 'exit' : program;
-      const conditions = scope.conditions.length > 0 ? scope.conditions : [[]];
-      if (this.#jumps.length < MAX_JUMPS) this.#jumps.push({ word, conditions });
+  #visitFunctionBody(body: Bash.Function['body'], scope: Scope): void {
+    const functionScope: Scope = { ...scope, shadowedValues: new Map() };
+    this.#catchJumps(['return'], () => this.#visitCommand(body, functionScope));
+    restoreShadowedValues(functionScope);
+  }
+
+  /** The arguments of a wrapper such as `env` are options, then variables, then the command. */
+  #visitWrapper(args: readonly string[], scope: Scope): void {
+    const optionCount = args.findIndex((arg) => !WRAPPER_OPTION.test(arg));
+    if (optionCount < 0) return;
+    const operands = args.slice(optionCount);
+    const assignmentCount = operands.findIndex((arg) => !ASSIGNMENT.test(arg));
+    if (assignmentCount < 0) return;
+
+    const callScope = assignmentCount === 0 ? scope : forkScope(scope);
+    for (const assignment of operands.slice(0, assignmentCount)) {
+      const equalsIndex = assignment.indexOf('=');
+      const name = assignment.slice(0, equalsIndex);
+      callScope.values.set(name, [assignment.slice(equalsIndex + 1)]);
+      callScope.exportedNames.add(name);
     }
+    this.visitCall(operands.slice(assignmentCount), callScope);
   }
 
-  /** Reads a script, a function or a loop. These jumps have no effect beyond its end. */
-  #catchJumps(words: readonly string[], read: () => void): void {
-    const count = this.#jumps.length;
-    read();
-    this.#jumps = this.#jumps.filter(({ word }, at) => at < count || !words.includes(word));
+  #visitShell(path: string, args: readonly string[], scope: Scope): void {
+    const scriptIndex = args.findIndex(
+      (arg, index) =>
+        !SHELL_OPTION.test(arg) && !SHELL_OPTION_WITH_VALUE.test(args[index - 1] ?? ''),
+    );
+    const script = args[scriptIndex];
+    if (script === undefined) {
+      // Without a script, a shell runs its standard input. Only the outermost one has no input.
+      if (scope.depth > 0) this.#record(path, args, scope);
+      return;
+    }
+
+    const isInline = args.slice(0, scriptIndex).some((arg) => INLINE_SCRIPT_OPTION.test(arg));
+    if (isInline) this.#visitScript(script, enterCall(scope, args.slice(scriptIndex + 1)));
+    else this.visitCall(args.slice(scriptIndex), scope);
   }
 
-  #mountedScript(path: string): string | undefined {
+  #readMountedScript(path: string): string | undefined {
+    if (path.includes(UNKNOWN)) return undefined;
+    if (this.#hasChangedDir && !posix.isAbsolute(path)) return undefined;
+
     const { mounts, workingDir } = this.service;
-    if (path.includes(UNKNOWN) || !(this.#knowsDir || path.startsWith('/'))) return undefined;
-    const file = mountedPath(mounts, posix.resolve(workingDir, path));
-    if (file === undefined || !existsSync(file)) return undefined;
-    const found = statSync(file);
-    if (!found.isFile() || found.size > MAX_BYTES) return undefined;
-    const text = readFileSync(file, 'utf8').replaceAll('\r\n', '\n');
-    return /^#!(?!.*sh\b)/.test(text) || text.includes('\0') ? undefined : text;
+    const hostPath = findHostPath(mounts, posix.resolve(workingDir, path));
+    if (hostPath === undefined || !existsSync(hostPath)) return undefined;
+    const stats = statSync(hostPath);
+    if (!stats.isFile() || stats.size > MAX_SCRIPT_BYTES) return undefined;
+
+    const text = readFileSync(hostPath, 'utf8').replaceAll('\r\n', '\n');
+    const isBinary = text.includes('\0');
+    return isBinary || NON_SHELL_SHEBANG.test(text) ? undefined : text;
   }
 
-  #script(text: string, scope: Scope, isSourced = false): void {
+  #visitScript(text: string, scope: Scope, { isSourced = false } = {}): void {
     const { commands, errors } = parse(text);
     // Like a shell, stop at the first syntax error.
-    const valid = commands.filter(({ end }) => end < (errors?.[0]?.pos ?? Infinity));
-    if (isSourced) this.#catchJumps(['return'], () => this.#read(valid, scope));
-    else this.#catchJumps([...JUMPS], () => this.#read(valid, copyOf(scope)));
-    if (errors?.length) this.#add(UNKNOWN, [text.slice(valid.at(-1)?.end)], scope);
-    for (const [, file = ''] of text.matchAll(SETTINGS_FILE)) this.#add('>', [file], scope);
+    const syntaxError = errors?.[0];
+    const statements = commands.filter(({ end }) => end < (syntaxError?.pos ?? Infinity));
+    if (isSourced) this.#catchJumps(['return'], () => this.#visitStatements(statements, scope));
+    else this.#catchJumps(JUMPS, () => this.#visitStatements(statements, forkScope(scope)));
+
+    if (syntaxError !== undefined) {
+      const unparsedText = text.slice(statements.at(-1)?.end);
+      this.#record(UNKNOWN, [unparsedText], scope);
+    }
+    for (const [, file = ''] of text.matchAll(SETTINGS_REDIRECT)) {
+      this.#record(SETTINGS_WRITE, [file], scope);
+    }
   }
 
   /** Returns the calls that the statements add. */
-  #read(statements: readonly Bash.Statement[], scope: Scope): Call[] {
-    const count = this.calls.length;
+  #visitStatements(statements: readonly Bash.Statement[], scope: Scope): Call[] {
+    const firstCallIndex = this.calls.length;
     for (const { command } of statements) {
-      if (this.#steps++ === MAX_STEPS) this.#add(UNKNOWN, [], scope);
-      if (this.#steps > MAX_STEPS) return [];
-      if (command.type === 'AndOr') this.#list(command.commands, command.operators, scope);
-      else this.#list([command], [], scope);
+      if (this.#stepCount === MAX_STEPS) this.#record(UNKNOWN, [], scope);
+      this.#stepCount++;
+      if (this.#stepCount > MAX_STEPS) return [];
+
+      if (command.type === 'AndOr') this.#visitAndOr(command.commands, command.operators, scope);
+      else this.#visitAndOr([command], [], scope);
     }
-    return this.calls.slice(count);
+    return this.calls.slice(firstCallIndex);
   }
 
-  /** Reads pipelines with `&&` or `||` between them. */
-  #list(pipelines: readonly Bash.PipelineNode[], operators: readonly string[], scope: Scope): void {
-    const first = this.calls.length;
-    let isTested = false;
-    for (const [at, pipeline] of pipelines.entries()) {
-      const isConditional = operators[at - 1] === '||' || isTested;
-      const condition = isConditional ? this.calls.slice(first) : undefined;
-      for (const command of pipeline.type === 'Pipeline' ? pipeline.commands : [pipeline]) {
-        const read = (inner: Scope) => this.#command(command, inner);
-        const count = this.calls.length;
-        if (condition === undefined) read(scope);
-        else {
-          const inner = withCondition(scope, condition);
-          // Without a test, only a failure leads here, as in `cd /data || exit`.
-          const isFailure = !condition.some(({ program }) => TESTS.test(program));
-          this.#catchJumps(isFailure ? ['exit'] : [], () => this.#branch(inner, read));
-        }
-        isTested ||= this.calls.length > count && TESTS.test(this.calls.at(-1)?.program ?? '');
+  /** Visits pipelines with `&&` or `||` between them. */
+  #visitAndOr(
+    pipelines: readonly Bash.PipelineNode[],
+    operators: readonly string[],
+    scope: Scope,
+  ): void {
+    const firstCallIndex = this.calls.length;
+    let followsTest = false;
+    for (const [index, pipeline] of pipelines.entries()) {
+      const isConditional = followsTest || operators[index - 1] === '||';
+      const condition = isConditional ? this.calls.slice(firstCallIndex) : undefined;
+      const commands = pipeline.type === 'Pipeline' ? pipeline.commands : [pipeline];
+      for (const command of commands) {
+        const previousCallCount = this.calls.length;
+        if (condition === undefined) this.#visitCommand(command, scope);
+        else this.#visitConditionalCommand(command, condition, scope);
+        if (this.calls.length > previousCallCount && isTest(this.calls.at(-1))) followsTest = true;
       }
     }
   }
 
-  #command(node: Bash.CommandNode | Bash.CompoundList, scope: Scope): void {
-    if (node.type === 'Command') this.#simpleCommand(node, scope);
-    else if (node.type === 'CompoundList') this.#read(node.commands, scope);
-    else if (node.type === 'Function') {
-      const { name, body } = node;
-      scope.functions.set(name.value, body.type === 'BraceGroup' ? body.body : body);
-    } else if (node.type === 'Redirected') {
-      this.#command(node.command, scope);
-      for (const redirect of node.redirects) this.#substitutions(redirect, scope);
-    } else if (node.type === 'Coproc' || scope.depth >= MAX_DEPTH) this.#add(UNKNOWN, [], scope);
-    else this.#block(node, { ...scope, depth: scope.depth + 1 });
+  #visitConditionalCommand(command: Bash.CommandNode, condition: Condition, scope: Scope): void {
+    // Without a test, only a failure leads here, as in `cd /data || exit`.
+    const ignoredJumps = condition.some(isTest) ? [] : ['exit'];
+    this.#catchJumps(ignoredJumps, () =>
+      visitBranch(scope, () => this.#visitCommand(command, addCondition(scope, condition))),
+    );
   }
 
-  #block(node: Bash.CompoundCommand, scope: Scope): void {
+  #visitCommand(node: Bash.CommandNode | Bash.CompoundList, scope: Scope): void {
+    switch (node.type) {
+      case 'Command':
+        this.#visitSimpleCommand(node, scope);
+        break;
+      case 'CompoundList':
+        this.#visitStatements(node.commands, scope);
+        break;
+      case 'Function': {
+        const { name, body } = node;
+        scope.functions.set(name.value, body.type === 'BraceGroup' ? body.body : body);
+        break;
+      }
+      case 'Redirected':
+        this.#visitCommand(node.command, scope);
+        for (const redirect of node.redirects) this.#visitSubstitutions(redirect, scope);
+        break;
+      default:
+        if (node.type === 'Coproc' || scope.depth >= MAX_DEPTH) this.#record(UNKNOWN, [], scope);
+        else this.#visitCompoundCommand(node, enterBlock(scope));
+    }
+  }
+
+  #visitSimpleCommand(node: Bash.Command, scope: Scope): void {
+    this.#visitSubstitutions(node, scope);
+    const assignments = node.prefix.filter((item) => item.type === 'Assignment');
+    if (node.name === undefined) {
+      for (const assignment of assignments) assignVariable(assignment, scope);
+      return;
+    }
+    if (DECLARATIONS.has(node.name.text)) {
+      for (const arg of node.args) declareVariable(node.name.text, arg, scope);
+      return;
+    }
+
+    const words = [node.name, ...node.args].flatMap((arg) =>
+      arg.type === 'Word' ? expandWord(arg, scope) : [arg.text],
+    );
+    // Assignments before a command apply only to that command.
+    const callScope = assignments.length === 0 ? scope : forkScope(scope);
+    for (const assignment of assignments) declareVariable('export', assignment, callScope);
+
+    const [program = '', ...args] = words;
+    if (VARIABLE_MODIFIERS.has(program)) markUnknown(args.join(' '), scope);
+    else this.visitCall(words, callScope);
+    if (program === 'shift') scope.args.splice(1, Number(args[0] ?? 1));
+  }
+
+  #visitCompoundCommand(node: Bash.CompoundCommand, scope: Scope): void {
     switch (node.type) {
       case 'BraceGroup':
+        this.#visitStatements(node.body.commands, scope);
+        break;
       case 'Subshell':
-        this.#read(node.body.commands, node.type === 'Subshell' ? copyOf(scope) : scope);
+        this.#visitStatements(node.body.commands, forkScope(scope));
         break;
       case 'TestCommand':
-        this.#substitutions(node, scope);
-        this.#add('[[', [], scope);
+        this.#visitSubstitutions(node, scope);
+        this.#record('[[', [], scope);
         break;
       case 'ArithmeticCommand':
-        if (/\+\+|--|(?<![=!])=(?!=)/.test(node.body)) markUnknown([node.body], scope);
-        this.#add('test', [], scope);
+        if (ARITHMETIC_ASSIGNMENT.test(node.body)) markUnknown(node.body, scope);
+        this.#record('test', [], scope);
         break;
       case 'If':
-        this.#branch(scope, () => this.#if(node, scope));
+        visitBranch(scope, () => this.#visitIf(node, scope));
         break;
       case 'Case':
-        this.#branch(withCondition(scope, []), (inner) => {
-          for (const { body } of node.items) this.#read(body.commands, inner);
-        });
+        visitBranch(scope, () => this.#visitCase(node, scope));
         break;
       case 'While':
         this.#catchJumps(['break', 'continue'], () =>
-          this.#branch(scope, () => this.#while(node, scope)),
+          visitBranch(scope, () => this.#visitWhileLoop(node, scope)),
         );
         break;
       default:
-        this.#catchJumps(['break'], () => this.#for(node, scope));
+        this.#catchJumps(['break'], () => this.#visitForLoop(node, scope));
     }
   }
 
-  #if(node: Bash.If, outer: Scope): void {
-    let scope = outer;
+  #visitIf(node: Bash.If, outerScope: Scope): void {
+    let scope = outerScope;
     for (const { clause, then } of [node, ...node.elif]) {
-      scope = withCondition(scope, this.#read(clause.commands, scope));
-      this.#read(then.commands, scope);
+      const condition = this.#visitStatements(clause.commands, scope);
+      scope = addCondition(scope, condition);
+      this.#visitStatements(then.commands, scope);
     }
-    this.#read(node.else?.commands ?? [], scope);
+    if (node.else) this.#visitStatements(node.else.commands, scope);
   }
 
-  #while({ clause, body }: Bash.While, scope: Scope): void {
-    const test = this.#read(clause.commands, scope);
-    const isEndless = test.length === 1 && /^(true|:)$/.test(test[0]?.path ?? '');
-    this.#read(body.commands, isEndless ? scope : withCondition(scope, test));
+  #visitCase({ items }: Bash.Case, scope: Scope): void {
+    const itemScope = addCondition(scope, OPAQUE_CONDITION);
+    for (const { body } of items) this.#visitStatements(body.commands, itemScope);
   }
 
-  #for(node: Bash.For | Bash.Select | Bash.ArithmeticFor, scope: Scope): void {
-    const list = node.type === 'For' ? node.wordlist : undefined;
-    const values = list?.flatMap((word) => expandRange(word, scope) ?? expand(word, scope));
-    for (const value of values ?? [UNKNOWN]) {
-      scope.values.set(loopVariable(node), [value]);
-      this.#catchJumps(['continue'], () => this.#read(node.body.commands, scope));
-    }
+  #visitWhileLoop({ clause, body }: Bash.While, scope: Scope): void {
+    const condition = this.#visitStatements(clause.commands, scope);
+    const firstPath = condition[0]?.path;
+    const isEndless = condition.length === 1 && (firstPath === 'true' || firstPath === ':');
+    this.#visitStatements(body.commands, isEndless ? scope : addCondition(scope, condition));
   }
 
-  #branch(scope: Scope, read: (scope: Scope) => void): void {
-    const before = new Map(scope.values);
-    read(scope);
-    for (const [name, value] of scope.values) {
-      if (before.get(name) !== value) scope.values.set(name, [UNKNOWN]);
+  #visitForLoop(loop: ForLoop, scope: Scope): void {
+    const variable = findLoopVariable(loop);
+    for (const value of listLoopValues(loop, scope)) {
+      if (variable !== undefined) scope.values.set(variable, [value]);
+      this.#catchJumps(['continue'], () => this.#visitStatements(loop.body.commands, scope));
     }
   }
 
-  #substitutions(node: Bash.SyntaxNode, scope: Scope): void {
+  #visitSubstitutions(node: Bash.SyntaxNode, scope: Scope): void {
     if (node.type === 'ProcessSubstitution') {
-      if (scope.depth >= MAX_DEPTH) this.#add(UNKNOWN, [], scope);
-      else this.#read(node.script?.commands ?? [], { ...copyOf(scope), depth: scope.depth + 1 });
+      if (scope.depth >= MAX_DEPTH) this.#record(UNKNOWN, [], scope);
+      else this.#visitStatements(node.script?.commands ?? [], enterBlock(forkScope(scope)));
     } else if (node.type !== 'CommandExpansion') {
-      forEachChild(node, (child) => this.#substitutions(child, scope));
-    } else if (CREATES_TOPIC.test(node.text)) {
+      forEachChild(node, (child) => this.#visitSubstitutions(child, scope));
+    } else if (TOPIC_CREATION.test(node.text)) {
       // Commands in `$(…)` are not evaluated, so the user needs a warning about this topic.
-      this.#add(UNKNOWN, [node.text.replace(/[\s\\()`"]+/g, ' ')], scope);
+      this.#record(UNKNOWN, [node.text.replace(SUBSTITUTION_PUNCTUATION, ' ')], scope);
     }
   }
 
-  #simpleCommand(node: Bash.Command, scope: Scope): void {
-    this.#substitutions(node, scope);
-    const { name, args } = node;
-    const assignments = node.prefix.filter((item) => item.type === 'Assignment');
-    if (name === undefined) for (const assignment of assignments) assign(assignment, scope);
-    else if (DECLARATIONS.has(name.text))
-      for (const arg of args) declareVariable(name.text, arg, scope);
-    else {
-      const command = [name, ...args].flatMap((arg) =>
-        arg.type === 'Word' ? expand(arg, scope) : arg.text,
-      );
-      const own = assignments.length === 0 ? scope : copyOf(scope);
-      for (const assignment of assignments) declareVariable('export', assignment, own);
-      if (/^(read|unset|let)$/.test(command[0] ?? '')) markUnknown(command.slice(1), scope);
-      else this.call(command, own);
-      if (command[0] === 'shift') scope.args.splice(1, Number(command[1] ?? 1));
-    }
+  #record(path: string, args: readonly string[], scope: Scope): void {
+    const program = toProgramName(path);
+    const jumpConditions = this.#pendingJumps.flatMap((jump) => jump.conditions);
+    const conditions = [...scope.conditions, ...jumpConditions];
+    this.calls.push({ program, path, args, exported: collectExports(scope), conditions });
+
+    if (program === 'cd' || program === 'pushd') this.#hasChangedDir = true;
+    if (JUMPS.includes(program)) this.#recordJump(program, args, scope);
   }
 
-  /** The arguments of a wrapper such as `env` are expanded, and can start with variables. */
-  #wrappedCommand(args: readonly string[], scope: Scope): void {
-    const start = args.findIndex((arg) => !ASSIGNMENT.test(arg));
-    if (start < 0) return;
-    const own = start === 0 ? scope : copyOf(scope);
-    for (const arg of args.slice(0, start)) {
-      const [, name = '', value = ''] = ASSIGNMENT.exec(arg) ?? [];
-      own.values.set(name, [value]);
-      own.exported.add(name);
-    }
-    this.call(args.slice(start), own);
+  #recordJump(program: string, args: readonly string[], scope: Scope): void {
+    const isLoopJump = program === 'break' || program === 'continue';
+    const isFailure = !isLoopJump && NONZERO_STATUS.test(args[0] ?? '');
+    if (isFailure || this.#pendingJumps.length >= MAX_JUMPS) return;
+
+    // `break 2` leaves more than its own loop, so it counts for the rest of the script.
+    const keyword = isLoopJump && args.length > 0 ? 'exit' : program;
+    const conditions = scope.conditions.length > 0 ? scope.conditions : [OPAQUE_CONDITION];
+    this.#pendingJumps.push({ keyword, conditions });
+  }
+
+  /** Visits a script, function or loop. Its jumps with these keywords have no effect beyond it. */
+  #catchJumps(keywords: readonly string[], visit: () => void): void {
+    const outerJumpCount = this.#pendingJumps.length;
+    visit();
+    this.#pendingJumps = this.#pendingJumps.filter(
+      ({ keyword }, index) => index < outerJumpCount || !keywords.includes(keyword),
+    );
   }
 }
 
-const withCondition = (scope: Scope, condition: Condition): Scope => ({
-  ...scope,
-  conditions: [...scope.conditions, condition],
-});
-
-/** For a child process, which cannot change the variables of its parent. */
-const copyOf = (scope: Scope): Scope => ({
-  ...scope,
-  values: new Map(scope.values),
-  exported: new Set(scope.exported),
-});
-
-/** Marks each variable that these words mention as unknown. */
-function markUnknown(words: readonly string[], { values }: Scope): void {
-  for (const name of words.join(' ').match(/(?<![\w-])[A-Za-z_]\w*/g) ?? []) {
-    values.set(name, [UNKNOWN]);
-  }
+function toProgramName(path: string): string {
+  return posix.basename(path).replace(/\.sh$/, '');
 }
 
-function loopVariable(node: Bash.For | Bash.Select | Bash.ArithmeticFor): string {
-  if (node.type !== 'ArithmeticFor') return node.name.value;
-  const target = node.initialize?.type === 'ArithmeticBinary' ? node.initialize.left : undefined;
-  return target?.type === 'ArithmeticWord' ? target.value : '';
+function isTest(call: Call | undefined): boolean {
+  return call !== undefined && TESTS.has(call.program);
 }
 
-function expand(word: Bash.Word, { values, args }: Scope, isSplit = true): string[] {
-  const lookup = (name: string) => {
-    if (name === '@' || name === '*') return args.slice(1);
-    return /^\d+$/.test(name) ? args.slice(Number(name), Number(name) + 1) : values.get(name);
-  };
-  const words = expandWord(word, lookup, isSplit);
-  return words.join('').length > MAX_BYTES ? [UNKNOWN] : words;
+function enterBlock(scope: Scope): Scope {
+  return { ...scope, depth: scope.depth + 1 };
 }
 
-/** The numbers of `{1..3}`, `$(seq 3)` or `$(seq 1 $N)`. Undefined for any other word. */
-function expandRange({ text }: Bash.Word, scope: Scope): string[] | undefined {
-  const seq = /^(?:\$\(|`)(seq \S+(?: \S+)?)[)`]$/.exec(text)?.[1] ?? '';
-  const command = parse(seq).commands[0]?.command;
-  const words =
-    command?.type === 'Command' ? command.args.filter((arg) => arg.type === 'Word') : [];
-  const limits =
-    /^\{(\d+)\.\.(\d+)\}$/.exec(text)?.slice(1) ??
-    words.map((word) => expand(word, scope).join(' '));
-  const [first = '', last = ''] = limits.length === 1 ? ['1', ...limits] : limits;
-  const length = Number(last) - Number(first) + 1;
-  if (length < 1 || ![first, last].every((one) => /^(0|[1-9]\d{0,2})$/.test(one))) return undefined;
-  return Array.from({ length }, (_none, at) => `${Number(first) + at}`);
+function enterCall(scope: Scope, args: readonly string[]): Scope {
+  return { ...enterBlock(scope), args: [...args] };
 }
 
-function assign({ name, value, append, index }: Bash.Assignment, scope: Scope): void {
-  const former = append ? scope.values.get(name) : [];
-  if (index !== undefined) scope.values.set(name, [UNKNOWN]);
-  else if (value.type === 'ArrayValue') {
-    const items = value.elements.flatMap((word) => expand(word, scope));
-    scope.values.set(name, [...(former ?? []), ...items]);
-  } else {
-    const text = (append ? (former?.[0] ?? UNKNOWN) : '') + expand(value, scope, false).join('');
-    scope.values.set(name, [text.length > MAX_BYTES ? UNKNOWN : text]);
-  }
+function addCondition(scope: Scope, condition: Condition): Scope {
+  return { ...scope, conditions: [...scope.conditions, condition] };
 }
 
-/** Applies one argument of `export`, `local`, `declare` or `readonly`. */
-function declareVariable(keyword: string, arg: Bash.CommandArgument, scope: Scope): void {
-  const name = arg.type === 'Word' ? arg.text : arg.name;
-  if (keyword === 'local' && !scope.shadowed.has(name)) {
-    scope.shadowed.set(name, scope.values.get(name));
-  }
-  if (arg.type === 'Assignment') assign(arg, scope);
-  if (keyword === 'export') scope.exported.add(name);
+function findLoopVariable(loop: ForLoop): string | undefined {
+  if (loop.type !== 'ArithmeticFor') return loop.name.value;
+  if (loop.initialize?.type !== 'ArithmeticBinary') return undefined;
+  const target = loop.initialize.left;
+  return target.type === 'ArithmeticWord' ? target.value : undefined;
 }
 
-const exportedIn = ({ exported, values }: Scope): Variables =>
-  Object.fromEntries([...exported].map((name) => [name, values.get(name)?.[0] ?? UNKNOWN]));
+/** A loop without a list of words gets one pass, with an unknown value. */
+function listLoopValues(loop: ForLoop, scope: Scope): string[] {
+  if (loop.type !== 'For' || loop.wordlist === undefined) return [UNKNOWN];
+  return loop.wordlist.flatMap((word) => expandRange(word, scope) ?? expandWord(word, scope));
+}

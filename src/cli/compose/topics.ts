@@ -10,21 +10,24 @@ import { splitRpkArgs } from '../container/redpanda/settings';
 import { settingsOf } from '../shared/values';
 import { hasKafkaImage, START_PROGRAM } from './brokers';
 import type { Service } from './file';
-import { type Call, type Condition, callsOf } from './shell';
+import { type Call, type Condition, findCalls, SETTINGS_WRITE } from './shell';
 import { UNKNOWN } from './shell-words';
 
-export interface CreatedTopic extends PlannedTopic {
+interface CreatedTopic extends PlannedTopic {
   /** The first host that the command connects to. Empty if it names none. */
   readonly host: string;
 }
 
+/** What the commands of one compose service would do to a cluster. */
 export interface ServiceTopics {
+  readonly service: Service;
   readonly topics: readonly CreatedTopic[];
   /** What ottla did not understand or does not do, in complete sentences. */
   readonly notes: readonly string[];
 }
 
-interface Request {
+/** The arguments of a command that creates topics, before validation. */
+interface CreateCommand {
   readonly names: readonly string[];
   readonly partitions: string | undefined;
   readonly replicas: string | undefined;
@@ -46,165 +49,169 @@ const KAFKA_OPTIONS = {
   'command-config': TEXT,
 } as const;
 /** These programs change no cluster, so skipping them needs no warning. */
-const HARMLESS = new Set(
+const HARMLESS_PROGRAMS = new Set(
   `: [ [[ test true false echo printf set shopt trap shift exit return break continue cd pushd popd
   wait sleep tail head cat grep egrep fgrep awk cut tr sort uniq wc seq date ls pwd which type mkdir
   touch chmod chown rm ps kill nc ncat netstat ss ping cub dub ub kafka-topics kafka-storage
   kafka-cluster kafka-broker-api-versions kafka-metadata-quorum kafka-console-consumer
   kafka-get-offsets kafka-server-stop zookeeper-server-start`.split(/\s+/),
 );
-const RPK_CHANGE = /^(create|delete|set|import|alter-config|add-partitions|produce)$/;
-const RPK_COMMAND = /^(topic|group|cluster|redpanda|config|security|acl|user|registry|schema)$/;
-/** The start scripts of the images, whose work ottla does. */
-const SCRIPT_OF_IMAGE = /^\/(etc\/(confluent|kafka)\/docker|opt\/bitnami\/scripts)\//;
+const GREP_PROGRAMS = new Set(['grep', 'egrep', 'fgrep']);
+const PRINT_PROGRAMS = new Set(['echo', 'printf']);
+const COMPARISON_PROGRAMS = new Set(['[', '[[', 'test']);
 
-/** `usesBroker` is true if the service would connect to a broker of the file. */
-export function topicsOf(service: Service, usesBroker: boolean): ServiceTopics {
-  const calls = [service.command, ...service.hooks].flatMap((command) => callsOf(service, command));
-  const isTool = ({ program }: Call) => /^(kafka-|rpk$)/.test(program);
-  const hasTools = hasKafkaImage(service) || calls.some(isTool);
-  // An application runs many programs, but only a shell script is likely to call Kafka's tools.
-  const mayChangeCluster = (call: Call): boolean =>
-    hasTools ? !isUnderstood(call) : usesBroker && call.path.endsWith('.sh');
+const RPK_WRITE_VERB = /^(create|delete|set|import|alter-config|add-partitions|produce)$/;
+const RPK_SUBCOMMAND = /^(topic|group|cluster|redpanda|config|security|acl|user|registry|schema)$/;
+/** Matches the start scripts of the images, whose work ottla does. */
+const IMAGE_SCRIPT = /^\/(etc\/(confluent|kafka)\/docker|opt\/bitnami\/scripts)\//;
+/** Matches an argument with which `sed` or `tee` may change a settings file. */
+const FILE_EDIT_ARGUMENT = /^-[a-z]*i|^--in-place|\.properties$/;
+/** Matches a command that creates a topic, also through another or an UNKNOWN (`\0`) program. */
+const TOPIC_CREATION = /kafka-topics.* --create|^\0.* --create|(^|rpk .*)topic create/;
+const TOPIC_ARGUMENT = /(--topic[= ]|topic create )\S+/;
+const TOPIC_NAME = /^[\w.-]+$/;
+const TOPIC_NAME_DELIMITER = /[^\w.-]+/;
+/** The settings of Confluent's and Redpanda's own features would make a topic fail. */
+const VENDOR_SETTING = /^(confluent|redpanda)\./;
+const AFTER_FIRST_SENTENCE = /\. .*|\.?\n.*/s;
+
+/**
+ * Finds the topics that the command, hooks and health check of a service create. `usesBroker` says
+ * whether the service would connect to a broker of the file.
+ */
+export function findCreatedTopics(
+  service: Service,
+  { usesBroker }: { usesBroker: boolean },
+): ServiceTopics {
+  const calls = [service.command, ...service.hooks].flatMap((command) =>
+    findCalls(service, command),
+  );
+  const healthCheckCalls = findCalls(service, service.healthCheck);
+  const hasTools = hasKafkaImage(service) || calls.some(isKafkaTool);
+  const canChangeCluster = (call: Call): boolean => {
+    // Some health checks create a topic. Their other commands are read-only.
+    if (healthCheckCalls.includes(call)) return false;
+    if (hasTools) return !isImageStartup(call) && !isReadOnly(call);
+    // An application runs many programs, but only a shell script is likely to call Kafka's tools.
+    return usesBroker && call.path.endsWith('.sh');
+  };
+
   const notes = new Set<string>();
-  const starts = calls.filter(({ program, args }) => isStart(program, args));
-  if (hasTools && starts.filter(({ conditions }) => conditions.length > 0).length > 1) {
+  const conditionalStarts = calls.filter(
+    (call) => startsBroker(call) && call.conditions.length > 0,
+  );
+  if (hasTools && conditionalStarts.length > 1) {
     notes.add(
       'ottla cannot tell which branch of its command starts the broker. Check its settings.',
     );
   }
-  const created = new CreatedTopics();
-  // Some health checks create a topic. Their other commands are read-only.
-  const checks = callsOf(service, service.healthCheck);
-  for (const call of [...calls, ...checks]) {
+
+  const collector = new TopicCollector();
+  for (const call of [...calls, ...healthCheckCalls]) {
     try {
-      const request = requestOf(call);
-      if (request !== undefined) created.add(topicsIn(request), call.conditions);
-      else if (mayChangeCluster(call) && !checks.includes(call)) notes.add(notRun(call));
+      const command = parseCreateCommand(call);
+      if (command !== undefined) collector.add(toTopics(command), call.conditions);
+      else if (canChangeCluster(call)) notes.add(describeSkippedCall(call));
     } catch (error) {
-      const text = [call.program, ...call.args]
-        .join(' ')
-        .replaceAll(UNKNOWN, '…')
-        .replace(/\s+/g, ' ');
-      // The rest of the command can contain a password.
-      const topic = /(--topic[= ]|topic create )\S+/.exec(text)?.[0] ?? 'a topic';
-      notes.add(
-        `ottla does not understand the command with ${topic}: ` +
-          `${errorMessage(error)}. Use --topics.`,
-      );
+      notes.add(describeRejectedCall(call, error));
     }
   }
-  return { topics: created.all, notes: [...notes] };
+  return { service, topics: collector.topics, notes: [...notes] };
 }
 
-/** The first command for a topic wins, even if ottla cannot tell whether it runs. */
-class CreatedTopics {
-  readonly #first = new Map<string, { topic: CreatedTopic; isInBranch: boolean }>();
-  readonly #unclear = new Set<string>();
+/** Keeps the first definition of each topic, unless the outcome depends on which branch runs. */
+class TopicCollector {
+  readonly #definitions = new Map<string, { topic: CreatedTopic; isConditional: boolean }>();
+  readonly #ambiguousKeys = new Set<string>();
 
-  get all(): CreatedTopic[] {
-    return [...this.#first].flatMap(([key, { topic }]) => (this.#unclear.has(key) ? [] : topic));
+  get topics(): CreatedTopic[] {
+    return [...this.#definitions]
+      .filter(([key]) => !this.#ambiguousKeys.has(key))
+      .map(([, { topic }]) => topic);
   }
 
-  /** Throws if the conditions make one of the topics ambiguous. */
+  /** Adds the topics of one command. Throws if that makes a topic ambiguous. */
   add(topics: readonly CreatedTopic[], conditions: readonly Condition[]): void {
-    const isInBranch = conditions.length > 0;
-    const count = this.#unclear.size;
-    for (const topic of topics) {
-      const key = `${topic.host} ${topic.topic}`;
-      const first = this.#first.get(key);
-      if (first === undefined) this.#first.set(key, { topic, isInBranch });
-      const isClear =
-        first === undefined
-          ? conditions.every((condition) => checksForTopic(condition, topic.topic))
-          : !first.isInBranch || isDeepStrictEqual(first.topic, topic);
-      if (!isClear) this.#unclear.add(key);
-    }
-    if (this.#unclear.size > count) {
+    const previousCount = this.#ambiguousKeys.size;
+    for (const topic of topics) this.#addTopic(topic, conditions);
+    if (this.#ambiguousKeys.size > previousCount) {
       throw new Error('it depends on a condition that is known only at run time');
     }
   }
+
+  #addTopic(topic: CreatedTopic, conditions: readonly Condition[]): void {
+    const key = `${topic.host} ${topic.topic}`;
+    const definition = this.#definitions.get(key);
+    if (definition === undefined) {
+      this.#definitions.set(key, { topic, isConditional: conditions.length > 0 });
+      const isCertain = conditions.every((condition) => isExistenceCheck(condition, topic.topic));
+      if (!isCertain) this.#ambiguousKeys.add(key);
+    } else if (definition.isConditional && !isDeepStrictEqual(definition.topic, topic)) {
+      this.#ambiguousKeys.add(key);
+    }
+  }
 }
 
-const isStart = (program: string, args: readonly string[]): boolean =>
-  START_PROGRAM.test(program) ||
-  (/^(rpk|redpanda|start)$/.test(program) && [program, ...args].includes('start'));
-
-const isUnderstood = ({ program, path, args }: Call): boolean =>
-  SCRIPT_OF_IMAGE.test(path) ||
-  // A script of the user can have the same name as one of an image.
-  (isStart(program, args) && (path === program || !/^(run|launch|entrypoint)$/.test(program))) ||
-  path === '/entrypoint.sh' ||
-  isReadOnly(program, args);
-
-function isReadOnly(program: string, args: readonly string[]): boolean {
-  if (program === 'rpk') return !args.some((word) => RPK_CHANGE.test(word));
-  if (program === 'sed' || program === 'tee') {
-    return !args.some((word) => /^-[a-z]*i|^--in-place|\.properties$/.test(word));
-  }
-  const isQuery = args.includes('--list') || args.includes('--describe');
-  return HARMLESS.has(program) || (program.startsWith('kafka-') && isQuery);
-}
-
-function notRun({ program, path, args }: Call): string {
-  if (program === '>') return `ottla does not see what its command writes into ${args[0]}.`;
-  if (path.includes(UNKNOWN)) return 'ottla does not understand a part of its command.';
-  if (program === 'rpk') {
-    // The other arguments can contain a password.
-    const end = args.findIndex((word) => RPK_CHANGE.test(word)) + 1;
-    const words = args.slice(0, end).filter((word) => RPK_COMMAND.test(word));
-    return `ottla does not run its rpk ${[...words, args[end - 1]].join(' ')}.`;
-  }
-  if (program.startsWith('kafka-') || !/\.sh$|^\./.test(path)) {
-    return `ottla does not run its ${program}.`;
-  }
-  return (
-    `ottla cannot read its script ${path}, and creates no topics for it. It reads only mounted ` +
-    'shell scripts, and after cd only those with an absolute path. Use --topics.'
+/** A script that first checks for a topic creates it if it is missing, just as ottla does. */
+function isExistenceCheck(condition: Condition, topic: string): boolean {
+  if (condition.some(({ program }) => COMPARISON_PROGRAMS.has(program))) return false;
+  return condition.some(
+    (call, index) => searchesTopics(call, condition[index - 1]) && mentionsTopic(call, topic),
   );
 }
 
-/** A script that first checks for a topic creates it if it is missing, as ottla does. */
-const checksForTopic = (condition: Condition, topic: string): boolean =>
-  !condition.some(({ program }) => /^(\[\[?|test)$/.test(program)) &&
-  condition.some(
-    ({ program, args }, at) =>
-      /^([ef]?grep|kafka-topics|rpk)$/.test(program) &&
-      !(program.endsWith('grep') && (namesFile(args) || printsKnownText(condition[at - 1]))) &&
-      args.some((word) => word.split(/[^\w.-]+/).includes(topic)),
-  );
+function searchesTopics({ program, args }: Call, previousCall: Call | undefined): boolean {
+  if (!GREP_PROGRAMS.has(program)) return program === 'kafka-topics' || program === 'rpk';
 
-// A file or a literal string does not list existing topics, but perhaps the desired ones.
-const namesFile = (args: readonly string[]): boolean =>
-  args.filter((word) => !word.startsWith('-')).length > 1;
-const printsKnownText = (call: Call | undefined): boolean =>
-  /^(echo|printf)$/.test(call?.program ?? '') && !call?.args.join().includes(UNKNOWN);
+  // A file or a literal string does not list the existing topics, but perhaps the desired ones.
+  const searchesFile = args.filter((arg) => !arg.startsWith('-')).length > 1;
+  const searchesLiteral = previousCall !== undefined && printsLiteral(previousCall);
+  return !searchesFile && !searchesLiteral;
+}
 
-/** Undefined if the call creates no topic. Throws if it does, but is ambiguous. */
-function requestOf({ program, args }: Call): Request | undefined {
-  const words = splitRpkArgs([program, ...args]).filter((word, at) => at > 0 || word !== 'rpk');
-  if (program === 'kafka-topics') {
-    if (words.includes('--alter') || words.includes('--delete'))
-      throw new Error('ottla only creates topics');
-    if (!words.includes('--create')) return undefined;
-    const { values, positionals } = parse(words.slice(1), KAFKA_OPTIONS);
-    if (positionals.length > 0 || values.topic === undefined)
-      throw new Error('it has unexpected arguments');
-    return {
-      names: [values.topic],
-      partitions: values.partitions,
-      replicas: values['replication-factor'],
-      settings: values.config ?? [],
-      servers: values['bootstrap-server'],
-    };
+function printsLiteral({ program, args }: Call): boolean {
+  return PRINT_PROGRAMS.has(program) && !args.some((arg) => arg.includes(UNKNOWN));
+}
+
+function mentionsTopic({ args }: Call, topic: string): boolean {
+  return args.some((arg) => arg.split(TOPIC_NAME_DELIMITER).includes(topic));
+}
+
+/** Returns undefined if the call creates no topic. Throws if ottla cannot reproduce its effect. */
+function parseCreateCommand({ program, args }: Call): CreateCommand | undefined {
+  const words = splitRpkArgs([program, ...args]);
+  if (program === 'kafka-topics') return parseKafkaTopics(words.slice(1));
+  if (PRINT_PROGRAMS.has(program) || !TOPIC_CREATION.test(words.join(' '))) return undefined;
+
+  // The entry point of Redpanda's image is rpk, so a command can also start with `topic`.
+  const rpkArgs = words[0] === 'rpk' ? words.slice(1) : words;
+  if (program === 'rpk' || rpkArgs[0] === 'topic') return parseRpkTopicCreate(rpkArgs);
+  throw new Error('it cannot tell how that command is run');
+}
+
+function parseKafkaTopics(args: string[]): CreateCommand | undefined {
+  if (args.includes('--alter') || args.includes('--delete')) {
+    throw new Error('ottla only creates topics');
   }
-  const creates = /kafka-topics.* --create|^\0.* --create|(^|rpk .*)topic create/;
-  const isText = program === 'echo' || program === 'printf';
-  if (isText || !creates.test(splitRpkArgs([program, ...args]).join(' '))) return undefined;
-  if (program !== 'rpk' && words[0] !== 'topic')
-    throw new Error('it cannot tell how that command is run');
-  const { values, positionals } = parse(words, RPK_OPTIONS);
+  if (!args.includes('--create')) return undefined;
+
+  const { values, positionals } = parseOptions(args, KAFKA_OPTIONS);
+  if (positionals.length > 0 || values.topic === undefined) {
+    throw new Error('it has unexpected arguments');
+  }
   return {
+    names: [values.topic],
+    partitions: values.partitions,
+    replicas: values['replication-factor'],
+    settings: values.config ?? [],
+    servers: values['bootstrap-server'],
+  };
+}
+
+function parseRpkTopicCreate(args: string[]): CreateCommand {
+  const { values, positionals } = parseOptions(args, RPK_OPTIONS);
+  return {
+    // The names follow the two words `topic create`.
     names: positionals.slice(2),
     partitions: values.partitions,
     replicas: values.replicas,
@@ -213,44 +220,102 @@ function requestOf({ program, args }: Call): Request | undefined {
   };
 }
 
-function parse<Options extends typeof KAFKA_OPTIONS | typeof RPK_OPTIONS>(
+function parseOptions<Options extends typeof KAFKA_OPTIONS | typeof RPK_OPTIONS>(
   args: string[],
   options: Options,
 ) {
   try {
     return parseArgs({ args, options, allowPositionals: true });
   } catch (error) {
-    throw new Error(errorMessage(error).replace(/\. .*|\.?\n.*/s, ''));
+    // Node.js appends advice about its own syntax, which does not apply to these tools.
+    throw new Error(errorMessage(error).replace(AFTER_FIRST_SENTENCE, ''));
   }
 }
 
-function topicsIn({
-  names,
-  partitions,
-  replicas,
-  settings,
-  servers = '',
-}: Request): CreatedTopic[] {
-  if ([...names, partitions, replicas, ...settings].join().includes(UNKNOWN)) {
+function toTopics(command: CreateCommand): CreatedTopic[] {
+  const { names, partitions, replicas, settings, servers = '' } = command;
+  if ([...names, partitions, replicas, ...settings].some((value) => value?.includes(UNKNOWN))) {
     throw new Error('one of its values is known only at run time');
   }
-  const count = (text: string): number => {
-    if (/^[1-9]\d{0,3}$/.test(text)) return Number(text);
-    throw new Error(`'${text}' is not a number from 1 to 9999`);
-  };
-  // Settings of Confluent's and Redpanda's own features would make the topic fail.
-  const ofKafka = [...settingsOf(settings, '--config')].filter(
-    ([name]) => !/^(confluent|redpanda)\./.test(name),
+
+  const kafkaSettings = [...settingsOf(settings, '--config')].filter(
+    ([name]) => !VENDOR_SETTING.test(name),
   );
   return names.map((topic) => {
-    if (!/^[\w.-]+$/.test(topic)) throw new Error('the topic name is invalid');
+    if (!TOPIC_NAME.test(topic)) throw new Error('the topic name is invalid');
     return {
       topic,
-      ...(partitions !== undefined && { partitions: count(partitions) }),
-      ...(replicas !== undefined && { replicationFactor: count(replicas) }),
-      settings: Object.fromEntries(ofKafka),
+      ...(partitions !== undefined && { partitions: parseCount(partitions) }),
+      ...(replicas !== undefined && { replicationFactor: parseCount(replicas) }),
+      settings: Object.fromEntries(kafkaSettings),
       ifNotExists: true,
-      host: servers.replace(/^\w+:\/\//, '').replace(/[:,].*/, ''),
+      host: parseFirstHost(servers),
     };
   });
+}
+
+function parseCount(text: string): number {
+  if (/^[1-9]\d{0,3}$/.test(text)) return Number(text);
+  throw new Error(`'${text}' is not a number from 1 to 9999`);
+}
+
+/** Returns `a` for `PLAINTEXT://a:9092,b:9092`. */
+function parseFirstHost(servers: string): string {
+  return servers.replace(/^\w+:\/\//, '').replace(/[:,].*/, '');
+}
+
+function isKafkaTool({ program }: Call): boolean {
+  return program.startsWith('kafka-') || program === 'rpk';
+}
+
+function startsBroker({ program, args }: Call): boolean {
+  if (program === 'rpk' || program === 'redpanda') return args.includes('start');
+  return program === 'start' || START_PROGRAM.test(program);
+}
+
+function isImageStartup(call: Call): boolean {
+  const { program, path } = call;
+  if (IMAGE_SCRIPT.test(path) || path === '/entrypoint.sh') return true;
+  // A script of the user can have the same name as one of an image.
+  const isUserScript = path !== program && ['run', 'launch', 'entrypoint'].includes(program);
+  return startsBroker(call) && !isUserScript;
+}
+
+function isReadOnly({ program, args }: Call): boolean {
+  if (program === 'rpk') return !args.some((arg) => RPK_WRITE_VERB.test(arg));
+  if (program === 'sed' || program === 'tee') {
+    return !args.some((arg) => FILE_EDIT_ARGUMENT.test(arg));
+  }
+  const isQuery = args.includes('--list') || args.includes('--describe');
+  return HARMLESS_PROGRAMS.has(program) || (program.startsWith('kafka-') && isQuery);
+}
+
+function describeSkippedCall({ program, path, args }: Call): string {
+  if (program === SETTINGS_WRITE) {
+    return `ottla does not see what its command writes into ${args[0]}.`;
+  }
+  if (path.includes(UNKNOWN)) return 'ottla does not understand a part of its command.';
+  if (program === 'rpk') return `ottla does not run its rpk ${formatRpkSubcommand(args)}.`;
+
+  const isScript = path.endsWith('.sh') || path.startsWith('.');
+  if (program.startsWith('kafka-') || !isScript) return `ottla does not run its ${program}.`;
+  return (
+    `ottla cannot read its script ${path}, and creates no topics for it. It reads only mounted ` +
+    'shell scripts, and after cd only those with an absolute path. Use --topics.'
+  );
+}
+
+/** Keeps only words such as `acl user create`, because the others can contain a password. */
+function formatRpkSubcommand(args: readonly string[]): string {
+  const verbIndex = args.findIndex((arg) => RPK_WRITE_VERB.test(arg));
+  const subcommands = args.slice(0, verbIndex).filter((arg) => RPK_SUBCOMMAND.test(arg));
+  return [...subcommands, args[verbIndex]].join(' ');
+}
+
+function describeRejectedCall({ program, args }: Call, error: unknown): string {
+  const commandLine = [program, ...args].join(' ').replaceAll(UNKNOWN, '…').replace(/\s+/g, ' ');
+  // Quote only the topic, because the rest of the command can contain a password.
+  const topic = TOPIC_ARGUMENT.exec(commandLine)?.[0] ?? 'a topic';
+  const reason = errorMessage(error);
+  return `ottla does not understand the command with ${topic}: ${reason}. Use --topics.`;
 }

@@ -1,4 +1,7 @@
-/** Checks the settings of a service, and traces an error to its service and variable. */
+/**
+ * Checks the broker settings of a compose service. The broker's errors name settings, but the user
+ * wrote variables, so this file also traces each error to its service and variables.
+ */
 import { existsSync } from 'node:fs';
 import { InvariantError } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
@@ -13,93 +16,129 @@ import { variablesAsSettings } from '../container/variables';
 import type { Service } from './file';
 
 /** If these are too high, only transactions, share groups or new topics fail. */
-const OTHER_FACTORS = [
+const NONESSENTIAL_FACTORS = [
   'transaction.state.log.replication.factor',
   'share.coordinator.state.topic.replication.factor',
   'default.replication.factor',
 ];
+const TLS_STORE_SETTING = /\bssl\.(key|trust)store\.location$/;
+/** Matches a word with its inner dots and dashes, such as the name of a setting. */
+const DOTTED_WORD = /\w+(?:[.-]\w+)*/g;
 
-const settingOf = (variable: string): string | undefined =>
-  [...variablesAsSettings({ [variable]: '1' }).keys()][0];
+/**
+ * Checks a node for a cluster with `brokerCount` brokers. Returns notes about the features that
+ * will not work, and throws an OperatorError if the node cannot work at all.
+ */
+export function checkNode(service: Service, plan: NodePlan, brokerCount: number): string[] {
+  const properties = toSettings(plan);
+  return withServiceContext(service, () => {
+    const settings = new Settings(properties);
+    // Reading the listeners validates them.
+    readListeners(settings, () => 'localhost');
+    checkSettings(settings);
+    if (hasTlsListener(plan)) checkTlsStoresExist(properties);
+    if (!settings.hasRole('broker')) return [];
 
-/** A sentence with the variables for the settings that the message names. It can be empty. */
-function variablesIn(message: string, { variables, unset }: Service): string {
-  const words: string[] = message.match(/\w+(?:[.-]\w+)*/g) ?? [];
-  const named = Object.keys(variables)
-    .filter((name) => !words.includes(name) && words.includes(settingOf(name) ?? ''))
-    .map((name) =>
-      unset.has(name) ? `${name}, in which \${${unset.get(name)}} is not set` : name,
-    );
-  return named.length === 0 ? '' : ` See ${named.join(' and ')}.`;
+    const notes = checkReplicationFactors(properties, brokerCount);
+    return notes.map((note) => appendVariableHint(note, service));
+  });
 }
 
-/** Adds the service and its variables to an error of `work`. */
-export function withServiceContext<T>(service: Service, work: () => T): T {
-  try {
-    return work();
-  } catch (error) {
-    if (error instanceof InvariantError) throw error;
-    throw serviceError(service, error);
+/** Returns a note for each setting with an unset `${NAME}`. Throws if that makes it invalid. */
+export function checkUnsetReferences({ variables, unsetReferences }: Service): string[] {
+  const notes: string[] = [];
+  for (const [variable, unsetName] of unsetReferences) {
+    const setting = toSettingName(variable);
+    if (setting === undefined) continue;
+    const definition = findBrokerSetting(setting);
+    if (definition === undefined) continue;
+
+    const message = `${variable} needs the variable ${unsetName}: set it in your shell or in .env.`;
+    const value = parseSetting(definition, variables[variable] ?? '');
+    if (isSettingProblem(value)) throw new Error(message);
+    notes.push(message);
   }
-}
-
-function serviceError(service: Service, error: unknown): OperatorError {
-  const message = errorMessage(error).replace(/^ottla: /, '');
-  return new OperatorError(`service ${service.name}: ${message}${variablesIn(message, service)}`, {
-    cause: error,
-  });
-}
-
-/** The same for an error during a node's startup, such as a wrong password of a key store. */
-export const explainStartupError = (service: Service, error: unknown): unknown =>
-  error instanceof OperatorError ? serviceError(service, error) : error;
-
-/** Throws if an unset `${NAME}` makes a setting invalid. Returns a note for other unset ones. */
-export function checkUnset({ variables, unset }: Service): string[] {
-  return [...unset].flatMap(([variable, missing]) => {
-    const definition = findBrokerSetting(settingOf(variable) ?? '');
-    if (definition === undefined) return [];
-    const sentence = `${variable} needs the variable ${missing}: set it in your shell or in .env.`;
-    if (isSettingProblem(parseSetting(definition, variables[variable] ?? '')))
-      throw new Error(sentence);
-    return [sentence];
-  });
+  return notes;
 }
 
 /** Throws if the id or the roles are invalid. Later steps would fail with a less clear message. */
 export function checkIdentity(properties: Properties): void {
   for (const name of ['broker.id', 'node.id', 'process.roles']) {
-    const [definition, text] = [findBrokerSetting(name), properties.get(name)];
+    const definition = findBrokerSetting(name);
+    const text = properties.get(name);
+    // A config provider may still replace `${…}`.
     if (definition === undefined || text === undefined || text.includes('${')) continue;
+
     const value = parseSetting(definition, text);
     if (isSettingProblem(value)) throw new Error(`${value.message}.`);
   }
 }
 
+/** Runs `work`, and attributes its errors to the service, except for violated invariants. */
+export function withServiceContext<T>(service: Service, work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    if (error instanceof InvariantError) throw error;
+    throw toServiceError(service, error);
+  }
+}
+
 /**
- * Throws an OperatorError if the node cannot work in a cluster with this many brokers. Returns
- * notes about what will not work.
+ * Attributes an OperatorError from a node's startup, such as a wrong password of a key store, to
+ * its service. Returns other errors unchanged.
  */
-export function checkNode(service: Service, plan: NodePlan, brokers: number): string[] {
-  const properties = toSettings(plan);
-  const tooHigh = (name: string): string[] => {
-    const factor = Number(properties.get(name));
-    const count = brokers === 1 ? 'one broker' : `${brokers} brokers`;
-    return factor > brokers
-      ? [`${name} is ${factor}, but the file has only ${count}: lower it.`]
-      : [];
-  };
-  return withServiceContext(service, () => {
-    const settings = new Settings(properties);
-    readListeners(settings, () => 'localhost');
-    checkSettings(settings);
-    for (const [name, path] of hasTlsListener(plan) ? properties : []) {
-      if (!/\bssl\.(key|trust)store\.location$/.test(name) || existsSync(path)) continue;
-      throw new Error(`${name} is ${path}, but no volume has that file.`);
+export function explainStartupError(service: Service, error: unknown): unknown {
+  return error instanceof OperatorError ? toServiceError(service, error) : error;
+}
+
+/** Wraps an error in one that names the service and the variables that the user should check. */
+export function toServiceError(service: Service, cause: unknown): OperatorError {
+  const reason = errorMessage(cause).replace(/^ottla: /, '');
+  const message = `service ${service.name}: ${appendVariableHint(reason, service)}`;
+  return new OperatorError(message, { cause });
+}
+
+function checkTlsStoresExist(properties: Properties): void {
+  for (const [name, value] of properties) {
+    if (TLS_STORE_SETTING.test(name) && !existsSync(value)) {
+      throw new Error(`${name} is ${value}, but no volume has that file.`);
     }
-    if (!settings.hasRole('broker')) return [];
-    const [problem] = tooHigh('offsets.topic.replication.factor');
-    if (problem !== undefined) throw new Error(`${problem} No consumer group could work.`);
-    return OTHER_FACTORS.flatMap(tooHigh).map((note) => note + variablesIn(note, service));
-  });
+  }
+}
+
+function checkReplicationFactors(properties: Properties, brokerCount: number): string[] {
+  const brokers = brokerCount === 1 ? 'one broker' : `${brokerCount} brokers`;
+  const readFactor = (name: string) => Number(properties.get(name));
+  const isTooHigh = (name: string) => readFactor(name) > brokerCount;
+  const formatProblem = (name: string) =>
+    `${name} is ${readFactor(name)}, but the file has only ${brokers}: lower it.`;
+
+  const offsetsSetting = 'offsets.topic.replication.factor';
+  if (isTooHigh(offsetsSetting)) {
+    throw new Error(`${formatProblem(offsetsSetting)} No consumer group could work.`);
+  }
+  return NONESSENTIAL_FACTORS.filter(isTooHigh).map(formatProblem);
+}
+
+/** Appends a sentence that names the variables behind the settings that the message mentions. */
+function appendVariableHint(message: string, { variables, unsetReferences }: Service): string {
+  const words = new Set(message.match(DOTTED_WORD));
+  const hints: string[] = [];
+  for (const variable of Object.keys(variables)) {
+    if (words.has(variable)) continue;
+    const setting = toSettingName(variable);
+    if (setting === undefined || !words.has(setting)) continue;
+
+    const unsetName = unsetReferences.get(variable);
+    if (unsetName === undefined) hints.push(variable);
+    else hints.push(`${variable}, in which \${${unsetName}} is not set`);
+  }
+  return hints.length === 0 ? message : `${message} See ${hints.join(' and ')}.`;
+}
+
+function toSettingName(variable: string): string | undefined {
+  // Only the translated name matters, so the value is a placeholder.
+  const [setting] = variablesAsSettings({ [variable]: '1' }).keys();
+  return setting;
 }

@@ -1,37 +1,62 @@
-/** Variables in a compose file: `${NAME}`, `.env` and `env_file`. */
+/**
+ * Replaces `${NAME}` in the values of a compose file, and reads the files that define variables:
+ * `.env` and those of `env_file`. Source: the Compose Specification, "Interpolation".
+ */
 import { readFileSync } from 'node:fs';
 import { parseEnv } from 'node:util';
 
 export type Variables = NodeJS.ProcessEnv;
 
-/** Called for a variable with no value or default. `demand` is the message in `${NAME:?text}`. */
-type OnUnset = (name: string, demand: string | undefined) => void;
+/** Replaces the references to variables in one value of a compose file. */
+export type Interpolator = (text: string) => string;
 
-/** `$$`, `$NAME`, `${NAME}` or `${NAME:-text}`. The text can contain one more level of braces. */
+/**
+ * Receives a variable that has neither a value nor a default. `requiredMessage` is the message of
+ * `${NAME:?message}`, and undefined if the variable is optional.
+ */
+type UnsetListener = (name: string, requiredMessage: string | undefined) => void;
+
+/**
+ * Matches `$$`, `$NAME`, `${NAME}`, and forms with an operator, such as `${NAME:-operand}`. The
+ * operand can contain one more level of braces.
+ */
 const REFERENCE = /\$(?:\$|([a-z_]\w*)|\{(\w+)(?:(:?)([-+?])((?:\{[^}]*\}|[^{}])*))?\})/gi;
+/** Matches `[export] NAME=`. It captures the name, and a single quote that opens the value. */
+const DEFINITION = /^\s*(?:export\s+)?([\w.-]+)\s*=[ \t]*(')?/gm;
 
-export function interpolate(text: string, variables: Variables, onUnset?: OnUnset): string {
-  return text.replace(REFERENCE, (all, ...[bare, name = bare, colon, operator, other = '']) => {
-    if (all === '$$') return '$';
+/** Replaces the references in `text`. An unset variable without a default becomes empty. */
+export function interpolate(text: string, variables: Variables, onUnset?: UnsetListener): string {
+  return text.replace(REFERENCE, (reference, ...captures) => {
+    if (reference === '$$') return '$';
+
+    const [bareName, bracedName, colon, operator, operand = ''] = captures;
+    const name = bareName ?? bracedName;
     const value = variables[name];
-    const isSet = colon ? Boolean(value) : value !== undefined;
-    if (operator === '+') return isSet ? interpolate(other, variables, onUnset) : '';
-    if (isSet) return value ?? '';
-    if (operator === '-') return interpolate(other, variables, onUnset);
-    onUnset?.(name, operator === '?' ? other : undefined);
+    // With a colon before the operator, an empty value counts as unset.
+    const isSet = value !== undefined && !(colon === ':' && value === '');
+    if (operator === '+') return isSet ? interpolate(operand, variables, onUnset) : '';
+    if (isSet) return value;
+    if (operator === '-') return interpolate(operand, variables, onUnset);
+
+    onUnset?.(name, operator === '?' ? operand : undefined);
     return '';
   });
 }
 
-/** A value can refer to `outside` and to the lines above it, unless it is in single quotes. */
-export function readVariables(path: string, outside: Variables): Variables {
+/**
+ * Reads a file of `NAME=value` lines. Unless a value is in single quotes, it can refer to the lines
+ * above it and to `hostVariables`, which take precedence.
+ */
+export function readEnvFile(path: string, hostVariables: Variables): Variables {
   const text = readFileSync(path, 'utf8');
-  const values = parseEnv(text);
+  const rawValues = parseEnv(text);
+
+  // The result of parseEnv tells neither the order of the lines nor their quotes.
   const variables: Variables = {};
-  for (const [, name = '', quote] of text.matchAll(/^\s*(?:export\s+)?([\w.-]+)\s*=[ \t]*(')?/gm)) {
-    const value = values[name];
+  for (const [, name = '', singleQuote] of text.matchAll(DEFINITION)) {
+    const value = rawValues[name];
     if (value === undefined) continue;
-    variables[name] = quote ? value : interpolate(value, { ...variables, ...outside });
+    variables[name] = singleQuote ? value : interpolate(value, { ...variables, ...hostVariables });
   }
   return variables;
 }
