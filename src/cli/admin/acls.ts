@@ -1,4 +1,4 @@
-/** `ottla acls`. */
+/** `ottla acls`: lists, adds and deletes the rules that allow or deny operations to users. */
 import { toKebabCase } from '../../base/kebab-case';
 import { splitList } from '../../base/split-list';
 import { CLUSTER_NAME, OPERATIONS, WILDCARD } from '../../protocol/acl-codes';
@@ -15,7 +15,7 @@ import {
 } from '../../tools/admin/acls';
 import { NotFoundError } from '../../tools/admin/cluster-client';
 import { ExitError, USAGE } from '../shared/output';
-import { type AdminCommand, flag, string, strings, table } from './command';
+import { type AdminCommand, defineFlag, defineList, string, table } from './command';
 
 interface ResourceArgs {
   topic?: string[];
@@ -24,13 +24,24 @@ interface ResourceArgs {
   cluster?: boolean;
 }
 
+interface ChangeArgs extends ResourceArgs {
+  user: string;
+  operations?: string[];
+  host?: string[];
+}
+
 type Resource = Pick<Acl, 'resourceType' | 'name' | 'patternType'>;
 
+/** A filter matches any value of a field that is undefined. */
+const MATCH_ANY = [undefined];
+/** Matches the type in `User:alice`, but not the colon in a certificate's name such as `CN=a:b`. */
+const PRINCIPAL_TYPE = /^\w+:/;
+
 const RESOURCE_OPTIONS = {
-  topic: strings("a name, a prefix ('app-*') or all ('*'); can be repeated"),
-  group: strings('the same for groups'),
-  'transactional-id': strings('the same for transactional ids'),
-  cluster: flag('the cluster itself'),
+  topic: defineList("a name, a prefix ('app-*') or all ('*'); can be repeated"),
+  group: defineList('the same for groups'),
+  'transactional-id': defineList('the same for transactional ids'),
+  cluster: defineFlag('the cluster itself'),
 };
 
 const list: AdminCommand<ResourceArgs & { user?: string }> = {
@@ -38,118 +49,149 @@ const list: AdminCommand<ResourceArgs & { user?: string }> = {
   describe: 'list the ACLs, or those that apply to a resource',
   options: { ...RESOURCE_OPTIONS, user: string('only the ACLs that name this user') },
   async run(args, { client, print }) {
-    const principal = args.user === undefined ? undefined : principalOf(args.user);
-    const filters = orEverything(resourcesOf(args)).map(
-      (on): AclFilter => ({
-        ...on,
-        principal,
-        ...(on.patternType === 'literal' && { patternType: 'match' }),
-      }),
-    );
+    const principal = args.user === undefined ? undefined : toPrincipal(args.user);
+    const filters = parseResourceFilters(args).map((resource): AclFilter => {
+      // `match` also finds the prefixed and wildcard ACLs that apply to a name.
+      if (resource.patternType === 'literal')
+        return { ...resource, principal, patternType: 'match' };
+      return { ...resource, principal };
+    });
     const acls = await client.retry(() => listAcls(client, filters));
-    await print(acls, tableOf(acls));
+    await print(acls, formatAcls(acls));
   },
 };
 
-const add = (
-  permission: Acl['permission'],
-): AdminCommand<ResourceArgs & { user: string; operations: string[]; host?: string[] }> => ({
+const defineAddCommand = (permission: Acl['permission']): AdminCommand<ChangeArgs> => ({
   usage: `${permission} <user> <operations..>`,
   describe: `${permission} operations (read, write, all, …) or those of a producer or consumer`,
-  options: { ...RESOURCE_OPTIONS, host: strings('only from this IP address; can be repeated') },
+  options: { ...RESOURCE_OPTIONS, host: defineList('only from this IP address; can be repeated') },
   async run(args, { client, print }) {
-    const principal = principalOf(args.user);
-    const resources = resourcesOf(args);
+    const principal = toPrincipal(args.user);
+    const resources = parseResources(args);
     if (resources.length === 0) {
-      throw usage('name a resource with --topic, --group, --transactional-id or --cluster');
+      throw new ExitError(
+        USAGE,
+        'ottla: name a resource with --topic, --group, --transactional-id or --cluster.',
+      );
     }
-    const acls = resources.flatMap((on) =>
-      operationsOn(on.resourceType, args.operations).flatMap((operation) =>
-        (args.host ?? [WILDCARD]).map((host) => ({
-          ...on,
-          principal,
-          host,
-          operation,
-          permission,
-        })),
-      ),
-    );
+
+    const { operations: names = [], host: hosts = [WILDCARD] } = args;
+    const acls: Acl[] = [];
+    for (const resource of resources) {
+      for (const operation of parseOperations(names, resource.resourceType)) {
+        for (const host of hosts)
+          acls.push({ ...resource, principal, host, operation, permission });
+      }
+    }
     await client.retry(() => createAcls(client, acls));
-    await print(acls, 'Added these ACLs:', tableOf(acls));
+    await print(acls, 'Added these ACLs:', formatAcls(acls));
   },
 });
 
-const remove: AdminCommand<
-  ResourceArgs & { user: string; operations?: string[]; host?: string[] }
-> = {
+const remove: AdminCommand<ChangeArgs> = {
   usage: 'delete <user> [operations..]',
   describe: 'delete the ACLs that name a user, or some of them',
-  options: { ...RESOURCE_OPTIONS, host: strings('only the ACLs that name this host') },
+  options: { ...RESOURCE_OPTIONS, host: defineList('only the ACLs that name this host') },
   async run(args, { client, print }) {
-    const { operations = [], host: hosts = [undefined] } = args;
-    const principal = principalOf(args.user);
-    const filters = orEverything(resourcesOf(args)).flatMap((on) =>
-      (operations.length === 0 ? [undefined] : operationsOn(on.resourceType, operations)).flatMap(
-        (operation) => hosts.map((host) => ({ ...on, principal, host, operation })),
-      ),
-    );
+    const { operations: names = [], host: hosts = MATCH_ANY } = args;
+    const principal = toPrincipal(args.user);
+    const filters: AclFilter[] = [];
+    for (const resource of parseResourceFilters(args)) {
+      const operations =
+        names.length > 0 ? parseOperations(names, resource.resourceType) : MATCH_ANY;
+      for (const operation of operations) {
+        for (const host of hosts) filters.push({ ...resource, principal, host, operation });
+      }
+    }
+
     const acls = await client.retry(() => deleteAcls(client, filters));
     if (acls.length === 0) throw new NotFoundError(`${principal} has no such ACL`);
-    await print(acls, 'Deleted these ACLs:', tableOf(acls));
+    await print(acls, 'Deleted these ACLs:', formatAcls(acls));
   },
 };
 
-export const ACLS = { list, allow: add('allow'), deny: add('deny'), delete: remove };
+export const ACLS = {
+  list,
+  allow: defineAddCommand('allow'),
+  deny: defineAddCommand('deny'),
+  delete: remove,
+};
 
-const usage = (sentence: string) => new ExitError(USAGE, `ottla: ${sentence}.`);
-
-/** The name in a certificate, such as `CN=a:b`, can contain a colon too. */
-const principalOf = (user: string): string => (/^\w+:/.test(user) ? user : `User:${user}`);
-
-const orEverything = (resources: readonly Resource[]): readonly Partial<Resource>[] =>
-  resources.length === 0 ? [{}] : resources;
-
-function resourcesOf(args: ResourceArgs): Resource[] {
-  const named = (['topic', 'group', 'transactionalId'] as const).flatMap((resourceType) =>
-    (args[resourceType] ?? []).map(
-      (name): Resource =>
-        name !== WILDCARD && name.endsWith('*')
-          ? { resourceType, name: name.slice(0, -1), patternType: 'prefixed' }
-          : { resourceType, name, patternType: 'literal' },
-    ),
-  );
-  if (args.cluster !== true) return named;
-  return [...named, { resourceType: 'cluster', name: CLUSTER_NAME, patternType: 'literal' }];
+function toPrincipal(user: string): string {
+  return PRINCIPAL_TYPE.test(user) ? user : `User:${user}`;
 }
 
-/** The operations that the arguments name for a resource type, or for any type. */
-function operationsOn(type: ResourceType | undefined, words: readonly string[]): Operation[] {
-  const supported = type ? operationsOf(type) : (Object.keys(OPERATIONS) as Operation[]);
-  const operations = words.flatMap(splitList).flatMap((word) => {
-    if (word !== 'producer' && word !== 'consumer') {
-      const plain = word.replace(/[-_]/g, '').toLowerCase();
-      const operation = supported.find((one) => one.toLowerCase() === plain);
-      if (operation !== undefined) return [operation];
-      const where = type ? ` on a ${toKebabCase(type)}` : '';
-      throw usage(
-        `'${word}' is not an operation${where}: use ${supported.map(toKebabCase).join(', ')}`,
-      );
-    }
-    const ofRole = type && ROLES[word][type];
-    if (ofRole !== undefined) return ofRole;
-    const options = Object.keys(ROLES[word]).map((one) => `--${toKebabCase(one)}`);
-    throw usage(`${word} works only with ${options.join(' and ')}`);
-  });
+/** Returns the named resources, or else one empty filter, which matches all of them. */
+function parseResourceFilters(args: ResourceArgs): Partial<Resource>[] {
+  const resources = parseResources(args);
+  return resources.length > 0 ? resources : [{}];
+}
+
+function parseResources(args: ResourceArgs): Resource[] {
+  const resources: Resource[] = [];
+  for (const resourceType of ['topic', 'group', 'transactionalId'] as const) {
+    for (const name of args[resourceType] ?? []) resources.push(parseResource(resourceType, name));
+  }
+  if (args.cluster) {
+    resources.push({ resourceType: 'cluster', name: CLUSTER_NAME, patternType: 'literal' });
+  }
+  return resources;
+}
+
+function parseResource(resourceType: ResourceType, name: string): Resource {
+  const isPrefix = name !== WILDCARD && name.endsWith('*');
+  if (isPrefix) return { resourceType, name: name.slice(0, -1), patternType: 'prefixed' };
+  return { resourceType, name, patternType: 'literal' };
+}
+
+/** Parses the names of operations and roles for a resource type, or for any type if undefined. */
+function parseOperations(names: readonly string[], type: ResourceType | undefined): Operation[] {
+  const operations: Operation[] = [];
+  for (const name of names.flatMap(splitList)) {
+    if (name === 'producer' || name === 'consumer') operations.push(...expandRole(name, type));
+    else operations.push(parseOperation(name, type));
+  }
   return [...new Set(operations)];
 }
 
-const tableOf = (acls: readonly Acl[]): string =>
-  table(
-    acls.map((acl) => ({
-      ...acl,
-      resource: toKebabCase(acl.resourceType),
-      pattern: acl.patternType,
-      operation: toKebabCase(acl.operation),
-    })),
-    ['principal', 'permission', 'operation', 'resource', 'name', 'pattern', 'host'],
-  );
+/** Accepts any common spelling: `alter-configs`, `ALTER_CONFIGS` or `AlterConfigs`. */
+function parseOperation(name: string, type: ResourceType | undefined): Operation {
+  const candidates = type ? operationsOf(type) : (Object.keys(OPERATIONS) as Operation[]);
+  const normalizedName = name.replace(/[-_]/g, '').toLowerCase();
+  const operation = candidates.find((candidate) => candidate.toLowerCase() === normalizedName);
+  if (operation !== undefined) return operation;
+
+  const validNames = candidates.map(toKebabCase).join(', ');
+  const message = type
+    ? `ottla: '${name}' is not an operation on a ${toKebabCase(type)}: use ${validNames}.`
+    : `ottla: '${name}' is not an operation: use ${validNames}.`;
+  throw new ExitError(USAGE, message);
+}
+
+function expandRole(
+  role: keyof typeof ROLES,
+  type: ResourceType | undefined,
+): readonly Operation[] {
+  const operations = type && ROLES[role][type];
+  if (operations !== undefined) return operations;
+  const options = Object.keys(ROLES[role]).map((typeName) => `--${toKebabCase(typeName)}`);
+  throw new ExitError(USAGE, `ottla: ${role} works only with ${options.join(' and ')}.`);
+}
+
+function formatAcls(acls: readonly Acl[]): string {
+  const rows = acls.map((acl) => ({
+    ...acl,
+    resource: toKebabCase(acl.resourceType),
+    pattern: acl.patternType,
+    operation: toKebabCase(acl.operation),
+  }));
+  return table(rows, [
+    'principal',
+    'permission',
+    'operation',
+    'resource',
+    'name',
+    'pattern',
+    'host',
+  ]);
+}

@@ -1,23 +1,26 @@
 /** What all admin commands have in common: their definition, their output and some options. */
 import type { Options } from 'yargs';
+import { toKebabCase } from '../../base/kebab-case';
 import { parseDurationMs } from '../../base/times';
 import type { ClusterClient } from '../../tools/admin/cluster-client';
 import type { Position } from '../../tools/admin/partitions';
 import { ExitError, USAGE } from '../shared/output';
 
-/** `Args` has the positional arguments and options, as the user typed them. */
+/** A command that talks to a cluster. `Args` has its arguments and options as they were typed. */
 export interface AdminCommand<Args = never> {
   /** In the syntax of yargs: `describe <topic>`. */
   readonly usage: string;
+  /** The command's line in the help. */
   readonly describe: string;
   readonly options?: Readonly<Record<string, Options>>;
   run(args: Args, context: AdminContext): Promise<void>;
 }
 
+/** The cluster and the terminal of a running command. Tests pass their own terminal. */
 export interface AdminContext {
   readonly client: ClusterClient;
   readonly isJson: boolean;
-  /** Standard input. */
+  /** Returns standard input. */
   input(): AsyncIterable<Buffer>;
   /** Writes to standard output. Resolves when the data has left the process. */
   write(data: string | Buffer): Promise<void>;
@@ -27,43 +30,64 @@ export interface AdminContext {
   print(json: unknown, ...paragraphs: readonly string[]): Promise<void>;
 }
 
-export const string = (describe: string): Options => ({ type: 'string', nargs: 1, describe });
-export const strings = (describe: string): Options => ({ ...string(describe), array: true });
-export const flag = (describe: string): Options => ({ type: 'boolean', describe });
-
-/** The columns of the rows, aligned. `firstOffset` gets the heading FIRST-OFFSET. */
-export function table<Row>(rows: readonly Row[], columns: readonly (keyof Row & string)[]): string {
-  const lines = [
-    columns.map((column) => column.replace(/[A-Z]/g, '-$&').toUpperCase()),
-    ...rows.map((row) => columns.map((column) => cell(row[column]))),
-  ];
-  const widths = columns.map((_column, at) =>
-    lines.reduce((widest, line) => Math.max(widest, line[at]?.length ?? 0), 0),
-  );
-  const aligned = lines.map((line) => line.map((one, at) => one.padEnd(widths[at] ?? 0)));
-  return aligned.map((line) => line.join('  ').trimEnd()).join('\n');
-}
-
-/** A value on one line. Clients choose names freely, but must not control the user's terminal. */
-export const cell = (value: unknown): string =>
-  String(value ?? '').replace(
-    /\p{Cc}/gu,
-    (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`,
-  ) || '-';
-
-/** ISO 8601. Null for -1, and for other numbers that are not a valid time. */
-export const timeOf = (ms: number): string | null => (ms < 0 ? null : new Date(ms).toJSON());
-
+/** Lists what `parsePosition` accepts, for the help and for errors. */
 export const POSITIONS =
   'earliest, latest, an offset (42), a shift (-10), a time (2026-01-31T12:00Z) or an age (15m)';
 
-/** Parses one of `POSITIONS`. Throws ExitError. */
-export function positionOf(name: string, value: string): Position {
-  if (value === 'earliest' || value === 'latest') return { kind: value };
-  if (/^\d+$/.test(value)) return { kind: 'offset', value: Number(value) };
-  if (/^[+-]\d+$/.test(value)) return { kind: 'relative', value: Number(value) };
-  const isDate = /^\d{4}-\d\d-\d\d/.test(value);
-  const ms = isDate ? Date.parse(value) : Date.now() - (parseDurationMs(value) ?? Number.NaN);
-  if (!Number.isNaN(ms)) return { kind: 'timestampMs', value: Math.max(0, ms) };
-  throw new ExitError(USAGE, `ottla: ${name} needs ${POSITIONS}, not '${value}'.`);
+const CONTROL_CHARACTER = /\p{Cc}/gu;
+
+/** Defines an option with one value. */
+export const string = (describe: string): Options => ({ type: 'string', nargs: 1, describe });
+
+/** Defines an option that can be repeated, with one value each time. */
+export const defineList = (describe: string): Options => ({ ...string(describe), array: true });
+
+/** Defines an option without a value. */
+export const defineFlag = (describe: string): Options => ({ type: 'boolean', describe });
+
+/** Formats rows as aligned columns. The column `firstOffset` gets the heading FIRST-OFFSET. */
+export function table<Row>(rows: readonly Row[], columns: readonly (keyof Row & string)[]): string {
+  const headings = columns.map((column) => toKebabCase(column).toUpperCase());
+  const lines = [headings, ...rows.map((row) => columns.map((column) => formatCell(row[column])))];
+  const widths = columns.map((_column, index) =>
+    lines.reduce((width, cells) => Math.max(width, cells[index]?.length ?? 0), 0),
+  );
+  return lines.map((cells) => alignCells(cells, widths).trimEnd()).join('\n');
+}
+
+/** Pads each cell to the width of its column, and joins them into a line. */
+export function alignCells(cells: readonly string[], widths: readonly number[]): string {
+  return cells.map((text, index) => text.padEnd(widths[index] ?? 0)).join('  ');
+}
+
+/**
+ * Formats a value on one line, or as `-` if it is empty. It escapes control characters, because
+ * clients choose names freely, but must not control the user's terminal.
+ */
+export function formatCell(value: unknown): string {
+  const text = String(value ?? '');
+  if (text === '') return '-';
+  return text.replace(
+    CONTROL_CHARACTER,
+    (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`,
+  );
+}
+
+/** Formats a timestamp in ISO 8601. Returns null for Kafka's -1, and for other invalid times. */
+export function timeOf(timestampMs: number): string | null {
+  return timestampMs < 0 ? null : new Date(timestampMs).toJSON();
+}
+
+/** Parses one of `POSITIONS`. For other text, throws an ExitError that names the option. */
+export function parsePosition(option: string, text: string): Position {
+  if (text === 'earliest' || text === 'latest') return { kind: text };
+  if (/^\d+$/.test(text)) return { kind: 'offset', value: Number(text) };
+  if (/^[+-]\d+$/.test(text)) return { kind: 'relative', value: Number(text) };
+
+  const isDate = /^\d{4}-\d\d-\d\d/.test(text);
+  const timeMs = isDate ? Date.parse(text) : Date.now() - (parseDurationMs(text) ?? Number.NaN);
+  if (Number.isNaN(timeMs)) {
+    throw new ExitError(USAGE, `ottla: ${option} needs ${POSITIONS}, not '${text}'.`);
+  }
+  return { kind: 'timestampMs', value: Math.max(0, timeMs) };
 }

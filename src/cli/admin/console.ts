@@ -3,12 +3,14 @@ import { workerFile } from '../../broker/worker-file';
 import { nodePlatform } from '../../platform/node';
 import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { HTTP_PORT, REGISTRY_URL } from '../../settings/http-port';
+import type { Properties } from '../../settings/settings';
+import type * as StandaloneConsole from '../../tools/endpoints/standalone-console';
 import { bootstrapServersOf, type CommonArgs, clientOf, clientProperties } from '../shared/connect';
 import { onStop } from '../shared/signals';
 import { parseInteger } from '../shared/values';
-import { type AdminCommand, flag, string, strings } from './command';
+import { type AdminCommand, defineFlag, defineList, string } from './command';
 
-interface Args extends CommonArgs {
+interface ConsoleArgs extends CommonArgs {
   httpPort?: string;
   httpHost?: string;
   allowHost?: string[];
@@ -16,44 +18,57 @@ interface Args extends CommonArgs {
   registryUrl?: string;
 }
 
-export const CONSOLE: AdminCommand<Args> = {
+const MAX_PORT = 65_535;
+/** With this port, the operating system picks a free one. */
+const ANY_PORT = '0';
+
+export const CONSOLE: AdminCommand<ConsoleArgs> = {
   usage: 'console',
   describe: 'open the web console for any Kafka cluster',
   options: {
     'http-port': string('port of the console (a free one)'),
     'http-host': string('address to listen on (127.0.0.1)'),
-    'allow-host': strings('a public host name of the console, or the origin of a proxy'),
-    'read-only': flag('reject all changes to the cluster'),
+    'allow-host': defineList('a public host name of the console, or the origin of a proxy'),
+    'read-only': defineFlag('reject all changes to the cluster'),
     'registry-url': string('schema registry that decodes records (SCHEMA_REGISTRY_URL)'),
   },
   async run(args, { client, print }) {
-    const properties = portProperties(args);
+    const properties = toConsoleProperties(args);
     // A wrong address or password is easier to understand here than in the browser.
     await client.metadata([]);
     await prepareZstd();
-    const given = clientProperties(args);
-    const { openStandaloneConsole }: typeof import('../../tools/endpoints/standalone-console') =
+
+    const clientSettings = clientProperties(args);
+    // The other admin commands load this file too, and do not need the console's code.
+    const { openStandaloneConsole }: typeof StandaloneConsole =
       require('../../tools/endpoints/standalone-console');
     const platform = nodePlatform({ level: 'warn', keepsProcessAlive: false, workerFile });
     const { consoleUrl, close } = await openStandaloneConsole(platform, properties, {
       client,
-      newClient: () => clientOf(args, given),
-      bootstrapServers: () => bootstrapServersOf(args, given),
+      newClient: () => clientOf(args, clientSettings),
+      bootstrapServers: () => bootstrapServersOf(args, clientSettings),
     });
-    const stopped = new Promise((resolve) => onStop(resolve));
-    await print({ consoleUrl }, `Console for ${bootstrapServersOf(args, given)}: ${consoleUrl}`);
-    await stopped;
+
+    // The handler comes first, because a script may send its signal as soon as it sees the URL.
+    const stopSignal = new Promise((resolve) => onStop(resolve));
+    await print(
+      { consoleUrl },
+      `Console for ${bootstrapServersOf(args, clientSettings)}: ${consoleUrl}`,
+    );
+    await stopSignal;
     await close();
   },
 };
 
-function portProperties(args: Args) {
-  const { httpPort = '0', httpHost, allowHost = [], readOnly, registryUrl = '' } = args;
+/** Translates the options into the settings that configure the console in a broker. */
+function toConsoleProperties(args: ConsoleArgs): Properties {
+  const { httpPort = ANY_PORT, httpHost, allowHost = [], readOnly, registryUrl = '' } = args;
   const properties = new Map([
-    [HTTP_PORT, String(parseInteger('--http-port', httpPort, 65_535))],
+    [HTTP_PORT, String(parseInteger('--http-port', httpPort, MAX_PORT))],
     ['ottla.http.allowed.hosts', allowHost.join(',')],
     ['ottla.console.read.only', String(readOnly === true)],
     [REGISTRY_URL, registryUrl],
   ]);
-  return httpHost === undefined ? properties : properties.set('ottla.http.host', httpHost);
+  if (httpHost !== undefined) properties.set('ottla.http.host', httpHost);
+  return properties;
 }

@@ -4,26 +4,29 @@ import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { NO_BYTES } from '../../protocol/schema';
 import { consume } from '../../tools/admin/consumer';
 import { headersByName } from '../../tools/admin/message-json';
-import { PARTS } from '../../tools/schemas/frame';
+import type { Part } from '../../tools/schemas/frame';
 import { jsonIn } from '../../tools/schemas/messages';
 import { printError } from '../shared/output';
 import { parseOptionalInteger } from '../shared/values';
 import {
   type AdminCommand,
-  cell,
-  flag,
+  alignCells,
+  defineFlag,
+  defineList,
+  formatCell,
   POSITIONS,
-  positionOf,
+  parsePosition,
   string,
-  strings,
   timeOf,
 } from './command';
-import { type DecodedMessage, type FieldArgs, FieldReader } from './consume-fields';
+import { type DecodedMessage, type FilterArgs, MessageSelector } from './consume-filter';
+import type * as ShareGroups from './consume-share-group';
 import { REGISTRY_OPTIONS } from './registry';
 
-const sharing = (): typeof import('./consume-share-group') => require('./consume-share-group');
+/** Loads the share consumer only for `--share-group`, so that other commands start faster. */
+const loadShareGroups = (): typeof ShareGroups => require('./consume-share-group');
 
-interface ConsumeArgs extends FieldArgs {
+interface ConsumeArgs extends FilterArgs {
   shareGroup?: string;
   from?: string;
   follow?: boolean;
@@ -34,11 +37,11 @@ interface ConsumeArgs extends FieldArgs {
 }
 
 /** Only a share group counts deliveries. */
-type Printed = DecodedMessage & { readonly deliveryCount?: number };
+type ConsumedMessage = DecodedMessage & { readonly deliveryCount?: number };
 
 const NEWLINE = Buffer.from('\n');
 /** The widths are fixed, because later rows are not known yet. */
-const COLUMNS = { PARTITION: 9, OFFSET: 8, TIME: 24, KEY: 12, VALUE: 0 };
+const COLUMN_WIDTHS = { PARTITION: 9, OFFSET: 8, TIME: 24, KEY: 12, VALUE: 0 };
 
 export const CONSUME: AdminCommand<ConsumeArgs> = {
   usage: 'consume <topic>',
@@ -46,17 +49,17 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
   options: {
     'share-group': string('consume from this share group (a queue), and accept the messages'),
     from: string(`${POSITIONS}; earliest by default`),
-    follow: { ...flag('wait for new messages instead of stopping at the end'), alias: 'f' },
+    follow: { ...defineFlag('wait for new messages instead of stopping at the end'), alias: 'f' },
     partition: { ...string('only this partition'), alias: 'p' },
     max: { ...string('stop after this many messages'), alias: ['n', 'max-messages'] },
-    uncommitted: flag('also print messages of open and aborted transactions'),
-    table: { ...flag('also print partition, offset, time and key'), conflicts: 'json' },
+    uncommitted: defineFlag('also print messages of open and aborted transactions'),
+    table: { ...defineFlag('also print partition, offset, time and key'), conflicts: 'json' },
     encoding: {
       ...string('encoding of keys, values and headers (utf8)'),
       choices: ['utf8', 'base64', 'hex'],
     },
     where: {
-      ...strings("only messages with this field: 'value.total >= 10'"),
+      ...defineList("only messages with this field: 'value.total >= 10'"),
       conflicts: 'share-group',
     },
     search: { ...string('only messages that contain this string'), conflicts: 'share-group' },
@@ -65,75 +68,113 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
   async run(args, context) {
     const { client, isJson, write } = context;
     const { topic, shareGroup } = args;
-    if (shareGroup !== undefined) sharing().checkShareOptions(shareGroup, args);
-    let remaining = parseOptionalInteger('--max', args.max, 1) ?? Number.POSITIVE_INFINITY;
+    if (shareGroup !== undefined) loadShareGroups().checkShareOptions(shareGroup, args);
+    let messagesLeft = parseOptionalInteger('--max', args.max, 1) ?? Number.POSITIVE_INFINITY;
     const partition = parseOptionalInteger('--partition', args.partition);
-    const from = positionOf('--from', args.from ?? 'earliest');
-    const fields = new FieldReader(args, client.platform.clock);
-    const print = (messages: readonly Printed[]) =>
-      write(Buffer.concat(messages.flatMap((one) => [lineOf(one, args, isJson), NEWLINE])));
+    const from = parsePosition('--from', args.from ?? 'earliest');
+    const follows = args.follow === true;
+    const selector = new MessageSelector(args, client.platform.clock);
+    const formatLine = (message: ConsumedMessage): Uint8Array => {
+      if (args.table) return Buffer.from(formatTableRow(message, args));
+      return isJson ? Buffer.from(formatJson(message, args)) : formatValue(message, args);
+    };
+    const print = (messages: readonly ConsumedMessage[]) =>
+      write(Buffer.concat(messages.flatMap((message) => [formatLine(message), NEWLINE])));
+
     await prepareZstd();
-    if (args.table === true) await write(`${row(Object.keys(COLUMNS))}\n`);
+    if (args.table) await write(`${formatColumns(Object.keys(COLUMN_WIDTHS))}\n`);
     if (shareGroup !== undefined) {
-      const follows = args.follow === true;
-      return sharing().consumeShareGroup(context, {
+      return loadShareGroups().consumeShareGroup(context, {
         group: shareGroup,
         topic,
-        max: remaining,
+        maxMessages: messagesLeft,
         follows,
-        print: async (messages) => print(await fields.select(messages)),
+        print: async (messages) => print(await selector.select(messages)),
       });
     }
+
     const batches = consume(client, {
       topic,
       partition,
       from,
-      follows: args.follow === true,
-      isReadCommitted: args.uncommitted !== true,
-      lostPosition: (partition, offset) =>
-        printError(`ottla: ${topic}-${partition} has no offset ${offset}: reading from its start.`),
+      follows,
+      isReadCommitted: !args.uncommitted,
+      lostPosition: (index, offset) =>
+        printError(`ottla: ${topic}-${index} has no offset ${offset}: reading from its start.`),
     });
     for await (const batch of batches) {
-      const messages = await fields.select(batch);
-      await print(messages.slice(0, remaining));
-      remaining -= messages.length;
-      if (remaining <= 0) return;
+      const messages = await selector.select(batch);
+      await print(messages.slice(0, messagesLeft));
+      messagesLeft -= messages.length;
+      if (messagesLeft <= 0) return;
     }
-    fields.checkComplete();
+    selector.checkComplete();
   },
 };
 
-function lineOf(message: Printed, { topic, table, encoding }: ConsumeArgs, isJson: boolean) {
-  const { partition, offset, timestamp, key, value, headers, deliveryCount } = message;
-  const textOf = (bytes: Buffer | null): string | null => bytes?.toString(encoding) ?? null;
-  // With an explicit encoding, print the raw bytes.
-  const [keyJson, valueJson] = encoding ? [] : PARTS.map((part) => jsonIn(message, part));
-  if (table === true) {
-    const strings = [keyJson ?? textOf(key), valueJson ?? textOf(value)];
-    return Buffer.from(row([partition, offset, timeOf(timestamp), ...strings]));
-  }
-  if (!isJson && valueJson !== undefined) return Buffer.from(valueJson);
-  if (!isJson) return encoding ? Buffer.from(textOf(value) ?? '') : (value ?? NO_BYTES);
-  const place = JSON.stringify({ topic, partition, offset, timestamp });
-  const json = (bytes: Buffer | null) => JSON.stringify(textOf(bytes));
-  const rest = JSON.stringify({
-    headers: headersByName(headers, textOf),
+/** Without a schema or an encoding, the value's bytes are printed unchanged. */
+function formatValue(message: ConsumedMessage, { encoding }: ConsumeArgs): Uint8Array {
+  if (encoding) return Buffer.from(toText(message.value, encoding) ?? '');
+  const json = jsonIn(message, 'value');
+  if (json !== undefined) return Buffer.from(json);
+  return message.value ?? NO_BYTES;
+}
+
+function formatTableRow(message: ConsumedMessage, { encoding }: ConsumeArgs): string {
+  const { partition, offset, timestamp } = message;
+  const formatPart = (part: Part) =>
+    findDecodedJson(message, part, encoding) ?? toText(message[part], encoding);
+  return formatColumns([
+    partition,
+    offset,
+    timeOf(timestamp),
+    formatPart('key'),
+    formatPart('value'),
+  ]);
+}
+
+function formatColumns(values: readonly unknown[]): string {
+  return alignCells(values.map(formatCell), Object.values(COLUMN_WIDTHS));
+}
+
+/** Joins the JSON as text, because parsing the decoded parts would round their 64-bit numbers. */
+function formatJson(message: ConsumedMessage, { topic, encoding }: ConsumeArgs): string {
+  const { partition, offset, timestamp, headers, deliveryCount } = message;
+  const formatPart = (part: Part) =>
+    findDecodedJson(message, part, encoding) ?? JSON.stringify(toText(message[part], encoding));
+  const location = formatMembers({ topic, partition, offset, timestamp });
+  const details = formatMembers({
+    headers: headersByName(headers, (bytes) => toText(bytes, encoding)),
     deliveryCount,
     // Without these, `produce` would mistake base64 or decoded fields for the raw payload.
     encoding: encoding === 'utf8' ? undefined : encoding,
-    base64: encoding || !message.decoded ? undefined : inBase64(message),
+    base64: message.decoded && !encoding ? toBase64Parts(message) : undefined,
   });
-  const content = `"key":${keyJson ?? json(key)},"value":${valueJson ?? json(value)}`;
-  return Buffer.from(`${place.slice(0, -1)},${content},${rest.slice(1)}`);
+  return `{${location},"key":${formatPart('key')},"value":${formatPart('value')},${details}}`;
 }
 
-function inBase64({ key, value, headers }: Printed) {
-  const textOf = (bytes: Buffer | null) => bytes?.toString('base64') ?? null;
-  const pairs = headers.map((header) => [header.key, textOf(header.value)]);
-  return { key: textOf(key), value: textOf(value), headers: pairs };
+/** Returns the JSON of an object without its braces. */
+function formatMembers(object: object): string {
+  return JSON.stringify(object).slice(1, -1);
 }
 
-const row = (values: readonly unknown[]): string =>
-  Object.values(COLUMNS)
-    .map((width, at) => cell(values[at]).padEnd(width))
-    .join('  ');
+/** An explicit encoding asks for the raw bytes, even if a filter has decoded them. */
+function findDecodedJson(
+  message: ConsumedMessage,
+  part: Part,
+  encoding: BufferEncoding | undefined,
+): string | undefined {
+  return encoding ? undefined : jsonIn(message, part);
+}
+
+function toBase64Parts({ key, value, headers }: ConsumedMessage) {
+  return {
+    key: toText(key, 'base64'),
+    value: toText(value, 'base64'),
+    headers: headers.map((header) => [header.key, toText(header.value, 'base64')]),
+  };
+}
+
+function toText(bytes: Buffer | null, encoding: BufferEncoding | undefined): string | null {
+  return bytes?.toString(encoding) ?? null;
+}

@@ -1,9 +1,13 @@
-/** `ottla features`: enables what an older data directory lacks, for example share groups. */
+/**
+ * `ottla features`: shows and raises the feature levels of a cluster (KIP-584). This enables what
+ * an older data directory lacks, for example share groups.
+ */
 import { checked } from '../../tools/admin/cluster-client';
 import { describeFeatures, updateFeatures } from '../../tools/admin/features';
 import { parseInteger, settingsOf } from '../shared/values';
 import { type AdminCommand, table } from './command';
 
+/** A level is an int16 in the protocol. */
 const MAX_LEVEL = 2 ** 15 - 1;
 
 const list: AdminCommand<object> = {
@@ -20,16 +24,19 @@ const upgrade: AdminCommand<{ levels: string[] }> = {
   usage: 'upgrade <levels..>',
   describe: 'raise the levels of features: share.version=2',
   async run(args, { client, print }) {
-    const given = [...settingsOf(args.levels, 'features upgrade')];
-    const levels = new Map(
-      given.map(([name, text]) => [name, parseInteger(name, text, MAX_LEVEL)]),
-    );
-    const before = await client.retry(() => describeFeatures(client));
+    const levels = new Map<string, number>();
+    for (const [feature, text] of settingsOf(args.levels, 'features upgrade')) {
+      levels.set(feature, parseInteger(feature, text, MAX_LEVEL));
+    }
+
+    const { features: oldFeatures } = await client.retry(() => describeFeatures(client));
     const results = await client.retry(() => updateFeatures(client, levels));
     for (const result of results) checked(result, `feature ${result.feature}`);
-    // ottla accepts an upgrade to some lower levels, and keeps the higher one.
-    for (const { feature, level } of before.features) {
-      if (level > (levels.get(feature) ?? level)) levels.set(feature, level);
+
+    // ottla accepts some levels below the current one, but keeps the current one. Report that one.
+    for (const { feature, level: oldLevel } of oldFeatures) {
+      const requestedLevel = levels.get(feature);
+      if (requestedLevel !== undefined) levels.set(feature, Math.max(requestedLevel, oldLevel));
     }
     const lines = [...levels].map(([name, level]) => `${name} has level ${level}.`);
     await print(Object.fromEntries(levels), lines.join('\n'));

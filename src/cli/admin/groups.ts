@@ -1,4 +1,8 @@
-/** `ottla groups`. */
+/**
+ * `ottla groups`: lists, describes, explains and deletes consumer, share and streams groups, and
+ * resets their offsets.
+ */
+import type { TopicPartition } from '../../base/ids';
 import { type ClusterClient, NotFoundError, partitionName } from '../../tools/admin/cluster-client';
 import { currentOffsets, setOffsets, topicsToReset } from '../../tools/admin/group-offsets';
 import { progressOf } from '../../tools/admin/group-progress';
@@ -14,9 +18,10 @@ import {
 } from '../../tools/admin/groups';
 import { inspect } from '../../tools/admin/inspect';
 import { type Count, lagOfAll, sumOf } from '../../tools/admin/lag';
-import { planOffsets } from '../../tools/admin/offsets';
+import { type OffsetMove, planOffsets } from '../../tools/admin/offsets';
 import {
   byPartition,
+  type PartitionState,
   partitionsOf,
   partitionsOfAll,
   topicsWithPartitions,
@@ -26,15 +31,25 @@ import { ExitError, FAILED, USAGE } from '../shared/output';
 import { topicSelections } from '../shared/values';
 import {
   type AdminCommand,
-  cell,
-  flag,
+  type AdminContext,
+  defineFlag,
+  defineList,
+  formatCell,
   POSITIONS,
-  positionOf,
+  parsePosition,
   string,
-  strings,
   table,
   timeOf,
 } from './command';
+
+interface PartitionRow extends TopicPartition {
+  readonly committed: number | null;
+  readonly end: number | null;
+  readonly lag: number | null;
+  readonly unread: Count | null;
+  /** The client of the member that the partition is assigned to. */
+  readonly clientId: string | null;
+}
 
 /** How often `explain --follow` polls the group. */
 const POLL_MS = 250;
@@ -55,82 +70,50 @@ const describe: AdminCommand<{ group: string }> = {
   usage: 'describe <group>',
   describe: 'show the members, offsets, lag and unread records of a group',
   async run({ group }, { client, print }) {
-    const found = await existingGroup(client, group);
-    const partitions = await client.retry(() => partitionRows(client, found));
+    const description = await requireGroup(client, group);
+    const partitions = await client.retry(() => fetchPartitionRows(client, description));
     const lag = lagOfAll(partitions);
     const unread = partitions.length > 0 ? sumOf(partitions.map((row) => row.unread)) : null;
-    const summary = { ...found, members: found.members.length, lag, unread: countText(unread) };
-    const rows = partitions.map((row) => ({
-      ...row,
-      startOffset: row.committed,
-      unread: countText(row.unread),
-    }));
+    const summary = {
+      ...description,
+      members: description.members.length,
+      lag,
+      unread: formatCount(unread),
+    };
     await print(
-      { ...found, lag, unread, partitions },
+      { ...description, lag, unread, partitions },
       table([summary], ['group', 'type', 'state', 'assignor', 'members', 'lag', 'unread']),
-      // The members of a share group read the same partitions, so no partition has a single owner.
-      found.type === 'share'
-        ? table(rows, ['topic', 'partition', 'startOffset', 'end', 'lag', 'unread'])
-        : table(rows, ['topic', 'partition', 'committed', 'end', 'lag', 'unread', 'clientId']),
-      memberTable(found),
-      topologyTable(found),
-      lastRebalanceOf(found) ?? '',
+      formatPartitions(partitions, description.type),
+      formatMembers(description),
+      formatTopology(description),
+      formatLastRebalance(description) ?? '',
     );
   },
 };
 
-async function partitionRows(client: ClusterClient, group: GroupDescription) {
-  const { partitions, failure } = await progressOf(client, group);
-  if (failure !== undefined) throw failure;
-  const clientIds = new Map(
-    group.members.flatMap(({ assignment, clientId }) =>
-      assignment.map((assigned) => [partitionName(assigned), clientId]),
-    ),
-  );
-  return [...partitions]
-    .sort(byPartition)
-    .map(({ topic, partition, committed, end, lag, unread }) => ({
-      ...{
-        topic,
-        partition,
-        committed: committed === null ? null : Number(committed),
-        end,
-        lag,
-        unread,
-      },
-      clientId: clientIds.get(partitionName({ topic, partition })) ?? null,
-    }));
-}
-
-const countText = (figure: Count | null) =>
-  figure && (figure.isExact ? figure.count : `<=${figure.count}`);
-
 const explain: AdminCommand<{ group: string; follow?: boolean }> = {
   usage: 'explain <group>',
   describe: 'explain why a consumer receives nothing, and why its group rebalanced',
-  options: { follow: { ...flag('keep watching the group, and print each change'), alias: 'f' } },
-  async run({ group, follow }, { client, print }) {
+  options: {
+    follow: { ...defineFlag('keep watching the group, and print each change'), alias: 'f' },
+  },
+  async run({ group, follow }, context) {
+    const { client, print } = context;
     const explanation = await client.retry(() => explainGroup(client, group));
     const { cause, parts } = explanation;
+    // The parts of an explanation are plain text, or objects that name what it refers to.
     const names = parts.filter((part) => typeof part !== 'string');
     // Details need a coordinator, and without any group the lookup would create a topic.
     const hasGroup = cause !== 'no-coordinator' && (await client.retry(() => hasGroups(client)));
-    const found = hasGroup ? await lookUp(client, group) : undefined;
-    const { state = null, members = [], lastRebalance = null } = found ?? {};
+    const description = hasGroup ? await findGroup(client, group) : undefined;
+
+    const { state = null, members = [], lastRebalance = null } = description ?? {};
     await print(
       { ...withoutParts(explanation), names, state, members: members.length, lastRebalance },
       ...formatLines(explanation, { includeFacts: true }),
-      found === undefined ? '' : (lastRebalanceOf(found) ?? NO_LAST_REBALANCE),
+      description === undefined ? '' : (formatLastRebalance(description) ?? NO_LAST_REBALANCE),
     );
-    if (follow !== true) return;
-    let before = found ?? (await existingGroup(client, group));
-    for (;;) {
-      await client.platform.clock.sleep(POLL_MS);
-      const now = await existingGroup(client, group);
-      const time = timeOf(Date.now());
-      for (const change of changes(before, now)) await print({ time, change }, `${time} ${change}`);
-      before = now;
-    }
+    if (follow) await watchGroup(context, description ?? (await requireGroup(client, group)));
   },
 };
 
@@ -147,29 +130,29 @@ const reset: AdminCommand<ResetArgs> = {
   describe: 'show new offsets for a group, and commit them with --execute',
   options: {
     to: { ...string(POSITIONS), demandOption: true },
-    topic: strings("name or name:0,1 for some partitions; can be repeated (the group's topics)"),
-    execute: flag('commit the offsets'),
-    share: flag('if the group does not exist yet, make it a share group'),
+    topic: defineList("name or name:0,1 for some partitions; can be repeated (the group's topics)"),
+    execute: defineFlag('commit the offsets'),
+    share: defineFlag('if the group does not exist yet, make it a share group'),
   },
   async run(args, { client, print }) {
     const { group, execute = false } = args;
-    const found = await client.retry(() => describeAnyGroup(client, group));
-    const type = found?.type ?? (args.share ? 'share' : 'classic');
+    const description = await client.retry(() => describeAnyGroup(client, group));
+    const type = description?.type ?? (args.share ? 'share' : 'classic');
     if (args.share && type !== 'share') {
       throw new ExitError(FAILED, `ottla: ${group} is a ${type} group, not a share group.`);
     }
-    const offsets = await client.retry(() => planReset(client, type, found, args));
-    const rows = offsets.map((one) => ({ ...one, startOffset: one.committed }));
-    const old = type === 'share' ? 'startOffset' : 'committed';
-    const isActive = !!found?.members.length;
-    if (execute && isActive) throw hasMembers(group);
-    if (execute) await client.retry(() => setOffsets(client, { group, type }, offsets));
-    const next = isActive ? 'Stop the consumers and add --execute' : 'Add --execute';
-    await print(
-      { group, executed: execute, offsets },
-      table(rows, ['topic', 'partition', old, 'newOffset', 'newLag']),
-      execute ? 'Committed the new offsets.' : `This is a preview. ${next} to commit the offsets.`,
-    );
+
+    const offsets = await client.retry(() => planReset(client, type, description, args));
+    const hasMembers = description !== undefined && description.members.length > 0;
+    let status = 'This is a preview. Add --execute to commit the offsets.';
+    if (execute) {
+      if (hasMembers) throw createNonEmptyError(group);
+      await client.retry(() => setOffsets(client, { group, type }, offsets));
+      status = 'Committed the new offsets.';
+    } else if (hasMembers) {
+      status = 'This is a preview. Stop the consumers and add --execute to commit the offsets.';
+    }
+    await print({ group, executed: execute, offsets }, formatMoves(offsets, type), status);
   },
 };
 
@@ -178,7 +161,8 @@ const remove: AdminCommand<{ groups: string[] }> = {
   describe: 'delete groups with their offsets',
   async run({ groups }, { client, print }) {
     for (const group of groups) {
-      if (!(await client.retry(() => deleteGroup(client, group)))) throw hasMembers(group);
+      const isDeleted = await client.retry(() => deleteGroup(client, group));
+      if (!isDeleted) throw createNonEmptyError(group);
       await print({ group, deleted: true }, `Deleted group ${group}.`);
     }
   },
@@ -186,117 +170,204 @@ const remove: AdminCommand<{ groups: string[] }> = {
 
 export const GROUPS = { list, describe, explain, reset, delete: remove };
 
-const hasMembers = (group: string): ExitError =>
+const createNonEmptyError = (group: string): ExitError =>
   new ExitError(FAILED, `ottla: the group ${group} has members: stop its consumers first.`);
 
-async function existingGroup(client: ClusterClient, group: string): Promise<GroupDescription> {
-  const found = await lookUp(client, group);
-  if (found === undefined) throw new NotFoundError(`there is no group ${group}`);
-  return found;
+async function requireGroup(client: ClusterClient, group: string): Promise<GroupDescription> {
+  const description = await findGroup(client, group);
+  if (description === undefined) throw new NotFoundError(`there is no group ${group}`);
+  return description;
 }
 
-/** Share groups and streams groups have their last rebalance only in the coordinator's timeline. */
-const lookUp = (client: ClusterClient, group: string) =>
-  client.retry(async (): Promise<GroupDescription | undefined> => {
-    const found = await describeAnyGroup(client, group);
-    if (found?.type !== 'share' && found?.type !== 'streams') return found;
-    await client.metadata([]);
-    const { id } = await client.coordinatorOf('group', group);
-    const timeline = await inspect(client, id, { kind: 'rebalances', groupId: group });
-    const last = timeline?.rebalances.at(-1);
-    if (last === undefined) return found;
-    const { memberId = '', clientId = '', clientHost = '' } = last.causedBy ?? {};
-    const { startMs: timestampMs, reason } = last;
-    return { ...found, lastRebalance: { timestampMs, reason, memberId, clientId, clientHost } };
-  });
+/** Describes a group with its last rebalance. Returns undefined if it does not exist. */
+function findGroup(client: ClusterClient, group: string): Promise<GroupDescription | undefined> {
+  return client.retry(async () => {
+    const description = await describeAnyGroup(client, group);
+    if (description?.type !== 'share' && description?.type !== 'streams') return description;
 
-function memberTable({ members, type }: GroupDescription): string {
+    // These two types have their last rebalance only in the coordinator's timeline.
+    await client.metadata([]);
+    const coordinator = await client.coordinatorOf('group', group);
+    const timeline = await inspect(client, coordinator.id, { kind: 'rebalances', groupId: group });
+    const rebalance = timeline?.rebalances.at(-1);
+    if (rebalance === undefined) return description;
+    const { memberId = '', clientId = '', clientHost = '' } = rebalance.causedBy ?? {};
+    const { startMs: timestampMs, reason } = rebalance;
+    return {
+      ...description,
+      lastRebalance: { timestampMs, reason, memberId, clientId, clientHost },
+    };
+  });
+}
+
+async function fetchPartitionRows(
+  client: ClusterClient,
+  group: GroupDescription,
+): Promise<PartitionRow[]> {
+  const { partitions, failure } = await progressOf(client, group);
+  if (failure !== undefined) throw failure;
+
+  const clientIds = new Map<string, string>();
+  for (const { assignment, clientId } of group.members) {
+    for (const partition of assignment) clientIds.set(partitionName(partition), clientId);
+  }
+  return [...partitions].sort(byPartition).map((progress) => {
+    const { topic, partition, end, lag, unread } = progress;
+    const committed = progress.committed === null ? null : Number(progress.committed);
+    const clientId = clientIds.get(partitionName(progress)) ?? null;
+    return { topic, partition, committed, end, lag, unread, clientId };
+  });
+}
+
+function formatPartitions(partitions: readonly PartitionRow[], type: GroupType): string {
+  const rows = partitions.map((row) => ({
+    ...row,
+    startOffset: row.committed,
+    unread: formatCount(row.unread),
+  }));
+  // The members of a share group read the same partitions, so no partition has a single owner.
+  return type === 'share'
+    ? table(rows, ['topic', 'partition', 'startOffset', 'end', 'lag', 'unread'])
+    : table(rows, ['topic', 'partition', 'committed', 'end', 'lag', 'unread', 'clientId']);
+}
+
+function formatCount(unread: Count | null): string | null {
+  if (unread === null) return null;
+  return unread.isExact ? String(unread.count) : `<=${unread.count}`;
+}
+
+function formatMembers({ members, type }: GroupDescription): string {
   if (members.length === 0) return '';
-  const rows = members.map((one) => ({
-    ...one,
-    assignment: assignmentOf(one),
-    activeTasks: one.tasks?.active,
-    standbyTasks: one.tasks?.standby,
+  const rows = members.map((member) => ({
+    ...member,
+    assignment: formatAssignment(member),
+    activeTasks: member.tasks?.active,
+    standbyTasks: member.tasks?.standby,
   }));
   return type === 'streams'
     ? table(rows, ['clientId', 'host', 'memberId', 'activeTasks', 'standbyTasks'])
     : table(rows, ['clientId', 'host', 'memberId', 'assignment']);
 }
 
-function topologyTable({ topology }: GroupDescription): string {
-  const rows = topology?.subtopologies.map((one) => ({
-    subtopology: one.id,
-    reads: [...one.sources, ...one.repartitionSources],
-    repartitionsTo: one.repartitionSinks,
-    changelogs: one.changelogs,
+function formatTopology({ topology }: GroupDescription): string {
+  if (!topology) return '';
+  const rows = topology.subtopologies.map((subtopology) => ({
+    subtopology: subtopology.id,
+    reads: [...subtopology.sources, ...subtopology.repartitionSources],
+    repartitionsTo: subtopology.repartitionSinks,
+    changelogs: subtopology.changelogs,
   }));
-  return rows ? table(rows, ['subtopology', 'reads', 'repartitionsTo', 'changelogs']) : '';
+  return table(rows, ['subtopology', 'reads', 'repartitionsTo', 'changelogs']);
 }
 
-/** For example `orders:0,1 events:2`. */
-const assignmentOf = ({ assignment }: Member): string => topicsWithPartitions(assignment).join(' ');
-
-const nameOf = ({
-  clientId,
-  host,
-  memberId,
-}: Pick<Member, 'clientId' | 'host' | 'memberId'>): string =>
-  `${clientId} at ${host} (member ${memberId})`;
-
-function lastRebalanceOf({ lastRebalance: last }: GroupDescription): string | undefined {
-  if (last === null) return undefined;
-  const host = addressOf(last.clientHost);
-  const who = last.memberId === '' ? '' : ` Caused by ${nameOf({ ...last, host })}.`;
-  return cell(`Last rebalance at ${timeOf(last.timestampMs)}: ${last.reason}.${who}`);
+/** Returns text such as `orders:0,1 events:2`. */
+function formatAssignment({ assignment }: Member): string {
+  return topicsWithPartitions(assignment).join(' ');
 }
 
-/** One sentence for each difference. */
-function changes(before: GroupDescription, now: GroupDescription): string[] {
-  const same = ({ members }: GroupDescription, { memberId }: Member) =>
+function formatMember(member: Pick<Member, 'clientId' | 'host' | 'memberId'>): string {
+  return `${member.clientId} at ${member.host} (member ${member.memberId})`;
+}
+
+function formatLastRebalance({ lastRebalance }: GroupDescription): string | undefined {
+  if (lastRebalance === null) return undefined;
+  const { timestampMs, reason, memberId, clientId, clientHost } = lastRebalance;
+  const sentence = `Last rebalance at ${timeOf(timestampMs)}: ${reason}.`;
+  if (memberId === '') return formatCell(sentence);
+  const member = formatMember({ clientId, host: addressOf(clientHost), memberId });
+  return formatCell(`${sentence} Caused by ${member}.`);
+}
+
+/** Prints each change, until the process is stopped or the group is deleted. */
+async function watchGroup(
+  { client, print }: AdminContext,
+  initialGroup: GroupDescription,
+): Promise<never> {
+  let oldGroup = initialGroup;
+  for (;;) {
+    await client.platform.clock.sleep(POLL_MS);
+    const newGroup = await requireGroup(client, initialGroup.group);
+    const time = timeOf(Date.now());
+    for (const change of describeChanges(oldGroup, newGroup)) {
+      await print({ time, change }, `${time} ${change}`);
+    }
+    oldGroup = newGroup;
+  }
+}
+
+function describeChanges(oldGroup: GroupDescription, newGroup: GroupDescription): string[] {
+  const findMember = ({ members }: GroupDescription, { memberId }: Member) =>
     members.find((member) => member.memberId === memberId);
-  const reassigned = now.members.filter((member) => {
-    const former = same(before, member);
-    return (
-      member.assignment.length > 0 && assignmentOf(member) !== (former && assignmentOf(former))
-    );
-  });
-  const cause = lastRebalanceOf(now);
-  return [
-    ...(cause === undefined || cause === lastRebalanceOf(before) ? [] : [cause]),
-    ...before.members.filter((one) => !same(now, one)).map((one) => `${nameOf(one)} is gone.`),
-    ...now.members.filter((one) => !same(before, one)).map((one) => `${nameOf(one)} joined.`),
-    ...(now.state === before.state ? [] : [`The group is ${now.state}.`]),
-    ...reassigned.map((one) => `${nameOf(one)} has ${assignmentOf(one)}.`),
-  ].map(cell);
+  const sentences: string[] = [];
+
+  const rebalance = formatLastRebalance(newGroup);
+  if (rebalance && rebalance !== formatLastRebalance(oldGroup)) sentences.push(rebalance);
+  for (const member of oldGroup.members) {
+    if (!findMember(newGroup, member)) sentences.push(`${formatMember(member)} is gone.`);
+  }
+  for (const member of newGroup.members) {
+    if (!findMember(oldGroup, member)) sentences.push(`${formatMember(member)} joined.`);
+  }
+  if (newGroup.state !== oldGroup.state) sentences.push(`The group is ${newGroup.state}.`);
+
+  for (const member of newGroup.members) {
+    if (member.assignment.length === 0) continue;
+    const assignment = formatAssignment(member);
+    const oldMember = findMember(oldGroup, member);
+    if (oldMember && formatAssignment(oldMember) === assignment) continue;
+    sentences.push(`${formatMember(member)} has ${assignment}.`);
+  }
+  return sentences.map(formatCell);
 }
 
+/** Computes the new offsets without committing them. `description` is undefined for a new group. */
 async function planReset(
   client: ClusterClient,
   type: GroupType,
-  found: GroupDescription | undefined,
+  description: GroupDescription | undefined,
   args: ResetArgs,
-) {
-  const { group, to, topic = [] } = args;
-  const position = positionOf('--to', to);
-  const current = await currentOffsets(client, { group, type });
-  let chosen = topic.length > 0 ? await namedPartitions(client, topic) : undefined;
-  // A shift can only move the partitions that have an offset.
-  if (chosen === undefined && found !== undefined && position.kind !== 'relative') {
-    chosen = await partitionsOfAll(client, await topicsToReset(client, found, current.values()));
+): Promise<OffsetMove[]> {
+  const { group, to, topic: topicOptions = [] } = args;
+  const position = parsePosition('--to', to);
+  const isShift = position.kind === 'relative';
+  const oldOffsets = await currentOffsets(client, { group, type });
+
+  // Undefined stands for the partitions that have an offset. A shift can move only those.
+  let partitions: PartitionState[] | undefined;
+  if (topicOptions.length > 0) {
+    partitions = await resolveTopicOptions(client, topicOptions);
+  } else if (description !== undefined && !isShift) {
+    const topics = await topicsToReset(client, description, oldOffsets.values());
+    partitions = await partitionsOfAll(client, topics);
   }
-  const offsets = await planOffsets(client, group, position, chosen, current);
-  if (offsets.length === 0) {
+
+  const moves = await planOffsets(client, group, position, partitions, oldOffsets);
+  if (moves.length === 0) {
     throw new NotFoundError(`the group ${group} has no offsets: choose topics with --topic`);
   }
-  const uncommitted = offsets.find(({ committed }) => committed === null);
-  if (position.kind !== 'relative' || uncommitted === undefined) return offsets;
-  const name = partitionName(uncommitted);
-  throw new ExitError(USAGE, `ottla: --to ${to} needs a committed offset, but ${name} has none.`);
+  const moveWithoutOffset = moves.find(({ committed }) => committed === null);
+  if (isShift && moveWithoutOffset !== undefined) {
+    const name = partitionName(moveWithoutOffset);
+    throw new ExitError(USAGE, `ottla: --to ${to} needs a committed offset, but ${name} has none.`);
+  }
+  return moves;
 }
 
-async function namedPartitions(client: ClusterClient, values: readonly string[]) {
-  const found = await Promise.all(
-    topicSelections(values).map(({ topic, only }) => partitionsOf(client, topic, only)),
+/** Returns the partitions that the values of `--topic` name, without duplicates. */
+async function resolveTopicOptions(
+  client: ClusterClient,
+  values: readonly string[],
+): Promise<PartitionState[]> {
+  const lookups = topicSelections(values).map(({ topic, only }) =>
+    partitionsOf(client, topic, only),
   );
-  return [...new Map(found.flat().map((one) => [partitionName(one), one])).values()];
+  const partitions = (await Promise.all(lookups)).flat();
+  const partitionsByName = new Map(partitions.map((state) => [partitionName(state), state]));
+  return [...partitionsByName.values()];
+}
+
+function formatMoves(moves: readonly OffsetMove[], type: GroupType): string {
+  const rows = moves.map((move) => ({ ...move, startOffset: move.committed }));
+  const oldOffsetColumn = type === 'share' ? 'startOffset' : 'committed';
+  return table(rows, ['topic', 'partition', oldOffsetColumn, 'newOffset', 'newLag']);
 }

@@ -16,79 +16,137 @@ import { TOPICS } from './topics';
 import { TRANSACTIONS } from './transactions';
 import { USERS } from './users';
 
-const FAMILIES: readonly (readonly [string, string, Readonly<Record<string, AdminCommand>>])[] = [
-  ['topics', 'list, describe, create and delete topics', TOPICS],
-  ['groups', 'show groups, their lag and rebalances; reset offsets', GROUPS],
-  ['configs', 'show and change settings of topics, brokers and groups', CONFIGS],
-  ['txns', 'show and abort transactions', TRANSACTIONS],
-  ['acls', 'list, add and delete ACLs', ACLS],
-  ['users', 'list, create and delete users with SCRAM passwords', USERS],
-  ['schemas', 'list, register and check the schemas of a registry', SCHEMAS],
-  ['features', 'show and enable cluster features, such as share groups', FEATURES],
+/** A command with subcommands, such as `topics list` and `topics create`. */
+interface CommandFamily {
+  readonly name: string;
+  readonly describe: string;
+  readonly commands: Readonly<Record<string, AdminCommand>>;
+}
+
+type ParsedArgs = Record<string, unknown>;
+
+const FAMILIES: readonly CommandFamily[] = [
+  { name: 'topics', describe: 'list, describe, create and delete topics', commands: TOPICS },
+  {
+    name: 'groups',
+    describe: 'show groups, their lag and rebalances; reset offsets',
+    commands: GROUPS,
+  },
+  {
+    name: 'configs',
+    describe: 'show and change settings of topics, brokers and groups',
+    commands: CONFIGS,
+  },
+  { name: 'txns', describe: 'show and abort transactions', commands: TRANSACTIONS },
+  { name: 'acls', describe: 'list, add and delete ACLs', commands: ACLS },
+  {
+    name: 'users',
+    describe: 'list, create and delete users with SCRAM passwords',
+    commands: USERS,
+  },
+  {
+    name: 'schemas',
+    describe: 'list, register and check the schemas of a registry',
+    commands: SCHEMAS,
+  },
+  {
+    name: 'features',
+    describe: 'show and enable cluster features, such as share groups',
+    commands: FEATURES,
+  },
 ];
 
 const SINGLE_COMMANDS = [PRODUCE, CONSUME, CONSOLE];
 
-/** Each starts with the name of a command. */
+/** The alias that makes a command the default in yargs. */
+const DEFAULT_COMMAND = '$0';
+/** Finds `topics` in the usage `delete <topics..>`. */
+const VARIADIC_ARGUMENT = /(\w+)\.\./;
+
+/** The usages of the top-level admin commands. Each starts with the command's name. */
 export const ADMIN_USAGES = [
-  ...FAMILIES.map(([name]) => name),
+  ...FAMILIES.map(({ name }) => name),
   ...SINGLE_COMMANDS.map(({ usage }) => usage),
 ];
 
-/** `args` is the command line. */
-export function addAdminCommands(yargs: Argv, args: readonly string[]): void {
-  for (const [name, describe, commands] of FAMILIES) {
-    yargs.command(name, describe, (family) => {
-      family.options(COMMON_OPTIONS);
-      // yargs suggests a command for a misspelled one only if there is no default command.
-      const isBare = (args[1] ?? '-').startsWith('-') && 'list' in commands;
-      for (const command of Object.values(commands)) {
-        add(family, command, isBare && command === commands.list);
-      }
-      const names = Object.keys(commands).join(', ');
-      if (!isBare) family.demandCommand(1, `ottla: ${name} needs one of ${names}.`);
-    });
+/** Registers all admin commands. `commandLine` has the arguments after `ottla`. */
+export function addAdminCommands(yargs: Argv, commandLine: readonly string[]): void {
+  for (const family of FAMILIES) {
+    yargs.command(family.name, family.describe, (builder) =>
+      addSubcommands(builder, family, commandLine),
+    );
   }
   for (const command of SINGLE_COMMANDS) {
-    add(yargs, { ...command, options: { ...command.options, ...COMMON_OPTIONS } }, false);
+    addCommand(yargs, { ...command, options: { ...command.options, ...COMMON_OPTIONS } });
   }
 }
 
-function add(yargs: Argv, command: AdminCommand, isDefault: boolean): void {
+function addSubcommands(
+  yargs: Argv,
+  { name, commands }: CommandFamily,
+  commandLine: readonly string[],
+): void {
+  // yargs suggests a command for a misspelled one only if there is no default command. So `list` is
+  // the default only if the user has typed no subcommand.
+  const [, secondWord] = commandLine;
+  const hasSubcommand = secondWord !== undefined && !secondWord.startsWith('-');
+  const defaultCommand = hasSubcommand ? undefined : commands.list;
+
+  yargs.options(COMMON_OPTIONS);
+  for (const command of Object.values(commands)) {
+    addCommand(yargs, command, { isDefault: command === defaultCommand });
+  }
+  if (defaultCommand === undefined) {
+    yargs.demandCommand(1, `ottla: ${name} needs one of ${Object.keys(commands).join(', ')}.`);
+  }
+}
+
+function addCommand(yargs: Argv, command: AdminCommand, { isDefault = false } = {}): void {
   const { usage, describe, options = {} } = command;
+  // The words after the command's name are the names of its arguments.
   const [, ...positionals] = usage.match(/\w+/g) ?? [];
   yargs.command(
-    isDefault ? [usage, '$0'] : usage,
+    isDefault ? [usage, DEFAULT_COMMAND] : usage,
     describe,
     (builder) => {
-      // Otherwise the topic 007 would become the number 7.
+      // Without a type, the topic 007 would become the number 7.
       for (const name of positionals) builder.positional(name, { type: 'string' });
       return builder.options(options);
     },
-    async (args: Record<string, unknown>) => {
-      for (const [name, { array }] of Object.entries({ ...options, ...COMMON_OPTIONS })) {
-        if (array === true || !Array.isArray(args[name])) continue;
-        throw new ExitError(USAGE, `ottla: --${name} can be used only once.`);
-      }
-      addRest(args, /(\w+)\.\./.exec(usage)?.[1]);
-      // The failed write reports the error, so that the command can clean up.
-      process.stdout.on('error', () => undefined);
-      try {
-        await runAdmin(command, args as never, { input, write, onStop: stopWithExitCode });
-      } catch (error) {
-        // A reader such as `head` closes the pipe when it has enough.
-        if (!isClosedPipe(error)) throw error;
-      }
-    },
+    (args: ParsedArgs) => runInTerminal(command, args),
   );
 }
 
+async function runInTerminal(command: AdminCommand, args: ParsedArgs): Promise<void> {
+  rejectRepeatedOptions(command, args);
+  appendTrailingArgs(command, args);
+  // The failed write reports the error, so that the command can clean up.
+  process.stdout.on('error', () => undefined);
+  try {
+    // Each command has its own type of arguments, which yargs has parsed from its definition.
+    await runAdmin(command, args as never, { input: openInput, write, onStop: stopWithExitCode });
+  } catch (error) {
+    // A reader such as `head` closes the pipe when it has enough.
+    if (!isClosedPipe(error)) throw error;
+  }
+}
+
+/** yargs turns any repeated option into an array, even if the command expects one value. */
+function rejectRepeatedOptions({ options }: AdminCommand, args: ParsedArgs): void {
+  for (const [name, option] of Object.entries({ ...options, ...COMMON_OPTIONS })) {
+    if (Array.isArray(args[name]) && !option.array) {
+      throw new ExitError(USAGE, `ottla: --${name} can be used only once.`);
+    }
+  }
+}
+
 /** Arguments after `--` can start with a dash. They belong to the argument that takes a list. */
-function addRest(args: Record<string, unknown>, list: string | undefined): void {
-  const rest = args['--'];
-  if (!Array.isArray(rest) || rest.length === 0) return;
-  if (list === undefined) throw new ExitError(USAGE, `ottla: unknown argument: ${rest[0]}`);
-  args[list] = [args[list] ?? [], rest].flat();
+function appendTrailingArgs({ usage }: AdminCommand, args: ParsedArgs): void {
+  const trailingArgs = args['--'];
+  if (!Array.isArray(trailingArgs) || trailingArgs.length === 0) return;
+  const name = VARIADIC_ARGUMENT.exec(usage)?.[1];
+  if (name === undefined) throw new ExitError(USAGE, `ottla: unknown argument: ${trailingArgs[0]}`);
+  args[name] = [args[name] ?? [], trailingArgs].flat();
 }
 
 function stopWithExitCode(stop: () => void): void {
@@ -98,7 +156,7 @@ function stopWithExitCode(stop: () => void): void {
   });
 }
 
-function input(): AsyncIterable<Buffer> {
+function openInput(): AsyncIterable<Buffer> {
   if (process.stdin.isTTY) printError('Type one message per line. Ctrl-D ends the input.');
   return process.stdin;
 }

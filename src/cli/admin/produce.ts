@@ -7,13 +7,13 @@ import { messageFromJson } from '../../tools/admin/message-json';
 import type { NewMessage } from '../../tools/admin/messages';
 import { Producer } from '../../tools/admin/producer';
 import { encodeWithSchemas } from '../../tools/schemas/encode-messages';
-import { PARTS, schemaHeaderOf } from '../../tools/schemas/frame';
+import { PARTS, type Part, schemaHeaderOf } from '../../tools/schemas/frame';
 import type { SchemaChoices } from '../../tools/schemas/messages';
 import { linesOf } from '../shared/input';
 import { ExitError, USAGE } from '../shared/output';
 import { parseOptionalInteger, settingsOf } from '../shared/values';
-import { type AdminCommand, flag, string, strings, table } from './command';
-import { REGISTRY_OPTIONS, type RegistryArgs, requiredRegistry } from './registry';
+import { type AdminCommand, defineFlag, defineList, string, table } from './command';
+import { REGISTRY_OPTIONS, type RegistryArgs, requireRegistry } from './registry';
 
 interface ProduceArgs extends RegistryArgs {
   topic: string;
@@ -32,13 +32,18 @@ interface ProduceArgs extends RegistryArgs {
   keyMessage?: string;
 }
 
+/** Matches the colon in `subject:3`. A subject can contain other colons. */
+const VERSION_SEPARATOR = /:(?=\d+$)/;
+/** Matches the start of a JSON object, array or string, or a whole literal or number. */
+const LOOKS_LIKE_JSON = /^\s*([[{"]|(true|false|null|-?[\d.]+)\s*$)/;
+
 export const PRODUCE: AdminCommand<ProduceArgs> = {
   usage: 'produce <topic> [values..]',
   describe: 'write messages: the arguments, or the lines of standard input',
   options: {
     key: { ...string('the key of all messages'), alias: 'k' },
     'key-separator': { ...string('each line is key, separator, value'), conflicts: 'key' },
-    header: { ...strings('a header, key=value; can be repeated'), alias: 'H' },
+    header: { ...defineList('a header, key=value; can be repeated'), alias: 'H' },
     partition: { ...string('the partition (chosen by the key)'), alias: 'p' },
     input: {
       ...string('json: lines as from `consume --json` (lines)'),
@@ -48,115 +53,147 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
       ...string('encoding of the strings in JSON input (utf8)'),
       choices: ['utf8', 'base64', 'hex'],
     },
-    schema: flag('encode the values, which are JSON, with the schema of <topic>-value'),
+    schema: defineFlag('encode the values, which are JSON, with the schema of <topic>-value'),
     subject: string('the same with another schema: subject[:version]'),
     message: string('the Protobuf message type (the first)'),
-    'key-schema': flag('encode the keys with the schema of <topic>-key'),
+    'key-schema': defineFlag('encode the keys with the schema of <topic>-key'),
     'key-subject': string('as --subject, for the keys'),
     'key-message': string('as --message, for the keys'),
     ...REGISTRY_OPTIONS,
   },
   async run(args, { client, input, print }) {
     const { topic, values = [] } = args;
-    const choices = schemaChoices(args);
-    const parse = parser(args, choices);
-    const encode = encoder(args, choices);
-    const only = parseOptionalInteger('--partition', args.partition);
+    const choices = parseSchemaChoices(args);
+    const parse = createParser(args, choices);
+    const encode = createEncoder(args, choices);
+    const partition = parseOptionalInteger('--partition', args.partition);
+
     // Opening can create the topic, so a wrong subject must fail before that.
     await encode([]);
-    const producer = await Producer.open(client, topic, { only });
-    const report = (): Promise<void> => {
+    const producer = await Producer.open(client, topic, { only: partition });
+    const printSummary = (): Promise<void> => {
       const rows = producer.written.map((row) => ({ topic, ...row }));
       return print(
         rows,
         table(rows, ['topic', 'partition', 'messages', 'firstOffset', 'lastOffset']),
       );
     };
-    const chunks = values.length > 0 ? [values.map((one) => Buffer.from(one))] : linesOf(input());
+
+    const chunks =
+      values.length > 0 ? [values.map((value) => Buffer.from(value))] : linesOf(input());
     try {
-      for await (const lines of chunks) await producer.send(await encode(lines.map(parse)));
+      for await (const lines of chunks) {
+        const messages = await encode(lines.map(parse));
+        await producer.send(messages);
+      }
     } catch (error) {
       // The user must know what was written before retrying.
-      if (producer.written.length > 0) await report();
+      if (producer.written.length > 0) await printSummary();
       throw error;
     }
-    await report();
+    await printSummary();
   },
 };
 
-function schemaChoices(args: ProduceArgs): SchemaChoices {
-  const choice = (part: string, isRequested?: boolean, given?: string, message?: string) => {
-    if (!isRequested && given === undefined && message === undefined) return undefined;
-    const [subject = '', version] = (given ?? `${args.topic}-${part}`).split(/:(?=\d+$)/);
-    return { subject, version: parseOptionalInteger('the version', version, 1), message };
-  };
-  const key = choice('key', args.keySchema, args.keySubject, args.keyMessage);
-  const value = choice('value', args.schema, args.subject, args.message);
+function parseSchemaChoices(args: ProduceArgs): SchemaChoices {
+  const key = parseSchemaChoice(args, 'key');
+  const value = parseSchemaChoice(args, 'value');
   if (args.registryUrl && !key && !value && args.input !== 'json') {
     throw new ExitError(USAGE, 'ottla: to encode with the registry, add --schema or --key-schema.');
   }
   return { key, value };
 }
 
-function encoder(args: ProduceArgs, choices: SchemaChoices) {
-  if (!choices.key && !choices.value) return async (messages: NewMessage[]) => messages;
-  const { codec } = requiredRegistry(args);
+/** Returns undefined unless one of the part's three options asks for a schema. */
+function parseSchemaChoice(args: ProduceArgs, part: Part): SchemaChoices[Part] {
+  const keyOptions = { schema: args.keySchema, subject: args.keySubject, message: args.keyMessage };
+  const { schema, subject, message } = part === 'key' ? keyOptions : args;
+  if (!schema && subject === undefined && message === undefined) return undefined;
+
+  const [name = '', version] = (subject ?? `${args.topic}-${part}`).split(VERSION_SEPARATOR);
+  return { subject: name, version: parseOptionalInteger('the version', version, 1), message };
+}
+
+/** Returns a function that encodes the next messages. It counts them, so that errors name a line. */
+function createEncoder(
+  args: ProduceArgs,
+  choices: SchemaChoices,
+): (messages: NewMessage[]) => Promise<NewMessage[]> {
+  if (!choices.key && !choices.value) return async (messages) => messages;
+
+  const { codec } = requireRegistry(args);
   let lineCount = 0;
-  return async (messages: NewMessage[]) => {
-    const nameOf = (index: number, part: string) => `the ${part} of line ${lineCount + index + 1}`;
-    const encoded = await encodeWithSchemas(codec, choices, messages, nameOf).catch(
-      (error: unknown) => {
-        throw error instanceof ArgumentError
-          ? new ExitError(USAGE, `ottla: ${error.message}`)
-          : error;
-      },
-    );
-    lineCount += messages.length;
-    return encoded;
+  const describePart = (index: number, part: string) =>
+    `the ${part} of line ${lineCount + index + 1}`;
+  return async (messages) => {
+    try {
+      const encodedMessages = await encodeWithSchemas(codec, choices, messages, describePart);
+      lineCount += messages.length;
+      return encodedMessages;
+    } catch (error) {
+      if (error instanceof ArgumentError) throw new ExitError(USAGE, `ottla: ${error.message}`);
+      throw error;
+    }
   };
 }
 
-/** Converts the parts that a schema will encode to JSON. `line` comes from `--input json`. */
-function forSchemas(message: NewMessage, choices: SchemaChoices, line?: string): NewMessage {
-  const result = { ...message };
-  for (const part of PARTS) {
-    if (choices[part] === undefined) continue;
-    if (line && JSON.parse(line).encoding)
-      throw new Error('it contains raw bytes, which a schema cannot encode');
-    // A schema id in a header would override the new id.
-    result.headers = result.headers.filter(({ key }) => key !== schemaHeaderOf(part));
-    const json = line && [...jsonAt(line, [part])].at(-1)?.text;
-    const given = result[part]?.toString();
-    if (json) result[part] = json === 'null' ? null : Buffer.from(json);
-    // Input that does not look like JSON is a string without quotes.
-    else if (given !== undefined && !/^\s*([[{"]|(true|false|null|-?[\d.]+)\s*$)/.test(given)) {
-      result[part] = Buffer.from(JSON.stringify(given));
-    }
-  }
-  return result;
-}
-
-function parser(args: ProduceArgs, choices: SchemaChoices): (line: Buffer) => NewMessage {
+/** Returns a function that parses the next line, or throws an ExitError with the line's number. */
+function createParser(args: ProduceArgs, choices: SchemaChoices): (line: Buffer) => NewMessage {
   const { keySeparator, input, encoding = 'utf8' } = args;
+  // Each header is parsed on its own, because a name can occur more than once.
   const pairs = (args.header ?? []).flatMap((pair) => [...settingsOf([pair], '--header')]);
   const headers = pairs.map(([name, value]) => ({ key: name, value: Buffer.from(value) }));
   const key = args.key === undefined ? null : Buffer.from(args.key);
+
   let lineNumber = 0;
   return (line) => {
     lineNumber += 1;
-    const record = { timestamp: Date.now(), key, value: line, headers };
+    const message = { timestamp: Date.now(), key, value: line, headers };
     try {
       if (input === 'json') {
-        const json = line.toString();
-        return forSchemas(messageFromJson(json, record, encoding), choices, json);
+        const jsonLine = line.toString();
+        return prepareForSchemas(messageFromJson(jsonLine, message, encoding), choices, jsonLine);
       }
-      if (keySeparator === undefined) return forSchemas(record, choices);
-      const at = line.indexOf(keySeparator);
-      if (at < 0) throw new Error(`it does not contain '${keySeparator}'`);
-      const value = line.subarray(at + Buffer.byteLength(keySeparator));
-      return forSchemas({ ...record, key: line.subarray(0, at), value }, choices);
+      if (keySeparator === undefined) return prepareForSchemas(message, choices);
+      return prepareForSchemas({ ...message, ...splitLine(line, keySeparator) }, choices);
     } catch (error) {
       throw new ExitError(USAGE, `ottla: line ${lineNumber} is invalid: ${errorMessage(error)}.`);
     }
   };
+}
+
+function splitLine(line: Buffer, separator: string): { key: Buffer; value: Buffer } {
+  const keyEnd = line.indexOf(separator);
+  if (keyEnd < 0) throw new Error(`it does not contain '${separator}'`);
+  const valueStart = keyEnd + Buffer.byteLength(separator);
+  return { key: line.subarray(0, keyEnd), value: line.subarray(valueStart) };
+}
+
+/** Converts the parts that a schema will encode to JSON. `jsonLine` comes from `--input json`. */
+function prepareForSchemas(
+  message: NewMessage,
+  choices: SchemaChoices,
+  jsonLine?: string,
+): NewMessage {
+  const result = { ...message };
+  for (const part of PARTS) {
+    if (choices[part] === undefined) continue;
+    if (jsonLine && JSON.parse(jsonLine).encoding) {
+      throw new Error('it contains raw bytes, which a schema cannot encode');
+    }
+    // A schema id in a header would override the new id.
+    result.headers = result.headers.filter(({ key }) => key !== schemaHeaderOf(part));
+    result[part] = toJsonPart(message, part, jsonLine);
+  }
+  return result;
+}
+
+function toJsonPart(message: NewMessage, part: Part, jsonLine?: string): NewMessage[Part] {
+  // The original text of the member keeps its quotes, and all digits of its numbers.
+  const json = jsonLine && [...jsonAt(jsonLine, [part])].at(-1)?.text;
+  if (json) return json === 'null' ? null : Buffer.from(json);
+
+  const text = message[part]?.toString();
+  const isUnquotedString = text !== undefined && !LOOKS_LIKE_JSON.test(text);
+  return isUnquotedString ? Buffer.from(JSON.stringify(text)) : message[part];
 }

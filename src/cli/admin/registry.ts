@@ -1,4 +1,4 @@
-/** How a command reaches a schema registry. */
+/** Connects `ottla schemas`, `produce` and `consume` to the schema registry that the user names. */
 import { workerFile } from '../../broker/worker-file';
 import { nodePlatform } from '../../platform/node';
 import { httpSend, RegistryClient, withSendTimeout } from '../../tools/schemas/client';
@@ -12,6 +12,11 @@ export interface RegistryArgs extends CommonArgs {
   registryUrl?: string;
 }
 
+interface Registry {
+  readonly client: RegistryClient;
+  readonly codec: RecordCodec;
+}
+
 export const REGISTRY_OPTIONS = {
   'registry-url': string(
     'schema registry, http://[user:password@]host:port ($SCHEMA_REGISTRY_URL)',
@@ -20,28 +25,41 @@ export const REGISTRY_OPTIONS = {
 export const REGISTRY_HINT =
   'Specify a schema registry with --registry-url or SCHEMA_REGISTRY_URL.';
 
-/** Undefined if the user did not specify one. */
-export function registryOf(args: RegistryArgs) {
+const DEFAULT_TIMEOUT_SECONDS = '15';
+const MAX_TIMEOUT_SECONDS = 24 * 60 * 60;
+const LOOPBACK_URL = /^http:\/\/(localhost|127\.0\.0\.1|\[::1\]):\d+$/;
+
+/** Returns the registry of `--registry-url` or SCHEMA_REGISTRY_URL, or undefined without either. */
+export function findRegistry(args: RegistryArgs): Registry | undefined {
   const url = args.registryUrl ?? process.env.SCHEMA_REGISTRY_URL;
   if (!url) return undefined;
+
   // The patterns of a JSON Schema run only in a worker process, which can be killed.
   const { network, clock, offload } = nodePlatform({ keepsProcessAlive: false, workerFile });
-  const timeoutMs = 1000 * parseInteger('--timeout', args.timeout ?? '15', 86_400, 1);
-  const send = httpSend(network, withLoginOfExec(url));
+  const { timeout = DEFAULT_TIMEOUT_SECONDS } = args;
+  const timeoutMs = 1000 * parseInteger('--timeout', timeout, MAX_TIMEOUT_SECONDS, 1);
+  const send = httpSend(network, addInheritedLogin(url));
   const client = new RegistryClient(withSendTimeout(send, clock, timeoutMs));
   return { client, codec: new RecordCodec(client, offload) };
 }
 
-export function requiredRegistry(args: RegistryArgs) {
-  const registry = registryOf(args);
+/** Like `findRegistry`, but throws an ExitError if the user has named no registry. */
+export function requireRegistry(args: RegistryArgs): Registry {
+  const registry = findRegistry(args);
   if (registry === undefined) throw new ExitError(USAGE, `ottla: ${REGISTRY_HINT}`);
   return registry;
 }
 
-/** `ottla exec --user` sets these variables. Another registry must not get that password. */
-function withLoginOfExec(given: string): string {
+/**
+ * Adds the login that `ottla exec --user` provides to the URL of that command's local registry. Any
+ * other URL stays as it is, because another registry must not get the password.
+ */
+function addInheritedLogin(url: string): string {
   const { SCHEMA_REGISTRY_URL, OTTLA_URL, KAFKA_SASL_USERNAME, KAFKA_SASL_PASSWORD } = process.env;
-  if (given !== SCHEMA_REGISTRY_URL || !OTTLA_URL || !KAFKA_SASL_USERNAME) return given;
-  const login = [KAFKA_SASL_USERNAME, KAFKA_SASL_PASSWORD ?? ''].map(encodeURIComponent).join(':');
-  return given.replace(/^http:\/\/(?=(localhost|127\.0\.0\.1|\[::1\]):\d+$)/, `http://${login}@`);
+  const isRegistryOfExec = url === SCHEMA_REGISTRY_URL && Boolean(OTTLA_URL);
+  if (!isRegistryOfExec || !LOOPBACK_URL.test(url) || !KAFKA_SASL_USERNAME) return url;
+
+  const username = encodeURIComponent(KAFKA_SASL_USERNAME);
+  const password = encodeURIComponent(KAFKA_SASL_PASSWORD ?? '');
+  return url.replace('http://', `http://${username}:${password}@`);
 }

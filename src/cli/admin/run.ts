@@ -4,8 +4,9 @@ import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import type * as Registry from '../../tools/schemas/client';
 import { type CommonArgs, clientOf, explain } from '../shared/connect';
 import { ExitError, FAILED } from '../shared/output';
-import { type AdminCommand, type AdminContext, cell, flag, string } from './command';
+import { type AdminCommand, type AdminContext, defineFlag, formatCell, string } from './command';
 
+/** The options that every admin command has. */
 export const COMMON_OPTIONS = {
   'bootstrap-server': {
     ...string('host:port,… ($KAFKA_BOOTSTRAP_SERVERS, or else localhost:9092)'),
@@ -13,27 +14,35 @@ export const COMMON_OPTIONS = {
   },
   'command-config': string('properties file with TLS and SASL settings ($KAFKA_COMMAND_CONFIG)'),
   timeout: string('seconds to wait for the cluster (15)'),
-  json: flag('print JSON'),
+  json: defineFlag('print JSON'),
 };
 
-/** Rejects with an ExitError or OperatorError if the user or the cluster is the cause. */
+/**
+ * Runs a command with a new client, which it closes afterwards. Rejects with an ExitError or an
+ * OperatorError if the user or the cluster has caused the failure.
+ */
 export async function runAdmin<Args>(
   command: AdminCommand<Args>,
-  given: Args & CommonArgs,
+  userArgs: Args & CommonArgs,
   terminal: Pick<AdminContext, 'input' | 'write' | 'onStop'>,
 ): Promise<void> {
-  const args = { ...given, commandConfig: given.commandConfig ?? commandConfigOfExec(given) };
+  const commandConfig = userArgs.commandConfig ?? findInheritedConfig(userArgs);
+  const args = { ...userArgs, commandConfig };
   const client = clientOf(args);
   const isJson = args.json === true;
-  const print: AdminContext['print'] = (json, ...paragraphs) =>
-    terminal.write(`${isJson ? JSON.stringify(json) : paragraphs.filter(Boolean).join('\n\n')}\n`);
+  const print: AdminContext['print'] = (json, ...paragraphs) => {
+    const text = isJson ? JSON.stringify(json) : paragraphs.filter(Boolean).join('\n\n');
+    return terminal.write(`${text}\n`);
+  };
+
   try {
     await keepProcessAlive(() => command.run(args, { ...terminal, client, isJson, print }));
   } catch (error) {
     // `ottla cluster` loads this file too, and does not need the registry's code.
     const { RegistryFailure }: typeof Registry = require('../../tools/schemas/client');
-    if (error instanceof RegistryFailure)
-      throw new ExitError(FAILED, `ottla: ${cell(error.message)}`);
+    if (error instanceof RegistryFailure) {
+      throw new ExitError(FAILED, `ottla: ${formatCell(error.message)}`);
+    }
     const sentence = explain(error, client, args);
     throw sentence === undefined ? error : new ExitError(FAILED, `ottla: ${sentence}.`);
   } finally {
@@ -41,8 +50,11 @@ export async function runAdmin<Args>(
   }
 }
 
-/** `ottla exec` sets both variables. Another cluster must not get the password in that file. */
-function commandConfigOfExec({ bootstrapServer }: CommonArgs): string | undefined {
+/**
+ * Returns the file with client settings that `ottla exec` provides for its broker. It can contain a
+ * password, so it does not apply if the user names another cluster.
+ */
+function findInheritedConfig({ bootstrapServer }: CommonArgs): string | undefined {
   const { KAFKA_BOOTSTRAP_SERVERS: servers, KAFKA_COMMAND_CONFIG: file } = process.env;
   const isSameCluster = bootstrapServer === undefined || bootstrapServer === servers;
   return isSameCluster && file ? file : undefined;

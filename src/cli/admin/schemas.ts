@@ -9,8 +9,8 @@ import { type RegistryClient, RegistryError, subjectPath } from '../../tools/sch
 import { SCHEMA_TYPES, type SchemaType } from '../../tools/schemas/formats/format';
 import { ExitError, FAILED, USAGE } from '../shared/output';
 import { parseOptionalInteger } from '../shared/values';
-import { type AdminCommand, cell, flag, string, strings, table } from './command';
-import { REGISTRY_OPTIONS, type RegistryArgs, requiredRegistry } from './registry';
+import { type AdminCommand, defineFlag, defineList, formatCell, string, table } from './command';
+import { REGISTRY_OPTIONS, type RegistryArgs, requireRegistry } from './registry';
 
 interface FileArgs extends RegistryArgs {
   subject: string;
@@ -20,8 +20,18 @@ interface FileArgs extends RegistryArgs {
   normalize?: boolean;
 }
 
+interface CompatibilityResponse {
+  is_compatible?: boolean;
+  messages?: string[];
+}
+
+/** The error code of Confluent's API for a subject that does not exist. */
 const UNKNOWN_SUBJECT = 40401;
-const TYPES: Readonly<Record<string, SchemaType>> = {
+const AVRO_RECORD = /"type"\s*:\s*"record"/;
+/** Matches `name=subject` and `name=subject:version`. */
+const REFERENCE = /^([^=]+)=(.+?)(?::(\d+))?$/;
+const NON_EMPTY_LINE = /[^\n]+/g;
+const TYPES_BY_EXTENSION: Readonly<Record<string, SchemaType>> = {
   '.avsc': 'AVRO',
   '.proto': 'PROTOBUF',
   '.json': 'JSON',
@@ -31,8 +41,8 @@ const FILE_OPTIONS = {
     ...string('the format (from the extension: .avsc, .proto, .json)'),
     choices: SCHEMA_TYPES,
   },
-  reference: strings('a schema reference, name=subject[:version]; can be repeated'),
-  normalize: flag('let the registry normalize the schema'),
+  reference: defineList('a schema reference, name=subject[:version]; can be repeated'),
+  normalize: defineFlag('let the registry normalize the schema'),
   ...REGISTRY_OPTIONS,
 };
 
@@ -41,10 +51,10 @@ const list: AdminCommand<RegistryArgs> = {
   describe: 'list the subjects and their versions',
   options: REGISTRY_OPTIONS,
   async run(args, { print }) {
-    const { client } = requiredRegistry(args);
+    const { client } = requireRegistry(args);
     const rows: { subject: string; versions: number[] }[] = [];
-    for (const subject of await listAt<string>(client, '/subjects')) {
-      rows.push({ subject, versions: await listAt(client, `${subjectPath(subject)}/versions`) });
+    for (const subject of await fetchList<string>(client, '/subjects')) {
+      rows.push({ subject, versions: await fetchList(client, `${subjectPath(subject)}/versions`) });
     }
     await print(rows, table(rows, ['subject', 'versions']));
   },
@@ -55,19 +65,22 @@ const describe: AdminCommand<RegistryArgs & { subject: string; number?: string }
   describe: 'show a version of a subject, by default the latest',
   options: REGISTRY_OPTIONS,
   async run(args, { print }) {
-    const { client } = requiredRegistry(args);
+    const { client } = requireRegistry(args);
     const { subject, number = 'latest' } = args;
-    const wanted = number === 'latest' ? undefined : parseOptionalInteger('the version', number, 1);
-    const found = await client.version(subject, wanted ?? 'latest');
-    const { type } = await client.sourceOf(found);
-    const { version, id, schema, references = [], metadata } = found;
-    const row = { subject, version, id, type, compatibility: await levelOf(client, subject) };
+    const versionNumber =
+      number === 'latest' ? undefined : parseOptionalInteger('the version', number, 1);
+    const subjectVersion = await client.version(subject, versionNumber ?? 'latest');
+    const { type } = await client.sourceOf(subjectVersion);
+    const { version, id, schema, references = [], metadata } = subjectVersion;
+    const compatibility = await fetchCompatibilityLevel(client, subject);
+
+    const row = { subject, version, id, type, compatibility };
     await print(
       { ...row, references, metadata, schema },
       table([row], ['subject', 'version', 'id', 'type', 'compatibility']),
       references.length > 0 ? table(references, ['name', 'subject', 'version']) : '',
-      metadata ? `Metadata: ${cell(JSON.stringify(metadata))}` : '',
-      schema.trimEnd().replace(/[^\n]+/g, cell),
+      metadata ? `Metadata: ${formatCell(JSON.stringify(metadata))}` : '',
+      schema.trimEnd().replace(NON_EMPTY_LINE, formatCell),
     );
   },
 };
@@ -77,13 +90,14 @@ const register: AdminCommand<FileArgs> = {
   describe: 'add the schema in a file to a subject, if it is compatible',
   options: FILE_OPTIONS,
   async run(args, { print }) {
-    const { client } = requiredRegistry(args);
+    const { client } = requireRegistry(args);
     const { subject, file, normalize } = args;
-    const body = await bodyOf(client, args);
-    const isNewSubject = !(await exists(client, subject));
+    const body = await buildRequestBody(client, args);
+    const isNewSubject = !(await hasSubject(client, subject));
     const { id, version } = await client.register(subject, body, normalize);
-    const where = `${isNewSubject ? 'the new subject ' : ''}${subject}`;
-    const sentence = `${file} is version ${version} of ${where}, with the id ${id}.`;
+    const sentence = isNewSubject
+      ? `${file} is version ${version} of the new subject ${subject}, with the id ${id}.`
+      : `${file} is version ${version} of ${subject}, with the id ${id}.`;
     await print({ subject, version, id, isNewSubject }, sentence);
   },
 };
@@ -91,33 +105,34 @@ const register: AdminCommand<FileArgs> = {
 const check: AdminCommand<FileArgs & { allowNew?: boolean }> = {
   usage: 'check <subject> <file>',
   describe: 'fail unless the schema in a file is compatible with a subject; changes nothing',
-  options: { ...FILE_OPTIONS, 'allow-new': flag('do not fail if the subject does not exist') },
+  options: {
+    ...FILE_OPTIONS,
+    'allow-new': defineFlag('do not fail if the subject does not exist'),
+  },
   async run(args, { print }) {
-    const { client } = requiredRegistry(args);
+    const { client } = requireRegistry(args);
     const { subject, file, normalize = false } = args;
-    const body = await bodyOf(client, args);
+    const body = await buildRequestBody(client, args);
     // A registry reports every schema as compatible with an unknown subject.
-    const isNewSubject = !(await exists(client, subject));
-    if (isNewSubject && args.allowNew !== true) {
-      const meant = closest(subject, await listAt(client, '/subjects'));
-      const hint = meant === '' ? '' : ` The closest is ${cell(meant)}.`;
-      const problem = `ottla: the subject ${subject} does not exist.${hint}`;
-      throw new ExitError(FAILED, `${problem} If it is new, add --allow-new.`);
+    const isNewSubject = !(await hasSubject(client, subject));
+    if (isNewSubject && !args.allowNew) {
+      const subjects = await fetchList<string>(client, '/subjects');
+      throw new ExitError(FAILED, formatUnknownSubject(subject, subjects));
     }
+
     const query = `verbose=true&normalize=${normalize}`;
     const path = `/compatibility${subjectPath(subject)}/versions?${query}`;
-    const response = await client.request<{ is_compatible?: boolean; messages?: string[] }>(
-      'POST',
-      path,
-      body,
-    );
+    const response = await client.request<CompatibilityResponse>('POST', path, body);
     const { is_compatible: isCompatible = false, messages = [] } = response;
-    const compatibility = await levelOf(client, subject);
-    const verdict = `${file} is ${isCompatible ? '' : 'not '}compatible with ${subject}`;
+    const compatibility = await fetchCompatibilityLevel(client, subject);
+
+    const verdict = isCompatible
+      ? `${file} is compatible with ${subject}`
+      : `${file} is not compatible with ${subject}`;
     await print(
       { subject, isCompatible, compatibility, isNewSubject, messages },
-      `${verdict} (${isNewSubject ? 'a new subject' : `level ${compatibility}`}).`,
-      reasonsIn(messages).map(cell).join('\n'),
+      isNewSubject ? `${verdict} (a new subject).` : `${verdict} (level ${compatibility}).`,
+      reasonsIn(messages).map(formatCell).join('\n'),
     );
     if (!isCompatible) throw new ExitError(FAILED, `ottla: ${verdict}.`);
   },
@@ -125,43 +140,62 @@ const check: AdminCommand<FileArgs & { allowNew?: boolean }> = {
 
 export const SCHEMAS = { list, describe, register, check };
 
-async function bodyOf(client: RegistryClient, { file, type, reference = [] }: FileArgs) {
-  let schema: string;
+/** Builds the body of a request that registers or checks the schema in a file. */
+async function buildRequestBody(client: RegistryClient, { file, type, reference = [] }: FileArgs) {
+  const schema = readSchemaFile(file);
+  const schemaType = type ?? inferSchemaType(file, schema);
+  const references = await client.pinned(reference.map(parseReference));
+  return { schema, schemaType, references };
+}
+
+function readSchemaFile(file: string): string {
   try {
-    schema = decodeTextFile(readFileSync(file));
+    return decodeTextFile(readFileSync(file));
   } catch (error) {
     throw new ExitError(USAGE, `ottla: cannot read the schema: ${errorMessage(error)}`);
   }
-  const schemaType = type ?? TYPES[extname(file).toLowerCase()];
-  // Avro is often in a .json file. As a JSON Schema, it could accept every change.
-  const isAvro = schemaType === 'JSON' && /"type"\s*:\s*"record"/.test(schema);
-  if (schemaType === undefined || (isAvro && type === undefined)) {
-    throw new ExitError(USAGE, `ottla: add --type ${SCHEMA_TYPES.join(', ')} for ${file}.`);
-  }
-  const references = reference.map((given) => {
-    const [, name, subject, version] = /^([^=]+)=(.+?)(?::(\d+))?$/.exec(given) ?? [];
-    if (name && subject) return { name, subject, version: parseOptionalInteger(given, version, 1) };
-    throw new ExitError(USAGE, `ottla: --reference needs name=subject[:version], not '${given}'.`);
-  });
-  return { schema, schemaType, references: await client.pinned(references) };
 }
 
-async function listAt<Item>(client: RegistryClient, path: string): Promise<Item[]> {
+function inferSchemaType(file: string, schema: string): SchemaType {
+  const type = TYPES_BY_EXTENSION[extname(file).toLowerCase()];
+  // Avro is often in a .json file. As a JSON Schema, it could accept every change.
+  const isAmbiguous = type === 'JSON' && AVRO_RECORD.test(schema);
+  if (type !== undefined && !isAmbiguous) return type;
+  throw new ExitError(USAGE, `ottla: add --type ${SCHEMA_TYPES.join(', ')} for ${file}.`);
+}
+
+function parseReference(text: string) {
+  const [, name, subject, version] = REFERENCE.exec(text) ?? [];
+  if (name && subject) return { name, subject, version: parseOptionalInteger(text, version, 1) };
+  throw new ExitError(USAGE, `ottla: --reference needs name=subject[:version], not '${text}'.`);
+}
+
+function formatUnknownSubject(subject: string, existingSubjects: readonly string[]): string {
+  const sentences = [`ottla: the subject ${subject} does not exist.`];
+  const suggestion = closest(subject, existingSubjects);
+  if (suggestion !== '') sentences.push(`The closest is ${formatCell(suggestion)}.`);
+  sentences.push('If it is new, add --allow-new.');
+  return sentences.join(' ');
+}
+
+async function fetchList<Item>(client: RegistryClient, path: string): Promise<Item[]> {
   const items = await client.request('GET', path);
   if (Array.isArray(items)) return items;
   throw new ExitError(FAILED, 'ottla: the server is not a schema registry. Check its URL.');
 }
 
-async function exists(client: RegistryClient, subject: string): Promise<boolean> {
+async function hasSubject(client: RegistryClient, subject: string): Promise<boolean> {
   try {
-    return (await listAt(client, `${subjectPath(subject)}/versions`)).length > 0;
+    const versions = await fetchList(client, `${subjectPath(subject)}/versions`);
+    return versions.length > 0;
   } catch (error) {
     if (error instanceof RegistryError && error.code === UNKNOWN_SUBJECT) return false;
     throw error;
   }
 }
 
-async function levelOf(client: RegistryClient, subject: string): Promise<string> {
+async function fetchCompatibilityLevel(client: RegistryClient, subject: string): Promise<string> {
   const path = `/config/${encodeURIComponent(subject)}?defaultToGlobal=true`;
-  return (await client.request<{ compatibilityLevel: string }>('GET', path)).compatibilityLevel;
+  const config = await client.request<{ compatibilityLevel: string }>('GET', path);
+  return config.compatibilityLevel;
 }

@@ -1,5 +1,6 @@
-/** `ottla topics`. */
+/** `ottla topics`: lists, describes, creates, extends, empties and deletes topics. */
 import { ApiError, Errors } from '../../protocol/errors';
+import type { ClusterClient } from '../../tools/admin/cluster-client';
 import { describeConfigs } from '../../tools/admin/configs';
 import { emptyTopic } from '../../tools/admin/empty-topic';
 import { ContentsReader, totalsOf } from '../../tools/admin/partition-contents';
@@ -14,12 +15,21 @@ import {
 import { topicsOf } from '../commands/start-options';
 import { ExitError, FAILED, printError } from '../shared/output';
 import { parseInteger, parseOptionalInteger, settingsOf } from '../shared/values';
-import { type AdminCommand, flag, string, strings, table } from './command';
+import { type AdminCommand, defineFlag, defineList, string, table } from './command';
+
+// The protocol has an int32 for the number of partitions, and an int16 for that of replicas.
+const MAX_PARTITION_COUNT = 2 ** 31 - 1;
+const MAX_REPLICATION_FACTOR = 2 ** 15 - 1;
+/** Makes CreateTopics use the broker's `default.replication.factor`. */
+const DEFAULT_REPLICATION_FACTOR = -1;
+
+/** The settings that a topic overrides, by name. */
+type TopicSettings = Record<string, string | null>;
 
 const list: AdminCommand<{ internal?: boolean }> = {
   usage: 'list',
   describe: 'list the topics',
-  options: { internal: flag('also list internal topics and _schemas') },
+  options: { internal: defineFlag('also list internal topics and _schemas') },
   async run({ internal = false }, { client, print }) {
     const rows = await client.retry(() => listTopics(client, { withInternal: internal }));
     await print(rows, table(rows, ['topic', 'partitions', 'replicationFactor', 'underReplicated']));
@@ -31,24 +41,14 @@ const describe: AdminCommand<{ topic: string }> = {
   describe: 'show the partitions, offsets and settings of a topic',
   async run({ topic }, { client, print }) {
     const partitions = await client.retry(() => describeTopic(client, topic));
-    const configs = await client
-      .retry(() => describeConfigs(client, { type: 'topic', name: topic }))
-      .catch((error: unknown) => {
-        // Many users may read a topic, but not its settings.
-        const isDenied =
-          error instanceof ApiError && error.code === Errors.TOPIC_AUTHORIZATION_FAILED;
-        if (!isDenied) throw error;
-      });
-    const own = configs?.filter(({ source }) => source === 'topic');
-    const settings = own ? Object.fromEntries(own.map(({ name, value }) => [name, value])) : null;
+    const settings = await fetchSettings(client, topic);
     const states = await client.retry(() => partitionsOf(client, topic));
     const { messages, offsets } = totalsOf(await new ContentsReader(client).of(states));
     await print(
       { topic, partitions, messages, offsets, settings },
       table(partitions, ['partition', 'leader', 'replicas', 'isr', 'start', 'end']),
       messages === null ? `Offsets: ${offsets ?? 'unknown'}` : `Messages: ${messages}`,
-      own?.map(({ name, value }) => `${name}=${value}`).join('\n') ??
-        'This user may not read the settings of the topic.',
+      formatSettings(settings),
     );
   },
 };
@@ -67,23 +67,24 @@ const create: AdminCommand<CreateArgs> = {
   options: {
     partitions: string("number of partitions (the broker's default)"),
     'replication-factor': string("number of replicas (the broker's default)"),
-    set: { ...strings('a topic setting, key=value; can be repeated'), alias: 'config' },
-    'if-not-exists': flag('do not fail if a topic exists'),
+    set: { ...defineList('a topic setting, key=value; can be repeated'), alias: 'config' },
+    'if-not-exists': defineFlag('do not fail if a topic exists'),
   },
   async run(args, { client, print }) {
-    const factor = args.replicationFactor;
     const topics = topicsOf(args.topics).map(({ topic, partitions }) => ({
       topic,
       partitions: partitions ?? parseOptionalInteger('--partitions', args.partitions, 1),
-      replicationFactor: factor ? parseInteger('--replication-factor', factor, 2 ** 15 - 1, 1) : -1,
+      replicationFactor: parseReplicationFactor(args.replicationFactor),
       settings: settingsOf(args.set ?? []),
       ifNotExists: args.ifNotExists,
     }));
-    for (const topic of topics) {
-      const name = topic.topic;
-      const created = (await client.retry(() => createTopics(client, [topic]))).length > 0;
-      const sentence = created ? `Created topic ${name}.` : `The topic ${name} already exists.`;
-      await print({ topic: name, created }, sentence);
+
+    for (const newTopic of topics) {
+      const { topic } = newTopic;
+      const createdTopics = await client.retry(() => createTopics(client, [newTopic]));
+      const isCreated = createdTopics.length > 0;
+      const sentence = isCreated ? `Created topic ${topic}.` : `The topic ${topic} already exists.`;
+      await print({ topic, created: isCreated }, sentence);
     }
   },
 };
@@ -93,7 +94,7 @@ const alter: AdminCommand<{ topic: string; partitions: string }> = {
   describe: 'add partitions to a topic',
   options: { partitions: { ...string('the new number of partitions'), demandOption: true } },
   async run({ topic, partitions }, { client, print }) {
-    const count = parseInteger('--partitions', partitions, 2 ** 31 - 1, 1);
+    const count = parseInteger('--partitions', partitions, MAX_PARTITION_COUNT, 1);
     await client.retry(() => addPartitions(client, topic, count));
     await print({ topic, partitions: count }, `The topic ${topic} now has ${count} partitions.`);
   },
@@ -103,30 +104,60 @@ const empty: AdminCommand<{ topic: string; partition?: string }> = {
   usage: 'empty <topic>',
   describe: 'delete all messages of a topic, and keep the topic',
   options: { partition: string('only this partition') },
-  async run({ topic, partition }, { client, print }) {
-    const only = parseOptionalInteger('--partition', partition, 0);
-    await emptyTopic(client, topic, only, (undo) =>
+  async run(args, { client, print }) {
+    const { topic } = args;
+    const partition = parseOptionalInteger('--partition', args.partition);
+    await emptyTopic(client, topic, partition, (undo) =>
       printError(
         `The topic is compacted, so its settings change briefly. If interrupted, run: ${undo}`,
       ),
     );
-    const subject = only === undefined ? 'topic' : `partition ${only} of`;
-    await print({ topic, partition: only ?? null, emptied: true }, `Emptied ${subject} ${topic}.`);
+    const sentence =
+      partition === undefined
+        ? `Emptied topic ${topic}.`
+        : `Emptied partition ${partition} of ${topic}.`;
+    await print({ topic, partition: partition ?? null, emptied: true }, sentence);
   },
 };
 
 const remove: AdminCommand<{ topics: string[]; ifExists?: boolean }> = {
   usage: 'delete <topics..>',
   describe: 'delete topics with all their messages',
-  options: { 'if-exists': flag('do not fail if a topic does not exist') },
+  options: { 'if-exists': defineFlag('do not fail if a topic does not exist') },
   async run({ topics, ifExists }, { client, print }) {
     for (const topic of topics) {
-      const deleted = await client.retry(() => deleteTopic(client, topic));
-      const missing = `topic ${topic} does not exist.`;
-      if (!deleted && !ifExists) throw new ExitError(FAILED, `ottla: the ${missing}`);
-      await print({ topic, deleted }, deleted ? `Deleted topic ${topic}.` : `The ${missing}`);
+      const isDeleted = await client.retry(() => deleteTopic(client, topic));
+      if (!isDeleted && !ifExists) {
+        throw new ExitError(FAILED, `ottla: the topic ${topic} does not exist.`);
+      }
+      const sentence = isDeleted ? `Deleted topic ${topic}.` : `The topic ${topic} does not exist.`;
+      await print({ topic, deleted: isDeleted }, sentence);
     }
   },
 };
 
 export const TOPICS = { list, describe, create, alter, empty, delete: remove };
+
+/** Returns null if access is denied, because many users may read a topic but not its settings. */
+async function fetchSettings(client: ClusterClient, name: string): Promise<TopicSettings | null> {
+  try {
+    const configs = await client.retry(() => describeConfigs(client, { type: 'topic', name }));
+    const overrides = configs.filter(({ source }) => source === 'topic');
+    return Object.fromEntries(overrides.map((config) => [config.name, config.value]));
+  } catch (error) {
+    if (error instanceof ApiError && error.code === Errors.TOPIC_AUTHORIZATION_FAILED) return null;
+    throw error;
+  }
+}
+
+function formatSettings(settings: TopicSettings | null): string {
+  if (settings === null) return 'This user may not read the settings of the topic.';
+  return Object.entries(settings)
+    .map(([name, value]) => `${name}=${value}`)
+    .join('\n');
+}
+
+function parseReplicationFactor(text: string | undefined): number {
+  if (!text) return DEFAULT_REPLICATION_FACTOR;
+  return parseInteger('--replication-factor', text, MAX_REPLICATION_FACTOR, 1);
+}

@@ -1,18 +1,26 @@
-/** `ottla txns` (KIP-664). */
+/** `ottla txns`: lists, describes and aborts transactions with the requests of KIP-664. */
 import { type ClusterClient, partitionName } from '../../tools/admin/cluster-client';
 import {
   abortTransaction,
   describeTransaction,
   listTransactions,
   OPEN_STATES,
+  type Transaction,
 } from '../../tools/admin/transactions';
 import { ExitError, FAILED } from '../shared/output';
-import { type AdminCommand, flag, table, timeOf } from './command';
+import { type AdminCommand, defineFlag, table, timeOf } from './command';
+
+interface TransactionRow extends Omit<Transaction, 'startMs' | 'partitions'> {
+  /** The start time in ISO 8601, or null if the coordinator reports none. */
+  readonly started: string | null;
+  /** Names such as `orders-0`. */
+  readonly partitions: readonly string[];
+}
 
 const list: AdminCommand<{ open?: boolean }> = {
   usage: 'list',
   describe: 'list the transactional ids',
-  options: { open: flag('only those with an open transaction') },
+  options: { open: defineFlag('only those with an open transaction') },
   async run({ open = false }, { client, print }) {
     const rows = await client.retry(() => listTransactions(client, open ? OPEN_STATES : []));
     await print(rows, table(rows, ['transactionalId', 'state', 'producerId']));
@@ -23,7 +31,7 @@ const describe: AdminCommand<{ id: string }> = {
   usage: 'describe <id>',
   describe: 'show the transaction of a transactional id',
   async run({ id }, { client, print }) {
-    const transaction = await rowOf(client, id);
+    const transaction = await fetchRow(client, id);
     await print(transaction, transactionTable([transaction]));
   },
 };
@@ -44,14 +52,14 @@ const abort: AdminCommand<{ id: string }> = {
 
 export const TRANSACTIONS = { list, describe, abort };
 
-type Row = Awaited<ReturnType<typeof rowOf>>;
-
-export async function openTransactions(client: ClusterClient): Promise<Row[]> {
-  const open = await client.retry(() => listTransactions(client, OPEN_STATES));
-  return Promise.all(open.map((one) => rowOf(client, one.transactionalId)));
+/** Describes all open transactions of the cluster. */
+export async function openTransactions(client: ClusterClient): Promise<TransactionRow[]> {
+  const listings = await client.retry(() => listTransactions(client, OPEN_STATES));
+  return Promise.all(listings.map(({ transactionalId }) => fetchRow(client, transactionalId)));
 }
 
-export const transactionTable = (rows: readonly Row[]): string =>
+/** Formats transactions as `ottla txns describe` prints them. */
+export const transactionTable = (rows: readonly TransactionRow[]): string =>
   table(rows, [
     'transactionalId',
     'state',
@@ -62,9 +70,9 @@ export const transactionTable = (rows: readonly Row[]): string =>
     'partitions',
   ]);
 
-async function rowOf(client: ClusterClient, id: string) {
-  const { startMs, partitions, ...rest } = await client.retry(() =>
+async function fetchRow(client: ClusterClient, id: string): Promise<TransactionRow> {
+  const { startMs, partitions, ...transaction } = await client.retry(() =>
     describeTransaction(client, id),
   );
-  return { ...rest, started: timeOf(startMs), partitions: partitions.map(partitionName) };
+  return { ...transaction, started: timeOf(startMs), partitions: partitions.map(partitionName) };
 }

@@ -1,4 +1,4 @@
-/** `ottla users`: the users that log in with SCRAM. */
+/** `ottla users`: lists, creates and deletes the users that log in with SCRAM (KIP-554). */
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { text as readText } from 'node:stream/consumers';
@@ -15,7 +15,10 @@ import { ExitError, printError, USAGE } from '../shared/output';
 import { parseOptionalInteger } from '../shared/values';
 import { type AdminCommand, type AdminContext, string, table } from './command';
 
-const MECHANISM = string(`only ${MECHANISMS.join(' or ')} (both)`);
+const MECHANISM_OPTION = string(`only ${MECHANISMS.join(' or ')} (both)`);
+/** As the value of `--password-file`, this means standard input. */
+const STDIN = '-';
+const FINAL_LINE_BREAK = /\r?\n$/;
 
 const list: AdminCommand<object> = {
   usage: 'list',
@@ -23,7 +26,7 @@ const list: AdminCommand<object> = {
   async run(_args, { client, print }) {
     const users = sortedBy(await client.retry(() => listUsers(client)), ({ user }) => user);
     const rows = users.flatMap(({ user, credentials }) =>
-      credentials.map((one) => ({ user, ...one })),
+      credentials.map((credential) => ({ user, ...credential })),
     );
     await print(users, table(rows, ['user', 'mechanism', 'iterations']));
   },
@@ -46,15 +49,16 @@ const set: AdminCommand<SetArgs> = {
       ...string('the password; other users of this machine can see it'),
       conflicts: 'password-file',
     },
-    mechanism: MECHANISM,
+    mechanism: MECHANISM_OPTION,
     iterations: string('hash iterations, from 4096 to 16384 (4096)'),
   },
   async run(args, { client, input, print }) {
     const { user } = args;
-    const mechanisms = mechanismsOf(args.mechanism);
+    const mechanisms = parseMechanisms(args.mechanism);
     const iterations = parseOptionalInteger('--iterations', args.iterations);
     const password = args.password ?? (await readPassword(args, input));
     if (password === '') throw new ExitError(USAGE, 'ottla: the password is empty.');
+
     for (const mechanism of mechanisms) {
       await client.retry(() => setPassword(client, user, { mechanism, password, iterations }));
     }
@@ -68,17 +72,21 @@ const set: AdminCommand<SetArgs> = {
 const remove: AdminCommand<{ users: string[]; mechanism?: string }> = {
   usage: 'delete <users..>',
   describe: 'delete users; their ACLs and quotas stay',
-  options: { mechanism: MECHANISM },
-  async run({ users, mechanism: only }, { client, print }) {
-    const chosen = mechanismsOf(only);
-    for (const user of users) {
-      const [found] = await client.retry(() => listUsers(client, user));
-      const mechanisms = chosen.filter((name) =>
-        found?.credentials.some(({ mechanism }) => mechanism === name),
+  options: { mechanism: MECHANISM_OPTION },
+  async run(args, { client, print }) {
+    const requestedMechanisms = parseMechanisms(args.mechanism);
+    for (const user of args.users) {
+      const [description] = await client.retry(() => listUsers(client, user));
+      const mechanisms = requestedMechanisms.filter((name) =>
+        description?.credentials.some(({ mechanism }) => mechanism === name),
       );
-      if (mechanisms.length === 0)
-        throw new NotFoundError(`${user} has no ${only ?? 'SCRAM'} password`);
-      for (const one of mechanisms) await client.retry(() => deletePassword(client, user, one));
+      if (mechanisms.length === 0) {
+        throw new NotFoundError(`${user} has no ${args.mechanism ?? 'SCRAM'} password`);
+      }
+
+      for (const mechanism of mechanisms) {
+        await client.retry(() => deletePassword(client, user, mechanism));
+      }
       const sentence = `Deleted the password of ${user} for ${joinMechanisms(mechanisms)}.`;
       await print({ user, mechanisms }, sentence);
     }
@@ -89,24 +97,26 @@ export const USERS = { list, set, delete: remove };
 
 const joinMechanisms = (mechanisms: readonly Mechanism[]): string => mechanisms.join(' and ');
 
-function mechanismsOf(given: string | undefined): readonly Mechanism[] {
-  const name = given?.toUpperCase();
+/** Parses `--mechanism`. Without that option, a command applies to all mechanisms. */
+function parseMechanisms(text: string | undefined): readonly Mechanism[] {
+  const name = text?.toUpperCase();
   if (name === undefined) return MECHANISMS;
   if (isMechanism(name)) return [name];
   throw new ExitError(USAGE, `ottla: --mechanism needs ${MECHANISMS.join(' or ')}.`);
 }
 
 async function readPassword(
-  { user, passwordFile = '-' }: SetArgs,
+  { user, passwordFile = STDIN }: SetArgs,
   input: AdminContext['input'],
 ): Promise<string> {
-  if (passwordFile === '-' && process.stdin.isTTY) return askForPassword(user);
-  const source = passwordFile === '-' ? input() : createReadStream(passwordFile);
-  return (await readText(source)).replace(/\r?\n$/, '');
+  if (passwordFile === STDIN && process.stdin.isTTY) return askForPassword(user);
+  const source = passwordFile === STDIN ? input() : createReadStream(passwordFile);
+  const content = await readText(source);
+  return content.replace(FINAL_LINE_BREAK, '');
 }
 
-/** Without an output, readline does not show what the user types. */
 async function askForPassword(user: string): Promise<string> {
+  // Without an output, readline does not show what the user types.
   const lines = createInterface({ input: process.stdin, terminal: true });
   printError(`Type the password of ${user}, and press Enter.`);
   const { value = '' } = await lines[Symbol.asyncIterator]().next();

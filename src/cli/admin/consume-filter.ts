@@ -1,0 +1,241 @@
+/**
+ * Decodes and filters messages for `ottla consume`, with the console's filter. It also notices when
+ * a search cannot work, so that a misspelled field or a missing schema is not taken for "no match".
+ */
+import { ArgumentError } from '../../base/argument-error';
+import { type Condition, fieldText, type Operator, parseCondition } from '../../base/record-filter';
+import type { StepClock } from '../../base/steps';
+import {
+  canBe,
+  describeTypes,
+  type Form,
+  formsOf,
+  isLogical,
+  typesAtPath,
+  type ValueType,
+} from '../../base/value-types';
+import type { BatchRecord } from '../../protocol/records/record';
+import { type Filter, Matcher } from '../../tools/admin/browse/filter';
+import {
+  type Content,
+  type FormatName,
+  isKeyOrValue,
+  type RecordPart,
+  TopicFormats,
+} from '../../tools/admin/browse/formats/formats';
+import { isText } from '../../tools/admin/message-json';
+import type { Message } from '../../tools/admin/messages';
+import { PARTS, type Part } from '../../tools/schemas/frame';
+import {
+  type DecodedParts,
+  decodeWithSchemas,
+  jsonIn,
+  problemIn,
+} from '../../tools/schemas/messages';
+import type { RecordCodec } from '../../tools/schemas/records';
+import { ExitError, FAILED, printError, USAGE } from '../shared/output';
+import { formatCell } from './command';
+import { findRegistry, REGISTRY_HINT, type RegistryArgs } from './registry';
+
+export interface FilterArgs extends RegistryArgs {
+  topic: string;
+  where?: string[];
+  search?: string;
+  encoding?: BufferEncoding;
+}
+
+export type DecodedMessage = Message & { readonly decoded?: DecodedParts };
+
+/** Maps each negating operator to the one that it negates. */
+const POSITIVE_OPERATORS: Partial<Record<Operator, Operator>> = { '!=': '=', missing: 'exists' };
+const NON_FINITE_NUMBERS = ['NaN', 'Infinity', '-Infinity'];
+
+/** Selects the messages to print, batch by batch, and remembers what may have hidden a match. */
+export class MessageSelector {
+  /** Without a registry, this is the reason to give for data with a schema id. */
+  readonly #codec: RecordCodec | string;
+  readonly #conditions: Condition[];
+  /** The first problem with decoding a key, and the first with a value. */
+  readonly #problems = new Map<Part, string>();
+  /** Whether some keys are plain text. Those that fail to decode then probably have no schema. */
+  #hasTextKeys = false;
+  /** For each condition that no message's schema has allowed so far, the reason. */
+  readonly #mismatches = new Map<Condition, string>();
+  /** The conditions that at least one message could have matched. */
+  readonly #possibleConditions = new Set<Condition>();
+  readonly #reportedConditions = new Set<Condition>();
+
+  constructor(
+    private readonly args: FilterArgs,
+    private readonly clock: StepClock,
+  ) {
+    this.#codec = findRegistry(args)?.codec ?? `It seems to have a schema id. ${REGISTRY_HINT}`;
+    try {
+      this.#conditions = (args.where ?? []).map(parseCondition);
+    } catch (error) {
+      if (error instanceof ArgumentError) throw new ExitError(USAGE, `ottla: ${error.message}`);
+      throw error;
+    }
+  }
+
+  /** Decodes the messages, and returns those that match. Prints a warning for each new problem. */
+  async select<Item extends Message>(messages: readonly Item[]): Promise<readonly Item[]> {
+    const { search, encoding } = this.args;
+    const filter = { text: search, conditions: this.#conditions };
+    const isFiltering = Boolean(search) || filter.conditions.length > 0;
+    // `--encoding` prints the raw bytes, so only a filter needs them decoded.
+    if (encoding !== undefined && !isFiltering) return messages;
+
+    const decodedMessages = await decodeWithSchemas(this.clock, this.#codec, messages);
+    for (const message of decodedMessages) this.#recordProblems(message);
+    if (!isFiltering) return decodedMessages;
+
+    for (const message of decodedMessages) this.#recordMismatches(message);
+    // With `--follow`, `checkComplete` never runs, so the warning cannot wait.
+    this.#reportMismatches();
+    return decodedMessages.filter((message) => this.#matches(message, filter));
+  }
+
+  /** Throws an ExitError if the search may have missed a message. Call it after the last batch. */
+  checkComplete(): void {
+    const isSearched = (part: Part) => this.#conditions.some(({ field }) => field.source === part);
+    if (this.#problems.has('value') && (isSearched('value') || this.args.search)) {
+      throw new ExitError(FAILED, 'ottla: the search could not decode all values.');
+    }
+    if (this.#problems.has('key') && isSearched('key') && !this.#hasTextKeys) {
+      throw new ExitError(FAILED, `ottla: ${this.#problems.get('key')}`);
+    }
+
+    const [impossibleCondition] = this.#mismatches.keys();
+    if (impossibleCondition === undefined) return;
+    const field = formatCell(fieldText(impossibleCondition.field));
+    throw new ExitError(
+      FAILED,
+      `ottla: the condition on ${field} matches none of the messages' schemas.`,
+    );
+  }
+
+  #matches(message: DecodedMessage, filter: Filter): boolean {
+    const formats = new DecodedFormats(this.args.topic, message);
+    return new Matcher(filter, message.partition, formats).matches(toRecord(message));
+  }
+
+  #recordMismatches(message: DecodedMessage): void {
+    for (const condition of this.#conditions) {
+      const { source } = condition.field;
+      if (!isKeyOrValue(source) || message[source] === null) continue;
+      if (this.#possibleConditions.has(condition)) continue;
+
+      const mismatch = this.#findMismatch(message, source, condition);
+      if (mismatch === undefined) {
+        this.#possibleConditions.add(condition);
+        this.#mismatches.delete(condition);
+      } else {
+        this.#mismatches.set(condition, mismatch);
+      }
+    }
+  }
+
+  #findMismatch(message: DecodedMessage, part: Part, condition: Condition): string | undefined {
+    const decodedPart = message.decoded?.[part];
+    if (decodedPart === undefined || 'problem' in decodedPart) return undefined;
+    const mismatch = findSchemaMismatch(condition, decodedPart.type);
+    if (mismatch === undefined) return undefined;
+
+    // A record can hold a value that its schema does not define, such as a new enum number.
+    const operator = POSITIVE_OPERATORS[condition.operator] ?? condition.operator;
+    const holdsValue = this.#matches(message, { conditions: [{ ...condition, operator }] });
+    return holdsValue ? undefined : mismatch;
+  }
+
+  #reportMismatches(): void {
+    for (const [condition, mismatch] of this.#mismatches) {
+      if (this.#reportedConditions.has(condition)) continue;
+      this.#reportedConditions.add(condition);
+      printError(`ottla: in the messages so far, ${formatCell(mismatch)}`);
+    }
+  }
+
+  #recordProblems(message: DecodedMessage): void {
+    const { key, decoded, offset, partition } = message;
+    this.#hasTextKeys ||= key !== null && decoded?.key === undefined && isText(key);
+    for (const part of PARTS) {
+      const reason = problemIn(message, part);
+      if (reason === undefined || this.#problems.has(part)) continue;
+      const problem =
+        `the ${part} at offset ${offset} of ${this.args.topic}-${partition} ` +
+        `cannot be decoded. ${formatCell(reason)}`;
+      this.#problems.set(part, problem);
+      // Many binary keys start with a zero byte like a schema id, so they get no warning.
+      if (part === 'value') printError(`ottla: ${problem}`);
+    }
+  }
+}
+
+/** Returns the reason if the schema lacks the field, or does not allow the operand. */
+function findSchemaMismatch(condition: Condition, rootType: ValueType): string | undefined {
+  const { field, operator, operand, isQuoted } = condition;
+  const name = fieldText(field);
+  for (const [depth, step] of field.path.entries()) {
+    const parentPath = field.path.slice(0, depth);
+    if (typesAtPath([rootType], [...parentPath, step]).length > 0) continue;
+    const parentName = fieldText({ ...field, path: parentPath });
+    const parentType = describeTypes(typesAtPath([rootType], parentPath), operand);
+    return `${parentName} is ${parentType} in the schema, so there is no ${name}.`;
+  }
+
+  const isEquality = operator === '=' || operator === '!=';
+  const isTombstone = field.path.length === 0 && operand === 'null';
+  if (!isEquality || isTombstone) return undefined;
+
+  const types = typesAtPath([rootType], field.path);
+  if (types.flatMap(formsOf).some((form) => canEqualOperand(form, condition))) return undefined;
+  const operandText = isQuoted ? JSON.stringify(operand) : operand;
+  return `${name} is ${describeTypes(types, operand)} in the schema, and never ${operandText}.`;
+}
+
+function canEqualOperand(form: Form, { operand, isQuoted }: Condition): boolean {
+  if (form.kind === 'enum') return form.values.map(String).includes(operand);
+  if (form.kind === 'any') return true;
+  if (!isQuoted && operand === 'null') return form.kind === 'null';
+
+  const isJsonContainer = 'of' in form || 'fields' in form || form.kind === 'bytes';
+  if (isJsonContainer) return operand.startsWith('{') || operand.startsWith('[');
+  if (form.kind === 'string') return true;
+  if (form.kind === 'null') return false;
+  if (isLogical(form.kind)) return canBe(form, operand);
+  if (form.kind === 'boolean') return !isQuoted && (operand === 'true' || operand === 'false');
+  // The remaining kinds are numbers.
+  return (!isQuoted && canBe(form, operand)) || NON_FINITE_NUMBERS.includes(operand);
+}
+
+/** Passes the decoded fields of a message to the console's search, instead of its bytes. */
+class DecodedFormats extends TopicFormats {
+  constructor(
+    topic: string,
+    private readonly message: DecodedMessage,
+  ) {
+    super(topic, []);
+  }
+
+  override findFormat(
+    part: RecordPart,
+    bytes: Buffer,
+    record: BatchRecord,
+  ): FormatName | undefined {
+    const isDecoded = isKeyOrValue(part.source) && jsonIn(this.message, part.source) !== undefined;
+    return isDecoded ? 'schema' : super.findFormat(part, bytes, record);
+  }
+
+  override read(part: RecordPart, bytes: Buffer, record: BatchRecord): Content {
+    const result = isKeyOrValue(part.source) ? this.message.decoded?.[part.source] : undefined;
+    if (result === undefined || 'problem' in result) return super.read(part, bytes, record);
+    return { encoding: 'json', text: result.json, type: result.type, isDecoded: true };
+  }
+}
+
+/** Adapts a message to `Matcher`, which reads only these members of a record. */
+function toRecord({ key, value, offset, timestamp, headers }: DecodedMessage): BatchRecord {
+  const eachHeader: BatchRecord['eachHeader'] = () => headers;
+  return { key, value, offset, exactTimestamp: BigInt(timestamp), eachHeader } as BatchRecord;
+}
