@@ -50,7 +50,7 @@ const scanOf = (values: readonly (string | Buffer)[]) => ({
 
 function schemasOf(type: 'AVRO' | 'JSON', schema: object) {
   const source = { type, text: JSON.stringify(schema), references: [] };
-  return { known: new Map([[1, { id: 1, source, subject: 's', version: 1 }]]), mayFetch: [] };
+  return { byId: new Map([[1, { id: 1, source, subject: 's', version: 1 }]]), fetchableParts: [] };
 }
 
 test('compaction keeps no object for each record of a batch', async () => {

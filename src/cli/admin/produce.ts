@@ -114,7 +114,7 @@ function parseSchemaChoice(args: ProduceArgs, part: Part): SchemaChoices[Part] {
   return { subject: name, version: parseOptionalInteger('the version', version, 1), message };
 }
 
-/** Returns a function that encodes the next messages. It counts them, so that errors name a line. */
+/** Returns a function that encodes the next messages. It counts them to name a line in errors. */
 function createEncoder(
   args: ProduceArgs,
   choices: SchemaChoices,

@@ -4,7 +4,8 @@ import { buildBatch, type RecordIn } from '../../../src/protocol/records/builder
 import { recordCodec } from '../../../src/state-machine/record-codec';
 import { parseFormatChoice } from '../../../src/tools/admin/browse/formats/formats';
 import { type Reader, runScanTask } from '../../../src/tools/admin/browse/read';
-import { type Row, scanTask } from '../../../src/tools/admin/browse/scan';
+import type { Row } from '../../../src/tools/admin/browse/rows';
+import { scanTask } from '../../../src/tools/admin/browse/scan';
 
 interface Query {
   topic?: string;

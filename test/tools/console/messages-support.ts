@@ -8,7 +8,7 @@ import {
   buildBatch,
   type RecordIn,
 } from '../../../src/protocol/records/builder';
-import type { Row } from '../../../src/tools/admin/browse/scan';
+import type { Row } from '../../../src/tools/admin/browse/rows';
 import { eventually } from '../../support/eventually';
 import { callerOf } from './topics-support';
 

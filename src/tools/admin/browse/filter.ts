@@ -1,4 +1,7 @@
-/** Decides which records match a search and its conditions, and finds where they match. */
+/**
+ * Decides which records match a search and its conditions, and finds where they match. The console
+ * and `ottla consume` share it. `base/record-filter.ts` parses the conditions.
+ */
 import type { Offset } from '../../../base/ids';
 import {
   compactJson,
@@ -10,15 +13,25 @@ import {
   unquoted,
 } from '../../../base/json-tokens';
 import type { Condition, Field } from '../../../base/record-filter';
-import { kindOfStrings, numberOf, typesAtPath } from '../../../base/value-types';
+import { kindOfStrings, type LogicalKind, numberOf, typesAtPath } from '../../../base/value-types';
 import type { BatchRecord } from '../../../protocol/records/record';
-import { searchInChunks } from '../chunked-search';
+import type { Part } from '../../schemas/frame';
 import {
   type Content,
+  isKeyOrValue,
   MAX_DECODED_BYTES,
   type RecordPart,
   type TopicFormats,
+  toDisplayText,
 } from './formats/formats';
+import {
+  compileSearch,
+  findOccurrences,
+  MAX_MARKS,
+  type Mark,
+  mergeMarks,
+  toContentText,
+} from './text-search';
 
 /** A record must match the search string and all conditions. */
 export interface Filter {
@@ -27,282 +40,269 @@ export interface Filter {
   readonly conditions: readonly Condition[];
 }
 
-/** The start and the exclusive end of a match, in characters, or in bytes for binary data. */
-export type Mark = readonly [number, number];
-
-export interface Marked extends Content {
+export interface MarkedContent extends Content {
   /** The size of the raw bytes, before decoding. */
   readonly size: number;
   /** The marks are sorted and do not overlap. */
   readonly marks: readonly Mark[];
 }
 
-/** A field's value in one record. `at` is the position of `text` in the content. */
-interface Value {
+/** A value of a field in one record. A wildcard or a repeated header gives a field several. */
+interface FieldValue {
   readonly encoding: Content['encoding'];
   readonly text: string;
-  readonly at: number;
+  /** Where `text` starts in the key, the value or the header. */
+  readonly start: number;
   /** The logical type of a string value, if the schema declares one. */
-  readonly kind?: ReturnType<typeof kindOfStrings>;
+  readonly kind?: LogicalKind | 'string' | undefined;
 }
 
-type TextPattern = Pick<RegExp, 'test'>;
+/** A null key, value or header value. Its identity distinguishes it from a null inside JSON. */
+const NULL_PART: FieldValue = { encoding: 'json', text: 'null', start: 0 };
+const OBJECT_OR_ARRAY_START = /^\s*[[{]/;
 
-const MAX_MARKS = 200;
-/** A RegExp can take this many steps for each byte, so it gets only the start of a long search. */
-const MAX_REGEXP_LETTERS = 16;
-/** A value can have many megabytes, so it is lowercased in chunks of this length. */
-const FOLDED_CHARACTERS = 32 * 1024;
-/** The most UTF-8 bytes that one letter can match, because its upper case can be three letters. */
-const MAX_LETTER_BYTES = 9;
-const NULL: Value = { encoding: 'json', text: 'null', at: 0 };
-
-/** For the records of one partition. */
+/** Applies a filter to the records of one partition. */
 export class Matcher {
+  /** False if the filter is empty, so that every record matches. */
   readonly isFiltering: boolean;
-  /** The offsets of the records for which `matches` needed a schema that did not decode them. */
-  readonly undecoded: Offset[] = [];
-  readonly #pattern: TextPattern | undefined;
+  /** The records for which `matches` needed a schema that did not decode them. */
+  readonly undecodedOffsets: Offset[] = [];
+  readonly #searchText: string;
+  readonly #containsSearchText: (bytes: Buffer) => boolean;
   /** The key and the value of the last record, so that each is decoded once. */
-  #last: { readonly record: BatchRecord; key?: Content; value?: Content } | undefined;
+  #cache: { readonly record: BatchRecord; key?: Content; value?: Content } | undefined;
 
   constructor(
     private readonly filter: Filter,
     private readonly partition: number,
     private readonly formats: TopicFormats,
   ) {
-    this.#pattern = filter.text ? patternOf(filter.text) : undefined;
-    this.isFiltering = this.#pattern !== undefined || filter.conditions.length > 0;
+    this.#searchText = filter.text ?? '';
+    this.#containsSearchText = filter.text ? compileSearch(filter.text) : () => true;
+    this.isFiltering = this.#searchText !== '' || filter.conditions.length > 0;
   }
 
-  /** Most batches of a search have no match, and one pass over their raw bytes shows that. */
+  /** Checks the raw records of a batch in one pass. This rules out most batches of a search. */
   mayMatch(records: Buffer): boolean {
-    return this.#isIn(records) || this.formats.mayDecode(records);
+    return this.#containsSearchText(records) || this.formats.mayDecode(records);
   }
 
+  /** Checks one record, and adds it to `undecodedOffsets` if its schema fails to decode it. */
   matches(record: BatchRecord): boolean {
-    const { conditions } = this.filter;
     const isMatch =
-      this.#hasText(record) && conditions.every((next) => this.#satisfies(record, next));
-    const parts = this.#last?.record === record ? [this.#last.key, this.#last.value] : [];
-    if (parts.some((part) => part?.schema && part.decodeError)) this.undecoded.push(record.offset);
+      this.#matchesSearch(record) &&
+      this.filter.conditions.every((condition) => this.#matchesCondition(record, condition));
+    const cache = this.#cache;
+    if (cache?.record === record && (hasSchemaError(cache.key) || hasSchemaError(cache.value))) {
+      this.undecodedOffsets.push(record.offset);
+    }
     return isMatch;
   }
 
-  /** Undefined unless the key or the value has a schema id. */
-  withSchema(record: BatchRecord, source: 'key' | 'value'): Content | undefined {
+  /** Reads the key or the value if its format is `schema`. Otherwise returns undefined. */
+  readWithSchema(record: BatchRecord, source: Part): Content | undefined {
     const bytes = record[source];
-    const hasSchema = bytes && this.formats.formatOf({ source }, bytes, record) === 'schema';
+    const hasSchema = bytes && this.formats.findFormat({ source }, bytes, record) === 'schema';
     return hasSchema ? this.#read(record, { source }, bytes) : undefined;
   }
 
-  /** The start of a field as text, with commas between several values. Null if it has none. */
-  textOf(record: BatchRecord, field: Field, maxLength: number): string | null {
-    const strings: string[] = [];
+  /** Returns the start of a field's values with commas between them, or null if it has none. */
+  formatField(record: BatchRecord, field: Field, maxLength: number): string | null {
+    const excerpts: string[] = [];
     let length = 0;
-    for (const { encoding, text } of this.#valuesOf(record, field)) {
-      const start = encoding === 'json' ? compactJson(text, maxLength) : text.slice(0, maxLength);
-      strings.push(encoding === 'bytes' ? Buffer.from(start, 'latin1').toString('hex') : start);
-      length += start.length + 1;
+    for (const { encoding, text } of this.#readValues(record, field)) {
+      const excerpt = encoding === 'json' ? compactJson(text, maxLength) : text.slice(0, maxLength);
+      excerpts.push(toDisplayText(excerpt, encoding));
+      length += excerpt.length + 1;
       if (length >= maxLength) break;
     }
-    return strings.length === 0 ? null : strings.join(', ').slice(0, maxLength);
+    return excerpts.length === 0 ? null : excerpts.join(', ').slice(0, maxLength);
   }
 
   /** Reads a part of the record, and marks what the search and the conditions find in it. */
-  marked(record: BatchRecord, place: RecordPart, bytes: Buffer | null): Marked | null {
-    if (bytes === null) return null;
-    const content = this.#read(record, place, bytes);
-    const marks = occurrences(content, this.filter.text ?? '');
+  markPart(record: BatchRecord, part: RecordPart, bytes: Buffer): MarkedContent {
+    const content = this.#read(record, part, bytes);
+    const marks = findOccurrences(content, this.#searchText);
     for (const condition of this.filter.conditions) {
-      const { field, operator, operand } = condition;
-      if (field.source !== place.source || field.name !== place.name) continue;
-      if (operator === '!=' || operator === 'exists' || operator === 'missing') continue;
-      const limit = marks.length + MAX_MARKS;
-      for (const value of valuesIn(content, field.path)) {
-        if (marks.length >= limit) break;
-        if (!satisfies(value, condition)) continue;
-        const inside = operator === 'contains' ? occurrences(value, operand) : [];
-        if (inside.length === 0) inside.push([0, value.text.length]);
-        marks.push(...inside.map(([from, to]): Mark => [value.at + from, value.at + to]));
-      }
+      const { source, name } = condition.field;
+      if (source !== part.source || name !== part.name) continue;
+      marks.push(...markCondition(content, condition));
     }
-    const { type: _, ...shown } = content;
-    return { ...shown, size: bytes.length, marks: merged(marks) };
+    // The result goes to the browser, which has no use for the schema's types.
+    const { type: _, ...untypedContent } = content;
+    return { ...untypedContent, size: bytes.length, marks: mergeMarks(marks) };
   }
 
-  markedName(text: string): Marked {
-    const content = { encoding: 'text', text } as const;
-    return { ...content, size: text.length, marks: occurrences(content, this.filter.text ?? '') };
+  /** Marks the search string in the name of a header. */
+  markHeaderName(name: string): MarkedContent {
+    const content = { encoding: 'text', text: name } as const;
+    return { ...content, size: name.length, marks: findOccurrences(content, this.#searchText) };
   }
 
-  #read(record: BatchRecord, place: RecordPart, bytes: Buffer): Content {
-    const { source } = place;
-    if (source !== 'key' && source !== 'value') return this.formats.read(place, bytes, record);
-    if (this.#last?.record !== record) this.#last = { record };
-    this.#last[source] ??= this.formats.read(place, bytes, record);
-    return this.#last[source];
+  #read(record: BatchRecord, part: RecordPart, bytes: Buffer): Content {
+    const { source } = part;
+    if (!isKeyOrValue(source)) return this.formats.read(part, bytes, record);
+    if (this.#cache?.record !== record) this.#cache = { record };
+    this.#cache[source] ??= this.formats.read(part, bytes, record);
+    return this.#cache[source];
   }
 
-  /** Whether the bytes contain the search string. */
-  #isIn(bytes: Buffer): boolean {
-    const pattern = this.#pattern;
-    const maxMatchBytes = MAX_LETTER_BYTES * (this.filter.text?.length ?? 0);
-    return (
-      pattern === undefined || searchInChunks(bytes, maxMatchBytes, (chunk) => pattern.test(chunk))
-    );
-  }
-
-  #hasText(record: BatchRecord): boolean {
-    if (this.#pattern === undefined) return true;
-    const isIn = (place: RecordPart, bytes: Buffer | null): boolean => {
-      if (bytes === null) return false;
-      const content =
-        this.formats.formatOf(place, bytes, record) && this.#read(record, place, bytes);
-      return this.#isIn(content?.isDecoded ? Buffer.from(content.text) : bytes);
-    };
-    if (isIn({ source: 'value' }, record.value) || isIn({ source: 'key' }, record.key)) return true;
+  #matchesSearch(record: BatchRecord): boolean {
+    if (this.#searchText === '') return true;
+    if (this.#searchPart(record, { source: 'value' }, record.value)) return true;
+    if (this.#searchPart(record, { source: 'key' }, record.key)) return true;
     for (const { key: name, value } of record.eachHeader()) {
-      if (isIn({ source: 'header', name }, value)) return true;
-      if (this.#isIn(Buffer.from(name))) return true;
+      if (this.#searchPart(record, { source: 'header', name }, value)) return true;
+      if (this.#containsSearchText(Buffer.from(name))) return true;
     }
     return false;
   }
 
-  /** If a field has several values, one must match, and for `!=` none may be equal. */
-  #satisfies(record: BatchRecord, condition: Condition): boolean {
-    const { field, operator } = condition;
-    let exists = false;
-    for (const value of this.#valuesOf(record, field)) {
-      // A record without a key has the key null, which does not count as existing.
-      if (operator === 'exists' || operator === 'missing') {
-        return (value !== NULL || field.source === 'header') === (operator === 'exists');
-      }
-      if (satisfies(value, condition)) return operator !== '!=';
-      exists = true;
-    }
-    return operator === 'missing' || (operator === '!=' && exists);
+  /** Searches the decoded text if a format decodes the part, and otherwise its raw bytes. */
+  #searchPart(record: BatchRecord, part: RecordPart, bytes: Buffer | null): boolean {
+    if (bytes === null) return false;
+    if (!this.formats.findFormat(part, bytes, record)) return this.#containsSearchText(bytes);
+    const { isDecoded, text } = this.#read(record, part, bytes);
+    return this.#containsSearchText(isDecoded ? Buffer.from(text) : bytes);
   }
 
-  *#valuesOf(record: BatchRecord, field: Field): Generator<Value> {
-    const { source, name, path } = field;
-    const valuesOf = (bytes: Buffer | null): Iterable<Value> => {
-      if (bytes === null) return path.length === 0 ? [NULL] : [];
-      return valuesIn(this.#read(record, field, bytes), path);
-    };
-    if (source === 'key' || source === 'value') yield* valuesOf(record[source]);
-    else if (source === 'header') {
-      for (const { key, value } of record.eachHeader()) if (key === name) yield* valuesOf(value);
+  /** If a field has several values, one must match, and for `!=` none may be equal. */
+  #matchesCondition(record: BatchRecord, condition: Condition): boolean {
+    const { field, operator } = condition;
+    if (operator === 'exists') return this.#hasField(record, field);
+    if (operator === 'missing') return !this.#hasField(record, field);
+    if (operator === '!=') return this.#hasOnlyOtherValues(record, condition);
+    for (const value of this.#readValues(record, field)) {
+      if (matchesValue(value, condition)) return true;
+    }
+    return false;
+  }
+
+  #hasField(record: BatchRecord, field: Field): boolean {
+    const [firstValue] = this.#readValues(record, field);
+    // A null key or value counts as missing, but a header exists even if its value is null.
+    return firstValue === NULL_PART ? field.source === 'header' : firstValue !== undefined;
+  }
+
+  #hasOnlyOtherValues(record: BatchRecord, condition: Condition): boolean {
+    let hasValue = false;
+    for (const value of this.#readValues(record, condition.field)) {
+      if (compareWithOperand(value, condition) === 0) return false;
+      hasValue = true;
+    }
+    return hasValue;
+  }
+
+  *#readValues(record: BatchRecord, field: Field): Generator<FieldValue> {
+    const { source } = field;
+    if (isKeyOrValue(source)) {
+      yield* this.#readPartValues(record, field, record[source]);
+    } else if (source === 'header') {
+      for (const { key, value } of record.eachHeader()) {
+        if (key === field.name) yield* this.#readPartValues(record, field, value);
+      }
     } else {
       const { offset, exactTimestamp: timestamp } = record;
-      const number = { partition: this.partition, offset, timestamp }[source];
-      yield { encoding: 'json', text: String(number), at: 0 };
+      const numbers = { partition: this.partition, offset, timestamp };
+      yield { encoding: 'json', text: String(numbers[source]), start: 0 };
     }
+  }
+
+  #readPartValues(record: BatchRecord, field: Field, bytes: Buffer | null): Iterable<FieldValue> {
+    if (bytes === null) return field.path.length === 0 ? [NULL_PART] : [];
+    return findValues(this.#read(record, field, bytes), field.path);
   }
 }
 
-function* valuesIn({ encoding, text, isDecoded, type }: Content, path: JsonPath): Generator<Value> {
+function hasSchemaError(content: Content | undefined): boolean {
+  return Boolean(content?.schema && content.decodeError);
+}
+
+function markCondition(content: Content, condition: Condition): Mark[] {
+  const { field, operator, operand } = condition;
+  if (operator === '!=' || operator === 'exists' || operator === 'missing') return [];
+
+  const marks: Mark[] = [];
+  for (const value of findValues(content, field.path)) {
+    if (marks.length >= MAX_MARKS) break;
+    if (!matchesValue(value, condition)) continue;
+    const valueMarks = operator === 'contains' ? findOccurrences(value, operand) : [];
+    if (valueMarks.length === 0) valueMarks.push([0, value.text.length]);
+    for (const [start, end] of valueMarks) marks.push([value.start + start, value.start + end]);
+  }
+  return marks;
+}
+
+/** Yields the values at `path`. An empty path stands for the whole content, even if not JSON. */
+function* findValues(content: Content, path: JsonPath): Generator<FieldValue> {
+  const { encoding, text, isDecoded, type } = content;
   const kind = type && kindOfStrings(typesAtPath([type], path));
-  if (path.length === 0) return yield { encoding, text, at: 0, kind };
+  if (path.length === 0) {
+    yield { encoding, text, start: 0, kind };
+    return;
+  }
   const isReadable = isDecoded || (encoding === 'text' && text.length <= MAX_DECODED_BYTES);
-  if (!isReadable || !/^\s*[[{]/.test(text)) return;
-  // The text may turn out not to be JSON, so values are buffered until its end.
-  const bounds: number[] = [];
+  if (!isReadable || !OBJECT_OR_ARRAY_START.test(text)) return;
+
+  // The text may turn out not to be JSON, so nothing is yielded before its end. There can be
+  // millions of values, and two arrays of numbers need less memory than an object for each.
+  const starts: number[] = [];
+  const ends: number[] = [];
   try {
-    for (const found of jsonAt(text, path)) bounds.push(found.at, found.at + found.text.length);
+    for (const value of jsonAt(text, path)) {
+      starts.push(value.at);
+      ends.push(value.at + value.text.length);
+    }
   } catch (error) {
     // Only JSON has fields.
     if (error instanceof NotJsonError) return;
     throw error;
   }
-  for (let index = 0; index < bounds.length; index += 2) {
-    const at = bounds[index] as number;
-    yield { encoding: 'json', text: text.slice(at, bounds[index + 1]), at, kind };
+  for (const [index, start] of starts.entries()) {
+    yield { encoding: 'json', text: text.slice(start, ends[index]), start, kind };
   }
 }
 
-/** For `!=`, it says whether the value is equal. */
-function satisfies(value: Value, condition: Condition): boolean {
+/** Evaluates `contains`, `=` and the four ordering operators for one value. */
+function matchesValue(value: FieldValue, condition: Condition): boolean {
   const { operator, operand } = condition;
   if (operator === 'contains') {
-    const content = { encoding: value.encoding, text: plainText(value) };
-    return value !== NULL && (operand === '' || occurrences(content, operand).length > 0);
+    if (value === NULL_PART) return false;
+    const content = { encoding: value.encoding, text: toPlainText(value) };
+    return operand === '' || findOccurrences(content, operand).length > 0;
   }
-  const order = compare(value, condition);
-  if (order === 0) return operator !== '<' && operator !== '>';
-  return order < 0 ? operator.startsWith('<') : order > 0 && operator.startsWith('>');
+  const order = compareWithOperand(value, condition);
+  if (Number.isNaN(order)) return false;
+  if (order < 0) return operator === '<' || operator === '<=';
+  if (order > 0) return operator === '>' || operator === '>=';
+  return operator === '=' || operator === '<=' || operator === '>=';
 }
 
 /**
- * NaN if the two cannot be compared. A number also compares with a numeric string, because headers
- * are strings, and many programs write 64-bit numbers in quotes.
+ * Orders a value and an operand like a comparator, or returns NaN if they cannot be compared. A
+ * number also compares with a numeric string, because headers are strings, and many programs write
+ * 64-bit numbers in quotes.
  */
-function compare(value: Value, { operator, operand, isQuoted }: Condition): number {
+function compareWithOperand(value: FieldValue, { operator, operand, isQuoted }: Condition): number {
   const isString = value.encoding !== 'json' || value.text.startsWith('"');
-  const text = plainText(value);
+  const text = toPlainText(value);
   const kind = isString ? value.kind : undefined;
   if (kind !== undefined && kind !== 'string') {
     const order = compareNumbers(numberOf(kind, text), numberOf(kind, operand));
     if (!Number.isNaN(order)) return order;
   }
-  // The strings 1.1 and 1.10 are not equal.
-  const isForText = kind === 'string' && (operator === '=' || operator === '!=');
-  if (!isQuoted && !isForText && isJsonNumber(operand)) return compareNumbers(text, operand);
+
+  // If the schema declares a string, 1.1 and 1.10 are not equal.
+  const isTextEquality = kind === 'string' && (operator === '=' || operator === '!=');
+  if (!isQuoted && !isTextEquality && isJsonNumber(operand)) return compareNumbers(text, operand);
   if (!isString) return !isQuoted && text === operand ? 0 : Number.NaN;
   if (!isQuoted && operand === 'null') return Number.NaN;
-  const other = spelled(operand, value);
-  return text === other ? 0 : text < other ? -1 : 1;
+
+  const operandText = toContentText(operand, value.encoding);
+  if (text === operandText) return 0;
+  return text < operandText ? -1 : 1;
 }
 
-const plainText = ({ encoding, text }: Value): string =>
-  encoding === 'json' ? unquoted(text.trim()) : text;
-
-/** The text as it would be in the content. */
-const spelled = (text: string, { encoding }: Pick<Content, 'encoding'>): string =>
-  encoding === 'bytes' ? Buffer.from(text).toString('latin1') : text;
-
-/** Lowercases each character on its own, without changing its position. */
-const folded = (text: string): string =>
-  text.replaceAll('\u0130', 'i').toLowerCase().replaceAll('\u03c2', '\u03c3');
-
-function occurrences(content: Pick<Content, 'encoding' | 'text'>, wanted: string): Mark[] {
-  if (wanted === '') return [];
-  const part = folded(spelled(wanted, content));
-  const marks: Mark[] = [];
-  for (let start = 0; start < content.text.length && marks.length < MAX_MARKS; ) {
-    const chunk = folded(content.text.slice(start, start + FOLDED_CHARACTERS + part.length));
-    for (let at = chunk.indexOf(part); at >= 0 && marks.length < MAX_MARKS; ) {
-      marks.push([start + at, start + at + part.length]);
-      at = chunk.indexOf(part, at + part.length);
-    }
-    start = Math.max(start + FOLDED_CHARACTERS, marks.at(-1)?.[1] ?? 0);
-  }
-  return marks;
-}
-
-function merged(marks: Mark[]): Mark[] {
-  const result: [number, number][] = [];
-  for (const [from, to] of marks.sort(([a], [b]) => a - b)) {
-    const last = result.at(-1);
-    if (last !== undefined && from <= last[1]) last[1] = Math.max(last[1], to);
-    else result.push([from, to]);
-  }
-  return result;
-}
-
-/** Matches the UTF-8 bytes of the text, read as Latin-1. All special characters are escaped. */
-function patternOf(text: string): TextPattern {
-  const letters = [...text];
-  const escaped = (form: string) => Buffer.from(form).toString('hex').replace(/../g, '\\x$&');
-  const parts = letters.slice(0, MAX_REGEXP_LETTERS).map((letter) => {
-    const forms = new Set([letter, letter.toLowerCase(), letter.toUpperCase()].map(escaped));
-    return `(?:${[...forms].join('|')})`;
-  });
-  const start = new RegExp(parts.join(''));
-  if (letters.length <= MAX_REGEXP_LETTERS) return start;
-  const whole = folded(text);
-  return {
-    test: (bytes) =>
-      start.test(bytes) && folded(Buffer.from(bytes, 'latin1').toString()).includes(whole),
-  };
+function toPlainText({ encoding, text }: FieldValue): string {
+  return encoding === 'json' ? unquoted(text.trim()) : text;
 }

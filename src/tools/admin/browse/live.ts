@@ -1,16 +1,32 @@
 /**
- * Tails partitions. It polls their end offsets instead of fetching from all of them, so an
- * idle partition costs little, and a flood can be skipped without being read.
+ * Tails partitions for the console's live list. It polls their end offsets instead of fetching from
+ * all of them, so an idle partition costs little, and a flood can be skipped without being read.
  */
 import { BoundedMap } from '../../../base/bounded-map';
 import { eachInTurns } from '../../../base/steps';
 import * as batch from '../../../protocol/records/batch';
 import { partitionName } from '../cluster-client';
 import { EARLIEST, LATEST } from '../partitions';
-import { merge, PAGE_ROWS, PartitionScanner, type Undecoded, undecodedIn } from './merge';
+import type { Outcome } from './find-records';
+import {
+  merge,
+  PAGE_ROWS,
+  PartitionScanner,
+  summarizeUndecoded,
+  type UndecodedRecords,
+} from './merge';
 import { fetchBatches, type Reader, readRow } from './read';
-import type { Outcome, Row } from './scan';
-import { lookUp, problemOf, problemsIn, type Selection, type Source, sourcesOf } from './sources';
+import type { Row } from './rows';
+import {
+  hasRecords,
+  lookUpOffsets,
+  type ProblemSummary,
+  problemOf,
+  type Selection,
+  type Source,
+  sourcesOf,
+  summarizeProblems,
+} from './sources';
 
 /** What has changed since the last round. */
 export interface LiveChanges {
@@ -19,42 +35,46 @@ export interface LiveChanges {
   readonly gone: string[];
   /** Batches of earlier rows whose transaction outcome has changed. */
   readonly ended: { name: string; crc: number; outcome: Outcome }[];
-  /** Newest first. */
+  /** The new rows, newest first. */
   readonly rows: Row[];
   /** How many new offsets were skipped. */
   skipped: number;
-  undecoded: Undecoded;
+  undecoded: UndecodedRecords;
   partitions: number;
-  problems: ReturnType<typeof problemsIn>;
+  problems: ProblemSummary | null;
 }
 
 /** A partition that has rows on the page. */
-interface Shown {
-  newest: Pick<Row, 'offset' | 'crc'>;
+interface VisiblePartition {
+  newestRow: Pick<Row, 'offset' | 'crc'>;
   /** A row of each batch whose outcome can still change, oldest first, by `crc`. */
-  readonly pending: Map<number, Pick<Row, 'offset' | 'transaction'>>;
+  readonly pendingRows: Map<number, Pick<Row, 'offset' | 'transaction'>>;
 }
 
+/** The time between two polls. */
 export const ROUND_MS = 200;
 /** Limits polling: 10,000 partitions take 3 s. Partitions with rows are polled in every round. */
 const PARTITIONS_PER_ROUND = 700;
-/** The check reads a whole batch. */
+/** Checking an idle partition reads a whole batch, so most rounds skip it. */
 const ROUNDS_PER_IDLE_CHECK = 5;
-const MAX_SHOWN = 500;
-/** Per partition. */
-const MAX_PENDING_BATCHES = 1000;
+const MAX_VISIBLE_PARTITIONS = 500;
+const MAX_PENDING_BATCHES_PER_PARTITION = 1000;
+/** A Fetch returns the first batch even if it exceeds the limit, so this asks for exactly one. */
+const ONE_BATCH_BYTES = 1;
 /** The most that one round reads. The rest is skipped. */
 const ROUND_BYTES = 16 * 1024 * 1024;
 
 const isPending = (outcome: Outcome | undefined) => outcome === 'open' || outcome === 'unknown';
 
+/** Finds new records for one open page, and changes to the rows that it already shows. */
 export class LiveTail {
-  /** Keyed by partition name. `start` is the next offset to read. */
-  #sources: Map<string, Source>;
-  /** Keyed by partition name. The last entry has the latest rows. */
-  readonly #shown = new Map<string, Shown>();
-  #rounds = 0;
-  #sweepAtRound = 0;
+  /** The selected partitions by name. Their `start` is the next offset to read. */
+  #sources = new Map<string, Source>();
+  /** The partitions on the page by name. The last entry has the latest rows. */
+  readonly #visiblePartitions = new Map<string, VisiblePartition>();
+  #roundCount = 0;
+  /** The next round that lists and polls all partitions, and not only the visible ones. */
+  #nextFullRound = 0;
 
   /** Starts at the `end` of each source. */
   constructor(
@@ -62,7 +82,6 @@ export class LiveTail {
     private readonly selection: Selection,
     sources: readonly Source[],
   ) {
-    this.#sources = new Map();
     for (const source of sources) {
       if (source.problem === undefined) source.start = source.end;
       this.#sources.set(source.name, source);
@@ -74,22 +93,23 @@ export class LiveTail {
     for (const row of [...rows].reverse()) {
       const name = partitionName(row);
       const { offset, crc, transaction } = row;
-      const shown: Shown = this.#shown.get(name) ?? {
-        newest: { offset, crc },
-        pending: new BoundedMap(MAX_PENDING_BATCHES),
+      const partition: VisiblePartition = this.#visiblePartitions.get(name) ?? {
+        newestRow: { offset, crc },
+        pendingRows: new BoundedMap(MAX_PENDING_BATCHES_PER_PARTITION),
       };
-      const { pending } = shown;
-      if (offset > shown.newest.offset) shown.newest = { offset, crc };
-      if (isPending(transaction?.outcome)) pending.set(crc, { offset, transaction });
-      this.#shown.delete(name);
-      this.#shown.set(name, shown);
+      if (offset > partition.newestRow.offset) partition.newestRow = { offset, crc };
+      if (isPending(transaction?.outcome)) partition.pendingRows.set(crc, { offset, transaction });
+      // Deleting the entry first moves it to the end of the map.
+      this.#visiblePartitions.delete(name);
+      this.#visiblePartitions.set(name, partition);
     }
-    for (const name of [...this.#shown.keys()].slice(0, -MAX_SHOWN)) this.#shown.delete(name);
+
+    const oldestNames = [...this.#visiblePartitions.keys()].slice(0, -MAX_VISIBLE_PARTITIONS);
+    for (const name of oldestNames) this.#visiblePartitions.delete(name);
   }
 
-  /** Call it every `ROUND_MS`. Rejects only if no broker lists the topics. */
+  /** Polls for changes. Call it every `ROUND_MS`. Rejects only if no broker lists the topics. */
   async round(): Promise<LiveChanges> {
-    const { client } = this.reader;
     const changes: LiveChanges = {
       kind: 'live',
       gone: [],
@@ -100,110 +120,149 @@ export class LiveTail {
       partitions: 0,
       problems: null,
     };
-    const isSweep = this.#rounds++ >= this.#sweepAtRound;
-    if (isSweep) await this.#refresh(changes);
-    const all = [...this.#sources.values()];
-    const shown = [...this.#shown.keys()].flatMap((name) => this.#sources.get(name) ?? []);
-    const moved: Source[] = [];
-    await lookUp(client, isSweep ? all : shown, LATEST, (source, end) => {
-      source.end = end;
-      if (end < source.start) this.#remove(source, changes);
-      if (source.start < end) moved.push(source);
-    });
-    // After a reset, a log can have its old length again. So idle partitions are checked in turn.
-    const turn = this.#rounds / ROUNDS_PER_IDLE_CHECK;
-    const idle = Number.isInteger(turn) ? shown[turn % shown.length] : undefined;
-    for (const source of new Set([...moved, ...(idle ? [idle] : [])])) {
-      await this.#checkShown(source, changes).catch((error: unknown) => {
-        source.problem = problemOf(error);
-      });
-    }
-    if (idle && idle.start < idle.end && !moved.includes(idle)) moved.push(idle);
-    await this.#readNew(
-      moved.filter(({ problem }) => problem === undefined),
+    const isFullRound = this.#roundCount >= this.#nextFullRound;
+    this.#roundCount += 1;
+    if (isFullRound) await this.#refreshSources(changes);
+
+    const sources = [...this.#sources.values()];
+    const visibleSources = [...this.#visiblePartitions.keys()]
+      .map((name) => this.#sources.get(name))
+      .filter((source) => source !== undefined);
+    const candidates = await this.#findGrownSources(
+      isFullRound ? sources : visibleSources,
       changes,
     );
+    const idleSource = this.#pickIdleSource(visibleSources);
+    if (idleSource) candidates.add(idleSource);
+
+    for (const source of candidates) await this.#checkVisibleRows(source, changes);
+    await this.#readNewRows([...candidates].filter(hasRecords), changes);
     this.show(changes.rows);
-    return { ...changes, partitions: all.length, problems: problemsIn(all) };
+    return { ...changes, partitions: sources.length, problems: summarizeProblems(sources) };
   }
 
   /** Finds new and deleted partitions, and new leaders. */
-  async #refresh(changes: LiveChanges): Promise<void> {
+  async #refreshSources(changes: LiveChanges): Promise<void> {
     const { client } = this.reader;
-    const before = this.#sources;
-    const { sources, listed } = await sourcesOf(client, this.selection);
+    const { clock } = client.platform;
+    const { sources, listedCount } = await sourcesOf(client, this.selection);
+    const oldSources = this.#sources;
     this.#sources = new Map();
-    await eachInTurns(client.platform.clock, sources, (source) => {
-      const known = before.get(source.name);
-      const isSame = known?.topicId === source.topicId;
-      if (isSame) {
-        known.leader = source.leader;
-        before.delete(source.name);
+    await eachInTurns(clock, sources, (source) => {
+      const oldSource = oldSources.get(source.name);
+      if (oldSource?.topicId === source.topicId) {
+        oldSource.leader = source.leader;
+        oldSources.delete(source.name);
+        this.#sources.set(source.name, oldSource);
+      } else {
+        this.#sources.set(source.name, source);
       }
-      this.#sources.set(source.name, isSame ? known : source);
     });
-    await eachInTurns(client.platform.clock, before.values(), (one) => this.#remove(one, changes));
-    this.#sweepAtRound = this.#rounds + Math.floor(listed / PARTITIONS_PER_ROUND);
+
+    // The remaining old sources belong to topics that were deleted, and maybe created again.
+    await eachInTurns(clock, oldSources.values(), (source) => this.#discardRows(source, changes));
+    this.#nextFullRound = this.#roundCount + Math.floor(listedCount / PARTITIONS_PER_ROUND);
   }
 
-  #remove(source: Source, changes: LiveChanges): void {
+  /** Updates the end offsets, and returns the partitions that have unread records. */
+  async #findGrownSources(sources: readonly Source[], changes: LiveChanges): Promise<Set<Source>> {
+    const grownSources = new Set<Source>();
+    await lookUpOffsets(this.reader.client, sources, LATEST, (source, end) => {
+      source.end = end;
+      if (end < source.start) this.#discardRows(source, changes);
+      if (source.start < end) grownSources.add(source);
+    });
+    return grownSources;
+  }
+
+  /** After a reset, a log can have its old length again. So idle partitions are checked in turn. */
+  #pickIdleSource(visibleSources: readonly Source[]): Source | undefined {
+    if (this.#roundCount % ROUNDS_PER_IDLE_CHECK !== 0) return undefined;
+    const checkCount = this.#roundCount / ROUNDS_PER_IDLE_CHECK;
+    return visibleSources[checkCount % visibleSources.length];
+  }
+
+  /** Tells the page to remove the rows of a partition, which is then read from its start. */
+  #discardRows(source: Source, changes: LiveChanges): void {
     if (source.start > 0) changes.gone.push(source.name);
     source.start = 0;
-    this.#shown.delete(source.name);
+    this.#visiblePartitions.delete(source.name);
   }
 
   /** Finds rows that are no longer in the log, and transactions that have ended. */
-  async #checkShown(source: Source, changes: LiveChanges): Promise<void> {
-    const shown = this.#shown.get(source.name);
-    if (shown === undefined) return;
-    const { offset } = shown.newest;
-    const batches = await fetchBatches(this.reader.client, source, offset, 1).catch((error) => {
-      // Retention has removed the record.
-      if (problemOf(error) === 'OFFSET_OUT_OF_RANGE') return undefined;
-      throw error;
-    });
-    if (!batches?.bytes.length || batch.crc(batches.bytes, 0) !== shown.newest.crc) {
-      return this.#remove(source, changes);
+  async #checkVisibleRows(source: Source, changes: LiveChanges): Promise<void> {
+    const partition = this.#visiblePartitions.get(source.name);
+    if (partition === undefined) return;
+    try {
+      const isIntact = await this.#isInLog(source, partition.newestRow);
+      if (isIntact) await this.#updateOutcomes(source, partition, changes);
+      else this.#discardRows(source, changes);
+    } catch (error) {
+      source.problem = problemOf(error);
     }
+  }
+
+  async #isInLog(source: Source, { offset, crc }: Pick<Row, 'offset' | 'crc'>): Promise<boolean> {
+    try {
+      const { bytes } = await fetchBatches(this.reader.client, source, offset, ONE_BATCH_BYTES);
+      return bytes.length > 0 && batch.crc(bytes, 0) === crc;
+    } catch (error) {
+      // Retention has removed the record.
+      if (problemOf(error) === 'OFFSET_OUT_OF_RANGE') return false;
+      throw error;
+    }
+  }
+
+  async #updateOutcomes(
+    source: Source,
+    { pendingRows }: VisiblePartition,
+    changes: LiveChanges,
+  ): Promise<void> {
     // The later batches of a producer cannot end before its earlier ones.
-    const waiting = new Set<bigint>();
-    for (const [crc, { offset, transaction }] of shown.pending) {
-      if (transaction === undefined || waiting.has(transaction.producerId)) continue;
-      const outcome = (await readRow(this.reader, source, offset, false))?.transaction?.outcome;
+    const pendingProducers = new Set<bigint>();
+    for (const [crc, { offset, transaction }] of pendingRows) {
+      if (transaction === undefined || pendingProducers.has(transaction.producerId)) continue;
+      const row = await readRow(this.reader, source, offset);
+      const outcome = row?.transaction?.outcome;
       if (outcome !== undefined && outcome !== transaction.outcome) {
         changes.ended.push({ name: source.name, crc, outcome });
         transaction.outcome = outcome;
       }
-      if (isPending(outcome)) waiting.add(transaction.producerId);
-      else shown.pending.delete(crc);
+      if (isPending(outcome)) pendingProducers.add(transaction.producerId);
+      else pendingRows.delete(crc);
     }
   }
 
-  async #readNew(sources: readonly Source[], changes: LiveChanges): Promise<void> {
-    await lookUp(this.reader.client, sources, EARLIEST, (source, start) => {
+  /** Reads backward from the ends, so that a flood shows its newest records and skips the rest. */
+  async #readNewRows(sources: readonly Source[], changes: LiveChanges): Promise<void> {
+    await lookUpOffsets(this.reader.client, sources, EARLIEST, (source, start) => {
       source.start = Math.min(Math.max(source.start, start), source.end);
     });
     const scanners = sources.map(
       (source) => new PartitionScanner(source, 'older', source.end, source.start),
     );
-    let bytes = 0;
+
+    let bytesRead = 0;
+    // A round cannot show more partitions than rows.
     for await (const step of merge(this.reader, scanners.slice(-PAGE_ROWS), 'older')) {
-      if (typeof step !== 'number') changes.rows.push(step);
-      else bytes += step;
-      if (bytes > ROUND_BYTES) break;
+      if (step.kind === 'row') changes.rows.push(step.row);
+      else bytesRead += step.bytesRead;
+      if (bytesRead > ROUND_BYTES) break;
     }
-    changes.undecoded = undecodedIn(scanners);
-    // Show what was read, even if the round could not wait for the other partitions.
-    for (const scanner of scanners) {
-      while (changes.rows.length < PAGE_ROWS) {
-        const row = scanner.take();
-        if (row === undefined) break;
-        changes.rows.push(row);
-      }
-      // A partition that failed before its first row is read again in a later round.
-      if (scanner.source.problem !== undefined && scanner.boundary === scanner.origin) continue;
-      changes.skipped += scanner.offsetsLeft;
-      scanner.source.start = scanner.source.end;
-    }
+    changes.undecoded = summarizeUndecoded(scanners);
+    for (const scanner of scanners) finishScan(scanner, changes);
   }
+}
+
+/** Adds the rows that were read but not merged in time, and skips the partition's other offsets. */
+function finishScan(scanner: PartitionScanner, changes: LiveChanges): void {
+  while (changes.rows.length < PAGE_ROWS) {
+    const row = scanner.take();
+    if (row === undefined) break;
+    changes.rows.push(row);
+  }
+  // A partition that failed before its first row is read again in a later round.
+  if (scanner.source.problem !== undefined && scanner.boundary === scanner.origin) return;
+  changes.skipped += scanner.offsetsLeft;
+  scanner.source.start = scanner.source.end;
 }

@@ -1,19 +1,31 @@
-/** One page of the records of some partitions, or of the matches of a search. */
+/**
+ * Reads one page of the console's message list, or all of its records for an export. A page starts
+ * at a cursor, streams its rows as they are found, and ends with the cursors of the adjacent pages.
+ */
 import type { Offset, TopicPartition } from '../../../base/ids';
+import { MAX_INT64 } from '../../../base/int64';
 import { OperatorError } from '../../../base/operator-error';
 import { eachInTurns } from '../../../base/steps';
 import { type ClusterClient, partitionName } from '../cluster-client';
+import { sumBy } from '../sum-by';
 import {
   type Direction,
   isBefore,
   merge,
   PartitionScanner,
-  type Undecoded,
-  undecodedIn,
+  summarizeUndecoded,
+  type UndecodedRecords,
 } from './merge';
 import { fetchBatches, MAX_FETCH_BYTES, type Reader, runScanTask } from './read';
-import { exportTask, type Row } from './scan';
-import { hasRecords, lookUp, problemsIn, type Source } from './sources';
+import type { Row } from './rows';
+import { type ExportedLines, exportTask } from './scan';
+import {
+  hasRecords,
+  lookUpOffsets,
+  type ProblemSummary,
+  type Source,
+  summarizeProblems,
+} from './sources';
 
 /** A position between two records in each partition. */
 export type Cursor =
@@ -36,9 +48,9 @@ export interface PageProgress {
   readonly offsetsRead: number;
   /** How many offsets there are in the direction of the page. */
   readonly offsets: number;
-  /** The uncompressed size. */
+  /** The uncompressed size of the scanned records. */
   readonly bytesRead: number;
-  readonly undecoded: Undecoded;
+  readonly undecoded: UndecodedRecords;
 }
 
 export interface PageEnd {
@@ -49,17 +61,27 @@ export interface PageEnd {
   readonly partitions: number;
   /** The offsets that the page covers, if they are in one partition. */
   readonly range: (TopicPartition & { readonly first: Offset; readonly last: Offset }) | null;
-  readonly problems: ReturnType<typeof problemsIn>;
+  readonly problems: ProblemSummary | null;
 }
 
+/** The first record of a partition at or after some time. */
+interface TimedOffset {
+  readonly offset: Offset;
+  readonly timestampMs: number;
+}
+
+/** Asks ListOffsets for the record with the greatest timestamp (KIP-734). */
 const MAX_TIMESTAMP = -3;
-const PROGRESS_MS = 100;
+const PROGRESS_INTERVAL_MS = 100;
 /** Above this many partitions, their max timestamps are used to skip some of them. */
 const FEW_PARTITIONS = 16;
 /** A cursor has to fit into a URL. */
 const MAX_CURSOR_CHARACTERS = 4000;
 
-/** `sources` must have their ranges. Ends early, without a `PageEnd`, if `signal` is aborted. */
+/**
+ * Yields the rows of a page with the progress of the search, and then a `PageEnd`. Ends without one
+ * if `signal` is aborted. `findRanges` must have set the ranges of `sources`.
+ */
 export async function* readPage(
   reader: Reader,
   sources: readonly Source[],
@@ -68,143 +90,197 @@ export async function* readPage(
   signal: AbortSignal,
 ): AsyncGenerator<PageProgress | PageEnd> {
   const { clock } = reader.client.platform;
-  const scanners = await scannersAt(reader.client, sources.filter(hasRecords), cursor, direction);
-  const sum = (of: (scanner: PartitionScanner) => number) =>
-    scanners.reduce((all, scanner) => all + of(scanner), 0);
-  const offsets = sum((scanner) => scanner.offsetsLeft);
+  const scanners = await createScanners(
+    reader.client,
+    sources.filter(hasRecords),
+    cursor,
+    direction,
+  );
+  const offsets = sumBy(scanners, (scanner) => scanner.offsetsLeft);
   const rows: Row[] = [];
-  let sent = 0;
+  let sentRowCount = 0;
   let bytesRead = 0;
-  const progress = (): PageProgress => {
-    const added = rows.slice(sent);
-    sent = rows.length;
-    const offsetsRead = sum((scanner) => scanner.offsetsRead);
-    const undecoded = undecodedIn(scanners);
-    return { kind: 'progress', rows: added, offsetsRead, offsets, bytesRead, undecoded };
+  const takeProgress = (): PageProgress => {
+    const newRows = rows.slice(sentRowCount);
+    sentRowCount = rows.length;
+    const offsetsRead = sumBy(scanners, (scanner) => scanner.offsetsRead);
+    const undecoded = summarizeUndecoded(scanners);
+    return { kind: 'progress', rows: newRows, offsetsRead, offsets, bytesRead, undecoded };
   };
-  let dueMs = clock.monotonicMs() + PROGRESS_MS;
+
+  let progressDueMs = clock.monotonicMs() + PROGRESS_INTERVAL_MS;
   for await (const step of merge(reader, scanners, direction)) {
     if (signal.aborted) return;
-    if (typeof step === 'number') bytesRead += step;
-    else rows.push(step);
-    if (clock.monotonicMs() < dueMs) continue;
-    yield progress();
-    dueMs = clock.monotonicMs() + PROGRESS_MS;
+    if (step.kind === 'row') rows.push(step.row);
+    else bytesRead += step.bytesRead;
+    if (clock.monotonicMs() < progressDueMs) continue;
+    yield takeProgress();
+    progressDueMs = clock.monotonicMs() + PROGRESS_INTERVAL_MS;
   }
-  yield progress();
+  yield takeProgress();
 
   if (direction === 'older') rows.reverse();
-  const low = (scanner: PartitionScanner) => Math.min(scanner.origin, scanner.boundary);
-  const high = (scanner: PartitionScanner) => Math.max(scanner.origin, scanner.boundary);
-  const hasOlder = scanners.some((scanner) => low(scanner) > scanner.source.start);
-  const hasNewer = scanners.some((scanner) => high(scanner) < scanner.source.end);
-  const [only] = scanners.length === 1 ? scanners : [];
-  const { topic = '', partition = 0 } = only?.source ?? {};
   yield {
     kind: 'end',
-    older: hasOlder ? (exactly(scanners, low) ?? beside(rows[0], 0) ?? cursor) : null,
-    newer: hasNewer ? (exactly(scanners, high) ?? beside(rows.at(-1), 1) ?? cursor) : null,
+    older: findOlderCursor(scanners, rows[0], cursor),
+    newer: findNewerCursor(scanners, rows.at(-1), cursor),
     partitions: sources.length,
-    range:
-      only && low(only) < high(only)
-        ? { topic, partition, first: low(only), last: high(only) - 1 }
-        : null,
-    problems: problemsIn(sources),
+    range: findSingleRange(scanners),
+    problems: summarizeProblems(sources),
   };
-}
-
-/** Undefined if there are too many partitions to name them. */
-function exactly(
-  scanners: readonly PartitionScanner[],
-  offsetOf: (scanner: PartitionScanner) => Offset,
-): Cursor | undefined {
-  const values = new Map<string, Offset>();
-  let characters = 0;
-  for (const scanner of scanners) {
-    if (offsetOf(scanner) === scanner.source.start) continue;
-    values.set(scanner.source.name, offsetOf(scanner));
-    characters += `${scanner.source.name}:${offsetOf(scanner)},`.length;
-    if (characters > MAX_CURSOR_CHARACTERS) return undefined;
-  }
-  return { kind: 'offsets', values };
-}
-
-function beside(row: Row | undefined, step: number): Cursor | undefined {
-  if (row === undefined) return undefined;
-  const { topic, partition, offset, timestamp } = row;
-  return { kind: 'row', topic, partition, offset: offset + step, timestamp };
-}
-
-async function scannersAt(
-  client: ClusterClient,
-  sources: readonly Source[],
-  cursor: Cursor,
-  direction: Direction,
-): Promise<PartitionScanner[]> {
-  const origins = new Map<Source, Offset>();
-  const expected = new Map<Source, number>();
-  const seek = (some: readonly Source[], timestamp: bigint) =>
-    // Negative timestamps have other meanings in ListOffsets.
-    lookUp(client, some, timestamp < 0n ? 0n : timestamp, (source, offset, found) => {
-      if (offset < 0) return;
-      origins.set(source, offset);
-      if (direction === 'newer') expected.set(source, Number(found));
-    });
-  if (direction === 'older' && sources.length > FEW_PARTITIONS) {
-    await lookUp(client, sources, MAX_TIMESTAMP, (source, _, newest) => {
-      expected.set(source, Number(newest));
-    });
-    // Kafka before 3.0 does not support this. It is only an optimization, so no partition fails.
-    for (const source of sources) source.problem = undefined;
-  }
-  if (cursor.kind === 'time') await seek(sources, BigInt(cursor.value));
-  const name = cursor.kind === 'row' ? partitionName(cursor) : '';
-  if (cursor.kind === 'row') {
-    const next = BigInt.asIntN(64, cursor.timestamp + 1n);
-    await seek(
-      sources.filter((one) => isBefore(one, { name })),
-      next > cursor.timestamp ? next : cursor.timestamp,
-    );
-    await seek(
-      sources.filter((one) => !isBefore(one, { name })),
-      cursor.timestamp,
-    );
-  }
-  const originOf = (source: Source): Offset => {
-    if (cursor.kind === 'earliest') return 0;
-    if (cursor.kind === 'offset') return cursor.value;
-    if (cursor.kind === 'offsets') return cursor.values.get(source.name) ?? 0;
-    if (cursor.kind === 'row' && source.name === name) return cursor.offset;
-    return origins.get(source) ?? source.end;
-  };
-  return eachInTurns(client.platform.clock, sources, (source) => {
-    const { start, end } = source;
-    const origin = Math.min(Math.max(originOf(source), start), end);
-    const bound = direction === 'older' ? start : end;
-    return new PartitionScanner(source, direction, origin, bound, expected.get(source));
-  });
 }
 
 /**
  * Yields the matching records as lines of JSON, one partition after another. Like a consumer of
- * committed records, it ends each partition before its first open transaction.
+ * committed records, it ends each partition before its first open transaction. Throws an
+ * OperatorError at the first partition or record that it cannot read.
  */
-export async function* exportLines(reader: Reader, sources: readonly Source[]) {
+export async function* exportLines(
+  reader: Reader,
+  sources: readonly Source[],
+): AsyncGenerator<Pick<ExportedLines, 'lines' | 'undecoded'>> {
   const { filter, formats } = reader;
   for (const source of sources) {
     const { topic, partition, name, end: to } = source;
-    if (source.problem !== undefined) throw unreadable(name, source.problem);
-    for (let from = source.start; from < to; ) {
+    if (source.problem !== undefined) {
+      throw new OperatorError(`cannot read ${name}: ${source.problem}`);
+    }
+    let from = source.start;
+    while (from < to) {
       const batches = await fetchBatches(reader.client, source, from, MAX_FETCH_BYTES);
-      if (batches.aborted === undefined) break;
+      const isPastStableOffset = batches.aborted === undefined;
+      if (isPastStableOffset) break;
+
       const input = { ...batches, topic, partition, from, to, filter, formats };
       const { lines, next, problem, undecoded } = await runScanTask(reader, exportTask, input);
       yield { lines, undecoded };
-      if (problem !== undefined) throw unreadable(`${name} near offset ${next - 1}`, problem);
+      if (problem !== undefined) {
+        throw new OperatorError(`cannot read ${name} near offset ${next - 1}: ${problem}`);
+      }
       from = Math.max(next, from + 1);
     }
   }
 }
 
-const unreadable = (where: string, problem: string) =>
-  new OperatorError(`cannot read ${where}: ${problem}`);
+async function createScanners(
+  client: ClusterClient,
+  sources: readonly Source[],
+  cursor: Cursor,
+  direction: Direction,
+): Promise<PartitionScanner[]> {
+  const isBackward = direction === 'older';
+  const needsMaxTimestamps = isBackward && sources.length > FEW_PARTITIONS;
+  const maxTimestamps = needsMaxTimestamps ? await fetchMaxTimestamps(client, sources) : undefined;
+  const timedOffsets = await lookUpCursorTime(client, sources, cursor);
+
+  return eachInTurns(client.platform.clock, sources, (source) => {
+    const { start, end } = source;
+    const timedOffset = timedOffsets.get(source);
+    const offset = getExplicitOffset(cursor, source) ?? timedOffset?.offset ?? end;
+    const origin = Math.min(Math.max(offset, start), end);
+    const stopOffset = isBackward ? start : end;
+    const expectedMs = isBackward ? maxTimestamps?.get(source) : timedOffset?.timestampMs;
+    return new PartitionScanner(source, direction, origin, stopOffset, expectedMs);
+  });
+}
+
+async function fetchMaxTimestamps(
+  client: ClusterClient,
+  sources: readonly Source[],
+): Promise<Map<Source, number>> {
+  const timestamps = new Map<Source, number>();
+  await lookUpOffsets(client, sources, MAX_TIMESTAMP, (source, _offset, timestamp) => {
+    timestamps.set(source, Number(timestamp));
+  });
+  // Kafka before 3.0 does not support this. It is only an optimization, so no partition fails.
+  for (const source of sources) source.problem = undefined;
+  return timestamps;
+}
+
+/** Resolves the time of a cursor, if it has one. Omits partitions with only older records. */
+async function lookUpCursorTime(
+  client: ClusterClient,
+  sources: readonly Source[],
+  cursor: Cursor,
+): Promise<Map<Source, TimedOffset>> {
+  const timedOffsets = new Map<Source, TimedOffset>();
+  const seek = (targets: readonly Source[], time: bigint) =>
+    // Negative timestamps have other meanings in ListOffsets.
+    lookUpOffsets(client, targets, time < 0n ? 0n : time, (source, offset, timestamp) => {
+      if (offset >= 0) timedOffsets.set(source, { offset, timestampMs: Number(timestamp) });
+    });
+
+  if (cursor.kind === 'time') await seek(sources, BigInt(cursor.value));
+  if (cursor.kind === 'row') {
+    // In the partitions that sort before the row's, records with its timestamp precede the cursor.
+    const name = partitionName(cursor);
+    const earlierSources = sources.filter((source) => isBefore(source, { name }));
+    const laterSources = sources.filter((source) => !isBefore(source, { name }));
+    const { timestamp } = cursor;
+    await seek(earlierSources, timestamp < MAX_INT64 ? timestamp + 1n : timestamp);
+    await seek(laterSources, timestamp);
+  }
+  return timedOffsets;
+}
+
+function getExplicitOffset(cursor: Cursor, source: Source): Offset | undefined {
+  if (cursor.kind === 'earliest') return source.start;
+  if (cursor.kind === 'offset') return cursor.value;
+  if (cursor.kind === 'offsets') return cursor.values.get(source.name) ?? source.start;
+  if (cursor.kind === 'row' && source.name === partitionName(cursor)) return cursor.offset;
+  return undefined;
+}
+
+const getPageStart = ({ origin, boundary }: PartitionScanner): Offset => Math.min(origin, boundary);
+const getPageEnd = ({ origin, boundary }: PartitionScanner): Offset => Math.max(origin, boundary);
+
+function findOlderCursor(
+  scanners: readonly PartitionScanner[],
+  oldestRow: Row | undefined,
+  pageCursor: Cursor,
+): Cursor | null {
+  if (!scanners.some((scanner) => getPageStart(scanner) > scanner.source.start)) return null;
+  const fallback = oldestRow ? toRowCursor(oldestRow, oldestRow.offset) : pageCursor;
+  return toOffsetsCursor(scanners, getPageStart) ?? fallback;
+}
+
+function findNewerCursor(
+  scanners: readonly PartitionScanner[],
+  newestRow: Row | undefined,
+  pageCursor: Cursor,
+): Cursor | null {
+  if (!scanners.some((scanner) => getPageEnd(scanner) < scanner.source.end)) return null;
+  const fallback = newestRow ? toRowCursor(newestRow, newestRow.offset + 1) : pageCursor;
+  return toOffsetsCursor(scanners, getPageEnd) ?? fallback;
+}
+
+/** Returns an exact cursor, or undefined if there are too many partitions to name them in a URL. */
+function toOffsetsCursor(
+  scanners: readonly PartitionScanner[],
+  getOffset: (scanner: PartitionScanner) => Offset,
+): Cursor | undefined {
+  const values = new Map<string, Offset>();
+  let characters = 0;
+  for (const scanner of scanners) {
+    const { name, start } = scanner.source;
+    const offset = getOffset(scanner);
+    if (offset === start) continue;
+    values.set(name, offset);
+    characters += `${name}:${offset},`.length;
+    if (characters > MAX_CURSOR_CHARACTERS) return undefined;
+  }
+  return { kind: 'offsets', values };
+}
+
+function toRowCursor({ topic, partition, timestamp }: Row, offset: Offset): Cursor {
+  return { kind: 'row', topic, partition, offset, timestamp };
+}
+
+function findSingleRange(scanners: readonly PartitionScanner[]): PageEnd['range'] {
+  const [scanner] = scanners;
+  if (scanner === undefined || scanners.length > 1) return null;
+  const { topic, partition } = scanner.source;
+  const start = getPageStart(scanner);
+  const end = getPageEnd(scanner);
+  return start < end ? { topic, partition, first: start, last: end - 1 } : null;
+}

@@ -1,4 +1,7 @@
-/** Reads a range of a partition, including its markers and aborted records. */
+/**
+ * Reads a range of a partition, including its markers and aborted records. It fetches the batches,
+ * and runs a task of `scan.ts` on them: on the event loop if that is cheap, or else in a worker.
+ */
 import type { Offset } from '../../../base/ids';
 import { Mutex } from '../../../base/mutex';
 import { nextTurn } from '../../../base/next-turn';
@@ -11,13 +14,23 @@ import * as batch from '../../../protocol/records/batch';
 import { batchPositions } from '../../../protocol/records/batches';
 import { NO_BYTES } from '../../../protocol/schema';
 import { type ClusterClient, checked, isTemporary, partitionName } from '../cluster-client';
-import { partitionsOf } from '../partitions';
+import { ISOLATION_LEVELS, NO_LEADER, partitionsOf } from '../partitions';
 import type { Filter } from './filter';
+import { type FetchedBatches, isLegacyBatch } from './find-records';
+import { TOO_LARGE, TOO_SLOW } from './formats/format';
 import type { FormatChoice } from './formats/formats';
-import { type Batches, type Progress, type RecordSelection, type Row, scanTask } from './scan';
+import type { Row, RowOptions } from './rows';
+import {
+  type RecordSelection,
+  type ScanInput,
+  type ScannedRows,
+  type ScanOutput,
+  scanTask,
+} from './scan';
 import type { SchemaLookup } from './schema-lookup';
 import type { Source } from './sources';
 
+/** What one request of the console reads with: the cluster, the workers and the user's query. */
 export interface Reader {
   readonly client: ClusterClient;
   readonly offload: Offload;
@@ -30,19 +43,92 @@ export interface Reader {
 
 type FetchTarget = Pick<Source, 'topic' | 'partition' | 'leader'>;
 
+interface FetchRange {
+  readonly from: Offset;
+  /** The exclusive end. */
+  readonly to: Offset;
+  /** If the first batch starts before `from`, its records are scanned too, down to this offset. */
+  readonly floor?: Offset;
+  readonly maxBytes: number;
+}
+
+export interface ReadResult extends ScannedRows {
+  /** The offset at which the scan started. */
+  readonly from: Offset;
+  /** The greatest timestamp of the first batch, if it has one. */
+  readonly firstBatchMs: number | undefined;
+  /** How many of the fetched bytes were before the end of the range. */
+  readonly usedBytes: number;
+}
+
 export const MAX_FETCH_BYTES = 1024 * 1024;
 /** The event loop reads this much itself, unless it is compressed. Most pages need no worker. */
 const INLINE_BYTES = 32 * 1024;
 /** Sending bytes to the worker thread copies their whole buffer in one turn. */
 const MAX_COPIED_BYTES = 2 * MAX_FETCH_BYTES;
+const NO_COMPRESSION = 0;
+/** The start offset that DescribeProducers reports for a producer without an open transaction. */
+const NO_TRANSACTION = -1;
 
-/** Whole batches from `from` on: at least one, and more up to `maxBytes`. Follows a new leader. */
+/** A hostile batch can need much time and memory, so the workers run one scan at a time. */
+const mutexes = new WeakMap<Offload, Mutex>();
+/** V8 frees shared memory late, so a reader reuses its buffer. It runs one task at a time. */
+const sharedMemory = new WeakMap<Reader, Uint8Array>();
+
+/** Fetches once, and scans the records in the range. `next` is always after the range's start. */
+export async function readRows(
+  reader: Reader,
+  target: FetchTarget,
+  range: FetchRange,
+  selection: RecordSelection,
+): Promise<ReadResult> {
+  const { client, filter, formats, columns } = reader;
+  const { topic, partition } = target;
+  const { to, floor = range.from } = range;
+  const { bytes, aborted } = await fetchBatches(client, target, range.from, range.maxBytes);
+  const positions = batchPositions(bytes);
+  const isEmpty = positions.length === 0;
+  const firstOffset = isEmpty ? range.from : batch.baseOffset(bytes, 0);
+  const from = Math.max(floor, Math.min(firstOffset, range.from));
+
+  const input = { topic, partition, bytes, aborted, from, to, filter, formats, columns };
+  const output = await runScanTask(reader, scanTask, { ...input, ...selection });
+  await markOpenTransactions(client, target, output.rows);
+
+  const endPosition = positions.find((position) => batch.baseOffset(bytes, position) >= to);
+  return {
+    ...output,
+    from,
+    // The response is empty if compaction has removed the rest of the partition.
+    next: output.next > range.from ? output.next : to,
+    firstBatchMs: isEmpty || isLegacyBatch(bytes, 0) ? undefined : batch.maxTimestamp(bytes, 0),
+    usedBytes: endPosition ?? bytes.length,
+  };
+}
+
+/** Reads the record at an offset, whether or not it matches. Returns undefined if there is none. */
+export async function readRow(
+  reader: Reader,
+  target: FetchTarget,
+  offset: Offset,
+  options: RowOptions = {},
+): Promise<Row | undefined> {
+  const range = { from: offset, to: offset + 1, maxBytes: INLINE_BYTES };
+  const selection: RecordSelection = { ...options, limit: 1, keeps: 'first', includesAll: true };
+  const { rows } = await readRows(reader, target, range, selection);
+  return rows[0];
+}
+
+/**
+ * Fetches whole batches from `from` on: at least one, and more up to `maxBytes`. After a temporary
+ * error, it updates `target.leader` and tries once more.
+ */
 export async function fetchBatches(
   client: ClusterClient,
   target: FetchTarget,
   from: Offset,
   maxBytes: number,
-): Promise<Pick<Batches, 'bytes' | 'aborted'>> {
+): Promise<FetchedBatches> {
   const { topic, partition } = target;
   const fetch = async (isolationLevel: number) => {
     const partitions = [{ partition, fetchOffset: BigInt(from), partitionMaxBytes: maxBytes }];
@@ -50,20 +136,24 @@ export async function fetchBatches(
     const { responses } = await client.toBroker(target.leader, Fetch, request);
     return checked(responses[0]?.partitions[0], `partition ${partitionName(target)}`);
   };
+
   // Only a `read_committed` Fetch lists the aborted transactions.
-  const stable = await fetch(1).catch(async (error: unknown) => {
+  const stableData = await fetch(ISOLATION_LEVELS.committed).catch(async (error: unknown) => {
     if (!isTemporary(error)) throw error;
-    target.leader = (await partitionsOf(client, topic, partition))[0]?.leader ?? -1;
-    return fetch(1);
+    const [state] = await partitionsOf(client, topic, partition);
+    target.leader = state?.leader ?? NO_LEADER;
+    return fetch(ISOLATION_LEVELS.committed);
   });
-  if (stable.records?.length) {
-    return { bytes: stable.records, aborted: stable.abortedTransactions ?? [] };
+  if (stableData.records?.length) {
+    return { bytes: stableData.records, aborted: stableData.abortedTransactions ?? [] };
   }
-  return { bytes: (await fetch(0)).records ?? NO_BYTES, aborted: undefined };
+
+  const { records } = await fetch(ISOLATION_LEVELS.uncommitted);
+  return { bytes: records ?? NO_BYTES, aborted: undefined };
 }
 
-/** Runs a task for those of the batches that start before `to`, in its own event loop turn. */
-export function runScanTask<Input extends Batches, Output extends Progress>(
+/** Runs a task in its own turn of the event loop, and again if it needs more schemas. */
+export function runScanTask<Input extends ScanInput, Output extends ScanOutput>(
   reader: Reader,
   task: OffloadTask<Input, Output>,
   input: Input,
@@ -72,136 +162,95 @@ export function runScanTask<Input extends Batches, Output extends Progress>(
   return reader.schemas.run(input.topic, (schemas) => runOnce(reader, task, { ...input, schemas }));
 }
 
-async function runOnce<Input extends Batches, Output>(
+async function runOnce<Input extends ScanInput, Output>(
   reader: Reader,
   task: OffloadTask<Input, Output>,
   input: Input,
 ): Promise<Output> {
   const { client, offload } = reader;
   await nextTurn(client.platform.clock);
-  const { bytes, to, aborted } = input;
-  const positions = batchPositions(bytes);
-  // Without a list of aborted transactions, the markers after the range show how they ended.
-  const end = aborted && positions.find((at) => batch.baseOffset(bytes, at) > to);
-  const needed = { ...input, bytes: bytes.subarray(0, end) };
-  const isPlain = (at: number) => at >= needed.bytes.length || batch.compressionId(bytes, at) === 0;
-  // Each of these reads every record once more.
-  const passes = 1 + reader.filter.conditions.length + (reader.columns?.length ?? 0);
-  const decodes = reader.formats.length > 0 || Boolean(input.schemas?.known.size);
-  const isCheap = passes * needed.bytes.length <= INLINE_BYTES && !decodes;
-  if (isCheap && positions.every(isPlain)) return task.work(needed);
-  const isSmall = bytes.buffer.byteLength <= MAX_COPIED_BYTES;
-  const sent = isSmall ? needed : { ...needed, bytes: await shared(reader, needed.bytes) };
+  let bytes = trimToRange(input);
+  if (canRunInline(reader, { ...input, bytes })) return task.work({ ...input, bytes });
+
+  if (bytes.buffer.byteLength > MAX_COPIED_BYTES) bytes = await copyToSharedMemory(reader, bytes);
   const mutex = mutexes.get(offload) ?? new Mutex();
   mutexes.set(offload, mutex);
-  return mutex.run(() => runOffloaded(offload, task, sent));
+  return mutex.run(() => runOffloaded(offload, task, { ...input, bytes }));
 }
 
-const TOO_LARGE = { problem: 'Decoding this record and its neighbours needs too much memory.' };
-const TOO_SLOW = { problem: 'Decoding this record and its neighbours took too long.' };
+function trimToRange({ bytes, to, aborted }: ScanInput): Uint8Array {
+  // Without a list of aborted transactions, the markers after the range show how they ended.
+  if (aborted === undefined) return bytes;
+  const end = batchPositions(bytes).find((position) => batch.baseOffset(bytes, position) > to);
+  return bytes.subarray(0, end);
+}
+
+function canRunInline(reader: Reader, { bytes, schemas }: ScanInput): boolean {
+  if (reader.formats.length > 0 || schemas?.byId.size) return false;
+  // Each condition and each column reads every record once more.
+  const passes = 1 + reader.filter.conditions.length + (reader.columns?.length ?? 0);
+  if (passes * bytes.length > INLINE_BYTES) return false;
+  return batchPositions(bytes).every(
+    (position) => batch.compressionId(bytes, position) === NO_COMPRESSION,
+  );
+}
 
 /**
  * A task with schemas runs in a worker process, because a schema can need any amount of memory or
  * time. If it needs too much, a worker thread runs the task again and leaves the records undecoded.
  */
-async function runOffloaded<Input extends Batches, Output>(
+async function runOffloaded<Input extends ScanInput, Output>(
   offload: Offload,
   task: OffloadTask<Input, Output>,
   input: Input,
 ): Promise<Output> {
-  const schemas = [...(input.schemas?.known ?? [])];
+  const schemas = [...(input.schemas?.byId ?? [])];
   if (schemas.every(([, schema]) => 'problem' in schema)) return offload.run(task, input);
   try {
     return await offload.run(task, input, { client: 'scans' });
   } catch (error) {
     const isTooSlow = error instanceof WorkerTimeoutError;
     if (!isTooSlow && !(error instanceof WorkerCrashError)) throw error;
-    const known = new Map(schemas.map(([id]) => [id, isTooSlow ? TOO_SLOW : TOO_LARGE]));
-    return offload.run(task, { ...input, schemas: { known, mayFetch: [] } });
+    const byId = new Map(schemas.map(([id]) => [id, isTooSlow ? TOO_SLOW : TOO_LARGE]));
+    return offload.run(task, { ...input, schemas: { byId, fetchableParts: [] } });
   }
 }
 
-/** A hostile batch can need much time and memory, so readers run one at a time. */
-const mutexes = new WeakMap<Offload, Mutex>();
-
-/** V8 frees shared memory late, so a reader reuses its buffer. It runs one task at a time. */
-const sharedMemory = new WeakMap<Reader, Uint8Array>();
-
-/** Copies the bytes, over several turns, to memory that is shared with the worker thread. */
-async function shared(reader: Reader, bytes: Uint8Array): Promise<Uint8Array> {
+/** Copies over several turns, so that a large batch does not block the event loop. */
+async function copyToSharedMemory(reader: Reader, bytes: Uint8Array): Promise<Uint8Array> {
   let memory = sharedMemory.get(reader);
   if (memory === undefined || memory.length < bytes.length) {
     memory = new Uint8Array(new SharedArrayBuffer(2 * bytes.length));
+    sharedMemory.set(reader, memory);
   }
-  sharedMemory.set(reader, memory);
-  for (let at = 0; at < bytes.length; at += MAX_FETCH_BYTES) {
-    memory.set(bytes.subarray(at, at + MAX_FETCH_BYTES), at);
+  for (let start = 0; start < bytes.length; start += MAX_FETCH_BYTES) {
+    memory.set(bytes.subarray(start, start + MAX_FETCH_BYTES), start);
     await nextTurn(reader.client.platform.clock);
   }
   return memory.subarray(0, bytes.length);
 }
 
-/**
- * Scans the records in [`from`, `to`). `next` is where it stopped, and is greater than `from`. With
- * `floor`, it also scans earlier records of the first batch, down to that offset.
- */
-export async function readRows(
-  reader: Reader,
-  target: FetchTarget,
-  range: { from: Offset; to: Offset; floor?: Offset; maxBytes: number },
-  wanted: RecordSelection,
-) {
-  const { client, filter, formats, columns } = reader;
-  const { topic, partition } = target;
-  const { to, floor = range.from } = range;
-  const { bytes, aborted } = await fetchBatches(client, target, range.from, range.maxBytes);
-  const [first] = batchPositions(bytes);
-  const firstOffset = first === undefined ? range.from : batch.baseOffset(bytes, first);
-  const from = Math.max(floor, Math.min(firstOffset, range.from));
-  const input = { topic, partition, bytes, aborted, from, to, filter, formats, columns, ...wanted };
-  const scanned = await runScanTask(reader, scanTask, input);
-  await markOpen(client, target, scanned.rows);
-  const isEmpty = first === undefined || batch.magic(bytes, first) < 2;
-  return {
-    ...scanned,
-    from,
-    // The response is empty if compaction has removed the rest of the partition.
-    next: scanned.next > range.from ? scanned.next : to,
-    /** The greatest timestamp of the first batch. */
-    timestamp: isEmpty ? undefined : batch.maxTimestamp(bytes, 0),
-    /** How many of the fetched bytes were before `to`. */
-    usedBytes:
-      batchPositions(bytes).find((at) => batch.baseOffset(bytes, at) >= to) ?? bytes.length,
-  };
-}
-
-async function markOpen(
+/** Changes the outcome `unknown` to `open` where the leader reports an open transaction. */
+async function markOpenTransactions(
   client: ClusterClient,
   target: FetchTarget,
   rows: readonly Row[],
 ): Promise<void> {
-  const undecided = rows.filter(({ transaction }) => transaction?.outcome === 'unknown');
-  if (undecided.length === 0) return;
+  if (!rows.some(({ transaction }) => transaction?.outcome === 'unknown')) return;
+
   const topics = [{ name: target.topic, partitionIndexes: [target.partition] }];
   const response = await client.toBroker(target.leader, DescribeProducers, { topics });
-  const found = checked(response.topics[0]?.partitions[0], `partition ${partitionName(target)}`);
-  const starts = new Map(
-    found.activeProducers.map((one) => [one.producerId, one.currentTxnStartOffset]),
+  const { activeProducers } = checked(
+    response.topics[0]?.partitions[0],
+    `partition ${partitionName(target)}`,
   );
-  for (const { transaction, offset } of undecided) {
-    const start = starts.get(Number(transaction?.producerId)) ?? -1;
-    if (transaction && start >= 0 && start <= offset) transaction.outcome = 'open';
-  }
-}
+  const startOffsets = new Map(
+    activeProducers.map((producer) => [producer.producerId, producer.currentTxnStartOffset]),
+  );
 
-/** The record at this offset, ignoring the filter. Undefined if there is none. */
-export async function readRow(
-  reader: Reader,
-  target: FetchTarget,
-  offset: Offset,
-  hasDetail: boolean,
-) {
-  const range = { from: offset, to: offset + 1, maxBytes: INLINE_BYTES };
-  const wanted = { limit: 1, keeps: 'first', hasDetail, includesAll: true } as const;
-  return (await readRows(reader, target, range, wanted)).rows[0];
+  for (const { transaction, offset } of rows) {
+    if (transaction?.outcome !== 'unknown') continue;
+    const startOffset = startOffsets.get(Number(transaction.producerId)) ?? NO_TRANSACTION;
+    if (startOffset !== NO_TRANSACTION && startOffset <= offset) transaction.outcome = 'open';
+  }
 }

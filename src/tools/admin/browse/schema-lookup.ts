@@ -1,76 +1,110 @@
-/** Gets the schemas for the scans of one reader from a registry. */
+/**
+ * Fetches schemas from a registry for the scans of one reader. A scan may run in a worker and
+ * cannot send requests, so it reports the ids that it needs, and runs again with their schemas.
+ */
 import { OperatorError } from '../../../base/operator-error';
 import type { Clock } from '../../../platform/platform';
 import { type RegistryClient, RegistryError, type Version } from '../../schemas/client';
-import type { Frame, Part } from '../../schemas/frame';
+import { PARTS, type Part, type SchemaId } from '../../schemas/frame';
 import { type KnownSchema, type NoSchema, noSchema } from '../../schemas/records';
 import type { NeededIds, Schemas } from './formats/schemas';
 
-/** For each part of a topic. Binary keys that start with a zero can look like a million ids. */
-const MAX_FAILURES = 20;
+/** An item of a list of ids or versions. The response is not validated, so it can be null. */
+type ListEntry = Omit<Version, 'schema'> | null;
+
+interface TopicState {
+  /** The schemas that the topic needed last. */
+  readonly schemas: Schemas['byId'];
+  /** For how many ids of keys and of values the registry has returned an error. */
+  readonly failureCounts: Record<Part, number>;
+}
+
+/** Limits the requests, because binary keys that start with a zero can look like a million ids. */
+const MAX_FAILURES_PER_PART = 20;
 /** Limits the schemas of one scan, which the event loop copies to the worker process. */
-const MAX_LENGTH = 8 * 1024 * 1024;
+const MAX_CHARACTERS = 8 * 1024 * 1024;
 /** Cached results expire after this time, because a live list outlasts a registry outage. */
 const CACHE_MS = 10_000;
 
+/** Provides scans with their schemas, and caches these by topic. */
 export class SchemaLookup {
-  /** `known` has the schemas that the topic needed last. */
-  readonly #topics = new Map<string, Pick<Schemas, 'known'> & Record<Part, number>>();
+  readonly #topics = new Map<string, TopicState>();
   /** Why the registry did not respond. Each further request could take as long to fail. */
   #outage: NoSchema | undefined;
   #expiresAtMs = 0;
   /** The total length of the schemas that were added to `#topics` since it was cleared. */
-  #length = 0;
+  #cachedCharacters = 0;
 
   constructor(
     private readonly registry: RegistryClient,
     private readonly clock: Clock,
   ) {}
 
-  /** Runs `scan` once more if it finds new ids. */
-  async run<Output extends { readonly needed?: NeededIds }>(
+  /** Runs `scan` with the cached schemas of the topic, and once more if it needs others. */
+  async run<Output extends { readonly neededIds?: NeededIds }>(
     topic: string,
     scan: (schemas: Schemas) => Promise<Output>,
   ): Promise<Output> {
-    if (this.clock.monotonicMs() >= this.#expiresAtMs) {
-      this.#clearTopics();
-      this.#outage = undefined;
-      this.#expiresAtMs = this.clock.monotonicMs() + CACHE_MS;
-    }
-    const state = this.#topics.get(topic) ?? { known: new Map(), key: 0, value: 0 };
-    const mayFetch = (['key', 'value'] as const).filter((part) => state[part] < MAX_FAILURES);
-    const output = await scan({ known: state.known, mayFetch });
-    if (output.needed === undefined) return output;
-    const known = new Map<Frame['id'], KnownSchema | NoSchema>();
-    let length = 0;
-    for (const [part, ids] of output.needed) {
+    this.#expireCache();
+    const state = this.#topics.get(topic) ?? {
+      schemas: new Map(),
+      failureCounts: { key: 0, value: 0 },
+    };
+    const fetchableParts = PARTS.filter((part) => canFetch(state, part));
+    const output = await scan({ byId: state.schemas, fetchableParts });
+    if (output.neededIds === undefined) return output;
+
+    const byId = await this.#loadSchemas(topic, state, output.neededIds);
+    return scan({ byId, fetchableParts: [] });
+  }
+
+  /** Replaces the cached schemas of a topic with the needed ones, as far as the limits allow. */
+  async #loadSchemas(
+    topic: string,
+    state: TopicState,
+    neededIds: NeededIds,
+  ): Promise<Schemas['byId']> {
+    const schemas = new Map<SchemaId, KnownSchema | NoSchema>();
+    let characters = 0;
+    for (const { part, ids } of neededIds) {
       for (const id of ids) {
-        let schema = known.get(id) ?? state.known.get(id) ?? this.#outage;
-        if (schema === undefined && state[part] < MAX_FAILURES) {
-          schema = await this.#fetch(id, `${topic}-${part}`);
-          if ('problem' in schema && schema !== this.#outage) state[part] += 1;
+        let schema = schemas.get(id) ?? state.schemas.get(id) ?? this.#outage;
+        if (schema === undefined && canFetch(state, part)) {
+          schema = await this.#fetchSchema(id, `${topic}-${part}`);
+          if ('problem' in schema && schema !== this.#outage) state.failureCounts[part] += 1;
         }
-        if (schema !== undefined) known.set(id, schema);
-        length += JSON.stringify(schema ?? '').length;
-        if (length > MAX_LENGTH) break;
+        if (schema !== undefined) schemas.set(id, schema);
+        characters += JSON.stringify(schema ?? '').length;
+        if (characters > MAX_CHARACTERS) break;
       }
     }
-    if (this.#length + length > MAX_LENGTH) this.#clearTopics();
-    this.#length += length;
-    this.#topics.set(topic, { ...state, known });
-    return scan({ known, mayFetch: [] });
+
+    if (this.#cachedCharacters + characters > MAX_CHARACTERS) this.#clearTopics();
+    this.#cachedCharacters += characters;
+    this.#topics.set(topic, { ...state, schemas });
+    return schemas;
+  }
+
+  #expireCache(): void {
+    if (this.clock.monotonicMs() < this.#expiresAtMs) return;
+    this.#clearTopics();
+    this.#outage = undefined;
+    this.#expiresAtMs = this.clock.monotonicMs() + CACHE_MS;
   }
 
   #clearTopics(): void {
     this.#topics.clear();
-    this.#length = 0;
+    this.#cachedCharacters = 0;
   }
 
-  async #fetch(id: Frame['id'], subject: string): Promise<KnownSchema | NoSchema> {
+  async #fetchSchema(id: SchemaId, subject: string): Promise<KnownSchema | NoSchema> {
     try {
       const schema = await this.registry.schemaOf(id, subject);
       if (schema.subject !== undefined) return schema;
-      return { ...schema, ...(await this.#versionOf(id, subject)) };
+      // The response for a GUID names no subject, and neither does that of an older registry.
+      const versions = await this.#listVersions(id);
+      const bestVersion = versions.find((version) => version?.subject === subject) ?? versions[0];
+      return { ...schema, subject: bestVersion?.subject, version: bestVersion?.version };
     } catch (error) {
       if (!(error instanceof OperatorError)) throw error;
       if (error instanceof RegistryError) return noSchema(id, error);
@@ -80,20 +114,25 @@ export class SchemaLookup {
     }
   }
 
-  /** The response for a GUID names no subject, and neither does that of an older registry. */
-  async #versionOf(id: Frame['id'], wanted: string) {
-    const list = (path: string) =>
-      this.registry.request<Omit<Version, 'schema'>[]>('GET', path).then(
-        (items) => (Array.isArray(items) ? items : []),
-        (error: unknown) => {
-          // A user may be allowed to read schemas but not subjects. The records still decode.
-          if (error instanceof RegistryError) return [];
-          throw error;
-        },
-      );
-    const number = typeof id === 'number' ? id : (await list(`/schemas/guids/${id}/ids`))[0]?.id;
-    const uses = Number.isInteger(number) ? await list(`/schemas/ids/${number}/versions`) : [];
-    const { subject, version } = uses.find((use) => use?.subject === wanted) ?? uses[0] ?? {};
-    return { subject, version };
+  /** Lists the subjects and versions that use a schema. The registry needs its numeric id. */
+  async #listVersions(id: SchemaId): Promise<ListEntry[]> {
+    if (typeof id === 'number') return this.#fetchList(`/schemas/ids/${id}/versions`);
+    const [entry] = await this.#fetchList(`/schemas/guids/${id}/ids`);
+    return entry && Number.isInteger(entry.id) ? this.#listVersions(entry.id) : [];
   }
+
+  async #fetchList(path: string): Promise<ListEntry[]> {
+    try {
+      const entries = await this.registry.request('GET', path);
+      return Array.isArray(entries) ? entries : [];
+    } catch (error) {
+      // A user may be allowed to read schemas but not subjects. The records still decode.
+      if (error instanceof RegistryError) return [];
+      throw error;
+    }
+  }
+}
+
+function canFetch({ failureCounts }: TopicState, part: Part): boolean {
+  return failureCounts[part] < MAX_FAILURES_PER_PART;
 }

@@ -1,4 +1,8 @@
-/** The partitions that a reader covers, and their offsets. Each one fails on its own. */
+/**
+ * Finds the partitions that the console reads (its sources), and their offsets. A failed request
+ * becomes the `problem` of its partitions, so that the user still sees the records of the others.
+ */
+import { chunksOf } from '../../../base/chunks-of';
 import { groupBy } from '../../../base/group-by';
 import {
   type NodeId,
@@ -16,9 +20,13 @@ import {
   type ClusterMetadata,
   checked,
   NotFoundError,
+  partitionName,
 } from '../cluster-client';
 import { EARLIEST, LATEST, offsetsOnLeader } from '../partitions';
 
+import { sumBy } from '../sum-by';
+
+/** The topics and partitions that the user has chosen. */
 export interface Selection {
   /** All topics by default. It is a prefix if it ends in `*`, or if no topic has this name. */
   readonly topic?: string | undefined;
@@ -28,7 +36,7 @@ export interface Selection {
 }
 
 export interface Source extends TopicPartition {
-  /** The result of `partitionName`. */
+  /** The topic and the partition, as in `orders-0`. */
   readonly name: string;
   readonly topicId: Uuid;
   leader: NodeId;
@@ -39,6 +47,14 @@ export interface Source extends TopicPartition {
   problem: string | undefined;
 }
 
+/** How many partitions could not be read, and the first of them with its problem. */
+export interface ProblemSummary extends TopicPartition {
+  readonly count: number;
+  readonly why: string;
+}
+
+type TopicMetadata = ClusterMetadata['topics'][number];
+
 /** With ACLs, Kafka does not reveal whether a topic exists that the user may not describe. */
 const NO_SUCH_TOPIC: readonly number[] = [
   Errors.UNKNOWN_TOPIC_OR_PARTITION,
@@ -48,33 +64,49 @@ const NO_SUCH_TOPIC: readonly number[] = [
 /** Limits the partitions per request, because a lookup by timestamp reads each log. */
 const PARTITIONS_PER_REQUEST = { ends: 250, times: 50 };
 
-/** The sources have no offsets yet. `listed` counts the partitions in the Metadata response. */
-export async function sourcesOf(client: ClusterClient, selection: Selection) {
+/**
+ * Lists the selected partitions, whose ranges are empty until `findRanges` sets them. `listedCount`
+ * is the number of partitions in the Metadata response, which shows how costly this call is.
+ */
+export async function sourcesOf(
+  client: ClusterClient,
+  selection: Selection,
+): Promise<{ sources: Source[]; listedCount: number }> {
   const { topic = '*', partition, hasInternal } = selection;
-  const prefix = topic.replace(/\*$/, '');
-  const [named] = prefix === topic ? (await client.metadata([topic])).topics : [];
-  const isAbsent = named === undefined || NO_SUCH_TOPIC.includes(named.errorCode);
-  const topics = isAbsent ? (await client.metadata(null)).topics : [named];
-  const chosen = topics.filter(
-    ({ name, isInternal }) =>
-      name?.startsWith(prefix) &&
-      (hasInternal || prefix || !(isInternal || name === SCHEMAS_TOPIC)),
-  );
-  const isUnknown = named?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION;
-  if (named && !isUnknown && (!isAbsent || chosen.length === 0)) checked(named, `topic ${topic}`);
+  const hasWildcard = topic.endsWith('*');
+  const prefix = hasWildcard ? topic.slice(0, -1) : topic;
+  const isSelected = ({ name, isInternal }: TopicMetadata): boolean => {
+    if (!name?.startsWith(prefix)) return false;
+    const isHiddenByDefault = isInternal || name === SCHEMAS_TOPIC;
+    return hasInternal || prefix !== '' || !isHiddenByDefault;
+  };
+
+  const exactTopic = hasWildcard ? undefined : (await client.metadata([topic])).topics[0];
+  const exists = exactTopic !== undefined && !NO_SUCH_TOPIC.includes(exactTopic.errorCode);
+  const listedTopics = exists ? [exactTopic] : (await client.metadata(null)).topics;
+  const topics = listedTopics.filter(isSelected);
+
+  // An unknown topic gives an empty list. Other errors count unless the name works as a prefix.
+  const isUnknown = exactTopic?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION;
+  const isPrefix = !exists && topics.length > 0;
+  if (exactTopic && !isUnknown && !isPrefix) checked(exactTopic, `topic ${topic}`);
+
   return {
-    sources: await inTurns(client.platform.clock, sourcesIn(chosen, partition)),
-    listed: topics.reduce((sum, { partitions }) => sum + partitions.length, 0),
+    sources: await inTurns(client.platform.clock, createSources(topics, partition)),
+    listedCount: sumBy(listedTopics, ({ partitions }) => partitions.length),
   };
 }
 
-function* sourcesIn(topics: ClusterMetadata['topics'], only: number | undefined): Steps<Source[]> {
+function* createSources(
+  topics: readonly TopicMetadata[],
+  onlyPartition: number | undefined,
+): Steps<Source[]> {
   const sources: Source[] = [];
-  for (const { name: topicName, topicId, partitions } of topics) {
-    const topic = topicName ?? '';
+  for (const { name: topic, topicId, partitions } of topics) {
+    if (topic === null) continue;
     for (const { partitionIndex: partition, leaderId: leader } of partitions) {
-      if (partition !== (only ?? partition)) continue;
-      const name = `${topic}-${partition}`;
+      if (onlyPartition !== undefined && partition !== onlyPartition) continue;
+      const name = partitionName({ topic, partition });
       sources.push({
         topic,
         partition,
@@ -92,55 +124,50 @@ function* sourcesIn(topics: ClusterMetadata['topics'], only: number | undefined)
 }
 
 /**
- * Sends ListOffsets for a timestamp, and calls `found` for each partition that succeeds. The
+ * Sends ListOffsets for a timestamp, and calls `onOffset` for each partition that succeeds. The
  * offset is -1 if no record is that new. Sets or clears the `problem` of each partition.
  */
-export async function lookUp(
+export async function lookUpOffsets(
   client: ClusterClient,
   sources: readonly Source[],
   timestamp: number | bigint,
-  found: (source: Source, offset: Offset, timestamp: bigint) => void,
+  onOffset: (source: Source, offset: Offset, timestamp: bigint) => void,
 ): Promise<void> {
-  const ask = async (leader: NodeId, led: readonly Source[]): Promise<void> => {
-    for (const { partition: source, result } of await offsetsOnLeader(
-      client,
-      leader,
-      led,
-      timestamp,
-    )) {
+  const isLogEnd = timestamp === LATEST || timestamp === EARLIEST;
+  const chunkSize = isLogEnd ? PARTITIONS_PER_REQUEST.ends : PARTITIONS_PER_REQUEST.times;
+
+  const sendRequest = async (leader: NodeId, chunk: readonly Source[]): Promise<void> => {
+    await nextTurn(client.platform.clock);
+    const results = await offsetsOnLeader(client, leader, chunk, timestamp);
+    for (const { partition: source, result } of results) {
       source.problem = result.errorCode === Errors.NONE ? undefined : errorName(result.errorCode);
-      if (source.problem === undefined) found(source, result.offset, result.timestamp);
+      if (source.problem === undefined) onOffset(source, result.offset, result.timestamp);
     }
   };
-  const isEnd = timestamp === LATEST || timestamp === EARLIEST;
-  const size = PARTITIONS_PER_REQUEST[isEnd ? 'ends' : 'times'];
-  const requests = Array.from(
-    groupBy(sources, ({ leader }) => leader),
-    async ([leader, all]) => {
-      try {
-        for (let at = 0; at < all.length; at += size) {
-          await nextTurn(client.platform.clock);
-          await ask(leader, all.slice(at, at + size));
-        }
-      } catch (error) {
-        const problem = problemOf(error);
-        for (const source of all) source.problem = problem;
-      }
-    },
-  );
-  await Promise.all(requests);
+
+  const sourcesByLeader = groupBy(sources, ({ leader }) => leader);
+  const lookups = Array.from(sourcesByLeader, async ([leader, leaderSources]) => {
+    try {
+      for (const chunk of chunksOf(leaderSources, chunkSize)) await sendRequest(leader, chunk);
+    } catch (error) {
+      const problem = problemOf(error);
+      for (const source of leaderSources) source.problem = problem;
+    }
+  });
+  await Promise.all(lookups);
 }
 
 /** Sets `start` and `end`. A partition with a problem keeps its old range. */
 export async function findRanges(client: ClusterClient, sources: readonly Source[]): Promise<void> {
-  await lookUp(client, sources, LATEST, (source, end) => {
+  await lookUpOffsets(client, sources, LATEST, (source, end) => {
     source.end = end;
   });
-  await lookUp(client, sources.filter(hasRecords), EARLIEST, (source, start) => {
+  await lookUpOffsets(client, sources.filter(hasRecords), EARLIEST, (source, start) => {
     source.start = Math.min(start, source.end);
   });
 }
 
+/** Whether the partition is readable and its range is not empty. */
 export const hasRecords = ({ start, end, problem }: Source): boolean =>
   problem === undefined && start < end;
 
@@ -151,15 +178,11 @@ export function problemOf(error: unknown): string {
   throw error;
 }
 
-/** How many partitions could not be read, and the first of them. Null if all could. */
-export function problemsIn(sources: readonly Source[]) {
-  const failed = sources.filter(({ problem }) => problem !== undefined);
-  const [first] = failed;
-  if (first === undefined) return null;
-  return {
-    count: failed.length,
-    topic: first.topic,
-    partition: first.partition,
-    why: first.problem,
-  };
+/** Summarizes the partitions that could not be read. Returns null if there are none. */
+export function summarizeProblems(sources: readonly Source[]): ProblemSummary | null {
+  const failedSources = sources.filter(({ problem }) => problem !== undefined);
+  const [example] = failedSources;
+  if (example?.problem === undefined) return null;
+  const { topic, partition, problem } = example;
+  return { count: failedSources.length, topic, partition, why: problem };
 }

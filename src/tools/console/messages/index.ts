@@ -12,7 +12,7 @@ import { FORMAT_TITLES, parseFormatChoice } from '../../admin/browse/formats/for
 import { type LiveChanges, LiveTail, ROUND_MS } from '../../admin/browse/live';
 import { exportLines, readPage } from '../../admin/browse/page';
 import { type Reader, readRow } from '../../admin/browse/read';
-import type { Row } from '../../admin/browse/scan';
+import type { Row } from '../../admin/browse/rows';
 import type * as Lookup from '../../admin/browse/schema-lookup';
 import { findRanges, problemOf, type Selection, sourcesOf } from '../../admin/browse/sources';
 import { type ClusterClient, NotFoundError, partitionName } from '../../admin/cluster-client';
@@ -215,8 +215,8 @@ export const record = defineRead('/messages/record', async (context, { query, si
   const [state] = await partitionsOf(client, topic, partition);
   const target = { topic, partition, leader: state?.leader ?? NO_LEADER };
   const reader = createReader(context, client, query);
-  const withDetail = true;
-  const row = await readRow(reader, target, offset, withDetail).catch((error: unknown) => {
+  const options = { hasDetail: true };
+  const row = await readRow(reader, target, offset, options).catch((error: unknown) => {
     // An offset outside the log gets the same response as a gap within it.
     if (problemOf(error) !== 'OFFSET_OUT_OF_RANGE') throw error;
   });

@@ -6,59 +6,45 @@
 
 import { ArgumentError } from '../../../../base/argument-error';
 import { formatUuid, UUID_PATTERN } from '../../../../base/format-uuid';
+import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../../../../base/ids';
 import { jsonTokens, NotJsonError } from '../../../../base/json-tokens';
 import { type Field, parseField } from '../../../../base/record-filter';
 import type { ValueType } from '../../../../base/value-types';
 import type { BatchRecord } from '../../../../protocol/records/record';
-import type { Part } from '../../../schemas/frame';
 import { searchInChunks } from '../../chunked-search';
 import { isText } from '../../message-json';
-import { bytesAsJson, type Format, FormatError, formatDouble, formatFloat } from './format';
-import type * as Internal from './internal-topics';
-import { messagePackAsJson } from './message-pack';
+import { type Format, FormatError, formatBytes, formatDouble, formatFloat } from './format';
+import type * as InternalTopics from './internal-topics';
+import { decodeMessagePack } from './message-pack';
 import type { SchemaDecoder, SchemaName } from './schemas';
 
 /** Larger values are not decoded, and have no fields. */
 export const MAX_DECODED_BYTES = 4 * 1024 * 1024;
 /** The magic byte 0 and the schema id. */
 const SCHEMA_PREFIX_BYTES = 5;
-
-/** As Kafka's serializer of that name writes it: big-endian. */
-const number = (title: string, size: number, read: (bytes: Buffer) => string): Format => ({
-  title,
-  decode(bytes) {
-    if (bytes.length === size) return read(bytes);
-    throw new FormatError(`it needs ${size} bytes, not ${bytes.length}`);
-  },
-});
-
-const internal = (title: string, name: keyof typeof Internal.DECODERS): Format => ({
-  title,
-  isJson: true,
-  decode(bytes, recordKey) {
-    const { DECODERS }: typeof Internal = require('./internal-topics');
-    return DECODERS[name](bytes, recordKey);
-  },
-});
+const UUID_BYTES = 16;
+/** Matches `topic:part=format`. */
+const FORMAT_CHOICE = /^([\w.-]+):(.+)=([\w-]+)$/s;
 
 const FORMATS = {
-  json: { title: 'JSON', isJson: true, decode: validateJson },
-  short: number('Short', 2, (bytes) => String(bytes.readInt16BE())),
-  integer: number('Integer', 4, (bytes) => String(bytes.readInt32BE())),
-  long: number('Long', 8, (bytes) => String(bytes.readBigInt64BE())),
-  float: number('Float', 4, (bytes) => formatFloat(bytes.readFloatBE())),
-  double: number('Double', 8, (bytes) => formatDouble(bytes.readDoubleBE())),
-  uuid: { title: 'UUID', decode: uuidOf },
-  messagepack: { title: 'MessagePack', isJson: true, decode: messagePackAsJson },
-  'schema-id': { title: 'Schema id and payload', isJson: true, decode: withSchemaId },
-  'consumer-offsets': internal('Consumer offsets', 'groups'),
-  'transaction-state': internal('Transaction state', 'transactions'),
-  'share-group-state': internal('Share group state', 'shares'),
+  json: { title: 'JSON', isJson: true, decode: decodeJson },
+  short: createNumberFormat('Short', 2, (bytes) => String(bytes.readInt16BE())),
+  integer: createNumberFormat('Integer', 4, (bytes) => String(bytes.readInt32BE())),
+  long: createNumberFormat('Long', 8, (bytes) => String(bytes.readBigInt64BE())),
+  float: createNumberFormat('Float', 4, (bytes) => formatFloat(bytes.readFloatBE())),
+  double: createNumberFormat('Double', 8, (bytes) => formatDouble(bytes.readDoubleBE())),
+  uuid: { title: 'UUID', decode: decodeUuid },
+  messagepack: { title: 'MessagePack', isJson: true, decode: decodeMessagePack },
+  'schema-id': { title: 'Schema id and payload', isJson: true, decode: decodeSchemaFrame },
+  'consumer-offsets': createInternalFormat('Consumer offsets', 'groups'),
+  'transaction-state': createInternalFormat('Transaction state', 'transactions'),
+  'share-group-state': createInternalFormat('Share group state', 'shares'),
 } satisfies Record<string, Format>;
 
 /** `text` and `bytes` decode nothing, so they fit anything. `schema` needs a registry. */
 export type FormatName = 'text' | 'bytes' | 'schema' | keyof typeof FORMATS;
 
+/** The name that the user sees for each format. */
 export const FORMAT_TITLES = {
   text: 'Text',
   bytes: 'Bytes',
@@ -67,9 +53,9 @@ export const FORMAT_TITLES = {
 } as Readonly<Record<FormatName, string>>;
 
 const TOPIC_FORMATS = new Map<string, FormatName>([
-  ['__consumer_offsets', 'consumer-offsets'],
-  ['__transaction_state', 'transaction-state'],
-  ['__share_group_state', 'share-group-state'],
+  [OFFSETS_TOPIC, 'consumer-offsets'],
+  [TRANSACTIONS_TOPIC, 'transaction-state'],
+  [SHARE_STATE_TOPIC, 'share-group-state'],
 ]);
 
 /** The headers in which Spring for Apache Kafka writes binary numbers, mostly for dead letters. */
@@ -84,7 +70,9 @@ const HEADER_FORMATS = new Map<string, FormatName>([
   ['retry_topic-attempts', 'integer'],
 ]);
 const KNOWN_HEADER = new RegExp([...HEADER_FORMATS.keys()].join('|'));
-const LONGEST_HEADER = Math.max(...Array.from(HEADER_FORMATS.keys(), ({ length }) => length));
+const MAX_KNOWN_HEADER_LENGTH = Math.max(
+  ...Array.from(HEADER_FORMATS.keys(), ({ length }) => length),
+);
 
 /** The key, the value, or the headers with one name. */
 export type RecordPart = Pick<Field, 'source' | 'name'>;
@@ -111,13 +99,13 @@ export interface Content {
   readonly type?: ValueType;
 }
 
-/** Parses a string such as `orders:key=long`. Throws an ArgumentError. */
+/** Parses a string such as `orders:key=long`. Throws an ArgumentError that explains the syntax. */
 export function parseFormatChoice(text: string): FormatChoice {
-  const [, topic, place = '', format = ''] = /^([\w.-]+):(.+)=([\w-]+)$/s.exec(text) ?? [];
-  if (topic !== undefined && Object.hasOwn(FORMAT_TITLES, format)) {
-    const { path, ...field } = parseField(place);
-    const hasBytes = ['key', 'value', 'header'].includes(field.source) && path.length === 0;
-    if (hasBytes) return { ...field, topic, format: format as FormatName };
+  const [, topic, fieldText = '', format = ''] = FORMAT_CHOICE.exec(text) ?? [];
+  if (topic !== undefined && isFormatName(format)) {
+    const { path, ...part } = parseField(fieldText);
+    const hasBytes = ['key', 'value', 'header'].includes(part.source) && path.length === 0;
+    if (hasBytes) return { ...part, topic, format };
   }
   throw new ArgumentError(
     'Choose a format as in orders:key=long, for key, value or header.NAME. ' +
@@ -128,7 +116,7 @@ export function parseFormatChoice(text: string): FormatChoice {
 /** Reads the parts of the records of one topic. */
 export class TopicFormats {
   readonly #choices: readonly FormatChoice[];
-  readonly #ofTopic: FormatName | undefined;
+  readonly #topicFormat: FormatName | undefined;
 
   constructor(
     topic: string,
@@ -136,78 +124,124 @@ export class TopicFormats {
     private readonly schemas?: SchemaDecoder,
   ) {
     this.#choices = choices.filter((choice) => choice.topic === topic);
-    this.#ofTopic = TOPIC_FORMATS.get(topic);
+    this.#topicFormat = TOPIC_FORMATS.get(topic);
   }
 
   /** False if no format applies to the records in these bytes. */
   mayDecode(records: Buffer): boolean {
     if (this.schemas !== undefined) return true;
-    if (this.#choices.length > 0 || this.#ofTopic !== undefined) return true;
-    return searchInChunks(records, LONGEST_HEADER, (chunk) => KNOWN_HEADER.test(chunk));
+    if (this.#choices.length > 0 || this.#topicFormat !== undefined) return true;
+    return searchInChunks(records, MAX_KNOWN_HEADER_LENGTH, (chunk) => KNOWN_HEADER.test(chunk));
   }
 
-  formatOf(
+  /** Returns the format that the user has chosen, or else the one that is known for this part. */
+  findFormat(
     { source, name }: RecordPart,
     bytes: Buffer,
     record: BatchRecord,
   ): FormatName | undefined {
-    const chosen = this.#choices.find((choice) => choice.source === source && choice.name === name);
-    if (chosen !== undefined) return chosen.format;
-    if (name === undefined)
-      return this.#ofTopic ?? (this.schemas?.frameOf(record, source as Part) && 'schema');
-    const known = HEADER_FORMATS.get(name);
-    // Other libraries use Spring's header names, but write the numbers as strings.
-    return known && !isText(bytes) ? known : undefined;
+    const userChoice = this.#choices.find(
+      (choice) => choice.source === source && choice.name === name,
+    );
+    if (userChoice !== undefined) return userChoice.format;
+
+    if (name !== undefined) {
+      const headerFormat = HEADER_FORMATS.get(name);
+      // Other libraries use Spring's header names, but write the numbers as strings.
+      return headerFormat && !isText(bytes) ? headerFormat : undefined;
+    }
+    if (this.#topicFormat !== undefined) return this.#topicFormat;
+    return isKeyOrValue(source) && this.schemas?.findFrame(record, source) ? 'schema' : undefined;
   }
 
-  read(place: RecordPart, bytes: Buffer, record: BatchRecord): Content {
-    const format = this.formatOf(place, bytes, record);
-    if (format === undefined) return plain(bytes);
-    if (format === 'text' || format === 'bytes') return { ...plain(bytes, format), format };
-    if (format === 'schema') return this.#readWithSchema(place, bytes, record);
+  /** Decodes a part with its format. If that fails, returns it undecoded with a `decodeError`. */
+  read(part: RecordPart, bytes: Buffer, record: BatchRecord): Content {
+    const format = this.findFormat(part, bytes, record);
+    if (format === undefined) return readRaw(bytes);
+    if (format === 'text' || format === 'bytes') return { ...readRaw(bytes, format), format };
+    if (format === 'schema') return this.#readWithSchema(part, bytes, record);
+
     const { decode, isJson }: Format = FORMATS[format];
     try {
       if (bytes.length > MAX_DECODED_BYTES) throw new FormatError('ottla decodes at most 4 MiB');
-      const text = decode(bytes, place.source === 'key' ? undefined : record.key);
+      const text = decode(bytes, part.source === 'key' ? undefined : record.key);
       return { encoding: isJson ? 'json' : 'text', text, format, isDecoded: true };
     } catch (error) {
       if (!(error instanceof FormatError)) throw error;
-      return { ...plain(bytes), format, decodeError: error.message };
+      return { ...readRaw(bytes), format, decodeError: error.message };
     }
   }
 
   #readWithSchema({ source }: RecordPart, bytes: Buffer, record: BatchRecord): Content {
-    const { schemas } = this;
     const format = 'schema';
-    if (schemas === undefined)
-      return { ...plain(bytes), format, decodeError: 'there is no registry' };
-    const frame = source === 'header' ? undefined : schemas.frameOf(record, source as Part);
-    if (frame === undefined) return { ...plain(bytes), format, decodeError: 'it has no schema id' };
-    const { schema, ...result } = schemas.decode(frame, source as Part);
-    if ('problem' in result || result.json.length > MAX_DECODED_BYTES) {
-      const decodeError = 'problem' in result ? result.problem : 'The decoded data exceeds 4 MiB.';
-      return { ...plain(bytes), format, schema, decodeError };
-    }
-    return {
-      encoding: 'json',
-      text: result.json,
-      type: result.type,
+    const readUndecoded = (details: Pick<Content, 'schema' | 'decodeError'>): Content => ({
+      ...readRaw(bytes),
       format,
-      schema,
-      isDecoded: true,
-    };
+      ...details,
+    });
+    if (this.schemas === undefined) return readUndecoded({ decodeError: 'there is no registry' });
+
+    const canHaveSchema = isKeyOrValue(source);
+    const frame = canHaveSchema ? this.schemas.findFrame(record, source) : undefined;
+    if (!canHaveSchema || !frame) return readUndecoded({ decodeError: 'it has no schema id' });
+
+    const { schema, ...result } = this.schemas.decode(frame, source);
+    if ('problem' in result) return readUndecoded({ schema, decodeError: result.problem });
+    const { json, type } = result;
+    if (json.length > MAX_DECODED_BYTES) {
+      return readUndecoded({ schema, decodeError: 'The decoded data exceeds 4 MiB.' });
+    }
+    return { encoding: 'json', text: json, type, format, schema, isDecoded: true };
   }
 }
 
-function plain(bytes: Buffer, chosen?: 'text' | 'bytes'): Content {
-  const encoding = chosen ?? (isText(bytes) ? 'text' : 'bytes');
+/** Makes the text of a `Content` printable: binary data becomes hexadecimal digits. */
+export function toDisplayText(text: string, encoding: Content['encoding']): string {
+  return encoding === 'bytes' ? Buffer.from(text, 'latin1').toString('hex') : text;
+}
+
+/** Whether the source of a field is one of the two parts that can have a schema. */
+export function isKeyOrValue(source: Field['source']): source is 'key' | 'value' {
+  return source === 'key' || source === 'value';
+}
+
+function isFormatName(name: string): name is FormatName {
+  return Object.hasOwn(FORMAT_TITLES, name);
+}
+
+function readRaw(bytes: Buffer, forcedEncoding?: 'text' | 'bytes'): Content {
+  const encoding = forcedEncoding ?? (isText(bytes) ? 'text' : 'bytes');
   return { encoding, text: bytes.toString(encoding === 'text' ? 'utf8' : 'latin1') };
 }
 
-function validateJson(bytes: Buffer): string {
+/** Creates the format of Kafka's serializer with this title, which writes `size` bytes. */
+function createNumberFormat(title: string, size: number, read: (bytes: Buffer) => string): Format {
+  return {
+    title,
+    decode(bytes) {
+      if (bytes.length === size) return read(bytes);
+      throw new FormatError(`it needs ${size} bytes, not ${bytes.length}`);
+    },
+  };
+}
+
+/** Creates the format of an internal topic, which loads the record definitions on first use. */
+function createInternalFormat(title: string, name: keyof typeof InternalTopics.DECODERS): Format {
+  return {
+    title,
+    isJson: true,
+    decode(bytes, recordKey) {
+      const { DECODERS }: typeof InternalTopics = require('./internal-topics');
+      return DECODERS[name](bytes, recordKey);
+    },
+  };
+}
+
+function decodeJson(bytes: Buffer): string {
   if (!isText(bytes)) throw new FormatError('it is not text');
   const text = bytes.toString();
   try {
+    // Reading all tokens checks the syntax without building the value.
     for (const _ of jsonTokens(text));
   } catch (error) {
     throw error instanceof NotJsonError ? new FormatError(error.message) : error;
@@ -216,24 +250,30 @@ function validateJson(bytes: Buffer): string {
 }
 
 /** Kafka's UUIDSerializer writes the text. Many other programs write the 16 bytes. */
-function uuidOf(bytes: Buffer): string {
-  if (bytes.length === 16) return formatUuid(bytes);
+function decodeUuid(bytes: Buffer): string {
+  if (bytes.length === UUID_BYTES) return formatUuid(bytes);
   if (UUID_PATTERN.test(bytes.toString('latin1'))) return bytes.toString();
   throw new FormatError('it is neither 16 bytes nor the 36 characters of a UUID');
 }
 
 /** Decodes Confluent's wire format. Only a JSON payload is readable without its schema. */
-function withSchemaId(bytes: Buffer): string {
+function decodeSchemaFrame(bytes: Buffer): string {
   if (bytes.length < SCHEMA_PREFIX_BYTES || bytes[0] !== 0) {
     throw new FormatError('it does not start with a zero byte and a 4-byte schema id');
   }
-  const payload = bytes.subarray(SCHEMA_PREFIX_BYTES);
-  const withPayload = (json: string) => `{"schemaId":${bytes.readInt32BE(1)},"payload":${json}}`;
+  const payload = formatPayload(bytes.subarray(SCHEMA_PREFIX_BYTES));
+  return `{"schemaId":${bytes.readInt32BE(1)},"payload":${payload}}`;
+}
+
+function formatPayload(payload: Buffer): string {
+  // Only objects and arrays count as JSON, because a few bytes of Avro can look like a number.
+  const firstCharacter = payload.toString('latin1', 0, 1);
+  if (firstCharacter !== '{' && firstCharacter !== '[') return formatBytes(payload);
   try {
-    // A few bytes of Avro can look like a JSON number.
-    if (/^[[{]/.test(payload.toString('latin1', 0, 1))) return withPayload(validateJson(payload));
+    return decodeJson(payload);
   } catch (error) {
     if (!(error instanceof FormatError)) throw error;
+    // Binary data can start with a bracket too.
+    return formatBytes(payload);
   }
-  return withPayload(bytesAsJson(payload));
 }

@@ -1,20 +1,30 @@
-/** Turns the records of Kafka's coordinators into JSON text. */
+/**
+ * Turns the records of Kafka's internal topics into JSON text, with the record definitions of the
+ * coordinators. It writes the text itself, because `JSON.stringify` cannot write 64-bit integers.
+ */
+import { invariant } from '../../../../base/invariant';
 import { GROUP_RECORDS } from '../../../../group/records';
 import { MalformedFrameError } from '../../../../protocol/errors';
 import type { FieldType, Shape, UnknownTag } from '../../../../protocol/schema';
 import { SHARE_RECORDS } from '../../../../share/coordinator/records';
 import { type RecordTable, recordCodec } from '../../../../state-machine/record-codec';
 import { TRANSACTION_RECORDS } from '../../../../transaction/records';
-import { bytesAsJson, type Format, FormatError } from './format';
+import { type Format, FormatError, formatBytes } from './format';
 
+type Struct = Record<string, unknown> & { unknownTags?: readonly UnknownTag[] };
+
+/** Keys have only one version. */
+const KEY_VERSION = 0;
+
+/** The decoders for `__consumer_offsets`, `__transaction_state` and `__share_group_state`. */
 export const DECODERS = {
-  groups: decoderOf(GROUP_RECORDS),
-  transactions: decoderOf(TRANSACTION_RECORDS),
-  shares: decoderOf(SHARE_RECORDS),
+  groups: createDecoder(GROUP_RECORDS),
+  transactions: createDecoder(TRANSACTION_RECORDS),
+  shares: createDecoder(SHARE_RECORDS),
 };
 
-/** A key starts with the `type` of the record, and a value with its `recordVersion`. */
-function decoderOf(table: RecordTable): Format['decode'] {
+/** The JSON of a key starts with the record's `type`, that of a value with its `recordVersion`. */
+function createDecoder(table: RecordTable): Format['decode'] {
   const codec = recordCodec(table);
   const decode = (key: Buffer | null, value: Buffer | null) => {
     try {
@@ -23,33 +33,51 @@ function decoderOf(table: RecordTable): Format['decode'] {
       throw error instanceof MalformedFrameError ? new FormatError(error.message) : error;
     }
   };
+
   return (bytes, recordKey) => {
-    const decoded = recordKey === undefined ? decode(bytes, null) : decode(recordKey, bytes);
-    if (decoded.kind === 'unknown') {
-      throw new FormatError(`the key has the unknown type ${decoded.id}`);
+    const isKey = recordKey === undefined;
+    const result = isKey ? decode(bytes, null) : decode(recordKey, bytes);
+    if (result.kind === 'unknown') {
+      throw new FormatError(`the key has the unknown type ${result.id}`);
     }
-    const { type, key, value, version = 0 } = decoded.record;
-    const messages = table[type] as RecordTable[string];
-    return recordKey === undefined
-      ? `{"type":"${type}",${membersOf(messages.key.shape, key, 0)}}`
-      : `{${[`"recordVersion":${version}`, ...membersOf(messages.value.shape, value, version)]}}`;
+
+    const { type, key, value, version = 0 } = result.record;
+    const definition = table[type];
+    invariant(definition, 'a codec decodes only the record types of its table');
+    const members = isKey
+      ? [`"type":"${type}"`, ...formatMembers(definition.key.shape, key, KEY_VERSION)]
+      : [`"recordVersion":${version}`, ...formatMembers(definition.value.shape, value, version)];
+    return `{${members.join(',')}}`;
   };
 }
 
-/** The codec gives defaults to the fields that a version lacks. They are not in the record. */
-function membersOf(shape: Shape, struct: unknown, version: number): string[] {
-  const values = struct as Record<string, unknown> & { unknownTags?: readonly UnknownTag[] };
-  const known = Object.entries(shape)
-    .filter(([, { spec }]) => spec.versions.first <= version && version <= spec.versions.last)
-    .map(([name, { spec }]) => `"${name}":${jsonOf(spec.type, values[name], version)}`);
-  const unknown = values.unknownTags?.map(({ tag, bytes }) => `"$tag${tag}":${bytesAsJson(bytes)}`);
-  return known.concat(unknown ?? []);
+/** Returns `"name":value` for each field of a struct that the codec has decoded with `shape`. */
+function formatMembers(shape: Shape, struct: unknown, version: number): string[] {
+  const values = struct as Struct;
+  const members: string[] = [];
+  for (const [name, { spec }] of Object.entries(shape)) {
+    // The codec gives defaults to the fields that a version lacks. They are not in the record.
+    if (version < spec.versions.first || version > spec.versions.last) continue;
+    members.push(`"${name}":${formatValue(spec.type, values[name], version)}`);
+  }
+  for (const { tag, bytes } of values.unknownTags ?? []) {
+    members.push(`"$tag${tag}":${formatBytes(bytes)}`);
+  }
+  return members;
 }
 
-function jsonOf(type: FieldType, value: unknown, version: number): string {
+function formatValue(type: FieldType, value: unknown, version: number): string {
   if (value === null) return 'null';
-  if (type.kind === 'struct') return `{${membersOf(type.shape, value, version)}}`;
-  if (type.kind === 'bytes') return bytesAsJson(value as Uint8Array);
-  if (type.kind !== 'array') return typeof value === 'string' ? JSON.stringify(value) : `${value}`;
-  return `[${(value as unknown[]).map((item) => jsonOf(type.element, item, version))}]`;
+  switch (type.kind) {
+    case 'struct':
+      return `{${formatMembers(type.shape, value, version).join(',')}}`;
+    case 'bytes':
+      return formatBytes(value as Uint8Array);
+    case 'array': {
+      const items = (value as unknown[]).map((item) => formatValue(type.element, item, version));
+      return `[${items.join(',')}]`;
+    }
+    default:
+      return typeof value === 'string' ? JSON.stringify(value) : String(value);
+  }
 }

@@ -5,93 +5,195 @@
 import { isUtf8 } from 'node:buffer';
 import { wallMs } from '../../../../base/times';
 import { toDate } from '../../../../platform/clock/to-date';
-import { bytesAsJson, FormatError, formatDouble, formatFloat } from './format';
+import { FormatError, formatBytes, formatDouble, formatFloat } from './format';
 
 const MAX_DEPTH = 100;
-/** One byte can become six characters. */
-const MAX_LENGTH = 8 * 1024 * 1024;
-const TIMESTAMP = -1;
+/** Limits the output, because one byte can become six characters. */
+const MAX_CHARACTERS = 8 * 1024 * 1024;
+const TIMESTAMP_EXTENSION = -1;
+const NANOSECONDS_PER_SECOND = 1e9;
+/** Matches the output of `formatBytes`. */
+const BYTES_JSON = /^\{"\$hex":"\w*"\}$/;
 
-/** The size doubles from one type code to the next. */
-const sizeOf = (type: number, first: number): number => 1 << (type - first);
+/** The first type code of each family in the specification. A family ends where the next starts. */
+const CODES = {
+  fixMap: 0x80,
+  fixArray: 0x90,
+  fixStr: 0xa0,
+  nil: 0xc0,
+  neverUsed: 0xc1,
+  false: 0xc2,
+  true: 0xc3,
+  bin: 0xc4,
+  ext: 0xc7,
+  float32: 0xca,
+  float64: 0xcb,
+  uint: 0xcc,
+  uint64: 0xcf,
+  int: 0xd0,
+  int64: 0xd3,
+  fixExt: 0xd4,
+  str: 0xd9,
+  array16: 0xdc,
+  array32: 0xdd,
+  map16: 0xde,
+  map32: 0xdf,
+  negativeFixInt: 0xe0,
+} as const;
 
-/** Throws a FormatError unless the bytes are exactly one value. */
-export function messagePackAsJson(bytes: Buffer): string {
-  let at = 0;
-  /** Returns where the next `size` bytes start. */
-  const take = (size: number): number => {
-    if (size > bytes.length - at) throw new FormatError('it ends in the middle of a value');
-    at += size;
-    return at - size;
-  };
-  const unsigned = (size: number) => bytes.readUIntBE(take(size), size);
-  const slice = (size: number) => bytes.subarray(take(size), at);
-  const number = (text: string) => (Number.isFinite(Number(text)) ? text : `"${text}"`);
-  // Before 2013, MessagePack had one type for strings and bytes.
-  const string = (part: Buffer) => (isUtf8(part) ? JSON.stringify(`${part}`) : bytesAsJson(part));
-  const extension = (size: number): string => {
-    const type = bytes.readInt8(take(1));
-    const data = slice(size);
-    const time = type === TIMESTAMP ? timeOf(data) : undefined;
-    return time ?? `{"$extension":${type},${bytesAsJson(data).slice(1)}`;
-  };
-  const key = (depth: number): string => {
-    const text = value(depth);
-    // Each level of keys inside keys would double the escapes.
-    if (/^(\[|\{(?!"\$hex":"\w*"\}$))/.test(text)) {
-      throw new FormatError('a map has a key that JSON cannot show');
-    }
-    return text.startsWith('"') ? text : JSON.stringify(text);
-  };
-  const members = (count: number, depth: number, isMap: boolean): string => {
-    if (depth === MAX_DEPTH) throw new FormatError(`it has more than ${MAX_DEPTH} levels`);
-    const items: string[] = [];
-    for (let length = 0; items.length < count; ) {
-      const item = isMap ? `${key(depth + 1)}:${value(depth + 1)}` : value(depth + 1);
-      items.push(item);
-      length += item.length + 1;
-      if (length > MAX_LENGTH) throw new FormatError('it has more than 8 MiB as JSON');
-    }
-    return isMap ? `{${items.join()}}` : `[${items.join()}]`;
-  };
-  const value = (depth: number): string => {
-    const type = bytes[take(1)] as number;
-    if (type < 0x80) return String(type);
-    if (type < 0xa0) return members(type & 0x0f, depth, type < 0x90);
-    if (type < 0xc0) return string(slice(type & 0x1f));
-    if (type === 0xc0) return 'null';
-    if (type === 0xc1) throw new FormatError(`byte ${at} is c1, which is not a type`);
-    if (type <= 0xc3) return String(type === 0xc3);
-    if (type <= 0xc6) return bytesAsJson(slice(unsigned(sizeOf(type, 0xc4))));
-    if (type <= 0xc9) return extension(unsigned(sizeOf(type, 0xc7)));
-    if (type === 0xca) return number(formatFloat(bytes.readFloatBE(take(4))));
-    if (type === 0xcb) return number(formatDouble(bytes.readDoubleBE(take(8))));
-    if (type <= 0xce) return String(unsigned(sizeOf(type, 0xcc)));
-    if (type === 0xcf) return String(bytes.readBigUInt64BE(take(8)));
-    if (type <= 0xd2) return String(bytes.readIntBE(take(sizeOf(type, 0xd0)), sizeOf(type, 0xd0)));
-    if (type === 0xd3) return String(bytes.readBigInt64BE(take(8)));
-    if (type <= 0xd8) return extension(sizeOf(type, 0xd4));
-    if (type <= 0xdb) return string(slice(unsigned(sizeOf(type, 0xd9))));
-    if (type <= 0xdf) return members(unsigned(type % 2 === 0 ? 2 : 4), depth, type >= 0xde);
-    return String(type - 0x100);
-  };
-  const json = value(0);
-  if (at < bytes.length) throw new FormatError(`a value ends at byte ${at} of ${bytes.length}`);
+/** Converts MessagePack to JSON. Throws a FormatError unless the bytes are exactly one value. */
+export function decodeMessagePack(bytes: Buffer): string {
+  const reader = new MessagePackReader(bytes);
+  const json = reader.readValue(0);
+  if (reader.position < bytes.length) {
+    throw new FormatError(`a value ends at byte ${reader.position} of ${bytes.length}`);
+  }
   return json;
 }
 
-/** As a JSON string in ISO 8601. Undefined if the data is not a time that a Date can hold. */
-function timeOf(data: Buffer): string | undefined {
-  const fields = {
-    4: () => [data.readUInt32BE(0), 0],
-    8: () => [data.readUIntBE(3, 5) % 2 ** 34, data.readUInt32BE(0) >>> 2],
-    12: () => [Number(data.readBigInt64BE(4)), data.readUInt32BE(0)],
-  }[data.length];
-  const [seconds = Number.NaN, nanoseconds = 0] = fields?.() ?? [];
-  const date = toDate(wallMs(1000 * seconds));
-  if (Number.isNaN(date.getTime()) || nanoseconds >= 1e9) return undefined;
-  const fraction = String(nanoseconds)
+class MessagePackReader {
+  position = 0;
+
+  constructor(private readonly bytes: Buffer) {}
+
+  /** Returns the next value as JSON. `depth` is the number of maps and arrays around it. */
+  readValue(depth: number): string {
+    const code = this.#readUnsigned(1);
+    // The code of a "fix" type contains its value or its length.
+    if (code < CODES.fixMap) return String(code);
+    if (code < CODES.fixArray) return this.#readItems('map', code - CODES.fixMap, depth);
+    if (code < CODES.fixStr) return this.#readItems('array', code - CODES.fixArray, depth);
+    if (code < CODES.nil) return this.#readString(code - CODES.fixStr);
+    if (code >= CODES.negativeFixInt) return String(code - 0x100);
+
+    const { bytes } = this;
+    switch (code) {
+      case CODES.nil:
+        return 'null';
+      case CODES.neverUsed:
+        throw new FormatError(`byte ${this.position} is c1, which is not a type`);
+      case CODES.false:
+        return 'false';
+      case CODES.true:
+        return 'true';
+      case CODES.float32:
+        return quoteUnlessFinite(formatFloat(bytes.readFloatBE(this.#advance(4))));
+      case CODES.float64:
+        return quoteUnlessFinite(formatDouble(bytes.readDoubleBE(this.#advance(8))));
+      case CODES.uint64:
+        return String(bytes.readBigUInt64BE(this.#advance(8)));
+      case CODES.int64:
+        return String(bytes.readBigInt64BE(this.#advance(8)));
+      case CODES.array16:
+        return this.#readItems('array', this.#readUnsigned(2), depth);
+      case CODES.array32:
+        return this.#readItems('array', this.#readUnsigned(4), depth);
+      case CODES.map16:
+        return this.#readItems('map', this.#readUnsigned(2), depth);
+      case CODES.map32:
+        return this.#readItems('map', this.#readUnsigned(4), depth);
+      default:
+        return this.#readSizedValue(code);
+    }
+  }
+
+  /** In these families, the size of the value or of its length doubles from code to code. */
+  #readSizedValue(code: number): string {
+    const getSize = (firstCode: number) => 1 << (code - firstCode);
+    if (code >= CODES.str) return this.#readString(this.#readUnsigned(getSize(CODES.str)));
+    if (code >= CODES.fixExt) return this.#readExtension(getSize(CODES.fixExt));
+    if (code >= CODES.int) return String(this.#readSigned(getSize(CODES.int)));
+    if (code >= CODES.uint) return String(this.#readUnsigned(getSize(CODES.uint)));
+    if (code >= CODES.ext) return this.#readExtension(this.#readUnsigned(getSize(CODES.ext)));
+    return formatBytes(this.#readBytes(this.#readUnsigned(getSize(CODES.bin))));
+  }
+
+  #readItems(kind: 'map' | 'array', count: number, depth: number): string {
+    if (depth === MAX_DEPTH) throw new FormatError(`it has more than ${MAX_DEPTH} levels`);
+    const items: string[] = [];
+    let characters = 0;
+    while (items.length < count) {
+      const item = kind === 'map' ? this.#readMapEntry(depth + 1) : this.readValue(depth + 1);
+      items.push(item);
+      characters += item.length + 1;
+      if (characters > MAX_CHARACTERS) throw new FormatError('it has more than 8 MiB as JSON');
+    }
+    return kind === 'map' ? `{${items.join(',')}}` : `[${items.join(',')}]`;
+  }
+
+  #readMapEntry(depth: number): string {
+    const key = this.readValue(depth);
+    // A JSON key must be a string. Each level of keys inside keys would double its escapes.
+    const isNested = key.startsWith('[') || (key.startsWith('{') && !BYTES_JSON.test(key));
+    if (isNested) throw new FormatError('a map has a key that JSON cannot show');
+    const quotedKey = key.startsWith('"') ? key : JSON.stringify(key);
+    return `${quotedKey}:${this.readValue(depth)}`;
+  }
+
+  #readString(size: number): string {
+    const data = this.#readBytes(size);
+    // Before 2013, MessagePack had one type for strings and bytes.
+    return isUtf8(data) ? JSON.stringify(data.toString()) : formatBytes(data);
+  }
+
+  #readExtension(size: number): string {
+    const type = this.#readSigned(1);
+    const data = this.#readBytes(size);
+    const time = type === TIMESTAMP_EXTENSION ? formatTimestamp(data) : undefined;
+    return time ?? `{"$extension":${type},"$hex":"${data.toString('hex')}"}`;
+  }
+
+  #readUnsigned(size: number): number {
+    return this.bytes.readUIntBE(this.#advance(size), size);
+  }
+
+  #readSigned(size: number): number {
+    return this.bytes.readIntBE(this.#advance(size), size);
+  }
+
+  #readBytes(size: number): Buffer {
+    const start = this.#advance(size);
+    return this.bytes.subarray(start, start + size);
+  }
+
+  /** Moves past the next `size` bytes, and returns where they start. */
+  #advance(size: number): number {
+    const start = this.position;
+    if (size > this.bytes.length - start) throw new FormatError('it ends in the middle of a value');
+    this.position += size;
+    return start;
+  }
+}
+
+/** JSON has no numbers for NaN and the infinities. */
+function quoteUnlessFinite(text: string): string {
+  return Number.isFinite(Number(text)) ? text : `"${text}"`;
+}
+
+/** Returns a JSON string in ISO 8601, or undefined if the data is no time that a Date can hold. */
+function formatTimestamp(data: Buffer): string | undefined {
+  const time = parseTimestamp(data);
+  if (time === undefined || time.nanoseconds >= NANOSECONDS_PER_SECOND) return undefined;
+  const date = toDate(wallMs(1000 * time.seconds));
+  if (Number.isNaN(date.getTime())) return undefined;
+
+  // The fraction has 3, 6 or 9 digits, as few as possible.
+  const fraction = String(time.nanoseconds)
     .padStart(9, '0')
     .replace(/(000){1,2}$/, '');
   return `"${date.toISOString().slice(0, -'000Z'.length)}${fraction}Z"`;
+}
+
+function parseTimestamp(data: Buffer): { seconds: number; nanoseconds: number } | undefined {
+  switch (data.length) {
+    case 4:
+      return { seconds: data.readUInt32BE(0), nanoseconds: 0 };
+    case 8:
+      // The first 30 bits are the nanoseconds, and the other 34 the seconds.
+      return { seconds: data.readUIntBE(3, 5) % 2 ** 34, nanoseconds: data.readUInt32BE(0) >>> 2 };
+    case 12:
+      return { seconds: Number(data.readBigInt64BE(4)), nanoseconds: data.readUInt32BE(0) };
+    default:
+      return undefined;
+  }
 }

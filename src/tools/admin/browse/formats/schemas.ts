@@ -4,52 +4,65 @@
  */
 import type { BatchRecord } from '../../../../protocol/records/record';
 import { SchemaError, type SchemaType } from '../../../schemas/formats/format';
-import type * as Work from '../../../schemas/formats/jobs';
-import { type Frame, framed, type Part, schemaHeaderOf } from '../../../schemas/frame';
+import type * as Jobs from '../../../schemas/formats/jobs';
+import {
+  type Frame,
+  framed,
+  type Part,
+  type SchemaId,
+  schemaHeaderOf,
+} from '../../../schemas/frame';
 import type { KnownSchema, NoSchema } from '../../../schemas/records';
-
-type Id = Frame['id'];
+import { TOO_SLOW } from './format';
 
 export interface Schemas {
-  readonly known: ReadonlyMap<Id, KnownSchema | NoSchema>;
+  /** The schema of each id that was looked up, or the reason why there is none. */
+  readonly byId: ReadonlyMap<SchemaId, KnownSchema | NoSchema>;
   /** The parts (key, value) whose unknown ids are still worth fetching. */
-  readonly mayFetch: readonly Part[];
+  readonly fetchableParts: readonly Part[];
 }
 
-/** In each part, the most frequent id comes first, because false ids seldom repeat. */
-export type NeededIds = readonly (readonly [Part, readonly Id[]])[];
+/**
+ * The schema ids to fetch. Binary data can look like an id by chance, but such ids seldom repeat,
+ * so the most frequent id of each part comes first.
+ */
+export type NeededIds = readonly { readonly part: Part; readonly ids: readonly SchemaId[] }[];
 
+/** Identifies a schema for the user. It has only an id if the schema could not be fetched. */
 export interface SchemaName {
-  readonly id: Id;
+  readonly id: SchemaId;
   readonly type?: SchemaType;
   readonly subject?: string | undefined;
   readonly version?: number | undefined;
 }
 
-const MAX_IDS = 1000;
-/** A batch can have a million different ids. */
-const MAX_COUNTED_IDS = 100 * MAX_IDS;
+const MAX_IDS_PER_PART = 1000;
+/** Limits the memory for counting, because a batch can have a million different ids. */
+const MAX_COUNTED_IDS = 100 * MAX_IDS_PER_PART;
 const TOO_MANY_IDS = {
   problem: 'The records have too many schema ids, so ottla did not fetch this schema.',
 };
-const TOO_SLOW = { problem: 'Decoding this record and its neighbours took too long.' };
 
-const work = (): typeof Work => require('../../../schemas/formats/jobs');
+/** Loads the code of the schema formats only when there is a schema to decode with. */
+const loadJobs = (): typeof Jobs => require('../../../schemas/formats/jobs');
 
-/** For one scan. */
+/** Decodes the records of one scan. */
 export class SchemaDecoder {
   /** Whether a record refers to a schema that has to be fetched. */
   needsSchemas = false;
   #isTooSlow = false;
-  readonly #decoders = new Map<Id, ReturnType<typeof Work.decoderOf>>();
+  readonly #decoders = new Map<SchemaId, (payload: Uint8Array) => Jobs.Decoded>();
 
   constructor(private readonly schemas: Schemas) {}
 
-  /** A few bytes can decode to megabytes. If `scan` takes too long, it reruns without decoding. */
-  withTimeLimit<Result>(scan: () => Result): Result {
-    if (this.schemas.known.size === 0) return scan();
+  /**
+   * Runs `scan`. A few bytes can decode to megabytes, so if it takes too long, it runs again
+   * without decoding.
+   */
+  runWithTimeLimit<Result>(scan: () => Result): Result {
+    if (this.schemas.byId.size === 0) return scan();
     try {
-      return work().withTimeLimit(scan);
+      return loadJobs().withTimeLimit(scan);
     } catch (error) {
       if (!(error instanceof SchemaError)) throw error;
       this.#isTooSlow = true;
@@ -57,40 +70,57 @@ export class SchemaDecoder {
     }
   }
 
-  frameOf(record: BatchRecord, part: Part): Frame | undefined {
-    const name = schemaHeaderOf(part);
+  /** Returns the schema id and the payload of a key or a value, or undefined if it has no id. */
+  findFrame(record: BatchRecord, part: Part): Frame | undefined {
+    const headerName = schemaHeaderOf(part);
+    // A record can have millions of headers. Only the last one with this name counts.
     let headers: BatchRecord['headers'] = [];
-    // A record can have millions of headers, so they are not kept.
-    for (const header of record.eachHeader()) if (header.key === name) headers = [header];
+    for (const header of record.eachHeader()) {
+      if (header.key === headerName) headers = [header];
+    }
     return framed(record[part], headers, part);
   }
 
-  decode({ id, payload }: Frame, part: Part): Work.Decoded & { schema: SchemaName } {
-    const found = this.schemas.known.get(id) ?? TOO_MANY_IDS;
-    this.needsSchemas ||= found === TOO_MANY_IDS && this.schemas.mayFetch.includes(part);
-    if ('problem' in found) return { problem: found.problem, schema: { id } };
-    const { source, subject, version } = found;
+  /** Decodes a payload to JSON, or returns why it cannot. An unknown id can set `needsSchemas`. */
+  decode({ id, payload }: Frame, part: Part): Jobs.Decoded & { schema: SchemaName } {
+    const entry = this.schemas.byId.get(id);
+    if (entry === undefined) {
+      // If the schema can be fetched, the scan runs again and the user never sees this problem.
+      if (this.schemas.fetchableParts.includes(part)) this.needsSchemas = true;
+      return { ...TOO_MANY_IDS, schema: { id } };
+    }
+    if ('problem' in entry) return { problem: entry.problem, schema: { id } };
+
+    const { source, subject, version } = entry;
     const schema = { id, type: source.type, subject, version };
     if (this.#isTooSlow) return { ...TOO_SLOW, schema };
-    const decoder = this.#decoders.get(id) ?? work().decoderOf(source);
-    this.#decoders.set(id, decoder);
-    return { ...decoder(payload), schema };
+    const decodePayload = this.#decoders.get(id) ?? loadJobs().decoderOf(source);
+    this.#decoders.set(id, decodePayload);
+    return { ...decodePayload(payload), schema };
   }
 
-  idsIn(records: Iterable<BatchRecord>): NeededIds {
-    const counts = (['value', 'key'] as const).map(
-      (part) => [part, new Map<Id, number>()] as const,
-    );
+  /** Returns the most frequent schema ids of the values, and then those of the keys. */
+  collectIds(records: Iterable<BatchRecord>): NeededIds {
+    const valueCounts = new Map<SchemaId, number>();
+    const keyCounts = new Map<SchemaId, number>();
     for (const record of records) {
-      for (const [part, byId] of counts) {
-        const id = this.frameOf(record, part)?.id;
-        if (id === undefined || (byId.size === MAX_COUNTED_IDS && !byId.has(id))) continue;
-        byId.set(id, (byId.get(id) ?? 0) + 1);
-      }
+      countId(valueCounts, this.findFrame(record, 'value')?.id);
+      countId(keyCounts, this.findFrame(record, 'key')?.id);
     }
-    return counts.map(([part, byId]) => {
-      const sorted = [...byId].sort(([, first], [, second]) => second - first);
-      return [part, sorted.slice(0, MAX_IDS).map(([id]) => id)];
-    });
+    return [
+      { part: 'value', ids: pickFrequentIds(valueCounts) },
+      { part: 'key', ids: pickFrequentIds(keyCounts) },
+    ];
   }
+}
+
+function countId(counts: Map<SchemaId, number>, id: SchemaId | undefined): void {
+  if (id === undefined) return;
+  if (counts.size === MAX_COUNTED_IDS && !counts.has(id)) return;
+  counts.set(id, (counts.get(id) ?? 0) + 1);
+}
+
+function pickFrequentIds(counts: ReadonlyMap<SchemaId, number>): SchemaId[] {
+  const entries = [...counts].sort(([, leftCount], [, rightCount]) => rightCount - leftCount);
+  return entries.slice(0, MAX_IDS_PER_PART).map(([id]) => id);
 }
