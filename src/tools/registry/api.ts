@@ -25,6 +25,7 @@ import { Store } from './store';
 
 /** The memory charged for a request, apart from its body and its printed schema. */
 const REQUEST_BYTES = 32 * 1024;
+/** The memory that all pending requests may reserve together. */
 const MAX_TOTAL_BYTES = 2000 * REQUEST_BYTES;
 
 /** Where a registry stores its state, and its defaults. */
@@ -52,7 +53,7 @@ interface ApiRequest {
 
 /** Who has sent a request. */
 interface Caller extends Requester {
-  /** If this is false, the responses to its changes show nothing that the registry has stored. */
+  /** False for a client that may only write. Responses then hide what the registry has stored. */
   readonly mayRead: boolean;
 }
 
@@ -74,7 +75,7 @@ export class Api {
   constructor(private readonly options: ApiOptions) {}
 
   /** Runs a request, and resolves with the body of a response with status 200. */
-  async handle(request: ApiRequest, caller?: Caller): Promise<ResponseBody> {
+  async handle(request: ApiRequest, caller = IN_PROCESS_CALLER): Promise<ResponseBody> {
     const result = await this.call(request, caller);
     // With `format`, the schema is a new string that only this response holds. The HTTP server
     // counts that memory only if it gets the whole body at once.
@@ -90,11 +91,12 @@ export class Api {
     const { handler, params } = findRoute(method, path);
     const { platform, compatibility = 'BACKWARD' } = this.options;
     const { clock } = platform;
+    // `POST /` only shows that the registry is running, so its body is ignored.
     const hasBody = method === 'PUT' || (method === 'POST' && path !== '/');
     const worker = new SchemaWorker(platform.offload, caller);
 
     try {
-      return await this.#run(caller, async (store, reserveMemory) => {
+      return await this.#runAsPending(caller, async (store, reserveMemory) => {
         const body = hasBody ? await inTurns(clock, parseBody(request.body)) : {};
         if (hasBody) reserveMemory(body);
         const call: Call = {
@@ -118,7 +120,7 @@ export class Api {
   /** Removes all subjects, configs and modes. Ids stay readable. */
   deleteSubjects(): Promise<void> {
     const { clock } = this.options.platform;
-    return this.#run(IN_PROCESS_CALLER, (store) =>
+    return this.#runAsPending(IN_PROCESS_CALLER, (store) =>
       store.write((state) => inTurns(clock, planReset(state))),
     );
   }
@@ -131,7 +133,7 @@ export class Api {
   }
 
   /** Runs a task as a pending request, which has a share of the memory and which `close` ends. */
-  async #run<Result>(
+  async #runAsPending<Result>(
     caller: Caller,
     task: (store: Store, reserveMemory: ReserveMemory) => Promise<Result>,
   ): Promise<Result> {
@@ -140,10 +142,11 @@ export class Api {
 
     const { promise, resolve, reject } = deferred<Result>();
     const request = { client: caller.client, reject, reservedBytes: 0 };
-    const reserveMemory: ReserveMemory = (value) => this.#reserve(request, estimateBytes(value));
+    const reserveMemory: ReserveMemory = (value) =>
+      this.#reserveBytes(request, estimateBytes(value));
     this.#pendingRequests.add(request);
     try {
-      this.#reserve(request, REQUEST_BYTES);
+      this.#reserveBytes(request, REQUEST_BYTES);
       task(this.#store, reserveMemory).then(resolve, reject);
       return await promise;
     } catch (error) {
@@ -153,7 +156,7 @@ export class Api {
     }
   }
 
-  #reserve(request: PendingRequest, addedBytes: number): void {
+  #reserveBytes(request: PendingRequest, addedBytes: number): void {
     request.reservedBytes += addedBytes;
     let totalBytes = 0;
     for (const { client, reservedBytes } of this.#pendingRequests) {

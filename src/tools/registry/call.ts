@@ -32,6 +32,11 @@ export interface Call {
   readonly mayRead: boolean;
 }
 
+/** A version as the API shows it. */
+export interface VersionResponse extends Omit<NewVersion, 'references'> {
+  readonly references: NewVersion['references'] | undefined;
+}
+
 /** Whether a query parameter is `true`. Its case does not matter, because Python writes `True`. */
 export function hasFlag({ query }: Call, name: string): boolean {
   return query.get(name)?.toLowerCase() === 'true';
@@ -55,7 +60,7 @@ export function paginate<Item>({ query }: Call, items: readonly Item[]): Item[] 
 }
 
 /** Leaves out soft-deleted versions, unless the parameter `deleted` asks for them. */
-export function selectVisible(call: Call, versions: Iterable<Version>): Version[] {
+export function selectVisibleVersions(call: Call, versions: Iterable<Version>): Version[] {
   const includeDeleted = hasFlag(call, 'deleted');
   return [...versions].filter(({ deleted }) => includeDeleted || !deleted);
 }
@@ -68,16 +73,20 @@ export function listMatchingSubjects({ clock, query }: Call, state: State): Prom
 }
 
 /** Prepares a version for a response, with its schema as the parameter `format` asks for it. */
-export async function formatVersion(call: Call, state: State, version: NewVersion) {
+export async function formatVersion(
+  call: Call,
+  state: State,
+  version: NewVersion,
+): Promise<VersionResponse> {
   const requestedForm = call.query.get('format')?.toLowerCase();
   const form = FORMS.find((name) => name === requestedForm);
   const response = omitEmptyReferences(version);
-  if (form !== undefined) response.schema = await call.schemas.print(state, version, form);
-  return response;
+  if (form === undefined) return response;
+  return { ...response, schema: await call.schemas.print(state, version, form) };
 }
 
 /** Copies a version for a response. Confluent's registry leaves out an empty list of references. */
-export function omitEmptyReferences(version: NewVersion) {
+export function omitEmptyReferences(version: NewVersion): VersionResponse {
   const references = version.references.length > 0 ? version.references : undefined;
   return { ...version, references };
 }

@@ -5,7 +5,7 @@
 import type { Offset } from '../../base/ids';
 import { buildBatch } from '../../protocol/records/builder';
 import type { JsonFields } from './json';
-import type { NewVersion, Scope, SubjectVersion } from './model';
+import { GLOBAL_SCOPE, type NewVersion, type Scope, type SubjectVersion } from './model';
 
 /** A registry's producer ids start here. Brokers count theirs from 0, and never get this far. */
 export const FIRST_PRODUCER_ID = 2 ** 52;
@@ -17,6 +17,8 @@ const RECEIPT_KEY = '{"keytype":"NOOP", "magic":0}';
 // Changes that exceed these total lengths are written in several batches.
 const MAX_KEYS_LENGTH = 32 * 1024;
 const MAX_VALUES_LENGTH = 256 * 1024;
+
+type ScopeKeyType = 'CONFIG' | 'MODE' | 'DELETE_SUBJECT';
 
 /** A record to append. */
 export interface Change {
@@ -39,8 +41,7 @@ interface BatchOptions {
   readonly receipt: string;
   /** The highest schema id before this batch. */
   readonly maxId: number;
-  /** In milliseconds since 1970. */
-  readonly timestamp: number;
+  readonly timestampMs: number;
 }
 
 /** Creates the record that stores a version, or that soft-deletes it. */
@@ -54,7 +55,7 @@ export function createVersionChange(stored: NewVersion, { deleted = false } = {}
 }
 
 /** Creates the record that removes a version permanently. */
-export function createTombstone(target: SubjectVersion): Change {
+export function createVersionTombstone(target: SubjectVersion): Change {
   return { key: encodeVersionKey(target), value: null };
 }
 
@@ -62,17 +63,22 @@ function encodeVersionKey({ subject, version }: SubjectVersion): string {
   return JSON.stringify({ keytype: 'SCHEMA', subject, version, magic: 1 });
 }
 
-/** Creates a record about a subject or the whole registry. Without `fields`, it is a tombstone. */
-export function createScopeChange(
-  keytype: 'CONFIG' | 'MODE' | 'DELETE_SUBJECT',
-  scope: Scope,
-  fields: object | null,
-): Change {
-  const subject = scope ?? undefined;
-  return {
-    key: JSON.stringify({ keytype, subject, magic: 0 }),
-    value: fields === null ? null : { subject, ...fields },
-  };
+/** Creates a record about a subject or the whole registry. */
+export function createScopeChange(keytype: ScopeKeyType, scope: Scope, fields: JsonFields): Change {
+  return { key: encodeScopeKey(keytype, scope), value: { ...toSubjectField(scope), ...fields } };
+}
+
+/** Creates the record that removes the config or the mode of a scope. */
+export function createScopeTombstone(keytype: 'CONFIG' | 'MODE', scope: Scope): Change {
+  return { key: encodeScopeKey(keytype, scope), value: null };
+}
+
+function encodeScopeKey(keytype: ScopeKeyType, scope: Scope): string {
+  return JSON.stringify({ keytype, ...toSubjectField(scope), magic: 0 });
+}
+
+function toSubjectField(scope: Scope): { subject?: string } {
+  return scope === GLOBAL_SCOPE ? {} : { subject: scope };
 }
 
 /** Returns the leading changes that fit into one batch. The first change always fits. */
@@ -93,7 +99,7 @@ export function takeFirstBatch(changes: readonly Change[]): readonly Change[] {
 
 /** Encodes changes as a record batch that ends with a receipt. */
 export function encodeBatch(changes: readonly Change[], options: BatchOptions): Buffer {
-  const { turn, receipt, timestamp } = options;
+  const { turn, receipt, timestampMs } = options;
   // The receipt has the highest id, so that compaction does not free the ids of deleted schemas.
   const newIds = changes.map(({ value }) => value?.id).filter((id) => typeof id === 'number');
   const maxId = Math.max(options.maxId, ...newIds);
@@ -102,8 +108,9 @@ export function encodeBatch(changes: readonly Change[], options: BatchOptions): 
   const records = [...changes, receiptChange].map(({ key, value }) => ({
     key,
     value: value === null ? null : JSON.stringify(value),
-    timestamp,
+    timestamp: timestampMs,
   }));
+  // Writers with the same turn send the same producer id and sequence, so only one is appended.
   const producerId = FIRST_PRODUCER_ID + turn;
   return buildBatch(records, { producerId, producerEpoch: 0, baseSequence: 0 });
 }

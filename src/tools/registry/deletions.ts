@@ -8,8 +8,9 @@ import type { Steps } from '../../base/steps';
 import {
   type Change,
   createScopeChange,
-  createTombstone,
+  createScopeTombstone,
   createVersionChange,
+  createVersionTombstone,
   type Plan,
 } from './changes';
 import { RegistryError } from './errors';
@@ -57,7 +58,7 @@ export function* planVersionDeletion(
   }
   const isLastVersion = state.subjects.get(subject)?.length === 1;
   const settingTombstones = isLastVersion ? createSettingTombstones(state, subject) : [];
-  return { changes: [...settingTombstones, createTombstone(stored)], result: version };
+  return { changes: [...settingTombstones, createVersionTombstone(stored)], result: version };
 }
 
 /** Plans the deletion of all versions of a subject. The result is their numbers. */
@@ -106,9 +107,10 @@ function* createPermanentDeletion(
       const message = `The subject '${subject}' is not soft-deleted. ${SOFT_DELETE_FIRST}`;
       throw new RegistryError('subjectIsLive', message);
     }
-    tombstones.push(createTombstone(version));
+    tombstones.push(createVersionTombstone(version));
     yield;
   }
+  // The newest version goes first, because it can have references to the older ones.
   return createSettingTombstones(state, subject).concat(tombstones.reverse());
 }
 
@@ -127,7 +129,7 @@ export function* createImportTombstones(state: State, scope: Scope): Steps<Chang
       if (scope !== GLOBAL_SCOPE) {
         yield* checkUnreferenced(state, version, { isPermanent: true, ignoredSubject: subject });
       }
-      tombstones.push(createTombstone(version));
+      tombstones.push(createVersionTombstone(version));
       yield;
     }
   }
@@ -136,8 +138,9 @@ export function* createImportTombstones(state: State, scope: Scope): Steps<Chang
 
 /**
  * Plans the removal of all subjects, configs and modes between two tests. Ids must stay readable,
- * but after a soft delete the next test would get other version numbers. So each schema moves to an
- * archive subject of its own, as a soft-deleted version, and its references follow.
+ * because serializers cache them. A soft delete would keep the ids, but the next test's versions
+ * would not start at 1. So each schema moves to an archive subject of its own, as a soft-deleted
+ * version, and its references point to the archived copies.
  */
 export function* planReset(state: State): Steps<Plan<void>> {
   const changes: Change[] = [];
@@ -153,7 +156,7 @@ export function* planReset(state: State): Steps<Plan<void>> {
     const archive = getArchiveLocation(firstVersion);
     if (!state.subjects.has(archive.subject)) changes.push(createArchiveCopy(state, firstVersion));
     for (const version of versions) {
-      if (version.subject !== archive.subject) tombstones.push(createTombstone(version));
+      if (version.subject !== archive.subject) tombstones.push(createVersionTombstone(version));
       yield;
     }
   }
@@ -177,8 +180,8 @@ function createArchiveCopy(state: State, version: Version): Change {
 /** Creates the records that remove the mode and the config of a scope, as far as it has them. */
 function createSettingTombstones(state: State, scope: Scope): Change[] {
   const tombstones: Change[] = [];
-  if (state.modes.has(scope)) tombstones.push(createScopeChange('MODE', scope, null));
-  if (state.configs.has(scope)) tombstones.push(createScopeChange('CONFIG', scope, null));
+  if (state.modes.has(scope)) tombstones.push(createScopeTombstone('MODE', scope));
+  if (state.configs.has(scope)) tombstones.push(createScopeTombstone('CONFIG', scope));
   return tombstones;
 }
 

@@ -4,12 +4,18 @@
  */
 import { isJsonObject } from './json';
 
-/** Empty parts are left out, and arrays are sorted sets. `{}` is not the same as no metadata. */
+/**
+ * Metadata in a normal form: empty fields are left out, and arrays are sorted and have no
+ * duplicates. A schema with the metadata `{}` differs from one without metadata.
+ */
 export interface Metadata {
   /** The tags of fields, by the path of the field. */
   readonly tags?: Readonly<Record<string, readonly string[]>>;
   readonly properties?: Readonly<Record<string, string>>;
-  /** Property names. Confluent's registry encrypts their values only if a secret is configured. */
+  /**
+   * The names of confidential properties. ottla stores their values unencrypted, as Confluent's
+   * registry does unless a secret is configured.
+   */
   readonly sensitive?: readonly string[];
 }
 
@@ -52,9 +58,10 @@ export function parseMetadata(
   }
 
   function parseString(value: unknown, path: string): string {
-    // JSON.parse has already rounded a larger number.
-    const isExact = typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER;
-    if (typeof value === 'string' || typeof value === 'boolean' || isExact) return String(value);
+    // Numbers and booleans are converted, except for a number that JSON.parse may have rounded.
+    const isExactNumber = typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER;
+    if (typeof value === 'string' || typeof value === 'boolean' || isExactNumber)
+      return String(value);
     throw createError(`the values in '${path}' must be strings`);
   }
 }

@@ -13,8 +13,10 @@ import { listMetadataStrings, type Metadata } from './metadata';
 import { hasUnsupportedField } from './unsupported';
 
 /** A mode says which changes a subject or the whole registry accepts. */
-export const MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT'];
-export const DEFAULT_MODE = 'READWRITE';
+export const MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT'] as const;
+export type Mode = (typeof MODES)[number];
+export const DEFAULT_MODE: Mode = 'READWRITE';
+
 /** Ids and version numbers are 32-bit integers. */
 export const MAX_INT32 = 2 ** 31 - 1;
 /** This version number stands for the latest version that is not deleted. */
@@ -57,7 +59,7 @@ export interface Version extends NewVersion {
   readonly guid: string;
   /** The timestamp of its record, in milliseconds since 1970. */
   readonly ts: number;
-  /** Whether it is soft-deleted. */
+  /** Whether it is soft-deleted. `State` sets this in place when a whole subject is deleted. */
   deleted: boolean;
 }
 
@@ -102,6 +104,10 @@ export function hasSameReferences(a: Content, b: Content): boolean {
     const other = b.references[index];
     return other?.name === name && other.subject === subject && other.version === version;
   });
+}
+
+export function isMode(value: unknown): value is Mode {
+  return MODES.some((mode) => mode === value);
 }
 
 /** Whether a value is an integer from `min` to MAX_INT32. */

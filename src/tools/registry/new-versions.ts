@@ -3,7 +3,7 @@
  * whether it may get it, and which metadata, version number and id the new version gets.
  */
 import { SchemaError } from '../schemas/formats/format';
-import { createTombstone, createVersionChange, type Plan } from './changes';
+import { createVersionChange, createVersionTombstone, type Plan } from './changes';
 import { RegistryError } from './errors';
 import { addVersionProperty, getVersionProperty, type Metadata } from './metadata';
 import {
@@ -12,10 +12,11 @@ import {
   isIdentical,
   LATEST_VERSION,
   MAX_INT32,
+  type Mode,
   type NewVersion,
   type Version,
 } from './model';
-import { hasSchemaText, NO_ID, NO_VERSION, type SchemaRequest } from './requests';
+import { hasSchemaText, type SchemaRequest } from './requests';
 import type { Candidate, Schemas } from './schemas';
 import type { State } from './state';
 import { checkCapacity, checkWritable, resolveConfig, resolveMode } from './subjects';
@@ -39,7 +40,8 @@ export async function planRegistration(
   const { subject, request, schemas } = registration;
   const liveVersions = state.listVersions(subject);
   const latestVersion = liveVersions.at(-1);
-  const isImport = resolveMode(state, subject) === 'IMPORT';
+  const mode = resolveMode(state, subject);
+  const isImport = mode === 'IMPORT';
 
   // A request without a schema means the latest one, for example to give it new metadata.
   const reusesLatest = !hasSchemaText(request) && latestVersion !== undefined && !isImport;
@@ -47,41 +49,52 @@ export async function planRegistration(
   const completeRequest = { ...request, schemaType, references, schema };
   const candidate = await schemas.toCandidate(state, subject, completeRequest);
   if (!reusesLatest) {
-    const match = await schemas.findMatch(state, selectRequested(liveVersions, request), candidate);
+    const match = await schemas.findMatch(
+      state,
+      selectRequestedVersions(liveVersions, request),
+      candidate,
+    );
     if (match !== undefined) return { changes: [], result: match };
   }
 
   checkWritable(state, subject);
-  if (isImport && request.id === NO_ID) {
-    const message = `The subject '${subject}' is in IMPORT mode, so send an id.`;
-    throw new RegistryError('notPermitted', message);
-  }
-  if (!isImport && request.id !== NO_ID) {
-    const message = `The subject '${subject}' takes ids only in IMPORT mode.`;
-    throw new RegistryError('notPermitted', message);
-  }
+  checkIdFitsMode(mode, registration);
   // In Confluent's registry, the new version would inherit these fields.
   rejectUnsupportedFields(resolveConfig(state, subject), `the config of '${subject}'`);
-  rejectUnsupportedFields(latestVersion ?? {}, `the latest version of '${subject}'`);
+  if (latestVersion) rejectUnsupportedFields(latestVersion, `the latest version of '${subject}'`);
 
   if (isImport) return planNewVersion(state, registration, candidate);
   const metadata = chooseMetadata(state, registration);
   return planCompatibleVersion(state, registration, { ...candidate, metadata }, liveVersions);
 }
 
+function checkIdFitsMode(mode: Mode, { subject, request }: Registration): void {
+  if (mode === 'IMPORT' && request.id === undefined) {
+    const message = `The subject '${subject}' is in IMPORT mode, so send an id.`;
+    throw new RegistryError('notPermitted', message);
+  }
+  if (mode !== 'IMPORT' && request.id !== undefined) {
+    const message = `The subject '${subject}' takes ids only in IMPORT mode.`;
+    throw new RegistryError('notPermitted', message);
+  }
+}
+
 /** Selects the versions that agree with the id and the version number of a request. */
-function selectRequested(versions: readonly Version[], request: SchemaRequest): readonly Version[] {
-  if (hasVersionNumber(request)) {
+function selectRequestedVersions(
+  versions: readonly Version[],
+  request: SchemaRequest,
+): readonly Version[] {
+  if (isExplicitNumber(request.version)) {
     return versions.filter(({ id, version }) => version === request.version && id === request.id);
   }
   const candidates = request.version === LATEST_VERSION ? versions.slice(-1) : versions;
-  return request.id === NO_ID ? candidates : candidates.filter(({ id }) => id === request.id);
+  return request.id === undefined ? candidates : candidates.filter(({ id }) => id === request.id);
 }
 
 /** A new version inherits metadata. It gets `confluent:version` if the request names a version. */
 function chooseMetadata(state: State, { subject, request }: Registration): Metadata | undefined {
   const metadata = request.metadata ?? state.findLatest(subject)?.metadata;
-  if (request.version === NO_VERSION && getVersionProperty(metadata) === undefined) return metadata;
+  if (request.version === undefined && getVersionProperty(metadata) === undefined) return metadata;
   return addVersionProperty(metadata, state.getHighestVersionNumber(subject) + 1);
 }
 
@@ -93,7 +106,7 @@ async function planCompatibleVersion(
 ): Promise<Plan<NewVersion>> {
   const { subject, request, schemas } = registration;
   // With its inherited metadata, the schema may match a version that it did not match before.
-  if (request.version === NO_VERSION) {
+  if (request.version === undefined) {
     const existingId = findExistingId(state, candidate);
     const versions = liveVersions.filter(({ id }) => existingId === undefined || id === existingId);
     const match = await schemas.findMatch(state, versions, candidate);
@@ -142,25 +155,24 @@ export function planNewVersion(
     .listVersions(subject, { includeDeleted: true })
     .filter((stored) => stored.deleted && stored.id === id && stored.version < version)
     .filter((stored) => !isReferenced(state, stored))
-    .map(createTombstone);
+    .map(createVersionTombstone);
   return { changes: [createVersionChange(newVersion), ...tombstones], result: newVersion };
 }
 
 function chooseVersionNumber(state: State, { subject, request }: Registration): number {
   const nextNumber = state.getHighestVersionNumber(subject) + 1;
-  if (!hasVersionNumber(request)) return nextNumber;
-
   const { id, version } = request;
-  const isImport = id !== NO_ID;
+  if (!isExplicitNumber(version)) return nextNumber;
+
+  const isImport = id !== undefined;
   if (isImport || version === nextNumber) return version;
   throw new SchemaError(`The next version of '${subject}' is ${nextNumber}, not ${version}.`);
 }
 
 function chooseId(state: State, request: SchemaRequest, content: Content): number {
-  let { id } = request;
-  if (id === NO_ID) id = findExistingId(state, content) ?? state.maxId + 1;
+  const id = request.id ?? findExistingId(state, content) ?? state.maxId + 1;
 
-  const owner = state.byId.getFirst(id);
+  const owner = state.findById(id);
   if (owner !== undefined && !isIdentical(owner, content, computeGuid(content))) {
     throw new RegistryError('notPermitted', `The id ${id} belongs to another schema.`);
   }
@@ -174,8 +186,8 @@ function findExistingId(state: State, content: Content): number | undefined {
   return [...versions].find((stored) => isIdentical(stored, content, guid))?.id;
 }
 
-function hasVersionNumber({ version }: SchemaRequest): boolean {
-  return version !== NO_VERSION && version !== LATEST_VERSION;
+function isExplicitNumber(version: number | undefined): version is number {
+  return version !== undefined && version !== LATEST_VERSION;
 }
 
 function isReferenced(state: State, version: Version): boolean {

@@ -118,6 +118,7 @@ function createMount({ authorize, hosts = {} }: RegistryOptions, loadApi: () => 
   return {
     prefix: '',
     guards: [rejectWebPages, requireKnownHost(hosts)],
+    // `accept` takes all paths, because the routes load only with the first request.
     routes: [],
     accept,
     headers: { 'x-content-type-options': 'nosniff' },
@@ -135,13 +136,16 @@ function createInProcessSender(loadApi: () => Api): Send {
       }
       return { value: await loadApi().call({ method, path, query, body }) };
     } catch (error) {
-      if (error instanceof HttpError) return toErrorResponse(error, {});
+      if (error instanceof HttpError) return toErrorResponse(error);
       throw error;
     }
   };
 }
 
-/** A page that uses DNS rebinding sends neither header with a GET, so the host is checked too. */
+/**
+ * Keeps web pages from reaching the registry through the user's browser. A page that uses DNS
+ * rebinding sends neither header with a GET, so `requireKnownHost` has to stop that one.
+ */
 function rejectWebPages({ origin, 'sec-fetch-site': site = 'none' }: RequestHeaders): void {
   if (origin !== undefined || site !== 'none') {
     throw new HttpError(403, 'Web pages may not use the schema registry. Send no Origin header.');
@@ -181,7 +185,7 @@ function parseMediaTypes(header: RequestHeaders[string]): string[] {
 }
 
 /** An error that has none of Confluent's codes gets its HTTP status as `error_code`. */
-function toErrorResponse(error: HttpError, requestHeaders: RequestHeaders) {
+function toErrorResponse(error: HttpError, requestHeaders: RequestHeaders = {}) {
   const { status, message, headers, fields } = error;
   const mediaType = chooseResponseType(requestHeaders) ?? 'application/json';
   return {

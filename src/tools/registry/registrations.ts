@@ -65,9 +65,11 @@ async function tryRegister(
 function listCheckInputs(state: State, { subject, request }: Registration): unknown[] {
   const referencedVersions = request.references.map((reference) => state.find(reference));
   return [
+    // A new replay of the topic replaces the whole state.
     state,
     resolveMode(state, subject),
     resolveConfig(state, subject),
+    // The highest version decides the next number, even if it is soft-deleted.
     state.subjects.get(subject)?.at(-1),
     ...state.listVersions(subject),
     ...referencedVersions,

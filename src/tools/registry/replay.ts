@@ -2,7 +2,7 @@
  * Decodes the batches of `_schemas`, and applies their records to a state. It logs and skips what
  * is malformed or too large, because one bad record must not make the registry unusable.
  */
-import type { Offset } from '../../base/ids';
+import type { Offset, Uuid } from '../../base/ids';
 import type { Steps } from '../../base/steps';
 import { errorMessage } from '../../base/system-error';
 import type { Logger } from '../../platform/platform';
@@ -14,8 +14,9 @@ import { isTooComplex, type JsonFields } from './json';
 import { isInt32AtLeast } from './model';
 import { BadRecordError, RegistryFullError, State, type Writer } from './state';
 
-// The event loop parses a key or a value at once, and decompresses a batch at once.
+/** The event loop parses a key or a value without a pause. */
 export const MAX_RECORD_BYTES = 4 * 1024 * 1024;
+/** The event loop decompresses a batch without a pause. */
 const MAX_BATCH_BYTES = 32 * 1024 * 1024;
 /** Ten times what librdkafka sends by default. Skipping a million one by one takes seconds. */
 const MAX_BATCH_RECORDS = 100_000;
@@ -28,37 +29,69 @@ const SEARCH_STEP_BYTES = 64 * 1024;
 /** The chunks that are searched for ids overlap by this much, so that no id is split. */
 const SEARCH_OVERLAP_BYTES = 100;
 
+/** What became of a batch that an ottla registry has written. */
+export interface BatchOutcome {
+  /** The random string in the batch's last record, by which its writer recognizes it. */
+  readonly receipt: string;
+  /** False if the replay has skipped any of its records. */
+  readonly isApplied: boolean;
+}
+
 interface ReplayOptions {
   readonly topic: string;
   readonly log: Logger;
-  /** Gets the receipt that ends a batch, and whether all records before it were applied. */
-  readonly onReceipt: (receipt: string, isApplied: boolean) => void;
+  readonly onReceipt: (outcome: BatchOutcome) => void;
 }
 
 /** One pass over the topic from its start, which continues as the topic grows. */
 export class Replay {
-  /** The offset to read next. */
-  offset: Offset;
-  /** The end of the last batch that a registry of ottla wrote. It decides the next producer id. */
-  turn: Offset;
-  /** Whether compaction has removed records before they were read. */
-  hasGaps = false;
-  /** Whether another product has written to the topic. */
-  hasOtherWriters = false;
+  #nextOffset: Offset;
+  #turn: Offset;
+  #hasGaps = false;
+  #hasOtherWriters = false;
 
   constructor(
     private readonly options: ReplayOptions,
     readonly state: State,
     /** Undefined while the topic does not exist. */
-    readonly topicId?: string,
+    readonly topicId?: Uuid,
     readonly startOffset: Offset = 0,
   ) {
-    this.offset = startOffset;
-    this.turn = startOffset;
+    this.#nextOffset = startOffset;
+    this.#turn = startOffset;
+  }
+
+  get nextOffset(): Offset {
+    return this.#nextOffset;
+  }
+
+  /** The end of the last batch that a registry of ottla wrote. It decides the next producer id. */
+  get turn(): Offset {
+    return this.#turn;
+  }
+
+  /** Whether compaction has removed records before they were read. */
+  get hasGaps(): boolean {
+    return this.#hasGaps;
+  }
+
+  /** Whether another product has written to the topic. */
+  get hasOtherWriters(): boolean {
+    return this.#hasOtherWriters;
+  }
+
+  /** Moves past the offsets before `endOffset`, whose records compaction has removed. */
+  skipGap(endOffset: Offset): void {
+    this.#nextOffset = endOffset;
+    this.#hasGaps = true;
+  }
+
+  forgetGaps(): void {
+    this.#hasGaps = false;
   }
 
   /** Creates a replay with an empty state. It keeps the highest id, so that no id is used twice. */
-  createSuccessor(topicId?: string, startOffset?: Offset): Replay {
+  createSuccessor(topicId?: Uuid, startOffset?: Offset): Replay {
     const state = new State(this.state.maxId, this.state.maxBytes);
     return new Replay(this.options, state, topicId, startOffset);
   }
@@ -67,19 +100,19 @@ export class Replay {
   *applyBatches(bytes: Uint8Array, positions: readonly number[]): Steps {
     for (const position of positions) {
       const endOffset = batch.lastOffset(bytes, position) + 1;
-      if (batch.recordCount(bytes, position) < endOffset - this.offset) this.hasGaps = true;
+      if (batch.recordCount(bytes, position) < endOffset - this.#nextOffset) this.#hasGaps = true;
 
       const writer = batch.producerId(bytes, position) >= FIRST_PRODUCER_ID ? 'registry' : 'other';
       try {
         yield* this.#applyRecords(decodeBatch(bytes, position), writer);
       } catch (error) {
         if (!isBadData(error)) throw error;
-        this.#logSkippedRecord(this.offset, error);
+        this.#logSkippedRecord(this.#nextOffset, error);
       }
 
-      this.offset = endOffset;
-      if (writer === 'registry') this.turn = endOffset;
-      else this.hasOtherWriters = true;
+      this.#nextOffset = endOffset;
+      if (writer === 'registry') this.#turn = endOffset;
+      else this.#hasOtherWriters = true;
     }
   }
 
@@ -88,7 +121,7 @@ export class Replay {
     for (const record of records) {
       try {
         const receipt = yield* this.#applyRecord(record, writer);
-        if (receipt !== undefined) this.options.onReceipt(receipt, areAllApplied);
+        if (receipt !== undefined) this.options.onReceipt({ receipt, isApplied: areAllApplied });
       } catch (error) {
         if (!isBadData(error)) throw error;
         areAllApplied = false;
@@ -167,8 +200,5 @@ function* parseFields(bytes: Buffer | null): Steps<JsonFields> {
 
 /** Whether the contents of the topic have caused an error, and not a bug. */
 function isBadData(error: unknown): error is Error {
-  return (
-    error instanceof BadRecordError ||
-    error instanceof CorruptRecordError
-  );
+  return error instanceof BadRecordError || error instanceof CorruptRecordError;
 }

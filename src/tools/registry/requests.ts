@@ -29,16 +29,17 @@ const DECIMAL_INTEGER = /^[+-]?\d+$/;
 /** `:.:` or a lone `:.` is the default context. `:*:` stands for all, which is the same here. */
 const DEFAULT_CONTEXT_PREFIX = /^:(\.:|\*:|\.$)/;
 
-// Confluent's values for a request that names no id, and for one that names no version.
-export const NO_ID = -1;
-export const NO_VERSION = 0;
+/** Clients may send this id instead of leaving the field out. */
+const NO_ID = -1;
+/** Clients may send this version instead of leaving the field out. */
+const NO_VERSION = 0;
 
 /** The body of a request that registers, looks up or checks a schema. */
 export interface SchemaRequest extends Content {
-  /** The id that an import wants for the schema, or NO_ID. */
-  readonly id: number;
-  /** It can be NO_VERSION. With LATEST_VERSION, only that version counts as the same schema. */
-  readonly version: number;
+  /** The id that an import wants for the schema. */
+  readonly id: number | undefined;
+  /** The number to register under. With LATEST_VERSION, older versions never count as a match. */
+  readonly version: number | undefined;
   readonly normalize: boolean;
 }
 
@@ -48,6 +49,7 @@ export function* parseBody(text: string): Steps<JsonFields> {
 
   let body: unknown;
   try {
+    // An empty body gets the same response as `null`.
     body = JSON.parse(text.trim() || 'null');
   } catch (error) {
     throw new HttpError(400, `The body is not JSON: ${errorMessage(error)}.`);
@@ -64,8 +66,8 @@ export function parseSchemaFields(body: JsonFields): Omit<SchemaRequest, 'normal
     schemaType: readSchemaType(body),
     references: readReferences(body),
     schema: readString(body, 'schema') ?? '',
-    id: readInteger(body, 'id') ?? NO_ID,
-    version: readInteger(body, 'version') ?? NO_VERSION,
+    id: readInteger(body, 'id', NO_ID),
+    version: readInteger(body, 'version', NO_VERSION),
     metadata: readMetadata(body),
   };
 }
@@ -83,10 +85,11 @@ export function readString(body: JsonFields, name: string): string | undefined {
   throw new HttpError(400, `'${name}' must be a string. Put JSON into a string, with escapes.`);
 }
 
-function readInteger(body: JsonFields, name: string): number | undefined {
+function readInteger(body: JsonFields, name: string, absentValue: number): number | undefined {
   const text = readString(body, name);
   if (text === undefined) return undefined;
   const value = Number(text);
+  if (value === absentValue) return undefined;
   if (isInt32AtLeast(value, -1)) return value;
   throw new HttpError(400, `'${name}' must be an integer from -1 to ${MAX_INT32}.`);
 }
@@ -153,8 +156,8 @@ export function parseVersionNumber(text: string): number {
   const word = text.trim().toLowerCase();
   if (word === 'latest') return LATEST_VERSION;
 
-  const number = DECIMAL_INTEGER.test(word) ? Number(word) : undefined;
-  if (number === LATEST_VERSION || isInt32AtLeast(number, 1)) return number;
+  const version = DECIMAL_INTEGER.test(word) ? Number(word) : undefined;
+  if (version === LATEST_VERSION || isInt32AtLeast(version, 1)) return version;
   throw new RegistryError(
     'invalidVersion',
     `'${text}' is not a valid version. Use a number from 1 to ${MAX_INT32}, or "latest".`,

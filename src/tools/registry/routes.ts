@@ -35,7 +35,7 @@ type RouteHandler = (call: Call) => unknown;
 
 interface Route {
   readonly method: string;
-  /** It has a named group for each placeholder. */
+  /** Matches a whole path, with a named group for each placeholder. */
   readonly pattern: RegExp;
   readonly handler: RouteHandler;
 }
@@ -93,13 +93,14 @@ const HANDLERS: Readonly<Record<string, RouteHandler>> = {
   'GET /v1/metadata/id': getClusterIds,
   'GET /v1/metadata/version': () => ({ version: API_VERSION, commitId: 'ottla' }),
   'GET /v1/metadata/deployment': () => ({ attributes: [] }),
+  // ottla stores no associations, so a lookup finds none, and any other request for them fails.
   'GET /associations/resources/*': () => [],
   'GET /associations/subjects/*': () => [],
-  '* /associations/*': rejectAsUnsupported('associations'),
-  '* /contexts/:context/*': rejectAsUnsupported('contexts'),
-  '* /dek-registry/*': rejectAsUnsupported('encryption'),
-  '* /exporters/*': rejectAsUnsupported('exporters'),
-  'POST /subjects/:subject/versions/:version/tags': rejectAsUnsupported('tags'),
+  '* /associations/*': createUnsupportedHandler('associations'),
+  '* /contexts/:context/*': createUnsupportedHandler('contexts'),
+  '* /dek-registry/*': createUnsupportedHandler('encryption'),
+  '* /exporters/*': createUnsupportedHandler('exporters'),
+  'POST /subjects/:subject/versions/:version/tags': createUnsupportedHandler('tags'),
 };
 
 const ROUTES = Object.entries(HANDLERS).map(([key, handler]) => compileRoute(key, handler));
@@ -151,6 +152,6 @@ async function getClusterIds({ store }: Call) {
   return { scope: { path: [], clusters }, id: '' };
 }
 
-function rejectAsUnsupported(feature: string): RouteHandler {
+function createUnsupportedHandler(feature: string): RouteHandler {
   return () => Promise.reject(new UnsupportedError(feature));
 }

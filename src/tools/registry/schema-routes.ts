@@ -9,7 +9,8 @@ import {
   omitEmptyReferences,
   paginate,
   readPathParameter,
-  selectVisible,
+  selectVisibleVersions,
+  type VersionResponse,
 } from './call';
 import { RegistryError } from './errors';
 import { DEFAULT_CONTEXT, MAX_INT32, type SubjectVersion, type Version } from './model';
@@ -21,7 +22,7 @@ import type { Store } from './store';
 const ID_PATTERN = /^[+-]?\d{1,10}$/;
 
 /** Lists the versions of all subjects, or with `latestOnly` the last version of each. */
-export async function listSchemas(call: Call) {
+export async function listSchemas(call: Call): Promise<Iterable<VersionResponse>> {
   const includeDeleted = hasFlag(call, 'deleted');
   const isLatestOnly = hasFlag(call, 'latestOnly');
   const state = await call.store.read();
@@ -37,7 +38,7 @@ export async function listSchemas(call: Call) {
 }
 
 /** Copies each version only when the client is ready for it. */
-function* copyLazily(versions: readonly Version[]) {
+function* copyLazily(versions: readonly Version[]): Iterable<VersionResponse> {
   for (const version of versions) yield omitEmptyReferences(version);
 }
 
@@ -47,13 +48,14 @@ export async function getSchemaById(call: Call) {
   const preferredSubject = stripContext(call.query.get('subject') ?? '');
   const stored = await findPreferringCache(call.store, (state) => {
     const preferredVersions = state.subjects.get(preferredSubject);
-    return preferredVersions?.find((version) => version.id === id) ?? state.byId.getFirst(id);
+    return preferredVersions?.find((version) => version.id === id) ?? state.findById(id);
   });
   if (stored === undefined) throw createNotFoundError(readPathParameter(call, 'id'));
 
   const state = call.store.cachedState;
   const maxId = hasFlag(call, 'fetchMaxId') ? state.maxId : undefined;
   const response = await formatVersion(call, state, stored);
+  // Confluent's response does not repeat the id, and undefined fields are not sent.
   return { ...response, id: undefined, maxId };
 }
 
@@ -61,7 +63,7 @@ export async function getSchemaById(call: Call) {
 export async function getSchemaByGuid(call: Call) {
   const { store } = call;
   const guid = readPathParameter(call, 'guid');
-  const stored = await findPreferringCache(store, (state) => findByGuid(state, guid));
+  const stored = await findPreferringCache(store, (state) => state.findByGuid(guid));
   if (stored === undefined) throw createNotFoundError(guid);
 
   const { subject, version, id, ...schema } = await formatVersion(call, store.cachedState, stored);
@@ -70,7 +72,8 @@ export async function getSchemaByGuid(call: Call) {
 
 /** Lists the id of a GUID in each context. ottla has only the default context. */
 export async function listIdsOfGuid(call: Call) {
-  const stored = findByGuid(await call.store.read(), readPathParameter(call, 'guid'));
+  const state = await call.store.read();
+  const stored = state.findByGuid(readPathParameter(call, 'guid'));
   return stored === undefined ? [] : [{ context: DEFAULT_CONTEXT, id: stored.id }];
 }
 
@@ -92,7 +95,7 @@ async function findVersionsOfId(call: Call): Promise<Version[]> {
   const state = await call.store.read();
   const versions = state.byId.get(id);
   if (versions === undefined) throw createNotFoundError(id);
-  return selectVisible(call, versions);
+  return selectVisibleVersions(call, versions);
 }
 
 /**
@@ -103,15 +106,13 @@ async function findPreferringCache(
   store: Store,
   findVersion: (state: State) => Version | undefined,
 ): Promise<Version | undefined> {
-  if (findVersion(store.cachedState) !== undefined) {
+  const isCached = findVersion(store.cachedState) !== undefined;
+  if (isCached) {
+    // The read may show that the version has been deleted permanently.
     const version = findVersion(await store.readOrUseCache());
     if (version !== undefined) return version;
   }
   return findVersion(await store.read());
-}
-
-function findByGuid(state: State, guid: string): Version | undefined {
-  return state.byGuid.getFirst(guid.toLowerCase());
 }
 
 function readId(call: Call): number {

@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { nextTurn } from '../../base/next-turn';
 import type { StepClock } from '../../base/steps';
 import {
+  abbreviate,
   type Form,
   SchemaError,
   type SchemaIdentity,
@@ -46,7 +47,10 @@ export type Candidate = Content & Partial<Pick<SchemaIdentity, 'identity' | 'val
  */
 export type ReserveMemory = (value: unknown) => void;
 
-/** All requests share the fingerprints of stored versions, so that each is parsed only once. */
+/**
+ * A fingerprint is a hash that is equal for equivalent schemas, or undefined for an invalid schema.
+ * All requests share those of stored versions, so that each version is parsed only once.
+ */
 const fingerprints = new WeakMap<Version, string | undefined>();
 
 /** Parses and compares schemas for one request. It rejects with an HttpError or a SchemaError. */
@@ -91,7 +95,7 @@ export class Schemas {
   }
 
   /** Like `findMatch`, but a schema without metadata also matches with what it would inherit. */
-  async lookUp(
+  async findMatchWithInheritance(
     state: State,
     subject: string,
     versions: readonly Version[],
@@ -161,7 +165,11 @@ export class Schemas {
     oldVersion: Version,
   ): Promise<string[]> {
     try {
-      return await this.#compare(level, newSource, await this.#loadSource(state, oldVersion));
+      return await this.#compareSources(
+        level,
+        newSource,
+        await this.#loadSource(state, oldVersion),
+      );
     } catch (error) {
       if (!(error instanceof SchemaError)) throw error;
       // Anybody who may write to the topic can store a schema that is not valid.
@@ -173,7 +181,7 @@ export class Schemas {
     }
   }
 
-  async #compare(
+  async #compareSources(
     level: string,
     newSource: SchemaSource,
     oldSource: SchemaSource,
@@ -198,7 +206,6 @@ export class Schemas {
     );
   }
 
-  /** Computes a hash that is equal for equivalent schemas, or undefined for an invalid schema. */
   async #computeFingerprint(state: State, candidate: Candidate): Promise<string | undefined> {
     const identity = candidate.identity ?? (await this.#tryIdentify(state, candidate));
     if (identity === undefined) return undefined;
@@ -237,8 +244,7 @@ function mayBeEquivalent(stored: Version, candidate: Content): boolean {
 }
 
 function describeComparison({ version, schema }: Version, level: string): string[] {
-  const isTooLong = schema.length > MAX_QUOTED_LENGTH;
-  const quote = isTooLong ? `${schema.slice(0, MAX_QUOTED_LENGTH)}…` : schema;
+  const quote = abbreviate(schema, MAX_QUOTED_LENGTH);
   return [
     `{oldSchemaVersion: ${version}}`,
     `{oldSchema: '${quote}'}`,

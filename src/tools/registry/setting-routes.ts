@@ -5,11 +5,19 @@
 import { COMPATIBILITY_LEVELS } from '../../base/compatibility-levels';
 import { inTurns, type Steps } from '../../base/steps';
 import { type Call, hasFlag } from './call';
-import { createScopeChange, type Plan } from './changes';
+import { createScopeChange, createScopeTombstone, type Plan } from './changes';
 import { createImportTombstones } from './deletions';
 import { RegistryError, UnknownSubjectError, UnsupportedError } from './errors';
 import type { JsonFields } from './json';
-import { type Config, DEFAULT_MODE, GLOBAL_SCOPE, MODES, type Scope } from './model';
+import {
+  type Config,
+  DEFAULT_MODE,
+  GLOBAL_SCOPE,
+  isMode,
+  MODES,
+  type Mode,
+  type Scope,
+} from './model';
 import { checkSubjectName, readString, stripContext } from './requests';
 import type { State } from './state';
 import { checkCapacity, checkWritable, resolveConfig, resolveMode } from './subjects';
@@ -19,7 +27,7 @@ export async function getConfig(call: Call): Promise<Config> {
   const scope = readScope(call);
   const state = await call.store.read();
   if (state.configs.has(scope) || mayUseDefault(call, scope)) {
-    return describeConfig(call, state, scope);
+    return getEffectiveConfig(call, state, scope);
   }
   const message = `The subject '${scope}' has no compatibility level of its own.`;
   throw new RegistryError('noConfig', message);
@@ -30,6 +38,7 @@ export async function putConfig(call: Call): Promise<JsonFields> {
   const scope = readScope(call);
   if (scope !== GLOBAL_SCOPE) checkSubjectName(scope);
   const config = await call.store.write((state) => planConfigUpdate(state, scope, call.body));
+  // The merged config would reveal stored fields to a client that may only write.
   if (!call.mayRead) return call.body;
 
   // Confluent's API calls the level `compatibility` in a PUT, and `compatibilityLevel` elsewhere.
@@ -75,18 +84,18 @@ export function deleteConfig(call: Call): Promise<Config> {
     if (scope !== GLOBAL_SCOPE && !hasConfig) throw new UnknownSubjectError(scope);
     checkWritable(state, scope);
 
-    const changes = hasConfig ? [createScopeChange('CONFIG', scope, null)] : [];
-    return { changes, result: call.mayRead ? describeConfig(call, state, scope) : {} };
+    const changes = hasConfig ? [createScopeTombstone('CONFIG', scope)] : [];
+    return { changes, result: call.mayRead ? getEffectiveConfig(call, state, scope) : {} };
   });
 }
 
-function describeConfig({ schemas }: Call, state: State, scope: Scope): Config {
+function getEffectiveConfig({ schemas }: Call, state: State, scope: Scope): Config {
   const config = resolveConfig(state, scope);
   return { ...config, compatibilityLevel: config.compatibilityLevel ?? schemas.defaultLevel };
 }
 
 /** Returns the mode of a scope. A subject falls back on the global one only if asked to. */
-export async function getMode(call: Call): Promise<{ mode: string }> {
+export async function getMode(call: Call): Promise<{ mode: Mode }> {
   const scope = readScope(call);
   const state = await call.store.read();
   const mode = mayUseDefault(call, scope) ? resolveMode(state, scope) : state.modes.get(scope);
@@ -95,7 +104,7 @@ export async function getMode(call: Call): Promise<{ mode: string }> {
 }
 
 /** Sets the mode of a scope, or removes it if the body has none. */
-export async function putMode(call: Call): Promise<{ mode: string | undefined }> {
+export async function putMode(call: Call): Promise<{ mode: Mode | undefined }> {
   const scope = readScope(call);
   if (scope !== GLOBAL_SCOPE) checkSubjectName(scope);
   const mode = await call.store.write((state) =>
@@ -104,12 +113,12 @@ export async function putMode(call: Call): Promise<{ mode: string | undefined }>
   return { mode };
 }
 
-function* planModeUpdate(call: Call, state: State, scope: Scope): Steps<Plan<string | undefined>> {
+function* planModeUpdate(call: Call, state: State, scope: Scope): Steps<Plan<Mode | undefined>> {
   const mode = readString(call.body, 'mode')?.toUpperCase();
   if (mode === undefined) {
-    return { changes: [createScopeChange('MODE', scope, null)], result: undefined };
+    return { changes: [createScopeTombstone('MODE', scope)], result: undefined };
   }
-  if (!MODES.includes(mode)) {
+  if (!isMode(mode)) {
     throw new RegistryError('invalidMode', `Invalid mode. Use ${MODES.join(', ')}.`);
   }
   if (scope !== GLOBAL_SCOPE && !state.modes.has(scope)) checkCapacity(state);
@@ -124,7 +133,7 @@ function* planModeUpdate(call: Call, state: State, scope: Scope): Steps<Plan<str
  * Removes the mode of a scope, and returns what it was. For the whole registry, the parameter
  * `recursive` also removes the modes of all subjects.
  */
-export function deleteMode(call: Call): Promise<{ mode: string }> {
+export function deleteMode(call: Call): Promise<{ mode: Mode }> {
   const scope = readScope(call);
   const isRecursive = scope === GLOBAL_SCOPE && hasFlag(call, 'recursive');
   return call.store.write((state) => {
@@ -133,7 +142,7 @@ export function deleteMode(call: Call): Promise<{ mode: string }> {
 
     const changes = [...state.modes.keys()]
       .filter((modeScope) => isRecursive || modeScope === scope)
-      .map((modeScope) => createScopeChange('MODE', modeScope, null));
+      .map((modeScope) => createScopeTombstone('MODE', modeScope));
     return { changes, result: { mode: mode ?? DEFAULT_MODE } };
   });
 }

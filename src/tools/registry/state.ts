@@ -16,10 +16,11 @@ import {
   computeGuid,
   GLOBAL_SCOPE,
   isInt32AtLeast,
+  isMode,
   isReference,
   LATEST_VERSION,
   MAX_SUBJECT_LENGTH,
-  MODES,
+  type Mode,
   type Scope,
   type SubjectVersion,
   type Version,
@@ -54,40 +55,68 @@ export class RegistryFullError extends BadRecordError {
 
 /** All versions, configs and modes. The public collections include soft-deleted versions. */
 export class State {
-  readonly subjects = new VersionLists();
-  readonly byId = new VersionIndex<number>();
-  readonly byGuid = new VersionIndex<string>();
-  readonly configs = new Map<Scope, Config>();
-  readonly modes = new Map<Scope, string>();
+  readonly #allVersions = new VersionLists();
+  readonly #byId = new VersionIndex<number>();
+  readonly #byGuid = new VersionIndex<string>();
+  readonly #configs = new Map<Scope, Config>();
+  readonly #modes = new Map<Scope, Mode>();
   /** The versions that have a reference, by the `toTargetKey` of that reference. */
   readonly #referrers = new VersionIndex<string>();
   // With these two, the deletion of a subject visits only the versions that it changes.
-  readonly #liveBySubject = new VersionLists();
+  readonly #liveVersions = new VersionLists();
   readonly #deletedBySubject = new VersionIndex<string>();
-  /** An estimate of the memory that the state takes. */
-  sizeInBytes = 0;
+  #sizeInBytes = 0;
+  #maxId: number;
+
+  // These are read-only views, because only `apply` may change the collections.
+  readonly subjects = this.#allVersions.bySubject;
+  readonly byId = this.#byId.byKey;
+  readonly byGuid = this.#byGuid.byKey;
+  readonly configs: ReadonlyMap<Scope, Config> = this.#configs;
+  readonly modes: ReadonlyMap<Scope, Mode> = this.#modes;
 
   constructor(
-    /** The highest id that has ever been in use. */
-    public maxId: number,
+    maxId: number,
     readonly maxBytes = DEFAULT_REGISTRY_BYTES,
-  ) {}
+  ) {
+    this.#maxId = maxId;
+  }
+
+  /** The highest id that has ever been in use. */
+  get maxId(): number {
+    return this.#maxId;
+  }
+
+  /** An estimate of the memory that the state takes. */
+  get sizeInBytes(): number {
+    return this.#sizeInBytes;
+  }
 
   /** Returns a copy of the list of a subject's versions, with the oldest first. */
   listVersions(subject: string, { includeDeleted = false } = {}): Version[] {
-    const lists = includeDeleted ? this.subjects : this.#liveBySubject;
-    return lists.get(subject)?.slice() ?? [];
+    const lists = includeDeleted ? this.#allVersions : this.#liveVersions;
+    return lists.bySubject.get(subject)?.slice() ?? [];
   }
 
   /** Finds a version, even a soft-deleted one. Its number can be LATEST_VERSION. */
   find(target: SubjectVersion): Version | undefined {
     if (target.version === LATEST_VERSION) return this.findLatest(target.subject);
-    return this.subjects.find(target);
+    return this.#allVersions.find(target);
+  }
+
+  /** Finds the version that was stored first among those with this id. */
+  findById(id: number): Version | undefined {
+    return this.#byId.getFirst(id);
+  }
+
+  /** Like `findById`, for a GUID in upper or lower case. */
+  findByGuid(guid: string): Version | undefined {
+    return this.#byGuid.getFirst(guid.toLowerCase());
   }
 
   /** Finds the latest version of a subject that is not deleted. */
   findLatest(subject: string): Version | undefined {
-    return this.#liveBySubject.get(subject)?.at(-1);
+    return this.#liveVersions.bySubject.get(subject)?.at(-1);
   }
 
   /** Returns the highest version number of a subject, even a soft-deleted one, or else 0. */
@@ -97,12 +126,12 @@ export class State {
 
   /** Returns the versions that have a reference to this one, including soft-deleted ones. */
   getReferrers(target: SubjectVersion): ReadonlySet<Version> {
-    return this.#referrers.get(toTargetKey(target)) ?? new Set();
+    return this.#referrers.byKey.get(toTargetKey(target)) ?? new Set();
   }
 
   /** Makes sure that no new schema gets this id or a lower one. */
   reserveId(id: number): void {
-    this.maxId = Math.max(this.maxId, id);
+    this.#maxId = Math.max(this.#maxId, id);
   }
 
   /**
@@ -119,15 +148,20 @@ export class State {
     switch (key.keytype) {
       case 'SCHEMA': {
         const target = parseVersionKey(scope, key);
-        if (value === null) this.#removeVersion(target);
-        else this.#putVersion(this.#parseVersion(target, value, timestampMs), writer);
+        if (value === null) {
+          this.#removeVersion(target);
+        } else {
+          // The writer may have given out the id, even if the rest of its record is malformed.
+          if (isInt32AtLeast(value.id, 0)) this.reserveId(value.id);
+          this.#putVersion(this.#parseVersion(target, value, timestampMs), writer);
+        }
         break;
       }
       case 'CONFIG':
-        this.#putSetting(this.configs, scope, parseConfig(value), writer);
+        this.#putSetting(this.#configs, scope, parseConfig(value), writer);
         break;
       case 'MODE':
-        this.#putSetting(this.modes, scope, parseMode(value), writer);
+        this.#putSetting(this.#modes, scope, parseMode(value), writer);
         break;
       case 'DELETE_SUBJECT':
         if (value !== null) yield* this.#softDeleteUpTo(scope, value.version);
@@ -138,11 +172,9 @@ export class State {
     }
   }
 
-  /** Reserves the id even if the rest is malformed, because its writer may have given it out. */
   #parseVersion(target: SubjectVersion, value: JsonFields, timestampMs: number): Version {
     const { id, schema, ruleSet } = value;
     if (!isInt32AtLeast(id, 0)) throw new BadRecordError('bad id');
-    this.reserveId(id);
 
     const references = value.references ?? [];
     const schemaType = value.schemaType ?? 'AVRO';
@@ -150,7 +182,7 @@ export class State {
     if (typeof schema !== 'string' || typeof schemaType !== 'string' || !areReferencesValid) {
       throw new BadRecordError('bad schema or references');
     }
-    const schemaWithSameId = this.byId.getFirst(id)?.schema;
+    const schemaWithSameId = this.#byId.getFirst(id)?.schema;
     if (schemaWithSameId !== undefined && schemaWithSameId !== schema) {
       throw new BadRecordError(`another schema has the id ${id}`);
     }
@@ -170,23 +202,23 @@ export class State {
   }
 
   #putVersion(newVersion: Version, writer: Writer): void {
-    const oldVersion = this.subjects.find(newVersion);
+    const oldVersion = this.#allVersions.find(newVersion);
     if (this.#isFullFor(writer) && needsMoreMemory(newVersion, oldVersion)) {
       throw new RegistryFullError();
     }
 
-    this.subjects.put(newVersion);
-    if (newVersion.deleted) this.#liveBySubject.remove(newVersion);
-    else this.#liveBySubject.put(newVersion);
+    this.#allVersions.put(newVersion);
+    if (newVersion.deleted) this.#liveVersions.remove(newVersion);
+    else this.#liveVersions.put(newVersion);
     if (oldVersion !== undefined) this.#removeFromIndexes(oldVersion);
     this.#addToIndexes(newVersion);
   }
 
   #removeVersion(target: SubjectVersion): void {
-    const version = this.subjects.find(target);
+    const version = this.#allVersions.find(target);
     if (version === undefined) return;
-    this.subjects.remove(target);
-    this.#liveBySubject.remove(target);
+    this.#allVersions.remove(target);
+    this.#liveVersions.remove(target);
     this.#removeFromIndexes(version);
   }
 
@@ -194,7 +226,7 @@ export class State {
     if (scope === GLOBAL_SCOPE || !isInt32AtLeast(lastNumber, 0)) {
       throw new BadRecordError('bad version');
     }
-    for (const version of this.#liveBySubject.removeRange(scope, 1, lastNumber)) {
+    for (const version of this.#liveVersions.removeRange(scope, 1, lastNumber)) {
       version.deleted = true;
       this.#deletedBySubject.add(scope, version);
       yield;
@@ -202,9 +234,9 @@ export class State {
   }
 
   *#removeSoftDeleted(scope: Scope): Steps {
-    const subjects = scope === GLOBAL_SCOPE ? this.#deletedBySubject.keys() : [scope];
+    const subjects = scope === GLOBAL_SCOPE ? this.#deletedBySubject.byKey.keys() : [scope];
     for (const subject of subjects) {
-      const versions = this.#deletedBySubject.get(subject) ?? [];
+      const versions = this.#deletedBySubject.byKey.get(subject) ?? [];
       // Removing from the end of a list moves fewer of its items.
       for (const version of [...versions].reverse()) {
         this.#removeVersion(version);
@@ -224,33 +256,33 @@ export class State {
     const newBytes = estimateSettingBytes(scope, value);
     if (this.#isFullFor(writer) && newBytes > oldBytes) throw new RegistryFullError();
 
-    this.sizeInBytes += newBytes - oldBytes;
+    this.#sizeInBytes += newBytes - oldBytes;
     if (value === undefined) settings.delete(scope);
     else settings.set(scope, value);
   }
 
   #isFullFor(writer: Writer): boolean {
-    return this.sizeInBytes >= CAPACITY_FACTORS[writer] * this.maxBytes;
+    return this.#sizeInBytes >= CAPACITY_FACTORS[writer] * this.maxBytes;
   }
 
   #addToIndexes(version: Version): void {
-    this.sizeInBytes += estimateVersionBytes(version);
-    if (!this.byId.has(version.id)) this.sizeInBytes += estimateBytes(version.schema);
+    this.#sizeInBytes += estimateVersionBytes(version);
+    if (!this.byId.has(version.id)) this.#sizeInBytes += estimateBytes(version.schema);
 
-    this.byId.add(version.id, version);
-    this.byGuid.add(version.guid, version);
+    this.#byId.add(version.id, version);
+    this.#byGuid.add(version.guid, version);
     if (version.deleted) this.#deletedBySubject.add(version.subject, version);
     for (const target of version.references) this.#referrers.add(toTargetKey(target), version);
   }
 
   #removeFromIndexes(version: Version): void {
-    this.byId.remove(version.id, version);
-    this.byGuid.remove(version.guid, version);
+    this.#byId.remove(version.id, version);
+    this.#byGuid.remove(version.guid, version);
     if (version.deleted) this.#deletedBySubject.remove(version.subject, version);
     for (const target of version.references) this.#referrers.remove(toTargetKey(target), version);
 
-    this.sizeInBytes -= estimateVersionBytes(version);
-    if (!this.byId.has(version.id)) this.sizeInBytes -= estimateBytes(version.schema);
+    this.#sizeInBytes -= estimateVersionBytes(version);
+    if (!this.byId.has(version.id)) this.#sizeInBytes -= estimateBytes(version.schema);
   }
 }
 
@@ -276,10 +308,10 @@ function parseConfig(value: JsonFields | null): Config | undefined {
   return config;
 }
 
-function parseMode(value: JsonFields | null): string | undefined {
+function parseMode(value: JsonFields | null): Mode | undefined {
   if (value === null) return undefined;
   const { mode } = value;
-  if (typeof mode !== 'string' || !MODES.includes(mode)) throw new BadRecordError('unknown mode');
+  if (!isMode(mode)) throw new BadRecordError('unknown mode');
   return mode;
 }
 

@@ -1,10 +1,12 @@
 /**
  * Reads and writes `_schemas` as a client of any Kafka. Any number of registries can write, because
  * each append is a compare-and-swap: writers that have read the same log use the same producer id
- * and sequence, so the partition accepts only the first of their batches. See
+ * and sequence, so the partition accepts only the first of their batches. That producer id derives
+ * from the turn, the offset after the last batch of any ottla registry. A writer learns whether it
+ * has won by looking in the log for its receipt, a random string at the end of its batch. See
  * docs/decisions/schema-registry.md.
  */
-import type { Offset } from '../../base/ids';
+import type { NodeId, Offset } from '../../base/ids';
 import { Mutex } from '../../base/mutex';
 import { inTurns } from '../../base/steps';
 import { clientWallMs, type Platform } from '../../platform/platform';
@@ -22,10 +24,11 @@ import {
   isTemporary,
   orError,
 } from '../admin/cluster-client';
+import { NO_LEADER } from '../admin/partitions';
 import { HttpError } from '../http/types';
 import { type Change, encodeBatch, type Plan, takeFirstBatch } from './changes';
 import { RegistryError } from './errors';
-import { MAX_RECORD_BYTES, Replay } from './replay';
+import { type BatchOutcome, MAX_RECORD_BYTES, Replay } from './replay';
 import { State } from './state';
 import {
   checkNoOtherOwner,
@@ -33,11 +36,12 @@ import {
   ensureUsableTopic,
   fetchOffsetRange,
   findLeader,
+  isSuperseded,
   type Leadership,
-  NO_TOPIC,
 } from './topic';
 
 const MAX_FETCH_BYTES = 256 * 1024;
+const ACKS_ALL = -1;
 const RECEIPT_BYTES = 8;
 /** The leader and one follower confirm a read, so that the crash of another delays nothing. */
 const READ_CONFIRMATIONS = 2;
@@ -59,7 +63,8 @@ type WriteBase = Readonly<Pick<Replay, 'state' | 'turn' | 'topicId'>>;
 /** Keeps the state of a registry in step with its topic. Its methods reject with an HttpError. */
 export class Store {
   #replay: Replay;
-  #leadership = NO_TOPIC;
+  /** Undefined before the first read, and while the topic does not exist. */
+  #leadership: Leadership | undefined;
   readonly #readMutex = new Mutex();
   /** The read that has not started yet. Concurrent callers share it. */
   #nextRead: Promise<void> | undefined;
@@ -72,9 +77,9 @@ export class Store {
     private readonly platform: Pick<Platform, 'clock' | 'random' | 'log'>,
     private readonly client: ClusterClient,
     private readonly topic: string,
-    maxBytes?: number,
+    maxBytes: number | undefined,
   ) {
-    const onReceipt = (receipt: string, isApplied: boolean): void => {
+    const onReceipt = ({ receipt, isApplied }: BatchOutcome): void => {
       if (this.#sentBatch?.receipt === receipt) this.#sentBatch.isApplied = isApplied;
     };
     this.#replay = new Replay({ topic, log: platform.log, onReceipt }, new State(0, maxBytes));
@@ -83,6 +88,11 @@ export class Store {
   /** The state as of the latest read, which may lack recent writes of other registries. */
   get cachedState(): State {
     return this.#replay.state;
+  }
+
+  /** A request to NO_LEADER fails with a retriable error. */
+  get #leaderId(): NodeId {
+    return this.#leadership?.leader ?? NO_LEADER;
   }
 
   /** Returns the state with all that any registry had acknowledged before this call. */
@@ -108,7 +118,7 @@ export class Store {
    * replicas must confirm the leader. If they name a new leader, the request runs again.
    */
   async runAndConfirmNotFound<Result>(runRequest: () => Promise<Result>): Promise<Result> {
-    const { topicId, leaderEpoch } = this.#leadership;
+    const oldLeadership = this.#leadership;
     try {
       return await runRequest();
     } catch (error) {
@@ -116,7 +126,8 @@ export class Store {
       const leadership = await this.#retry(() =>
         findLeader(this.client, this.topic, ALL_CONFIRMATIONS),
       );
-      if (leadership.topicId === topicId && leadership.leaderEpoch === leaderEpoch) throw error;
+      const isSameTopic = leadership?.topicId === oldLeadership?.topicId;
+      if (isSameTopic && leadership?.leaderEpoch === oldLeadership?.leaderEpoch) throw error;
       return runRequest();
     }
   }
@@ -181,7 +192,7 @@ export class Store {
       turn: base.turn,
       receipt,
       maxId: base.state.maxId,
-      timestamp: clientWallMs(clock),
+      timestampMs: clientWallMs(clock),
     });
     // The replay would skip it, even if the topic accepts it.
     if (records.length > MAX_RECORD_BYTES) {
@@ -211,7 +222,8 @@ export class Store {
   async #produceAndReadBack(records: Buffer, base: WriteBase): Promise<void> {
     const error = this.#isStillAt(base) ? await orError(() => this.#produce(records)) : undefined;
     if (error instanceof ApiError && LOST_RACE_ERRORS.includes(error.code)) {
-      await this.#fetch(this.#replay.offset, WINNER_WAIT_MS);
+      // This fetch only waits until the winner's batch is readable. `#catchUp` then applies it.
+      await this.#fetch(this.#replay.nextOffset, WINNER_WAIT_MS);
     } else if (isRequestError(error) && !isTemporary(error)) {
       throw error;
     }
@@ -228,8 +240,8 @@ export class Store {
   async #produce(records: Buffer): Promise<void> {
     const { client, topic } = this;
     const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }];
-    const request = { acks: -1, timeoutMs: client.timeoutMs, topicData };
-    const { responses } = await client.toBroker(this.#leadership.leader, Produce, request);
+    const request = { acks: ACKS_ALL, timeoutMs: client.timeoutMs, topicData };
+    const { responses } = await client.toBroker(this.#leaderId, Produce, request);
 
     const result = responses[0]?.partitionResponses[0];
     if (result !== undefined && SIZE_ERRORS.includes(result.errorCode)) {
@@ -263,8 +275,8 @@ export class Store {
     const { client, topic } = this;
     const replay = this.#replay;
     const leadership = await this.#refreshLeadership();
-    const isSameTopic = leadership.topicId === replay.topicId;
-    if (leadership.topicId === undefined) {
+    const isSameTopic = leadership?.topicId === replay.topicId;
+    if (leadership === undefined) {
       if (!isSameTopic) this.#replay = replay.createSuccessor();
       return;
     }
@@ -273,7 +285,7 @@ export class Store {
     }
 
     const { start, end } = await fetchOffsetRange(client, topic, leadership);
-    const isSameLog = isSameTopic && replay.startOffset === start && replay.offset <= end;
+    const isSameLog = isSameTopic && replay.startOffset === start && replay.nextOffset <= end;
     if (isSameLog && !replay.hasGaps) {
       await this.#advanceReplay(replay, end);
       if (!replay.hasGaps) return;
@@ -283,14 +295,13 @@ export class Store {
     // replay from the start needs no such tombstone, so its own gaps do no harm.
     const newReplay = replay.createSuccessor(leadership.topicId, start);
     await this.#advanceReplay(newReplay, end);
-    newReplay.hasGaps = false;
+    newReplay.forgetGaps();
     this.#replay = newReplay;
   }
 
-  async #refreshLeadership(): Promise<Leadership> {
+  async #refreshLeadership(): Promise<Leadership | undefined> {
     const leadership = await findLeader(this.client, this.topic, READ_CONFIRMATIONS);
-    const isSameTopic = leadership.topicId === this.#leadership.topicId;
-    if (isSameTopic && leadership.leaderEpoch < this.#leadership.leaderEpoch) {
+    if (isSuperseded(leadership, this.#leadership)) {
       throw new ApiError(Errors.FENCED_LEADER_EPOCH, 'a broker has outdated metadata');
     }
     this.#leadership = leadership;
@@ -298,8 +309,8 @@ export class Store {
   }
 
   async #advanceReplay(replay: Replay, endOffset: Offset): Promise<void> {
-    while (replay.offset < endOffset) {
-      const { records, highWatermark } = await this.#fetch(replay.offset);
+    while (replay.nextOffset < endOffset) {
+      const { records, highWatermark } = await this.#fetch(replay.nextOffset);
       const bytes = records ?? NO_BYTES;
       const positions = batchPositions(bytes);
       if (positions.length > 0) {
@@ -308,8 +319,7 @@ export class Store {
         await inTurns(this.platform.clock, replay.applyBatches(bytes, positions));
       } else if (highWatermark >= endOffset) {
         // Compaction has removed all remaining records.
-        replay.hasGaps = true;
-        replay.offset = endOffset;
+        replay.skipGap(endOffset);
       } else {
         throw new ApiError(Errors.OFFSET_NOT_AVAILABLE, 'the leader is behind');
       }
@@ -323,7 +333,7 @@ export class Store {
     ];
     const topics = [{ topic, partitions }];
     const request = { maxWaitMs, minBytes: 1, maxBytes: MAX_FETCH_BYTES, topics };
-    const response = await client.toBroker(this.#leadership.leader, Fetch, request);
+    const response = await client.toBroker(this.#leaderId, Fetch, request);
 
     const result = checked(response, `topic ${topic}`).responses[0]?.partitions[0];
     if (result?.errorCode === Errors.OFFSET_OUT_OF_RANGE) {

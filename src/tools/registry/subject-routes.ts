@@ -9,7 +9,8 @@ import {
   listMatchingSubjects,
   paginate,
   readPathParameter,
-  selectVisible,
+  selectVisibleVersions,
+  type VersionResponse,
 } from './call';
 import { planSubjectDeletion, planVersionDeletion } from './deletions';
 import { RegistryError, UnknownVersionError } from './errors';
@@ -63,7 +64,7 @@ function createDeletionFilter(call: Call): (item: { readonly deleted: boolean })
 }
 
 /** Returns one version of a subject with its schema. */
-export async function getVersion(call: Call) {
+export async function getVersion(call: Call): Promise<VersionResponse> {
   const target = readSubjectVersion(call);
   const state = await call.store.read();
   const version = requireVersion(state, target, { includeDeleted: hasFlag(call, 'deleted') });
@@ -71,7 +72,7 @@ export async function getVersion(call: Call) {
 }
 
 /** Returns the latest version whose metadata has all the requested properties. */
-export async function getVersionByMetadata(call: Call) {
+export async function getVersionByMetadata(call: Call): Promise<VersionResponse> {
   const subject = readSubject(call);
   const properties = [...readProperties(call)];
   const state = await call.store.read();
@@ -101,7 +102,7 @@ export async function listReferrerIds(call: Call): Promise<number[]> {
   const target = readSubjectVersion(call);
   const state = await call.store.read();
   const version = requireVersion(state, target, { includeDeleted: true });
-  const ids = selectVisible(call, state.getReferrers(version)).map(({ id }) => id);
+  const ids = selectVisibleVersions(call, state.getReferrers(version)).map(({ id }) => id);
   // A typed array sorts numerically, without a callback for each comparison.
   const sortedIds = new Set(Int32Array.from(ids).sort());
   return paginate(call, [...sortedIds]);
@@ -126,17 +127,19 @@ export async function registerSchema(call: Call) {
 }
 
 /** Returns the version of a subject that has the schema in the request. */
-export async function lookUpSchema(call: Call) {
+export async function lookUpSchema(call: Call): Promise<VersionResponse> {
   const { store, schemas } = call;
   const request = readSchemaRequest(call);
   const subject = readSubject(call);
   const state = await store.read();
 
+  // An invalid schema is reported before an unknown subject. A blank one is merely not found.
   const candidate = hasSchemaText(request)
     ? await schemas.toCandidate(state, subject, request)
     : undefined;
   const versions = requireVersions(state, subject, { includeDeleted: hasFlag(call, 'deleted') });
-  const match = candidate && (await schemas.lookUp(state, subject, versions, candidate));
+  const match =
+    candidate && (await schemas.findMatchWithInheritance(state, subject, versions, candidate));
   if (match !== undefined) return formatVersion(call, state, match);
   throw new RegistryError('unknownSchema', `Schema not found in the subject '${subject}'.`);
 }
@@ -146,10 +149,11 @@ export async function testCompatibility(call: Call) {
   const { store, schemas, params } = call;
   const request = readSchemaRequest(call);
   const subject = readSubject(call);
-  const number = params.version === undefined ? undefined : parseVersionNumber(params.version);
+  const versionNumber =
+    params.version === undefined ? undefined : parseVersionNumber(params.version);
   const isVerbose = hasFlag(call, 'verbose');
   const state = await store.read();
-  const versions = selectVersionsToCompare(state, subject, number);
+  const versions = selectVersionsToCompare(state, subject, versionNumber);
 
   try {
     const candidate = await schemas.toCandidate(state, subject, request);
@@ -161,13 +165,17 @@ export async function testCompatibility(call: Call) {
   }
 }
 
-function selectVersionsToCompare(state: State, subject: string, number?: number): Version[] {
+function selectVersionsToCompare(
+  state: State,
+  subject: string,
+  versionNumber: number | undefined,
+): Version[] {
   const versions = state.listVersions(subject);
-  if (number === undefined) return versions;
-  if (number === LATEST_VERSION) return versions.slice(-1);
+  if (versionNumber === undefined) return versions;
+  if (versionNumber === LATEST_VERSION) return versions.slice(-1);
 
-  const requestedVersion = versions.find(({ version }) => version === number);
-  if (requestedVersion === undefined) throw new UnknownVersionError(subject, number);
+  const requestedVersion = versions.find(({ version }) => version === versionNumber);
+  if (requestedVersion === undefined) throw new UnknownVersionError(subject, versionNumber);
   return [requestedVersion];
 }
 

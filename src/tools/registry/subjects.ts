@@ -5,12 +5,14 @@ import {
   type Config,
   DEFAULT_MODE,
   GLOBAL_SCOPE,
+  type Mode,
   type Scope,
   type SubjectVersion,
   type Version,
 } from './model';
 import type { State } from './state';
 
+/** This is one shared object, because registrations detect a new config by its identity. */
 const EMPTY_CONFIG: Config = {};
 
 interface VersionFilter {
@@ -47,8 +49,8 @@ export function resolveConfig({ configs }: State, scope: Scope): Config {
   return configs.get(scope) ?? configs.get(GLOBAL_SCOPE) ?? EMPTY_CONFIG;
 }
 
-/** Returns the mode that applies to a scope. A global READONLY_OVERRIDE wins over its own. */
-export function resolveMode({ modes }: State, scope: Scope): string {
+/** Returns the mode that applies to a scope. A global READONLY_OVERRIDE wins over any other. */
+export function resolveMode({ modes }: State, scope: Scope): Mode {
   const globalMode = modes.get(GLOBAL_SCOPE) ?? DEFAULT_MODE;
   if (globalMode === 'READONLY_OVERRIDE') return globalMode;
   return modes.get(scope) ?? globalMode;
@@ -56,7 +58,8 @@ export function resolveMode({ modes }: State, scope: Scope): string {
 
 /** Throws a RegistryError if the mode of a scope forbids changes. */
 export function checkWritable(state: State, scope: Scope): void {
-  if (!resolveMode(state, scope).startsWith('READONLY')) return;
+  const mode = resolveMode(state, scope);
+  if (mode !== 'READONLY' && mode !== 'READONLY_OVERRIDE') return;
   const message =
     scope === GLOBAL_SCOPE
       ? 'The registry is in read-only mode. Change that with PUT /mode.'

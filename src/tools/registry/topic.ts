@@ -1,13 +1,15 @@
 /** Creates and checks the topic in which a registry stores its state, and finds its leader. */
-import { type NodeId, type Offset, SCHEMAS_REPLICAS } from '../../base/ids';
+import { type LeaderEpoch, type NodeId, SCHEMAS_REPLICAS, type Uuid } from '../../base/ids';
+import { invariant } from '../../base/invariant';
 import type { Logger } from '../../platform/platform';
 import { DescribeCluster } from '../../protocol/apis/describe-cluster';
 import { Metadata } from '../../protocol/apis/metadata';
 import { ApiError, Errors } from '../../protocol/errors';
+import { NO_LEADER_EPOCH } from '../../protocol/records/batch';
 import { type ClusterClient, type ClusterMetadata, checked } from '../admin/cluster-client';
 import { alterConfigs, describeConfigs } from '../admin/configs';
 import { listGroupsUnsorted } from '../admin/groups';
-import { offsetRanges, partitionsOf } from '../admin/partitions';
+import { NO_LEADER, type OffsetRange, offsetRanges, partitionsOf } from '../admin/partitions';
 import { createTopics } from '../admin/topics';
 import { RegistryError } from './errors';
 
@@ -17,25 +19,14 @@ const FENCED_BROKERS_VERSION = 2;
 /** Confluent's registry and Karapace elect their only writer in a group with this protocol. */
 const ELECTION_PROTOCOL = 'sr';
 
-/** The leader of partition 0, which is the only one that a registry uses. */
+/** An existing topic with the leader of its partition 0, the only one that a registry uses. */
 export interface Leadership {
-  /** Undefined if the topic does not exist. */
-  readonly topicId: string | undefined;
+  readonly topicId: Uuid;
   readonly partitionCount: number;
-  /** -1 if there is no leader. */
   readonly leader: NodeId;
-  readonly leaderEpoch: number;
-  /** Undefined if the partition does not exist. */
-  readonly replicas?: readonly NodeId[];
+  readonly leaderEpoch: LeaderEpoch;
+  readonly replicas: readonly NodeId[];
 }
-
-/** The leadership of a topic that does not exist. */
-export const NO_TOPIC: Leadership = {
-  topicId: undefined,
-  partitionCount: 0,
-  leader: -1,
-  leaderEpoch: -1,
-};
 
 /** Creates the topic with one compacted partition, unless it exists. */
 export async function createTopic(client: ClusterClient, topic: string): Promise<void> {
@@ -130,35 +121,38 @@ export async function fetchOffsetRange(
   client: ClusterClient,
   topic: string,
   { leader, leaderEpoch }: Leadership,
-): Promise<{ start: Offset; end: Offset }> {
+): Promise<OffsetRange> {
   const partition = { topic, partition: 0, leader, currentLeaderEpoch: leaderEpoch };
   const [range] = (await offsetRanges(client, [partition])).values();
-  return range ?? { start: 0, end: 0 };
+  invariant(range !== undefined, 'each requested partition gets a range');
+  return range;
 }
 
 /**
  * Finds the leader, and has other brokers confirm it. A broker that was frozen or cut off can still
  * act as the leader while its successor accepts records. That successor is a replica, so this
  * queries the running replicas until `confirmations` of them, or all, know no newer leader. Without
- * the topic, it queries all brokers. Rejects with a retriable error if too few confirm.
+ * replicas, it queries all brokers. Resolves with undefined if the topic does not exist, and
+ * rejects with a retriable error if too few brokers confirm.
  */
 export async function findLeader(
   client: ClusterClient,
   topic: string,
   confirmations: number,
-): Promise<Leadership> {
+): Promise<Leadership | undefined> {
   const metadata = await client.metadata([topic]);
   const leadership = toLeadership(metadata, topic);
+  const replicas = leadership?.replicas ?? [];
   const brokers = metadata.brokers.filter(
-    ({ nodeId }) => leadership.replicas === undefined || leadership.replicas.includes(nodeId),
+    ({ nodeId }) => replicas.length === 0 || replicas.includes(nodeId),
   );
   if (brokers.length <= 1) return leadership;
 
   const request = { topics: [{ name: topic }], allowAutoTopicCreation: false };
   const attempts = brokers.map(async ({ nodeId }) => {
     const response = await client.toBroker(nodeId, Metadata, request);
-    const { topicId, leaderEpoch } = toLeadership(response, topic);
-    if (topicId !== leadership.topicId || leaderEpoch > leadership.leaderEpoch) {
+    const brokerView = toLeadership(response, topic);
+    if (brokerView?.topicId !== leadership?.topicId || isSuperseded(leadership, brokerView)) {
       throw new ApiError(Errors.FENCED_LEADER_EPOCH, 'a broker has outdated metadata');
     }
   });
@@ -166,8 +160,18 @@ export async function findLeader(
   return leadership;
 }
 
+/** Whether both are leaderships of the same topic, and `other` has a later epoch. */
+export function isSuperseded(
+  leadership: Leadership | undefined,
+  other: Leadership | undefined,
+): boolean {
+  if (leadership === undefined || other === undefined) return false;
+  return other.topicId === leadership.topicId && other.leaderEpoch > leadership.leaderEpoch;
+}
+
 /** Resolves as soon as enough attempts have succeeded. It rejects only after all have ended. */
 function waitForSuccesses(attempts: readonly Promise<void>[], minCount: number): Promise<void> {
+  invariant(minCount >= 1 && minCount <= attempts.length, 'one of the attempts ends the wait');
   return new Promise((resolve, reject) => {
     let successCount = 0;
     const countedAttempts = attempts.map(async (attempt) => {
@@ -177,20 +181,23 @@ function waitForSuccesses(attempts: readonly Promise<void>[], minCount: number):
     });
     void Promise.allSettled(countedAttempts).then((outcomes) => {
       const failure = outcomes.find((outcome) => outcome.status === 'rejected');
-      if (successCount < minCount) reject(failure?.reason);
+      if (failure !== undefined && successCount < minCount) reject(failure.reason);
     });
   });
 }
 
-function toLeadership(metadata: ClusterMetadata, topic: string): Leadership {
+function toLeadership(metadata: ClusterMetadata, topic: string): Leadership | undefined {
   const [topicMetadata] = metadata.topics;
-  if (topicMetadata?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION) return NO_TOPIC;
+  if (topicMetadata?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION) return undefined;
 
   const { topicId, partitions } = checked(topicMetadata, `topic ${topic}`);
-  const partitionCount = partitions.length;
   const partition = partitions.find(({ partitionIndex }) => partitionIndex === 0);
-  if (partition === undefined) return { ...NO_TOPIC, topicId, partitionCount };
-
-  const { leaderId, leaderEpoch = NO_TOPIC.leaderEpoch, replicaNodes } = partition;
-  return { topicId, partitionCount, leader: leaderId, leaderEpoch, replicas: replicaNodes };
+  // If the response lacks the partition, it counts as leaderless, so that the caller retries.
+  return {
+    topicId,
+    partitionCount: partitions.length,
+    leader: partition?.leaderId ?? NO_LEADER,
+    leaderEpoch: partition?.leaderEpoch ?? NO_LEADER_EPOCH,
+    replicas: partition?.replicaNodes ?? [],
+  };
 }

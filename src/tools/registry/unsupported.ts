@@ -20,7 +20,7 @@ const UNSUPPORTED_FIELDS = {
   validateFields: 'reserved fields',
 };
 
-/** Serializers send null, `{}` or `{"domainRules":[]}` for nothing, which has this many levels. */
+/** The nesting of `{"domainRules":[]}`, the deepest value that serializers send for nothing. */
 const MAX_EMPTY_DEPTH = 2;
 
 /** Whether a request, a version or a config uses a feature that ottla lacks. */
@@ -28,7 +28,10 @@ export function hasUnsupportedField(fields: object): boolean {
   return findUnsupportedField(fields) !== undefined;
 }
 
-/** Throws an UnsupportedError for such a feature. `owner` names the object, as in "the request". */
+/**
+ * Throws an UnsupportedError if `fields` use a feature that ottla lacks. `owner` names the object
+ * in the message, as in "the request".
+ */
 export function rejectUnsupportedFields(fields: object, owner: string): void {
   const field = findUnsupportedField(fields);
   if (field === undefined) return;
@@ -42,6 +45,7 @@ function findUnsupportedField(fields: object): { name: string; feature: string }
   return undefined;
 }
 
+/** Whether a value turns nothing on. An empty string inside an object or a list is content. */
 function isEmpty(value: unknown, depth = 0): boolean {
   if (!value) return true;
   if (typeof value !== 'object' || depth >= MAX_EMPTY_DEPTH) return false;

@@ -74,6 +74,6 @@ test('a lookup ends at the newest version that has the schema', async () => {
   const get = jest.fn();
   Object.defineProperty(older, 'guid', { get });
   const schemas = new Schemas(nodeClock(), {} as SchemaWorker, 'NONE', () => {});
-  expect(await schemas.lookUp(state, 's', [older, newer], newer)).toBe(newer);
+  expect(await schemas.findMatchWithInheritance(state, 's', [older, newer], newer)).toBe(newer);
   expect(get).not.toHaveBeenCalled();
 });
