@@ -94,7 +94,7 @@ const register: AdminCommand<FileArgs> = {
     const { subject, file, normalize } = args;
     const body = await buildRequestBody(client, args);
     const isNewSubject = !(await hasSubject(client, subject));
-    const { id, version } = await client.register(subject, body, normalize);
+    const { id, version } = await client.register(subject, body, { normalize });
     const sentence = isNewSubject
       ? `${file} is version ${version} of the new subject ${subject}, with the id ${id}.`
       : `${file} is version ${version} of ${subject}, with the id ${id}.`;

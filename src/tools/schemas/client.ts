@@ -9,6 +9,7 @@ import { ChannelError, withResponseTimeout } from '../../client/channel';
 import { StatusError } from '../../platform/network/status-error';
 import type { Clock, Network } from '../../platform/platform';
 import { SCHEMA_TYPES, SchemaError, type SchemaSource } from './formats/format';
+import type { SchemaId } from './frame';
 import { type Reference, type SchemaBody, sourceOf } from './references';
 
 const RESPONSE_LIMITS = { maxBytes: 16 * 1024 * 1024, timeoutMs: 30_000 };
@@ -30,6 +31,7 @@ const HINTS_BY_CODE = new Map([
 const URL_SUFFIX = /\/*([?#].*)?$/;
 /** Matches `summary, details: [{errorType:…}, {oldSchema:…}]` in an error. */
 const MESSAGE_WITH_DETAILS = /^(?<summary>.*?), details: \[(?<details>.*)\]$/s;
+/** Matches the comma before each `{name:` in those details. */
 const DETAIL_SEPARATOR = /, (?=\{[a-zA-Z]+:)/;
 
 type HttpMethod = 'GET' | 'POST' | 'PUT' | 'DELETE';
@@ -40,8 +42,8 @@ interface HttpResponse {
 }
 
 /**
- * A success of a registry in this process. Callers must not change `value`, which is the registry's
- * own object. With a JSON string instead, each caller would hold its own copy of a large schema.
+ * A successful response from a registry in this process. Callers must not change `value`, which is
+ * the registry's own object. It is not a JSON string, so that callers share a large schema.
  */
 interface LocalResponse {
   readonly value: unknown;
@@ -63,7 +65,7 @@ export interface Version extends SchemaBody {
   readonly version: number;
   readonly id: number;
   /** Confluent's `tags`, `properties` and `sensitive`. */
-  readonly metadata?: object | undefined;
+  readonly metadata?: Readonly<Record<string, unknown>> | undefined;
 }
 
 /** The schema of an id. Older registries do not name its subject and its version. */
@@ -73,6 +75,7 @@ export interface KnownSchema {
   readonly source: SchemaSource;
 }
 
+/** A reference that means the latest version if it names none. */
 interface UnpinnedReference extends Omit<Reference, 'version'> {
   readonly version?: number | undefined;
 }
@@ -110,7 +113,7 @@ export class RegistryClient {
    * Fetches the schema with a numeric id or a GUID, and its references. If several subjects have
    * the schema, the registry prefers `subject`.
    */
-  async schemaOf(id: number | string, subject?: string): Promise<KnownSchema> {
+  async schemaOf(id: SchemaId, subject?: string): Promise<KnownSchema> {
     const path = typeof id === 'number' ? `/schemas/ids/${id}` : `/schemas/guids/${id}`;
     const query = subject === undefined ? '' : `?subject=${encodeURIComponent(subject)}`;
     const body = await this.request<SchemaBody & Partial<Version>>('GET', path + query);
@@ -127,7 +130,7 @@ export class RegistryClient {
   async register(
     subject: string,
     body: SchemaBody,
-    normalize = false,
+    { normalize = false } = {},
   ): Promise<{ id: number; version: number }> {
     const path = subjectPath(subject);
     const query = normalize ? '?normalize=true' : '';

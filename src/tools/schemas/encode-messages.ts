@@ -2,7 +2,6 @@
  * Encodes the keys and values of messages with schemas, for the test helpers and the commands. It
  * is separate from `messages.ts`, which must load without the rest of this directory.
  */
-
 import { ArgumentError } from '../../base/argument-error';
 import { invariant } from '../../base/invariant';
 import type { NewMessage } from '../admin/messages';
@@ -43,7 +42,9 @@ export async function encodeWithSchemas<Message extends Pick<NewMessage, Part>>(
     const outputs = await encodeTexts(codec, choice, jsonTexts, describeInput);
 
     for (const [inputIndex, { message, messageIndex }] of inputs.entries()) {
-      encodedMessages[messageIndex] = { ...message, [part]: outputs[inputIndex] };
+      const output = outputs[inputIndex];
+      invariant(output !== undefined, 'the codec encodes each value or rejects');
+      encodedMessages[messageIndex] = { ...message, [part]: output };
     }
   }
   return encodedMessages;

@@ -2,7 +2,6 @@
  * Converts keys and values between JSON and Confluent's wire format. It fetches their schemas from
  * a registry, and leaves the conversion itself to a worker process.
  */
-
 import { groupBy } from '../../base/group-by';
 import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
@@ -23,6 +22,7 @@ const MAX_UNKNOWN_IDS = 100;
 const MAX_CACHED_LENGTH = 16 * 1024 * 1024;
 /** A few bytes can decode to megabytes, so the JSON of one call has a budget in characters. */
 const BASE_JSON_BUDGET = 64 * 1024 * 1024;
+/** Each byte of the payloads adds this many characters to that budget. */
 const JSON_BUDGET_PER_BYTE = 100;
 /** Confluent's error code for an unknown schema id. */
 const SCHEMA_NOT_FOUND = 40403;
@@ -93,14 +93,14 @@ export class RecordCodec {
    * or a SchemaError, or with an OperatorError if the registry does not send the schema.
    */
   async encode(choice: SchemaChoice, jsonTexts: readonly string[]): Promise<Buffer[]> {
-    const { id, source } = await this.#fetchChoice(choice);
+    const { id, source } = await this.#fetchChosenSchema(choice);
     const payloads = await this.#worker.encode(source, jsonTexts, choice.message);
     return payloads.map((payload) => withSchemaId(id, payload));
   }
 
   /** Creates a value for a user to edit. Rejects if the schema is missing or invalid. */
   async sample(choice: SchemaChoice): Promise<Sample> {
-    const { source } = await this.#fetchChoice(choice);
+    const { source } = await this.#fetchChosenSchema(choice);
     return this.#worker.sample(source, choice.message);
   }
 
@@ -121,7 +121,8 @@ export class RecordCodec {
     const internType = createTypeInterner();
     try {
       while (results.length < payloads.length && progress.abortResult === undefined) {
-        for (const result of await this.#worker.decode(source, payloads, results.length)) {
+        const batchResults = await this.#worker.decode(source, payloads, results.length);
+        for (const result of batchResults) {
           results.push('type' in result ? { ...result, type: internType(result.type) } : result);
           if ('json' in result) progress.remainingJsonLength -= result.json.length;
         }
@@ -145,7 +146,9 @@ export class RecordCodec {
     let abortResult: NoSchema | undefined;
     for (const id of ids) {
       try {
-        schemas.set(id, this.#cache.get(id) ?? abortResult ?? (await this.#fetchAndCache(id)));
+        let schema = this.#cache.get(id) ?? abortResult;
+        schema ??= await this.#fetchAndCache(id);
+        schemas.set(id, schema);
       } catch (error) {
         if (!(error instanceof OperatorError)) throw error;
         schemas.set(id, noSchema(id, error));
@@ -168,7 +171,7 @@ export class RecordCodec {
     return schema;
   }
 
-  async #fetchChoice(choice: SchemaChoice): Promise<{ id: number; source: SchemaSource }> {
+  async #fetchChosenSchema(choice: SchemaChoice): Promise<{ id: number; source: SchemaSource }> {
     const version = await this.client.version(choice.subject, choice.version ?? 'latest');
     const source = await this.client.sourceOf(version);
     return { id: version.id, source };

@@ -11,7 +11,7 @@ import {
 
 /** The most references that a schema may have, including indirect ones. */
 export const MAX_REFERENCES = 1000;
-const MAX_LEVELS = 100;
+const MAX_REFERENCE_DEPTH = 100;
 /** Limits the characters of a schema and its references, because the event loop copies them. */
 const MAX_TOTAL_LENGTH = 2 * 1024 * 1024;
 
@@ -43,11 +43,15 @@ export async function sourceOf(
   const seenNames = new Set<string>();
   let totalLength = 0;
 
-  async function visit(parent: SchemaBody, level: number): Promise<void> {
+  async function visit(parent: SchemaBody, depth: number): Promise<void> {
     totalLength += parent.schema.length;
-    if (seenNames.size > MAX_REFERENCES || level > MAX_LEVELS || totalLength > MAX_TOTAL_LENGTH) {
+    if (
+      seenNames.size > MAX_REFERENCES ||
+      depth > MAX_REFERENCE_DEPTH ||
+      totalLength > MAX_TOTAL_LENGTH
+    ) {
       throw new SchemaError(
-        `A schema may have ${MAX_REFERENCES} references in ${MAX_LEVELS} levels, ` +
+        `A schema may have ${MAX_REFERENCES} references in ${MAX_REFERENCE_DEPTH} levels, ` +
           `with ${MAX_TOTAL_LENGTH} characters in total.`,
       );
     }
@@ -57,7 +61,7 @@ export async function sourceOf(
       seenNames.add(reference.name);
       const child = await fetchReference(reference);
       // The parsers need each schema after those that it refers to.
-      await visit(child, level + 1);
+      await visit(child, depth + 1);
       references.push({ name: reference.name, text: child.schema });
     }
   }

@@ -16,10 +16,13 @@ import {
 } from './formats/format';
 import type * as Jobs from './formats/jobs';
 
-/** These two limit the records of one job, because the event loop has to copy them. */
+/** Limits the bytes or characters of one job's records, because the event loop copies them. */
 const MAX_BATCH_LENGTH = 1024 * 1024;
 const MAX_BATCH_ITEMS = 1000;
-/** A schema with more characters would use up its time slice, and delay others for nothing. */
+/**
+ * A schema with more characters goes straight to the worker for large tasks. In the worker for
+ * small tasks, it would run out of time and only delay other jobs.
+ */
 const MAX_SMALL_SCHEMA_LENGTH = 256 * 1024;
 
 type JobName = keyof typeof Jobs.JOBS;
@@ -71,6 +74,7 @@ export class InvalidValueError extends DataError {
 export class SchemaWorker {
   constructor(
     private readonly offload: Offload,
+    /** By default, the jobs count as those of one client that converts all records. */
     private readonly requester: Requester = { client: 'records' },
   ) {}
 
@@ -134,6 +138,7 @@ export class SchemaWorker {
       throw translateWorkerError(error, source);
     }
     if ('schemaError' in reply) throw new SchemaError(reply.schemaError);
+    // The reply has crossed a process boundary, so the compiler cannot tie it to its job.
     return reply.output as JobOutput<Name>;
   }
 }

@@ -2,6 +2,8 @@
  * Exact decimal numbers, for the decimal types of Avro and Protobuf and for the bounds of a JSON
  * Schema. A double would round them.
  */
+
+import { invariant } from '../../../base/invariant';
 import { type Json, JsonNumber } from './json';
 
 /** The number `unscaled` × 10^-`scale`, as in Java's BigDecimal. */
@@ -87,6 +89,7 @@ export function printDigits(unscaled: bigint): string {
  * undefined if there are no bytes, or too many digits.
  */
 export function formatDecimalBytes(bytes: Buffer, scale: number): string | undefined {
+  // A byte holds about 2.4 decimal digits. A rough count is enough to bound the work.
   const estimatedDigits = 2 * bytes.length + Math.abs(scale);
   if (bytes.length === 0 || estimatedDigits > MAX_DIGITS) return undefined;
 
@@ -112,8 +115,9 @@ function scaleUp({ unscaled, scale }: Decimal, newScale: number): bigint {
   return unscaled * 10n ** BigInt(newScale - scale);
 }
 
-/** Prints a number without an exponent. Its scale must not be negative. */
+/** Prints a number without an exponent. */
 function printPlain({ unscaled, scale }: Decimal): string {
+  invariant(scale >= 0, 'a negative scale is printed with an exponent');
   if (scale === 0) return String(unscaled);
   const sign = unscaled < 0n ? '-' : '';
   const digits = printDigits(unscaled).padStart(scale + 1, '0');

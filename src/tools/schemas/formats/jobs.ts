@@ -3,7 +3,6 @@
  * event loop never parses one, but asks for these jobs through `SchemaWorker`. Each job limits the
  * size of its result, because the event loop has to receive that in one piece.
  */
-
 import { createHash } from 'node:crypto';
 import { types } from 'node:util';
 import { createContext, Script } from 'node:vm';
@@ -27,9 +26,9 @@ import {
 import { parseJson, printJson } from './json';
 import { SchemaCache } from './schema-cache';
 
-/** All these limits count characters. */
-const MAX_RESULT_LENGTH = 1024 * 1024;
-const MAX_PRINTED_LENGTH = 8 * 1024 * 1024;
+/** Limits the characters of JSON in a sample, or in one batch of decoded records. */
+const MAX_JSON_LENGTH = 1024 * 1024;
+const MAX_SCHEMA_TEXT_LENGTH = 8 * 1024 * 1024;
 const MAX_MESSAGE_LENGTH = 2000;
 
 /** The fields of a record as JSON, or a sentence that says why it could not be decoded. */
@@ -51,7 +50,7 @@ interface EncodedBatch {
   readonly problem?: string;
 }
 
-const schemas = new SchemaCache();
+const schemaCache = new SchemaCache();
 /** Node.js has a timeout only for scripts, so `runInterruptibly` calls its work through one. */
 const workScript = new Script('work()');
 const workContext = createContext();
@@ -59,12 +58,12 @@ const workContext = createContext();
 /** The jobs by name. Call them inside `withTimeLimit`. */
 export const JOBS = {
   print(source: SchemaSource, form: Form): string {
-    return checkPrintedLength(schemas.getOrParse(source).print(form));
+    return checkPrintedLength(schemaCache.getOrParse(source).print(form));
   },
 
   /** Returns the identity as a hash, because the registry keeps one for each version. */
   identify(source: SchemaSource, form: Form): SchemaIdentity {
-    const { text, identity, validationError } = schemas.getOrParse(source).identify(form);
+    const { text, identity, validationError } = schemaCache.getOrParse(source).identify(form);
     return {
       text: checkPrintedLength(text),
       identity: createHash('sha256').update(identity).digest('base64'),
@@ -77,8 +76,8 @@ export const JOBS = {
     writer: SchemaSource,
     roles: Roles,
   ): Incompatibility[] {
-    const readerSchema = schemas.getOrParse(reader);
-    const writerSchema = schemas.getOrParse(writer);
+    const readerSchema = schemaCache.getOrParse(reader);
+    const writerSchema = schemaCache.getOrParse(writer);
     const incompatibilities = readerSchema.findIncompatibilities(writerSchema, roles);
     return incompatibilities.slice(0, MAX_INCOMPATIBILITIES).map(({ errorType, path, reason }) => ({
       errorType,
@@ -96,14 +95,14 @@ export const JOBS = {
       const result = decode(payload);
       results.push(result);
       if ('json' in result) totalLength += result.json.length;
-      if (totalLength > MAX_RESULT_LENGTH) break;
+      if (totalLength > MAX_JSON_LENGTH) break;
     }
     return results;
   },
 
   /** Encodes JSON values, up to the first one that does not fit. */
   encode(source: SchemaSource, jsonTexts: readonly string[], messageName?: string): EncodedBatch {
-    const schema = schemas.getOrParse(source);
+    const schema = schemaCache.getOrParse(source);
     const payloads: Uint8Array[] = [];
     try {
       for (const text of jsonTexts) {
@@ -121,14 +120,14 @@ export const JOBS = {
 
   /** Creates a sample, and encodes it once to find out whether the user must correct it. */
   sample(source: SchemaSource, messageName?: string): Sample {
-    const schema = schemas.getOrParse(source);
+    const schema = schemaCache.getOrParse(source);
     let json = '';
     try {
       const value = schema.sample(messageName);
       if (value === undefined) return { json: '', problem: 'The schema allows no finite value.' };
 
       json = printJson(value);
-      if (json.length > MAX_RESULT_LENGTH) {
+      if (json.length > MAX_JSON_LENGTH) {
         return { json: '', problem: 'A sample would be too long.' };
       }
       schema.encode(value, messageName);
@@ -142,11 +141,11 @@ export const JOBS = {
 
 /**
  * Returns a function that decodes the payloads of one schema. An invalid schema or payload results
- * in a problem, not in an error. Call both functions inside `withTimeLimit`.
+ * in a problem, not in an error. Create and call the decoder inside `withTimeLimit`.
  */
 export function decoderOf(source: SchemaSource): (payload: Uint8Array) => Decoded {
   try {
-    const schema = schemas.getOrParse(source);
+    const schema = schemaCache.getOrParse(source);
     return (payload) => decodePayload(schema, payload);
   } catch (error) {
     if (!isInputError(error)) throw error;
@@ -169,13 +168,16 @@ export function withTimeLimit<Result>(work: () => Result): Result {
     if (!isTimeout && !isOverflow) throw error;
 
     // An interrupted schema may be left in any state.
-    schemas.clear();
+    schemaCache.clear();
     const reason = isTimeout ? `it took ${TASK_TIME_LIMIT_MS / 1000} seconds` : errorMessage(error);
     throw new SchemaError(`The schema is too complex: ${reason}.`);
   }
 }
 
-/** This is only the fallback, because it counts elapsed time, and so expires on a busy machine. */
+/**
+ * Enforces the time limit without a worker process. This is only the fallback, because the timeout
+ * counts elapsed time, and so can expire merely because the machine is busy.
+ */
 function runInterruptibly<Result>(work: () => Result): Result {
   workContext.work = work;
   return workScript.runInContext(workContext, { timeout: TASK_TIME_LIMIT_MS });
@@ -201,6 +203,6 @@ function limitMessage(message: string): string {
 }
 
 function checkPrintedLength(text: string): string {
-  if (text.length <= MAX_PRINTED_LENGTH) return text;
-  throw new SchemaError(`The printed schema has over ${MAX_PRINTED_LENGTH} characters.`);
+  if (text.length <= MAX_SCHEMA_TEXT_LENGTH) return text;
+  throw new SchemaError(`The printed schema has over ${MAX_SCHEMA_TEXT_LENGTH} characters.`);
 }

@@ -13,6 +13,7 @@ const MAX_SIZE = 20_000;
 
 /** Keeps one sample finite and small. */
 export class SampleLimits {
+  /** The types whose values are being created. Only their identity matters. */
   readonly #enclosingTypes = new Set<object>();
   #size = 0;
 

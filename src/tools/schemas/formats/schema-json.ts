@@ -6,13 +6,13 @@ import { isObject, type Json, JsonNumber, parseJson, printJson } from './json';
 /** Matches a Unicode escape. It also matches `\\`, so that a `u` after that starts no escape. */
 const UNICODE_ESCAPE = /\\u(\w{4})|\\\\/g;
 
-/** Parses a schema. Throws a SchemaError that starts with `subject` if the text is not JSON. */
-export function parseSchemaJson(text: string, subject = 'The schema'): Json {
+/** Throws a SchemaError if the text is not JSON. Its message calls the text `description`. */
+export function parseSchemaJson(text: string, description = 'The schema'): Json {
   try {
     return parseJson(text);
   } catch (error) {
     if (!(error instanceof NotJsonError)) throw error;
-    throw new SchemaError(`${subject} is not JSON: ${error.message}.`);
+    throw new SchemaError(`${description} is not JSON: ${error.message}.`);
   }
 }
 

@@ -73,13 +73,14 @@ export function readFloatJson(value: Json, kind: 'float' | 'double'): number | u
   const { text } = value;
   const stored = kind === 'float' ? Math.fround(Number(text)) : Number(text);
   const rounded = stored.toPrecision(Math.min(countSignificantDigits(text), MAX_PRECISION));
+  // `toPrecision` can round the last digit differently than the shortest form, so both count.
   const isExact = compareNumbers(rounded, text) === 0 || compareNumbers(String(stored), text) === 0;
   return isExact ? stored : undefined;
 }
 
 /** Zero counts as one digit. */
-function countSignificantDigits(number: string): number {
-  const mantissa = number.replace(EXPONENT, '');
+function countSignificantDigits(numberText: string): number {
+  const mantissa = numberText.replace(EXPONENT, '');
   const digits = SIGNIFICANT_DIGITS.exec(mantissa)?.[0] ?? '0';
   return digits.replace('.', '').length;
 }

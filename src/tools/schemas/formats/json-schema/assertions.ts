@@ -33,11 +33,11 @@ const COUNT_UNITS = {
   contains: 'items that fit "contains"',
 };
 
-/** Why a value does not fit. Most failures are in branches that are never reported. */
+/** Why a value does not fit. */
 export interface Failure {
   /** The path of the field, such as `items[0].price`. */
   readonly path: string;
-  /** Builds the error, which is too expensive to do for each failure. */
+  /** Builds the error on demand, because most failures are in branches and never reported. */
   toError(): DataError;
 }
 
@@ -65,7 +65,7 @@ export function checkCount(
   count: number,
   path: string,
 ): Failure | undefined {
-  const bound = findViolatedBound(node, target, fromInteger(count));
+  const bound = describeViolatedLimit(node, target, fromInteger(count));
   if (bound === undefined) return undefined;
   const unit = COUNT_UNITS[target];
   return createFailure(path, (field) => `${field} must have ${bound} ${unit}, but has ${count}.`);
@@ -118,7 +118,7 @@ function checkString(node: SchemaNode, value: string, path: string): Failure | u
 function checkNumber(node: SchemaNode, value: JsonNumber, path: string): Failure | undefined {
   if (node.limits.size === 0 && node.multipleOf === undefined) return undefined;
   const decimal = requireDecimal(value, path);
-  const bound = findViolatedBound(node, 'number', decimal);
+  const bound = describeViolatedLimit(node, 'number', decimal);
   if (bound !== undefined) {
     return createFailure(
       path,
@@ -133,13 +133,12 @@ function checkNumber(node: SchemaNode, value: JsonNumber, path: string): Failure
 
 function requireDecimal(value: JsonNumber, path: string): Decimal {
   const decimal = parseDecimal(value.text);
-  if (decimal === undefined)
-    throw createMismatchError(path, 'a number with a smaller exponent', value);
-  return decimal;
+  if (decimal !== undefined) return decimal;
+  throw createMismatchError(path, 'a number with a smaller exponent', value);
 }
 
 /** Returns the first limit on `target` that `actual` violates, in words such as `at most 5`. */
-function findViolatedBound(
+function describeViolatedLimit(
   node: SchemaNode,
   target: LimitTarget,
   actual: Decimal,

@@ -37,8 +37,8 @@ export function findKeywordError(json: JsonObject, draft: Draft, path: string): 
 }
 
 function findNumberError(keyword: string, value: JsonNumber, path: string): string | undefined {
-  const number = Number(value.text);
-  if (keyword === 'multipleOf' && (number === 0 || !Number.isFinite(number))) {
+  const double = Number(value.text);
+  if (keyword === 'multipleOf' && (double === 0 || !Number.isFinite(double))) {
     return `The value at ${path}/multipleOf must be more than 0, and fit into a double.`;
   }
   if (COUNT_KEYWORD.test(keyword) && !isPlainInt32(value)) {

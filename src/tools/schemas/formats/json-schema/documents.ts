@@ -2,9 +2,9 @@
  * Finds what a `$ref` points to in a JSON Schema and its references. A URL is only a name, and is
  * never fetched.
  *
- * Confluent's registry has one library for the drafts up to 7 and one for the later ones, and the
- * root decides which one reads all documents. Both deviate from the specification. So a `$ref` is
- * first resolved as that library would do it, and only then as specified.
+ * Confluent's registry has one library for the drafts up to 7 ("legacy") and one for the later ones
+ * ("modern"), and the root decides which one reads all documents. Both deviate from the
+ * specification. So a `$ref` is first resolved as that library would do it, and then as specified.
  */
 import { checkNameLength, type SchemaSource } from '../format';
 import { getString, isObject, type Json, type JsonObject, parseJson } from '../json';
@@ -19,6 +19,8 @@ const META_SCHEMA_STUB = parseJson('{"type":["object","boolean"]}');
 /** The lookbehind keeps the search linear for a long run of slashes. */
 const TRAILING_SLASHES = /(?<!\/)\/+$/;
 const NON_EMPTY_FRAGMENT = /#./;
+/** The root has no address unless it declares an id. */
+const NO_BASE_URI = '';
 
 /** A schema and its references, parsed as JSON. */
 export class Documents {
@@ -36,7 +38,7 @@ export class Documents {
   constructor({ text, references }: SchemaSource) {
     this.root = parseSchemaJson(text);
     this.#rootDraft = findDeclaredDraft(this.root) ?? DEFAULT_DRAFT;
-    const { idError } = this.#index.addDocument(this.root, this.#rootDraft, '');
+    const { idError } = this.#index.addDocument(this.root, this.#rootDraft, NO_BASE_URI);
     if (this.#isModern) this.noteConfluentError(idError);
     for (const reference of references) this.#addReference(reference.name, reference.text);
   }
@@ -58,12 +60,16 @@ export class Documents {
     this.#confluentError ??= message;
   }
 
-  /** Returns the draft of the document that contains a subschema. */
+  /** Returns the draft of a subschema's document. `true` and `false` get the default draft. */
   getDraft(json: Json): Draft {
     return this.#index.findScope(json)?.document.draft ?? DEFAULT_DRAFT;
   }
 
-  /** Returns the target of a `$ref` in the subschema `referrer`, or undefined if there is none. */
+  /**
+   * Returns the target of a `$ref` in the subschema `referrer`, or undefined if there is none. It
+   * sets `confluentError` if Confluent's registry would reject the `$ref`. The order of calls
+   * matters, because both libraries remember what earlier `$ref`s have reached.
+   */
   resolveRef(ref: string, referrer: JsonObject): Json | undefined {
     const scope = this.#index.findScope(referrer);
     if (scope === undefined) return undefined;
@@ -72,6 +78,7 @@ export class Documents {
     const target = this.#isModern
       ? this.#resolveModern(ref, scope)
       : this.#resolveLegacy(ref, scope);
+    // An empty `$ref` is valid, but Confluent's registry does not find its target.
     if (target !== undefined && ref !== '') return target;
     if (parseDraftUrl(splitFragment(ref).resource) !== undefined) return META_SCHEMA_STUB;
 
@@ -90,7 +97,7 @@ export class Documents {
       this.noteConfluentError(`The reference ${name} must be an object.`);
     }
 
-    const rootUri = this.#index.findScope(this.root)?.baseUri ?? '';
+    const rootUri = this.#index.findScope(this.root)?.baseUri ?? NO_BASE_URI;
     const uri = this.#isModern ? name : resolveUri(name, rootUri);
     const baseUri = checkNameLength(splitFragment(uri).resource);
     this.#index.addDocument(reference, this.#chooseDraft(reference), baseUri);
@@ -120,8 +127,8 @@ export class Documents {
   }
 
   #findLegacyFragment(root: Json, fragment: string): Json | undefined {
-    const anchored = this.#index.findScope(root)?.document.schemasById.get(`#${fragment}`);
-    if (anchored !== undefined) return anchored;
+    const anchoredSchema = this.#index.findScope(root)?.document.schemasById.get(`#${fragment}`);
+    if (anchoredSchema !== undefined) return anchoredSchema;
     // The library ignores anything before the first slash, so an unknown anchor means the root.
     const { steps } = parseJavaPointer(fragment.replace(TRAILING_SLASHES, ''));
     return followSteps(root, steps);
@@ -151,8 +158,8 @@ export class Documents {
   ): Json | undefined {
     const { resource, fragment } = splitFragment(ref);
     const resourceUri = resource === '' ? baseUri : resolveUri(resource, baseUri);
-    const anchored = this.#index.findSchema(`${resourceUri}#${fragment}`);
-    if (anchored !== undefined) return anchored;
+    const anchoredSchema = this.#index.findSchema(`${resourceUri}#${fragment}`);
+    if (anchoredSchema !== undefined) return anchoredSchema;
 
     const root =
       this.#index.findSchema(resourceUri) ??

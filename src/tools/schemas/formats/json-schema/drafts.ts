@@ -66,6 +66,6 @@ export function belongsToOtherDraft(keyword: string, draft: Draft): boolean {
 }
 
 /** Returns the keyword that gives a schema its URI. */
-export function getIdKeyword(draft: Draft): string {
+export function getIdKeyword(draft: Draft): 'id' | '$id' {
   return draft === 4 ? 'id' : '$id';
 }

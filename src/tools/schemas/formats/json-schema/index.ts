@@ -33,7 +33,7 @@ export function parseJsonSchema(source: SchemaSource): Schema {
 }
 
 class JsonSchema implements Schema {
-  #loaded: LoadedSchema | undefined;
+  #loadedSchema: LoadedSchema | undefined;
   #valueType: ValueType | undefined;
 
   constructor(private readonly documents: Documents) {}
@@ -89,7 +89,7 @@ class JsonSchema implements Schema {
   }
 
   #load(): LoadedSchema {
-    this.#loaded ??= loadSchema(this.documents);
-    return this.#loaded;
+    this.#loadedSchema ??= loadSchema(this.documents);
+    return this.#loadedSchema;
   }
 }

@@ -9,13 +9,11 @@ import { TYPES, type Type } from './nodes';
 
 type Reader<Value> = (json: Json, path: string) => Value;
 
-/** Reads a string, as in `format`. */
 export function readString(json: Json, path: string): string {
   if (typeof json === 'string') return json;
   throw new SchemaError(`The value at ${path} must be a string.`);
 }
 
-/** Reads a flag, as in `uniqueItems`. */
 export function readBoolean(json: Json, path: string): boolean {
   if (typeof json === 'boolean') return json;
   throw new SchemaError(`The value at ${path} must be true or false.`);
@@ -50,7 +48,6 @@ export function readNames(json: Json, path: string): Set<string> {
   return new Set(readList(json, path, readString));
 }
 
-/** Reads an array, with `readItem` for each of its items. */
 export function readList<Item>(json: Json, path: string, readItem: Reader<Item>): Item[] {
   if (Array.isArray(json)) return json.map((item, index) => readItem(item, `${path}/${index}`));
   throw new SchemaError(`The value at ${path} must be an array.`);

@@ -72,7 +72,8 @@ class Loader {
   constructor(private readonly documents: Documents) {}
 
   load(): LoadedSchema {
-    const root = this.#readSchema(this.documents.root, '#');
+    const root = this.#getOrQueueNode(this.documents.root, '#');
+    // The root's `$schema` must be a string in any draft. `Documents` has already used its value.
     const draftUrl = getRawKeyword(root, '$schema');
     if (draftUrl !== undefined) readString(draftUrl, '#/$schema');
 
@@ -82,7 +83,7 @@ class Loader {
   }
 
   /** Returns the node of a subschema. A new node is empty until the queue reaches it. */
-  readonly #readSchema = (json: Json, path: string): SchemaNode => {
+  readonly #getOrQueueNode = (json: Json, path: string): SchemaNode => {
     if (!isObject(json) && typeof json !== 'boolean') {
       throw new SchemaError(`The value at ${path} must be an object, true or false.`);
     }
@@ -132,19 +133,19 @@ class Loader {
         `${path}/$ref points to ${ref}, which is not in the schema or its references.`,
       );
     }
-    node.$ref = this.#readSchema(target, ref);
+    node.$ref = this.#getOrQueueNode(target, ref);
   }
 
   #readKeyword(node: SchemaNode, keyword: string, value: Json, path: string): void {
     if (isOneOf(SUBSCHEMA_KEYWORDS, keyword)) {
-      node[keyword] = this.#readSchema(value, path);
+      node[keyword] = this.#getOrQueueNode(value, path);
     } else if (isOneOf(COMBINATORS, keyword) || keyword === 'prefixItems') {
-      node[keyword] = readList(value, path, this.#readSchema);
+      node[keyword] = readList(value, path, this.#getOrQueueNode);
     } else if (keyword === 'properties' || keyword === 'dependentSchemas') {
-      node[keyword] = readMap(value, path, this.#readSchema);
+      node[keyword] = readMap(value, path, this.#getOrQueueNode);
     } else if (keyword === '$defs') {
       // Definitions must be valid even if nothing refers to them.
-      readMap(value, path, this.#readSchema);
+      readMap(value, path, this.#getOrQueueNode);
     } else if (keyword === 'items') {
       this.#readItems(node, value, path);
     } else if (keyword === 'patternProperties') {
@@ -159,14 +160,14 @@ class Loader {
   /** Before draft 2020, `items` can be a list, which means the same as `prefixItems`. */
   #readItems(node: SchemaNode, value: Json, path: string): void {
     if (Array.isArray(value) && node.draft < 2020) {
-      node.prefixItems = readList(value, path, this.#readSchema);
+      node.prefixItems = readList(value, path, this.#getOrQueueNode);
     } else {
-      node.items = this.#readSchema(value, path);
+      node.items = this.#getOrQueueNode(value, path);
     }
   }
 
   #readPatternProperties(value: Json, path: string): PatternProperty[] {
-    const schemas = readMap(value, path, this.#readSchema);
+    const schemas = readMap(value, path, this.#getOrQueueNode);
     return [...schemas].map(([text, schema]) => ({
       pattern: this.#addPattern(text, path),
       schema,
@@ -192,13 +193,13 @@ class Loader {
       else schemas.set(name, dependency);
     }
     node.dependentRequired = readMap(nameLists, keywordPath, readNames);
-    node.dependentSchemas = readMap(schemas, keywordPath, this.#readSchema);
+    node.dependentSchemas = readMap(schemas, keywordPath, this.#getOrQueueNode);
   }
 
   /** Confluent's registry takes the root's `definitions` for `$defs`, so it checks unused ones. */
   #checkDefinitions(root: JsonObject): void {
     const definitions = root.get('definitions');
-    if (isObject(definitions)) readMap(definitions, '#/definitions', this.#readSchema);
+    if (isObject(definitions)) readMap(definitions, '#/definitions', this.#getOrQueueNode);
   }
 }
 

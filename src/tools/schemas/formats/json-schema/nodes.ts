@@ -56,7 +56,10 @@ type SubschemaKeyword = (typeof SUBSCHEMA_KEYWORDS)[number];
 type Subschemas = { [Keyword in SubschemaKeyword]?: SchemaNode };
 type Branches = { [Keyword in Combinator]?: SchemaNode[] };
 
-/** A schema or a subschema. Its optional fields are the keywords of the same names. */
+/**
+ * A schema or a subschema. Its optional fields are the keywords of the same names. Only the loader
+ * assigns them, after it has created the node, so that nodes can form cycles.
+ */
 export interface SchemaNode extends Subschemas, Branches {
   /** The schema as it was written: an object, `true` or `false`. */
   readonly json: Json;
@@ -65,17 +68,18 @@ export interface SchemaNode extends Subschemas, Branches {
   readonly limits: Map<Limit, Decimal>;
   $ref?: SchemaNode;
   type?: Type | Type[];
-  /** `enum` and `const` hold their values as results of `toCanonicalJson`. */
-  enum?: Set<string>;
+  /** The allowed values, each printed with `toCanonicalJson`. */
+  enum?: ReadonlySet<string>;
+  /** The only allowed value, printed with `toCanonicalJson`. */
   const?: string;
   multipleOf?: Decimal;
   pattern?: Pattern;
   format?: string;
-  required?: Set<string>;
-  properties?: Map<string, SchemaNode>;
+  required?: ReadonlySet<string>;
+  properties?: ReadonlyMap<string, SchemaNode>;
   patternProperties?: PatternProperty[];
-  dependentRequired?: Map<string, Set<string>>;
-  dependentSchemas?: Map<string, SchemaNode>;
+  dependentRequired?: ReadonlyMap<string, ReadonlySet<string>>;
+  dependentSchemas?: ReadonlyMap<string, SchemaNode>;
   /** An array has either `items`, or `prefixItems` followed by `additionalItems`. */
   items?: SchemaNode;
   prefixItems?: SchemaNode[];

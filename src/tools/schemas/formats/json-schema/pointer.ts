@@ -7,6 +7,7 @@ const ARRAY_INDEX = /^\d+$/;
 export interface Pointer {
   /** What comes before the first slash. It is empty if the pointer starts at the root. */
   readonly anchor: string;
+  /** The keys or indexes. They still have the escapes `~0` and `~1`. */
   readonly steps: readonly string[];
 }
 

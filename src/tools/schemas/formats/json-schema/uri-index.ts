@@ -71,6 +71,7 @@ export class UriIndex {
 
     const { draft, root } = scope.document;
     for (const [keyword, value] of json) {
+      // These keywords hold data, in which an `$id` is just a field.
       if (isModernDraft(draft) && (keyword === 'enum' || keyword === 'const')) continue;
       const hasNames = isObject(value) && KEYWORDS_WITH_NAMES.has(keyword);
       const children = hasNames ? [...value.values()] : value;
@@ -101,10 +102,11 @@ export class UriIndex {
     if (anchor !== undefined) this.#addUri(`${scope.baseUri}#${anchor}`, json, scope);
 
     const dynamicAnchor = getString(json, '$dynamicAnchor');
+    // Unlike `$anchor`, this replaces an earlier schema with the same URI, and is never an error.
     if (dynamicAnchor) this.#schemasByUri.set(`${scope.baseUri}#${dynamicAnchor}`, json);
   }
 
-  /** The first schema with a URI keeps it. */
+  /** Indexes a URI unless it is taken, and notes in `idError` why Confluent would reject it. */
   #addUri(uri: string, json: JsonObject, { document, isInDefinitions }: Scope): void {
     const owner = this.#schemasByUri.get(uri) ?? json;
     this.#schemasByUri.set(uri, owner);

@@ -8,15 +8,15 @@ import { appendPath } from '../values';
 import { checkAssertions, checkCount, createFailure, type Failure } from './assertions';
 import { isModernDraft } from './drafts';
 import { toCanonicalJson } from './equality';
-import { getRawKeyword, type SchemaNode } from './nodes';
+import { type Combinator, getRawKeyword, type SchemaNode } from './nodes';
 
 /** Each level of a value can pass through a few references and combinations. */
-const MAX_NESTED_CHECKS = 4 * MAX_DEPTH;
-/** A result that took fewer checks is not worth its memory. */
-const MIN_CACHED_CHECKS = 32;
-/** These two limit the message for a value that fits no branch. */
+const MAX_EVALUATION_DEPTH = 4 * MAX_DEPTH;
+/** A result that took fewer nested evaluations is not worth its memory. */
+const MIN_EVALUATIONS_TO_CACHE = 32;
+/** For a value that fits no branch, the message gives the reasons of this many branches. */
 const MAX_REPORTED_BRANCHES = 3;
-const MAX_MESSAGE_LENGTH = 1000;
+const MAX_SUMMARY_LENGTH = 1000;
 
 /** The application of one schema to one value. */
 interface Evaluation {
@@ -40,7 +40,7 @@ export function validate(root: SchemaNode, value: Json): void {
 /** Validates one record. Each `check…` method returns the first failure, if there is one. */
 class Validator {
   #depth = 0;
-  #checkCount = 0;
+  #evaluationCount = 0;
   /** References can lead to a schema in many ways, whose number doubles with each level. */
   readonly #cache = new Map<SchemaNode, Map<Json, Evaluation>>();
 
@@ -49,17 +49,18 @@ class Validator {
       const failure = createFailure(path, (field) => `${field} is not allowed by the schema.`);
       return { node, value, path, evaluatedKeys: new Set(), failure };
     }
-    this.#checkCount += 1;
+    this.#evaluationCount += 1;
     const cached = this.#cache.get(node)?.get(value);
     // Equal strings are the same key, but a failure must name the right field.
     if (cached?.path === path) return cached;
 
-    const initialCheckCount = this.#checkCount;
+    const initialCount = this.#evaluationCount;
     const evaluation: Evaluation = { node, value, path, evaluatedKeys: new Set() };
     this.#depth += 1;
     evaluation.failure = this.#checkKeywords(evaluation);
     this.#depth -= 1;
-    if (this.#checkCount - initialCheckCount >= MIN_CACHED_CHECKS) this.#addToCache(evaluation);
+    if (this.#evaluationCount - initialCount >= MIN_EVALUATIONS_TO_CACHE)
+      this.#addToCache(evaluation);
     return evaluation;
   }
 
@@ -75,9 +76,9 @@ class Validator {
 
   #checkKeywords(evaluation: Evaluation): Failure | undefined {
     const { node, value, path } = evaluation;
-    if (this.#depth > MAX_NESTED_CHECKS) {
+    if (this.#depth > MAX_EVALUATION_DEPTH) {
       throw new SchemaError(
-        `The schema refers to itself more than ${MAX_NESTED_CHECKS} times for one value.`,
+        `The schema refers to itself more than ${MAX_EVALUATION_DEPTH} times for one value.`,
       );
     }
     if (hasDynamicRef(node)) {
@@ -86,7 +87,7 @@ class Validator {
 
     const failure =
       checkAssertions(node, value, path) ??
-      this.#checkSubschema(evaluation, node.$ref) ??
+      this.#applySubschema(evaluation, node.$ref) ??
       this.#checkAllOf(evaluation) ??
       this.#checkChoice(evaluation, 'anyOf') ??
       this.#checkChoice(evaluation, 'oneOf') ??
@@ -101,7 +102,7 @@ class Validator {
   }
 
   /** Applies a subschema to the same value. If it fits, its evaluated keys count for `parent`. */
-  #checkSubschema(parent: Evaluation, subschema: SchemaNode | undefined): Failure | undefined {
+  #applySubschema(parent: Evaluation, subschema: SchemaNode | undefined): Failure | undefined {
     if (subschema === undefined) return undefined;
     const { failure, evaluatedKeys } = this.evaluate(subschema, parent.value, parent.path);
     if (failure) return failure;
@@ -111,7 +112,7 @@ class Validator {
 
   #checkAllOf(evaluation: Evaluation): Failure | undefined {
     for (const branch of evaluation.node.allOf ?? []) {
-      const failure = this.#checkSubschema(evaluation, branch);
+      const failure = this.#applySubschema(evaluation, branch);
       if (failure) return failure;
     }
     return undefined;
@@ -125,7 +126,7 @@ class Validator {
     // Even `anyOf` tries all branches, because each one that fits adds evaluated keys.
     const failures: Failure[] = [];
     for (const branch of branches) {
-      const failure = this.#checkSubschema(evaluation, branch);
+      const failure = this.#applySubschema(evaluation, branch);
       if (failure) failures.push(failure);
     }
 
@@ -146,8 +147,8 @@ class Validator {
   #checkConditional(evaluation: Evaluation): Failure | undefined {
     const { node } = evaluation;
     if (node.if === undefined) return undefined;
-    const meetsCondition = this.#checkSubschema(evaluation, node.if) === undefined;
-    return this.#checkSubschema(evaluation, meetsCondition ? node.then : node.else);
+    const meetsCondition = this.#applySubschema(evaluation, node.if) === undefined;
+    return this.#applySubschema(evaluation, meetsCondition ? node.then : node.else);
   }
 
   #checkObject(evaluation: Evaluation, object: JsonObject): Failure | undefined {
@@ -169,7 +170,7 @@ class Validator {
           (field) => `${field} is missing, but ${name} requires it.`,
         );
       }
-      const failure = this.#checkSubschema(evaluation, node.dependentSchemas?.get(name));
+      const failure = this.#applySubschema(evaluation, node.dependentSchemas?.get(name));
       if (failure) return failure;
     }
     return undefined;
@@ -194,7 +195,7 @@ class Validator {
     return undefined;
   }
 
-  #checkArray(evaluation: Evaluation, items: Json[]): Failure | undefined {
+  #checkArray(evaluation: Evaluation, items: readonly Json[]): Failure | undefined {
     const { node, path, evaluatedKeys } = evaluation;
     const earlierItems = new Set<string>();
     let containedCount = 0;
@@ -275,7 +276,11 @@ function findItemSchema(
 }
 
 /** Prefers the failure with the longest path, because the user most likely meant that branch. */
-function summarizeBranchFailures(keyword: string, failures: Failure[], path: string): Failure {
+function summarizeBranchFailures(
+  keyword: Combinator,
+  failures: readonly Failure[],
+  path: string,
+): Failure {
   const summary = createFailure(path, (field) => `${field} fits no branch of ${keyword}.`);
   let deepest = summary;
   for (const failure of failures) {
@@ -294,5 +299,5 @@ function summarizeBranchFailures(keyword: string, failures: Failure[], path: str
 
 function joinFailures(failures: readonly Failure[]): DataError {
   const sentences = failures.map((failure) => failure.toError().message);
-  return new DataError(sentences.join(' ').slice(0, MAX_MESSAGE_LENGTH));
+  return new DataError(sentences.join(' ').slice(0, MAX_SUMMARY_LENGTH));
 }

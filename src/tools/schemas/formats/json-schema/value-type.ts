@@ -1,6 +1,9 @@
 /**
  * Derives the types of a record's fields from its JSON Schema, so that a search does not have to
  * guess them. The types allow more than the schema does, because they have no limits or patterns.
+ *
+ * The result is a table in which each row, a `Form`, describes one type. Rows refer to each other
+ * by their numbers, so a type can be recursive.
  */
 import { type Form, tableOf, type ValueType } from '../../../../base/value-types';
 import { listTypes, type SchemaNode, type Type } from './nodes';
@@ -17,16 +20,16 @@ interface NarrowedNode {
 /** What a row of the type table describes. Undefined stands for a value without a schema. */
 type RowSource = SchemaNode | NarrowedNode | undefined;
 /** Returns the number of a source's row, and adds the row if it is new. */
-type GetRow = (source: RowSource) => number;
+type GetOrAddRow = (source: RowSource) => number;
 
 /** Builds the type table of a schema. The schema itself has the first row. */
 export function toValueType(root: SchemaNode): ValueType {
   return { table: tableOf([root], toForm), row: 0 };
 }
 
-function toForm(source: RowSource, getRow: GetRow): Form {
+function toForm(source: RowSource, getOrAddRow: GetOrAddRow): Form {
   if (source === undefined) return { kind: 'any' };
-  if ('onlyType' in source) return toNarrowedForm(source, getRow);
+  if ('onlyType' in source) return toNarrowedForm(source, getOrAddRow);
 
   const literals = source.const === undefined ? [...(source.enum ?? [])] : [source.const];
   if (literals.length > 0 && literals.every((literal) => EXACT_SCALAR.test(literal))) {
@@ -35,7 +38,7 @@ function toForm(source: RowSource, getRow: GetRow): Form {
 
   const alternatives = listAlternatives(source);
   if (alternatives.length === 0) return { kind: 'any' };
-  return { kind: 'union', of: alternatives.map(getRow) };
+  return { kind: 'union', of: alternatives.map(getOrAddRow) };
 }
 
 /** Lists the schema's own types, and the subschemas that describe the same value. */
@@ -60,30 +63,32 @@ function constrainsType(node: SchemaNode): boolean {
   return directConstraint !== undefined || subschemas !== undefined;
 }
 
-function toNarrowedForm({ node, onlyType }: NarrowedNode, getRow: GetRow): Form {
+function toNarrowedForm({ node, onlyType }: NarrowedNode, getOrAddRow: GetOrAddRow): Form {
   switch (onlyType) {
     case 'object':
-      return toObjectForm(node, getRow);
+      return toObjectForm(node, getOrAddRow);
     case 'array':
-      return { kind: 'array', of: getRow(node.items) };
+      return { kind: 'array', of: getOrAddRow(node.items) };
     case 'integer':
       return { kind: 'integer', scale: 0 };
     case 'string':
       if (node.format === 'date-time') return { kind: 'timestamp', isHint: true };
       if (node.format === 'date') return { kind: 'date', isHint: true };
       return { kind: 'string' };
-    default:
+    case 'boolean':
+    case 'null':
+    case 'number':
       return { kind: onlyType };
   }
 }
 
-function toObjectForm(node: SchemaNode, getRow: GetRow): Form {
+function toObjectForm(node: SchemaNode, getOrAddRow: GetOrAddRow): Form {
   // Beside patterns, `additionalProperties` does not cover all undeclared properties.
   const fallback = node.patternProperties ? undefined : node.additionalProperties;
   const isOpen = fallback?.json !== false;
-  if (fallback && isOpen && !node.properties) return { kind: 'map', of: getRow(fallback) };
+  if (fallback && isOpen && !node.properties) return { kind: 'map', of: getOrAddRow(fallback) };
 
   const properties = [...(node.properties ?? [])];
-  const fields = properties.map(([name, property]) => [name, getRow(property)] as const);
+  const fields = properties.map(([name, property]) => [name, getOrAddRow(property)] as const);
   return { kind: 'record', fields, isOpen };
 }

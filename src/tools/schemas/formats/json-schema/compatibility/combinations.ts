@@ -57,12 +57,13 @@ function* compareBranches(
   writer: Combination,
   findConflict: FindConflict,
 ): Findings {
-  const matching = new BranchMatching(reader, findConflict);
-  const unmatchedWriter = matching.matchAll(writer);
-  if (unmatchedWriter === undefined || matching.freeReaders.size === 0) return;
+  const { unmatchedWriter, unmatchedReaders } = new BranchMatching(reader, findConflict).matchAll(
+    writer,
+  );
+  if (unmatchedWriter === undefined || unmatchedReaders.length === 0) return;
 
   const family = getFamily(unmatchedWriter);
-  const similarReader = [...matching.freeReaders].find((branch) => getFamily(branch) === family);
+  const similarReader = unmatchedReaders.find((branch) => getFamily(branch) === family);
   yield {
     errorType: 'COMBINED_TYPE_SUBSCHEMAS_CHANGED',
     cause: similarReader && findConflict(similarReader, unmatchedWriter),
@@ -72,35 +73,41 @@ function* compareBranches(
   };
 }
 
+/** The branches that have found no partner. Of the writer's, it has only the first. */
+interface Leftovers {
+  readonly unmatchedWriter: Shape | undefined;
+  readonly unmatchedReaders: readonly Shape[];
+}
+
 /** Finds a maximum bipartite matching of compatible branches, with Kuhn's algorithm. */
 class BranchMatching {
   /** The reader's branches that have no partner. */
-  readonly freeReaders: Set<Shape>;
+  readonly #freeReaders: Set<Shape>;
   readonly #writerByReader = new Map<Shape, Shape>();
 
   constructor(
     private readonly reader: Combination,
     private readonly findConflict: FindConflict,
   ) {
-    this.freeReaders = new Set(reader.branches.values());
+    this.#freeReaders = new Set(reader.branches.values());
   }
 
   /**
-   * Finds partners for the writer's branches, and returns the first branch for which that fails.
-   * It stops as soon as it is clear whether both sides will have a branch left over.
+   * Finds partners for the writer's branches. It stops as soon as it is clear whether both sides
+   * will have a branch left over.
    */
-  matchAll(writer: Combination): Shape | undefined {
+  matchAll(writer: Combination): Leftovers {
     const changedBranches = this.#matchUnchanged(writer);
-    let firstUnmatched: Shape | undefined;
+    let unmatchedWriter: Shape | undefined;
     for (const [index, branch] of changedBranches.entries()) {
-      if (this.freeReaders.size === 0) break;
+      if (this.#freeReaders.size === 0) break;
       const remainingCount = changedBranches.length - index;
-      if (firstUnmatched && this.freeReaders.size > remainingCount) break;
+      if (unmatchedWriter && this.#freeReaders.size > remainingCount) break;
 
       const isMatched = this.#augment(branch, new Set());
-      if (!isMatched) firstUnmatched ??= branch;
+      if (!isMatched) unmatchedWriter ??= branch;
     }
-    return firstUnmatched;
+    return { unmatchedWriter, unmatchedReaders: [...this.#freeReaders] };
   }
 
   /**
@@ -122,7 +129,7 @@ class BranchMatching {
 
   /** Finds a partner, if necessary by moving other branches. Returns whether it succeeded. */
   #augment(writerBranch: Shape, visitedReaders: Set<Shape>): boolean {
-    for (const readerBranch of this.freeReaders) {
+    for (const readerBranch of this.#freeReaders) {
       if (this.findConflict(readerBranch, writerBranch)) continue;
       this.#link(readerBranch, writerBranch);
       return true;
@@ -141,6 +148,6 @@ class BranchMatching {
 
   #link(readerBranch: Shape, writerBranch: Shape): void {
     this.#writerByReader.set(readerBranch, writerBranch);
-    this.freeReaders.delete(readerBranch);
+    this.#freeReaders.delete(readerBranch);
   }
 }

@@ -1,6 +1,7 @@
 /**
  * How Confluent's registry groups and drops the keywords of a JSON Schema before it compares two.
  * None of this follows from the specification, but it decides verdicts, so `shapes.ts` imitates it.
+ * A kind is a group of keywords that are compared together, such as those of strings.
  */
 import { parseDecimal } from '../../decimal';
 import { isObject, JsonNumber, type JsonObject } from '../../json';
@@ -44,6 +45,7 @@ const KEYWORDS_BY_KIND: Record<ImpliedKind, (keyof SchemaNode)[]> = {
   ref: ['$ref'],
 };
 
+/** The inverse of `KEYWORDS_BY_KIND`, with the limits added. */
 const KIND_BY_KEYWORD = new Map<string, string>(Object.entries(LIMIT_TARGETS));
 for (const kind of IMPLIED_KINDS) {
   for (const keyword of KEYWORDS_BY_KIND[kind]) KIND_BY_KEYWORD.set(keyword, kind);
@@ -106,6 +108,7 @@ function hasEffectiveKeyword(node: SchemaNode, keyword: keyof SchemaNode): boole
 function findDetachedKinds(node: SchemaNode, typeFamilies: readonly string[]): string[] {
   if (!isModernDraft(node.draft) || !Array.isArray(node.type)) return [];
   const keywords = READING_ORDER.filter((keyword) => getRawKeyword(node, keyword) !== undefined);
+  // A keyword without a kind, such as `allOf`, stands for itself, and so matches no type.
   const kinds = keywords.map((keyword) => getConstrainedKind(keyword) ?? keyword);
   const typeIndex = keywords.indexOf('type');
 
@@ -113,8 +116,8 @@ function findDetachedKinds(node: SchemaNode, typeFamilies: readonly string[]): s
   if (kindsBefore.some((kind) => kind !== kinds[0] || !typeFamilies.includes(kind))) return kinds;
 
   const kindsAfter = kinds.slice(typeIndex + 1);
-  const firstDetached = kindsAfter.findIndex((kind) => !typeFamilies.includes(kind));
-  return firstDetached === -1 ? [] : kindsAfter.slice(firstDetached);
+  const firstDetachedIndex = kindsAfter.findIndex((kind) => !typeFamilies.includes(kind));
+  return firstDetachedIndex === -1 ? [] : kindsAfter.slice(firstDetachedIndex);
 }
 
 /** Returns the kind that a keyword constrains from draft 2019 on, where `format` is only a note. */

@@ -62,6 +62,7 @@ export function* checkAddedMember(
 
   const cause = findConflict(getShape(schema), getShape(writerModel));
   if (cause === undefined) return;
+  // The report has both the nested reasons and an entry for the member itself.
   yield { cause, location };
   yield {
     errorType: `${kind}_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL`,

@@ -20,7 +20,7 @@ const MAX_NESTED_PAIRS = 100;
  * Each branch of a combination may have to be tried against each branch of the other one. The limit
  * on those steps grows with the schemas, so that size alone never reaches it.
  */
-const BASE_STEPS = 300_000;
+const BASE_STEP_LIMIT = 300_000;
 const STEPS_PER_SHAPE = 20;
 
 interface TrackedPair extends Pair {
@@ -45,6 +45,7 @@ export function compareSchemas(
 class Comparison {
   /** All pairs so far, by their reader and then by their writer. */
   readonly #pairs = new Map<Shape, Map<Shape, TrackedPair>>();
+  /** The step limit needs the number of these. */
   readonly #writerShapes = new Set<Shape>();
   /** The pairs that were nested too deeply, or that relied on a wrong assumption. */
   readonly #queue = new Set<TrackedPair>();
@@ -100,8 +101,9 @@ class Comparison {
 
   #countStep(): void {
     this.#stepCount += 1;
-    const shapeCount = this.#pairs.size + this.#writerShapes.size;
-    if (this.#stepCount <= BASE_STEPS + STEPS_PER_SHAPE * shapeCount) return;
+    const readerShapeCount = this.#pairs.size;
+    const shapeCount = readerShapeCount + this.#writerShapes.size;
+    if (this.#stepCount <= BASE_STEP_LIMIT + STEPS_PER_SHAPE * shapeCount) return;
     throw new SchemaError(
       `The schemas are too complex to compare: it took ${this.#stepCount} steps.`,
     );

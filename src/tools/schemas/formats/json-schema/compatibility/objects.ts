@@ -72,7 +72,9 @@ function* checkAddedProperties(
     if (writer.properties?.has(name)) continue;
     const location = locateProperty('properties', name);
     const writerModel = getModelForProperty(writer, name);
-    const kind = reader.required?.has(name) ? classifyRequired(schema) : 'OPTIONAL_PROPERTY';
+    const kind = reader.required?.has(name)
+      ? classifyRequiredProperty(schema)
+      : 'OPTIONAL_PROPERTY';
     if (writerModel === 'open') {
       yield* checkAddedMember({ kind, schema, location }, writerModel, findConflict);
       continue;
@@ -92,11 +94,14 @@ function* checkAddedProperties(
   }
 }
 
-function classifyRequired(property: SchemaNode): Member['kind'] {
+function classifyRequiredProperty(property: SchemaNode): Member['kind'] {
   return hasDefault(property) ? 'REQUIRED_PROPERTY_WITH_DEFAULT' : 'REQUIRED_PROPERTY';
 }
 
-/** Confluent's registry drops a default beside a lone `$ref`, and from draft 2019 on also null. */
+/**
+ * Whether Confluent's registry sees a default. It ignores one beside a lone `$ref`, and from draft
+ * 2019 on it also ignores `"default": null`.
+ */
 function hasDefault(property: SchemaNode): boolean {
   const defaultValue = getRawKeyword(property, 'default');
   if (defaultValue === undefined || getShape(property).kind === 'ref') return false;
@@ -129,7 +134,10 @@ function* compareDependentRequired(reader: SchemaNode, writer: SchemaNode): Find
   }
 }
 
-function classifyDependencyChange(readerNames: Set<string>, writerNames: Set<string>): string {
+function classifyDependencyChange(
+  readerNames: ReadonlySet<string>,
+  writerNames: ReadonlySet<string>,
+): string {
   if (writerNames.size === 0) return 'DEPENDENCY_ARRAY_ADDED';
   const hasRemovedNames = subtract(writerNames, readerNames).length > 0;
   return hasRemovedNames ? 'DEPENDENCY_ARRAY_CHANGED' : 'DEPENDENCY_ARRAY_EXTENDED';
@@ -157,6 +165,9 @@ function* compareDependentSchemas(
   }
 }
 
-function locateProperty(keyword: string, name: string): Location {
+function locateProperty(
+  keyword: 'properties' | 'required' | 'dependencies',
+  name: string,
+): Location {
   return { schemaStep: `${keyword}/${name}`, valueStep: `.${name}` };
 }

@@ -41,9 +41,10 @@ function collectEntries(root: Pair, roles: Roles): Entry[] {
   const visits = new Map<Pair, Visit>([[root, { position: ROOT }]]);
   for (const [pair, visit] of visits) {
     for (const finding of pair.findings) {
-      const position = advance(visit.position, finding.location);
+      const position = appendLocation(visit.position, finding.location);
       let entry = visit.parentEntry;
 
+      // A finding without an error type only leads to a nested pair, which has the violations.
       if ('errorType' in finding) {
         if (entry === undefined) {
           if (entries.length === MAX_INCOMPATIBILITIES) return entries;
@@ -63,7 +64,7 @@ function collectEntries(root: Pair, roles: Roles): Entry[] {
   return entries;
 }
 
-function advance(position: Position, location: Location | undefined): Position {
+function appendLocation(position: Position, location: Location | undefined): Position {
   if (location === undefined) return position;
   const { schemaStep, valueStep = '' } = location;
   return {

@@ -1,5 +1,6 @@
 /**
- * Compares one pair of JSON Schemas, by choosing the rules for their kinds.
+ * Compares one pair of JSON Schemas, by choosing the rules for their kinds. A shape is a schema
+ * reduced to one kind. Its family is that kind, except that integers count as numbers.
  *
  * The verdicts and the error types are those of Confluent's registry, so that a change that passes
  * here passes there. Like it, the rules do not look into `if`, `contains`, `propertyNames` and
@@ -109,7 +110,8 @@ function isConnectBytes({ node }: Shape): boolean {
 
 /**
  * Compares each branch of one side with the other side, if one compatible branch is enough. That
- * holds for the choices of a reader and for the conditions of a writer.
+ * holds for the choices of a reader and for the conditions of a writer. Returns the conflict of
+ * each branch, which is undefined for a compatible one, or an empty list in all other cases.
  */
 function tryEachBranch(
   reader: Shape,

@@ -19,7 +19,7 @@ import type { Shape } from './shapes';
 /** An enum in a combination takes part in many comparisons, so its values are cached. */
 const enumValueCache = new WeakMap<Shape, Set<string>>();
 
-/** Compares the lengths and the patterns. Any other text of a pattern counts as stricter. */
+/** Compares the lengths and the patterns. Any change to a pattern counts as stricter. */
 export function* compareStrings(reader: SchemaNode, writer: SchemaNode): Findings {
   yield* compareLimits(reader, writer, 'string');
 
@@ -57,7 +57,7 @@ function* compareDivisors(reader: Decimal | undefined, writer: Decimal | undefin
     location: { schemaStep: 'multipleOf' },
     describe: (subject, roles) =>
       `${subject} has multipleOf ${printDecimal(reader)} in ${roles.reader}, ` +
-      `but ${formatOptional(writer)} in ${roles.writer}.`,
+      `but ${formatDecimalOrNone(writer)} in ${roles.writer}.`,
   };
 }
 
@@ -121,7 +121,7 @@ export function* compareLimits(
       location: { schemaStep: keyword },
       describe: (subject, roles) =>
         `${subject} has ${keyword} ${printDecimal(readerLimit)} in ${roles.reader}, ` +
-        `but ${formatOptional(writerLimit)} in ${roles.writer}.`,
+        `but ${formatDecimalOrNone(writerLimit)} in ${roles.writer}.`,
     };
   }
 }
@@ -149,6 +149,6 @@ function toJavaInt({ unscaled, scale }: Decimal): number {
   return Number(BigInt.asIntN(32, integer));
 }
 
-function formatOptional(decimal: Decimal | undefined): string {
+function formatDecimalOrNone(decimal: Decimal | undefined): string {
   return decimal === undefined ? 'none' : printDecimal(decimal);
 }

@@ -31,7 +31,7 @@ export interface Combination {
   /** The number of branches, including duplicates. */
   readonly writtenCount: number;
   /** Whether this is an `allOf` that stands for keywords of several kinds. */
-  readonly isImplied?: boolean;
+  readonly isImplied: boolean;
 }
 
 interface Branch {
@@ -77,7 +77,7 @@ function createShape(node: SchemaNode): Shape {
   const parts = splitByKind(node);
   if (parts.length > 1) {
     const branches = parts.map((shape, index) => ({ key: `${shape.kind} ${index}`, shape }));
-    return { ...combine('allOf', node, branches), isImplied: true };
+    return { ...createCombination('allOf', node, branches), isImplied: true };
   }
 
   const [onlyPart] = parts;
@@ -91,7 +91,7 @@ function splitByKind(node: SchemaNode): Shape[] {
   const typeShapes = listTypes(node).map((kind): Shape => ({ kind, node }));
   if (Array.isArray(node.type)) {
     const branches = typeShapes.map((shape) => ({ key: shape.kind, shape }));
-    parts.push(combine('anyOf', node, branches));
+    parts.push(createCombination('anyOf', node, branches));
   } else {
     parts.push(...typeShapes);
   }
@@ -100,15 +100,25 @@ function splitByKind(node: SchemaNode): Shape[] {
 
   for (const combinator of COMBINATORS) {
     const branches = node[combinator]?.flatMap(toBranches);
-    if (branches !== undefined) parts.push(combine(combinator, node, branches));
+    if (branches !== undefined) parts.push(createCombination(combinator, node, branches));
   }
   return parts;
 }
 
-function combine(kind: Combinator, node: SchemaNode, branches: readonly Branch[]): Combination {
+function createCombination(
+  kind: Combinator,
+  node: SchemaNode,
+  branches: readonly Branch[],
+): Combination {
   const distinctBranches = new Map<string, Shape>();
   for (const { key, shape } of branches) distinctBranches.set(key, shape);
-  return { kind, node, branches: distinctBranches, writtenCount: branches.length };
+  return {
+    kind,
+    node,
+    branches: distinctBranches,
+    writtenCount: branches.length,
+    isImplied: false,
+  };
 }
 
 /** From draft 2019 on, each part of a subschema counts as a branch, even in `anyOf` and `oneOf`. */
