@@ -15,7 +15,8 @@ export const wallMs = (value: number): WallMs => value as WallMs;
 export const after = (from: MonotonicMs, durationMs: number): MonotonicMs =>
   monotonicMs(from + durationMs);
 
-const UNITS_MS = { ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5, w: 6048e5 };
+/** The length of each unit of time, by its symbol. */
+export const UNITS_MS = { ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5, w: 6048e5 };
 const DURATION_PART = /(\d{1,16}(?:\.\d{1,16})?) ?(ms|s|m|h|d|w) ?/g;
 
 /** The length of a duration such as `90s` or `1h 30m`. Undefined for any other string. */

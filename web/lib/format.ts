@@ -1,4 +1,5 @@
 /** Formats numbers, times and untrusted strings for display. */
+import type { TopicPartition } from '../../src/base/ids';
 import { INVISIBLE } from '../../src/base/shell-command';
 
 export { shellCommand } from '../../src/base/shell-command';
@@ -101,4 +102,9 @@ export function visible(text: string, { keepLines = false } = {}): string {
 
 function pad(value: number, digits = 2): string {
   return String(value).padStart(digits, '0');
+}
+
+/** Names a partition as Kafka does: `orders-0`. The name is unique, so it can serve as a key. */
+export function formatPartition({ topic, partition }: TopicPartition): string {
+  return `${topic}-${partition}`;
 }

@@ -30,6 +30,11 @@ export function param(name: string): string | undefined {
   return route.value.params.get(name) ?? undefined;
 }
 
+/** Tells whether a boolean parameter of the URL, such as the state of a checkbox, is true. */
+export function isFlagSet(name: string): boolean {
+  return param(name) === 'true';
+}
+
 /** Changes some parameters of the current view. An undefined value removes its parameter. */
 export function setParams(changes: Params, options?: NavigationOptions): void {
   go(hrefWith(changes), options);

@@ -13,13 +13,13 @@ import { ErrorBox, Notice } from './feedback';
  */
 const INITIAL_FOCUS_SELECTOR = 'input, select, textarea, [name=cancel]';
 
-interface FormProps {
+export interface FormProps {
   /** The text of the submit button, for example `Create topic`. It also names the form. */
   submit: string;
   /** Runs the action. If it throws or rejects, the form shows the error. */
   onSubmit: () => unknown;
   /** Adds a Cancel button. The form then takes the focus when it opens, and Escape cancels it. */
-  onCancel?: () => void;
+  onCancel?: (() => void) | undefined;
   /** What will happen, for example `Moves 3 partitions back by 1,204 records.` */
   effect?: ComponentChildren;
   /** Marks an action that cannot be undone. Its `effect` then appears as a warning. */

@@ -6,7 +6,7 @@ import { useShortcut } from '../lib/keyboard';
 import { Button } from './controls';
 import { Divider, getDetailWidthPx } from './divider';
 
-interface PageProps {
+export interface PageProps {
   title: string;
   /** Search, filters and actions. `<span class="spacer" />` pushes the rest to the right. */
   toolbar?: ComponentChildren;

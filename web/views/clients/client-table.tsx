@@ -19,7 +19,7 @@ import {
 import { CLEARED_DETAIL_PARAMS } from './detail/client-detail';
 import { UNKNOWN_SOFTWARE_REASON, UNKNOWN_USER_REASON } from './labels';
 import type { StableRows } from './stable-rows';
-import type { Client, ClientList } from './types';
+import type { Client, ClientReport } from './types';
 
 const COLUMNS: Column<Client>[] = [
   {
@@ -85,23 +85,23 @@ const COLUMNS: Column<Client>[] = [
 ];
 
 interface ClientTableProps {
-  clients: StableRows<Client>;
+  tableRows: StableRows<Client>;
   /** The client whose detail pane is open. */
   selectedClientId: string | undefined;
 }
 
 /** Lists the clients. Opening a row shows the client's detail pane. */
-export function ClientTable({ clients, selectedClientId }: ClientTableProps) {
+export function ClientTable({ tableRows, selectedClientId }: ClientTableProps) {
   return (
     <Table
       label="Clients"
-      rows={clients.rows}
+      rows={tableRows.rows}
       columns={COLUMNS}
       keyOf={({ clientId }) => clientId}
       selected={selectedClientId}
       sortParam="sort"
       onOpen={({ clientId }) => setParams({ ...CLEARED_DETAIL_PARAMS, clientId })}
-      onHold={clients.setPaused}
+      onHold={tableRows.setPaused}
       empty="No client matches."
     />
   );
@@ -125,7 +125,7 @@ interface NamesCellProps {
 }
 
 /** Shows the first name and counts the others, because a cell has room for only one. */
-function NamesCell({ names, unknownReason = '' }: NamesCellProps) {
+function NamesCell({ names, unknownReason }: NamesCellProps) {
   const [firstName, ...otherNames] = names;
   if (firstName === undefined) return <Unknown why={unknownReason} />;
 
@@ -138,20 +138,18 @@ function NamesCell({ names, unknownReason = '' }: NamesCellProps) {
 }
 
 interface ClientTableFooterProps {
-  /** The server's unfiltered response. */
-  list: ClientList;
-  /** The rows that the table displays. */
-  clients: StableRows<Client>;
+  report: ClientReport;
+  tableRows: StableRows<Client>;
 }
 
 /** Counts the rows, and says what the server left out and since when it has counted requests. */
-export function ClientTableFooter({ list, clients }: ClientTableFooterProps) {
-  const { sinceMs, omittedClients, omittedConnections } = list;
+export function ClientTableFooter({ report, tableRows }: ClientTableFooterProps) {
+  const { sinceMs, omittedClients, omittedConnections } = report;
   return (
     <>
       <span>
-        {plural(clients.rows.length, 'client')}
-        {clients.newCount > 0 && ` (${formatNumber(clients.newCount)} new)`}
+        {plural(tableRows.rows.length, 'client')}
+        {tableRows.newCount > 0 && ` (${formatNumber(tableRows.newCount)} new)`}
       </span>
       {omittedClients > 0 && <span>{plural(omittedClients, 'client')} left out</span>}
       {omittedConnections > 0 && <span>{plural(omittedConnections, 'connection')} left out</span>}

@@ -56,8 +56,8 @@ function ResourceName({ denial }: { denial: Denial }) {
 
 /** Explains the cause: either a deny ACL has to be deleted, or an allow ACL has to be added. */
 function Remedy({ denial }: { denial: Denial }) {
-  const { acl, args } = denial.remedy;
-  const hasCommand = args !== null;
+  const { acl, args: commandLine } = denial.remedy;
+  const hasCommand = commandLine !== null;
 
   if (acl.permission === 'deny') {
     return (
@@ -67,7 +67,7 @@ function Remedy({ denial }: { denial: Denial }) {
           {acl.host !== WILDCARD && ` from ${visible(acl.host)}`} on <ResourcePattern acl={acl} />.
           A deny ACL overrides all allow ACLs. {hasCommand && 'To delete it:'}
         </p>
-        <RemedyCommand commandLine={args} />
+        <RemedyCommand commandLine={commandLine} />
       </>
     );
   }
@@ -76,7 +76,7 @@ function Remedy({ denial }: { denial: Denial }) {
   return (
     <>
       <p>No ACL allows this. {hasCommand && 'To add one:'}</p>
-      <RemedyCommand commandLine={args} />
+      <RemedyCommand commandLine={commandLine} />
       {isDescribeTopic && (
         <small>A consumer will also need READ, and a producer WRITE. Both include DESCRIBE.</small>
       )}

@@ -1,5 +1,5 @@
 /** Applies the search box and the checkboxes of the Clients view to the server's response. */
-import type { Client, ClientList, Denial, Rejection } from './types';
+import type { Client, ClientReport, Denial, Rejection } from './types';
 
 /** Matches the client ids with which ottla's nodes connect to each other, such as `broker-1`. */
 const NODE_CLIENT_ID = /^(broker|raft-client)-\d+/;
@@ -13,13 +13,14 @@ export interface ClientFilter {
   readonly showsNodeClients: boolean;
 }
 
-/** The rows of each tab, and the counts that the toolbar shows. */
-export interface FilteredLists {
+/** The matching rows of each tab, and the counts that the toolbar shows. */
+export interface Matches {
   /** The matching clients, with those of the cluster's own nodes last. */
   readonly clients: readonly Client[];
   readonly denials: readonly Denial[];
   /** The matching failed logins and failed TLS handshakes. */
   readonly failedLogins: readonly Rejection[];
+  /** The matching connections that a broker closed because of an error. */
   readonly disconnections: readonly Rejection[];
   /** Whether any client is connected or known, apart from hidden clients of nodes. */
   readonly hasClients: boolean;
@@ -30,25 +31,25 @@ export interface FilteredLists {
 }
 
 /**
- * Filters the response for all tabs. The lists are empty while `list` is undefined. The client
+ * Filters the response for all tabs. The lists are empty while `report` is undefined. The client
  * whose detail pane is open, `selectedClientId`, is not hidden even if it belongs to a node.
  */
-export function filterLists(
-  list: ClientList | undefined,
+export function findMatches(
+  report: ClientReport | undefined,
   filter: ClientFilter,
   selectedClientId: string | undefined,
-): FilteredLists {
-  const { clients = [], denials = [], rejections = [] } = list ?? {};
+): Matches {
+  const { clients = [], denials = [], rejections = [] } = report ?? {};
   const { search } = filter;
 
-  // Any client can pose as a node, so a search must find such clients too.
+  // `isNodeClient` can mistake an application for a node, so a search covers all clients.
   const includesNodeClients = filter.showsNodeClients || search !== '';
-  const candidates = clients.filter(
+  const unhiddenClients = clients.filter(
     (client) =>
       includesNodeClients || client.clientId === selectedClientId || !isNodeClient(client),
   );
 
-  const matchingClients = candidates.filter((client) => matchesClient(client, filter));
+  const matchingClients = unhiddenClients.filter((client) => matchesClient(client, filter));
   const matchingDenials = denials.filter(({ clientId, host, principal, name }) =>
     containsText([clientId, host, principal, name], search),
   );
@@ -61,8 +62,8 @@ export function filterLists(
     denials: matchingDenials,
     failedLogins: matchingRejections.filter(({ kind }) => kind !== 'closed'),
     disconnections: matchingRejections.filter(({ kind }) => kind === 'closed'),
-    hasClients: candidates.length > 0,
-    failingClientCount: candidates.filter(({ errors }) => errors > 0).length,
+    hasClients: unhiddenClients.length > 0,
+    failingClientCount: unhiddenClients.filter(({ errors }) => errors > 0).length,
     nodeClientCount: clients.filter(isNodeClient).length,
   };
 }

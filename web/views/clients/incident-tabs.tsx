@@ -1,20 +1,20 @@
 /** The three tabs of the Clients view that list the incidents of all clients together. */
 import { Empty } from '../../ui';
 import { DenialList } from './denials';
-import type { FilteredLists } from './filter';
+import type { Matches } from './filter';
 import { RejectionList } from './rejections';
 
 interface IncidentTabProps {
-  lists: FilteredLists;
-  /** Whether a search has narrowed the lists, so that an empty list is no proof of health. */
+  matches: Matches;
+  /** During a search, an empty list does not mean that there were no incidents. */
   isSearching: boolean;
 }
 
 const NO_MATCH_TITLE = 'Nothing matches';
 
 /** Lists the operations that the ACLs denied. */
-export function DeniedTab({ lists, isSearching }: IncidentTabProps) {
-  if (lists.denials.length === 0) {
+export function DeniedTab({ matches, isSearching }: IncidentTabProps) {
+  if (matches.denials.length === 0) {
     return (
       <Empty title={isSearching ? NO_MATCH_TITLE : 'Nothing was denied'}>
         <p>If an ACL is missing, the command that adds it appears here.</p>
@@ -23,14 +23,14 @@ export function DeniedTab({ lists, isSearching }: IncidentTabProps) {
   }
   return (
     <div class="section">
-      <DenialList denials={lists.denials} />
+      <DenialList denials={matches.denials} />
     </div>
   );
 }
 
 /** Lists the failed logins and TLS handshakes. */
-export function FailedLoginsTab({ lists, isSearching }: IncidentTabProps) {
-  if (lists.failedLogins.length === 0) {
+export function FailedLoginsTab({ matches, isSearching }: IncidentTabProps) {
+  if (matches.failedLogins.length === 0) {
     return (
       <Empty title={isSearching ? NO_MATCH_TITLE : 'No failed logins'}>
         <p>Failed logins and TLS handshakes appear here, with the reason.</p>
@@ -39,15 +39,15 @@ export function FailedLoginsTab({ lists, isSearching }: IncidentTabProps) {
   }
   return (
     <div class="section">
-      <RejectionList rejections={lists.failedLogins} />
+      <RejectionList rejections={matches.failedLogins} />
       <small>Unknown user names are not shown, because they could be misplaced passwords.</small>
     </div>
   );
 }
 
 /** Lists the connections that a broker closed because of an error. */
-export function DisconnectedTab({ lists, isSearching }: IncidentTabProps) {
-  if (lists.disconnections.length === 0) {
+export function DisconnectedTab({ matches, isSearching }: IncidentTabProps) {
+  if (matches.disconnections.length === 0) {
     return (
       <Empty title={isSearching ? NO_MATCH_TITLE : 'No client was disconnected'}>
         <p>If a broker closes a connection because of an error, it appears here.</p>
@@ -56,7 +56,7 @@ export function DisconnectedTab({ lists, isSearching }: IncidentTabProps) {
   }
   return (
     <div class="section">
-      <RejectionList rejections={lists.disconnections} />
+      <RejectionList rejections={matches.disconnections} />
     </div>
   );
 }

@@ -4,15 +4,15 @@
  */
 import { formatNumber } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
-import { param, setParams } from '../../lib/route';
+import { isFlagSet, param, setParams } from '../../lib/route';
 import { Badge, Checkbox, Loaded, Page, Search, Tabs } from '../../ui';
 import { ClientTable, ClientTableFooter, NoClients } from './client-table';
 import { ClientDetail } from './detail/client-detail';
-import { type ClientFilter, type FilteredLists, filterLists } from './filter';
+import { type ClientFilter, findMatches, type Matches } from './filter';
 import { DeniedTab, DisconnectedTab, FailedLoginsTab } from './incident-tabs';
 import { MissingNodeNotices } from './labels';
 import { type StableRows, useStableRows } from './stable-rows';
-import type { Client, ClientList } from './types';
+import type { Client, ClientReport } from './types';
 import './clients.css';
 
 const TABS = ['clients', 'denied', 'logins', 'closed'] as const;
@@ -26,39 +26,42 @@ export default function Clients() {
   const selectedClientId = param('clientId');
   const filter = readFilterFromUrl();
 
-  const read = useRead<ClientList>('/clients');
-  const list = read.data;
-  const lists = filterLists(list, filter, selectedClientId);
-  const clients = useStableRows(lists.clients, ({ clientId }) => clientId, JSON.stringify(filter));
+  const read = useRead<ClientReport>('/clients');
+  const report = read.data;
+  const matches = findMatches(report, filter, selectedClientId);
+  const filterKey = JSON.stringify(filter);
+  const tableRows = useStableRows(matches.clients, ({ clientId }) => clientId, filterKey);
 
   const toolbar = (
     <>
       <Search
         label="Search clients"
         value={filter.search}
-        onInput={(text) => setParams({ search: text || null }, { replace: true })}
+        onInput={(text) => setParams({ search: text || undefined }, { replace: true })}
       />
       {tab === 'clients' && (
-        <FilterCheckboxes filter={filter} lists={lists} isLoaded={list !== undefined} />
+        <FilterCheckboxes filter={filter} matches={matches} isLoaded={report !== undefined} />
       )}
     </>
   );
   const detail = selectedClientId !== undefined && (
-    <ClientDetail clientId={selectedClientId} list={list} />
+    <ClientDetail clientId={selectedClientId} report={report} />
   );
-  const footer = list && tab === 'clients' && <ClientTableFooter list={list} clients={clients} />;
+  const footer = report && tab === 'clients' && (
+    <ClientTableFooter report={report} tableRows={tableRows} />
+  );
 
   return (
     <Page title="Clients" toolbar={toolbar} detail={detail} footer={footer}>
-      <TabBar tab={tab} lists={lists} />
+      <TabBar tab={tab} matches={matches} />
       <Loaded read={read}>
         {({ failures }) => (
           <>
             <MissingNodeNotices failures={failures} />
             <TabContent
               tab={tab}
-              lists={lists}
-              clients={clients}
+              matches={matches}
+              tableRows={tableRows}
               search={filter.search}
               selectedClientId={selectedClientId}
             />
@@ -72,28 +75,32 @@ export default function Clients() {
 function readFilterFromUrl(): ClientFilter {
   return {
     search: param('search') ?? '',
-    showsOnlyErrors: param('errors') !== undefined,
-    showsNodeClients: param('nodes') === 'true',
+    showsOnlyErrors: isFlagSet('errors'),
+    showsNodeClients: isFlagSet('nodes'),
   };
 }
 
 interface FilterCheckboxesProps {
   filter: ClientFilter;
-  lists: FilteredLists;
+  matches: Matches;
   /** False until the first response, while the counts are not known. */
   isLoaded: boolean;
 }
 
-function FilterCheckboxes({ filter, lists, isLoaded }: FilterCheckboxesProps) {
-  const { failingClientCount, nodeClientCount } = lists;
+function FilterCheckboxes({ filter, matches, isLoaded }: FilterCheckboxesProps) {
+  const { failingClientCount, nodeClientCount } = matches;
+  const errorsLabel = isLoaded
+    ? `Only with errors (${formatNumber(failingClientCount)})`
+    : 'Only with errors';
+
   return (
     <>
       <Checkbox
-        label={isLoaded ? `Only with errors (${failingClientCount})` : 'Only with errors'}
+        label={errorsLabel}
         value={filter.showsOnlyErrors}
         onChange={(errors) => setParams({ errors })}
       />
-      {/* Any client can pose as a node, so the label says how many clients this hides. */}
+      {/* An application with a node's client id is hidden too. The count reveals that. */}
       {nodeClientCount > 0 && (
         <Checkbox
           label={`Clients of the nodes (${formatNumber(nodeClientCount)})`}
@@ -105,14 +112,8 @@ function FilterCheckboxes({ filter, lists, isLoaded }: FilterCheckboxesProps) {
   );
 }
 
-interface TabBarProps {
-  /** The selected tab. */
-  tab: Tab;
-  lists: FilteredLists;
-}
-
-function TabBar({ tab, lists }: TabBarProps) {
-  const unresolvedDenials = lists.denials.filter(({ isAllowedNow }) => !isAllowedNow);
+function TabBar({ tab, matches }: { tab: Tab; matches: Matches }) {
+  const unresolvedDenials = matches.denials.filter(({ isAllowedNow }) => !isAllowedNow);
   return (
     <Tabs
       label="Lists"
@@ -120,10 +121,10 @@ function TabBar({ tab, lists }: TabBarProps) {
       tabs={{
         clients: 'Clients',
         denied: <TabTitle title="Denied" problemCount={unresolvedDenials.length} />,
-        logins: <TabTitle title="Failed logins" problemCount={lists.failedLogins.length} />,
-        closed: <TabTitle title="Disconnected" problemCount={lists.disconnections.length} />,
+        logins: <TabTitle title="Failed logins" problemCount={matches.failedLogins.length} />,
+        closed: <TabTitle title="Disconnected" problemCount={matches.disconnections.length} />,
       }}
-      onChange={(nextTab) => setParams({ tab: nextTab === 'clients' ? null : nextTab })}
+      onChange={(nextTab) => setParams({ tab: nextTab === 'clients' ? undefined : nextTab })}
     />
   );
 }
@@ -136,20 +137,22 @@ function TabTitle({ title, problemCount }: { title: string; problemCount: number
   );
 }
 
-interface TabContentProps extends TabBarProps {
-  /** The rows of the table, which lag behind `lists.clients` while the user points at them. */
-  clients: StableRows<Client>;
+interface TabContentProps {
+  tab: Tab;
+  matches: Matches;
+  /** The rows of the table, which lag behind `matches.clients` while the user points at them. */
+  tableRows: StableRows<Client>;
   search: string;
   selectedClientId: string | undefined;
 }
 
-function TabContent({ tab, lists, clients, search, selectedClientId }: TabContentProps) {
+function TabContent({ tab, matches, tableRows, search, selectedClientId }: TabContentProps) {
   if (tab === 'clients') {
-    if (!lists.hasClients) return <NoClients />;
-    return <ClientTable clients={clients} selectedClientId={selectedClientId} />;
+    if (!matches.hasClients) return <NoClients />;
+    return <ClientTable tableRows={tableRows} selectedClientId={selectedClientId} />;
   }
 
   // The key remounts the list, so that a new search takes effect even while the list is paused.
   const IncidentTab = INCIDENT_TABS[tab];
-  return <IncidentTab key={search} lists={lists} isSearching={search !== ''} />;
+  return <IncidentTab key={search} matches={matches} isSearching={search !== ''} />;
 }

@@ -1,7 +1,7 @@
 /** Texts and small components that several parts of the Clients view share. */
 import { formatDuration, formatNumber, visible } from '../../lib/format';
 import { GroupLink, None, Notice, TopicLink } from '../../ui';
-import type { ClientList, Connection, LoggedRequest } from './types';
+import type { ClientReport, Connection, LoggedRequest } from './types';
 
 /** The tooltip that explains why a client's software is unknown. */
 export const UNKNOWN_SOFTWARE_REASON = 'The client has not reported its software';
@@ -28,7 +28,7 @@ export function formatRequestDuration({ durationMs }: LoggedRequest): string {
   return durationMs === 0 ? '<1 ms' : formatDuration(durationMs);
 }
 
-/** Tells whether a request names a group or a topic. */
+/** Tells whether a request has a subject, which is the group or the topics that it names. */
 export function hasSubject({ group, topics }: LoggedRequest): boolean {
   return group !== null || topics.length > 0;
 }
@@ -39,8 +39,8 @@ export function RequestSubject({ request }: { request: LoggedRequest }) {
 
   // `moreTopics` counts the topics whose names the broker did not log.
   const { group, topics, moreTopics } = request;
-  const [firstTopic] = topics;
-  const otherTopicCount = topics.length - 1 + moreTopics;
+  const [firstTopic, ...otherTopics] = topics;
+  const otherTopicCount = otherTopics.length + moreTopics;
 
   return (
     <span class="cell">
@@ -57,7 +57,7 @@ export function RequestSubject({ request }: { request: LoggedRequest }) {
 }
 
 /** Warns that a list is incomplete, once for each broker that could not report its clients. */
-export function MissingNodeNotices({ failures }: Pick<ClientList, 'failures'>) {
+export function MissingNodeNotices({ failures }: Pick<ClientReport, 'failures'>) {
   return (
     <>
       {failures.map(({ nodeId, message }) => (

@@ -27,7 +27,9 @@ export function useStableRows<Row>(
 
   const previous = lastRender.current;
   const keepsPositions = isPaused && previous.filterKey === filterKey && previous.rows.length > 0;
+
   const latestByKey = new Map(latestRows.map((row) => [getKey(row), row]));
+  // A row that the server no longer reports keeps its last content until the pause ends.
   const refreshRow = (row: Row) => latestByKey.get(getKey(row)) ?? row;
   const rows = keepsPositions ? previous.rows.map(refreshRow) : latestRows;
   lastRender.current = { filterKey, rows };

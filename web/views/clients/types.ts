@@ -1,18 +1,18 @@
-/** The data of the Clients view. The types derive from its endpoints, so they cannot drift. */
+/** The data of the Clients view. The types derive from the server's endpoints. */
 import type { clientList, clientRequests } from '../../../src/tools/console/clients';
 import type { ResponseOf } from '../../lib/api';
 
 /** The response of `/clients`: what all brokers know about their clients. */
-export type ClientList = ResponseOf<typeof clientList>;
+export type ClientReport = ResponseOf<typeof clientList>;
 
 /** The totals of all connections that share a client id. */
-export type Client = ClientList['clients'][number];
+export type Client = ClientReport['clients'][number];
 
 /** An operation that the ACLs did not allow, with the change of ACLs that would allow it. */
-export type Denial = ClientList['denials'][number];
+export type Denial = ClientReport['denials'][number];
 
 /** A failed login, a failed TLS handshake, or a connection that a broker closed after an error. */
-export type Rejection = ClientList['rejections'][number];
+export type Rejection = ClientReport['rejections'][number];
 
 /** The response of `/clients/requests`: the connections and recent requests of one client id. */
 export type ClientActivity = ResponseOf<typeof clientRequests>;

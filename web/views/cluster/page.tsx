@@ -1,8 +1,7 @@
 /** The frame that every tab of the Cluster view renders around its content. */
-import type { ComponentProps } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
 import { go, href, param } from '../../lib/route';
-import { Page, Tabs } from '../../ui';
+import { Page, type PageProps, Tabs } from '../../ui';
 
 const TABS = ['nodes', 'transactions', 'acls', 'quotas'] as const;
 
@@ -24,10 +23,8 @@ const TAB_TITLES: Record<ClusterTab, string> = {
  */
 let shouldRestoreFocus = false;
 
-type ClusterPageProps = Omit<ComponentProps<typeof Page>, 'title'>;
-
 /** A `Page` with the title and the tab bar of the Cluster view. */
-export function ClusterPage({ children, ...pageProps }: ClusterPageProps) {
+export function ClusterPage({ children, ...pageProps }: Omit<PageProps, 'title'>) {
   useLayoutEffect(restoreTabFocus, []);
 
   return (

@@ -7,7 +7,7 @@ import { plural, visible } from '../../lib/format';
  */
 export type Fault = Readonly<Record<string, unknown>>;
 
-/** Names in a fault come from its author, and can be too long to display. */
+/** A fault can contain names of any length, so its description is truncated. */
 const MAX_DESCRIPTION_LENGTH = 600;
 
 const REQUEST_EFFECTS = [
@@ -58,7 +58,7 @@ function describeRequestFault(fault: Fault): string {
 }
 
 /** Returns, for example, `every request` or `2 Produce requests (topic: orders)`. */
-function describeAffectedRequests(fault: Fault, effectField: string): string {
+function describeAffectedRequests(fault: Fault, effectField: Effect | 'hold'): string {
   const { api, times, ...otherFields } = fault;
   const noun = api === undefined ? 'request' : `${api} request`;
 

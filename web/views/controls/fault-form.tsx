@@ -84,6 +84,7 @@ export function FaultForm() {
 
 /** Converts the inputs to a fault. Empty filters become undefined, so that they match anything. */
 function buildFault(effect: Effect, draft: FaultDraft): Fault {
+  // Only a Metadata response can be stale, so the form offers no choice of API for that effect.
   const api = effect === 'staleMetadata' ? 'Metadata' : draft.api;
   return {
     [effect]: parseEffectValue(effect, draft),

@@ -41,9 +41,9 @@ const EVENT_COLUMNS: Column<EventRow>[] = [
 
 /** Shows the faults in one column, and the controls for nodes, leaders and time in the other. */
 export default function Controls() {
-  const statusRead = useRead<ControlsResponse>('/controls', {}, POLL_INTERVAL_MS);
+  const controlsRead = useRead<ControlsResponse>('/controls', {}, POLL_INTERVAL_MS);
   const clusterRead = useRead<ClusterOverview>('/cluster', {}, POLL_INTERVAL_MS);
-  const events = statusRead.data?.events ?? [];
+  const events = controlsRead.data?.events ?? [];
 
   return (
     <Page title="Controls">
@@ -54,7 +54,7 @@ export default function Controls() {
             <IfWritable>
               <FaultForm />
             </IfWritable>
-            <Loaded read={statusRead}>{({ faults }) => <FaultList faults={faults} />}</Loaded>
+            <Loaded read={controlsRead}>{({ faults }) => <FaultList faults={faults} />}</Loaded>
           </Section>
           {events.length > 0 && <RecentEvents events={events} />}
         </div>

@@ -21,17 +21,17 @@ export function LeaderSection() {
   const partitionRead = usePartitionState(topic, partition);
 
   // The user's choice lapses if that node becomes the leader or falls out of sync.
-  const [chosenId, setChosenId] = useState<number>();
+  const [chosenNodeId, setChosenNodeId] = useState<number>();
   const candidateIds = partitionRead.data ? listInSyncFollowers(partitionRead.data) : [];
-  const targetId = candidateIds.find((id) => id === chosenId) ?? candidateIds[0];
+  const newLeaderId = candidateIds.find((id) => id === chosenNodeId) ?? candidateIds[0];
 
   return (
     <Section title="Leader">
       <ControlForm
         method="moveLeader"
-        args={{ topic, partition: Number(partition), to: targetId }}
+        args={{ topic, partition: Number(partition), to: newLeaderId }}
         submit="Move leader"
-        effect={describeMove(partitionRead, partitionName, targetId)}
+        effect={describeMove(partitionRead, partitionName, newLeaderId)}
         isDisabled={partitionRead.data === undefined}
         formatConfirmation={(leaderId) => `Node ${leaderId} leads ${partitionName}.`}
       >
@@ -49,8 +49,8 @@ export function LeaderSection() {
             onInput={(text) => setParams({ partition: text }, { replace: true })}
             isRequired
           />
-          {targetId !== undefined && (
-            <TargetField nodeIds={candidateIds} value={targetId} onChange={setChosenId} />
+          {newLeaderId !== undefined && (
+            <NewLeaderField nodeIds={candidateIds} value={newLeaderId} onChange={setChosenNodeId} />
           )}
         </div>
       </ControlForm>
@@ -58,14 +58,14 @@ export function LeaderSection() {
   );
 }
 
-interface TargetFieldProps {
+interface NewLeaderFieldProps {
   /** The nodes that can become the leader. */
   nodeIds: readonly number[];
   value: number;
   onChange: (nodeId: number) => void;
 }
 
-function TargetField({ nodeIds, value, onChange }: TargetFieldProps) {
+function NewLeaderField({ nodeIds, value, onChange }: NewLeaderFieldProps) {
   const options = Object.fromEntries(nodeIds.map((id) => [id, `Node ${id}`]));
   return (
     <Field label="To">
@@ -76,8 +76,8 @@ function TargetField({ nodeIds, value, onChange }: TargetFieldProps) {
 
 /** Polls the leader and the replicas of a partition, once the user has filled in both inputs. */
 function usePartitionState(topic: string, partition: string): Read<PartitionState> {
-  const isComplete = topic !== '' && partition !== '';
-  return useRead(isComplete ? '/cluster/partition' : undefined, { topic, partition });
+  const hasBothInputs = topic !== '' && partition !== '';
+  return useRead(hasBothInputs ? '/cluster/partition' : undefined, { topic, partition });
 }
 
 function listInSyncFollowers({ isr, leader }: PartitionState): number[] {
@@ -88,19 +88,19 @@ function listInSyncFollowers({ isr, leader }: PartitionState): number[] {
 function describeMove(
   { data, error }: Read<PartitionState>,
   partitionName: string,
-  targetId: number | undefined,
+  newLeaderId: number | undefined,
 ): string | undefined {
   if (error) return visible(error.message);
   if (data === undefined) return undefined;
 
-  if (targetId === undefined) {
+  if (newLeaderId === undefined) {
     return (
       `${partitionName} has no other in-sync replica. A single broker imitates the move: ` +
       'connected clients get NOT_LEADER_OR_FOLLOWER once.'
     );
   }
   return (
-    `Moves the leader of ${partitionName} from node ${data.leader} to node ${targetId}, ` +
+    `Moves the leader of ${partitionName} from node ${data.leader} to node ${newLeaderId}, ` +
     'which becomes its preferred leader.'
   );
 }

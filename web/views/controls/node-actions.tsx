@@ -48,7 +48,7 @@ interface NodeActionsProps {
 
 /** Offers the actions that fit the node's state. Each shows its effect before it runs. */
 export function NodeActions({ node, overview }: NodeActionsProps) {
-  const [pendingAction, setPendingAction] = useState<NodeAction>();
+  const [actionToConfirm, setActionToConfirm] = useState<NodeAction>();
 
   return (
     <IfWritable>
@@ -57,20 +57,20 @@ export function NodeActions({ node, overview }: NodeActionsProps) {
           <Button
             key={action}
             aria-label={`${ACTION_TEXTS[action].label} node ${node.id}…`}
-            aria-pressed={action === pendingAction}
-            onClick={() => setPendingAction(action)}
+            aria-pressed={action === actionToConfirm}
+            onClick={() => setActionToConfirm(action)}
           >
             {ACTION_TEXTS[action].label}…
           </Button>
         ))}
       </div>
-      {pendingAction && (
+      {actionToConfirm && (
         <ConfirmationForm
-          key={pendingAction}
-          action={pendingAction}
+          key={actionToConfirm}
+          action={actionToConfirm}
           node={node}
           overview={overview}
-          onClose={() => setPendingAction(undefined)}
+          onClose={() => setActionToConfirm(undefined)}
         />
       )}
     </IfWritable>
@@ -91,6 +91,7 @@ interface ConfirmationFormProps extends NodeActionsProps {
 
 function ConfirmationForm({ action, node, overview, onClose }: ConfirmationFormProps) {
   const { label, description, formatConfirmation } = ACTION_TEXTS[action];
+  // Every action that is offered for a live node takes it down, at least briefly.
   const causesOutage = node.state !== 'stopped' && node.state !== 'paused';
   const consequences = causesOutage ? describeOutage(node, overview) : [];
 
@@ -102,7 +103,7 @@ function ConfirmationForm({ action, node, overview, onClose }: ConfirmationFormP
       effect={[description, ...consequences].join(' ')}
       isDestructive={causesOutage}
       formatConfirmation={() => formatConfirmation(node.id)}
-      onCancel={onClose}
+      onClose={onClose}
     />
   );
 }
@@ -114,16 +115,17 @@ function describeOutage(node: ClusterNode, overview: ClusterOverview): string[] 
     return ['No other node is running, so clients cannot connect meanwhile.'];
   }
 
-  const ledCount = node.replicas?.leading ?? 0;
+  const ledPartitionCount = node.replicas?.leading ?? 0;
   if (!canKeepQuorum(remainingNodes, overview)) {
-    const partitions = plural(ledCount, 'partition');
+    const partitions = plural(ledPartitionCount, 'partition');
     return [
       `The controllers will have no quorum, so no other node can take over its ${partitions}.`,
     ];
   }
 
+  // A leader is irreplaceable if no other in-sync replica can take over.
   const leaderlessCount = node.replicas?.irreplaceable ?? 0;
-  const failoverCount = ledCount - leaderlessCount;
+  const failoverCount = ledPartitionCount - leaderlessCount;
   const sentences: string[] = [];
   if (failoverCount > 0) {
     sentences.push(`Other nodes take over ${plural(failoverCount, 'partition')}.`);

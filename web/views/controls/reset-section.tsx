@@ -22,7 +22,7 @@ export function ResetSection() {
           isDestructive
           effect={RESET_EFFECT}
           formatConfirmation={() => 'Reset everything.'}
-          onCancel={() => setConfirming(false)}
+          onClose={() => setConfirming(false)}
         >
           <Checkbox
             label="Also delete the topics that were created later, unless a client reads them"

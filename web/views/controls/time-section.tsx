@@ -3,28 +3,20 @@
  * out retention and timeouts without waiting for them.
  */
 import { useState } from 'preact/hooks';
+import { UNITS_MS } from '../../../src/base/times';
 import { formatDuration } from '../../lib/format';
 import { info } from '../../lib/info';
 import { Field, Section, Select, TextField, Time } from '../../ui';
 import { ControlForm } from './control-form';
 
-const SECOND_MS = 1000;
-const MINUTE_MS = 60 * SECOND_MS;
-const HOUR_MS = 60 * MINUTE_MS;
-const DAY_MS = 24 * HOUR_MS;
-
-const UNIT_NAMES_BY_MS: Record<string, string> = {
-  [SECOND_MS]: 'seconds',
-  [MINUTE_MS]: 'minutes',
-  [HOUR_MS]: 'hours',
-  [DAY_MS]: 'days',
-};
+const UNIT_LABELS = { s: 'seconds', m: 'minutes', h: 'hours', d: 'days' };
+type Unit = keyof typeof UNIT_LABELS;
 
 /** Shows the current time of the brokers, and a form that advances it. */
 export function TimeSection() {
   const [amount, setAmount] = useState('1');
-  const [unitMs, setUnitMs] = useState(String(HOUR_MS));
-  const durationMs = Number(amount) * Number(unitMs);
+  const [unit, setUnit] = useState<Unit>('h');
+  const durationMs = Number(amount) * UNITS_MS[unit];
   const { nowMs } = info();
 
   const effect = (
@@ -46,7 +38,7 @@ export function TimeSection() {
         <div class="row">
           <TextField label="Advance by" min={1} value={amount} onInput={setAmount} isRequired />
           <Field label="Unit">
-            <Select value={unitMs} options={UNIT_NAMES_BY_MS} onChange={setUnitMs} />
+            <Select value={unit} options={UNIT_LABELS} onChange={setUnit} />
           </Field>
         </div>
       </ControlForm>

@@ -3,8 +3,8 @@
  * how soon the service commits it, so that the later phases know what to expect.
  */
 import { invariant } from '../../../base/invariant';
+import { sum } from '../../../base/sum';
 import { formatList, pluralize } from '../../helpers/wait';
-import { sum } from '../sum';
 import type { CheckDriver } from './driver';
 import { GRACE_PERIOD_MS } from './durations';
 import type { CheckedSink } from './sink';

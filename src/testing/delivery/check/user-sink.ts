@@ -4,9 +4,9 @@
  * its phase, so a commit during the fault is known to have no effects.
  */
 import { invariant } from '../../../base/invariant';
+import { sum } from '../../../base/sum';
 import type { Clock } from '../../../platform/platform';
 import { formatPositions } from '../group-requests';
-import { sum } from '../sum';
 import type { Callbacks } from './callbacks';
 import type { CheckPhase, Commit } from './check-phase';
 import type { CheckedSink, Explanation, Failure, FailurePlan } from './sink';

@@ -4,9 +4,9 @@
  * inconclusive.
  */
 import { OperatorError } from '../../../base/operator-error';
+import { sum } from '../../../base/sum';
 import { pluralize } from '../../helpers/wait';
 import { formatPositions } from '../group-requests';
-import { sum } from '../sum';
 import type { Baseline } from './baseline';
 import type { CheckPhase, Commit } from './check-phase';
 import type { InputTopics } from './input-topics';

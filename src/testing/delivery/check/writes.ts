@@ -1,11 +1,11 @@
 /** The writes that a check observes: how it reads them from Produce requests, and counts them. */
 
+import { sum } from '../../../base/sum';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import type { Produce } from '../../../protocol/apis/produce';
 import { BATCH_OVERHEAD, recordCount } from '../../../protocol/records/batch';
 import { topicName } from '../../../tools/observer/request-names';
 import type { ClientRequest } from '../../traffic/traffic';
-import { sum } from '../sum';
 
 /** The records of one request for one partition. */
 export interface Write {

@@ -4,11 +4,11 @@
  * (KIP-932).
  */
 
+import { sum } from '../../../base/sum';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import type { ShareFetch } from '../../../protocol/apis/share-fetch';
 import { Errors } from '../../../protocol/errors';
 import type { ClientRequest, Stage } from '../../traffic/traffic';
-import { sum } from '../sum';
 import type { RedeliveryContext } from './context';
 
 /** The values of `acknowledgeTypes` that matter here. */

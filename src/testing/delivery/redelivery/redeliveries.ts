@@ -5,6 +5,7 @@
  */
 import type { Offset } from '../../../base/ids';
 import { OperatorError } from '../../../base/operator-error';
+import { sum } from '../../../base/sum';
 import { printWarning } from '../../../platform/process/host-process';
 import { partitionName } from '../../../tools/admin/cluster-client';
 import type { TestCluster } from '../../cluster';
@@ -15,7 +16,6 @@ import { StallTimer } from '../../idle/stall-timer';
 import { REJOIN_TIMEOUT_MS } from '../../idle/watched-groups';
 import { findGroup } from '../../state/coordinated-groups';
 import { isOnlyGroup } from '../group-requests';
-import { sum } from '../sum';
 import type { RedeliveryContext } from './context';
 import { getCommitTimeoutMs } from './delivery-times';
 import { ExpiredLocks } from './expired-locks';

@@ -16,7 +16,7 @@ import {
   Unknown,
 } from '../../../ui';
 import { MissingNodeNotices, UNKNOWN_SOFTWARE_REASON, UNKNOWN_USER_REASON } from '../labels';
-import type { Client, ClientActivity, ClientList, Denial, Rejection } from '../types';
+import type { Client, ClientActivity, ClientReport, Denial, Rejection } from '../types';
 import { ConnectionsTab } from './connections-tab';
 import { ErrorsTab } from './errors-tab';
 import { RequestsTab } from './requests-tab';
@@ -26,32 +26,34 @@ type Tab = (typeof TABS)[number];
 
 /** Removes the pane's state from the URL, to close it or to start afresh with another client. */
 export const CLEARED_DETAIL_PARAMS = {
-  clientId: null,
-  show: null,
-  node: null,
-  connection: null,
-  request: null,
+  clientId: undefined,
+  show: undefined,
+  node: undefined,
+  connection: undefined,
+  request: undefined,
 };
 
 interface ClientDetailProps {
   clientId: string;
   /** What the brokers report about all clients. It is undefined while it loads. */
-  list: ClientList | undefined;
+  report: ClientReport | undefined;
 }
 
 /** Shows a summary of one client, and tabs for its requests, errors and connections. */
-export function ClientDetail({ clientId, list }: ClientDetailProps) {
+export function ClientDetail({ clientId, report }: ClientDetailProps) {
   const tab = TABS.find((name) => name === param('show')) ?? 'requests';
   const connectionFilter = { node: param('node'), connection: param('connection') };
   const read = useRead<ClientActivity>('/clients/requests', { clientId, ...connectionFilter });
 
-  const hasClientId = (entry: { clientId: string }) => entry.clientId === clientId;
-  const client = list?.clients.find(hasClientId);
-  const denials = list?.denials.filter(hasClientId) ?? [];
-  const rejections = list?.rejections.filter(hasClientId) ?? [];
+  const belongsToClient = (entry: { clientId: string }) => entry.clientId === clientId;
+  const client = report?.clients.find(belongsToClient);
+  const denials = report?.denials.filter(belongsToClient) ?? [];
+  const rejections = report?.rejections.filter(belongsToClient) ?? [];
 
-  const wasRejected = denials.length > 0 || rejections.length > 0;
-  const errorBadge = <ErrorBadge errorCount={client?.errors ?? 0} wasRejected={wasRejected} />;
+  const wasDeniedOrRejected = denials.length > 0 || rejections.length > 0;
+  const errorBadge = (
+    <ErrorBadge errorCount={client?.errors ?? 0} wasDeniedOrRejected={wasDeniedOrRejected} />
+  );
 
   return (
     <Detail
@@ -69,7 +71,7 @@ export function ClientDetail({ clientId, list }: ClientDetailProps) {
           errors: <>Errors {errorBadge}</>,
           connections: 'Connections',
         }}
-        onChange={(nextTab) => setParams({ show: nextTab === 'requests' ? null : nextTab })}
+        onChange={(nextTab) => setParams({ show: nextTab === 'requests' ? undefined : nextTab })}
       />
       <Loaded read={read}>
         {(activity) => (
@@ -89,6 +91,7 @@ interface TabContentProps {
 
 function TabContent({ tab, activity, denials, rejections }: TabContentProps) {
   const { requests, connections } = activity;
+  // Denials and rejections can outlast the connections, so this tab needs no connection.
   if (tab === 'errors') {
     return <ErrorsTab requests={requests} denials={denials} rejections={rejections} />;
   }
@@ -99,20 +102,24 @@ function TabContent({ tab, activity, denials, rejections }: TabContentProps) {
       </Empty>
     );
   }
-  if (tab === 'connections') return <ConnectionsTab connections={connections} />;
-  return <RequestsTab requests={requests} connections={connections} />;
+
+  switch (tab) {
+    case 'connections':
+      return <ConnectionsTab connections={connections} />;
+    case 'requests':
+      return <RequestsTab requests={requests} connections={connections} />;
+  }
 }
 
 interface ErrorBadgeProps {
   /** How many requests of the client have failed. */
   errorCount: number;
-  /** Whether a broker has denied an operation of the client, or rejected a connection. */
-  wasRejected: boolean;
+  wasDeniedOrRejected: boolean;
 }
 
-function ErrorBadge({ errorCount, wasRejected }: ErrorBadgeProps) {
+function ErrorBadge({ errorCount, wasDeniedOrRejected }: ErrorBadgeProps) {
   if (errorCount > 0) return <Badge tone="danger">{formatNumber(errorCount)}</Badge>;
-  if (wasRejected) return <Badge tone="danger">rejected</Badge>;
+  if (wasDeniedOrRejected) return <Badge tone="danger">rejected</Badge>;
   return null;
 }
 
@@ -147,7 +154,7 @@ interface NameListProps {
   unknownReason?: string;
 }
 
-function NameList({ names, unknownReason = '' }: NameListProps) {
+function NameList({ names, unknownReason }: NameListProps) {
   if (names.length === 0) return <Unknown why={unknownReason} />;
   return (
     <span class="row">

@@ -39,7 +39,7 @@ export function ConnectionsTab({ connections }: { connections: readonly Connecti
         keyOf={getConnectionKey}
         maxRows={14}
         onHold={setPaused}
-        onOpen={showRequests}
+        onOpen={openRequestsTab}
       />
       <small>
         Open a connection to see only its requests.{' '}
@@ -53,9 +53,9 @@ function getConnectionKey({ nodeId, connectionId }: Connection): string {
   return `${nodeId} ${connectionId}`;
 }
 
-function showRequests({ nodeId, connectionId }: Connection): void {
+function openRequestsTab({ nodeId, connectionId }: Connection): void {
   // Without the parameter `show`, the pane returns to its default tab, Requests.
-  setParams({ show: null, node: nodeId, connection: connectionId });
+  setParams({ show: undefined, node: nodeId, connection: connectionId });
 }
 
 /** Distinguishes an ordinary close from one for which the broker has recorded an error. */

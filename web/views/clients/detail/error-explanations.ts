@@ -4,7 +4,7 @@
  */
 import type { ErrorName } from '../../../../src/protocol/errors';
 
-const ACL_MISSING = 'The ACLs do not allow this. The denied operation says which ACL is needed.';
+const DENIED_BY_ACLS = 'The ACLs do not allow this. The denied operation says which ACL is needed.';
 const RETRY_ADVICE =
   'The client retries automatically. If this persists, check that all nodes are running.';
 const MEMBER_REMOVED =
@@ -73,10 +73,10 @@ const EXPLANATIONS: Readonly<Record<string, string>> = {
   // Authentication and authorization
   SASL_AUTHENTICATION_FAILED: 'The login failed. Check the user name and the password.',
   UNSUPPORTED_SASL_MECHANISM: 'The listener does not offer this mechanism. Check sasl.mechanism.',
-  TOPIC_AUTHORIZATION_FAILED: ACL_MISSING,
-  GROUP_AUTHORIZATION_FAILED: ACL_MISSING,
-  CLUSTER_AUTHORIZATION_FAILED: ACL_MISSING,
-  TRANSACTIONAL_ID_AUTHORIZATION_FAILED: ACL_MISSING,
+  TOPIC_AUTHORIZATION_FAILED: DENIED_BY_ACLS,
+  GROUP_AUTHORIZATION_FAILED: DENIED_BY_ACLS,
+  CLUSTER_AUTHORIZATION_FAILED: DENIED_BY_ACLS,
+  TRANSACTIONAL_ID_AUTHORIZATION_FAILED: DENIED_BY_ACLS,
 } satisfies Partial<Record<ErrorName, string>>;
 
 /**

@@ -11,7 +11,7 @@ import { explainError } from './error-explanations';
 const MAX_FAILURE_CARDS = 10;
 
 /** The failed requests that have the same error, API, consumer group and first topic. */
-interface Failure {
+interface RepeatedFailure {
   readonly key: string;
   readonly latestRequest: LoggedRequest;
   count: number;
@@ -41,8 +41,8 @@ export function ErrorsTab({ requests, denials, rejections }: ErrorsTabProps) {
 }
 
 /** Merges equal failures across connections, because clients retry on other connections. */
-function groupFailedRequests(requests: readonly LoggedRequest[]): Failure[] {
-  const failuresByKey = new Map<string, Failure>();
+function groupFailedRequests(requests: readonly LoggedRequest[]): RepeatedFailure[] {
+  const failuresByKey = new Map<string, RepeatedFailure>();
   for (const request of requests) {
     if (!request.isFailure) continue;
 
@@ -54,7 +54,7 @@ function groupFailedRequests(requests: readonly LoggedRequest[]): Failure[] {
   return [...failuresByKey.values()];
 }
 
-function FailureList({ failures }: { failures: readonly Failure[] }) {
+function FailureList({ failures }: { failures: readonly RepeatedFailure[] }) {
   const newestFailures = failures.slice(0, MAX_FAILURE_CARDS);
   const omittedCount = failures.length - newestFailures.length;
   // Sorting by key instead of by time keeps a card in its place when its error repeats.
@@ -74,7 +74,7 @@ function FailureList({ failures }: { failures: readonly Failure[] }) {
   );
 }
 
-function FailureCard({ failure }: { failure: Failure }) {
+function FailureCard({ failure }: { failure: RepeatedFailure }) {
   const request = failure.latestRequest;
   const badge = <Badge tone="danger">{request.error}</Badge>;
 

@@ -7,7 +7,7 @@ import { explainError } from './error-explanations';
 
 interface RequestCardProps {
   request: LoggedRequest;
-  /** The client's connections. The card omits the address if the request's is not among them. */
+  /** The client's connections, which supply the address that the request came from. */
   connections: readonly Connection[];
 }
 

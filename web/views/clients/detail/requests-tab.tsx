@@ -1,7 +1,7 @@
 /** The Requests tab of a client's detail pane: a live log of what the client has sent. */
 import { useRef } from 'preact/hooks';
 import { formatBytes, formatNumber } from '../../../lib/format';
-import { param, setParams } from '../../../lib/route';
+import { isFlagSet, param, setParams } from '../../../lib/route';
 import { Badge, Button, Checkbox, type Column, Table, Time } from '../../../ui';
 import { formatAddress, formatRequestDuration, RequestSubject } from '../labels';
 import { useStableRows } from '../stable-rows';
@@ -53,7 +53,8 @@ interface RequestsTabProps {
 
 /** Lists a client's recent requests, and shows the selected one in a card below the table. */
 export function RequestsTab({ requests, connections }: RequestsTabProps) {
-  const hidesIdle = param('hideIdle') !== undefined;
+  // The broker marks heartbeats and empty fetches as idle.
+  const hidesIdle = isFlagSet('hideIdle');
   const matchingRequests = hidesIdle ? requests.filter(({ isIdle }) => !isIdle) : requests;
   const filterKey = String(hidesIdle);
   const { rows, newCount, setPaused } = useStableRows(matchingRequests, getRequestKey, filterKey);
@@ -104,7 +105,7 @@ function useSelectedRequest(
   return selection.current;
 }
 
-/** Names the connection to which the URL limits the log, if any. A click removes the limit. */
+/** Appears while the log is filtered to one connection. A click removes the filter. */
 function ConnectionFilterButton({ connections }: { connections: readonly Connection[] }) {
   const nodeParam = param('node');
   const connectionParam = param('connection');
@@ -115,7 +116,7 @@ function ConnectionFilterButton({ connections }: { connections: readonly Connect
       String(nodeId) === nodeParam && String(connectionId) === connectionParam,
   );
   return (
-    <Button icon="close" onClick={() => setParams({ node: null, connection: null })}>
+    <Button icon="close" onClick={() => setParams({ node: undefined, connection: undefined })}>
       Only {connection ? formatAddress(connection) : 'one connection'}
     </Button>
   );

@@ -1,4 +1,5 @@
 /** Turns an ACL into a sentence for the user, and into the command that adds or removes it. */
+import { toKebabCase } from '../../../../src/base/kebab-case';
 import type { Acl } from '../../../../src/tools/admin/acls';
 import { shellCommand, visible } from '../../../lib/format';
 import { info } from '../../../lib/info';
@@ -18,7 +19,7 @@ const RESOURCE_OPTIONS: Record<Acl['resourceType'], string> = {
 
 /** Splits a term in camel case into words: `describeConfigs` becomes `describe configs`. */
 export function formatAclTerm(term: string): string {
-  return term.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+  return toKebabCase(term).replaceAll('-', ' ');
 }
 
 /**

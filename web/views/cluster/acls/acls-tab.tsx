@@ -152,7 +152,7 @@ function AclDetail({ acl }: { acl: Acl }) {
 }
 
 async function deleteAcl(acl: Acl): Promise<void> {
-  const { deleted } = await post<{ deleted: number }>('/cluster/acls/delete', acl);
-  announce(deleted === 0 ? 'The ACL was already deleted.' : 'Deleted the ACL.');
+  const { deleted: deletedCount } = await post<{ deleted: number }>('/cluster/acls/delete', acl);
+  announce(deletedCount === 0 ? 'The ACL was already deleted.' : 'Deleted the ACL.');
   closeDetail();
 }

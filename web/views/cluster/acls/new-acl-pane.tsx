@@ -1,5 +1,6 @@
 /** The pane of the Cluster view's ACLs tab in which a user creates an ACL. */
 import { useState } from 'preact/hooks';
+import { invariant } from '../../../../src/base/invariant';
 import type { Acl } from '../../../../src/tools/admin/acls';
 import { post } from '../../../lib/api';
 import { announce, Detail, Field, Form, Select, TextField } from '../../../ui';
@@ -33,8 +34,11 @@ export function NewAclPane({ resourceOperations }: NewAclPaneProps) {
   const updateAcl = (changes: Partial<Acl>) => setAcl({ ...acl, ...changes });
 
   const resourceTypes = resourceOperations.map(({ type }) => type);
-  const listOperations = (resourceType: ResourceType) =>
-    resourceOperations.find(({ type }) => type === resourceType)?.names ?? [];
+  const listOperations = (resourceType: ResourceType) => {
+    const resource = resourceOperations.find(({ type }) => type === resourceType);
+    invariant(resource !== undefined, 'the server lists every type of resource');
+    return resource.names;
+  };
 
   return (
     <Detail label="New ACL" title="New ACL" onClose={closeDetail}>
@@ -78,10 +82,12 @@ function changeResourceType(
   resourceType: ResourceType,
   validOperations: readonly Operation[],
 ): Acl {
-  const typedName = acl.name.replace(CLUSTER_RESOURCE_NAME, '');
-  const name = resourceType === 'cluster' ? CLUSTER_RESOURCE_NAME : typedName;
+  // The form fills in the cluster's name itself, so that name does not carry over to other types.
+  const enteredName = acl.name.replace(CLUSTER_RESOURCE_NAME, '');
+  const name = resourceType === 'cluster' ? CLUSTER_RESOURCE_NAME : enteredName;
 
-  const defaultOperation = validOperations[0] ?? 'all';
+  const [defaultOperation] = validOperations;
+  invariant(defaultOperation !== undefined, 'every type of resource has an operation');
   const operation = validOperations.includes(acl.operation) ? acl.operation : defaultOperation;
   return { ...acl, resourceType, name, operation, patternType: 'literal' };
 }

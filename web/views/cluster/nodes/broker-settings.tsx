@@ -2,7 +2,7 @@
 import type { brokerSettings } from '../../../../src/tools/console/cluster/settings';
 import type { ResponseOf } from '../../../lib/api';
 import { useRead } from '../../../lib/hooks';
-import { param, setParams } from '../../../lib/route';
+import { isFlagSet, param, setParams } from '../../../lib/route';
 import { Checkbox, type Column, Loaded, Name, None, Search, Section, Table } from '../../../ui';
 
 type Setting = ResponseOf<typeof brokerSettings>[number];
@@ -32,14 +32,14 @@ const COLUMNS: Column<Setting>[] = [
 export function BrokerSettings({ nodeId }: { nodeId: number }) {
   const read = useRead<Setting[]>('/cluster/settings', { node: nodeId }, POLL_INTERVAL_MS);
   const search = param('setting') ?? '';
-  const showsDefaults = param('defaults') === 'true';
+  const showsDefaults = isFlagSet('defaults');
 
   const matchesFilters = ({ name, source }: Setting) => {
     if (search !== '') return name.includes(search);
     return showsDefaults || source !== 'default';
   };
 
-  const filters = (
+  const filterControls = (
     <>
       <Checkbox
         label="Defaults"
@@ -55,7 +55,7 @@ export function BrokerSettings({ nodeId }: { nodeId: number }) {
   );
 
   return (
-    <Section title="Settings" actions={filters}>
+    <Section title="Settings" actions={filterControls}>
       <Loaded read={read}>
         {(settings) => (
           <Table

@@ -3,6 +3,7 @@
  * SVG user units, unless their name says pixels. The y axis points down.
  */
 import type { ClusterNode } from '../../../../src/tools/console/cluster/overview';
+import { clamp } from '../../../lib/clamp';
 
 /** The side of the square that one node needs together with its labels. */
 const CELL_SIZE = 150;
@@ -14,7 +15,8 @@ const MIN_WIDTH = 2 * CELL_SIZE;
 const MAX_NODES_ON_ELLIPSE = 8;
 /** The distance between neighbours on the circle, before it is stretched to an ellipse. */
 const NEIGHBOUR_DISTANCE = 1.24 * CELL_SIZE;
-/** Both layouts are wider than they are high by these factors, to suit a landscape screen. */
+
+// Both layouts are wider than they are high by these factors, to suit a landscape screen.
 const ELLIPSE_ASPECT_RATIO = 1.6;
 const GRID_ASPECT_RATIO = 1.5;
 
@@ -56,18 +58,24 @@ export function layOutDiagram(nodes: readonly ClusterNode[]): DiagramLayout {
   const fitsOnEllipse = nodes.length <= MAX_NODES_ON_ELLIPSE;
   const placedNodes = fitsOnEllipse ? placeOnEllipse(nodes) : placeInGrid(nodes);
   const { left, top, width, height } = measureBounds(placedNodes);
+  const pixelsPerUnit = clamp(
+    PREFERRED_HEIGHT_PX / height,
+    MIN_PIXELS_PER_UNIT,
+    MAX_PIXELS_PER_UNIT,
+  );
 
   return {
     placedNodes,
     links: fitsOnEllipse ? findLinks(placedNodes) : [],
     viewBox: `${left} ${top} ${width} ${height}`,
-    maxHeightPx: chooseHeightPx(height),
+    maxHeightPx: Math.round(height * pixelsPerUnit),
   };
 }
 
 /** Places the nodes clockwise from the top, at the corners of a stretched regular polygon. */
 function placeOnEllipse(nodes: readonly ClusterNode[]): PlacedNode[] {
   const stepAngle = (2 * Math.PI) / nodes.length;
+  // Neighbours are a chord apart, and a chord measures 2 * radius * sin(stepAngle / 2).
   const radius = nodes.length === 1 ? 0 : NEIGHBOUR_DISTANCE / (2 * Math.sin(stepAngle / 2));
   // An even number of nodes turns by half a step, so that two are side by side at the top.
   const startAngle = nodes.length % 2 === 0 ? -stepAngle / 2 : 0;
@@ -117,10 +125,4 @@ function measureBounds(placedNodes: readonly PlacedNode[]): Bounds {
   const width = Math.max(maxX - minX + CELL_SIZE, MIN_WIDTH);
   const height = maxY - minY + CELL_SIZE;
   return { left: centreX - width / 2, top: minY - SPACE_ABOVE_NODE, width, height };
-}
-
-function chooseHeightPx(height: number): number {
-  const smallestPx = MIN_PIXELS_PER_UNIT * height;
-  const largestPx = MAX_PIXELS_PER_UNIT * height;
-  return Math.round(Math.max(smallestPx, Math.min(PREFERRED_HEIGHT_PX, largestPx)));
 }

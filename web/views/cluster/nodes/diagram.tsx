@@ -10,7 +10,7 @@ import {
   findActiveControllerId,
   formatRoles,
   isRunning,
-  NODE_STATES,
+  NODE_APPEARANCES,
   REPLICA_STATE_LABELS,
   REPLICA_STATES,
 } from './node-labels';
@@ -99,7 +99,7 @@ interface DiagramNodeProps extends PlacedNode {
 }
 
 function DiagramNode({ node, x, y, overview, isSelected }: DiagramNodeProps) {
-  const { label, tone } = NODE_STATES[node.state];
+  const { label, tone } = NODE_APPEARANCES[node.state];
   const isActiveController = node.id === findActiveControllerId(overview);
   const activeClass = isActiveController ? 'is-active' : '';
 
@@ -148,7 +148,7 @@ function ControllerTag({ isActive }: { isActive: boolean }) {
 
 /** Says what is wrong with a node, or else how many partitions it leads, if that is known. */
 function formatCaption(node: ClusterNode): string {
-  if (!isRunning(node)) return NODE_STATES[node.state].label;
+  if (!isRunning(node)) return NODE_APPEARANCES[node.state].label;
   if (!node.isBroker) return 'no partitions';
   if (node.replicas === null) return '';
   return `leads ${formatNumber(node.replicas.leading)}`;

@@ -1,4 +1,6 @@
 /** Summarizes the health of the cluster at the top of the Cluster view's first tab. */
+
+import { sum } from '../../../../src/base/sum';
 import type {
   ClusterNode,
   ClusterOverview,
@@ -6,8 +8,8 @@ import type {
 } from '../../../../src/tools/console/cluster/overview';
 import { plural, visible } from '../../../lib/format';
 import { Badge, Facts, Name, Notice, Num, type Tone, Unknown } from '../../../ui';
-import { isRunning, NODE_STATES } from './node-labels';
-import { PARTITION_CONDITIONS, type PartitionSummary } from './partition-section';
+import { isRunning, NODE_APPEARANCES } from './node-labels';
+import { PARTITION_APPEARANCES } from './partition-section';
 
 /** The conditions of a partition that count as problems, worst first. */
 const UNHEALTHY_CONDITIONS = ['offline', 'leader-unreachable', 'under-replicated'] as const;
@@ -35,7 +37,7 @@ export function HealthBadges({ overview }: { overview: ClusterOverview }) {
 function findProblems({ nodes, quorum, partitions }: ClusterOverview): Problem[] {
   const problems: Problem[] = [];
 
-  for (const [state, { label, tone }] of Object.entries(NODE_STATES)) {
+  for (const [state, { label, tone }] of Object.entries(NODE_APPEARANCES)) {
     if (state === 'running') continue;
     const count = nodes.filter((node) => node.state === state).length;
     if (count > 0) problems.push({ tone, text: `${plural(count, 'node')} ${label.toLowerCase()}` });
@@ -46,7 +48,7 @@ function findProblems({ nodes, quorum, partitions }: ClusterOverview): Problem[]
   }
 
   for (const condition of UNHEALTHY_CONDITIONS) {
-    const { label, tone } = PARTITION_CONDITIONS[condition];
+    const { label, tone } = PARTITION_APPEARANCES[condition];
     const count = partitions?.counts[condition] ?? 0;
     if (count > 0) problems.push({ tone, text: `${label}: ${plural(count, 'partition')}` });
   }
@@ -67,7 +69,7 @@ export function ClusterFacts({ overview }: { overview: ClusterOverview }) {
         Controllers: usesKraft && <ControllerCount voters={voters} />,
         'Active controller': usesKraft && <ActiveController quorum={quorum} />,
         Epoch: quorum.state === 'active' && <Num value={quorum.epoch} />,
-        Partitions: <Num value={partitions && countPartitions(partitions)} />,
+        Partitions: <Num value={partitions && sum(Object.values(partitions.counts))} />,
         'Cluster id': clusterId !== null && <Name text={clusterId} />,
       }}
     />
@@ -80,18 +82,20 @@ function ControllerCount({ voters }: { voters: readonly ClusterNode[] }) {
 }
 
 function ActiveController({ quorum }: { quorum: QuorumState }) {
-  if (quorum.state === 'active') return `Node ${quorum.leaderId}`;
-  if (quorum.state === 'unresponsive') return 'None responds';
-  return <Unknown />;
+  switch (quorum.state) {
+    case 'active':
+      return `Node ${quorum.leaderId}`;
+    case 'unresponsive':
+      return 'None responds';
+    case 'absent':
+    case 'failed':
+      return <Unknown />;
+  }
 }
 
 function formatRunningCount(nodes: readonly ClusterNode[]): string {
   const runningCount = nodes.filter(isRunning).length;
   return `${runningCount} of ${nodes.length} running`;
-}
-
-function countPartitions({ counts }: PartitionSummary): number {
-  return Object.values(counts).reduce((total, count) => total + count, 0);
 }
 
 /** Explains what it means if all brokers are down, or if the controllers cannot be reached. */

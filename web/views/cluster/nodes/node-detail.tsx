@@ -9,7 +9,7 @@ import { BrokerSettings } from './broker-settings';
 import {
   formatRoles,
   isRunning,
-  NODE_STATES,
+  NODE_APPEARANCES,
   NodeAddress,
   NodeStateBadge,
   ReplicaCount,
@@ -17,14 +17,13 @@ import {
 
 interface NodeDetailProps {
   node: ClusterNode;
-  /** The cluster that the node belongs to. */
   overview: ClusterOverview;
 }
 
 /** Shows a node's facts, its test controls if they are on, and the settings of a running broker. */
 export function NodeDetail({ node, overview }: NodeDetailProps) {
   const { id, state, isBroker, rack, metadataLag } = node;
-  const { tone, hint } = NODE_STATES[state];
+  const { tone, hint } = NODE_APPEARANCES[state];
   const title = (
     <>
       Node {id} <NodeStateBadge state={state} />

@@ -9,7 +9,7 @@ export const REPLICA_STATES = ['leading', 'following', 'outOfSync'] as const;
 export type ReplicaState = (typeof REPLICA_STATES)[number];
 
 /** The words that the page uses for the states of a replica. */
-export const REPLICA_STATE_LABELS: Record<ReplicaState, string> = {
+export const REPLICA_STATE_LABELS: Readonly<Record<ReplicaState, string>> = {
   leading: 'Leader',
   following: 'In sync',
   outOfSync: 'Out of sync',
@@ -23,7 +23,7 @@ interface StateAppearance {
 }
 
 /** How the page displays each state of a node. */
-export const NODE_STATES: Record<ClusterNode['state'], StateAppearance> = {
+export const NODE_APPEARANCES: Readonly<Record<ClusterNode['state'], StateAppearance>> = {
   running: { label: 'Running', tone: 'neutral', hint: 'It is responding.' },
   unreachable: { label: 'Unreachable', tone: 'danger', hint: 'It is not responding.' },
   fenced: {
@@ -67,7 +67,7 @@ export function formatRoles(node: ClusterNode, overview: ClusterOverview): strin
 
 /** Shows the state of a node, and explains it in a tooltip. */
 export function NodeStateBadge({ state }: Pick<ClusterNode, 'state'>) {
-  const { label, tone, hint } = NODE_STATES[state];
+  const { label, tone, hint } = NODE_APPEARANCES[state];
   return (
     <Badge tone={tone} title={hint}>
       {label}

@@ -2,9 +2,13 @@
 import type { ClusterNode, ClusterOverview } from '../../../../src/tools/console/cluster/overview';
 import { setParams } from '../../../lib/route';
 import { type Column, Table } from '../../../ui';
-import { formatRoles, NodeAddress, NodeStateBadge, ReplicaCount } from './node-labels';
-
-const COUNT_COLUMN = { isNumber: true, isOptional: true };
+import {
+  formatRoles,
+  NodeAddress,
+  NodeStateBadge,
+  ReplicaCount,
+  type ReplicaState,
+} from './node-labels';
 
 interface NodeTableProps {
   overview: ClusterOverview;
@@ -32,28 +36,21 @@ function buildColumns(overview: ClusterOverview): Column<ClusterNode>[] {
     { title: 'Node', width: 56, cell: ({ id }) => <strong>{id}</strong> },
     { title: 'State', width: 104, cell: ({ state }) => <NodeStateBadge state={state} /> },
     { title: 'Roles', cell: (node) => formatRoles(node, overview) },
-    {
-      title: 'Leads',
-      width: 68,
-      ...COUNT_COLUMN,
-      cell: (node) => <ReplicaCount node={node} state="leading" />,
-    },
-    {
-      title: 'Follows',
-      width: 68,
-      ...COUNT_COLUMN,
-      cell: (node) => <ReplicaCount node={node} state="following" />,
-    },
-    {
-      title: 'Out of sync',
-      width: 92,
-      ...COUNT_COLUMN,
-      cell: (node) => <ReplicaCount node={node} state="outOfSync" />,
-    },
+    { title: 'Leads', width: 68, ...buildCountColumn('leading') },
+    { title: 'Follows', width: 68, ...buildCountColumn('following') },
+    { title: 'Out of sync', width: 92, ...buildCountColumn('outOfSync') },
     {
       title: 'Address',
       isOptional: true,
       cell: ({ address }) => <NodeAddress address={address} />,
     },
   ];
+}
+
+function buildCountColumn(state: ReplicaState): Omit<Column<ClusterNode>, 'title'> {
+  return {
+    isNumber: true,
+    isOptional: true,
+    cell: (node) => <ReplicaCount node={node} state={state} />,
+  };
 }

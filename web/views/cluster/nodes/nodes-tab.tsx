@@ -4,7 +4,7 @@ import { MAX_TOPIC_LENGTH } from '../../../../src/base/ids';
 import type { ClusterOverview } from '../../../../src/tools/console/cluster/overview';
 import { type Read, useRead } from '../../../lib/hooks';
 import { info } from '../../../lib/info';
-import { param } from '../../../lib/route';
+import { isFlagSet, param } from '../../../lib/route';
 import { Loaded } from '../../../ui';
 import { ClusterPage } from '../page';
 import { Diagram } from './diagram';
@@ -13,7 +13,7 @@ import { NodeDetail } from './node-detail';
 import { NodeTable } from './node-table';
 import { PartitionSection } from './partition-section';
 
-/** A console that runs inside a broker polls more often than one that connects from outside. */
+// A console that runs inside a broker polls more often than one that connects from outside.
 const IN_BROKER_POLL_INTERVAL_MS = 1000;
 const STANDALONE_POLL_INTERVAL_MS = 2000;
 
@@ -21,12 +21,17 @@ const STANDALONE_POLL_INTERVAL_MS = 2000;
 export function NodesTab() {
   const read = useClusterOverview();
   const selectedNodeId = param('node');
-  const node = read.data?.nodes.find(({ id }) => String(id) === selectedNodeId);
+  const selectedNode = read.data?.nodes.find(({ id }) => String(id) === selectedNodeId);
 
   return (
     <ClusterPage
       toolbar={read.data && <HealthBadges overview={read.data} />}
-      detail={read.data && node && <NodeDetail key={node.id} node={node} overview={read.data} />}
+      detail={
+        read.data &&
+        selectedNode && (
+          <NodeDetail key={selectedNode.id} node={selectedNode} overview={read.data} />
+        )
+      }
     >
       <Loaded read={read}>
         {(overview) => (
@@ -48,14 +53,14 @@ export function NodesTab() {
 }
 
 /**
- * Polls the overview with the URL's filter for partitions. It keeps the previous response while it
- * loads one for a new filter. Otherwise the diagram and the search box would vanish on each key.
+ * Polls the overview with the URL's filter for partitions. The previous response remains while a
+ * new filter loads. Otherwise the diagram and the search box would vanish on each keystroke.
  */
 function useClusterOverview(): Read<ClusterOverview> {
   const query = {
     // The server rejects a search that is longer than a topic name can be.
     topic: param('topic')?.slice(0, MAX_TOPIC_LENGTH),
-    internal: param('internal') === 'true',
+    internal: isFlagSet('internal'),
   };
   const intervalMs = info().isInBroker ? IN_BROKER_POLL_INTERVAL_MS : STANDALONE_POLL_INTERVAL_MS;
   const { data, error } = useRead<ClusterOverview>('/cluster', query, intervalMs);

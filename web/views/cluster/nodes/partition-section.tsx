@@ -1,8 +1,8 @@
 /** The table in the Cluster view that shows where the replicas of each partition are. */
 import type { ClusterOverview } from '../../../../src/tools/console/cluster/overview';
-import { formatNumber } from '../../../lib/format';
+import { formatNumber, formatPartition } from '../../../lib/format';
 import { info } from '../../../lib/info';
-import { href, param, setParams } from '../../../lib/route';
+import { href, isFlagSet, param, setParams } from '../../../lib/route';
 import {
   Badge,
   Checkbox,
@@ -16,12 +16,14 @@ import {
 import { REPLICA_STATE_LABELS, type ReplicaState } from './node-labels';
 
 /** The number of partitions in each condition, and the first partitions that match the filter. */
-export type PartitionSummary = NonNullable<ClusterOverview['partitions']>;
+type PartitionSummary = NonNullable<ClusterOverview['partitions']>;
 
 type Partition = PartitionSummary['listed'][number];
 
 /** How the page displays each condition of a partition. */
-export const PARTITION_CONDITIONS: Record<Partition['condition'], { label: string; tone: Tone }> = {
+export const PARTITION_APPEARANCES: Readonly<
+  Record<Partition['condition'], { label: string; tone: Tone }>
+> = {
   offline: { label: 'No leader', tone: 'danger' },
   'leader-unreachable': { label: 'Leader is down', tone: 'danger' },
   'under-replicated': { label: 'Under-replicated', tone: 'warning' },
@@ -66,14 +68,14 @@ export function PartitionSection({ partitions }: { partitions: PartitionSummary 
         label="Partitions"
         columns={canMoveLeaders ? [...COLUMNS, MOVE_LEADER_COLUMN] : COLUMNS}
         rows={rows}
-        keyOf={({ topic, partition }) => `${topic} ${partition}`}
+        keyOf={formatPartition}
         maxRows={12}
         empty={search ? 'No topic matches.' : 'There are no topics yet.'}
       />
       {matchCount > rows.length && (
         <small>
-          These are {rows.length} of {formatNumber(matchCount)} partitions, unhealthy ones first.
-          Search to see others.
+          These are {formatNumber(rows.length)} of {formatNumber(matchCount)} partitions, unhealthy
+          ones first. Search to see others.
         </small>
       )}
     </Section>
@@ -85,7 +87,7 @@ function PartitionFilters({ search }: { search: string }) {
     <>
       <Checkbox
         label="Internal topics"
-        value={param('internal') === 'true'}
+        value={isFlagSet('internal')}
         onChange={(internal) => setParams({ internal })}
       />
       <Search
@@ -98,7 +100,7 @@ function PartitionFilters({ search }: { search: string }) {
 }
 
 function ConditionBadge({ condition }: Pick<Partition, 'condition'>) {
-  const { label, tone } = PARTITION_CONDITIONS[condition];
+  const { label, tone } = PARTITION_APPEARANCES[condition];
   return <Badge tone={tone}>{label}</Badge>;
 }
 

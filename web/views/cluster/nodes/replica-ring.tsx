@@ -2,6 +2,8 @@
  * The donut chart around a node in the cluster diagram. Each arc is a full SVG circle of which a
  * dash pattern reveals one part, because CSS can animate changes of that pattern.
  */
+
+import { sum } from '../../../../src/base/sum';
 import type { ClusterNode } from '../../../../src/tools/console/cluster/overview';
 import { REPLICA_STATES, type ReplicaState } from './node-labels';
 
@@ -44,7 +46,9 @@ export function ReplicaRing({ replicas, radius }: ReplicaRingProps) {
   );
 }
 
-/** Returns an arc for every state. One without replicas has length 0, so it can grow smoothly. */
+/**
+ * Returns an arc for every state. Empty arcs are included, so that CSS can animate their growth.
+ */
 function computeArcs(replicas: ClusterNode['replicas']): Arc[] {
   const countReplicas = (state: ReplicaState) => replicas?.[state] ?? 0;
   const presentStates = REPLICA_STATES.filter((state) => countReplicas(state) > 0);
@@ -63,8 +67,4 @@ function computeArcs(replicas: ClusterNode['replicas']): Arc[] {
     start += lengthWithGap;
   }
   return arcs;
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0);
 }

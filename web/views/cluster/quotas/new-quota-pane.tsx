@@ -19,7 +19,7 @@ interface QuotaDraft {
   readonly entityType: EntityType;
   /** Empty for the default quota of the entity type. */
   readonly entityName: string;
-  /** The user's last choice, if any. It may not exist for the current entity type. */
+  /** Absent until the user chooses a quota. A change of entity type can invalidate the choice. */
   readonly quotaName?: string;
   readonly limit: string;
 }
@@ -81,7 +81,7 @@ export function NewQuotaPane() {
   );
 }
 
-/** Converts the inputs to a quota. Without a valid choice, it takes the entity type's first one. */
+/** Converts the inputs to a quota. Its name defaults to the first that fits the entity type. */
 function buildQuota({ entityType, entityName, quotaName, limit }: QuotaDraft): Quota {
   const validNames = listQuotaNames(entityType);
   const name = validNames.find((validName) => validName === quotaName) ?? validNames[0];

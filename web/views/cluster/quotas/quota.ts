@@ -14,7 +14,7 @@ export interface Quota {
 }
 
 /** What a quota can apply to, as Kafka's protocol spells it. */
-export type EntityType = 'client-id' | 'user' | 'ip';
+export type EntityType = keyof QuotaEntity;
 
 /** One part of an entity, for example the user of a quota for a user and a client id. */
 export interface EntityPart {
@@ -24,7 +24,7 @@ export interface EntityPart {
 }
 
 /** The words that the page uses for the entity types. */
-export const ENTITY_TYPE_LABELS: Record<EntityType, string> = {
+export const ENTITY_TYPE_LABELS: Readonly<Record<EntityType, string>> = {
   'client-id': 'client id',
   user: 'user',
   ip: 'IP address',
@@ -38,7 +38,7 @@ const SCRIPT_ENTITY_TYPES: Record<EntityType, string> = {
 };
 
 /** The unit of each quota, by Kafka's name for the quota. */
-export const QUOTA_UNITS: Record<string, string> = {
+export const QUOTA_UNITS: Readonly<Record<string, string>> = {
   producer_byte_rate: 'bytes per second',
   consumer_byte_rate: 'bytes per second',
   request_percentage: '% of a thread',
@@ -57,6 +57,7 @@ export function listQuotaNames(entityType: EntityType): string[] {
 
 /** Splits an entity, whose keys are entity types, into its parts. */
 export function listEntityParts(entity: QuotaEntity): EntityPart[] {
+  // `Object.entries` widens the type of the keys to string.
   return Object.entries(entity).map(([type, name]) => ({ type: type as EntityType, name }));
 }
 

@@ -1,7 +1,8 @@
 /** The detail pane of the Cluster view's Transactions tab. */
 import { useState } from 'preact/hooks';
+import type { TopicPartition } from '../../../../src/base/ids';
 import { post } from '../../../lib/api';
-import { formatDuration, plural } from '../../../lib/format';
+import { formatDuration, formatPartition, plural } from '../../../lib/format';
 import {
   announce,
   Button,
@@ -20,8 +21,6 @@ import {
 } from '../../../ui';
 import { closeDetail } from '../list';
 import { hasStartTime, ProducerId, type Transaction, TransactionStateBadge } from './transaction';
-
-type TopicPartition = Transaction['partitions'][number];
 
 const PARTITION_COLUMNS: Column<TopicPartition>[] = [
   { title: 'Topic', cell: ({ topic }) => <TopicLink topic={topic} /> },
@@ -108,7 +107,7 @@ function PartitionSection({ transaction }: { transaction: Transaction }) {
         label="Partitions of the transaction"
         columns={PARTITION_COLUMNS}
         rows={transaction.partitions}
-        keyOf={({ topic, partition }) => `${topic} ${partition}`}
+        keyOf={formatPartition}
         maxRows={10}
       />
       {omittedCount > 0 && <small>And {plural(omittedCount, 'more partition')}.</small>}

@@ -65,8 +65,8 @@ export function TransactionsTab() {
 
 function TransactionTable({ list, isSearching }: { list: TransactionList; isSearching: boolean }) {
   // A search, or a broker that did not respond, can hide transactions that do exist.
-  const isComplete = !isSearching && list.failures.length === 0;
-  if (isComplete && list.listed.length === 0) {
+  const isListComplete = !isSearching && list.failures.length === 0;
+  if (isListComplete && list.listed.length === 0) {
     return (
       <Empty title="No transactions yet">
         <p>

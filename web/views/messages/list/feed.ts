@@ -3,7 +3,7 @@
  * connection sends `start`, then a page as `progress` lines, then `end`. For the live list, `live`
  * and `failed` lines follow until the client disconnects.
  */
-import type { TopicPartition } from '../../../../src/base/ids';
+import { formatPartition } from '../../../lib/format';
 import { formatRecordId } from '../record-id';
 import type { EndLine, LiveLine, ProgressLine, Row, StreamLine } from '../types';
 
@@ -119,8 +119,4 @@ function applyLogChanges(rows: readonly Row[], line: LiveLine): Row[] {
     if (outcome === undefined || row.transaction === undefined) return row;
     return { ...row, transaction: { ...row.transaction, outcome } };
   });
-}
-
-function formatPartition({ topic, partition }: TopicPartition): string {
-  return `${topic}-${partition}`;
 }

@@ -1,7 +1,7 @@
 /** The status line below the record list of the Messages view. */
 import { formatBytes, formatNumber, plural } from '../../../lib/format';
 import { isNetworkError } from '../../../lib/hooks';
-import { param, setParams } from '../../../lib/route';
+import { isFlagSet, param, setParams } from '../../../lib/route';
 import { Button, Checkbox } from '../../../ui';
 import { isLive, isOldestFirst, isSearchActive, turnPage } from '../query';
 import { formatRecordId } from '../record-id';
@@ -31,7 +31,7 @@ export function ListFooter({ stream }: { stream: FeedStream }) {
       {param('topic') === undefined && (
         <Checkbox
           label="Internal topics"
-          value={param('internal') === 'true'}
+          value={isFlagSet('internal')}
           onChange={(isChecked) => setParams({ internal: isChecked })}
         />
       )}
