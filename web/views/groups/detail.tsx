@@ -1,4 +1,8 @@
-/** One group: why it may get nothing, its lag, members, rebalances and actions. */
+/**
+ * The pane beside the list of groups, with the facts, tabs and actions of one group. The URL
+ * parameters `tab` and `action` hold the open tab and form.
+ */
+import type { ComponentChildren } from 'preact';
 import { post } from '../../lib/api';
 import { formatDuration, formatNumber, plural } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
@@ -18,8 +22,8 @@ import {
   Num,
   Tabs,
 } from '../../ui';
+import { buildGroupCommand, formatGroupKind, type Group, UnreadCount } from './common';
 import { Explanation } from './explanation';
-import { type Group, groupCommand, kindOf, Unread } from './labels';
 import { Locks } from './locks';
 import { Members } from './members';
 import { Partitions } from './partitions';
@@ -27,131 +31,186 @@ import { ResetForm } from './reset';
 import { Timeline } from './timeline';
 import { Topology } from './topology';
 
-const WHY_LAG_DIFFERS =
+const TABS = ['lag', 'members', 'locks', 'topology', 'rebalances'] as const;
+type TabTitles = Partial<Record<(typeof TABS)[number], ComponentChildren>>;
+
+const KAFKA_LAG_HINT =
   "Kafka's tools show this number. It counts markers and deleted records, and leaves out " +
   'partitions without a commit.';
 
-const start = (action: string | undefined) => setParams({ action }, { replace: true });
+const openForm = (action: 'reset' | 'delete') => setParams({ action }, { replace: true });
+const closeForm = () => setParams({ action: undefined }, { replace: true });
 
-export function GroupPane({ name, onClose }: { name: string; onClose: () => void }) {
-  const read = useRead<Group | null>('/groups/detail', { group: name });
-  const actions = read.data && (
+interface GroupPaneProps {
+  groupId: string;
+  /** Runs when the user closes the pane or has deleted the group. */
+  onClose: () => void;
+}
+
+/** Polls and shows a group. The group need not exist yet. */
+export function GroupPane({ groupId, onClose }: GroupPaneProps) {
+  const groupRead = useRead<Group | null>('/groups/detail', { group: groupId });
+  const actions = groupRead.data && (
     <IfWritable>
-      <Button onClick={() => start('reset')}>Reset offsets</Button>
-      <Button onClick={() => start('delete')}>Delete</Button>
+      <Button onClick={() => openForm('reset')}>Reset offsets</Button>
+      <Button onClick={() => openForm('delete')}>Delete</Button>
     </IfWritable>
   );
+
   return (
-    <Detail label="Group" title={<Name text={name} />} actions={actions} onClose={onClose}>
-      <Explanation key={name} group={name} />
-      <Loaded read={read}>
-        {(group) =>
-          group === null ? (
-            <Empty title="There is no such group">
-              <p>It appears here when a consumer joins it or commits an offset.</p>
-            </Empty>
-          ) : (
-            <Content key={name} group={group} onDeleted={onClose} />
-          )
-        }
+    <Detail label="Group" title={<Name text={groupId} />} actions={actions} onClose={onClose}>
+      <Explanation key={groupId} groupId={groupId} />
+      <Loaded read={groupRead}>
+        {(group) => {
+          if (group === null) return <NoSuchGroup />;
+          return <GroupContent key={groupId} group={group} onDeleted={onClose} />;
+        }}
       </Loaded>
     </Detail>
   );
 }
 
-function Content({ group, onDeleted }: { group: Group; onDeleted: () => void }) {
-  const { summary, timeline, oldestMs, nowMs, locks, topology } = group;
-  const action = param('action');
-  const counted = (title: string, count: number | undefined) => (
-    <>
-      {title} {count !== undefined && <Badge>{formatNumber(count)}</Badge>}
-    </>
+function NoSuchGroup() {
+  return (
+    <Empty title="There is no such group">
+      <p>It appears here when a consumer joins it or commits an offset.</p>
+    </Empty>
   );
-  const tabs = {
-    lag: counted('Partitions', group.partitionCount),
-    members: counted('Members', summary.members),
-    ...(locks && { locks: counted('Locks', group.lockCount ?? undefined) }),
-    ...(topology && { topology: counted('Topology', topology.subtopologyCount) }),
-    ...(timeline && {
-      rebalances: counted('Rebalances', 'total' in timeline ? timeline.total : undefined),
-    }),
-  };
-  const tab = Object.keys(tabs).find((one) => one === param('tab')) ?? 'lag';
-  const command = groupCommand('describe', group.group);
+}
+
+interface DeletableGroupProps {
+  group: Group;
+  onDeleted: () => void;
+}
+
+function GroupContent({ group, onDeleted }: DeletableGroupProps) {
+  const action = param('action');
   return (
     <>
       <IfWritable>
-        {action === 'reset' && <ResetForm group={group} onClose={() => start(undefined)} />}
+        {action === 'reset' && <ResetForm group={group} onClose={closeForm} />}
         {action === 'delete' && <DeleteForm group={group} onDeleted={onDeleted} />}
       </IfWritable>
-      <Facts
-        facts={{
-          State: group.state,
-          Kind: kindOf(group),
-          Unread: <Unread summary={summary} />,
-          "Kafka's lag": summary.lag !== null && summary.lag !== summary.unread?.count && (
-            <span title={WHY_LAG_DIFFERS}>
-              <Num value={summary.lag} />
-            </span>
-          ),
-          'Oldest unread': oldestMs !== null && formatDuration(Math.max(0, nowMs - oldestMs)),
-          Assignor: group.assignor !== '' && <Name text={group.assignor} />,
-          Epoch: group.epoch,
-          Coordinator: `node ${group.coordinator}`,
-          Problems: summary.problems.length > 0 && (
-            <span class="row">
-              {summary.problems.map((problem) => (
-                <Badge key={problem} tone="warning">
-                  {problem}
-                </Badge>
-              ))}
-            </span>
-          ),
-        }}
-      />
+      <GroupFacts group={group} />
+      <GroupTabs group={group} />
+    </>
+  );
+}
+
+function GroupFacts({ group }: { group: Group }) {
+  const { summary, oldestMs, nowMs } = group;
+  const isKafkaLagDifferent = summary.lag !== null && summary.lag !== summary.unread?.count;
+  const facts = {
+    State: group.state,
+    Kind: formatGroupKind(group),
+    Unread: <UnreadCount summary={summary} />,
+    "Kafka's lag": isKafkaLagDifferent && (
+      <span title={KAFKA_LAG_HINT}>
+        <Num value={summary.lag} />
+      </span>
+    ),
+    'Oldest unread': oldestMs !== null && formatDuration(Math.max(0, nowMs - oldestMs)),
+    Assignor: group.assignor !== '' && <Name text={group.assignor} />,
+    Epoch: group.epoch,
+    Coordinator: `node ${group.coordinator}`,
+    Problems: summary.problems.length > 0 && (
+      <span class="row">
+        {summary.problems.map((problem) => (
+          <Badge key={problem} tone="warning">
+            {problem}
+          </Badge>
+        ))}
+      </span>
+    ),
+  };
+  return <Facts facts={facts} />;
+}
+
+function GroupTabs({ group }: { group: Group }) {
+  const titles = buildTabTitles(group);
+  const tab = TABS.find((name) => name === param('tab') && name in titles) ?? 'lag';
+  const describeCommand = buildGroupCommand('describe', group.group);
+
+  return (
+    <>
       <Tabs
         label="Parts of the group"
-        tabs={tabs}
-        value={tab as keyof typeof tabs}
-        onChange={(next) => setParams({ tab: next }, { replace: true })}
+        tabs={titles}
+        value={tab}
+        onChange={(newTab) => setParams({ tab: newTab }, { replace: true })}
       />
       {tab === 'lag' && <Partitions group={group} />}
       {tab === 'members' && <Members group={group} />}
-      {tab === 'locks' && <Locks group={group} />}
-      {tab === 'topology' && <Topology group={group} />}
+      {tab === 'locks' && group.locks && <Locks locks={group.locks} members={group.members} />}
+      {tab === 'topology' && group.topology && <Topology topology={group.topology} />}
       {tab === 'rebalances' && <Timeline group={group} />}
-      {command && tab !== 'rebalances' && (
+      {describeCommand && tab !== 'rebalances' && (
         <div>
-          <CopyCommand command={command} />
+          <CopyCommand command={describeCommand} />
         </div>
       )}
     </>
   );
 }
 
-function DeleteForm({ group, onDeleted }: { group: Group; onDeleted: () => void }) {
-  const { members, topicCount } = group.summary;
-  const remove = async () => {
-    await post('/groups/delete', { group: group.group });
-    announce(`Deleted the group ${group.group}.`);
+/** Omits the tabs for which this type of group, or its broker, has no data. */
+function buildTabTitles(group: Group): TabTitles {
+  const { locks, topology, timeline } = group;
+  const titles: TabTitles = {
+    lag: <TabTitle text="Partitions" count={group.partitionCount} />,
+    members: <TabTitle text="Members" count={group.summary.members} />,
+  };
+  if (locks) titles.locks = <TabTitle text="Locks" count={group.lockCount} />;
+  if (topology) titles.topology = <TabTitle text="Topology" count={topology.subtopologyCount} />;
+  if (timeline) {
+    const rebalanceCount = 'total' in timeline ? timeline.total : null;
+    titles.rebalances = <TabTitle text="Rebalances" count={rebalanceCount} />;
+  }
+  return titles;
+}
+
+interface TabTitleProps {
+  text: string;
+  /** The number of items in the tab, or null if it is unknown. */
+  count: number | null;
+}
+
+function TabTitle({ text, count }: TabTitleProps) {
+  return (
+    <>
+      {text} {count !== null && <Badge>{formatNumber(count)}</Badge>}
+    </>
+  );
+}
+
+function DeleteForm({ group, onDeleted }: DeletableGroupProps) {
+  const { group: groupId, summary } = group;
+  const deleteGroup = async () => {
+    await post('/groups/delete', { group: groupId });
+    announce(`Deleted the group ${groupId}.`);
     onDeleted();
   };
-  const effect =
-    members > 0
-      ? `The group has ${plural(members, 'member')}. Stop its consumers before you delete it.`
-      : topicCount === 0
-        ? 'Deletes the group. It has no offsets.'
-        : `Deletes the group and its offsets in ${plural(topicCount, 'topic')}. ` +
-          'Its next consumer will not know what was read before.';
+
   return (
     <Form
       submit="Delete group"
       isDestructive
-      isDisabled={members > 0}
-      effect={effect}
-      command={groupCommand('delete', group.group)}
-      onSubmit={remove}
-      onCancel={() => start(undefined)}
+      isDisabled={summary.members > 0}
+      effect={describeDeletion(summary)}
+      command={buildGroupCommand('delete', groupId)}
+      onSubmit={deleteGroup}
+      onCancel={closeForm}
     />
+  );
+}
+
+function describeDeletion({ members, topicCount }: Group['summary']): string {
+  if (members > 0) {
+    return `The group has ${plural(members, 'member')}. Stop its consumers before you delete it.`;
+  }
+  if (topicCount === 0) return 'Deletes the group. It has no offsets.';
+  return (
+    `Deletes the group and its offsets in ${plural(topicCount, 'topic')}. ` +
+    'Its next consumer will not know what was read before.'
   );
 }

@@ -1,8 +1,11 @@
-/** The Groups view: all groups with their lag, and one of them in detail. */
+/**
+ * The Groups view: a table of groups with their lag, and beside it the pane of the selected group.
+ * The server filters the list, and truncates it if it is very long.
+ */
 import { useRef } from 'preact/hooks';
 import type { GroupList, GroupRow } from '../../../src/tools/console/groups/list';
 import { formatNumber, plural, shellCommand, visible } from '../../lib/format';
-import { useRead } from '../../lib/hooks';
+import { type Read, useRead } from '../../lib/hooks';
 import { info } from '../../lib/info';
 import { hrefWith, param, setParams } from '../../lib/route';
 import {
@@ -24,7 +27,13 @@ import {
 } from '../../ui';
 import { GroupPane } from './detail';
 import './groups.css';
-import { kindOf, Unread } from './labels';
+import { formatGroupKind, UnreadCount } from './common';
+
+/** Checking many groups is costly, so the polling interval grows in steps with their number. */
+const POLL_INTERVAL_STEP_MS = 2000;
+const GROUPS_PER_INTERVAL_STEP = 1000;
+/** The table writes this to the `sort` parameter for the Unread column in descending order. */
+const MOST_UNREAD_FIRST = '-Unread';
 
 const COLUMNS: Column<GroupRow>[] = [
   {
@@ -36,7 +45,7 @@ const COLUMNS: Column<GroupRow>[] = [
   {
     title: 'State',
     width: 150,
-    cell: (row) => <State row={row} />,
+    cell: (row) => <StateCell row={row} />,
     sortBy: ({ summary, state }) => summary?.problems[0] ?? state,
   },
   {
@@ -44,7 +53,7 @@ const COLUMNS: Column<GroupRow>[] = [
     width: 130,
     isNumber: true,
     hint: 'The records that the group has not committed',
-    cell: ({ summary }) => <Unread summary={summary} />,
+    cell: ({ summary }) => <UnreadCount summary={summary} />,
     sortBy: ({ summary }) => summary?.unread?.count ?? null,
   },
   {
@@ -62,63 +71,60 @@ const COLUMNS: Column<GroupRow>[] = [
     cell: ({ summary }) => <Num value={summary?.members} />,
     sortBy: ({ summary }) => summary?.members ?? null,
   },
-  { title: 'Kind', width: 110, isOptional: true, cell: kindOf, sortBy: kindOf },
-  { title: 'Topics', isOptional: true, cell: (row) => <Topics row={row} /> },
+  { title: 'Kind', width: 110, isOptional: true, cell: formatGroupKind, sortBy: formatGroupKind },
+  { title: 'Topics', isOptional: true, cell: (row) => <TopicsCell row={row} /> },
 ];
 
+interface GroupFilter {
+  /** A substring of the group id. The empty string matches all groups. */
+  readonly search: string;
+  readonly onlyProblems: boolean;
+}
+
+/** The page. It keeps the filter, the order and the selected group in the URL. */
 export default function Groups() {
-  const [group, search = ''] = [param('group'), param('search')];
-  const withProblems = param('withProblems') !== undefined;
-  const query = { search, withProblems, sort: param('sort') === '-Unread' ? 'lag' : 'name' };
-  const last = useRef<GroupList>(undefined);
-  // Thousands of groups cost the broker more, so the page polls less often.
-  const everyMs = 2000 * Math.ceil(((last.current?.checked ?? 0) + 1) / 1000);
-  const read = useRead<GroupList>('/groups', query, everyMs);
-  // The list stays while a new search is loading.
-  last.current = read.data ?? last.current;
-  const list = last.current;
-  const isFiltered = search !== '' || withProblems;
-  const close = () => setParams({ group: undefined, tab: undefined, action: undefined });
+  const selectedGroupId = param('group');
+  const filter: GroupFilter = {
+    search: param('search') ?? '',
+    onlyProblems: param('withProblems') !== undefined,
+  };
+  const listRead = useGroupList(filter);
+  const list = listRead.data;
+  const isFiltered = filter.search !== '' || filter.onlyProblems;
+  const hasNoGroups = list?.total === 0 && !isFiltered;
+  const showsTable = !hasNoGroups || listRead.isLoading;
+  const closePane = () => setParams({ group: undefined, tab: undefined, action: undefined });
+
   return (
     <Page
       title="Groups"
-      toolbar={
-        <>
-          <Search
-            label="Search groups"
-            value={search}
-            onInput={(text) => setParams({ search: text || undefined }, { replace: true })}
-          />
-          <Checkbox
-            label={`Only with problems${list ? ` (${formatNumber(list.withProblems)})` : ''}`}
-            value={withProblems}
-            onChange={(isOn) => setParams({ withProblems: isOn })}
-          />
-        </>
+      toolbar={<Toolbar filter={filter} problemCount={list?.withProblems} />}
+      detail={
+        selectedGroupId !== undefined && <GroupPane groupId={selectedGroupId} onClose={closePane} />
       }
-      detail={group !== undefined && <GroupPane name={group} onClose={close} />}
-      footer={list && (list.total > 0 || isFiltered) && footerOf(list, withProblems)}
+      footer={list && !hasNoGroups && formatFooter(list, filter)}
     >
-      <Loaded read={{ data: list, error: read.error }}>
-        {({ groups, failures, total }) => (
+      <Loaded read={listRead}>
+        {({ groups, failures }) => (
           <>
             {failures.map(({ nodeId, error }) => (
               <Notice key={nodeId} tone="warning">
                 <strong>The groups of node {nodeId} are missing.</strong> {visible(error)}
               </Notice>
             ))}
-            {total === 0 && !isFiltered && read.data !== undefined ? (
-              failures.length === 0 && <NoGroups />
-            ) : (
+            {!showsTable && failures.length === 0 && <NoGroups />}
+            {showsTable && (
               <Table
                 label="Groups"
                 rows={groups}
                 columns={COLUMNS}
                 keyOf={(row) => row.group}
-                selected={group}
+                selected={selectedGroupId}
                 sortParam="sort"
                 onOpen={(row) => setParams({ group: row.group, action: undefined })}
-                empty={withProblems ? 'No matching group has a problem.' : 'No group matches.'}
+                empty={
+                  filter.onlyProblems ? 'No matching group has a problem.' : 'No group matches.'
+                }
               />
             )}
           </>
@@ -128,65 +134,120 @@ export default function Groups() {
   );
 }
 
-function footerOf(list: GroupList, onlyProblems: boolean): string {
-  const { groups, total, checked, withProblems } = list;
-  const matching = onlyProblems ? withProblems : total;
-  const isCut = groups.length < matching || checked < total;
-  return [
-    isCut
-      ? `${formatNumber(groups.length)} of ${plural(matching, 'group')}. Search to find the others.`
-      : plural(matching, 'group'),
-    checked < total && `Only ${formatNumber(checked)} were checked for problems.`,
-  ]
-    .filter(Boolean)
-    .join(' ');
+interface GroupListRead extends Read<GroupList> {
+  /** True until the current query has a response. Meanwhile, `data` is the previous list. */
+  readonly isLoading: boolean;
 }
 
-function State({ row: { state, summary, failure } }: { row: GroupRow }) {
-  if (failure)
+function useGroupList({ search, onlyProblems }: GroupFilter): GroupListRead {
+  const lastList = useRef<GroupList>(undefined);
+  const checkedCount = lastList.current?.checked ?? 0;
+  const intervalSteps = 1 + Math.floor(checkedCount / GROUPS_PER_INTERVAL_STEP);
+
+  // The server needs the order too, because it decides which groups a truncated list contains.
+  const sort = param('sort') === MOST_UNREAD_FIRST ? 'lag' : 'name';
+  const query = { search, withProblems: onlyProblems, sort };
+  const { data, error } = useRead<GroupList>(
+    '/groups',
+    query,
+    intervalSteps * POLL_INTERVAL_STEP_MS,
+  );
+
+  if (data !== undefined) lastList.current = data;
+  return { data: lastList.current, error, isLoading: data === undefined };
+}
+
+interface ToolbarProps {
+  filter: GroupFilter;
+  /** How many matching groups have a problem. Undefined until the list has loaded. */
+  problemCount: number | undefined;
+}
+
+function Toolbar({ filter, problemCount }: ToolbarProps) {
+  const problemsLabel =
+    problemCount === undefined
+      ? 'Only with problems'
+      : `Only with problems (${formatNumber(problemCount)})`;
+  return (
+    <>
+      <Search
+        label="Search groups"
+        value={filter.search}
+        onInput={(text) => setParams({ search: text || undefined }, { replace: true })}
+      />
+      <Checkbox
+        label={problemsLabel}
+        value={filter.onlyProblems}
+        onChange={(withProblems) => setParams({ withProblems })}
+      />
+    </>
+  );
+}
+
+function formatFooter(list: GroupList, filter: GroupFilter): string {
+  const matchCount = filter.onlyProblems ? list.withProblems : list.total;
+  const matches = plural(matchCount, 'group');
+  const areAllChecked = list.checked >= list.total;
+  if (areAllChecked && list.groups.length >= matchCount) return matches;
+
+  const notice = `${formatNumber(list.groups.length)} of ${matches}. Search to find the others.`;
+  if (areAllChecked) return notice;
+  return `${notice} Only ${formatNumber(list.checked)} were checked for problems.`;
+}
+
+/** Shows the group's worst problem, or its state if it has none. */
+function StateCell({ row }: { row: GroupRow }) {
+  const { state, summary, failure } = row;
+  if (failure) {
     return (
       <Badge tone="danger" title={visible(failure.error)}>
         cannot be read
       </Badge>
     );
-  const [worst, ...others] = summary?.problems ?? [];
-  if (worst === undefined)
+  }
+
+  const [worstProblem, ...otherProblems] = summary?.problems ?? [];
+  if (worstProblem === undefined) {
     return <span class={state === 'Stable' ? undefined : 'muted'}>{state}</span>;
+  }
   return (
-    <Badge tone="warning" title={[state, worst, ...others].join(', ')}>
-      {worst}
-      {others.length > 0 && ` +${others.length}`}
+    <Badge tone="warning" title={[state, worstProblem, ...otherProblems].join(', ')}>
+      {worstProblem}
+      {otherProblems.length > 0 && ` +${otherProblems.length}`}
     </Badge>
   );
 }
 
-function Topics({ row: { summary } }: { row: GroupRow }) {
-  const first = summary?.topics[0];
-  if (summary === undefined || first === undefined) return summary ? <None /> : null;
+function TopicsCell({ row: { summary } }: { row: GroupRow }) {
+  if (summary === undefined) return null;
+  const firstTopic = summary.topics[0]?.topic;
+  if (firstTopic === undefined) return <None />;
+
   return (
     <span class="cell">
-      <TopicLink topic={first.topic} />
+      <TopicLink topic={firstTopic} />
       {summary.topicCount > 1 && <span class="muted">+{formatNumber(summary.topicCount - 1)}</span>}
     </span>
   );
 }
 
-const NoGroups = () => (
-  <Empty title="No groups yet">
-    <p>A group appears here when a consumer joins it. Point your consumer at this address:</p>
-    <Code text={info().bootstrapServers} label="Copy the address" />
-    <p>If you have Kafka's scripts, this starts one:</p>
-    <Code
-      text={shellCommand([
-        'kafka-console-consumer.sh',
-        '--bootstrap-server',
-        info().bootstrapServers,
-        '--topic',
-        'my-topic',
-        '--group',
-        'my-group',
-      ])}
-      label="Copy the command"
-    />
-  </Empty>
-);
+function NoGroups() {
+  const { bootstrapServers } = info();
+  const consumerCommand = shellCommand([
+    'kafka-console-consumer.sh',
+    '--bootstrap-server',
+    bootstrapServers,
+    '--topic',
+    'my-topic',
+    '--group',
+    'my-group',
+  ]);
+  return (
+    <Empty title="No groups yet">
+      <p>A group appears here when a consumer joins it. Point your consumer at this address:</p>
+      <Code text={bootstrapServers} label="Copy the address" />
+      <p>If you have Kafka's scripts, this starts one:</p>
+      <Code text={consumerCommand} label="Copy the command" />
+    </Empty>
+  );
+}

@@ -1,27 +1,39 @@
-/** The records that the members of a share group have received and not yet acknowledged. */
+/**
+ * The Locks tab of a share group (KIP-932). A member holds a lock on each record that it has
+ * received and not yet acknowledged.
+ */
 import { formatDuration, formatNumber } from '../../lib/format';
-import { href } from '../../lib/route';
 import { ClientLink, type Column, Num, Table } from '../../ui';
-import { type Group, PartitionName } from './labels';
+import { type Group, getPartitionKey, type Member, OffsetLink, PartitionName } from './common';
 
 type Lock = NonNullable<Group['locks']>[number];
 
-export function Locks({ group: { locks, members } }: { group: Group }) {
-  const columns: Column<Lock>[] = [
+const MAX_VISIBLE_ROWS = 12;
+
+interface LocksProps {
+  locks: readonly Lock[];
+  /** The group's members. Each lock names its holder by an index into this list. */
+  members: readonly Member[];
+}
+
+/** A table with one row for each locked range of offsets. */
+export function Locks({ locks, members }: LocksProps) {
+  return (
+    <Table
+      label="Locks"
+      rows={locks}
+      columns={buildColumns(members)}
+      keyOf={(lock) => `${lock.firstOffset} ${getPartitionKey(lock)}`}
+      maxRows={MAX_VISIBLE_ROWS}
+      empty="No member holds a record now."
+    />
+  );
+}
+
+function buildColumns(members: readonly Member[]): Column<Lock>[] {
+  return [
     { title: 'Partition', cell: PartitionName },
-    {
-      title: 'Offsets',
-      width: 120,
-      cell: ({ topic, partition, firstOffset, lastOffset }) => (
-        <a
-          class="number"
-          title="Show the records from here on"
-          href={href('messages', { topic, partition, from: `offset:${firstOffset}` })}
-        >
-          {[...new Set([firstOffset, lastOffset])].map((one) => formatNumber(one)).join('–')}
-        </a>
-      ),
-    },
+    { title: 'Offsets', width: 120, cell: (lock) => <OffsetRange lock={lock} /> },
     {
       title: 'Attempt',
       width: 72,
@@ -37,27 +49,22 @@ export function Locks({ group: { locks, members } }: { group: Group }) {
       isOptional: true,
       cell: ({ remainingMs }) => formatDuration(Math.max(0, remainingMs)),
     },
-    {
-      title: 'Client',
-      width: 104,
-      cell: ({ member }) => {
-        const holder = members[member];
-        return holder ? (
-          <ClientLink clientId={holder.clientId} />
-        ) : (
-          <span class="muted">other</span>
-        );
-      },
-    },
+    { title: 'Client', width: 104, cell: (lock) => <Holder member={members[lock.member]} /> },
   ];
+}
+
+function OffsetRange({ lock }: { lock: Lock }) {
+  const { topic, partition, firstOffset, lastOffset } = lock;
   return (
-    <Table
-      label="Locks"
-      rows={locks ?? []}
-      columns={columns}
-      keyOf={({ topic, partition, firstOffset }) => `${firstOffset} ${partition} ${topic}`}
-      maxRows={12}
-      empty="No member holds a record now."
-    />
+    <OffsetLink topic={topic} partition={partition} offset={String(firstOffset)}>
+      {formatNumber(firstOffset)}
+      {lastOffset !== firstOffset && `–${formatNumber(lastOffset)}`}
+    </OffsetLink>
   );
+}
+
+/** `member` is undefined if the holder is not among the members that the server listed. */
+function Holder({ member }: { member: Member | undefined }) {
+  if (member === undefined) return <span class="muted">other</span>;
+  return <ClientLink clientId={member.clientId} />;
 }

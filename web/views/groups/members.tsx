@@ -1,20 +1,22 @@
-/** The members of a group: who they are, their subscriptions, and their assignments. */
-import type { ComponentChildren } from 'preact';
+/** The Members tab of a group: each member's identity, subscription and assignment. */
 import { formatNumber, plural } from '../../lib/format';
 import { Badge, ClientLink, Name, TopicLink } from '../../ui';
-import type { Group } from './labels';
+import { type Group, LabeledLine, type Member, OmittedCount } from './common';
 
-type Member = Group['members'][number];
+/** A static member has this epoch while it restarts (KIP-848). */
+const STATIC_LEAVE_EPOCH = -2;
 
+/** One card for each member, or the reason reason the group has none. */
 export function Members({ group }: { group: Group }) {
   const { members, summary, protocol } = group;
   if (summary.members === 0) {
-    const why =
+    const reason =
       protocol === ''
         ? 'Its clients choose their partitions themselves, and only store offsets here.'
         : 'Members appear here when they join.';
-    return <p class="muted">The group has no members. {why}</p>;
+    return <p class="muted">The group has no members. {reason}</p>;
   }
+
   return (
     <>
       <ul class="group-members" aria-label="Members">
@@ -31,127 +33,164 @@ export function Members({ group }: { group: Group }) {
   );
 }
 
-function MemberCard({ member, group }: { member: Member; group: Group }) {
-  const {
-    assignment,
-    targetAssignment: target,
-    subscribedPattern,
-    subscribedCount,
-    instanceId,
-    tasks,
-    targetTasks,
-  } = member;
-  // Only the members of other protocols, such as Connect, understand what they are assigned.
-  // A classic group does not report assignments during a rebalance.
-  const isReadable =
-    group.type !== 'classic' || (group.protocol === 'consumer' && group.state === 'Stable');
-  const isIdle =
-    group.protocol === 'consumer' && group.state === 'Stable' && assignment.partitionCount === 0;
-  const isMoving = target !== undefined && JSON.stringify(target) !== JSON.stringify(assignment);
+interface MemberProps {
+  member: Member;
+  group: Group;
+}
+
+function MemberCard({ member, group }: MemberProps) {
   return (
     <li class="card">
-      <div class="cell">
-        <ClientLink clientId={member.clientId} />
-        <span class="muted">
-          <Name text={member.host} />
-        </span>
-        <span class="spacer" />
-        {isIdle && <Badge tone="warning">idle</Badge>}
-        {member.isClassic && <Badge>classic protocol</Badge>}
-        {member.epoch !== undefined && (
-          <Badge>
-            {member.epoch === AWAY_EPOCH ? 'left, may return' : `epoch ${member.epoch}`}
-          </Badge>
-        )}
-      </div>
+      <MemberHeader member={member} group={group} />
       <dl class="group-lines">
-        <Line label="Member id">
-          <Name text={member.memberId} />
-        </Line>
-        {instanceId !== null && (
-          <Line label="Instance id">
-            <Name text={instanceId} />
-          </Line>
-        )}
-        {member.processId !== undefined && (
-          <Line label="Process id">
-            <Name text={member.processId} />
-          </Line>
-        )}
-        {member.endpoint && (
-          <Line label="Endpoint">
-            <Name text={member.endpoint} />
-          </Line>
-        )}
-        {tasks && <Tasks label="Active tasks" tasks={tasks.active} />}
-        {tasks && <Tasks label="Standby tasks" tasks={tasks.standby} />}
-        {targetTasks && JSON.stringify(targetTasks) !== JSON.stringify(tasks) && (
-          <>
-            <Tasks label="Next active" tasks={targetTasks.active} />
-            <Tasks label="Next standby" tasks={targetTasks.standby} />
-          </>
-        )}
-        {subscribedCount > 0 && !tasks && (
-          <Line label="Subscription">
-            {member.subscribedTopics.map((topic) => (
-              <span key={topic} class="cell">
-                <TopicLink topic={topic} />
-                {group.missingTopics.includes(topic) && (
-                  <Badge tone="warning">does not exist</Badge>
-                )}
-              </span>
-            ))}
-            <More count={subscribedCount - member.subscribedTopics.length} />
-          </Line>
-        )}
-        {subscribedPattern !== null && (
-          <Line label="Pattern">
-            <Name text={subscribedPattern} />
-          </Line>
-        )}
-        {isReadable && <Assignment label="Assignment" assignment={assignment} />}
-        {isMoving && !tasks && <Assignment label="Target" assignment={target} />}
+        <Identity member={member} />
+        <StreamsTasks member={member} />
+        <Subscription member={member} group={group} />
+        <Assignments member={member} group={group} />
       </dl>
     </li>
   );
 }
 
-/** A static member has this epoch while it restarts (KIP-848). */
-const AWAY_EPOCH = -2;
-
-function Assignment({ label, assignment }: { label: string; assignment: Member['assignment'] }) {
+function MemberHeader({ member, group }: MemberProps) {
+  const { epoch } = member;
+  const isIdle = isStableConsumerGroup(group) && member.assignment.partitionCount === 0;
   return (
-    <Line label={label}>
+    <div class="cell">
+      <ClientLink clientId={member.clientId} />
+      <span class="muted">
+        <Name text={member.host} />
+      </span>
+      <span class="spacer" />
+      {isIdle && <Badge tone="warning">idle</Badge>}
+      {member.isClassic && <Badge>classic protocol</Badge>}
+      {epoch !== undefined && (
+        <Badge>{epoch === STATIC_LEAVE_EPOCH ? 'left, may return' : `epoch ${epoch}`}</Badge>
+      )}
+    </div>
+  );
+}
+
+function Identity({ member }: { member: Member }) {
+  const { memberId, instanceId, processId, endpoint } = member;
+  return (
+    <>
+      <NameLine label="Member id" name={memberId} />
+      {instanceId !== null && <NameLine label="Instance id" name={instanceId} />}
+      {processId !== undefined && <NameLine label="Process id" name={processId} />}
+      {endpoint && <NameLine label="Endpoint" name={endpoint} />}
+    </>
+  );
+}
+
+/** Only members of streams groups have tasks. These replace the subscription and the target. */
+function StreamsTasks({ member }: { member: Member }) {
+  const { tasks, targetTasks } = member;
+  return (
+    <>
+      {tasks && (
+        <>
+          <TaskLine label="Active tasks" tasks={tasks.active} />
+          <TaskLine label="Standby tasks" tasks={tasks.standby} />
+        </>
+      )}
+      {targetTasks && !isSameJson(targetTasks, tasks) && (
+        <>
+          <TaskLine label="Next active" tasks={targetTasks.active} />
+          <TaskLine label="Next standby" tasks={targetTasks.standby} />
+        </>
+      )}
+    </>
+  );
+}
+
+function Subscription({ member, group }: MemberProps) {
+  const { subscribedTopics, subscribedCount, subscribedPattern, tasks } = member;
+  return (
+    <>
+      {subscribedCount > 0 && !tasks && (
+        <LabeledLine label="Subscription">
+          {subscribedTopics.map((topic) => (
+            <span key={topic} class="cell">
+              <TopicLink topic={topic} />
+              {group.missingTopics.includes(topic) && <Badge tone="warning">does not exist</Badge>}
+            </span>
+          ))}
+          <OmittedCount count={subscribedCount - subscribedTopics.length} />
+        </LabeledLine>
+      )}
+      {subscribedPattern !== null && <NameLine label="Pattern" name={subscribedPattern} />}
+    </>
+  );
+}
+
+function Assignments({ member, group }: MemberProps) {
+  const { assignment, targetAssignment, tasks } = member;
+  // A classic group reports no assignments during a rebalance. With a protocol other than
+  // `consumer`, such as Connect's, only the members can decode them.
+  const isAssignmentKnown = group.type !== 'classic' || isStableConsumerGroup(group);
+  const isReconciling = targetAssignment !== undefined && !isSameJson(targetAssignment, assignment);
+  return (
+    <>
+      {isAssignmentKnown && <AssignmentLine label="Assignment" assignment={assignment} />}
+      {isReconciling && !tasks && <AssignmentLine label="Target" assignment={targetAssignment} />}
+    </>
+  );
+}
+
+interface NameLineProps {
+  label: string;
+  name: string;
+}
+
+function NameLine({ label, name }: NameLineProps) {
+  return (
+    <LabeledLine label={label}>
+      <Name text={name} />
+    </LabeledLine>
+  );
+}
+
+interface AssignmentLineProps {
+  label: string;
+  assignment: Member['assignment'];
+}
+
+function AssignmentLine({ label, assignment }: AssignmentLineProps) {
+  return (
+    <LabeledLine label={label}>
       {assignment.topics.map(({ topic, partitions }) => (
         <span key={topic} class="group-partitions">
           <TopicLink topic={topic} /> {partitions}
         </span>
       ))}
       {assignment.topicCount === 0 && <span class="muted">no partitions</span>}
-      <More count={assignment.topicCount - assignment.topics.length} />
-    </Line>
+      <OmittedCount count={assignment.topicCount - assignment.topics.length} />
+    </LabeledLine>
   );
 }
 
-function Tasks({ label, tasks }: { label: string; tasks: NonNullable<Member['tasks']>['active'] }) {
+interface TaskLineProps {
+  label: string;
+  tasks: NonNullable<Member['tasks']>['active'];
+}
+
+function TaskLine({ label, tasks }: TaskLineProps) {
   return (
-    <Line label={label}>
+    <LabeledLine label={label}>
       {tasks.names.map((name) => (
         <Name key={name} text={name} />
       ))}
       {tasks.count === 0 && <span class="muted">none</span>}
-      <More count={tasks.count - tasks.names.length} />
-    </Line>
+      <OmittedCount count={tasks.count - tasks.names.length} />
+    </LabeledLine>
   );
 }
 
-/** One entry of a `dl` with the class `group-lines`. */
-export const Line = ({ label, children }: { label: string; children: ComponentChildren }) => (
-  <>
-    <dt>{label}</dt>
-    <dd>{children}</dd>
-  </>
-);
+function isStableConsumerGroup({ protocol, state }: Group): boolean {
+  return protocol === 'consumer' && state === 'Stable';
+}
 
-export const More = ({ count }: { count: number }) =>
-  count > 0 ? <span class="muted">and {formatNumber(count)} more</span> : null;
+function isSameJson(left: unknown, right: unknown): boolean {
+  return JSON.stringify(left) === JSON.stringify(right);
+}

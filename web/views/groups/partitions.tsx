@@ -1,96 +1,32 @@
-/** The lag of a group over time, and in each of its partitions. */
+/** The Partitions tab of a group: its lag over time, and its position in each partition. */
 import { formatDuration, formatNumber, plural } from '../../lib/format';
-import { href } from '../../lib/route';
 import { Amount, Badge, Chart, ClientLink, type Column, None, Num, Table, Unknown } from '../../ui';
-import { type Group, PartitionName } from './labels';
+import { type Group, getPartitionKey, OffsetLink, PartitionName } from './common';
 
 type Partition = Group['partitions'][number];
 
+const MAX_VISIBLE_ROWS = 12;
+
+/** A chart of the group's unread records, above a table of its partitions. */
 export function Partitions({ group }: { group: Group }) {
-  const { partitionCount, members, nowMs, history } = group;
+  const { partitionCount, history } = group;
   const partitions = group.partitions.toSorted(
-    (one, other) => one.topic.localeCompare(other.topic) || one.partition - other.partition,
+    (left, right) => left.topic.localeCompare(right.topic) || left.partition - right.partition,
   );
-  const columns: Column<Partition>[] = [
-    {
-      title: 'Partition',
-      cell: PartitionName,
-    },
-    {
-      title: 'Unread',
-      width: 112,
-      isNumber: true,
-      hint:
-        group.type === 'share'
-          ? 'The records that are not finished'
-          : 'The records after the committed offset',
-      cell: ({ unread }) => <Amount value={unread} />,
-      sortBy: ({ unread }) => unread?.count ?? null,
-    },
-    group.type === 'share'
-      ? {
-          title: 'Locked',
-          width: 76,
-          isNumber: true,
-          hint: 'The offsets that members have received and not yet acknowledged',
-          cell: ({ locked }) => <Num value={locked} />,
-        }
-      : {
-          title: 'Behind by',
-          width: 124,
-          hint: 'The age of the oldest record that the group has not committed',
-          cell: (one) => <Behind partition={one} nowMs={nowMs} />,
-        },
-    {
-      title: group.type === 'share' ? 'Start offset' : 'Committed',
-      width: group.type === 'share' ? 104 : 90,
-      isNumber: true,
-      isOptional: true,
-      cell: ({ committed }) =>
-        committed === null ? (
-          <span class="muted">none yet</span>
-        ) : (
-          <span title={committed}>
-            <Num value={committed} />
-          </span>
-        ),
-    },
-    {
-      title: 'End',
-      width: 84,
-      isNumber: true,
-      isOptional: true,
-      cell: ({ end }) => <Num value={end} />,
-    },
-    {
-      title: 'Client',
-      width: 104,
-      isOptional: true,
-      cell: ({ owners }) => {
-        const first = members[owners[0] ?? -1];
-        if (first === undefined)
-          return members.length < group.summary.members ? <Unknown /> : <None />;
-        return (
-          <span class="cell">
-            <ClientLink clientId={first.clientId} />
-            {owners.length > 1 && <span class="muted">+{owners.length - 1}</span>}
-          </span>
-        );
-      },
-    },
-  ];
+  const hasHistory = history.points.some(([, unreadCount]) => unreadCount !== null);
+
   return (
     <>
-      {history.points.some(([, count]) => count !== null) && (
+      {hasHistory && (
         <Chart label={history.isExact ? 'Unread' : 'Unread, up to'} points={history.points} />
       )}
       <Table
         label="Partitions"
         rows={partitions}
-        columns={columns}
-        keyOf={({ topic, partition }) => `${partition} ${topic}`}
+        columns={buildColumns(group)}
+        keyOf={getPartitionKey}
         sortParam="partitions"
-        maxRows={12}
+        maxRows={MAX_VISIBLE_ROWS}
         empty="The group has no subscription and no committed offset."
       />
       {partitions.length < partitionCount && (
@@ -103,34 +39,136 @@ export function Partitions({ group }: { group: Group }) {
   );
 }
 
-function Behind({ partition, nowMs }: { partition: Partition; nowMs: number }) {
-  const { committed, start, end, unread, ahead } = partition;
-  const warning = (word: string, title: string) => (
-    <Badge tone="warning" title={title}>
-      {word}
-    </Badge>
-  );
-  if (partition.leader === null) return <span class="muted">does not exist</span>;
-  if (end === null) return warning('unavailable', 'The partition has no reachable leader.');
-  if (Number(committed) > end)
-    return warning('beyond the end', 'The partition does not have the committed offset.');
-  if (partition.isHeldBack)
-    return warning('open transaction', 'With read_committed, consumers wait until it ends.');
-  if (committed !== null && Number(committed) < (start ?? 0))
-    return warning('before the start', 'The records at the committed offset have been deleted.');
-  if (unread?.count === 0 && !ahead?.open) return <span class="muted">caught up</span>;
-  if (ahead?.oldestMs == null) return <Unknown why="The time of the record was not read." />;
+/** A share group has locks and a start offset where other groups have a committed offset. */
+function buildColumns(group: Group): Column<Partition>[] {
+  const isShareGroup = group.type === 'share';
+  const lockedColumn: Column<Partition> = {
+    title: 'Locked',
+    width: 76,
+    isNumber: true,
+    hint: 'The offsets that members have received and not yet acknowledged',
+    cell: ({ locked }) => <Num value={locked} />,
+  };
+  const timeLagColumn: Column<Partition> = {
+    title: 'Behind by',
+    width: 124,
+    hint: 'The age of the oldest record that the group has not committed',
+    cell: (row) => <TimeLagCell row={row} group={group} />,
+  };
+
+  return [
+    { title: 'Partition', cell: PartitionName },
+    {
+      title: 'Unread',
+      width: 112,
+      isNumber: true,
+      hint: isShareGroup
+        ? 'The records that are not finished'
+        : 'The records after the committed offset',
+      cell: ({ unread }) => <Amount value={unread} />,
+      sortBy: ({ unread }) => unread?.count ?? null,
+    },
+    isShareGroup ? lockedColumn : timeLagColumn,
+    {
+      title: isShareGroup ? 'Start offset' : 'Committed',
+      width: isShareGroup ? 104 : 90,
+      isNumber: true,
+      isOptional: true,
+      cell: ({ committed }) => <CommittedOffset offset={committed} />,
+    },
+    {
+      title: 'End',
+      width: 84,
+      isNumber: true,
+      isOptional: true,
+      cell: ({ end }) => <Num value={end} />,
+    },
+    {
+      title: 'Client',
+      width: 104,
+      isOptional: true,
+      cell: (row) => <OwnersCell row={row} group={group} />,
+    },
+  ];
+}
+
+function CommittedOffset({ offset }: { offset: string | null }) {
+  if (offset === null) return <span class="muted">none yet</span>;
   return (
-    <a
-      class="number"
-      title="Show the records from here on"
-      href={href('messages', {
-        topic: partition.topic,
-        partition: partition.partition,
-        from: `offset:${committed ?? start}`,
-      })}
-    >
-      {formatDuration(Math.max(0, nowMs - ahead.oldestMs))}
-    </a>
+    <span title={offset}>
+      <Num value={offset} />
+    </span>
   );
+}
+
+interface CellProps {
+  row: Partition;
+  group: Group;
+}
+
+function OwnersCell({ row, group }: CellProps) {
+  const [firstOwner, ...otherOwners] = row.owners.map((index) => group.members[index]);
+  if (firstOwner === undefined) {
+    const isMemberListTruncated = group.members.length < group.summary.members;
+    return isMemberListTruncated ? <Unknown /> : <None />;
+  }
+  return (
+    <span class="cell">
+      <ClientLink clientId={firstOwner.clientId} />
+      {otherOwners.length > 0 && <span class="muted">+{otherOwners.length}</span>}
+    </span>
+  );
+}
+
+/** Shows the age of the oldest unread record, unless the partition has a problem. */
+function TimeLagCell({ row, group }: CellProps) {
+  const { topic, partition, leader, committed, start, unread, ahead } = row;
+  if (leader === null) return <span class="muted">does not exist</span>;
+
+  const problem = findProblem(row);
+  if (problem !== undefined) {
+    return (
+      <Badge tone="warning" title={problem.hint}>
+        {problem.label}
+      </Badge>
+    );
+  }
+
+  const hasRecordsInOpenTransaction = Boolean(ahead?.open);
+  const isCaughtUp = unread?.count === 0 && !hasRecordsInOpenTransaction;
+  if (isCaughtUp) return <span class="muted">caught up</span>;
+  if (ahead?.oldestMs == null) return <Unknown why="The time of the record was not read." />;
+
+  return (
+    <OffsetLink topic={topic} partition={partition} offset={String(committed ?? start)}>
+      {formatDuration(Math.max(0, group.nowMs - ahead.oldestMs))}
+    </OffsetLink>
+  );
+}
+
+interface Problem {
+  readonly label: string;
+  readonly hint: string;
+}
+
+function findProblem({ committed, start, end, isHeldBack }: Partition): Problem | undefined {
+  if (end === null) {
+    return { label: 'unavailable', hint: 'The partition has no reachable leader.' };
+  }
+  if (committed !== null && Number(committed) > end) {
+    return { label: 'beyond the end', hint: 'The partition does not have the committed offset.' };
+  }
+  if (isHeldBack) {
+    return {
+      label: 'open transaction',
+      hint: 'With read_committed, consumers wait until it ends.',
+    };
+  }
+  if (committed !== null && Number(committed) < (start ?? 0)) {
+    return {
+      label: 'before the start',
+      hint: 'The records at the committed offset have been deleted.',
+    };
+  }
+  return undefined;
 }

@@ -1,9 +1,12 @@
-/** Resets the offsets of a group. It commits exactly the offsets that its preview shows. */
+/**
+ * The form that resets a group's offsets. The server previews the new offsets while the user types.
+ * The form submits these offsets instead of its fields, so it commits exactly what the user saw.
+ */
 import { useId, useState } from 'preact/hooks';
 import type { ResetPreview } from '../../../src/tools/console/groups/actions';
 import { type Json, post } from '../../lib/api';
 import { formatNumber, plural, timeParts, zoneAt } from '../../lib/format';
-import { useRead } from '../../lib/hooks';
+import { type Read, useRead } from '../../lib/hooks';
 import {
   announce,
   type Column,
@@ -14,23 +17,40 @@ import {
   Notice,
   Num,
   Select,
+  Suggestions,
   Table,
   TextField,
 } from '../../ui';
-import { type Group, groupCommand, PartitionName } from './labels';
+import { buildGroupCommand, type Group, getPartitionKey, PartitionName } from './common';
 
-type Move = Json<ResetPreview>['moves'][number];
+type Preview = Json<ResetPreview>;
+/** The old and the new offset of one partition. */
+type Move = Preview['moves'][number];
 
-const TARGETS = {
+const TARGET_TITLES = {
   earliest: 'The earliest offset',
   latest: 'The latest offset',
   timestampMs: 'A time',
   offset: 'An offset',
   relative: 'A shift',
 };
-type Target = keyof typeof TARGETS;
+type Target = keyof typeof TARGET_TITLES;
 
-const COLUMNS: Column<Move>[] = [
+/** The fields of the form, as the user typed them. */
+interface Draft {
+  readonly target: Target;
+  /** The time, offset or shift, if the target needs one. */
+  readonly value: string;
+  /** The empty string selects all topics of the group. */
+  readonly topic: string;
+  /** A comma-separated list. The empty string selects all partitions of the topic. */
+  readonly partitions: string;
+}
+
+const INITIAL_DRAFT: Draft = { target: 'earliest', value: '', topic: '', partitions: '' };
+const MAX_VISIBLE_ROWS = 6;
+
+const PREVIEW_COLUMNS: Column<Move>[] = [
   { title: 'Partition', cell: PartitionName },
   {
     title: 'From',
@@ -48,58 +68,44 @@ const COLUMNS: Column<Move>[] = [
   },
 ];
 
-export function ResetForm({ group, onClose }: { group: Group; onClose: () => void }) {
-  const topicsId = useId();
-  const [to, setTo] = useState<Target>('earliest');
-  const [text, setText] = useState('');
-  const [topic, setTopic] = useState('');
-  const [only, setOnly] = useState('');
-  const hasValue = to !== 'earliest' && to !== 'latest';
-  const value = to === 'timestampMs' ? Date.parse(text) : text === '' ? Number.NaN : Number(text);
-  const isComplete = !hasValue || Number.isSafeInteger(value);
-  const partitions = topic === '' ? '' : only.replace(/\s/g, '').replace(/,$/, '');
-  const { data: preview, error } = useRead<Json<ResetPreview>>(
-    isComplete ? '/groups/reset-preview' : undefined,
-    {
-      group: group.group,
-      to,
-      value: hasValue && value,
-      topic: topic || undefined,
-      partitions: partitions || undefined,
-    },
-  );
-  const moves = (error === undefined && preview?.moves) || [];
-  const members = preview?.members ?? group.summary.members;
-  const isMoving = moves.some((move) => distanceOf(move) !== 0n);
-  const apply = async () => {
-    const { moved } = await post<{ moved: number }>('/groups/reset', { group: group.group, moves });
+interface ResetFormProps {
+  group: Group;
+  /** Runs when the user cancels, and after a successful reset. */
+  onClose: () => void;
+}
+
+/** The form with its preview. It cannot be submitted while the group has members. */
+export function ResetForm({ group, onClose }: ResetFormProps) {
+  const groupId = group.group;
+  const [draft, setDraft] = useState(INITIAL_DRAFT);
+  const updateDraft = (changes: Partial<Draft>) =>
+    setDraft((previous) => ({ ...previous, ...changes }));
+
+  const { data: preview, error } = usePreview(groupId, draft);
+  const isPreviewCurrent = preview !== undefined && error === undefined;
+  const moves = isPreviewCurrent ? preview.moves : [];
+  const hasChanges = moves.some((move) => getDistance(move) !== 0n);
+  const memberCount = preview?.members ?? group.summary.members;
+
+  const commitOffsets = async () => {
+    const { moved } = await post<{ moved: number }>('/groups/reset', { group: groupId, moves });
     announce(`Moved ${plural(moved, 'partition')}.`);
     onClose();
   };
-  const choose = (next: Target) => {
-    const now = timeParts(group.nowMs);
-    setTo(next);
-    setText(next === 'timestampMs' ? `${now?.date}T${now?.time.slice(0, 8)}` : '');
-  };
-  const uncommitted = group.partitions.filter(({ committed }) => committed === null).length;
-  const scope = topic === '' ? [] : [`--topic=${topic}${partitions && `:${partitions}`}`];
+
   return (
     <Form
       submit="Commit the new offsets"
-      isDestructive={isMoving}
-      isDisabled={members > 0 || !isMoving}
-      effect={error === undefined && preview && effectOf(moves)}
-      command={
-        isMoving
-          ? groupCommand('reset', group.group, `--to=${toOption(to, value)}`, ...scope, '--execute')
-          : undefined
-      }
-      onSubmit={apply}
+      isDestructive={hasChanges}
+      isDisabled={memberCount > 0 || !hasChanges}
+      effect={isPreviewCurrent && describeMoves(moves)}
+      command={hasChanges ? buildResetCommand(groupId, draft) : undefined}
+      onSubmit={commitOffsets}
       onCancel={onClose}
     >
-      {members > 0 && (
+      {memberCount > 0 && (
         <Notice tone="warning">
-          <strong>The group has {plural(members, 'member')}.</strong> Kafka accepts a reset only
+          <strong>The group has {plural(memberCount, 'member')}.</strong> Kafka accepts a reset only
           while it has none, so stop the consumers first.
         </Notice>
       )}
@@ -108,100 +114,194 @@ export function ResetForm({ group, onClose }: { group: Group; onClose: () => voi
           In each partition that moves, the group loses its acknowledgements and delivery counts.
         </p>
       )}
-      <div class="row">
-        <Field label="Move to">
-          <Select value={to} options={TARGETS} onChange={choose} />
-        </Field>
-        {to === 'offset' && (
-          <TextField label="Offset" value={text} onInput={setText} min={0} isRequired />
-        )}
-        {to === 'relative' && (
-          <TextField
-            label="Shift"
-            value={text}
-            onInput={setText}
-            placeholder="-10 goes back"
-            isRequired
-          />
-        )}
-        {to === 'timestampMs' && (
-          <Field label={`Time (${zoneAt(isComplete ? value : group.nowMs)})`}>
-            <input
-              type="datetime-local"
-              step="0.001"
-              required
-              value={text}
-              onInput={(event) => setText(event.currentTarget.value)}
-            />
-          </Field>
-        )}
-      </div>
-      <div class="row">
-        <Field label="Topic">
-          <input
-            list={topicsId}
-            placeholder="the group's topics"
-            spellcheck={false}
-            value={topic}
-            onInput={(event) => setTopic(event.currentTarget.value.trim())}
-          />
-        </Field>
-        <datalist id={topicsId}>
-          {[...new Set(group.partitions.map((one) => one.topic))].map((name) => (
-            <option key={name} value={name} />
-          ))}
-        </datalist>
-        {topic !== '' && (
-          <TextField label="Partitions" value={only} onInput={setOnly} placeholder="all, or 0, 2" />
-        )}
-      </div>
-      {to === 'relative' && topic === '' && uncommitted > 0 && (
-        <Notice>
-          A shift does not move the {plural(uncommitted, 'partition')} without an offset.
-        </Notice>
-      )}
+      <TargetFields group={group} draft={draft} onChange={updateDraft} />
+      <ScopeFields group={group} draft={draft} onChange={updateDraft} />
+      {draft.target === 'relative' && draft.topic === '' && <ShiftNotice group={group} />}
       <ErrorBox error={error} />
       {moves.length > 0 && (
         <Table
           label="Preview"
           rows={moves}
-          columns={COLUMNS}
-          keyOf={({ topic, partition }) => `${partition} ${topic}`}
-          maxRows={6}
+          columns={PREVIEW_COLUMNS}
+          keyOf={getPartitionKey}
+          maxRows={MAX_VISIBLE_ROWS}
         />
       )}
     </Form>
   );
 }
 
-/** Null if the group has no offset there yet. */
-const distanceOf = ({ committed, newOffset }: Move): bigint | null =>
-  committed === null ? null : BigInt(newOffset) - BigInt(committed);
-
-function effectOf(moves: readonly Move[]): string {
-  if (moves.length === 0) return 'The group has no offsets. Choose a topic.';
-  const distances = moves.map(distanceOf);
-  const sentence = (direction: string, sign: bigint, result: string) => {
-    const some = distances.flatMap((one) => (one !== null && one * sign > 0n ? one * sign : []));
-    const sum = some.reduce((all, one) => all + one, 0n);
-    const partitions = plural(some.length, 'partition');
-    const offsets = `${formatNumber(String(sum))} ${sum === 1n ? 'offset' : 'offsets'}`;
-    return (
-      some.length > 0 && `Moves ${partitions} ${direction} by ${offsets}. The group ${result}.`
-    );
-  };
-  const added = distances.filter((one) => one === null).length;
-  const sentences = [
-    sentence('back', -1n, 'reads their records again'),
-    sentence('forward', 1n, 'skips their records'),
-    added > 0 && `Commits an offset in ${plural(added, 'partition')} that had none.`,
-  ];
-  return sentences.filter(Boolean).join(' ') || 'Nothing would move: the group is already there.';
+/** Polls the preview. Reads nothing while the draft lacks a valid value. */
+function usePreview(groupId: string, draft: Draft): Read<Preview> {
+  const value = parseValue(draft);
+  const isComplete = !needsValue(draft.target) || value !== undefined;
+  return useRead<Preview>(isComplete ? '/groups/reset-preview' : undefined, {
+    group: groupId,
+    to: draft.target,
+    value,
+    topic: draft.topic || undefined,
+    partitions: normalizePartitions(draft),
+  });
 }
 
-/** The value of `--to`. */
-function toOption(to: Target, value: number): string {
-  if (to === 'timestampMs') return new Date(value).toISOString();
-  if (to === 'relative') return value < 0 ? String(value) : `+${value}`;
-  return to === 'offset' ? String(value) : to;
+interface FieldsProps {
+  group: Group;
+  draft: Draft;
+  onChange: (changes: Partial<Draft>) => void;
+}
+
+function TargetFields({ group, draft, onChange }: FieldsProps) {
+  const { target, value } = draft;
+  const setValue = (text: string) => onChange({ value: text });
+  const setTarget = (newTarget: Target) => {
+    const initialValue = newTarget === 'timestampMs' ? formatDateTimeInput(group.nowMs) : '';
+    onChange({ target: newTarget, value: initialValue });
+  };
+
+  return (
+    <div class="row">
+      <Field label="Move to">
+        <Select value={target} options={TARGET_TITLES} onChange={setTarget} />
+      </Field>
+      {target === 'offset' && (
+        <TextField label="Offset" value={value} onInput={setValue} min={0} isRequired />
+      )}
+      {target === 'relative' && (
+        <TextField
+          label="Shift"
+          value={value}
+          onInput={setValue}
+          placeholder="-10 goes back"
+          isRequired
+        />
+      )}
+      {target === 'timestampMs' && (
+        <Field label={`Time (${zoneAt(parseValue(draft) ?? group.nowMs)})`}>
+          <input
+            type="datetime-local"
+            step="0.001"
+            required
+            value={value}
+            onInput={(event) => setValue(event.currentTarget.value)}
+          />
+        </Field>
+      )}
+    </div>
+  );
+}
+
+function ScopeFields({ group, draft, onChange }: FieldsProps) {
+  const suggestionsId = useId();
+  const topics = new Set(group.partitions.map(({ topic }) => topic));
+  return (
+    <div class="row">
+      <Field label="Topic">
+        <input
+          list={suggestionsId}
+          placeholder="the group's topics"
+          spellcheck={false}
+          value={draft.topic}
+          onInput={(event) => onChange({ topic: event.currentTarget.value.trim() })}
+        />
+      </Field>
+      <Suggestions id={suggestionsId} values={[...topics]} />
+      {draft.topic !== '' && (
+        <TextField
+          label="Partitions"
+          value={draft.partitions}
+          onInput={(partitions) => onChange({ partitions })}
+          placeholder="all, or 0, 2"
+        />
+      )}
+    </div>
+  );
+}
+
+function ShiftNotice({ group }: { group: Group }) {
+  const uncommittedCount = group.partitions.filter(({ committed }) => committed === null).length;
+  if (uncommittedCount === 0) return null;
+  return (
+    <Notice>
+      A shift does not move the {plural(uncommittedCount, 'partition')} without an offset.
+    </Notice>
+  );
+}
+
+/** Formats a time for a `datetime-local` input, in whole seconds. */
+function formatDateTimeInput(timestampMs: number): string {
+  const parts = timeParts(timestampMs);
+  if (parts === undefined) return '';
+  return `${parts.date}T${parts.time.slice(0, 'hh:mm:ss'.length)}`;
+}
+
+function needsValue(target: Target): boolean {
+  return target !== 'earliest' && target !== 'latest';
+}
+
+/** Returns the timestamp, offset or shift, or undefined if the draft has no valid one. */
+function parseValue({ target, value }: Draft): number | undefined {
+  if (!needsValue(target) || value === '') return undefined;
+  const number = target === 'timestampMs' ? Date.parse(value) : Number(value);
+  return Number.isSafeInteger(number) ? number : undefined;
+}
+
+/** Removes whitespace and a trailing comma. Returns undefined if all partitions are selected. */
+function normalizePartitions({ topic, partitions }: Draft): string | undefined {
+  if (topic === '') return undefined;
+  return partitions.replace(/\s/g, '').replace(/,$/, '') || undefined;
+}
+
+function buildResetCommand(groupId: string, draft: Draft): string | undefined {
+  const options = [`--to=${formatTargetOption(draft)}`];
+  const partitions = normalizePartitions(draft);
+  if (partitions !== undefined) options.push(`--topic=${draft.topic}:${partitions}`);
+  else if (draft.topic !== '') options.push(`--topic=${draft.topic}`);
+  return buildGroupCommand('reset', groupId, [...options, '--execute']);
+}
+
+function formatTargetOption(draft: Draft): string {
+  const value = parseValue(draft);
+  if (value === undefined) return draft.target;
+  if (draft.target === 'timestampMs') return new Date(value).toISOString();
+  // The sign distinguishes a shift from an offset.
+  if (draft.target === 'relative' && value >= 0) return `+${value}`;
+  return String(value);
+}
+
+/** Returns the signed number of offsets to move, or null if the partition has no offset yet. */
+function getDistance({ committed, newOffset }: Move): bigint | null {
+  return committed === null ? null : BigInt(newOffset) - BigInt(committed);
+}
+
+function describeMoves(moves: readonly Move[]): string {
+  if (moves.length === 0) return 'The group has no offsets. Choose a topic.';
+
+  const distances = moves.map(getDistance).filter((distance) => distance !== null);
+  const rewinds = distances.filter((distance) => distance < 0n).map((distance) => -distance);
+  const skips = distances.filter((distance) => distance > 0n);
+  const firstCommitCount = moves.length - distances.length;
+
+  const sentences: string[] = [];
+  if (rewinds.length > 0) {
+    sentences.push(
+      `Moves ${plural(rewinds.length, 'partition')} back by ${formatTotalDistance(rewinds)}.`,
+      'The group reads their records again.',
+    );
+  }
+  if (skips.length > 0) {
+    sentences.push(
+      `Moves ${plural(skips.length, 'partition')} forward by ${formatTotalDistance(skips)}.`,
+      'The group skips their records.',
+    );
+  }
+  if (firstCommitCount > 0) {
+    sentences.push(`Commits an offset in ${plural(firstCommitCount, 'partition')} that had none.`);
+  }
+  if (sentences.length === 0) return 'Nothing would move: the group is already there.';
+  return sentences.join(' ');
+}
+
+function formatTotalDistance(distances: readonly bigint[]): string {
+  const total = distances.reduce((sum, distance) => sum + distance, 0n);
+  return total === 1n ? '1 offset' : `${formatNumber(String(total))} offsets`;
 }

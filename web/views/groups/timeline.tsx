@@ -1,4 +1,4 @@
-/** The rebalances of a group, the newest first: why, how long, and who held them up. */
+/** The Rebalances tab of a group: why each rebalance began, its duration, and who delayed it. */
 import type {
   AwaitedStep,
   MemberName,
@@ -8,125 +8,176 @@ import type {
 } from '../../../src/protocol/rebalances';
 import { formatDuration, plural, visible } from '../../lib/format';
 import { Badge, ClientLink, Notice, Time } from '../../ui';
-import type { Group } from './labels';
-import { Line, More } from './members';
+import { type Group, LabeledLine, OmittedCount } from './common';
 
-const STEPS: Record<AwaitedStep, string> = {
+/** In a reason, this separates the coordinator's text from the client's own (KIP-800). */
+const CLIENT_REASON_SEPARATOR = "; client's reason: ";
+const MAX_BAR_WIDTH_PX = 120;
+const MEMBER_ID_SUFFIX_LENGTH = 4;
+
+const STEP_LABELS: Record<AwaitedStep, string> = {
   rejoin: 'to rejoin',
   assign: 'to compute the assignment',
   revoke: 'to revoke partitions',
 };
 
+/** Lists the rebalances, newest first. Renders nothing if the coordinator is not ottla. */
 export function Timeline({ group }: { group: Group }) {
   const { timeline, nowMs } = group;
   if (timeline === null) return null;
   if ('error' in timeline) return <Notice tone="danger">{visible(timeline.error)}</Notice>;
+
   const { rebalances, total, waitingFor } = timeline;
-  const durationOf = ({ startMs, endMs }: Rebalance) => Math.max(0, (endMs ?? nowMs) - startMs);
-  const longest = Math.max(1, ...rebalances.map(durationOf));
+  const getDurationMs = ({ startMs, endMs }: Rebalance) => Math.max(0, (endMs ?? nowMs) - startMs);
+  const longestMs = Math.max(1, ...rebalances.map(getDurationMs));
+  // Counting the rebalances that the coordinator has discarded keeps the keys stable.
+  const discardedCount = total - rebalances.length;
+  const entries = rebalances.map((rebalance, index) => (
+    <RebalanceEntry
+      key={discardedCount + index}
+      rebalance={rebalance}
+      durationMs={getDurationMs(rebalance)}
+      longestMs={longestMs}
+      epochLabel={group.type === 'classic' ? 'Generation' : 'Epoch'}
+      waitingFor={rebalance.endMs === null ? waitingFor : null}
+    />
+  ));
+
   return (
     <>
-      {rebalances.length > 0 && (
+      {entries.length > 0 && (
         <ol class="group-timeline" aria-label="Rebalances" reversed>
-          {rebalances
-            .map((one, index) => (
-              <Entry
-                key={total - rebalances.length + index}
-                rebalance={one}
-                ms={durationOf(one)}
-                longest={longest}
-                epochName={group.type === 'classic' ? 'Generation' : 'Epoch'}
-                waitingFor={one.endMs === null ? waitingFor : null}
-              />
-            ))
-            .reverse()}
+          {entries.toReversed()}
         </ol>
       )}
       <small>
         Node {group.coordinator} has seen {plural(total, 'rebalance')} since it became the
         coordinator.
-        {rebalances.length < total && ' It keeps only the newest.'}
+        {discardedCount > 0 && ' It keeps only the newest.'}
       </small>
     </>
   );
 }
 
-interface EntryProps {
+interface RebalanceEntryProps extends DurationBarProps {
   rebalance: Rebalance;
-  ms: number;
-  longest: number;
-  epochName: string;
+  epochLabel: string;
+  /** The members that delay this rebalance now. It is null once the rebalance has ended. */
   waitingFor: RebalanceTimeline['waitingFor'];
 }
 
-function Entry({ rebalance, ms, longest, epochName, waitingFor }: EntryProps) {
-  const { reason, causedBy, joined, left, waitedFor, result, endMs, kind } = rebalance;
-  // The first part is the coordinator's. The rest is what the client said (KIP-800).
-  const [cause = '', ...said] = visible(reason).split("; client's reason: ");
-  const isOnlyCause = ({ count, first }: MemberSample) =>
-    count === 0 || (count === 1 && first[0]?.memberId === causedBy?.memberId);
-  const wasRemoved = left.first.some(({ memberId }) => memberId === waitedFor?.memberId);
+function RebalanceEntry({
+  rebalance,
+  durationMs,
+  longestMs,
+  epochLabel,
+  waitingFor,
+}: RebalanceEntryProps) {
+  const { reason, causedBy, result } = rebalance;
+  const [cause = '', ...clientReasons] = visible(reason).split(CLIENT_REASON_SEPARATOR);
+  const isRunning = rebalance.endMs === null;
+  const hasProblem = isRunning || rebalance.kind === 'member_timed_out';
+
   return (
-    <li class={endMs === null || kind === 'member_timed_out' ? 'has-problem' : undefined}>
+    <li class={hasProblem ? 'has-problem' : undefined}>
       <div class="group-cause">
         <strong>{cause.charAt(0).toUpperCase() + cause.slice(1)}</strong>
-        {causedBy && <Who member={causedBy} />}
-        {endMs === null && <Badge tone="warning">running</Badge>}
+        {causedBy && <MemberLink member={causedBy} />}
+        {isRunning && <Badge tone="warning">running</Badge>}
         {rebalance.isInterrupted && <Badge>interrupted by the next</Badge>}
         <Time ms={rebalance.startMs} isShort />
       </div>
       <dl class="group-lines">
-        <Line label="Duration">
-          <span class="cell">
-            <i class="group-bar" style={{ width: `${(120 * ms) / longest}px` }} />
-            <span class="number">{formatDuration(ms)}</span>
-          </span>
-        </Line>
+        <LabeledLine label="Duration">
+          <DurationBar durationMs={durationMs} longestMs={longestMs} />
+        </LabeledLine>
         {waitingFor && (
-          <Line label="Waits for">
-            <Several members={waitingFor} /> {STEPS[waitingFor.step]}
-          </Line>
+          <LabeledLine label="Waits for">
+            <MemberLinks members={waitingFor} /> {STEP_LABELS[waitingFor.step]}
+          </LabeledLine>
         )}
-        {waitedFor && (
-          <Line label="Waited for">
-            <Who member={waitedFor} /> {formatDuration(waitedFor.ms)} {STEPS[waitedFor.step]}
-            {wasRemoved && ', but it left or timed out'}
-          </Line>
+        <AwaitedMember rebalance={rebalance} />
+        <MembershipChange label="Joined" members={rebalance.joined} causedBy={causedBy} />
+        <MembershipChange label="Left" members={rebalance.left} causedBy={causedBy} />
+        {clientReasons.length > 0 && (
+          <LabeledLine label="Client said">{clientReasons.join(' ')}</LabeledLine>
         )}
-        {!isOnlyCause(joined) && (
-          <Line label="Joined">
-            <Several members={joined} />
-          </Line>
-        )}
-        {!isOnlyCause(left) && (
-          <Line label="Left">
-            <Several members={left} />
-          </Line>
-        )}
-        {said.length > 0 && <Line label="Client said">{said.join(' ')}</Line>}
         {result && (
-          <Line label={epochName}>
+          <LabeledLine label={epochLabel}>
             {result.epoch}, with {plural(result.members, 'member')}
-          </Line>
+          </LabeledLine>
         )}
       </dl>
     </li>
   );
 }
 
-/** Members often share a client id, so the end of the member id follows. */
-const Who = ({ member: { clientId, memberId, clientHost } }: { member: MemberName }) => (
-  <span class="cell" title={visible(`${memberId} at ${clientHost.replace(/^\//, '')}`)}>
-    <ClientLink clientId={clientId} />
-    <span class="muted mono">…{visible(memberId.slice(-4))}</span>
-  </span>
-);
+interface DurationBarProps {
+  durationMs: number;
+  /** The duration that gets a bar of full width. It must not be 0. */
+  longestMs: number;
+}
 
-const Several = ({ members: { count, first } }: { members: MemberSample }) => (
-  <>
-    {first.map((member) => (
-      <Who key={member.memberId} member={member} />
-    ))}
-    <More count={count - first.length} />
-  </>
-);
+function DurationBar({ durationMs, longestMs }: DurationBarProps) {
+  const widthPx = (MAX_BAR_WIDTH_PX * durationMs) / longestMs;
+  return (
+    <span class="cell">
+      <i class="group-bar" style={{ width: `${widthPx}px` }} />
+      <span class="number">{formatDuration(durationMs)}</span>
+    </span>
+  );
+}
+
+function AwaitedMember({ rebalance }: { rebalance: Rebalance }) {
+  const { waitedFor, left } = rebalance;
+  if (!waitedFor) return null;
+
+  const wasRemoved = left.first.some(({ memberId }) => memberId === waitedFor.memberId);
+  return (
+    <LabeledLine label="Waited for">
+      <MemberLink member={waitedFor} /> {formatDuration(waitedFor.ms)} {STEP_LABELS[waitedFor.step]}
+      {wasRemoved && ', but it left or timed out'}
+    </LabeledLine>
+  );
+}
+
+interface MembershipChangeProps {
+  label: string;
+  members: MemberSample;
+  /** The member that the entry's headline already names. */
+  causedBy: Rebalance['causedBy'];
+}
+
+function MembershipChange({ label, members, causedBy }: MembershipChangeProps) {
+  const repeatsHeadline = members.count === 1 && members.first[0]?.memberId === causedBy?.memberId;
+  if (members.count === 0 || repeatsHeadline) return null;
+  return (
+    <LabeledLine label={label}>
+      <MemberLinks members={members} />
+    </LabeledLine>
+  );
+}
+
+function MemberLinks({ members }: { members: MemberSample }) {
+  return (
+    <>
+      {members.first.map((member) => (
+        <MemberLink key={member.memberId} member={member} />
+      ))}
+      <OmittedCount count={members.count - members.first.length} />
+    </>
+  );
+}
+
+/** Links to a member's client. Members often share a client id, so it adds the member id's end. */
+function MemberLink({ member }: { member: MemberName }) {
+  const { clientId, memberId, clientHost } = member;
+  // Kafka formats hosts as Java does, with a leading slash.
+  const host = clientHost.replace(/^\//, '');
+  return (
+    <span class="cell" title={visible(`${memberId} at ${host}`)}>
+      <ClientLink clientId={clientId} />
+      <span class="muted mono">…{visible(memberId.slice(-MEMBER_ID_SUFFIX_LENGTH))}</span>
+    </span>
+  );
+}

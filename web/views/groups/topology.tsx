@@ -1,32 +1,22 @@
-/** The parts of a streams application, and the topics between them. */
+/**
+ * The Topology tab of a streams group (KIP-1071): the subtopologies of the application, and the
+ * topics that connect them.
+ */
 import { plural } from '../../lib/format';
 import { Badge, Name, TopicLink } from '../../ui';
-import type { Group } from './labels';
-import { Line, More } from './members';
+import { type Group, LabeledLine, OmittedCount } from './common';
 
-type Subtopology = NonNullable<Group['topology']>['subtopologies'][number];
+type StreamsTopology = NonNullable<Group['topology']>;
+type Subtopology = StreamsTopology['subtopologies'][number];
 
-export function Topology({ group: { topology } }: { group: Group }) {
-  if (!topology) return null;
+/** One card for each subtopology, with a note if the server has truncated the list. */
+export function Topology({ topology }: { topology: StreamsTopology }) {
   const { subtopologies, subtopologyCount, epoch } = topology;
   return (
     <>
       <ul class="group-members" aria-label="Subtopologies">
-        {subtopologies.map(({ id, reads, repartitionsTo, changelogs }) => (
-          <li key={id} class="card">
-            <div class="cell">
-              <strong>
-                Subtopology <Name text={id} />
-              </strong>
-              <span class="spacer" />
-              <Badge>{changelogs.topicCount > 0 ? 'stateful' : 'stateless'}</Badge>
-            </div>
-            <dl class="group-lines">
-              <Topics label="Reads" list={reads} />
-              <Topics label="Repartitions" list={repartitionsTo} />
-              <Topics label="Changelogs" list={changelogs} />
-            </dl>
-          </li>
+        {subtopologies.map((subtopology) => (
+          <SubtopologyCard key={subtopology.id} subtopology={subtopology} />
         ))}
       </ul>
       <small>
@@ -38,10 +28,36 @@ export function Topology({ group: { topology } }: { group: Group }) {
   );
 }
 
-function Topics({ label, list }: { label: string; list: Subtopology['reads'] }) {
+function SubtopologyCard({ subtopology }: { subtopology: Subtopology }) {
+  const { id, reads, repartitionsTo, changelogs } = subtopology;
+  return (
+    <li class="card">
+      <div class="cell">
+        <strong>
+          Subtopology <Name text={id} />
+        </strong>
+        <span class="spacer" />
+        <Badge>{changelogs.topicCount > 0 ? 'stateful' : 'stateless'}</Badge>
+      </div>
+      <dl class="group-lines">
+        <TopicLine label="Reads" list={reads} />
+        <TopicLine label="Repartitions" list={repartitionsTo} />
+        <TopicLine label="Changelogs" list={changelogs} />
+      </dl>
+    </li>
+  );
+}
+
+interface TopicLineProps {
+  label: string;
+  /** The first few topics with their partition counts, and the number of all topics. */
+  list: Subtopology['reads'];
+}
+
+function TopicLine({ label, list }: TopicLineProps) {
   if (list.topicCount === 0) return null;
   return (
-    <Line label={label}>
+    <LabeledLine label={label}>
       {list.topics.map(({ topic, partitions }) => (
         <span key={topic} class="cell">
           <TopicLink topic={topic} />
@@ -52,7 +68,7 @@ function Topics({ label, list }: { label: string; list: Subtopology['reads'] }) 
           )}
         </span>
       ))}
-      <More count={list.topicCount - list.topics.length} />
-    </Line>
+      <OmittedCount count={list.topicCount - list.topics.length} />
+    </LabeledLine>
   );
 }

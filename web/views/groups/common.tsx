@@ -1,0 +1,94 @@
+/** The types, labels and small components that several parts of the Groups view share. */
+import type { ComponentChildren } from 'preact';
+import type { GroupDetail } from '../../../src/tools/console/groups/detail';
+import type { GroupRow } from '../../../src/tools/console/groups/list';
+import type { Summary } from '../../../src/tools/console/groups/summary';
+import type { Json } from '../../lib/api';
+import { formatNumber, visible } from '../../lib/format';
+import { href } from '../../lib/route';
+import { Amount, None, ottlaCommand, TopicLink } from '../../ui';
+
+/** A group as the server sends it. Long lists are truncated, and come with their full count. */
+export type Group = Json<GroupDetail>;
+export type Member = Group['members'][number];
+
+interface PartitionId {
+  topic: string;
+  partition: number;
+}
+
+/** Clients choose the name of their protocol, so it can be very long. */
+const MAX_PROTOCOL_LENGTH = 40;
+
+/** Names a group's type or, for a classic group of non-consumers, its protocol (`connect`). */
+export function formatGroupKind({ type, protocol }: Pick<GroupRow, 'type' | 'protocol'>): string {
+  if (type !== 'classic' || protocol === 'consumer') return type;
+  return protocol === '' ? 'offsets only' : visible(protocol.slice(0, MAX_PROTOCOL_LENGTH));
+}
+
+/** Builds an `ottla groups` command. Returns undefined if the id would be parsed as an option. */
+export function buildGroupCommand(
+  subcommand: string,
+  groupId: string,
+  options: readonly string[] = [],
+): string | undefined {
+  if (groupId.startsWith('-')) return undefined;
+  return ottlaCommand(['groups', subcommand, groupId, ...options]);
+}
+
+/** Returns a unique key for the table row of a partition. */
+export function getPartitionKey({ topic, partition }: PartitionId): string {
+  return `${partition} ${topic}`;
+}
+
+/** The unread records of a whole group. Without a summary, the count is shown as unknown. */
+export function UnreadCount({ summary }: { summary: Summary | undefined }) {
+  if (summary?.topicCount === 0) return <None />;
+  return <Amount value={summary?.unread} why="The count is unknown for at least one partition." />;
+}
+
+/** A link to the topic, followed by the partition's number. */
+export function PartitionName({ topic, partition }: PartitionId) {
+  return (
+    <span class="cell">
+      <TopicLink topic={topic} />
+      <span class="number">{partition}</span>
+    </span>
+  );
+}
+
+interface OffsetLinkProps extends PartitionId {
+  /** A decimal string, because an offset can exceed the safe integers. */
+  offset: string;
+  children: ComponentChildren;
+}
+
+/** A link that opens the Messages view at an offset. */
+export function OffsetLink({ topic, partition, offset, children }: OffsetLinkProps) {
+  const link = href('messages', { topic, partition, from: `offset:${offset}` });
+  return (
+    <a class="number" title="Show the records from here on" href={link}>
+      {children}
+    </a>
+  );
+}
+
+interface LabeledLineProps {
+  label: string;
+  children: ComponentChildren;
+}
+
+/** One entry of a `dl` with the class `group-lines`. */
+export function LabeledLine({ label, children }: LabeledLineProps) {
+  return (
+    <>
+      <dt>{label}</dt>
+      <dd>{children}</dd>
+    </>
+  );
+}
+
+/** Ends a truncated list with "and 3 more". Renders nothing if the list is complete. */
+export function OmittedCount({ count }: { count: number }) {
+  return count > 0 ? <span class="muted">and {formatNumber(count)} more</span> : null;
+}
