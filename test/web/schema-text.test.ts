@@ -1,10 +1,11 @@
 import { reasonsIn } from '../../src/base/incompatibility-reasons';
 import { listMessages, readMessagePath } from '../../web/views/messages/produce/protobuf';
-import { difference, linesOf } from '../../web/views/schemas/text';
+import { diffLines } from '../../web/views/schemas/diff';
+import { formatSchemaLines } from '../../web/views/schemas/text';
 
 test('a schema in JSON gets one line for each field, and keeps its digits', () => {
   const fields = '[{"name":"a","type":["null","long"]},{"name":"b","default":9223372036854775807}]';
-  expect(linesOf(`{"name":"R","fields":${fields},"1":{}}`)).toEqual([
+  expect(formatSchemaLines(`{"name":"R","fields":${fields},"1":{}}`)).toEqual([
     '{',
     '  "name": "R",',
     '  "fields": [',
@@ -14,8 +15,8 @@ test('a schema in JSON gets one line for each field, and keeps its digits', () =
     '  "1": {}',
     '}',
   ]);
-  expect(linesOf('"string"')).toEqual(['"string"']);
-  expect(linesOf('message M {\n}\n')).toEqual(['message M {', '}']);
+  expect(formatSchemaLines('"string"')).toEqual(['"string"']);
+  expect(formatSchemaLines('message M {\n}\n')).toEqual(['message M {', '}']);
 });
 
 test('a difference leads from any text to any other with the fewest changes', () => {
@@ -29,7 +30,7 @@ test('a difference leads from any text to any other with the fewest changes', ()
   const wrong = texts.flatMap((before) =>
     texts
       .filter((after) => {
-        const lines = difference([...before], [...after]);
+        const lines = diffLines([...before], [...after]);
         const without = (...kinds: string[]) =>
           lines.flatMap(({ kind, text }) => (kinds.includes(kind) ? [] : text)).join('');
         const isShortest = without('added', 'removed').length === common(before, after);
@@ -38,7 +39,7 @@ test('a difference leads from any text to any other with the fewest changes', ()
       .map((after) => [before, after]),
   );
   expect(wrong).toEqual([]);
-  expect(difference(['a', 'x'], ['a,', 'y']).map(({ kind }) => kind)).toEqual([
+  expect(diffLines(['a', 'x'], ['a,', 'y']).map(({ kind }) => kind)).toEqual([
     'same',
     'removed',
     'added',

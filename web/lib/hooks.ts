@@ -159,7 +159,8 @@ export function isNetworkError(error: unknown): boolean {
   return error instanceof RequestError && error.status === NO_RESPONSE;
 }
 
-function isNotFoundError(error: unknown): boolean {
+/** Tells whether a request failed because the resource does not exist. */
+export function isNotFoundError(error: unknown): boolean {
   return error instanceof RequestError && error.status === 404;
 }
 

@@ -1,17 +1,21 @@
-/** The form that asks the registry whether a subject would accept a schema. It only checks. */
+/**
+ * The "Check a new schema" tab of a subject. It asks the registry whether the subject would accept
+ * a schema as its next version, and registers nothing.
+ */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { reasonsIn } from '../../../src/base/incompatibility-reasons';
 import type { checkSchema } from '../../../src/tools/console/schemas';
+import type { SchemaType } from '../../../src/tools/schemas/formats/format';
 import { post, type ResponseOf } from '../../lib/api';
 import { visible } from '../../lib/format';
 import { TYPE_TITLES, typeOf, type Version } from '../../lib/registry';
 import { Button, Form, Notice, Select, TextField } from '../../ui';
-import { linesOf } from './text';
+import { formatSchemaLines } from './text';
 
 const MAX_REASONS = 100;
 const MAX_REASON_LENGTH = 2000;
 
-const MEANINGS: Readonly<Record<string, string>> = {
+const LEVEL_DESCRIPTIONS: Readonly<Record<string, string>> = {
   BACKWARD: 'The new schema must read records of the latest version.',
   BACKWARD_TRANSITIVE: 'The new schema must read records of all versions.',
   FORWARD: 'The latest version must read records of the new schema.',
@@ -21,57 +25,68 @@ const MEANINGS: Readonly<Record<string, string>> = {
   NONE: 'This subject accepts any valid schema.',
 };
 
-/** The form starts with the text and the references of `like`. */
-export function Check({ like, level = '' }: { like: Version; level: string | undefined }) {
-  const [draft, setDraft] = useState(() => ({
-    schema: linesOf(like.schema).join('\n'),
-    schemaType: typeOf(like),
-    references: (like.references ?? []).map((next) => ({ ...next, version: `${next.version}` })),
-  }));
-  const [result, setResult] = useState<{ of: typeof draft } & ResponseOf<typeof checkSchema>>();
-  const submit = async () => {
-    const references = draft.references.map((next) => ({ ...next, version: Number(next.version) }));
-    const body = { ...draft, references, subject: like.subject };
-    setResult({
-      ...(await post<ResponseOf<typeof checkSchema>>('/schemas/check', body)),
-      of: draft,
-    });
+type CheckResponse = ResponseOf<typeof checkSchema>;
+
+/** A reference to another schema, as the user typed it. */
+interface ReferenceDraft {
+  readonly name: string;
+  readonly subject: string;
+  readonly version: string;
+}
+
+interface Draft {
+  readonly schema: string;
+  readonly schemaType: SchemaType;
+  readonly references: readonly ReferenceDraft[];
+}
+
+/** A response with the draft that it judges, so that any edit hides the verdict. */
+interface CompletedCheck {
+  readonly draft: Draft;
+  readonly response: CheckResponse;
+}
+
+const NEW_REFERENCE: ReferenceDraft = { name: '', subject: '', version: '1' };
+
+interface CompatibilityCheckProps {
+  /** The form starts with the text, format and references of this version. */
+  baseVersion: Version;
+  /** The subject's compatibility level, such as `BACKWARD`, if it is known. */
+  level: string | undefined;
+}
+
+/** An editor for a schema and its references, followed by the registry's verdict. */
+export function CompatibilityCheck({ baseVersion, level = '' }: CompatibilityCheckProps) {
+  const [draft, setDraft] = useState(() => createDraft(baseVersion));
+  const [lastCheck, setLastCheck] = useState<CompletedCheck>();
+
+  const setReferences = (references: Draft['references']) => setDraft({ ...draft, references });
+  const checkDraft = async () => {
+    const response = await requestCheck(baseVersion.subject, draft);
+    setLastCheck({ draft, response });
   };
-  const setReferences = (references: typeof draft.references) => setDraft({ ...draft, references });
-  const { references } = draft;
+  const levelDescription = LEVEL_DESCRIPTIONS[level] ?? '';
+
   return (
     <div class="stack">
-      <Form submit="Check" onSubmit={submit}>
+      <Form submit="Check" onSubmit={checkDraft}>
         <TextField
           label="New schema"
           rows={14}
           isRequired
-          hint={`${MEANINGS[level] ?? ''} The check does not register the schema.`}
+          hint={`${levelDescription} The check does not register the schema.`}
           value={draft.schema}
           onInput={(schema) => setDraft({ ...draft, schema })}
         />
-        {references.map((reference, at) => {
-          const field = (label: string, name: keyof typeof reference) => ({
-            label,
-            isRequired: true,
-            value: reference[name],
-            onInput: (text: string) =>
-              setReferences(references.with(at, { ...reference, [name]: text })),
-          });
-          return (
-            <div key={at} class="schema-reference">
-              <TextField {...field(`Reference ${at + 1}`, 'name')} />
-              <TextField {...field('Its subject', 'subject')} />
-              <TextField {...field('Its version', 'version')} min={1} />
-              <Button
-                kind="quiet"
-                icon="close"
-                aria-label={`Remove reference ${at + 1}`}
-                onClick={() => setReferences(references.toSpliced(at, 1))}
-              />
-            </div>
-          );
-        })}
+        {draft.references.map((reference, index) => (
+          <ReferenceFields
+            key={index}
+            position={index + 1}
+            reference={reference}
+            onChange={(newReference) => setReferences(draft.references.with(index, newReference))}
+            onRemove={() => setReferences(draft.references.toSpliced(index, 1))}
+          />
+        ))}
         <div class="row">
           <Select
             label="Format"
@@ -79,40 +94,96 @@ export function Check({ like, level = '' }: { like: Version; level: string | und
             options={TYPE_TITLES}
             onChange={(schemaType) => setDraft({ ...draft, schemaType })}
           />
-          <Button
-            icon="plus"
-            onClick={() => setReferences([...references, { name: '', subject: '', version: '1' }])}
-          >
+          <Button icon="plus" onClick={() => setReferences([...draft.references, NEW_REFERENCE])}>
             Add reference
           </Button>
         </div>
       </Form>
-      <div role="status">{result?.of === draft && <Verdict {...result} />}</div>
+      <div role="status">
+        {lastCheck?.draft === draft && <Verdict response={lastCheck.response} />}
+      </div>
     </div>
   );
 }
 
-function Verdict({ is_compatible: isCompatible, messages = [] }: ResponseOf<typeof checkSchema>) {
-  const box = useRef<HTMLDivElement>(null);
-  useLayoutEffect(() => void box.current?.scrollIntoView({ block: 'nearest' }), []);
-  const reasons = reasonsIn(messages);
+function createDraft(version: Version): Draft {
+  const { schema, references = [] } = version;
+  return {
+    schema: formatSchemaLines(schema).join('\n'),
+    schemaType: typeOf(version),
+    references: references.map((reference) => ({
+      ...reference,
+      version: String(reference.version),
+    })),
+  };
+}
+
+function requestCheck(subject: string, draft: Draft): Promise<CheckResponse> {
+  const references = draft.references.map((reference) => ({
+    ...reference,
+    version: Number(reference.version),
+  }));
+  return post('/schemas/check', { ...draft, references, subject });
+}
+
+interface ReferenceFieldsProps {
+  /** The place in the list of references, counted from 1. */
+  position: number;
+  reference: ReferenceDraft;
+  onChange: (reference: ReferenceDraft) => void;
+  onRemove: () => void;
+}
+
+function ReferenceFields({ position, reference, onChange, onRemove }: ReferenceFieldsProps) {
+  const bindField = (field: keyof ReferenceDraft) => ({
+    value: reference[field],
+    onInput: (text: string) => onChange({ ...reference, [field]: text }),
+  });
   return (
-    <div ref={box} class="schema-verdict">
-      {isCompatible ? (
+    <div class="schema-reference">
+      <TextField label={`Reference ${position}`} isRequired {...bindField('name')} />
+      <TextField label="Its subject" isRequired {...bindField('subject')} />
+      <TextField label="Its version" isRequired min={1} {...bindField('version')} />
+      <Button
+        kind="quiet"
+        icon="close"
+        aria-label={`Remove reference ${position}`}
+        onClick={onRemove}
+      />
+    </div>
+  );
+}
+
+function Verdict({ response }: { response: CheckResponse }) {
+  const boxRef = useRef<HTMLDivElement>(null);
+  // The verdict appears below a tall form, possibly out of sight.
+  useLayoutEffect(() => {
+    boxRef.current?.scrollIntoView({ block: 'nearest' });
+  }, []);
+
+  return (
+    <div ref={boxRef} class="schema-verdict">
+      {response.is_compatible ? (
         <Notice tone="accent">
           <strong>Compatible.</strong> The subject would accept this schema as its next version.
         </Notice>
       ) : (
-        <Notice tone="warning">
-          <strong>Not compatible.</strong>
-          <ul>
-            {reasons.slice(0, MAX_REASONS).map((reason, at) => (
-              <li key={at}>{visible(reason.slice(0, MAX_REASON_LENGTH))}</li>
-            ))}
-            {reasons.length > MAX_REASONS && <li>and {reasons.length - MAX_REASONS} more</li>}
-          </ul>
-        </Notice>
+        <Incompatibilities reasons={reasonsIn(response.messages ?? [])} />
       )}
     </div>
+  );
+}
+
+function Incompatibilities({ reasons }: { reasons: readonly string[] }) {
+  return (
+    <Notice tone="warning">
+      <strong>Not compatible.</strong>
+      <ul>
+        {reasons.slice(0, MAX_REASONS).map((reason, index) => (
+          <li key={index}>{visible(reason.slice(0, MAX_REASON_LENGTH))}</li>
+        ))}
+        {reasons.length > MAX_REASONS && <li>and {reasons.length - MAX_REASONS} more</li>}
+      </ul>
+    </Notice>
   );
 }

@@ -1,9 +1,12 @@
-/** One subject: a version of its schema, what has changed, and the check of a new schema. */
+/**
+ * The pane beside the list of subjects, which shows one version of a subject. The URL parameter
+ * `version` selects that version, and `with` selects the one that the Changes tab compares it with.
+ */
 import { Fragment } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
 import type { topicNames } from '../../../src/tools/console/messages';
-import type { RequestError, ResponseOf } from '../../lib/api';
-import { useRead } from '../../lib/hooks';
+import type { ResponseOf } from '../../lib/api';
+import { isNotFoundError, NO_POLLING, type Read, useRead } from '../../lib/hooks';
 import { TYPE_TITLES, topicOf, typeOf, useRegistry, type Version } from '../../lib/registry';
 import { href, param, setParams } from '../../lib/route';
 import {
@@ -22,35 +25,31 @@ import {
   TopicLink,
   Unknown,
 } from '../../ui';
-import { Check } from './check';
-import { Difference, Source } from './source';
-import { linesOf } from './text';
+import { CompatibilityCheck } from './check';
+import { SchemaDiff, SchemaSource } from './source';
+import { formatSchemaLines } from './text';
 
-const TABS = { schema: 'Schema', changes: 'Changes', check: 'Check a new schema' };
+type Reference = NonNullable<Version['references']>[number];
 
-export function SubjectDetail({ subject, onClose }: { subject: string; onClose: () => void }) {
-  // Records outlive their versions, and link to them.
-  const all = useRegistry('versions', { subject, deleted: true });
-  const live = useRegistry('versions', { subject });
-  const config = useRegistry('config', { subject });
-  const topics = useRead<ResponseOf<typeof topicNames>>('/messages/topics', {}, 0);
-  const topic = topics.data?.find((name) => name === topicOf(subject));
-  const isSettled = (live.data ?? live.error) !== undefined;
-  const latest = live.data?.at(-1) ?? (isSettled ? all.data?.at(-1) : undefined);
-  const version = Number(param('version')) || latest;
-  const read = useRegistry('version', version !== undefined && { subject, version, deleted: true });
-  // While another version loads, this one stays, and so does the focus.
-  const last = useRef(read);
-  if (read.data || read.error) last.current = read;
-  const tab =
-    (Object.keys(TABS) as (keyof typeof TABS)[]).find((name) => name === param('tab')) ?? 'schema';
-  const isDeleted = (number: number) =>
-    live.data ? !live.data.includes(number) : (live.error as RequestError)?.status === 404;
-  const titles = (all.data ?? []).map((number) => {
-    const state = isDeleted(number) ? ' (deleted)' : number === latest ? ' (latest)' : '';
-    return [number, `Version ${number}${state}`] as const;
-  });
-  const actions = all.data && (
+const TABS = ['schema', 'changes', 'check'] as const;
+const TAB_TITLES = { schema: 'Schema', changes: 'Changes', check: 'Check a new schema' };
+const MAX_VISIBLE_REFERENCES = 6;
+
+interface SubjectDetailProps {
+  subject: string;
+  onClose: () => void;
+}
+
+/** Polls and shows the selected version of a subject, which is the latest by default. */
+export function SubjectDetail({ subject, onClose }: SubjectDetailProps) {
+  const { data: history, error: historyError } = useVersionHistory(subject);
+  const configRead = useRegistry('config', { subject });
+  const topic = useSubjectTopic(subject);
+  const selectedNumber = Number(param('version')) || history?.latestNumber;
+  const versionRead = useSelectedVersion(subject, selectedNumber);
+  const level = configRead.data?.compatibilityLevel;
+
+  const actions = history && (
     <>
       {topic && (
         <a class="button" href={href('messages', { topic })}>
@@ -59,58 +58,140 @@ export function SubjectDetail({ subject, onClose }: { subject: string; onClose: 
       )}
       <Select<string>
         label="Version"
-        value={String(version)}
-        options={Object.fromEntries(titles)}
-        onChange={(chosen) => setParams({ version: chosen, with: undefined })}
+        value={String(selectedNumber)}
+        options={buildVersionOptions(history.numbers, history)}
+        onChange={(version) => setParams({ version, with: undefined })}
       />
     </>
   );
-  const level = config.data?.compatibilityLevel;
+
   return (
     <Detail label="Subject" title={<Name text={subject} />} actions={actions} onClose={onClose}>
-      <Loaded read={all.data ? last.current : { data: undefined, error: all.error }}>
-        {(found) => (
-          <>
-            <Facts
-              facts={{
-                Format: TYPE_TITLES[typeOf(found)],
-                Version: (
-                  <span class="cell">
-                    {found.version}
-                    {isDeleted(found.version) && <Badge>deleted</Badge>}
-                  </span>
-                ),
-                'Schema id': found.id,
-                Compatibility: level ?? <Unknown why={config.error?.message} />,
-                Topic: topic && <TopicLink topic={topic} />,
-              }}
-            />
-            <Tabs
-              label="About the subject"
-              tabs={TABS}
-              value={tab}
-              onChange={(next) => setParams({ tab: next })}
-            />
-            <Fragment key={found.version}>
-              {tab === 'schema' && <Schema found={found} />}
-              {tab === 'changes' && <Changes found={found} titles={titles} />}
-            </Fragment>
-            {tab === 'check' && <Check like={found} level={level} />}
-          </>
-        )}
+      <Loaded read={history ? versionRead : { data: undefined, error: historyError }}>
+        {(version) =>
+          history && (
+            <>
+              <Facts
+                facts={{
+                  Format: TYPE_TITLES[typeOf(version)],
+                  Version: <VersionNumber version={version} history={history} />,
+                  'Schema id': version.id,
+                  Compatibility: level ?? <Unknown why={configRead.error?.message} />,
+                  Topic: topic && <TopicLink topic={topic} />,
+                }}
+              />
+              <SubjectTabs version={version} history={history} level={level} />
+            </>
+          )
+        }
       </Loaded>
     </Detail>
   );
 }
 
-const REFERENCE_COLUMNS: Column<NonNullable<Version['references']>[number]>[] = [
+interface VersionHistory {
+  /** All version numbers. They include soft-deleted ones, because records still link to those. */
+  readonly numbers: readonly number[];
+  /** The newest live version, or else the newest deleted one. Undefined while that is unknown. */
+  readonly latestNumber: number | undefined;
+  readonly isDeleted: (versionNumber: number) => boolean;
+}
+
+/** The registry does not mark deleted versions, so this reads the list with and without them. */
+function useVersionHistory(subject: string): Read<VersionHistory> {
+  const { data: numbers, error } = useRegistry('versions', { subject, deleted: true });
+  const { data: liveNumbers, error: liveError } = useRegistry('versions', { subject });
+  if (numbers === undefined) return { data: undefined, error };
+
+  const isLiveListPending = liveNumbers === undefined && liveError === undefined;
+  const latestNumber = isLiveListPending ? undefined : (liveNumbers?.at(-1) ?? numbers.at(-1));
+  // The registry responds with 404 if the subject has no live version.
+  const isDeleted = (versionNumber: number) =>
+    liveNumbers ? !liveNumbers.includes(versionNumber) : isNotFoundError(liveError);
+  return { data: { numbers, latestNumber, isDeleted }, error };
+}
+
+/** Returns the topic that the subject is named after, if that topic exists. */
+function useSubjectTopic(subject: string): string | undefined {
+  const topicsRead = useRead<ResponseOf<typeof topicNames>>('/messages/topics', {}, NO_POLLING);
+  const guessedTopic = topicOf(subject);
+  return topicsRead.data?.find((topic) => topic === guessedTopic);
+}
+
+/** Polls a version, even a deleted one. Reads nothing while `version` is undefined. */
+function useVersion(subject: string, version: number | undefined): Read<Version> {
+  return useRegistry('version', version !== undefined && { subject, version, deleted: true });
+}
+
+/** Returns the previous version while another one loads, so that the pane keeps its focus. */
+function useSelectedVersion(subject: string, versionNumber: number | undefined): Read<Version> {
+  const read = useVersion(subject, versionNumber);
+  const lastSettledRead = useRef(read);
+  if (read.data || read.error) lastSettledRead.current = read;
+  return lastSettledRead.current;
+}
+
+function buildVersionOptions(
+  numbers: readonly number[],
+  history: VersionHistory,
+): Record<string, string> {
+  return Object.fromEntries(numbers.map((number) => [number, formatVersionTitle(number, history)]));
+}
+
+function formatVersionTitle(number: number, history: VersionHistory): string {
+  if (history.isDeleted(number)) return `Version ${number} (deleted)`;
+  if (number === history.latestNumber) return `Version ${number} (latest)`;
+  return `Version ${number}`;
+}
+
+interface VersionProps {
+  version: Version;
+  history: VersionHistory;
+}
+
+function VersionNumber({ version, history }: VersionProps) {
+  return (
+    <span class="cell">
+      {version.version}
+      {history.isDeleted(version.version) && <Badge>deleted</Badge>}
+    </span>
+  );
+}
+
+interface SubjectTabsProps extends VersionProps {
+  /** The subject's compatibility level, if it is known. */
+  level: string | undefined;
+}
+
+function SubjectTabs({ version, history, level }: SubjectTabsProps) {
+  const tab = TABS.find((name) => name === param('tab')) ?? 'schema';
+  return (
+    <>
+      <Tabs
+        label="About the subject"
+        tabs={TAB_TITLES}
+        value={tab}
+        onChange={(newTab) => setParams({ tab: newTab })}
+      />
+      {/* Another version resets these two tabs, but must not discard the draft of a check. */}
+      <Fragment key={version.version}>
+        {tab === 'schema' && <SchemaTab version={version} />}
+        {tab === 'changes' && <ChangesTab version={version} history={history} />}
+      </Fragment>
+      {tab === 'check' && <CompatibilityCheck baseVersion={version} level={level} />}
+    </>
+  );
+}
+
+const REFERENCE_COLUMNS: Column<Reference>[] = [
   { title: 'Name', cell: ({ name }) => <Name text={name} /> },
   { title: 'Subject', cell: (reference) => <SubjectLink {...reference} /> },
   { title: 'Version', width: 76, isNumber: true, cell: ({ version }) => version },
 ];
 
-function Schema({ found: { schema, references = [], metadata } }: { found: Version }) {
-  const text = useMemo(() => `${linesOf(schema).join('\n')}\n`, [schema]);
+function SchemaTab({ version }: { version: Version }) {
+  const { schema, references = [], metadata } = version;
+  const text = useMemo(() => `${formatSchemaLines(schema).join('\n')}\n`, [schema]);
   return (
     <>
       {references.length > 0 && (
@@ -120,55 +201,56 @@ function Schema({ found: { schema, references = [], metadata } }: { found: Versi
             columns={REFERENCE_COLUMNS}
             rows={references}
             keyOf={({ name }) => name}
-            maxRows={6}
+            maxRows={MAX_VISIBLE_REFERENCES}
           />
         </Section>
       )}
       {metadata && (
         <Section title="Metadata">
-          <Source schema={JSON.stringify(metadata)} />
+          <SchemaSource schema={JSON.stringify(metadata)} />
         </Section>
       )}
       <Section title="Text" actions={<CopyButton text={text} label="Copy the schema" />}>
-        <Source schema={schema} />
+        <SchemaSource schema={schema} />
       </Section>
     </>
   );
 }
 
-function Changes(props: { found: Version; titles: (readonly [number, string])[] }) {
-  const { found } = props;
-  const others = props.titles.filter(([number]) => number !== found.version);
-  const nearest = others.findLast(([number]) => number < found.version) ?? others[0];
-  const version = Number(param('with')) || (nearest?.[0] ?? 0);
-  const { subject } = found;
-  const read = useRegistry('version', version > 0 && { subject, version, deleted: true });
-  if (others.length === 0) return <p class="muted">This subject has only one version.</p>;
-  const select = (
-    <Select<string>
-      label="Compare with"
-      value={String(version)}
-      options={Object.fromEntries(others)}
-      onChange={(chosen) => setParams({ with: chosen })}
-    />
+/** Compares a version with another one: by default its predecessor, or else its successor. */
+function ChangesTab({ version, history }: VersionProps) {
+  const { subject, version: selectedNumber } = version;
+  const candidates = history.numbers.filter((number) => number !== selectedNumber);
+  const defaultNumber = candidates.findLast((number) => number < selectedNumber) ?? candidates[0];
+  const requestedNumber = Number(param('with'));
+  const otherNumber = requestedNumber > 0 ? requestedNumber : defaultNumber;
+  const otherRead = useVersion(subject, otherNumber);
+  if (candidates.length === 0 || otherNumber === undefined) {
+    return <p class="muted">This subject has only one version.</p>;
+  }
+
+  const olderNumber = Math.min(otherNumber, selectedNumber);
+  const newerNumber = Math.max(otherNumber, selectedNumber);
+  const versionPicker = (
+    <span class="row">
+      <span class="muted">Compare with</span>
+      <Select<string>
+        label="Compare with"
+        value={String(otherNumber)}
+        options={buildVersionOptions(candidates, history)}
+        onChange={(number) => setParams({ with: number })}
+      />
+    </span>
   );
-  const [from, to] = [Math.min(version, found.version), Math.max(version, found.version)];
+
   return (
-    <Section
-      title={`From version ${from} to ${to}`}
-      actions={
-        <span class="row">
-          <span class="muted">Compare with</span>
-          {select}
-        </span>
-      }
-    >
-      <Loaded read={read}>
-        {(other) =>
-          from === version ? (
-            <Difference before={other} after={found} />
+    <Section title={`From version ${olderNumber} to ${newerNumber}`} actions={versionPicker}>
+      <Loaded read={otherRead}>
+        {(otherVersion) =>
+          otherNumber === olderNumber ? (
+            <SchemaDiff older={otherVersion} newer={version} />
           ) : (
-            <Difference before={found} after={other} />
+            <SchemaDiff older={version} newer={otherVersion} />
           )
         }
       </Loaded>

@@ -1,10 +1,11 @@
-/** The Schemas view: the subjects of the registry, and beside them one subject. */
+/** The Schemas view: a table of the registry's subjects, and beside it the selected subject. */
 import './schemas.css';
 import { useEffect, useMemo, useState } from 'preact/hooks';
+import { asError } from '../../../src/base/system-error';
 import { formatNumber, plural } from '../../lib/format';
 import { info } from '../../lib/info';
 import { getRegistry, REGISTRY_MS, TYPE_TITLES, typeOf, useRegistry } from '../../lib/registry';
-import { hrefWith, param, setParams } from '../../lib/route';
+import { hrefWith, type Params, param, setParams } from '../../lib/route';
 import {
   Code,
   type Column,
@@ -19,12 +20,27 @@ import {
 } from '../../ui';
 import { SubjectDetail } from './detail';
 
-const SCROLL_MS = 100;
-const REQUESTS_AT_ONCE = 2;
+/** Rows that scroll past within this time cause no requests. */
+const SCROLL_DEBOUNCE_MS = 100;
+const MAX_CONCURRENT_SUMMARIES = 2;
+const MAX_SUMMARY_AGE_MS = 2 * REGISTRY_MS;
 
-/** The parameters that open a subject, and close what belonged to the one before. */
-const opening = (subject: string | undefined) => ({ subject, version: undefined, with: undefined });
+/** What the table shows about a subject and its latest version. */
+interface Summary {
+  readonly format: string;
+  readonly compatibilityLevel: string | undefined;
+  readonly latestVersion: number;
+  readonly schemaId: number;
+}
 
+interface CachedSummary {
+  readonly fetchedAtMs: number;
+  readonly result: Summary | Error;
+}
+
+type SummariesBySubject = ReadonlyMap<string, CachedSummary>;
+
+/** The page. Without a registry, it explains how to connect one. */
 export default function Schemas() {
   if (info().hasRegistry) return <Subjects />;
   return (
@@ -41,44 +57,52 @@ export default function Schemas() {
 }
 
 function Subjects() {
-  const read = useRegistry('subjects');
-  const [subject, search = ''] = [param('subject'), param('search')];
-  const all = read.data ?? [];
-  const rows = useMemo(() => {
-    const wanted = search.trim().toLowerCase();
-    return all.filter((name) => name.toLowerCase().includes(wanted)).sort();
-  }, [read.data, search]);
-  const [range, setRange] = useState([0, 0]);
-  const summaries = useSummaries(rows.slice(...range), read.data);
+  const selectedSubject = param('subject');
+  const search = param('search') ?? '';
+  const subjectsRead = useRegistry('subjects');
+  const subjects = subjectsRead.data ?? [];
+  const rows = useMemo(() => searchSubjects(subjects, search), [subjectsRead.data, search]);
+
+  const [renderedRange, setRenderedRange] = useState({ start: 0, end: 0 });
+  const renderedRows = rows.slice(renderedRange.start, renderedRange.end);
+  const summaries = useSummaries(renderedRows, subjectsRead.data);
+
+  const openFirstMatch = () => {
+    if (rows[0] !== undefined) selectSubject(rows[0]);
+  };
   const toolbar = (
     <Search
       label="Search subjects"
       value={search}
       onInput={(text) => setParams({ search: text || undefined }, { replace: true })}
-      onEnter={() => rows[0] !== undefined && setParams(opening(rows[0]))}
+      onEnter={openFirstMatch}
     />
   );
-  const detail = subject !== undefined && (
-    <SubjectDetail key={subject} subject={subject} onClose={() => setParams(opening(undefined))} />
+  const detail = selectedSubject !== undefined && (
+    <SubjectDetail
+      key={selectedSubject}
+      subject={selectedSubject}
+      onClose={() => selectSubject(undefined)}
+    />
   );
-  const some = rows.length < all.length ? `${formatNumber(rows.length)} of ` : '';
-  const footer = all.length > 0 && `${some}${plural(all.length, 'subject')}`;
+  const footer = subjects.length > 0 && formatFooter(rows.length, subjects.length);
+
   return (
     <Page title="Schemas" toolbar={toolbar} detail={detail} footer={footer}>
-      <Loaded read={read}>
+      <Loaded read={subjectsRead}>
         {() =>
-          all.length === 0 ? (
+          subjects.length === 0 ? (
             <NoSubjects />
           ) : (
             <Table
               label="Subjects"
-              columns={columnsFor(summaries)}
+              columns={buildColumns(summaries)}
               rows={rows}
-              keyOf={(name) => name}
-              selected={subject}
-              onOpen={(name) => setParams(opening(name))}
-              onRange={(first, end) => setRange([first, end])}
-              empty={`None of the ${plural(all.length, 'subject')} matches the search.`}
+              keyOf={(subject) => subject}
+              selected={selectedSubject}
+              onOpen={selectSubject}
+              onRange={(start, end) => setRenderedRange({ start, end })}
+              empty={`None of the ${plural(subjects.length, 'subject')} matches the search.`}
             />
           )
         }
@@ -87,76 +111,111 @@ function Subjects() {
   );
 }
 
-const NoSubjects = () => (
-  <Empty title="No subjects yet">
-    <p>
-      A serializer registers its schema with its first record. Or set{' '}
-      <code>SCHEMA_REGISTRY_URL</code>, and register one from a file:
-    </p>
-    <Code text="npx ottla schemas register orders-value order.avsc" label="Copy the command" />
-  </Empty>
-);
-
-async function summaryOf(subject: string, abort: AbortSignal) {
-  const [latest, config] = await Promise.all([
-    getRegistry('version', { subject }, abort),
-    getRegistry('config', { subject }, abort),
-  ]);
-  const { version, id } = latest;
-  return { format: TYPE_TITLES[typeOf(latest)], version, id, level: config.compatibilityLevel };
+function NoSubjects() {
+  return (
+    <Empty title="No subjects yet">
+      <p>
+        A serializer registers its schema with its first record. Or set{' '}
+        <code>SCHEMA_REGISTRY_URL</code>, and register one from a file:
+      </p>
+      <Code text="npx ottla schemas register orders-value order.avsc" label="Copy the command" />
+    </Empty>
+  );
 }
 
-type Summary = Awaited<ReturnType<typeof summaryOf>>;
-type Summaries = ReadonlyMap<string, { readonly atMs: number; readonly found: Summary | Error }>;
-
-/**
- * The API describes many subjects only together with all their schemas. So this requests the
- * visible rows, and again from time to time when there is a new `listing`.
- */
-function useSummaries(subjects: readonly string[], listing: unknown): Summaries {
-  const [summaries, setSummaries] = useState<Summaries>(new Map());
-  useEffect(() => {
-    const stop = new AbortController();
-    const ageOf = (subject: string) => Date.now() - (summaries.get(subject)?.atMs ?? 0);
-    const due = subjects.filter((subject) => ageOf(subject) > 2 * REGISTRY_MS);
-    const work = async () => {
-      for (let next = due.shift(); next !== undefined; next = due.shift()) {
-        const subject = next;
-        const found = await summaryOf(subject, stop.signal).catch((error: Error) => error);
-        if (stop.signal.aborted) return;
-        setSummaries((old) => new Map(old).set(subject, { atMs: Date.now(), found }));
-      }
-    };
-    const timer = setTimeout(() => Array.from({ length: REQUESTS_AT_ONCE }, work), SCROLL_MS);
-    return () => {
-      stop.abort();
-      clearTimeout(timer);
-    };
-  }, [JSON.stringify(subjects), listing]);
-  return summaries;
+/** Returns the URL parameters that select a subject and clear the previous subject's versions. */
+function buildSelectionParams(subject: string | undefined): Params {
+  return { subject, version: undefined, with: undefined };
 }
 
-function columnsFor(summaries: Summaries): Column<string>[] {
-  const column = (title: string, width: number, name: keyof Summary): Column<string> => ({
-    title,
-    width,
-    isNumber: name === 'version' || name === 'id',
-    isOptional: name !== 'format',
-    cell(subject) {
-      const found = summaries.get(subject)?.found;
-      if (found instanceof Error) return <Unknown why={found.message} />;
-      return found && (found[name] ?? <Unknown />);
-    },
-  });
+function selectSubject(subject: string | undefined): void {
+  setParams(buildSelectionParams(subject));
+}
+
+function searchSubjects(subjects: readonly string[], search: string): string[] {
+  const searchTerm = search.trim().toLowerCase();
+  return subjects.filter((subject) => subject.toLowerCase().includes(searchTerm)).sort();
+}
+
+function formatFooter(matchCount: number, totalCount: number): string {
+  const total = plural(totalCount, 'subject');
+  return matchCount < totalCount ? `${formatNumber(matchCount)} of ${total}` : total;
+}
+
+function buildColumns(summaries: SummariesBySubject): Column<string>[] {
+  const createCell = (field: keyof Summary) => (subject: string) => {
+    const result = summaries.get(subject)?.result;
+    if (result === undefined) return null;
+    if (result instanceof Error) return <Unknown why={result.message} />;
+    return result[field] ?? <Unknown />;
+  };
+  const optionalNumber = { isNumber: true, isOptional: true };
+
   return [
     {
       title: 'Subject',
       minWidth: 240,
-      cell: (subject) => <NameLink text={subject} to={hrefWith(opening(subject))} />,
+      cell: (subject) => <NameLink text={subject} to={hrefWith(buildSelectionParams(subject))} />,
     },
-    column('Format', 120, 'format'),
-    column('Compatibility', 190, 'level'),
-    column('Latest version', 116, 'version'),
-    column('Schema id', 100, 'id'),
+    { title: 'Format', width: 120, cell: createCell('format') },
+    {
+      title: 'Compatibility',
+      width: 190,
+      isOptional: true,
+      cell: createCell('compatibilityLevel'),
+    },
+    { title: 'Latest version', width: 116, ...optionalNumber, cell: createCell('latestVersion') },
+    { title: 'Schema id', width: 100, ...optionalNumber, cell: createCell('schemaId') },
   ];
+}
+
+/**
+ * Fetches and caches a summary for each of `subjects`. The registry's only bulk request would also
+ * return all schemas, so this asks for each subject separately. Whenever `refreshTrigger` changes,
+ * it fetches the expired summaries again.
+ */
+function useSummaries(subjects: readonly string[], refreshTrigger: unknown): SummariesBySubject {
+  const [summaries, setSummaries] = useState<SummariesBySubject>(new Map());
+
+  useEffect(() => {
+    const controller = new AbortController();
+    // All workers share this iterator, so each subject goes to only one of them.
+    const queue = subjects.filter((subject) => !isFresh(summaries.get(subject))).values();
+    const runWorker = async () => {
+      for (const subject of queue) {
+        const result = await fetchSummary(subject, controller.signal).catch(asError);
+        if (controller.signal.aborted) return;
+        const entry = { fetchedAtMs: Date.now(), result };
+        setSummaries((previous) => new Map(previous).set(subject, entry));
+      }
+    };
+
+    const timer = setTimeout(() => {
+      for (let worker = 0; worker < MAX_CONCURRENT_SUMMARIES; worker++) void runWorker();
+    }, SCROLL_DEBOUNCE_MS);
+    return () => {
+      controller.abort();
+      clearTimeout(timer);
+    };
+    // Each render passes a new array, so the effect depends on its contents.
+  }, [JSON.stringify(subjects), refreshTrigger]);
+
+  return summaries;
+}
+
+function isFresh(entry: CachedSummary | undefined): boolean {
+  return entry !== undefined && Date.now() - entry.fetchedAtMs <= MAX_SUMMARY_AGE_MS;
+}
+
+async function fetchSummary(subject: string, abortSignal: AbortSignal): Promise<Summary> {
+  const [latest, config] = await Promise.all([
+    getRegistry('version', { subject }, abortSignal),
+    getRegistry('config', { subject }, abortSignal),
+  ]);
+  return {
+    format: TYPE_TITLES[typeOf(latest)],
+    compatibilityLevel: config.compatibilityLevel,
+    latestVersion: latest.version,
+    schemaId: latest.id,
+  };
 }

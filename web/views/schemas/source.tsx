@@ -1,95 +1,128 @@
-/** Shows the text of a schema, or the difference between two. */
+/**
+ * Renders the text of a schema, or the difference between two versions. A schema can be huge, so
+ * long lines are truncated, and long texts appear in parts.
+ */
 import { useMemo, useState } from 'preact/hooks';
 import { plural, visible } from '../../lib/format';
 import type { Version } from '../../lib/registry';
 import { Button } from '../../ui';
-import { difference, type Line, linesOf } from './text';
+import { type DiffLine, diffLines } from './diff';
+import { formatSchemaLines } from './text';
 
-/** How many lines are drawn at first. Each click on "Show more" makes it four times as many. */
-const PAGE_LINES = 1000;
+const INITIAL_ROW_LIMIT = 1000;
+/** Each click on "Show more" multiplies the row limit by this. */
+const ROW_LIMIT_FACTOR = 4;
 const MAX_LINE_LENGTH = 10_000;
 /** This many equal lines stay visible on each side of a change. */
 const CONTEXT_LINES = 6;
-/** A shorter difference is shown whole. */
-const SHORT_LINES = 40;
-const TAGS = { same: 'div', removed: 'del', added: 'ins' } as const;
+/** A difference with at most this many lines is never folded. */
+const MAX_UNFOLDED_LINES = 40;
+const LINE_TAGS = { same: 'div', removed: 'del', added: 'ins' } as const;
 
-type Shown = Line | { readonly kind: 'hidden'; readonly count: number };
+/** Stands for a run of equal lines that are far from any change. */
+interface Fold {
+  readonly kind: 'fold';
+  lineCount: number;
+}
 
-function Lines({ lines, onUnfold }: { lines: readonly Shown[]; onUnfold?: () => void }) {
-  const [count, setCount] = useState(PAGE_LINES);
+type Row = DiffLine | Fold;
+
+/** The pretty-printed text of a schema, or of any other JSON. */
+export function SchemaSource({ schema }: { schema: string }) {
+  const rows = useMemo(
+    () => formatSchemaLines(schema).map((text): Row => ({ kind: 'same', text })),
+    [schema],
+  );
+  return <Listing rows={rows} />;
+}
+
+interface SchemaDiffProps {
+  older: Version;
+  newer: Version;
+}
+
+/** The lines that were added and removed between two versions, with some context. */
+export function SchemaDiff({ older, newer }: SchemaDiffProps) {
+  const [isUnfolded, setUnfolded] = useState(false);
+  const lines = useMemo(
+    () => diffLines(formatVersion(older), formatVersion(newer)),
+    [older, newer],
+  );
+
+  const addedCount = lines.filter(({ kind }) => kind === 'added').length;
+  const removedCount = lines.filter(({ kind }) => kind === 'removed').length;
+  if (addedCount + removedCount === 0) return <p class="muted">The two schemas are equal.</p>;
+
+  const rows = isUnfolded || lines.length <= MAX_UNFOLDED_LINES ? lines : foldEqualLines(lines);
   return (
     <>
-      <div class={onUnfold ? 'schema-text is-difference' : 'schema-text'}>
-        {lines.slice(0, count).map((line, at) => {
-          if (line.kind === 'hidden') {
-            return (
-              <button key={at} type="button" onClick={onUnfold}>
-                Show {plural(line.count, 'equal line')}
-              </button>
-            );
-          }
-          const Tag = TAGS[line.kind];
-          const { text } = line;
-          const shown = text.length > MAX_LINE_LENGTH ? `${text.slice(0, MAX_LINE_LENGTH)}…` : text;
-          return <Tag key={at}>{visible(shown, { keepLines: true }) || ' '}</Tag>;
-        })}
+      <p class="muted">
+        {plural(addedCount, 'line')} added, {plural(removedCount, 'line')} removed
+      </p>
+      <Listing rows={rows} isDiff onUnfold={() => setUnfolded(true)} />
+    </>
+  );
+}
+
+/** Two versions may differ in nothing but references or metadata, so these become lines too. */
+function formatVersion({ schema, references = [], metadata }: Version): string[] {
+  const header = references.map(
+    ({ name, subject, version }) => `// ${name} is ${subject}, version ${version}`,
+  );
+  if (metadata) header.push(`// metadata: ${JSON.stringify(metadata)}`);
+  return [...header, ...formatSchemaLines(schema)];
+}
+
+function foldEqualLines(lines: readonly DiffLine[]): Row[] {
+  const rows: Row[] = [];
+  for (const [index, line] of lines.entries()) {
+    const context = lines.slice(Math.max(0, index - CONTEXT_LINES), index + CONTEXT_LINES + 1);
+    const isNearChange = context.some(({ kind }) => kind !== 'same');
+    const lastRow = rows.at(-1);
+
+    if (isNearChange) rows.push(line);
+    else if (lastRow?.kind === 'fold') lastRow.lineCount++;
+    else rows.push({ kind: 'fold', lineCount: 1 });
+  }
+  return rows;
+}
+
+interface ListingProps {
+  rows: readonly Row[];
+  /** Adds a margin for the plus and minus signs. */
+  isDiff?: boolean;
+  /** Runs when the user clicks on any fold. */
+  onUnfold?: () => void;
+}
+
+function Listing({ rows, isDiff, onUnfold }: ListingProps) {
+  const [rowLimit, setRowLimit] = useState(INITIAL_ROW_LIMIT);
+  const renderRow = (row: Row, index: number) => {
+    if (row.kind !== 'fold') return <SourceLine key={index} line={row} />;
+    return (
+      <button key={index} type="button" onClick={onUnfold}>
+        Show {plural(row.lineCount, 'equal line')}
+      </button>
+    );
+  };
+
+  return (
+    <>
+      <div class={isDiff ? 'schema-text is-difference' : 'schema-text'}>
+        {rows.slice(0, rowLimit).map(renderRow)}
       </div>
-      {count < lines.length && (
+      {rowLimit < rows.length && (
         <div>
-          <Button onClick={() => setCount(4 * count)}>Show more</Button>
+          <Button onClick={() => setRowLimit(ROW_LIMIT_FACTOR * rowLimit)}>Show more</Button>
         </div>
       )}
     </>
   );
 }
 
-export function Source({ schema }: { schema: string }) {
-  const lines = useMemo(
-    () => linesOf(schema).map((text): Line => ({ kind: 'same', text })),
-    [schema],
-  );
-  return <Lines lines={lines} />;
-}
-
-type Text = Pick<Version, 'schema' | 'references' | 'metadata'>;
-
-/** Two versions can differ only in their references or metadata, so these are lines too. */
-const withReferences = ({ schema, references = [], metadata }: Text): string[] => [
-  ...references.map(({ name, subject, version }) => `// ${name} is ${subject}, version ${version}`),
-  ...(metadata ? [`// metadata: ${JSON.stringify(metadata)}`] : []),
-  ...linesOf(schema),
-];
-
-export function Difference({ before, after }: { before: Text; after: Text }) {
-  const [isUnfolded, setUnfolded] = useState(false);
-  const lines = useMemo(
-    () => difference(withReferences(before), withReferences(after)),
-    [before, after],
-  );
-  const countOf = (wanted: Line['kind']) => lines.filter(({ kind }) => kind === wanted).length;
-  if (countOf('same') === lines.length) return <p class="muted">The two schemas are equal.</p>;
-  return (
-    <>
-      <p class="muted">
-        {plural(countOf('added'), 'line')} added, {plural(countOf('removed'), 'line')} removed
-      </p>
-      <Lines
-        lines={isUnfolded || lines.length <= SHORT_LINES ? lines : folded(lines)}
-        onUnfold={() => setUnfolded(true)}
-      />
-    </>
-  );
-}
-
-function folded(lines: readonly Line[]): Shown[] {
-  const shown: Shown[] = [];
-  for (const [at, line] of lines.entries()) {
-    const near = lines.slice(Math.max(0, at - CONTEXT_LINES), at + CONTEXT_LINES + 1);
-    const last = shown.at(-1);
-    if (near.some(({ kind }) => kind !== 'same')) shown.push(line);
-    else if (last?.kind === 'hidden') shown[shown.length - 1] = { ...last, count: last.count + 1 };
-    else shown.push({ kind: 'hidden', count: 1 });
-  }
-  return shown;
+function SourceLine({ line: { kind, text } }: { line: DiffLine }) {
+  const Tag = LINE_TAGS[kind];
+  const excerpt = text.length > MAX_LINE_LENGTH ? `${text.slice(0, MAX_LINE_LENGTH)}…` : text;
+  // Without the space, an empty line would have no height.
+  return <Tag>{visible(excerpt, { keepLines: true }) || ' '}</Tag>;
 }

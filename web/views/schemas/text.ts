@@ -1,90 +1,55 @@
-/** Pretty-prints a schema, and finds the lines in which two schemas differ. */
+/**
+ * Pretty-prints schemas. The registry stores Avro and JSON schemas in one line, which is hard to
+ * read and useless for a line-by-line comparison.
+ */
 import type { JsonToken } from '../../../src/base/json-tokens';
 import { treeOf } from '../messages/json-tree';
 
-/** An object or an array stays in one line if that is at most this long. */
-const LINE_LENGTH = 72;
-const MAX_INDENT = 40;
-/** The search for the shortest difference takes the square of this in memory. */
-const MAX_CHANGES = 2000;
+/** An object or array stays in one line if that line is at most this long. */
+const MAX_INLINE_LENGTH = 72;
+/** Deeper levels get no more indentation, which bounds the output for deeply nested input. */
+const MAX_INDENT_LEVELS = 40;
 
-/** JSON keeps its digits and the order of its keys. Any other text keeps its lines. */
-export function linesOf(schema: string): string[] {
-  const { tokens, closers, isComplete } = treeOf(schema);
-  if (!isComplete) return schema.trimEnd().split(/\r?\n/);
-  const textOf = ({ key, text, hasComma }: JsonToken) =>
-    `${key === undefined ? '' : `${key}: `}${text}${hasComma ? ', ' : ''}`;
+/**
+ * Formats a schema as lines. JSON is indented, and keeps the digits of its numbers and the order of
+ * its keys. Any other text, such as Protobuf, keeps its own lines.
+ */
+export function formatSchemaLines(schema: string): string[] {
+  const { tokens, closers, isComplete: isJson } = treeOf(schema);
+  if (!isJson) return schema.trimEnd().split(/\r?\n/);
+
   const lines: string[] = [];
-  for (let index = 0; index < tokens.length; index++) {
-    const token = tokens[index] as JsonToken;
-    const indent = '  '.repeat(Math.min(token.depth, MAX_INDENT));
-    const last = closers.get(index)?.index ?? index;
-    const members = last - index < LINE_LENGTH ? tokens.slice(index, last + 1) : [];
-    const whole = members.map(textOf).join('').replace(/, $/, ',');
-    // Each field gets a line of its own, so that a new field changes no other line.
-    const isList = token.depth === 0 || token.step === 'fields' || token.step === 'properties';
-    const fits = whole !== '' && indent.length + whole.length <= LINE_LENGTH;
-    const isFolded = fits && !isList;
-    lines.push(indent + (isFolded ? whole : textOf(token).replace(/, $/, ',')));
-    if (isFolded) index = last;
+  let nextUnprintedIndex = 0;
+  for (const [index, token] of tokens.entries()) {
+    if (index < nextUnprintedIndex) continue;
+
+    const closingIndex = closers.get(index)?.index;
+    // Each token has at least one character, so counting them rules out large values cheaply.
+    const mayFitInLine = closingIndex !== undefined && closingIndex - index < MAX_INLINE_LENGTH;
+    if (mayFitInLine && !isAlwaysExpanded(token)) {
+      const line = formatLine(tokens.slice(index, closingIndex + 1), token.depth);
+      if (line.length <= MAX_INLINE_LENGTH) {
+        lines.push(line);
+        nextUnprintedIndex = closingIndex + 1;
+        continue;
+      }
+    }
+    lines.push(formatLine([token], token.depth));
   }
   return lines;
 }
 
-export interface Line {
-  readonly kind: 'same' | 'removed' | 'added';
-  readonly text: string;
+/** Each field of a schema gets a line of its own, so that adding one changes no other line. */
+function isAlwaysExpanded({ depth, step }: JsonToken): boolean {
+  return depth === 0 || step === 'fields' || step === 'properties';
 }
 
-/**
- * Myers' algorithm. A comma at the end does not count, because a new last member would change the
- * line before it. Beyond `MAX_CHANGES`, all old lines are removed and all new ones added.
- */
-export function difference(before: readonly string[], after: readonly string[]): Line[] {
-  const [old, next] = [before, after].map((lines) =>
-    lines.map((line) => line.replace(/,$/, '')),
-  ) as [string[], string[]];
-  /** For each number of changes and each diagonal, how many old lines a path can pass. */
-  const reach: Int32Array[] = [];
-  const reached = (changes: number, diagonal: number) => reach[changes]?.[diagonal + changes] ?? -1;
-  const isAdded = (changes: number, diagonal: number) =>
-    reached(changes - 1, diagonal - 1) < reached(changes - 1, diagonal + 1);
-  const startOf = (changes: number, diagonal: number) =>
-    isAdded(changes, diagonal)
-      ? reached(changes - 1, diagonal + 1)
-      : reached(changes - 1, diagonal - 1) + 1;
-
-  let diagonal = old.length - next.length;
-  while (reached(reach.length - 1, diagonal) < old.length) {
-    const changes = reach.length;
-    if (changes > MAX_CHANGES) {
-      return [
-        ...before.map((text): Line => ({ kind: 'removed', text })),
-        ...after.map((text): Line => ({ kind: 'added', text })),
-      ];
-    }
-    const row = new Int32Array(2 * changes + 1).fill(-1);
-    for (let own = -changes; own <= changes; own += 2) {
-      let at = startOf(changes, own);
-      while (at < old.length && old[at] === next[at - own]) at++;
-      row[own + changes] = at;
-    }
-    reach.push(row);
+function formatLine(tokens: readonly JsonToken[], depth: number): string {
+  let line = '  '.repeat(Math.min(depth, MAX_INDENT_LEVELS));
+  for (const { key, text, hasComma } of tokens) {
+    if (key !== undefined) line += `${key}: `;
+    line += text;
+    if (hasComma) line += ', ';
   }
-
-  const lines: Line[] = [];
-  for (let changes = reach.length - 1; changes >= 0; changes--) {
-    const start = startOf(changes, diagonal);
-    for (let at = reached(changes, diagonal) - 1; at >= start; at--) {
-      lines.push({ kind: 'same', text: after[at - diagonal] as string });
-    }
-    if (changes === 0) break;
-    if (isAdded(changes, diagonal)) {
-      lines.push({ kind: 'added', text: after[start - diagonal++ - 1] as string });
-    } else {
-      lines.push({ kind: 'removed', text: before[start - 1] as string });
-      diagonal--;
-    }
-  }
-  return lines.reverse();
+  return line.trimEnd();
 }

@@ -8,7 +8,7 @@ import type { sampleJson } from '../../../../src/tools/console/schemas';
 import type { ResponseOf } from '../../../lib/api';
 import { isPending, NO_POLLING, type Read, useRead } from '../../../lib/hooks';
 import { info } from '../../../lib/info';
-import { linesOf } from '../../schemas/text';
+import { formatSchemaLines } from '../../schemas/text';
 import type { KeyOrValue, RecordDetail } from '../types';
 import { createDraft, type Draft, type DraftFormat } from './draft';
 import {
@@ -138,5 +138,5 @@ function useSample(choice: SchemaChoice | undefined, messageName: string | undef
 
 /** Pretty-prints the JSON of a value. The input for the key has only one line. */
 function formatJsonForInput(json: string, source: KeyOrValue): string {
-  return source === 'key' ? json : linesOf(json).join('\n');
+  return source === 'key' ? json : formatSchemaLines(json).join('\n');
 }
