@@ -1,95 +1,171 @@
-/** Reads the list of topics, and derives rates and trends from successive responses. */
-import { useMemo, useRef, useState } from 'preact/hooks';
+/**
+ * The hooks that poll topics and the groups that read them. The server sends only current values,
+ * so the hooks derive rates and trends from successive responses. A response arrives in chunks.
+ */
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { topicList } from '../../../src/tools/console/topics/list';
 import type { topicReaders } from '../../../src/tools/console/topics/readers';
 import type { ResponseOf } from '../../lib/api';
 import { type Read, useRead } from '../../lib/hooks';
 import type { Point } from '../../ui';
 
-type Line = ResponseOf<typeof topicList>;
-type ReadersLine = ResponseOf<typeof topicReaders>;
-export type Reader = ReadersLine['readers'][number];
+type TopicsChunk = ResponseOf<typeof topicList>;
+type ReadersChunk = ResponseOf<typeof topicReaders>;
 
-/** Per second. Null if it is not known, undefined until the second response. */
-type Rate = number | null | undefined;
+/** A group that subscribes to a topic or has an offset in it. */
+export type Reader = ReadersChunk['readers'][number];
 
-export type Topic = Line['topics'][number] & {
-  readonly rates: Readonly<Record<'messagesIn' | 'bytesIn' | 'bytesOut', Rate>>;
-  /** The rate of messages while this view has been open. */
+/** A rate is undefined until the second response, and null if it cannot be computed. */
+export type RatePerSecond = number | null | undefined;
+
+/** A topic in one response, with the time of its counters and the nodes that supplied them. */
+type Sample = TopicsChunk['topics'][number] & Pick<TopicsChunk, 'atMs' | 'countedBy'>;
+type Counter = 'messagesIn' | 'bytesIn' | 'bytesOut';
+
+/** A row in the table of topics. */
+export interface Topic extends Sample {
+  readonly rates: Readonly<Record<Counter, RatePerSecond>>;
+  /** The most recent message rates. */
   readonly trend: readonly Point[];
-  readonly counted: Pick<Line, 'atMs' | 'countedBy'>;
-};
-
-const TREND_POINTS = 30;
-/** With more topics, a response is expensive enough to poll less often. */
-const MANY_TOPICS = 1000;
-
-export function useTopics() {
-  const [everyMs, setEveryMs] = useState(2000);
-  const { data: lines, error } = useRead<Line[]>('/topics', {}, everyMs);
-  const before = useRef(new Map<string, Topic>());
-  const data = useMemo(() => {
-    if (lines === undefined) return undefined;
-    const topics = lines.flatMap(({ topics, atMs, countedBy }) =>
-      topics.map((row) => withRates(row, { atMs, countedBy }, before.current.get(row.topic))),
-    );
-    before.current = new Map(topics.map((one) => [one.topic, one]));
-    setEveryMs(topics.length > MANY_TOPICS ? 6000 : 2000);
-    topics.sort((one, other) => (one.topic < other.topic ? -1 : 1));
-    return { topics, failures: lines.at(-1)?.failures ?? [] };
-  }, [lines]);
-  return { data, error, everyMs };
 }
 
-function withRates(row: Line['topics'][number], counted: Topic['counted'], old?: Topic): Topic {
-  const seconds = (counted.atMs - (old?.counted.atMs ?? 0)) / 1000;
-  const rate = (now: number | null | undefined, then: number | null | undefined): Rate => {
-    if (now == null) return null;
-    if (old === undefined) return undefined;
-    // Counters start again with their node, and with a new topic of the same name.
-    const isComparable = old.counted.countedBy === counted.countedBy && seconds > 0;
-    return isComparable && then != null && now >= then ? (now - then) / seconds : null;
-  };
-  const rates = {
-    messagesIn:
-      counted.countedBy === null
-        ? rate(row.end, old?.end)
-        : rate(row.traffic?.messagesIn, old?.traffic?.messagesIn),
-    bytesIn: rate(row.traffic?.bytesIn, old?.traffic?.bytesIn),
-    bytesOut: rate(row.traffic?.bytesOut, old?.traffic?.bytesOut),
-  };
-  const point: Point = [Date.now(), rates.messagesIn ?? null];
-  const trend = old === undefined ? [] : [...old.trend.slice(1 - TREND_POINTS), point];
-  return { ...row, counted, rates, trend };
+interface TopicList {
+  /** All topics, sorted by name. */
+  readonly topics: readonly Topic[];
+  /** The nodes whose statistics are missing. */
+  readonly failures: TopicsChunk['failures'];
+}
+
+interface TopicListRead extends Read<TopicList> {
+  readonly pollIntervalMs: number;
 }
 
 export interface Readers {
-  /** The group that is furthest behind comes first, or one that may be: its lag is unknown. */
+  /** The readers of each topic by descending lag. Unknown lag counts as the largest. */
   readonly byTopic: ReadonlyMap<string, readonly Reader[]>;
-  /** The greatest lag of each topic while this view has been open. */
+  /** The most recent values of each topic's largest lag. */
   readonly trends: ReadonlyMap<string, readonly Point[]>;
+  /** False if the server could not read some groups. */
   readonly isComplete: boolean;
 }
 
-export const behind = ({ unread }: Reader): number | null => unread?.count ?? null;
+const MAX_TREND_POINTS = 30;
+const FAST_POLL_INTERVAL_MS = 2000;
+const SLOW_POLL_INTERVAL_MS = 6000;
+const MAX_TOPICS_FOR_FAST_POLLING = 1000;
 
-/** The readers of one topic, or of all. */
-export function useReaders(topic: string | undefined, everyMs?: number): Read<Readers> {
-  const { data: lines, error } = useRead<ReadersLine[]>('/topics/readers', { topic }, everyMs);
-  const before = useRef<Readers['trends']>(new Map());
-  const data = useMemo(() => {
-    if (lines === undefined) return undefined;
-    const all = lines.flatMap(({ readers }) => readers);
-    const rank = (reader: Reader) => behind(reader) ?? Number.MAX_SAFE_INTEGER;
-    all.sort((reader, other) => rank(other) - rank(reader));
-    const byTopic = Map.groupBy(all, (one) => one.topic);
-    const trends = new Map<string, Point[]>();
-    for (const [name, [worst]] of byTopic) {
-      const earlier = before.current.get(name)?.slice(1 - TREND_POINTS) ?? [];
-      trends.set(name, [...earlier, [Date.now(), worst ? behind(worst) : null]]);
-    }
-    before.current = trends;
-    return { byTopic, trends, isComplete: lines.every(({ isComplete }) => isComplete) };
-  }, [lines]);
-  return { data, error };
+/** Polls all topics. A long list is expensive for the broker, so it is polled less often. */
+export function useTopics(): TopicListRead {
+  const [pollIntervalMs, setPollIntervalMs] = useState(FAST_POLL_INTERVAL_MS);
+  const { data: chunks, error } = useRead<TopicsChunk[]>('/topics', {}, pollIntervalMs);
+  const list = useAccumulated(chunks, buildTopicList);
+
+  const isLongList = list !== undefined && list.topics.length > MAX_TOPICS_FOR_FAST_POLLING;
+  useEffect(() => {
+    setPollIntervalMs(isLongList ? SLOW_POLL_INTERVAL_MS : FAST_POLL_INTERVAL_MS);
+  }, [isLongList]);
+
+  return { data: list, error, pollIntervalMs };
+}
+
+interface ReadersOptions {
+  /** Limits the result to this topic. */
+  readonly topic?: string;
+  readonly pollIntervalMs?: number;
+}
+
+/** Polls the groups that read each topic, with their lag. */
+export function useReaders({ topic, pollIntervalMs }: ReadersOptions): Read<Readers> {
+  const { data: chunks, error } = useRead<ReadersChunk[]>(
+    '/topics/readers',
+    { topic },
+    pollIntervalMs,
+  );
+  const readers = useAccumulated(chunks, buildReaders);
+  return { data: readers, error };
+}
+
+/** Returns a reader's number of unread records, or null if it is unknown or there is no reader. */
+export function getUnreadCount(reader: Reader | undefined): number | null {
+  return reader?.unread?.count ?? null;
+}
+
+/** Calls `build` once for each response, and passes it the result for the previous response. */
+function useAccumulated<Input, Result>(
+  response: Input | undefined,
+  build: (response: Input, previous: Result | undefined) => Result,
+): Result | undefined {
+  const lastResult = useRef<Result>(undefined);
+  return useMemo(() => {
+    if (response === undefined) return undefined;
+    lastResult.current = build(response, lastResult.current);
+    return lastResult.current;
+  }, [response]);
+}
+
+function buildTopicList(
+  chunks: readonly TopicsChunk[],
+  previous: TopicList | undefined,
+): TopicList {
+  const previousByName = new Map(previous?.topics.map((row) => [row.topic, row]));
+  const topics = chunks.flatMap(({ topics: rows, atMs, countedBy }) =>
+    rows.map((row) => addRates({ ...row, atMs, countedBy }, previousByName.get(row.topic))),
+  );
+  topics.sort((left, right) => (left.topic < right.topic ? -1 : 1));
+  // Each chunk repeats the failures of the earlier ones.
+  return { topics, failures: chunks.at(-1)?.failures ?? [] };
+}
+
+function addRates(sample: Sample, previous: Topic | undefined): Topic {
+  const rates = {
+    messagesIn: computeRate('messagesIn', sample, previous),
+    bytesIn: computeRate('bytesIn', sample, previous),
+    bytesOut: computeRate('bytesOut', sample, previous),
+  };
+  const trend = previous === undefined ? [] : extendTrend(previous.trend, rates.messagesIn ?? null);
+  return { ...sample, rates, trend };
+}
+
+function computeRate(
+  counter: Counter,
+  sample: Sample,
+  previous: Sample | undefined,
+): RatePerSecond {
+  const count = readCounter(sample, counter);
+  if (count === null) return null;
+  if (previous === undefined) return undefined;
+
+  const elapsedSeconds = (sample.atMs - previous.atMs) / 1000;
+  const hasSameNodes = sample.countedBy === previous.countedBy;
+  if (!hasSameNodes || elapsedSeconds <= 0) return null;
+
+  const previousCount = readCounter(previous, counter);
+  // A counter starts again from 0 when its node restarts, or when the topic is recreated.
+  if (previousCount === null || count < previousCount) return null;
+  return (count - previousCount) / elapsedSeconds;
+}
+
+function readCounter(sample: Sample, counter: Counter): number | null {
+  // Only ottla reports traffic. For other brokers, the end offsets approximate the message count.
+  if (counter === 'messagesIn' && sample.countedBy === null) return sample.end;
+  return sample.traffic?.[counter] ?? null;
+}
+
+function buildReaders(chunks: readonly ReadersChunk[], previous: Readers | undefined): Readers {
+  const getSortKey = (reader: Reader) => getUnreadCount(reader) ?? Number.MAX_SAFE_INTEGER;
+  const readers = chunks.flatMap((chunk) => chunk.readers);
+  readers.sort((left, right) => getSortKey(right) - getSortKey(left));
+  const byTopic = Map.groupBy(readers, (reader) => reader.topic);
+
+  const trends = new Map<string, Point[]>();
+  for (const [topic, [slowestReader]] of byTopic) {
+    const previousTrend = previous?.trends.get(topic) ?? [];
+    trends.set(topic, extendTrend(previousTrend, getUnreadCount(slowestReader)));
+  }
+  return { byTopic, trends, isComplete: chunks.every((chunk) => chunk.isComplete) };
+}
+
+function extendTrend(trend: readonly Point[], value: number | null): Point[] {
+  const point: Point = [Date.now(), value];
+  return [...trend, point].slice(-MAX_TREND_POINTS);
 }

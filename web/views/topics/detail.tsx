@@ -1,8 +1,11 @@
-/** One topic: its statistics, partitions, groups and settings. */
+/**
+ * The pane beside the list of topics, with the statistics, tabs and actions of one topic. The URL
+ * parameters `tab` and `do` hold the open tab and form.
+ */
 import type { topicDetail } from '../../../src/tools/console/topics/detail';
-import { RequestError, type ResponseOf } from '../../lib/api';
+import type { ResponseOf } from '../../lib/api';
 import { formatBytes, formatNumber } from '../../lib/format';
-import { type Read, useRead } from '../../lib/hooks';
+import { isNotFoundError, type Read, useRead } from '../../lib/hooks';
 import { topicOf, useRegistry } from '../../lib/registry';
 import { go, href, param, setParams } from '../../lib/route';
 import {
@@ -23,208 +26,285 @@ import {
   Table,
   Tabs,
 } from '../../ui';
-import { behind, type Reader, type Readers, type Topic, useReaders } from './data';
-import { AddPartitions, DeleteTopic, EmptyTopic } from './forms';
+import { getUnreadCount, type Reader, type Readers, type Topic, useReaders } from './data';
+import { AddPartitionsForm, DeleteTopicForm, EmptyTopicForm } from './forms';
 import { Settings } from './settings';
-import { Health, Messages, Rate } from './stats';
+import { HealthBadge, MessageCount, Rate } from './stats';
 
-type Data = ResponseOf<typeof topicDetail>;
-type Partition = Data['partitions'][number];
+type TopicDescription = ResponseOf<typeof topicDetail>;
+type Partition = TopicDescription['partitions'][number];
 
-const TABS = { partitions: 'Partitions', groups: 'Groups', settings: 'Settings' };
-const MAX_ROWS = 14;
-const MAX_SUBJECTS = 6;
+const TABS = ['partitions', 'groups', 'settings'] as const;
+const TAB_TITLES = { partitions: 'Partitions', groups: 'Groups', settings: 'Settings' };
+const MAX_VISIBLE_ROWS = 14;
+const MAX_SUBJECT_LINKS = 6;
 
-interface Props {
+interface TopicDetailProps {
   topic: string;
-  /** Its row in the list, which has the rates. */
-  listed: Topic | undefined;
+  /** The topic's row in the list, which has its rates. Undefined until the list contains it. */
+  listRow: Topic | undefined;
+  /** Runs when the user closes the pane or has deleted the topic. */
   onClose: () => void;
 }
 
-export function TopicDetail({ topic, listed, onClose }: Props) {
-  const read = useRead<Data>('/topics/detail', { topic });
-  const readers = useReaders(topic);
-  const registry = useRegistry('subjects', { subject: `${topic}-` });
-  const subjects = registry.data?.filter((subject) => topicOf(subject) === topic);
-  const tab =
-    (Object.keys(TABS) as (keyof typeof TABS)[]).find((one) => one === param('tab')) ??
-    'partitions';
-  const action = param('do');
-  const cancel = () => setParams({ do: undefined });
-  const actions = read.data && (
+/** Polls and shows a topic. The topic need not exist yet. */
+export function TopicDetail({ topic, listRow, onClose }: TopicDetailProps) {
+  const topicRead = useRead<TopicDescription>('/topics/detail', { topic });
+  const readersRead = useReaders({ topic });
+  const subjectsRead = useTopicSubjects(topic);
+  // Growing, emptying or deleting an internal topic would make the coordinators lose their state.
+  const canModify = listRow !== undefined && !listRow.isInternal;
+
+  const actions = topicRead.data && (
     <>
       <a class="button" href={href('messages', { topic })}>
         Messages
       </a>
-      {/* More partitions or none would make the coordinators lose their state. */}
-      {listed?.isInternal === false && (
-        <IfWritable>
-          <Button onClick={() => setParams({ do: 'grow' })}>Add partitions</Button>
-          <Button onClick={() => setParams({ do: 'empty' })}>Empty</Button>
-          <Button onClick={() => setParams({ do: 'delete' })}>Delete</Button>
-        </IfWritable>
-      )}
+      {canModify && <ActionButtons />}
     </>
   );
+
   return (
     <Detail label="Topic" title={<Name text={topic} />} actions={actions} onClose={onClose}>
-      <Loaded read={read}>
-        {({ summary, partitions }) => (
+      <Loaded read={topicRead}>
+        {(description) => (
           <>
-            {listed?.isInternal === false && (
-              <IfWritable>
-                {action === 'grow' && (
-                  <AddPartitions topic={topic} current={summary.partitions} onClose={cancel} />
-                )}
-                {action === 'empty' && (
-                  <EmptyTopic
-                    topic={topic}
-                    summary={summary}
-                    partitions={partitions}
-                    onClose={cancel}
-                  />
-                )}
-                {action === 'delete' && (
-                  <DeleteTopic
-                    topic={topic}
-                    summary={summary}
-                    readers={readers.data}
-                    onCancel={cancel}
-                    onDeleted={onClose}
-                  />
-                )}
-              </IfWritable>
-            )}
-            <Facts
-              facts={{
-                Messages: <Messages {...summary} />,
-                'Of which aborted': Boolean(summary.aborted) && <Num value={summary.aborted} />,
-                Size: <Bytes value={summary.bytes} />,
-                Partitions: (
-                  <span class="cell">
-                    <Num value={summary.partitions} />
-                    <Health {...summary} />
-                  </span>
-                ),
-                Replicas: <Num value={summary.replicas} />,
-                Rate: listed && <Rate value={listed.rates.messagesIn} />,
-                Written: listed?.traffic ? (
-                  <Rate value={listed.rates.bytesIn} format={formatBytes} />
-                ) : undefined,
-                Read: listed?.traffic ? (
-                  <Rate value={listed.rates.bytesOut} format={formatBytes} />
-                ) : undefined,
-                Schemas: registry.error ? (
-                  <a href={href('schemas')}>Cannot read the registry</a>
-                ) : (
-                  subjects?.[0] !== undefined && <Subjects topic={topic} subjects={subjects} />
-                ),
-              }}
-            />
-            <Tabs
-              label="About the topic"
-              tabs={TABS}
-              value={tab}
-              onChange={(next) => setParams({ tab: next, setting: undefined })}
-            />
-            {tab === 'partitions' && (
-              <Table
-                label="Partitions"
-                columns={partitionColumns(topic)}
-                rows={partitions}
-                keyOf={({ partition }) => String(partition)}
-                sortParam="sortPartitions"
-                maxRows={MAX_ROWS}
+            {canModify && (
+              <ActionForm
+                topic={topic}
+                description={description}
+                readers={readersRead.data}
+                onDeleted={onClose}
               />
             )}
-            {tab === 'partitions' && partitions.length < summary.partitions && (
-              <p class="muted">These are the first {formatNumber(partitions.length)} partitions.</p>
-            )}
-            {tab === 'groups' && <Groups topic={topic} read={readers} />}
-            {tab === 'settings' && <Settings topic={topic} />}
+            <TopicFacts
+              topic={topic}
+              description={description}
+              listRow={listRow}
+              subjectsRead={subjectsRead}
+            />
+            <TopicTabs topic={topic} description={description} readersRead={readersRead} />
           </>
         )}
       </Loaded>
-      {read.error instanceof RequestError && read.error.status === 404 && (
+      {isNotFoundError(topicRead.error) && (
         <p class="muted">Check the name. The topic appears here as soon as someone creates it.</p>
       )}
     </Detail>
   );
 }
 
-const Subjects = ({ topic, subjects }: { topic: string; subjects: readonly string[] }) => (
-  <span class="row">
-    {subjects.slice(0, MAX_SUBJECTS).map((subject) => (
-      <SubjectLink key={subject} subject={subject} />
-    ))}
-    {subjects.length > MAX_SUBJECTS && (
-      <a href={href('schemas', { search: `${topic}-` })}>
-        and {formatNumber(subjects.length - MAX_SUBJECTS)} more
-      </a>
-    )}
-  </span>
-);
+function useTopicSubjects(topic: string): Read<string[]> {
+  const { data, error } = useRegistry('subjects', { subject: `${topic}-` });
+  // The prefix `orders-` also matches the subjects of a topic such as `orders-eu`.
+  return { data: data?.filter((subject) => topicOf(subject) === topic), error };
+}
 
-function InSync({ partition: { leader, isr, replicas } }: { partition: Partition }) {
-  const missing = replicas.filter((id) => !isr.includes(id));
-  if (leader < 0) return <Badge tone="danger">offline</Badge>;
+function ActionButtons() {
   return (
-    <span class="cell">
-      {replicas.filter((id) => isr.includes(id)).join(', ')}
-      {missing.length > 0 && <Badge tone="warning">lacks node {missing.join(', ')}</Badge>}
+    <IfWritable>
+      <Button onClick={() => setParams({ do: 'grow' })}>Add partitions</Button>
+      <Button onClick={() => setParams({ do: 'empty' })}>Empty</Button>
+      <Button onClick={() => setParams({ do: 'delete' })}>Delete</Button>
+    </IfWritable>
+  );
+}
+
+interface TopicProps {
+  topic: string;
+  description: TopicDescription;
+}
+
+interface ActionFormProps extends TopicProps {
+  readers: Readers | undefined;
+  onDeleted: () => void;
+}
+
+function ActionForm({ topic, description, readers, onDeleted }: ActionFormProps) {
+  const { summary, partitions } = description;
+  const action = param('do');
+  const closeForm = () => setParams({ do: undefined });
+  return (
+    <IfWritable>
+      {action === 'grow' && (
+        <AddPartitionsForm topic={topic} currentCount={summary.partitions} onClose={closeForm} />
+      )}
+      {action === 'empty' && (
+        <EmptyTopicForm
+          topic={topic}
+          summary={summary}
+          partitions={partitions}
+          onClose={closeForm}
+        />
+      )}
+      {action === 'delete' && (
+        <DeleteTopicForm
+          topic={topic}
+          summary={summary}
+          readers={readers}
+          onCancel={closeForm}
+          onDeleted={onDeleted}
+        />
+      )}
+    </IfWritable>
+  );
+}
+
+interface TopicFactsProps extends TopicProps {
+  listRow: Topic | undefined;
+  subjectsRead: Read<string[]>;
+}
+
+function TopicFacts({ topic, description: { summary }, listRow, subjectsRead }: TopicFactsProps) {
+  const hasTraffic = listRow !== undefined && listRow.traffic !== null;
+  const subjects = subjectsRead.data ?? [];
+  const subjectLinks = subjects.length > 0 && <SubjectLinks topic={topic} subjects={subjects} />;
+
+  const facts = {
+    Messages: <MessageCount {...summary} />,
+    'Of which aborted': Boolean(summary.aborted) && <Num value={summary.aborted} />,
+    Size: <Bytes value={summary.bytes} />,
+    Partitions: (
+      <span class="cell">
+        <Num value={summary.partitions} />
+        <HealthBadge {...summary} />
+      </span>
+    ),
+    Replicas: <Num value={summary.replicas} />,
+    Rate: listRow && <Rate value={listRow.rates.messagesIn} />,
+    Written: hasTraffic && <Rate value={listRow.rates.bytesIn} format={formatBytes} />,
+    Read: hasTraffic && <Rate value={listRow.rates.bytesOut} format={formatBytes} />,
+    Schemas: subjectsRead.error ? (
+      <a href={href('schemas')}>Cannot read the registry</a>
+    ) : (
+      subjectLinks
+    ),
+  };
+  return <Facts facts={facts} />;
+}
+
+interface SubjectLinksProps {
+  topic: string;
+  subjects: readonly string[];
+}
+
+function SubjectLinks({ topic, subjects }: SubjectLinksProps) {
+  const omittedCount = subjects.length - MAX_SUBJECT_LINKS;
+  return (
+    <span class="row">
+      {subjects.slice(0, MAX_SUBJECT_LINKS).map((subject) => (
+        <SubjectLink key={subject} subject={subject} />
+      ))}
+      {omittedCount > 0 && (
+        <a href={href('schemas', { search: `${topic}-` })}>and {formatNumber(omittedCount)} more</a>
+      )}
     </span>
   );
 }
 
-const partitionColumns = (topic: string): Column<Partition>[] => [
-  {
-    title: 'Partition',
-    width: 76,
-    cell: ({ partition }) => (
-      <a
-        class="partition-link"
-        href={href('messages', { topic, partition })}
-        title={`Messages of partition ${partition}`}
-      >
-        {partition}
-      </a>
-    ),
-    sortBy: ({ partition }) => partition,
-  },
-  {
-    title: 'Leader',
-    width: 64,
-    cell: ({ leader }) => (leader < 0 ? 'none' : leader),
-    sortBy: ({ leader }) => leader,
-  },
-  { title: 'Replicas', width: 76, isOptional: true, cell: ({ replicas }) => replicas.join(', ') },
-  { title: 'In sync', minWidth: 124, cell: (one) => <InSync partition={one} /> },
-  {
-    title: 'First offset',
-    width: 90,
-    isNumber: true,
-    isOptional: true,
-    cell: ({ start }) => <Num value={start} />,
-    sortBy: ({ start }) => start,
-  },
-  {
-    title: 'End offset',
-    hint: 'The high watermark',
-    width: 104,
-    isNumber: true,
-    cell: ({ end }) => <Num value={end} />,
-    sortBy: ({ end }) => end,
-  },
-  {
-    title: 'Size',
-    width: 84,
-    isNumber: true,
-    isOptional: true,
-    cell: ({ bytes }) => <Bytes value={bytes} />,
-    sortBy: ({ bytes }) => bytes,
-  },
-];
+function TopicTabs({ topic, description, readersRead }: TopicProps & GroupsTabProps) {
+  const tab = TABS.find((name) => name === param('tab')) ?? 'partitions';
+  return (
+    <>
+      <Tabs
+        label="About the topic"
+        tabs={TAB_TITLES}
+        value={tab}
+        onChange={(newTab) => setParams({ tab: newTab, setting: undefined })}
+      />
+      {tab === 'partitions' && <PartitionsTab topic={topic} description={description} />}
+      {tab === 'groups' && <GroupsTab topic={topic} readersRead={readersRead} />}
+      {tab === 'settings' && <Settings topic={topic} />}
+    </>
+  );
+}
+
+function PartitionsTab({ topic, description: { summary, partitions } }: TopicProps) {
+  return (
+    <>
+      <Table
+        label="Partitions"
+        columns={buildPartitionColumns(topic)}
+        rows={partitions}
+        keyOf={({ partition }) => String(partition)}
+        sortParam="sortPartitions"
+        maxRows={MAX_VISIBLE_ROWS}
+      />
+      {partitions.length < summary.partitions && (
+        <p class="muted">These are the first {formatNumber(partitions.length)} partitions.</p>
+      )}
+    </>
+  );
+}
+
+function buildPartitionColumns(topic: string): Column<Partition>[] {
+  return [
+    {
+      title: 'Partition',
+      width: 76,
+      cell: ({ partition }) => (
+        <a
+          class="partition-link"
+          href={href('messages', { topic, partition })}
+          title={`Messages of partition ${partition}`}
+        >
+          {partition}
+        </a>
+      ),
+      sortBy: ({ partition }) => partition,
+    },
+    {
+      title: 'Leader',
+      width: 64,
+      cell: (row) => (hasLeader(row) ? row.leader : 'none'),
+      sortBy: ({ leader }) => leader,
+    },
+    { title: 'Replicas', width: 76, isOptional: true, cell: ({ replicas }) => replicas.join(', ') },
+    { title: 'In sync', minWidth: 124, cell: (row) => <InSyncReplicas partition={row} /> },
+    {
+      title: 'First offset',
+      width: 90,
+      isNumber: true,
+      isOptional: true,
+      cell: ({ start }) => <Num value={start} />,
+      sortBy: ({ start }) => start,
+    },
+    {
+      title: 'End offset',
+      hint: 'The high watermark',
+      width: 104,
+      isNumber: true,
+      cell: ({ end }) => <Num value={end} />,
+      sortBy: ({ end }) => end,
+    },
+    {
+      title: 'Size',
+      width: 84,
+      isNumber: true,
+      isOptional: true,
+      cell: ({ bytes }) => <Bytes value={bytes} />,
+      sortBy: ({ bytes }) => bytes,
+    },
+  ];
+}
+
+function hasLeader({ leader }: Partition): boolean {
+  return leader >= 0;
+}
+
+function InSyncReplicas({ partition }: { partition: Partition }) {
+  if (!hasLeader(partition)) return <Badge tone="danger">offline</Badge>;
+
+  const { isr, replicas } = partition;
+  const inSyncIds = replicas.filter((nodeId) => isr.includes(nodeId));
+  const laggingIds = replicas.filter((nodeId) => !isr.includes(nodeId));
+  return (
+    <span class="cell">
+      {inSyncIds.join(', ')}
+      {laggingIds.length > 0 && <Badge tone="warning">lacks node {laggingIds.join(', ')}</Badge>}
+    </span>
+  );
+}
 
 const READER_COLUMNS: readonly Column<Reader>[] = [
   {
@@ -238,28 +318,35 @@ const READER_COLUMNS: readonly Column<Reader>[] = [
     width: 130,
     isNumber: true,
     cell: ({ unread }) => <Amount value={unread} />,
-    sortBy: behind,
+    sortBy: getUnreadCount,
   },
 ];
 
-const Groups = ({ topic, read }: { topic: string; read: Read<Readers> }) => (
-  <Loaded read={read}>
-    {({ byTopic, isComplete }) => (
-      <>
-        {!isComplete && (
-          <Notice tone="warning">Some groups could not be read, and may be missing here.</Notice>
-        )}
-        <Table
-          label="Groups"
-          columns={READER_COLUMNS}
-          rows={byTopic.get(topic) ?? []}
-          keyOf={({ group }) => group}
-          onOpen={({ group }) => go(href('groups', { group }))}
-          sortParam="sortGroups"
-          maxRows={MAX_ROWS}
-          empty="No group subscribes to this topic or has an offset in it."
-        />
-      </>
-    )}
-  </Loaded>
-);
+interface GroupsTabProps {
+  topic: string;
+  readersRead: Read<Readers>;
+}
+
+function GroupsTab({ topic, readersRead }: GroupsTabProps) {
+  return (
+    <Loaded read={readersRead}>
+      {({ byTopic, isComplete }) => (
+        <>
+          {!isComplete && (
+            <Notice tone="warning">Some groups could not be read, and may be missing here.</Notice>
+          )}
+          <Table
+            label="Groups"
+            columns={READER_COLUMNS}
+            rows={byTopic.get(topic) ?? []}
+            keyOf={({ group }) => group}
+            onOpen={({ group }) => go(href('groups', { group }))}
+            sortParam="sortGroups"
+            maxRows={MAX_VISIBLE_ROWS}
+            empty="No group subscribes to this topic or has an offset in it."
+          />
+        </>
+      )}
+    </Loaded>
+  );
+}

@@ -1,4 +1,7 @@
-/** The forms that create a topic, add partitions, and empty or delete a topic. */
+/**
+ * The forms that create a topic, add partitions, and empty or delete a topic. Each also offers the
+ * equivalent `ottla` command for copying.
+ */
 import { useState } from 'preact/hooks';
 import type { topicSettings } from '../../../src/tools/console/topics/detail';
 import { post, type ResponseOf } from '../../lib/api';
@@ -7,37 +10,48 @@ import { useRead } from '../../lib/hooks';
 import { info } from '../../lib/info';
 import { announce, Detail, Form, ottlaCommand, TextField } from '../../ui';
 import type { Readers, Topic } from './data';
+import type { Counts } from './stats';
 
-export function CreateTopic(props: { onClose: () => void; onCreated: (topic: string) => void }) {
+/** Matches `name=value`, with optional spaces around the equals sign. */
+const SETTING_LINE = /^(?<name>.+?)\s*=\s*(?<value>.*)$/;
+const EQUALS_WITH_SPACES = /\s*=\s*/;
+const UNKNOWN_COUNTS: Counts = { messages: null, offsets: null };
+
+/** A new topic as the user typed it. An empty count leaves the choice to the broker. */
+interface TopicDraft {
+  readonly topic: string;
+  readonly partitions: string;
+  readonly replicas: string;
+  readonly settingLines: readonly string[];
+}
+
+interface CreateTopicPaneProps {
+  onClose: () => void;
+  onCreated: (topic: string) => void;
+}
+
+/** The pane with the form for a new topic. Only the name is required. */
+export function CreateTopicPane({ onClose, onCreated }: CreateTopicPaneProps) {
   const [name, setName] = useState('');
   const [partitions, setPartitions] = useState('');
   const [replicas, setReplicas] = useState('');
   const [settings, setSettings] = useState('');
+
   const topic = name.trim();
-  const lines = settings.split('\n').flatMap((line) => line.trim() || []);
-  const create = async () => {
-    await post('/topics/create', {
-      topic,
-      partitions: partitions || undefined,
-      replicas: replicas || undefined,
-      settings: lines.map(settingOf),
-    });
+  const draft = { topic, partitions, replicas, settingLines: splitNonEmptyLines(settings) };
+  const submit = async () => {
+    await createTopic(draft);
     announce(`Created the topic ${topic}.`);
-    props.onCreated(topic);
+    onCreated(topic);
   };
-  const command = ottlaCommand([
-    ...['topics', 'create', topic],
-    ...(partitions ? ['--partitions', partitions] : []),
-    ...(replicas ? ['--replication-factor', replicas] : []),
-    ...lines.flatMap((line) => ['--set', line.replace(/\s*=\s*/, '=')]),
-  ]);
+
   return (
-    <Detail label="New topic" title="New topic" onClose={props.onClose}>
+    <Detail label="New topic" title="New topic" onClose={onClose}>
       <Form
         submit="Create topic"
-        onSubmit={create}
-        onCancel={props.onClose}
-        command={topic && command}
+        onSubmit={submit}
+        onCancel={onClose}
+        command={buildCreateCommand(draft)}
       >
         <TextField
           label="Name"
@@ -75,25 +89,62 @@ export function CreateTopic(props: { onClose: () => void; onCreated: (topic: str
   );
 }
 
-function settingOf(line: string) {
-  const [, name, value] = line.match(/^(.+?)\s*=\s*(.*)$/) ?? [];
-  if (name === undefined) throw new Error(`Write the setting "${line}" as name=value.`);
-  return { name, value };
+function splitNonEmptyLines(text: string): string[] {
+  const lines = text.split('\n').map((line) => line.trim());
+  return lines.filter((line) => line !== '');
 }
 
-export function AddPartitions(props: { topic: string; current: number; onClose: () => void }) {
-  const { topic, current, onClose } = props;
-  const [partitions, setPartitions] = useState(String(current + 1));
-  const added = Number(partitions) - current;
-  const grow = async () => {
+async function createTopic({
+  topic,
+  partitions,
+  replicas,
+  settingLines,
+}: TopicDraft): Promise<void> {
+  await post('/topics/create', {
+    topic,
+    partitions: partitions || undefined,
+    replicas: replicas || undefined,
+    settings: settingLines.map(parseSetting),
+  });
+}
+
+function parseSetting(line: string) {
+  const fields = SETTING_LINE.exec(line)?.groups;
+  if (fields === undefined) throw new Error(`Write the setting "${line}" as name=value.`);
+  return { name: fields.name, value: fields.value };
+}
+
+function buildCreateCommand(draft: TopicDraft): string | undefined {
+  if (draft.topic === '') return undefined;
+
+  const args = ['topics', 'create', draft.topic];
+  if (draft.partitions !== '') args.push('--partitions', draft.partitions);
+  if (draft.replicas !== '') args.push('--replication-factor', draft.replicas);
+  for (const line of draft.settingLines) args.push('--set', line.replace(EQUALS_WITH_SPACES, '='));
+  return ottlaCommand(args);
+}
+
+interface AddPartitionsFormProps {
+  topic: string;
+  currentCount: number;
+  /** Runs when the user cancels, and after success. */
+  onClose: () => void;
+}
+
+/** Raises the partition count of a topic, and warns that this affects the order of messages. */
+export function AddPartitionsForm({ topic, currentCount, onClose }: AddPartitionsFormProps) {
+  const [partitions, setPartitions] = useState(String(currentCount + 1));
+  const addedCount = Number(partitions) - currentCount;
+  const addPartitions = async () => {
     await post('/topics/add-partitions', { topic, partitions });
     announce(`The topic ${topic} now has ${partitions} partitions.`);
     onClose();
   };
+
   return (
     <Form
-      submit={added > 0 ? `Add ${plural(added, 'partition')}` : 'Add partitions'}
-      onSubmit={grow}
+      submit={addedCount > 0 ? `Add ${plural(addedCount, 'partition')}` : 'Add partitions'}
+      onSubmit={addPartitions}
       onCancel={onClose}
       effect={
         'Partitions cannot be removed later. New messages may go to a different partition than ' +
@@ -105,109 +156,140 @@ export function AddPartitions(props: { topic: string; current: number; onClose: 
         label="New number of partitions"
         value={partitions}
         onInput={setPartitions}
-        min={current + 1}
+        min={currentCount + 1}
         isRequired
       />
     </Form>
   );
 }
 
-type Counts = Pick<Topic, 'messages' | 'offsets'>;
-const UNKNOWN: Counts = { messages: null, offsets: null };
-
-function amountOf({ messages, offsets }: Counts): string {
-  if (messages !== null) return messages === 0 ? 'no messages' : plural(messages, 'message');
-  return offsets === null ? 'an unknown number of messages' : `up to ${plural(offsets, 'message')}`;
-}
-
-interface EmptyProps {
+interface EmptyTopicFormProps {
   topic: string;
   summary: Counts & Pick<Topic, 'partitions'>;
+  /** The counts by partition number. The list of a very large topic is truncated. */
   partitions: readonly Counts[];
+  /** Runs when the user cancels, and after success. */
   onClose: () => void;
 }
 
-export function EmptyTopic({ topic, summary, partitions, onClose }: EmptyProps) {
-  const [only, setOnly] = useState('');
-  const settings = useRead<ResponseOf<typeof topicSettings>>(
-    info().isInBroker ? undefined : '/topics/settings',
-    { topic },
-  );
-  const policy = settings.data?.find(({ name }) => name === 'cleanup.policy')?.value ?? 'delete';
-  const subject = only === '' ? `the topic ${topic}` : `partition ${only} of ${topic}`;
-  const counts = only === '' ? summary : partitions[Number(only)];
-  const exists = Number(only) < summary.partitions;
-  const empty = async () => {
-    await post('/topics/empty', { topic, partition: only || undefined });
-    announce(`Emptied ${subject}.`);
+/** Deletes all messages of a topic, or of one of its partitions. */
+export function EmptyTopicForm({ topic, summary, partitions, onClose }: EmptyTopicFormProps) {
+  const [partition, setPartition] = useState('');
+  const needsPolicyChange = useNeedsPolicyChange(topic);
+
+  const isWholeTopic = partition === '';
+  const targetName = isWholeTopic ? `the topic ${topic}` : `partition ${partition} of ${topic}`;
+  const targetExists = Number(partition) < summary.partitions;
+  const counts = isWholeTopic ? summary : (partitions[Number(partition)] ?? UNKNOWN_COUNTS);
+  const commandArgs = ['topics', 'empty', topic];
+  if (!isWholeTopic) commandArgs.push('--partition', partition);
+
+  const deleteMessages = async () => {
+    await post('/topics/empty', { topic, partition: partition || undefined });
+    announce(`Emptied ${targetName}.`);
     onClose();
   };
+
   const effect = (
     <>
       <strong>
-        This empties {subject}, which now has {amountOf(counts ?? UNKNOWN)}.
+        This empties {targetName}, which now has {formatMessageCount(counts)}.
       </strong>{' '}
       This cannot be undone. The settings and the groups stay, and new messages get the next
       offsets.
-      {!policy.includes('delete') &&
+      {needsPolicyChange &&
         ' Kafka rejects this for a compacted topic, so its cleanup.policy briefly includes ' +
           'delete, with unlimited retention.'}
     </>
   );
+
   return (
     <Form
-      submit={only === '' ? 'Empty topic' : 'Empty partition'}
-      onSubmit={empty}
+      submit={isWholeTopic ? 'Empty topic' : 'Empty partition'}
+      onSubmit={deleteMessages}
       onCancel={onClose}
-      effect={exists ? effect : `The last partition is ${summary.partitions - 1}.`}
+      effect={targetExists ? effect : `The last partition is ${summary.partitions - 1}.`}
       isDestructive
-      isDisabled={!exists}
-      command={ottlaCommand(['topics', 'empty', topic, ...(only ? ['--partition', only] : [])])}
+      isDisabled={!targetExists}
+      command={ottlaCommand(commandArgs)}
     >
       {summary.partitions > 1 && (
-        <TextField label="Partition" value={only} onInput={setOnly} min={0} placeholder="all" />
+        <TextField
+          label="Partition"
+          value={partition}
+          onInput={setPartition}
+          min={0}
+          placeholder="all"
+        />
       )}
     </Form>
   );
 }
 
-interface DeleteProps {
+/**
+ * Tells whether emptying the topic requires a temporary change of its `cleanup.policy`. A console
+ * that runs inside the broker never needs one.
+ */
+function useNeedsPolicyChange(topic: string): boolean {
+  const path = info().isInBroker ? undefined : '/topics/settings';
+  const { data: settings } = useRead<ResponseOf<typeof topicSettings>>(path, { topic });
+  const policy = settings?.find(({ name }) => name === 'cleanup.policy')?.value ?? 'delete';
+  return !policy.includes('delete');
+}
+
+interface DeleteTopicFormProps {
   topic: string;
-  summary: Pick<Topic, 'partitions' | 'messages' | 'offsets' | 'bytes'>;
+  summary: Counts & Pick<Topic, 'partitions' | 'bytes'>;
+  /** The groups that read the topic. Undefined until they have loaded. */
   readers: Readers | undefined;
   onCancel: () => void;
   onDeleted: () => void;
 }
 
-export function DeleteTopic({ topic, summary, readers, onCancel, onDeleted }: DeleteProps) {
-  const { partitions, bytes } = summary;
-  const size = bytes ? ` (${formatBytes(bytes)})` : '';
-  const groups = readers?.byTopic.get(topic)?.length ?? 0;
-  const remove = async () => {
+/** Deletes a topic, after it has shown how many messages and groups this affects. */
+export function DeleteTopicForm({
+  topic,
+  summary,
+  readers,
+  onCancel,
+  onDeleted,
+}: DeleteTopicFormProps) {
+  const deleteTopic = async () => {
     await post('/topics/delete', { topic });
     announce(`Deleted the topic ${topic}.`);
     onDeleted();
   };
+
+  const messages = formatMessageCount(summary);
+  const contents = summary.bytes ? `${messages} (${formatBytes(summary.bytes)})` : messages;
+  const groupCount = readers?.byTopic.get(topic)?.length ?? 0;
   const effect = (
     <>
       <strong>
-        This deletes {plural(partitions, 'partition')} with {amountOf(summary)}
-        {size}.
+        This deletes {plural(summary.partitions, 'partition')} with {contents}.
       </strong>{' '}
-      {groups === 1 && '1 group reads this topic, and loses its offsets in it. '}
-      {groups > 1 &&
-        `${formatNumber(groups)} groups read this topic, and lose their offsets in it. `}
+      {groupCount === 1 && '1 group reads this topic, and loses its offsets in it. '}
+      {groupCount > 1 &&
+        `${formatNumber(groupCount)} groups read this topic, and lose their offsets in it. `}
       This cannot be undone.
     </>
   );
+
   return (
     <Form
       submit="Delete topic"
-      onSubmit={remove}
+      onSubmit={deleteTopic}
       onCancel={onCancel}
       effect={effect}
       isDestructive
       command={ottlaCommand(['topics', 'delete', topic])}
     />
   );
+}
+
+function formatMessageCount({ messages, offsets }: Counts): string {
+  if (messages === 0) return 'no messages';
+  if (messages !== null) return plural(messages, 'message');
+  if (offsets !== null) return `up to ${plural(offsets, 'message')}`;
+  return 'an unknown number of messages';
 }

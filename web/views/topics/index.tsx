@@ -2,9 +2,9 @@
 import './topics.css';
 import { useMemo } from 'preact/hooks';
 import { formatBytes, formatNumber, plural } from '../../lib/format';
-import { isNetworkError } from '../../lib/hooks';
+import { isNetworkError, type Read } from '../../lib/hooks';
 import { info } from '../../lib/info';
-import { hrefWith, param, setParams } from '../../lib/route';
+import { hrefWith, type Params, param, setParams } from '../../lib/route';
 import {
   Amount,
   Badge,
@@ -27,95 +27,51 @@ import {
   Table,
   Unknown,
 } from '../../ui';
-import { behind, type Readers, type Topic, useReaders, useTopics } from './data';
+import {
+  getUnreadCount,
+  type Reader,
+  type Readers,
+  type Topic,
+  useReaders,
+  useTopics,
+} from './data';
 import { TopicDetail } from './detail';
-import { CreateTopic } from './forms';
-import { Health, Messages, Rate } from './stats';
+import { CreateTopicPane } from './forms';
+import { HealthBadge, MessageCount, Rate } from './stats';
 
-/** The parameters that open a topic, and close what belonged to the one before. */
-const opening = (topic: string | undefined) => ({ topic, do: undefined, setting: undefined });
-const startCreating = () => setParams({ ...opening(undefined), do: 'create' });
-const hasProblems = ({ offline, underReplicated }: Topic) => offline + underReplicated > 0;
+interface TopicFilter {
+  readonly search: string;
+  readonly showsInternal: boolean;
+  /** Shows only unhealthy topics, including internal ones regardless of `showsInternal`. */
+  readonly onlyProblems: boolean;
+}
 
+/** The page. It keeps the filter, the order and the selected topic in the URL. */
 export default function Topics() {
-  const read = useTopics();
-  const readers = useReaders(undefined, read.everyMs);
-  const [topic, search = ''] = [param('topic'), param('search')];
-  const [showsInternal, onlyProblems] = [
-    param('internal') === 'true',
-    param('withProblems') === 'true',
-  ];
-  const all = read.data?.topics ?? [];
-  const offered = all.filter(({ isInternal }) => showsInternal || !isInternal);
-  const withProblems = all.filter(hasProblems);
-  const rows = useMemo(() => {
-    const wanted = search.trim().toLowerCase();
-    return (onlyProblems ? withProblems : offered).filter((one) =>
-      one.topic.toLowerCase().includes(wanted),
-    );
-    // The order can depend on the lag.
-  }, [read.data, readers.data, search, showsInternal, onlyProblems]);
-  const close = () => setParams(opening(undefined));
-  const isCreating = param('do') === 'create' && !info().isReadOnly;
+  const topicsRead = useTopics();
+  const readersRead = useReaders({ pollIntervalMs: topicsRead.pollIntervalMs });
+  const topics = topicsRead.data?.topics ?? [];
 
-  const toolbar = (
-    <>
-      <Search
-        label="Search topics"
-        value={search}
-        onInput={(text) => setParams({ search: text || undefined }, { replace: true })}
-        onEnter={() => rows[0] && setParams(opening(rows[0].topic))}
-      />
-      <Checkbox
-        label="Internal topics"
-        value={showsInternal}
-        onChange={(internal) => setParams({ internal })}
-      />
-      {(withProblems.length > 0 || onlyProblems) && (
-        <Checkbox
-          label={`Only with problems (${formatNumber(withProblems.length)})`}
-          value={onlyProblems}
-          onChange={(withProblems) => setParams({ withProblems })}
-        />
-      )}
-      <span class="spacer" />
-      <IfWritable>
-        <Button icon="plus" onClick={startCreating}>
-          New topic
-        </Button>
-      </IfWritable>
-    </>
+  const filter = readFilterFromUrl();
+  const { search, showsInternal, onlyProblems } = filter;
+  const listedTopics = topics.filter(({ isInternal }) => showsInternal || !isInternal);
+  const unhealthyTopics = topics.filter(isUnhealthy);
+  const rows = useMemo(
+    () => searchTopics(onlyProblems ? unhealthyTopics : listedTopics, search),
+    // The table may be sorted by lag, so new readers must give it a new array to sort.
+    [topicsRead.data, readersRead.data, search, showsInternal, onlyProblems],
   );
-  const detail = isCreating ? (
-    <CreateTopic onClose={close} onCreated={(name) => setParams(opening(name))} />
-  ) : (
-    topic !== undefined && (
-      <TopicDetail
-        key={topic}
-        topic={topic}
-        listed={all.find((one) => one.topic === topic)}
-        onClose={close}
-      />
-    )
-  );
-  const footer = rows.length > 0 && (
-    <>
-      <span>{plural(rows.length, 'topic')}</span>
-      <span>
-        {plural(
-          rows.reduce((sum, one) => sum + one.partitions, 0),
-          'partition',
-        )}
-      </span>
-      {readers.error && !isNetworkError(readers.error) && (
-        <span>The lag is not current: {readers.error.message}</span>
-      )}
-      {readers.data?.isComplete === false && <span>The lag of some groups is missing.</span>}
-    </>
-  );
+
   return (
-    <Page title="Topics" toolbar={toolbar} detail={detail} footer={footer}>
-      <Loaded read={read}>
+    <Page
+      title="Topics"
+      toolbar={
+        <Toolbar filter={filter} problemCount={unhealthyTopics.length} firstMatch={rows[0]} />
+      }
+      detail={renderPane(topics)}
+      footer={rows.length > 0 && <Footer rows={rows} readersRead={readersRead} />}
+    >
+      <Loaded read={topicsRead}>
         {({ failures }) => (
           <>
             {failures.map(({ nodeId, error }) => (
@@ -123,18 +79,18 @@ export default function Topics() {
                 <strong>Statistics from node {nodeId} are missing.</strong> {error}
               </Notice>
             ))}
-            {offered.length === 0 && !onlyProblems ? (
+            {listedTopics.length === 0 && !onlyProblems ? (
               <NoTopics />
             ) : (
               <Table
                 label="Topics"
-                columns={columnsFor(readers.data, all[0]?.counted.countedBy !== null)}
+                columns={buildColumns(topics, readersRead.data)}
                 rows={rows}
-                keyOf={(one) => one.topic}
-                selected={topic}
-                onOpen={(one) => setParams(opening(one.topic))}
+                keyOf={(row) => row.topic}
+                selected={param('topic')}
+                onOpen={(row) => selectTopic(row.topic)}
                 sortParam="sort"
-                empty={`None of the ${plural(offered.length, 'topic')} matches the search.`}
+                empty={`None of the ${plural(listedTopics.length, 'topic')} matches the search.`}
               />
             )}
           </>
@@ -144,44 +100,129 @@ export default function Topics() {
   );
 }
 
-const NoTopics = () => (
-  <Empty title="No topics yet">
-    <p>Point a client at this address:</p>
-    <Code text={info().bootstrapServers} label="Copy the address" />
-    <p>Or create a topic and write to it from a terminal:</p>
-    <Code
-      label="Copy the commands"
-      text={[
-        ['topics', 'create', 'orders'],
-        ['produce', 'orders', 'hello'],
-      ]
-        .map((args) => `npx ${ottlaCommand(args)}`)
-        .join('\n')}
-    />
-  </Empty>
-);
+function readFilterFromUrl(): TopicFilter {
+  return {
+    search: param('search') ?? '',
+    showsInternal: param('internal') === 'true',
+    onlyProblems: param('withProblems') === 'true',
+  };
+}
 
-function columnsFor(readers: Readers | undefined, hasTraffic: boolean): (Column<Topic> | false)[] {
-  const worstOf = ({ topic }: Topic) => readers?.byTopic.get(topic)?.[0];
-  const numeric = { isNumber: true, isOptional: true };
-  const bytesColumn = (title: string, name: 'bytesIn' | 'bytesOut'): Column<Topic> => ({
-    ...numeric,
-    title,
-    width: 110,
-    cell: ({ rates }) => <Rate value={rates[name]} format={formatBytes} />,
-    sortBy: ({ rates }) => rates[name] ?? null,
-  });
-  return [
+function isUnhealthy({ offline, underReplicated }: Topic): boolean {
+  return offline > 0 || underReplicated > 0;
+}
+
+function searchTopics(topics: readonly Topic[], search: string): Topic[] {
+  const searchTerm = search.trim().toLowerCase();
+  return topics.filter(({ topic }) => topic.toLowerCase().includes(searchTerm));
+}
+
+/** Returns the URL parameters that select a topic and close any open form or setting. */
+function buildSelectionParams(topic: string | undefined): Params {
+  return { topic, do: undefined, setting: undefined };
+}
+
+function selectTopic(topic: string | undefined): void {
+  setParams(buildSelectionParams(topic));
+}
+
+/** Returns the pane that the URL asks for, or undefined if the list has the page to itself. */
+function renderPane(topics: readonly Topic[]) {
+  const closePane = () => selectTopic(undefined);
+  if (param('do') === 'create' && !info().isReadOnly) {
+    return <CreateTopicPane onClose={closePane} onCreated={selectTopic} />;
+  }
+
+  const topic = param('topic');
+  if (topic === undefined) return undefined;
+  const listRow = topics.find((row) => row.topic === topic);
+  return <TopicDetail key={topic} topic={topic} listRow={listRow} onClose={closePane} />;
+}
+
+interface ToolbarProps {
+  filter: TopicFilter;
+  problemCount: number;
+  /** The topic that Enter in the search box opens. */
+  firstMatch: Topic | undefined;
+}
+
+function Toolbar({ filter, problemCount, firstMatch }: ToolbarProps) {
+  const openCreatePane = () => setParams({ ...buildSelectionParams(undefined), do: 'create' });
+  const openFirstMatch = () => {
+    if (firstMatch !== undefined) selectTopic(firstMatch.topic);
+  };
+
+  return (
+    <>
+      <Search
+        label="Search topics"
+        value={filter.search}
+        onInput={(text) => setParams({ search: text || undefined }, { replace: true })}
+        onEnter={openFirstMatch}
+      />
+      <Checkbox
+        label="Internal topics"
+        value={filter.showsInternal}
+        onChange={(internal) => setParams({ internal })}
+      />
+      {(problemCount > 0 || filter.onlyProblems) && (
+        <Checkbox
+          label={`Only with problems (${formatNumber(problemCount)})`}
+          value={filter.onlyProblems}
+          onChange={(withProblems) => setParams({ withProblems })}
+        />
+      )}
+      <span class="spacer" />
+      <IfWritable>
+        <Button icon="plus" onClick={openCreatePane}>
+          New topic
+        </Button>
+      </IfWritable>
+    </>
+  );
+}
+
+interface FooterProps {
+  rows: readonly Topic[];
+  readersRead: Read<Readers>;
+}
+
+function Footer({ rows, readersRead }: FooterProps) {
+  const { data: readers, error } = readersRead;
+  const partitionCount = rows.reduce((sum, row) => sum + row.partitions, 0);
+  return (
+    <>
+      <span>{plural(rows.length, 'topic')}</span>
+      <span>{plural(partitionCount, 'partition')}</span>
+      {error && !isNetworkError(error) && <span>The lag is not current: {error.message}</span>}
+      {readers?.isComplete === false && <span>The lag of some groups is missing.</span>}
+    </>
+  );
+}
+
+function NoTopics() {
+  const createCommand = ottlaCommand(['topics', 'create', 'orders']);
+  const produceCommand = ottlaCommand(['produce', 'orders', 'hello']);
+  return (
+    <Empty title="No topics yet">
+      <p>Point a client at this address:</p>
+      <Code text={info().bootstrapServers} label="Copy the address" />
+      <p>Or create a topic and write to it from a terminal:</p>
+      <Code label="Copy the commands" text={`npx ${createCommand}\nnpx ${produceCommand}`} />
+    </Empty>
+  );
+}
+
+const OPTIONAL_NUMBER = { isNumber: true, isOptional: true };
+
+function buildColumns(topics: readonly Topic[], readers: Readers | undefined): Column<Topic>[] {
+  // Only ottla's brokers count traffic. All topics of a response agree in this.
+  const hasTraffic = topics[0]?.countedBy !== null;
+  const columns: Column<Topic>[] = [
     {
       title: 'Topic',
       minWidth: 240,
-      cell: (one) => (
-        <span class="cell">
-          <NameLink text={one.topic} to={hrefWith(opening(one.topic))} />
-          {one.isInternal && <Badge>internal</Badge>}
-          <Health {...one} />
-        </span>
-      ),
+      cell: (row) => <NameCell row={row} />,
       sortBy: ({ topic }) => topic,
     },
     {
@@ -189,33 +230,21 @@ function columnsFor(readers: Readers | undefined, hasTraffic: boolean): (Column<
       hint: 'The record count of a small topic, or the number of offsets of a large one',
       width: 150,
       isNumber: true,
-      cell: (topic) => <Messages {...topic} />,
+      cell: (row) => <MessageCount {...row} />,
       sortBy: ({ messages, offsets }) => messages ?? offsets,
     },
     {
-      ...numeric,
+      ...OPTIONAL_NUMBER,
       title: 'Unread',
       hint: 'The unread records of the group that is furthest behind',
       width: 170,
-      cell(one) {
-        const worst = worstOf(one);
-        if (worst === undefined) return readers?.isComplete ? <None /> : readers && <Unknown />;
-        return (
-          <span class="cell">
-            <Sparkline points={readers?.trends.get(one.topic)} />
-            <Amount value={worst.unread} />
-          </span>
-        );
-      },
-      sortBy(one) {
-        const worst = worstOf(one);
-        return worst ? behind(worst) : null;
-      },
+      cell: ({ topic }) => readers && <UnreadCell topic={topic} readers={readers} />,
+      sortBy: ({ topic }) => getUnreadCount(findSlowestReader(readers, topic)),
     },
     {
-      ...numeric,
+      ...OPTIONAL_NUMBER,
       title: 'Rate',
-      hint: `New ${hasTraffic ? 'messages' : 'offsets'} per second`,
+      hint: hasTraffic ? 'New messages per second' : 'New offsets per second',
       width: 136,
       cell: ({ rates, trend }) => (
         <span class="cell">
@@ -226,7 +255,7 @@ function columnsFor(readers: Readers | undefined, hasTraffic: boolean): (Column<
       sortBy: ({ rates }) => rates.messagesIn ?? null,
     },
     {
-      ...numeric,
+      ...OPTIONAL_NUMBER,
       title: 'Size',
       hint: 'Excludes the replicas on followers',
       width: 96,
@@ -234,20 +263,65 @@ function columnsFor(readers: Readers | undefined, hasTraffic: boolean): (Column<
       sortBy: ({ bytes }) => bytes,
     },
     {
-      ...numeric,
+      ...OPTIONAL_NUMBER,
       title: 'Partitions',
       width: 96,
       cell: ({ partitions }) => <Num value={partitions} />,
       sortBy: ({ partitions }) => partitions,
     },
     {
-      ...numeric,
+      ...OPTIONAL_NUMBER,
       title: 'Replicas',
       width: 88,
       cell: ({ replicas }) => <Num value={replicas} />,
       sortBy: ({ replicas }) => replicas,
     },
-    hasTraffic && bytesColumn('Written', 'bytesIn'),
-    hasTraffic && bytesColumn('Read', 'bytesOut'),
   ];
+  if (hasTraffic) {
+    columns.push(
+      buildByteRateColumn('Written', 'bytesIn'),
+      buildByteRateColumn('Read', 'bytesOut'),
+    );
+  }
+  return columns;
+}
+
+function buildByteRateColumn(title: string, counter: 'bytesIn' | 'bytesOut'): Column<Topic> {
+  return {
+    ...OPTIONAL_NUMBER,
+    title,
+    width: 110,
+    cell: ({ rates }) => <Rate value={rates[counter]} format={formatBytes} />,
+    sortBy: ({ rates }) => rates[counter] ?? null,
+  };
+}
+
+function NameCell({ row }: { row: Topic }) {
+  return (
+    <span class="cell">
+      <NameLink text={row.topic} to={hrefWith(buildSelectionParams(row.topic))} />
+      {row.isInternal && <Badge>internal</Badge>}
+      <HealthBadge {...row} />
+    </span>
+  );
+}
+
+interface UnreadCellProps {
+  topic: string;
+  readers: Readers;
+}
+
+function UnreadCell({ topic, readers }: UnreadCellProps) {
+  const slowestReader = findSlowestReader(readers, topic);
+  if (slowestReader === undefined) return readers.isComplete ? <None /> : <Unknown />;
+  return (
+    <span class="cell">
+      <Sparkline points={readers.trends.get(topic)} />
+      <Amount value={slowestReader.unread} />
+    </span>
+  );
+}
+
+function findSlowestReader(readers: Readers | undefined, topic: string): Reader | undefined {
+  return readers?.byTopic.get(topic)?.[0];
 }

@@ -1,4 +1,7 @@
-/** The settings of a topic. One of them can be open, with its documentation and a form. */
+/**
+ * The Settings tab of a topic. The URL parameter `setting` names the expanded row, which shows the
+ * setting's documentation and a form to change it.
+ */
 import { useState } from 'preact/hooks';
 import type { topicSettings } from '../../../src/tools/console/topics/detail';
 import { post, type ResponseOf } from '../../lib/api';
@@ -20,17 +23,23 @@ import {
 
 type Setting = ResponseOf<typeof topicSettings>[number];
 
-const SOURCES: Partial<Record<Setting['source'], string>> = {
+const SOURCE_LABELS: Partial<Record<Setting['source'], string>> = {
   topic: 'this topic',
   broker: 'broker',
   'all-brokers': 'all brokers',
   startup: 'broker',
 };
 const MAX_INT64 = '9223372036854775807';
-const isOwn = ({ source }: Setting) => source === 'topic';
+/** Fewer milliseconds or bytes than this are readable without a larger unit. */
+const MIN_VALUE_TO_HUMANIZE = 1000;
+/** A change to one of these settings can delete existing messages. */
+const CLEANUP_SETTINGS = ['retention.ms', 'retention.bytes', 'cleanup.policy'];
+/** Matches HTML tags, which Kafka's documentation has, and the backticks of ottla's Markdown. */
+const MARKUP = /<\/?[a-z][^>]*>|`/g;
 
+/** A searchable list of all settings. Those that the topic overrides come first. */
 export function Settings({ topic }: { topic: string }) {
-  const read = useRead<Setting[]>('/topics/settings', { topic });
+  const settingsRead = useRead<Setting[]>('/topics/settings', { topic });
   const search = param('searchSettings') ?? '';
   return (
     <>
@@ -41,68 +50,63 @@ export function Settings({ topic }: { topic: string }) {
           onInput={(text) => setParams({ searchSettings: text || undefined }, { replace: true })}
         />
       </div>
-      <Loaded read={read}>
-        {(all) => {
-          const shown = all.filter(({ name }) => name.includes(search.trim().toLowerCase()));
-          if (shown.length === 0)
-            return <p class="muted">None of the {all.length} settings matches the search.</p>;
-          return (
-            <ul class="topic-settings" aria-label="Settings">
-              {shown
-                .sort((one, other) => Number(isOwn(other)) - Number(isOwn(one)))
-                .map((setting) => (
-                  <Row key={setting.name} topic={topic} setting={setting} />
-                ))}
-            </ul>
-          );
-        }}
+      <Loaded read={settingsRead}>
+        {(settings) => <SettingList topic={topic} settings={settings} search={search} />}
       </Loaded>
     </>
   );
 }
 
-function Row({ topic, setting }: { topic: string; setting: Setting }) {
-  const { name, value, source, documentation, defaultValue, inherited, isSensitive } = setting;
-  const isOpen = param('setting') === name;
+interface SettingListProps {
+  topic: string;
+  settings: readonly Setting[];
+  search: string;
+}
+
+function SettingList({ topic, settings, search }: SettingListProps) {
+  const searchTerm = search.trim().toLowerCase();
+  const matches = settings.filter(({ name }) => name.includes(searchTerm));
+  if (matches.length === 0) {
+    return <p class="muted">None of the {settings.length} settings matches the search.</p>;
+  }
+
+  const overrides = matches.filter(isOverride);
+  const inheritedSettings = matches.filter((setting) => !isOverride(setting));
+  return (
+    <ul class="topic-settings" aria-label="Settings">
+      {[...overrides, ...inheritedSettings].map((setting) => (
+        <SettingRow key={setting.name} topic={topic} setting={setting} />
+      ))}
+    </ul>
+  );
+}
+
+interface SettingProps {
+  topic: string;
+  setting: Setting;
+}
+
+function SettingRow({ topic, setting }: SettingProps) {
+  const { name, value, source, isSensitive } = setting;
+  const isExpanded = param('setting') === name;
+  const toggle = () => setParams({ setting: isExpanded ? undefined : name });
+  const sourceTone = isOverride(setting) ? 'accent' : 'neutral';
+  const placeholder = isSensitive ? 'hidden' : 'not set';
+
   return (
     <li>
-      <button
-        type="button"
-        aria-expanded={isOpen}
-        onClick={() => setParams({ setting: !isOpen && name })}
-      >
+      <button type="button" aria-expanded={isExpanded} onClick={toggle}>
         <Name text={name} />
-        {source !== 'default' && (
-          <Badge tone={isOwn(setting) ? 'accent' : 'neutral'}>{SOURCES[source] ?? source}</Badge>
-        )}
+        {source !== 'default' && <Badge tone={sourceTone}>{SOURCE_LABELS[source] ?? source}</Badge>}
         <span class="spacer" />
-        <span class="topic-setting-meaning">{meaningOf(name, value)}</span>
-        {value === null ? (
-          <span class="muted">{isSensitive ? 'hidden' : 'not set'}</span>
-        ) : (
-          <Name text={value} />
-        )}
+        <span class="topic-setting-meaning">{humanizeValue(name, value)}</span>
+        {value === null ? <span class="muted">{placeholder}</span> : <Name text={value} />}
       </button>
-      {isOpen && (
+      {isExpanded && (
         <div class="stack">
-          <p>
-            {withoutMarkup(documentation ?? '')}{' '}
-            <span class="muted">
-              {defaultValue !== null && (
-                <>
-                  The default is <code>{visible(defaultValue) || 'empty'}</code>.{' '}
-                </>
-              )}
-              {inherited && (
-                <>
-                  The broker has{' '}
-                  <code>{visible(`${inherited.name}=${inherited.value ?? ''}`)}</code>.
-                </>
-              )}
-            </span>
-          </p>
+          <Documentation setting={setting} />
           <IfWritable>
-            <Change topic={topic} setting={setting} />
+            <SettingForm topic={topic} setting={setting} />
           </IfWritable>
         </div>
       )}
@@ -110,64 +114,104 @@ function Row({ topic, setting }: { topic: string; setting: Setting }) {
   );
 }
 
-/** Apache Kafka writes its documentation in HTML, and ottla in Markdown. */
-const withoutMarkup = (text: string): string =>
-  visible(text.replace(/<\/?[a-z][^>]*>|`/g, ''), { keepLines: true });
-
-/** For example `7 d` for 604800000 milliseconds. */
-function meaningOf(name: string, value: string | null): string | undefined {
-  const format = name.endsWith('.ms') ? formatDuration : name.endsWith('.bytes') && formatBytes;
-  if (!format) return undefined;
-  if (value === MAX_INT64 || (value === '-1' && name.startsWith('retention.'))) return 'no limit';
-  return Number(value) >= 1000 ? format(Number(value)) : undefined;
+function Documentation({ setting }: { setting: Setting }) {
+  const { documentation, defaultValue, inherited } = setting;
+  const plainText = documentation?.replace(MARKUP, '') ?? '';
+  return (
+    <p>
+      {visible(plainText, { keepLines: true })}{' '}
+      <span class="muted">
+        {defaultValue !== null && (
+          <>
+            The default is <code>{visible(defaultValue) || 'empty'}</code>.{' '}
+          </>
+        )}
+        {inherited && (
+          <>
+            The broker has <code>{visible(`${inherited.name}=${inherited.value ?? ''}`)}</code>.
+          </>
+        )}
+      </span>
+    </p>
+  );
 }
 
-function Change({ topic, setting }: { topic: string; setting: Setting }) {
+function SettingForm({ topic, setting }: SettingProps) {
   const { name } = setting;
-  const [value, setValue] = useState(setting.value ?? '');
-  const [inherits, setInherits] = useState(false);
+  const [text, setText] = useState(setting.value ?? '');
+  const [isReset, setReset] = useState(false);
+
+  const newValue = isReset ? null : text;
+  const warning = describeDataLoss(setting, newValue);
+  const commandArgs = isReset
+    ? ['configs', 'delete', 'topic', topic, name]
+    : ['configs', 'set', 'topic', topic, `${name}=${text}`];
+
   const close = () => setParams({ setting: undefined });
   const save = async () => {
-    await post('/topics/change-setting', { topic, name, value: inherits ? null : value });
+    await post('/topics/change-setting', { topic, name, value: newValue });
     announce(`Changed ${name} of ${topic}.`);
     close();
   };
-  const args = inherits
-    ? ['delete', 'topic', topic, name]
-    : ['set', 'topic', topic, `${name}=${value}`];
-  const effect = lossFrom(setting, inherits ? undefined : value);
+
   return (
     <Form
       submit="Save"
       onSubmit={save}
       onCancel={close}
-      effect={effect}
-      isDestructive={effect !== undefined}
-      command={ottlaCommand(['configs', ...args])}
+      effect={warning}
+      isDestructive={warning !== undefined}
+      command={ottlaCommand(commandArgs)}
     >
-      {!inherits && (
-        <TextField label="Value" value={value} onInput={setValue} hint={meaningOf(name, value)} />
+      {!isReset && (
+        <TextField label="Value" value={text} onInput={setText} hint={humanizeValue(name, text)} />
       )}
-      {isOwn(setting) && (
-        <Checkbox label="Reset to the broker's value" value={inherits} onChange={setInherits} />
+      {isOverride(setting) && (
+        <Checkbox label="Reset to the broker's value" value={isReset} onChange={setReset} />
       )}
     </Form>
   );
 }
 
-/** Warns if a change can delete messages. `next` is undefined for the value of the broker. */
-function lossFrom({ name, value }: Setting, next: string | undefined): string | undefined {
-  if (!['retention.ms', 'retention.bytes', 'cleanup.policy'].includes(name) || next === value)
-    return undefined;
-  if (next === undefined) return "The broker's value may delete messages that the topic keeps now.";
-  if (name === 'cleanup.policy')
+function isOverride({ source }: Setting): boolean {
+  return source === 'topic';
+}
+
+/** Restates a duration or size, such as `7 d` for 604800000. Returns undefined for other values. */
+function humanizeValue(name: string, value: string | null): string | undefined {
+  const isDuration = name.endsWith('.ms');
+  if (!isDuration && !name.endsWith('.bytes')) return undefined;
+  if (value === MAX_INT64 || (value === '-1' && name.startsWith('retention.'))) return 'no limit';
+
+  const amount = Number(value);
+  if (Number.isNaN(amount) || amount < MIN_VALUE_TO_HUMANIZE) return undefined;
+  return isDuration ? formatDuration(amount) : formatBytes(amount);
+}
+
+/** Returns a warning if the change can delete messages. Null stands for the broker's value. */
+function describeDataLoss({ name, value }: Setting, newValue: string | null): string | undefined {
+  if (!CLEANUP_SETTINGS.includes(name)) return undefined;
+  if (newValue === null) return "The broker's value may delete messages that the topic keeps now.";
+  if (newValue === value) return undefined;
+  if (name === 'cleanup.policy') {
     return 'The new policy also applies to existing messages, and may delete some.';
-  const limit = Number(next || Number.NaN);
-  const isLower = limit >= 0 && (Number(value) < 0 || limit < Number(value));
-  if (!isLower) return undefined;
-  const lost =
-    name === 'retention.ms'
-      ? `messages that are older than ${formatDuration(limit)}`
-      : `the oldest messages of partitions above ${formatBytes(limit)}`;
-  return `Unless the topic is only compacted, this deletes ${lost}.`;
+  }
+
+  const newLimit = Number(newValue);
+  if (newValue === '' || !isStricterLimit(newLimit, Number(value))) return undefined;
+  if (name === 'retention.ms') {
+    return (
+      'Unless the topic is only compacted, this deletes messages that are older than ' +
+      `${formatDuration(newLimit)}.`
+    );
+  }
+  return (
+    'Unless the topic is only compacted, this deletes the oldest messages of partitions above ' +
+    `${formatBytes(newLimit)}.`
+  );
+}
+
+/** Compares two retention limits. A negative limit means unlimited. */
+function isStricterLimit(newLimit: number, oldLimit: number): boolean {
+  return newLimit >= 0 && (oldLimit < 0 || newLimit < oldLimit);
 }

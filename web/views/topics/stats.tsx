@@ -1,39 +1,50 @@
 /** The statistics that both the list and the detail of a topic show. */
 import { formatNumber, formatRounded } from '../../lib/format';
 import { Badge, Num, Unknown } from '../../ui';
-import type { Topic } from './data';
+import type { RatePerSecond, Topic } from './data';
 
-const WHY_OFFSETS =
+const OFFSETS_HINT =
   'The records were not counted. There may be fewer, because transaction markers and the gaps ' +
   'of compaction have offsets too.';
 
-export const Messages = ({ messages, offsets }: Pick<Topic, 'messages' | 'offsets'>) =>
-  messages === null && offsets !== null ? (
-    <span title={WHY_OFFSETS}>
+/** The size of a topic or partition. A count is null if it is unknown. */
+export type Counts = Pick<Topic, 'messages' | 'offsets'>;
+
+/** The number of messages or, if the server has not counted them, the number of offsets. */
+export function MessageCount({ messages, offsets }: Counts) {
+  if (messages !== null || offsets === null) return <Num value={messages} />;
+  return (
+    <span title={OFFSETS_HINT}>
       <Num value={offsets} />
       <span class="muted"> offsets</span>
     </span>
-  ) : (
-    <Num value={messages} />
   );
+}
 
 interface RateProps {
-  value: number | null | undefined;
+  value: RatePerSecond;
+  /** Formats the amount before `/s`. The default is a rounded number. */
   format?: (value: number) => string;
 }
 
+/** A rate per second, or a placeholder while it is unknown or still being measured. */
 export function Rate({ value, format = formatRounded }: RateProps) {
   if (value === null) return <Unknown />;
-  if (value === undefined)
+  if (value === undefined) {
     return (
       <span class="muted" title="A rate needs two measurements.">
         …
       </span>
     );
+  }
   return <span class={value === 0 ? 'number muted' : 'number'}>{format(value)}/s</span>;
 }
 
-export function Health({ offline, underReplicated }: Pick<Topic, 'offline' | 'underReplicated'>) {
+/** Counts offline partitions, or else under-replicated ones. A healthy topic has no badge. */
+export function HealthBadge({
+  offline,
+  underReplicated,
+}: Pick<Topic, 'offline' | 'underReplicated'>) {
   if (offline > 0) return <Badge tone="danger">{formatNumber(offline)} offline</Badge>;
   if (underReplicated === 0) return null;
   return <Badge tone="warning">{formatNumber(underReplicated)} under-replicated</Badge>;
