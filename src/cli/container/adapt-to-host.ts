@@ -1,6 +1,6 @@
 /**
- * Adapts settings that were written for a container. Without one, its host name does not exist, no
- * port is published under another number, and its volume is missing.
+ * Adapts settings that were written for a container to a node that runs directly on this machine.
+ * Here the container's host name does not exist, Docker maps no ports, and volumes are missing.
  */
 
 import { accessSync, constants, existsSync } from 'node:fs';
@@ -26,10 +26,11 @@ import { listensOnPort } from './listeners';
 export async function adaptToHost(plan: NodePlan, log: Logger): Promise<NodePlan> {
   await warnOfClosedPorts(plan, log);
   if (hasOtherNodes(plan)) {
-    await warnOfUnknownControllers(plan, log);
+    await warnOfUnresolvedControllers(plan, log);
     return plan;
   }
 
+  // A node whose only bootstrap controller is the node itself has no cluster to join.
   const [controller] = plan.bootstrapServers;
   const isOwnController = controller !== undefined && (await isOwnAddress(controller, plan));
   const bootstrapServers = isOwnController ? [] : plan.bootstrapServers;
@@ -46,14 +47,15 @@ async function adaptListener(
 ): Promise<Endpoint> {
   const canListen = isWildcardAddress(host) || isLoopback(host) || (await isThisMachine(host));
   // An advertised loopback address has the port that Docker would publish, so clients use that one.
-  const published = plan.advertised.find(
+  const publishedEndpoint = plan.advertised.find(
     (endpoint) => endpoint.name === name && isLoopback(endpoint.host),
   );
-  const canUsePublishedPort = published !== undefined && !listensOnPort(plan, published.port);
+  const canUsePublishedPort =
+    publishedEndpoint !== undefined && !listensOnPort(plan, publishedEndpoint.port);
 
   const address = {
     host: canListen ? host : 'localhost',
-    port: canUsePublishedPort ? published.port : port,
+    port: canUsePublishedPort ? publishedEndpoint.port : port,
   };
   if (address.host !== host || address.port !== port) {
     log.info('listener uses a different address than in a container', {
@@ -69,7 +71,7 @@ function dropUnusableDirs(plan: NodePlan, log: Logger): NodePlan {
   const unusableSettings: string[] = [];
   for (const setting of ['log.dirs', 'log.dir', 'metadata.log.dir']) {
     const dirs = splitList(properties.get(setting));
-    if (dirs.every((dir) => existsSync(dir) || canCreate(resolve(dir)))) continue;
+    if (dirs.every((dir) => existsSync(dir) || canCreateDir(resolve(dir)))) continue;
     log.warn('setting is ignored, because this user cannot create the directory', {
       setting,
       dirs,
@@ -87,11 +89,11 @@ export async function isOwnAddress({ host, port }: Address, plan: NodePlan): Pro
 
   // A node that joins a cluster has a name at which the others reach it. If this node has none, a
   // host that does not resolve is taken to be the name of its container.
-  const hasName = nodeHosts.some((name) => !isWildcardAddress(name) && !isLoopback(name));
-  return !hasName && (await addressesOf(host)).length === 0;
+  const hasOwnHostName = nodeHosts.some((name) => !isWildcardAddress(name) && !isLoopback(name));
+  return !hasOwnHostName && (await addressesOf(host)).length === 0;
 }
 
-async function warnOfUnknownControllers(plan: NodePlan, log: Logger): Promise<void> {
+async function warnOfUnresolvedControllers(plan: NodePlan, log: Logger): Promise<void> {
   const hosts = [...plan.voters, ...plan.bootstrapServers].map(({ host }) => host);
   const addresses = await Promise.all(hosts.map(addressesOf));
   const unresolvedHosts = hosts.filter((_host, index) => addresses[index]?.length === 0);
@@ -101,9 +103,9 @@ async function warnOfUnknownControllers(plan: NodePlan, log: Logger): Promise<vo
   log.warn('controller host names do not resolve', { hosts: unresolvedHosts, fix });
 }
 
-function canCreate(dir: string): boolean {
+function canCreateDir(dir: string): boolean {
   const parent = dirname(dir);
-  if (parent !== dir && !existsSync(parent)) return canCreate(parent);
+  if (parent !== dir && !existsSync(parent)) return canCreateDir(parent);
   try {
     accessSync(parent, constants.W_OK);
     return true;

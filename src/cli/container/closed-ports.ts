@@ -21,6 +21,7 @@ export async function warnOfClosedPorts(plan: NodePlan, log: Logger): Promise<vo
     if (listenerPort === undefined || listenerPort === 0 || port === 0) continue;
     if (listensOnPort(plan, port) || isLoopback(host)) continue;
 
+    // In `advertised.listeners`, an empty host stands for the name of this machine.
     const isOwnHost = host === '' || (await isThisMachine(host));
     if (!isOwnHost) continue;
     log.warn('the node advertises a port on which it does not listen', {

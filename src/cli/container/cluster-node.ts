@@ -23,6 +23,7 @@ const BOOTSTRAP_WAIT_MS = 2_000;
 
 /** Defaults for a node whose container can be replaced, and can start long before the others. */
 export const CLUSTER_DEFAULTS: Properties = new Map([
+  // A new container has lost its data, and copies the partitions from their other replicas.
   ['ottla.lost.log.dirs', 'replicated'],
   ['ottla.internal.topics.fit.cluster', 'true'],
 ]);
@@ -38,22 +39,22 @@ export async function prepareClusterNode(
   nodeProperties: Properties,
   initialControllers: string | undefined,
   platform: Platform,
-  localHost: () => string,
+  getLocalHost: () => string,
 ): Promise<Properties> {
   const properties = new Map([...CLUSTER_DEFAULTS, ...nodeProperties]);
   const settings = new Settings(properties);
-  const isDynamic = settings.get('controller.quorum.voters').length === 0;
-  if (!isDynamic || !settings.hasRole('controller')) return properties;
+  const hasDynamicQuorum = settings.get('controller.quorum.voters').length === 0;
+  if (!hasDynamicQuorum || !settings.hasRole('controller')) return properties;
 
-  const { metadata } = logDirs(platform.disk, settings);
-  const isFormatted = readMetaProperties(platform.disk, metadata) !== undefined;
+  const metadataDir = logDirs(platform.disk, settings).metadata;
+  const isFormatted = readMetaProperties(platform.disk, metadataDir) !== undefined;
   if (!isFormatted) {
-    const controllerListener = readListeners(settings, localHost).find(
+    const controllerListener = readListeners(settings, getLocalHost).find(
       (listener) => listener.isForControllers,
     );
     const initialVoters: InitialVoters = initialControllers
       ? { kind: 'initial', controllers: parseInitialControllers(initialControllers) }
-      : await bootstrapOrJoin(settings, controllerListener?.advertised.port, platform);
+      : await waitToBootstrapOrJoin(settings, controllerListener?.advertised.port, platform);
     await formatController(platform, settings, initialVoters);
   }
 
@@ -66,24 +67,28 @@ export async function prepareClusterNode(
  * the first bootstrap server, a new controller opens its port only after another one has. So if the
  * first finds an open port, the cluster exists already, and only this container is new.
  */
-async function bootstrapOrJoin(
+async function waitToBootstrapOrJoin(
   settings: Settings,
   ownPort: number | undefined,
   { clock, log }: Platform,
 ): Promise<InitialVoters> {
   const servers = bootstrapServers(settings);
+  // Without bootstrap servers, this controller is the first. Port 0 is only a placeholder for
+  // invalid settings, in which a controller has no listener.
   const firstServer = servers[0] ?? { host: 'localhost', port: ownPort ?? 0 };
-  const isFirst = firstServer.port === ownPort && (await isThisMachine(firstServer.host));
-  const peers = isFirst ? servers.slice(1) : servers;
+  const isFirstServer = firstServer.port === ownPort && (await isThisMachine(firstServer.host));
+  const peers = isFirstServer ? servers.slice(1) : servers;
 
   const startMs = clock.monotonicMs();
   for (;;) {
     const probeResults = await Promise.all(peers.map(isPortOpen));
     if (probeResults.includes(true)) return { kind: 'none' };
 
-    const hasWaited = clock.monotonicMs() - startMs > BOOTSTRAP_WAIT_MS;
-    if (isFirst && (hasWaited || peers.length === 0)) return { kind: 'standalone', ...firstServer };
-    if (hasWaited) log.recurring('warn', 'waiting for the first controller', { ...firstServer });
+    const isWaitOver = clock.monotonicMs() - startMs > BOOTSTRAP_WAIT_MS;
+    if (isFirstServer && (isWaitOver || peers.length === 0)) {
+      return { kind: 'standalone', ...firstServer };
+    }
+    if (isWaitOver) log.recurring('warn', 'waiting for the first controller', { ...firstServer });
     await clock.sleep(RETRY_MS);
   }
 }

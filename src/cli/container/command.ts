@@ -7,16 +7,9 @@ import { rmSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { chunksOf } from '../../base/chunks-of';
 import type { KafkaNode } from '../../broker/node';
-import {
-  hasOtherNodes,
-  hasTlsListener,
-  planOf,
-  toSettings,
-  withDefaults,
-} from '../../broker/plan/node-plan';
+import { hasOtherNodes, planOf, toSettings, withDefaults } from '../../broker/plan/node-plan';
 import { workerFile } from '../../broker/worker-file';
 import { startAndKeepAlive } from '../../platform/clock/keep-alive';
-import { localHost } from '../../platform/network/local-host';
 import { nodePlatform } from '../../platform/node';
 import type { Logger, Platform } from '../../platform/platform';
 import type { Address } from '../../settings/listeners';
@@ -33,10 +26,11 @@ import { completeNode } from './complete-node';
 import type { Container, Variables } from './container';
 import {
   formatHttpLines,
-  openContainerPort,
+  openHttpPortIfEnabled,
   planRegistries,
   toRegistrySettings,
 } from './http-port';
+import { getDefaultAdvertisedHost } from './listeners';
 import {
   formatReadyLines,
   ignoreWriteErrors,
@@ -46,13 +40,13 @@ import {
 } from './log-lines';
 import { isRegistry } from './registry/settings';
 import { resolveCommandVariables, runInitScripts } from './scripts';
-import { createTopics, createTopicsLater, dropReplicationFactors } from './topics';
+import { dropReplicationFactors, retryPendingTopics, tryCreateTopics } from './topics';
 import { type NodeSetup, type ReadyNode, startInTopology } from './topology';
 import { translate } from './translate';
 import { variablesAsSettings } from './variables';
 import { explainVolume } from './volumes';
 import { substituteCommand } from './zookeeper/command';
-import { isZooKeeper } from './zookeeper/role';
+import { isZooKeeper } from './zookeeper/config';
 
 const USAGE_LINE = 'ottla container [FILE.properties] [--override key=value …] [--write FILE]';
 
@@ -151,11 +145,12 @@ function readNodeSetup(
   // Startup does not wait for DNS.
   void warnOfClosedPorts(plan, log);
 
-  const isBroker =
+  // ZooKeeper's images have none of these, so each shows that the container is meant as a broker.
+  const isKnownBroker =
     args.propertiesFile !== undefined ||
     plan.topics.length > 0 ||
     Boolean(variables.OTTLA_PUBLISHED_PORT);
-  return { zookeeper, isZooKeeperSecured, isBroker, userPlan: plan, platform };
+  return { zookeeper, isZooKeeperSecured, isKnownBroker, userPlan: plan, platform };
 }
 
 function hasControlPort({ OTTLA_CONTROL_PORT: port = '' }: Variables): boolean {
@@ -163,11 +158,12 @@ function hasControlPort({ OTTLA_CONTROL_PORT: port = '' }: Variables): boolean {
   return port !== '' && !port.includes(':');
 }
 
-/** Loads the test helpers only here, so that other containers start faster. */
+/** Starts the node with a control port for tests. Such a node serves at most one registry. */
 function startWithHelpers(
   setup: NodeSetup,
   [registryAddress]: readonly Address[],
 ): Promise<ReadyNode> {
+  // Loading the test helpers only here keeps other containers' startup fast.
   const { startWithControlPort }: typeof import('./control-port') = require('./control-port');
   const defaults = registryAddress === undefined ? [] : toRegistrySettings(registryAddress);
   return startWithControlPort({ ...setup, userPlan: withDefaults(setup.userPlan, defaults) });
@@ -180,12 +176,12 @@ async function startWithHttpPorts(
 ): Promise<ReadyNode> {
   const { userPlan, platform } = setup;
   const host = new NodeHost();
-  await openContainerPort(host, userPlan, platform);
+  await openHttpPortIfEnabled(host, userPlan, platform);
 
-  const container = await startInTopology({
+  const runningContainer = await startInTopology({
     ...setup,
     async start(nodeProperties) {
-      // Only now are the roles and the listeners known. With ZooKeeper, a node can restart.
+      // The registries open here, because they need the node's final roles and listeners.
       const registries = planRegistries(nodeProperties, registryAddresses);
       await host.openRegistries(...registries.map((properties) => ({ platform, properties })));
       return startWithTopics(host, nodeProperties, setup);
@@ -194,10 +190,10 @@ async function startWithHttpPorts(
   return {
     readyLines: [
       ...formatHttpLines(host),
-      ...formatReadyLines(container.node, planOf(container.properties)),
+      ...formatReadyLines(runningContainer.node, planOf(runningContainer.properties)),
     ],
-    failed: container.failed,
-    stop: (progress) => container.stop(progress),
+    failed: runningContainer.failed,
+    stop: (progress) => runningContainer.stop(progress),
   };
 }
 
@@ -217,13 +213,12 @@ async function startWithTopics(
   const node = await host.startNode({
     platform,
     properties,
-    // Certificates contain names, not the addresses that Docker chooses.
-    localHost: hasTlsListener(plan) ? hostname : localHost,
+    localHost: () => getDefaultAdvertisedHost(plan),
     beforeClients: async (startingNode) => {
-      pendingTopics = await createTopics(startingNode, pendingTopics, log);
+      pendingTopics = await tryCreateTopics(startingNode, pendingTopics, log);
     },
   });
-  void createTopicsLater(node, pendingTopics, platform);
+  void retryPendingTopics(node, pendingTopics, platform);
 
   const configuredId = properties.get('ottla.format.cluster.id');
   if (configuredId !== undefined && configuredId !== node.clusterId) {

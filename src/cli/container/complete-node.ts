@@ -56,8 +56,8 @@ function completeAdvertisedListeners(plan: NodePlan): NodePlan {
   if (plan.advertised.length === 0) {
     return withDefaults(plan, [['ottla.advertised.listeners.auto', 'true']]);
   }
-  // As in Kafka, an empty host means the name of the container. That works in all of its networks,
-  // unlike an IP address. But in Kubernetes, only the address of a pod works.
+  // As in Kafka, an empty host becomes the container's name, which works in all of its networks.
+  // In Kubernetes only the pod's IP address works, so the host stays empty for the node to fill in.
   if (process.env.KUBERNETES_SERVICE_HOST !== undefined) return plan;
   const advertised = plan.advertised.map((endpoint) => ({
     ...endpoint,
@@ -74,25 +74,29 @@ async function completeCombinedNode(
 ): Promise<NodePlan> {
   const [voter] = partialPlan.voters;
   const defaultId = hadZooKeeper ? FIRST_GENERATED_ID : 1;
-  const firstId = voter?.id ?? readStoredNodeId(partialPlan) ?? defaultId;
+  const nodeId = voter?.id ?? readStoredNodeId(partialPlan) ?? defaultId;
 
-  // With ZooKeeper, this name meant nothing, so a listener for clients can have it.
+  // In ZooKeeper mode, CONTROLLER was an ordinary name, which a listener for clients may have.
   const isNameTaken = hadZooKeeper && named(partialPlan.listeners, 'CONTROLLER') !== undefined;
   const controllerName = isNameTaken ? 'OTTLA_CONTROLLER' : 'CONTROLLER';
   const listeningPlan = withDefaultListener(partialPlan, { host: '', port: DEFAULT_KAFKA_PORT });
   const plan = withDefaults(listeningPlan, [['controller.listener.names', controllerName]]);
 
-  const [server] = plan.bootstrapServers;
+  const [bootstrapServer] = plan.bootstrapServers;
   const joinsCluster =
-    server !== undefined && voter === undefined && !(await isOwnAddress(server, plan));
-  if (joinsCluster) return completeSingleNode(plan, { firstId, hasOthers: true });
+    bootstrapServer !== undefined &&
+    voter === undefined &&
+    !(await isOwnAddress(bootstrapServer, plan));
+  if (joinsCluster) return completeSingleNode(plan, { firstId: nodeId, hasOthers: true });
 
   const standalonePlan = canBrokersJoin(plan) ? plan : lowerInternalReplication(plan, log);
-  return completeSingleNode({ ...standalonePlan, bootstrapServers: [] }, { firstId });
+  return completeSingleNode({ ...standalonePlan, bootstrapServers: [] }, { firstId: nodeId });
 }
 
 function readStoredNodeId({ settings, dirs }: NodePlan): number | undefined {
-  const metadataDir = settings.get('metadata.log.dir') ?? dirs[0] ?? '';
+  const metadataDir = settings.get('metadata.log.dir') ?? dirs[0];
+  // The user can set `log.dirs` to an empty list.
+  if (metadataDir === undefined) return undefined;
   return readMetaProperties(nodeDisk(), metadataDir)?.nodeId;
 }
 

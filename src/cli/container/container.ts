@@ -22,7 +22,10 @@ export interface Container {
   readonly overrides?: Properties | undefined;
 }
 
-/** At startup, the original images copy mounted files. Their users' settings name the copies. */
+/**
+ * At startup, bitnami/kafka and apache/kafka copy mounted files from `source` to `target`, so
+ * settings name paths in `target`. ottla copies nothing, and looks in `source` instead.
+ */
 const COPIED_DIRS = [
   { source: '/bitnami/kafka/config/', target: '/opt/bitnami/kafka/config/' },
   { source: '/opt/bitnami/kafka/conf/', target: '/opt/bitnami/kafka/config/' },
@@ -46,7 +49,7 @@ function listCopySources(path: string): string[] {
  * Reads a file without its trailing line breaks, as `$(cat FILE)` does. If the file is unreadable,
  * this throws an ExitError that names `variable` as the source of the path.
  */
-export function readText(variable: string, path: string): string {
+export function readVariableFile(variable: string, path: string): string {
   try {
     return readFileSync(path, 'utf8').replace(/[\r\n]+$/, '');
   } catch (error) {
@@ -58,7 +61,7 @@ export function readText(variable: string, path: string): string {
   }
 }
 
-/** Removes a setting that Kafka 4 does not have. Returns its value, or undefined if empty. */
+/** Removes a setting and returns its value. Returns undefined if it was missing or empty. */
 export function takeSetting(properties: Map<string, string>, name: string): string | undefined {
   const value = properties.get(name);
   properties.delete(name);

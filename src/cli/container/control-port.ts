@@ -3,19 +3,15 @@
  * container call helpers such as `reset()` over HTTP.
  */
 
-import { hostname } from 'node:os';
-import { MAX_PORT } from '../../base/addresses';
 import { invariant } from '../../base/invariant';
 import type { KafkaNode } from '../../broker/node';
 import {
   hasOtherNodes,
-  hasTlsListener,
   interBrokerName,
   mainListener,
   type NodePlan,
   withDefaults,
 } from '../../broker/plan/node-plan';
-import { localHost } from '../../platform/network/local-host';
 import type { Logger } from '../../platform/platform';
 import { enablesHttpPort, HTTP_PORT, REGISTRY_HOST } from '../../settings/http-port';
 import { type Address, hostAndPort } from '../../settings/listeners';
@@ -25,11 +21,11 @@ import { runningBroker } from '../../testing/embed/start-broker';
 import { JOURNAL_SIZE, withHelpers } from '../../testing/with-helpers';
 import { warnIfUnavailable } from '../shared/http-port';
 import { ExitError, USAGE } from '../shared/output';
-import { parseInteger } from '../shared/values';
+import { parsePort } from '../shared/values';
 import { completeNode } from './complete-node';
 import type { Variables } from './container';
 import { formatHttpLines, getHttpDefaults } from './http-port';
-import { ALL_INTERFACES } from './listeners';
+import { ALL_INTERFACES, getDefaultAdvertisedHost } from './listeners';
 import { formatLogLine, formatReadyLines } from './log-lines';
 import { dropReplicationFactors } from './topics';
 import type { NodeSetup, ReadyNode } from './topology';
@@ -62,12 +58,11 @@ export async function startWithControlPort({
     [REGISTRY_HOST, ALL_INTERFACES],
     ...getHttpDefaults(userPlan),
   ]);
-  // Certificates contain names, not the addresses that Docker chooses.
-  const getLocalHost = hasTlsListener(plan) ? hostname : localHost;
-  const cluster = new EmbeddedCluster(platform, [{ plan, localHost: getLocalHost }]);
+  const localHost = (): string => getDefaultAdvertisedHost(plan);
+  const cluster = new EmbeddedCluster(platform, [{ plan, localHost }]);
   if (hadZooKeeper) {
-    // A reset returns to the state at the end of `cluster.start`, which must have these passwords.
-    // So `repair` starts the node ahead of that.
+    // `reset()` restores the state at the end of `cluster.start`, which must include the passwords
+    // from `kafka-configs --zookeeper`. Storing them needs a running node, and `repair` starts one.
     await cluster.repair();
     await storeQueuedPasswords(getKafkaNode(cluster), platform);
   }
@@ -77,6 +72,7 @@ export async function startWithControlPort({
   const node = getKafkaNode(cluster);
   const brokers = listBootstrapServers(cluster, plan);
   const broker = {
+    // The user configures any TLS or SASL, so there are no generated credentials for clients.
     ...runningBroker(cluster, clientSecurity(undefined)),
     brokers,
     bootstrapServers: brokers.join(),
@@ -92,7 +88,8 @@ export async function startWithControlPort({
 }
 
 function readControlAddress(variables: Variables): Address & { readonly token: string } {
-  const port = parseInteger('OTTLA_CONTROL_PORT', variables.OTTLA_CONTROL_PORT ?? '', MAX_PORT);
+  invariant(variables.OTTLA_CONTROL_PORT !== undefined, 'the container asks for a control port');
+  const port = parsePort('OTTLA_CONTROL_PORT', variables.OTTLA_CONTROL_PORT);
   const token = variables.OTTLA_CONTROL_TOKEN ?? '';
   if (!VALID_TOKEN.test(token)) {
     throw new ExitError(

@@ -6,10 +6,11 @@ import { splitList } from '../../base/split-list';
 import { systemErrorCode } from '../../base/system-error';
 import type { Logger } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';
+import { META_PROPERTIES_FILE } from '../../storage/log-dir/meta-properties';
 import { ensureUsableDirs, tryCreateWritableDir } from './existing-data';
 import {
-  canHoldData,
   findMountPoint,
+  isDurableEnough,
   KAFKA_VOLUME,
   type Mounts,
   WURSTMEISTER_VOLUME,
@@ -19,19 +20,19 @@ import {
 interface ImageLayout {
   readonly dir: string;
   /** The directories above `dir` at which people also mount the volume. */
-  readonly parents?: readonly string[];
+  readonly parentMounts?: readonly string[];
 }
 
 const IMAGE_LAYOUTS: readonly ImageLayout[] = [
   { dir: KAFKA_VOLUME },
-  { dir: '/bitnami/kafka/data', parents: ['/bitnami/kafka', '/bitnami'] },
+  { dir: '/bitnami/kafka/data', parentMounts: ['/bitnami/kafka', '/bitnami'] },
   { dir: '/tmp/kraft-combined-logs' },
   { dir: '/tmp/kafka-logs' },
-  { dir: '/var/lib/redpanda/data', parents: ['/var/lib/redpanda'] },
+  { dir: '/var/lib/redpanda/data', parentMounts: ['/var/lib/redpanda'] },
 ];
 
 /** The image has these empty directories, so that volumes can be mounted on them. */
-const MOUNT_POINTS = [
+const IMAGE_MOUNT_POINTS = [
   '/var/lib/kafka/data',
   '/var/lib/kafka/log',
   '/var/lib/kafka/logs',
@@ -42,13 +43,13 @@ const MOUNT_POINTS = [
 /** Chooses the directory for a node without `log.dirs`, preferably in a volume of the user. */
 export function chooseDataDir(properties: Properties, mounts: Mounts): string {
   const isMounted = (path: string): boolean => mounts.userPaths.includes(path);
-  for (const { dir, parents = [] } of listImageLayouts(properties)) {
-    if (isMounted(dir) || parents.some(isMounted)) return dir;
+  for (const { dir, parentMounts = [] } of listImageLayouts(properties)) {
+    if (isMounted(dir) || parentMounts.some(isMounted)) return dir;
   }
 
   // In most images `log.dirs` has a default, so `log.dir` must not take the data out of a volume.
   const logDir = properties.get('log.dir');
-  return logDir !== undefined && canHoldData(logDir, mounts) ? logDir : KAFKA_VOLUME;
+  return logDir !== undefined && isDurableEnough(logDir, mounts) ? logDir : KAFKA_VOLUME;
 }
 
 function listImageLayouts(properties: Properties): readonly ImageLayout[] {
@@ -60,29 +61,29 @@ function listImageLayouts(properties: Properties): readonly ImageLayout[] {
   const name = nodeId === undefined ? 'kafka-logs' : `kafka-logs-${nodeId}`;
   return [
     ...IMAGE_LAYOUTS,
-    { dir: `${WURSTMEISTER_VOLUME}/${name}`, parents: [WURSTMEISTER_VOLUME] },
+    { dir: `${WURSTMEISTER_VOLUME}/${name}`, parentMounts: [WURSTMEISTER_VOLUME] },
   ];
 }
 
 /**
  * Returns the directory to use for `configuredDir`. Users mount `/var/lib/kafka`, but the image's
- * anonymous volume hides its `data` subdirectory. A directory in there is replaced with one next to
- * it, which is in the user's volume. Other directories stay as they are.
+ * anonymous volume hides its `data` subdirectory. For a directory in that volume, this creates a
+ * replacement under `data-ottla`, which is in the user's volume. Others stay as they are.
  */
-export function preferUserVolume(configuredDir: string, mounts: Mounts, log: Logger): string {
+export function prepareDirInUserVolume(configuredDir: string, mounts: Mounts, log: Logger): string {
   if (!mounts.anonymousPaths.includes(KAFKA_VOLUME)) return configuredDir;
   const path = posix.resolve(configuredDir);
   // A new data directory must be empty, but this one contains the anonymous volume's mount point.
-  const isParent = path === dirname(KAFKA_VOLUME) && !existsSync(`${path}/meta.properties`);
-  const dir = isParent ? KAFKA_VOLUME : path;
-  if (findMountPoint(dir, [...mounts.userPaths, KAFKA_VOLUME]) !== KAFKA_VOLUME) {
-    return configuredDir;
-  }
+  const isNewParentOfVolume =
+    path === dirname(KAFKA_VOLUME) && !existsSync(`${path}/${META_PROPERTIES_FILE}`);
+  const dir = isNewParentOfVolume ? KAFKA_VOLUME : path;
+  const innermostMount = findMountPoint(dir, [...mounts.userPaths, KAFKA_VOLUME]);
+  if (innermostMount !== KAFKA_VOLUME) return configuredDir;
 
   const volume = findMountPoint(dir, mounts.userPaths);
   if (volume === undefined) return dir;
   // Compose reuses the anonymous volume from the service's previous image.
-  if (existsSync(`${dir}/meta.properties`)) {
+  if (existsSync(`${dir}/${META_PROPERTIES_FILE}`)) {
     log.warn('the data is not stored in the volume, but in an anonymous volume inside it', {
       volume,
       fix: 'to start without that data, run `docker compose up --renew-anon-volumes`',
@@ -112,7 +113,7 @@ export function prepareDataDirs(
 ): void {
   const settings = ['log.dirs', 'metadata.log.dir'].filter((name) => properties.has(name));
   const configuredDirs = settings.flatMap((name) => splitList(properties.get(name)));
-  const preferredDirs = configuredDirs.map((dir) => preferUserVolume(dir, mounts, log));
+  const preferredDirs = configuredDirs.map((dir) => prepareDirInUserVolume(dir, mounts, log));
   const usableDirs = ensureUsableDirs(preferredDirs, log);
   for (const dir of usableDirs) removeMountPointsIn(dir);
 
@@ -125,7 +126,7 @@ export function prepareDataDirs(
 
 /** Removes the image's unused mount points, because a new data directory must be empty. */
 function removeMountPointsIn(dir: string): void {
-  const children = MOUNT_POINTS.filter((path) => posix.dirname(path) === posix.resolve(dir));
+  const children = IMAGE_MOUNT_POINTS.filter((path) => posix.dirname(path) === posix.resolve(dir));
   for (const path of children) {
     try {
       rmdirSync(path);

@@ -1,6 +1,6 @@
 /**
  * Checks the data directories, in which another image may have left files. It never moves or
- * deletes them. If the user has to act, the error has the command.
+ * deletes them. If the user has to act, the error message includes the command to run.
  */
 
 import { accessSync, constants, existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
@@ -10,6 +10,7 @@ import { OperatorError } from '../../base/operator-error';
 import { shellCommand } from '../../base/shell-command';
 import { systemErrorCode } from '../../base/system-error';
 import type { Logger } from '../../platform/platform';
+import { META_PROPERTIES_FILE } from '../../storage/log-dir/meta-properties';
 import { findMountPoint, KAFKA_VOLUME, type MountSources, readMountSources } from './volumes';
 
 /** The name of a partition's directory ends with its index, as in `orders-0`. */
@@ -26,7 +27,7 @@ const IN_WURSTMEISTER_VOLUME = /\/kafka\/kafka-logs[-\d]*$/;
 interface DataDir {
   /** The directory that the node will use. */
   readonly path: string;
-  /** The directories at or beside the configured one with topics of a broker with ZooKeeper. */
+  /** The configured directory or its siblings, if they hold topics from ZooKeeper mode. */
   readonly legacyDirs: readonly string[];
 }
 
@@ -34,14 +35,14 @@ interface DataDir {
  * Creates the directories, and returns the one that the node should use for each. Throws an
  * OperatorError with the fix if one is unusable.
  *
- * ZooKeeper had the settings and ACLs of a broker's topics. With the defaults instead, the node
- * could delete records or show them to anybody. So it does not serve such topics. It starts empty
- * beside them, but only if the user has agreed by creating its directory.
+ * The node does not serve topics that a broker in ZooKeeper mode has left. Their settings and ACLs
+ * were in ZooKeeper, and the defaults could delete records or show them to anybody. The node starts
+ * empty in a separate directory instead, which the user must create as a sign of consent.
  */
 export function ensureUsableDirs(
   configuredDirs: readonly string[],
   log: Logger,
-  mounts = readMountSources(),
+  mountSources = readMountSources(),
 ): string[] {
   const dataDirs = configuredDirs.map(inspectDataDir);
   const legacyDirs = [...new Set(dataDirs.flatMap((dir) => dir.legacyDirs))];
@@ -49,11 +50,12 @@ export function ensureUsableDirs(
   const errorCodeByDir = new Map<string, string>();
   for (const dir of dataDirs) {
     const needsConsent = dir.legacyDirs.length > 0 && !existsSync(dir.path);
+    // Without consent the directory is not created, and so is reported as missing.
     const errorCode = needsConsent ? 'ENOENT' : tryCreateWritableDir(dir.path);
     if (errorCode !== undefined) errorCodeByDir.set(dir.path, errorCode);
   }
   if (errorCodeByDir.size > 0) {
-    throw new OperatorError(explainUnusableDirs(errorCodeByDir, legacyDirs, mounts));
+    throw new OperatorError(explainUnusableDirs(errorCodeByDir, legacyDirs, mountSources));
   }
 
   if (legacyDirs.length > 0) {
@@ -66,7 +68,8 @@ export function ensureUsableDirs(
 
 function inspectDataDir(dir: string): DataDir {
   const subdirectory = `${dir}/ottla`;
-  const needsSubdirectory = hadZooKeeper(dir) || existsSync(`${subdirectory}/meta.properties`);
+  const needsSubdirectory =
+    isFromZooKeeperMode(dir) || existsSync(`${subdirectory}/${META_PROPERTIES_FILE}`);
   return { path: needsSubdirectory ? subdirectory : dir, legacyDirs: findLegacyDirs(dir) };
 }
 
@@ -74,7 +77,7 @@ function inspectDataDir(dir: string): DataDir {
 function explainUnusableDirs(
   errorCodeByDir: ReadonlyMap<string, string>,
   legacyDirs: readonly string[],
-  mounts: MountSources,
+  mountSources: MountSources,
 ): string {
   const [firstProblem] = errorCodeByDir;
   invariant(firstProblem !== undefined, 'at least one directory is unusable');
@@ -82,7 +85,7 @@ function explainUnusableDirs(
   const summary = `Cannot write to the data directory ${dir} (${errorCode}).`;
   if (errorCode === 'EROFS') return `${summary} Mount a volume there that is not read-only.`;
 
-  const command = formatChownCommand([...errorCodeByDir.keys()], mounts);
+  const command = formatChownCommand([...errorCodeByDir.keys()], mountSources);
   if (legacyDirs.length > 0) {
     return (
       `${legacyDirs.join(', ')} has topics of a broker with ZooKeeper. ottla cannot serve them, ` +
@@ -91,7 +94,7 @@ function explainUnusableDirs(
     );
   }
 
-  const isOnVolume = findMountPoint(dir, [...mounts.keys()]) !== undefined;
+  const isOnVolume = findMountPoint(dir, [...mountSources.keys()]) !== undefined;
   if (isOnVolume && ['EACCES', 'EPERM'].includes(errorCode)) {
     return (
       `${summary} It belongs to another user. To give it to the user of this container, run ` +
@@ -105,11 +108,11 @@ function findLegacyDirs(dir: string): string[] {
   const parent = dirname(dir);
   const hasSiblings = IN_WURSTMEISTER_VOLUME.test(dir) && isReadable(parent);
   const candidates = hasSiblings ? readdirSync(parent).map((name) => `${parent}/${name}`) : [dir];
-  return candidates.filter(hadZooKeeper).filter(hasUserTopics);
+  return candidates.filter(isFromZooKeeperMode).filter(hasUserTopics);
 }
 
-function hadZooKeeper(dir: string): boolean {
-  const path = `${dir}/meta.properties`;
+function isFromZooKeeperMode(dir: string): boolean {
+  const path = `${dir}/${META_PROPERTIES_FILE}`;
   return isReadable(path) && ZOOKEEPER_META_VERSION.test(readFileSync(path, 'utf8'));
 }
 
@@ -121,8 +124,11 @@ function hasUserTopics(dir: string): boolean {
  * Returns a command for the host that creates these directories, or gives them to the user of this
  * process. Outside Docker and Podman, root has to run it where the volumes are mounted.
  */
-export function formatChownCommand(dirs: readonly string[], mounts = readMountSources()): string {
-  const rootPrefix = formatRootPrefix(dirs, mounts);
+export function formatChownCommand(
+  dirs: readonly string[],
+  mountSources = readMountSources(),
+): string {
+  const rootPrefix = formatRootPrefix(dirs, mountSources);
   const formatCommand = (program: string, paths: readonly string[]): string =>
     [rootPrefix, program, process.getuid?.(), shellCommand(paths)].join(' ');
   const existingDirs = dirs.filter((dir) => existsSync(dir));
@@ -135,14 +141,14 @@ export function formatChownCommand(dirs: readonly string[], mounts = readMountSo
 }
 
 /** Returns the start of a command that runs a program as root, with access to `dirs`. */
-function formatRootPrefix(dirs: readonly string[], mounts: MountSources): string {
-  const containerId = mounts.get('/etc/hostname')?.match(CONTAINER_ID)?.[1];
+function formatRootPrefix(dirs: readonly string[], mountSources: MountSources): string {
+  const containerId = mountSources.get('/etc/hostname')?.match(CONTAINER_ID)?.[1];
   if (containerId === undefined) return 'sudo';
 
   const volumeOptions = dirs.map((dir) => {
-    const mountPoint = findMountPoint(dir, [...mounts.keys()]);
+    const mountPoint = findMountPoint(dir, [...mountSources.keys()]);
     // Unlike the id of the container, the name of a volume still works after `docker run --rm`.
-    const volume = mountPoint && mounts.get(mountPoint)?.match(VOLUME_NAME)?.[1];
+    const volume = mountPoint && mountSources.get(mountPoint)?.match(VOLUME_NAME)?.[1];
     return volume ? `-v ${volume}:${mountPoint}` : `--volumes-from ${containerId}`;
   });
   return `docker run --rm -u 0 ${[...new Set(volumeOptions)].join(' ')} debian`;

@@ -23,9 +23,9 @@ import type { Variables } from './container';
 import { ALL_INTERFACES, listensOnPort } from './listeners';
 import { formatLogLine } from './log-lines';
 
-const DEFAULT_PORT = 8080;
-const DEFAULTS: Properties = new Map([
-  [HTTP_PORT, String(DEFAULT_PORT)],
+const DEFAULT_HTTP_PORT = 8080;
+const HTTP_DEFAULTS: Properties = new Map([
+  [HTTP_PORT, String(DEFAULT_HTTP_PORT)],
   ['ottla.http.host', ALL_INTERFACES],
   [CONSOLE_ENABLE, 'false'],
 ]);
@@ -58,10 +58,10 @@ function readRegistryPort(variables: Variables): string | undefined {
   throw new ExitError(USAGE, 'ottla: OTTLA_REGISTRY must be true, false or a port.');
 }
 
-function readConsoleMode(variables: Variables): string | undefined {
+function readConsoleMode(variables: Variables): 'true' | 'false' | 'read-only' | undefined {
   const mode = variables.OTTLA_CONSOLE?.trim().toLowerCase();
   if (!mode) return undefined;
-  if (['true', 'false', 'read-only'].includes(mode)) return mode;
+  if (mode === 'true' || mode === 'false' || mode === 'read-only') return mode;
   throw new ExitError(USAGE, 'ottla: OTTLA_CONSOLE must be true, false or read-only.');
 }
 
@@ -70,25 +70,28 @@ function readConsoleMode(variables: Variables): string | undefined {
  * it would collide with a Kafka listener on the default port.
  */
 export function getHttpDefaults(plan: NodePlan): Properties {
+  return shouldOpenHttpPort(plan) ? HTTP_DEFAULTS : new Map();
+}
+
+function shouldOpenHttpPort(plan: NodePlan): boolean {
   const properties = toSettings(plan);
-  const isPortTaken = !properties.has(HTTP_PORT) && listensOnPort(plan, DEFAULT_PORT);
-  return disablesHttpPort(properties) || isPortTaken ? new Map() : DEFAULTS;
+  const isPortTaken = !properties.has(HTTP_PORT) && listensOnPort(plan, DEFAULT_HTTP_PORT);
+  return !disablesHttpPort(properties) && !isPortTaken;
 }
 
 /**
  * Opens the HTTP port. Rejects if a port that the user chose is in use. For the default port that
  * only causes a warning, because containers can share their ports with the host or each other.
  */
-export async function openContainerPort(
+export async function openHttpPortIfEnabled(
   host: NodeHost,
   plan: NodePlan,
   platform: Platform,
 ): Promise<void> {
-  const defaults = getHttpDefaults(plan);
-  if (defaults.size === 0) return;
+  if (!shouldOpenHttpPort(plan)) return;
 
   const userProperties = toSettings(plan);
-  const opening = host.openHttpPort({ platform, properties: merge(defaults, userProperties) });
+  const opening = host.openHttpPort({ platform, properties: merge(HTTP_DEFAULTS, userProperties) });
   if (userProperties.has(HTTP_PORT)) await opening;
   else await warnIfUnavailable(opening, platform.log);
 }

@@ -1,7 +1,8 @@
 /** Translates the listener settings of the various images to those of Kafka 4. */
 
-import { MAX_PORT } from '../../base/addresses';
+import { hostname } from 'node:os';
 import {
+  hasTlsListener,
   interBrokerName,
   type NodePlan,
   named,
@@ -10,10 +11,11 @@ import {
   withoutSettings,
   withProtocol,
 } from '../../broker/plan/node-plan';
+import { localHost } from '../../platform/network/local-host';
 import { listenerPrefix } from '../../settings/listener-settings';
 import type { Endpoint } from '../../settings/listeners';
 import { isKnownSetting, type Properties } from '../../settings/settings';
-import { parseInteger } from '../shared/values';
+import { parsePort } from '../shared/values';
 import { takeSetting } from './container';
 
 export const DEFAULT_KAFKA_PORT = 9092;
@@ -71,7 +73,7 @@ function takeLegacyListener(properties: Map<string, string>): LegacyListener {
   const takeText = (name: string): string | undefined => takeSetting(properties, name)?.trim();
   const takePort = (name: string): number | undefined => {
     const text = takeText(name);
-    return text === undefined ? undefined : parseInteger(name, text, MAX_PORT);
+    return text === undefined ? undefined : parsePort(name, text);
   };
   return {
     host: takeText('host.name'),
@@ -128,8 +130,9 @@ function deriveAdvertisedListeners(
 }
 
 /**
- * Kafka rejects `security.inter.broker.protocol` next to `inter.broker.listener.name`, but
- * bitnami/kafka removes it. This does so too if both settings agree.
+ * Removes `security.inter.broker.protocol` if `inter.broker.listener.name` implies the same
+ * protocol. Kafka rejects the pair, but files for bitnami/kafka have it, because that image removes
+ * the protocol too.
  */
 function dropRedundantProtocol(plan: NodePlan): NodePlan {
   if (!plan.settings.has('inter.broker.listener.name')) return plan;
@@ -165,4 +168,12 @@ export function correctListenerSetting(name: string, listeners: readonly string[
 /** Whether any listener of the node binds this port. */
 export function listensOnPort({ listeners }: NodePlan, port: number): boolean {
   return listeners.some((listener) => listener.port === port);
+}
+
+/**
+ * Returns the host for a listener that advertises none. With TLS that is the container's name,
+ * because certificates do not contain the IP addresses that Docker chooses.
+ */
+export function getDefaultAdvertisedHost(plan: NodePlan): string {
+  return hasTlsListener(plan) ? hostname() : localHost();
 }

@@ -21,6 +21,7 @@ const LOG4J_LEVELS = new Map<string, LogLevel | 'silent'>([
   ['TRACE', 'debug'],
   ['DEBUG', 'debug'],
   ['INFO', 'info'],
+  ['WARN', 'warn'],
   ['ERROR', 'error'],
   ['FATAL', 'error'],
   ['OFF', 'silent'],
@@ -86,9 +87,8 @@ export function formatReadyLines(
   { nodeId, clusterId, listeners }: KafkaNode,
   plan: NodePlan,
 ): string[] {
-  const lines = [
-    `ottla is ready: node ${nodeId} of the cluster ${clusterId}, data in ${plan.dirs}`,
-  ];
+  const dirs = plan.dirs.join();
+  const lines = [`ottla is ready: node ${nodeId} of the cluster ${clusterId}, data in ${dirs}`];
   for (const { name, host, port } of plan.listeners) {
     const listener = named(listeners, name);
     // A listener that ottla has added for its own controller has port 0. Clients do not need it.

@@ -3,6 +3,7 @@
  * that existing compose files keep working.
  */
 
+import { MAX_INT64 } from '../../base/int64';
 import type { Logger } from '../../platform/platform';
 import { STANDARD_AUTHORIZER } from '../../security/authorizer/create-authorizer';
 import type { Properties } from '../../settings/settings';
@@ -17,53 +18,44 @@ export const REMOVED = [
   /^controlled\.shutdown\.(max\.retries|retry\.backoff\.ms)$/,
 ];
 const MIN_SEGMENT_BYTES = 1024 * 1024;
-/** Java's `Long.MAX_VALUE`. */
-const NO_LIMIT = '9223372036854775807';
 const CONFLUENT_AUTHORIZER = 'io.confluent.kafka.security.authorizer.ConfluentServerAuthorizer';
 /** The rule providers of Confluent's authorizer that use only ACLs. Empty means the default. */
 const ACL_PROVIDERS = ['', 'ACL', 'ZK_ACL', 'KRAFT_ACL'];
 
-/**
- * Rewrites `properties` in place for Kafka 4.4. Returns the removed value of `zookeeper.connect` if
- * they describe a broker in ZooKeeper mode.
- */
+/** Rewrites `properties` in place for Kafka 4.4, and removes those that it does not have. */
 export function translateOtherVersions(
   properties: Map<string, string>,
   variables: Variables,
   log: Logger,
-): string | undefined {
-  const zookeeper = readZooKeeperConnect(properties);
-  // In ZooKeeper mode, -1 meant a generated broker id.
+): void {
+  // `node.id` supersedes `broker.id`, whose value -1 asked ZooKeeper to generate an id.
   if (properties.has('node.id') || properties.get('broker.id')?.trim() === '-1') {
     properties.delete('broker.id');
   }
 
-  translateTimestampLimits(properties, zookeeper);
+  translateTimestampLimits(properties);
   raiseSegmentBytes(properties, log);
   allowUnverifiedClaims(properties);
   replaceConfluentAuthorizer(properties, variables);
   dropRemovedSettings(properties);
-  return zookeeper;
 }
 
-function readZooKeeperConnect(properties: Properties): string | undefined {
+/** Returns `zookeeper.connect`, or undefined unless the broker is in ZooKeeper mode. */
+export function readZooKeeperConnect(properties: Properties): string | undefined {
   if (properties.has('process.roles')) return undefined;
   return properties.get('zookeeper.connect')?.trim() || undefined;
 }
 
 /** Splits the old limit on timestamps into one for the past and one for the future (KIP-937). */
-function translateTimestampLimits(
-  properties: Map<string, string>,
-  zookeeper: string | undefined,
-): void {
+function translateTimestampLimits(properties: Map<string, string>): void {
   const maxDifferenceMs = takeSetting(properties, 'log.message.timestamp.difference.max.ms');
   const limits = new Map<string, string>();
   if (maxDifferenceMs !== undefined) {
     limits.set('log.message.timestamp.before.max.ms', maxDifferenceMs);
     limits.set('log.message.timestamp.after.max.ms', maxDifferenceMs);
-  } else if (zookeeper !== undefined) {
+  } else if (readZooKeeperConnect(properties) !== undefined) {
     // ZooKeeper implies a version before Kafka 4, where records could have any timestamp.
-    limits.set('log.message.timestamp.after.max.ms', NO_LIMIT);
+    limits.set('log.message.timestamp.after.max.ms', String(MAX_INT64));
   }
   applyDefaults(properties, limits);
 }

@@ -5,13 +5,28 @@ import { splitList } from '../../base/split-list';
 import { plainLoginModule } from '../../broker/plan/client-access';
 import { listenerNames, type NodePlan, protocolOf } from '../../broker/plan/node-plan';
 import type { Logger } from '../../platform/platform';
+import { SCRAM_MECHANISMS } from '../../security/sasl/scram-credentials';
 import type { ConfigProviders } from '../../settings/config-providers';
 import { listenerPrefix } from '../../settings/listener-settings';
 import type { Properties } from '../../settings/settings';
 import { jaasPathOf, jaasSections } from '../shared/jaas-file';
 import { ExitError, USAGE } from '../shared/output';
-import { applyDefaults, type Container, findFile, readText, takeSetting } from './container';
+import {
+  applyDefaults,
+  type Container,
+  findFile,
+  readVariableFile,
+  takeSetting,
+} from './container';
 import { isForBitnami } from './variables';
+
+interface SaslContext {
+  readonly plan: NodePlan;
+  readonly container: Container;
+  /** These resolve the placeholders in logins and passwords. */
+  readonly providers: ConfigProviders;
+  readonly log: Logger;
+}
 
 interface User {
   readonly name: string;
@@ -25,7 +40,10 @@ interface BitnamiUsers {
   readonly controllers: readonly User[];
 }
 
-/** A pair of bitnami/kafka's variables for users, under the setting names that they turn into. */
+/**
+ * Where bitnami/kafka defines one type of user. Its variables have already become settings here:
+ * `KAFKA_CLIENT_USERS` is `client.users`.
+ */
 interface UserSource {
   readonly nameSetting: string;
   readonly passwordSetting: string;
@@ -54,8 +72,8 @@ const CONTROLLER_USER: UserSource = {
 };
 
 const BITNAMI_JAAS_FILE = '/opt/bitnami/kafka/config/kafka_jaas.conf';
-const BITNAMI_PASSWORD = 'bitnami';
-const SCRAM_MECHANISMS = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
+const BITNAMI_DEFAULT_PASSWORD = 'bitnami';
+const SCRAM_NAMES = SCRAM_MECHANISMS.map(({ name }) => name);
 const JAAS_CONFIG = 'sasl.jaas.config';
 
 /**
@@ -65,10 +83,7 @@ const JAAS_CONFIG = 'sasl.jaas.config';
  */
 export function translateSasl(
   properties: Map<string, string>,
-  plan: NodePlan,
-  container: Container,
-  providers: ConfigProviders,
-  log: Logger,
+  { plan, container, providers, log }: SaslContext,
 ): void {
   const saslListeners = listenerNames(plan).filter((name) =>
     protocolOf(plan, name)?.startsWith('SASL'),
@@ -76,10 +91,10 @@ export function translateSasl(
   const fileSettings = providers.resolveAll(readJaasFile(container, saslListeners));
 
   const usesBitnamiDefaults = saslListeners.length > 0 && isForBitnami(container.variables);
-  const hasLogin = [...properties.keys(), ...fileSettings.keys()].some((name) =>
+  const hasJaasConfig = [...properties.keys(), ...fileSettings.keys()].some((name) =>
     name.endsWith(JAAS_CONFIG),
   );
-  const listenersWithoutUsers = usesBitnamiDefaults && !hasLogin ? saslListeners : [];
+  const listenersWithoutUsers = usesBitnamiDefaults && !hasJaasConfig ? saslListeners : [];
   const controllerListener = plan.controllerNames[0] ?? 'CONTROLLER';
   const users = takeBitnamiUsers(properties, listenersWithoutUsers, controllerListener, log);
 
@@ -90,7 +105,7 @@ export function translateSasl(
     applyDefaults(userSettings, buildPlainSettings(users, brokerListener, controllerListener));
   }
   if (usesBitnamiDefaults || userSettings.size > 0) {
-    userSettings.set('sasl.enabled.mechanisms', ['PLAIN', ...SCRAM_MECHANISMS].join());
+    userSettings.set('sasl.enabled.mechanisms', ['PLAIN', ...SCRAM_NAMES].join());
   }
 
   applyDefaults(properties, new Map([...providers.resolveAll(userSettings), ...fileSettings]));
@@ -106,7 +121,7 @@ function readJaasFile(container: Container, saslListeners: readonly string[]): P
   const isRequired = saslListeners.length > 0 && configuredPath !== BITNAMI_JAAS_FILE;
   if (existingPath === undefined && !isRequired) return new Map();
 
-  const text = readText('KAFKA_OPTS', existingPath ?? configuredPath);
+  const text = readVariableFile('KAFKA_OPTS', existingPath ?? configuredPath);
   const settings = new Map<string, string>();
   for (const { listener, login } of jaasSections(text, 'KafkaServer', container.variables)) {
     const prefix = listener === undefined ? '' : listenerPrefix(listener);
@@ -145,7 +160,7 @@ function takeUsers(
   if (!isRequired && nameText === undefined && passwordText === undefined) return [];
 
   const names = splitValues(nameText ?? source.defaultName, source);
-  const passwords = splitValues(passwordText ?? BITNAMI_PASSWORD, source);
+  const passwords = splitValues(passwordText ?? BITNAMI_DEFAULT_PASSWORD, source);
   const passwordVariable = `KAFKA_${source.passwordSetting.replaceAll('.', '_').toUpperCase()}`;
   if (names.length !== passwords.length) {
     throw new ExitError(USAGE, `ottla: ${passwordVariable} needs one password for each user.`);
@@ -175,7 +190,7 @@ function buildScramSettings({ clients, brokers, controllers }: BitnamiUsers): Ma
   const passwords = new Map(users.map(({ name, password }) => [name, password]));
   if (passwords.size === 0) return new Map();
 
-  const credentials = SCRAM_MECHANISMS.flatMap((mechanism) =>
+  const credentials = SCRAM_NAMES.flatMap((mechanism) =>
     [...passwords].map(([name, password]) => `${mechanism}=[name=${name},password="${password}"]`),
   );
   return new Map([['ottla.format.add.scram', credentials.join('\n')]]);
@@ -194,6 +209,7 @@ function buildPlainSettings(
     settings.set(JAAS_CONFIG, formatPlainLogin(defaultUser, [...brokers, ...clients]));
   }
   if (brokerUser !== undefined && brokerListener !== undefined) {
+    // On this listener, the broker's password wins over that of a client with the same name.
     const login = formatPlainLogin(brokerUser, [...clients, ...brokers]);
     settings.set(listenerPrefix(brokerListener) + JAAS_CONFIG, login);
   }

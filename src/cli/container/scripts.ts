@@ -36,12 +36,12 @@ export async function resolveCommandVariables(
   const variables = { ...environment };
   for (const { source, target } of COMMAND_VARIABLES) {
     if (environment[source] && !environment[target]) {
-      variables[target] = await requireOutput(source, environment);
+      variables[target] = await runRequiredCommand(source, environment);
     }
   }
 
   if (environment.PORT_COMMAND) {
-    const port = await requireOutput('PORT_COMMAND', environment);
+    const port = await runRequiredCommand('PORT_COMMAND', environment);
     replacePlaceholder(variables, '_{PORT_COMMAND}', port);
   }
   if (environment.HOSTNAME_COMMAND) {
@@ -52,23 +52,23 @@ export async function resolveCommandVariables(
   return variables;
 }
 
-async function requireOutput(variable: string, environment: Variables): Promise<string> {
-  const output = await captureOutput(variable, environment);
+async function runRequiredCommand(variable: string, environment: Variables): Promise<string> {
+  const output = await runCommandInVariable(variable, environment);
   if (output !== '') return output;
   throw new ExitError(USAGE, `ottla: ${variable} printed nothing. Set the value directly instead.`);
 }
 
 async function runHostnameCommand(environment: Variables, log: Logger): Promise<string> {
-  const host = await captureOutput('HOSTNAME_COMMAND', environment);
+  const host = await runCommandInVariable('HOSTNAME_COMMAND', environment);
   if (host !== '') return host;
   // Most such commands ask Docker or a cloud for the host name, with programs that the image lacks.
   log.warn('command printed nothing', { variable: 'HOSTNAME_COMMAND', instead: 'localhost' });
   return 'localhost';
 }
 
-async function captureOutput(variable: string, environment: Variables): Promise<string> {
+async function runCommandInVariable(variable: string, environment: Variables): Promise<string> {
   const command = environment[variable];
-  invariant(command !== undefined, 'only the command of a variable that is set runs');
+  invariant(command !== undefined, 'the caller has checked that the variable is set');
   const { output } = await runBash(['-c', command], environment, 'pipe');
   return output;
 }
@@ -122,7 +122,10 @@ function isExecutable(path: string): boolean {
   }
 }
 
-/** Runs bash. With `inherit`, it does not wait for what a script leaves in the background. */
+/**
+ * Resolves when bash has exited. With `pipe`, this also waits for background processes that keep
+ * the output open, so scripts that may start a daemon need `inherit`.
+ */
 function runBash(
   args: readonly string[],
   env: Variables,

@@ -4,7 +4,13 @@ import { resolve } from 'node:path';
 import { hasTlsListener, listenerNames, type NodePlan } from '../../broker/plan/node-plan';
 import { listenerPrefix } from '../../settings/listener-settings';
 import type { Properties } from '../../settings/settings';
-import { applyDefaults, type Container, findFile, readText, takeSetting } from './container';
+import {
+  applyDefaults,
+  type Container,
+  findFile,
+  readVariableFile,
+  takeSetting,
+} from './container';
 import { isForBitnami } from './variables';
 
 const SECRETS_DIR = '/etc/kafka/secrets';
@@ -43,50 +49,40 @@ function translateSecretFiles(
   plan: NodePlan,
   container: Container,
 ): void {
+  /** Removes `fileSetting`, and returns the path of the file that it names for `targetSetting`. */
+  const takePath = (fileSetting: string, targetSetting: string): string | undefined => {
+    const fileName = takeSetting(properties, fileSetting);
+    if (fileName === undefined) return undefined;
+
+    const pathInSecrets = `${SECRETS_DIR}/${fileName}`;
+    const expectedPath = fileName.startsWith('/') ? fileName : pathInSecrets;
+    const existingPath = findFile(container, expectedPath, pathInSecrets, resolve(fileName));
+    if (existingPath !== undefined) return existingPath;
+    // The images ignore a missing file unless it is required. Then reading it reports the path.
+    return lacksRequiredSetting(properties, plan, targetSetting) ? expectedPath : undefined;
+  };
+
   for (const store of ['keystore', 'truststore']) {
     const setting = `ssl.${store}.location`;
-    const fileName = takeSetting(properties, `ssl.${store}.filename`);
-    if (fileName === undefined) continue;
-    const path = findSecretFile(container, fileName, {
-      isRequired: lacksSetting(properties, plan, setting),
-    });
+    const path = takePath(`ssl.${store}.filename`, setting);
     if (path !== undefined) properties.set(setting, path);
   }
 
   for (const secret of ['keystore', 'truststore', 'key']) {
     const setting = `ssl.${secret}.password`;
-    const fileName = takeSetting(properties, `ssl.${secret}.credentials`);
-    if (fileName === undefined) continue;
-    const path = findSecretFile(container, fileName, {
-      isRequired: lacksSetting(properties, plan, setting),
-    });
+    const path = takePath(`ssl.${secret}.credentials`, setting);
     const variable = `KAFKA_SSL_${secret.toUpperCase()}_CREDENTIALS`;
-    if (path !== undefined) properties.set(setting, readText(variable, path));
+    if (path !== undefined) properties.set(setting, readVariableFile(variable, path));
   }
 }
 
-/**
- * Like the images, this ignores a missing file unless it is required. In that case it returns the
- * expected path, so that the error from reading it names that path.
- */
-function findSecretFile(
-  container: Container,
-  fileName: string,
-  { isRequired }: { isRequired: boolean },
-): string | undefined {
-  const pathInSecrets = `${SECRETS_DIR}/${fileName}`;
-  const expectedPath = fileName.startsWith('/') ? fileName : pathInSecrets;
-  const path = findFile(container, expectedPath, pathInSecrets, resolve(fileName));
-  return path === undefined && isRequired ? expectedPath : path;
-}
-
-/** Whether the node needs this TLS setting and has no value for it. */
-function lacksSetting(properties: Properties, plan: NodePlan, setting: string): boolean {
+/** A node with TLS always needs a key store, but a trust store only to verify its clients. */
+function lacksRequiredSetting(properties: Properties, plan: NodePlan, setting: string): boolean {
   if (!hasTlsListener(plan) || properties.has(setting)) return false;
-  const verifiesClients = [...properties].some(
+  if (!setting.includes('truststore')) return true;
+  return [...properties].some(
     ([name, value]) => name.endsWith('ssl.client.auth') && value.trim() !== 'none',
   );
-  return verifiesClients || !setting.includes('truststore');
 }
 
 function translateBitnamiTls(
@@ -119,14 +115,14 @@ function readBitnamiStores(
   const resolvePath = (path: string): string => findFile(container, path) ?? path;
   const trustStore = trustStorePath ?? `${BITNAMI_CERTS_DIR}/kafka.truststore.${format}`;
   const settings = new Map([
-    // Unlike Kafka, that image asks clients for a certificate by default.
+    // Unlike Kafka, bitnami/kafka asks clients for a certificate by default.
     ['ssl.client.auth', 'required'],
     ['ssl.truststore.location', resolvePath(trustStore)],
   ]);
   if (format === 'pem') {
     const keyFile = resolvePath(`${BITNAMI_CERTS_DIR}/kafka.keystore.key`);
-    settings.set('ssl.keystore.key', readText('KAFKA_TLS_TYPE', keyFile));
-    settings.set('ssl.keystore.certificate.chain', readText('KAFKA_TLS_TYPE', keyStore));
+    settings.set('ssl.keystore.key', readVariableFile('KAFKA_TLS_TYPE', keyFile));
+    settings.set('ssl.keystore.certificate.chain', readVariableFile('KAFKA_TLS_TYPE', keyStore));
     settings.set('ssl.keystore.type', 'PEM');
     settings.set('ssl.truststore.type', 'PEM');
   } else {
@@ -146,17 +142,17 @@ function readBitnamiStores(
  */
 function takeClientAuth(properties: Map<string, string>, plan: NodePlan): Properties {
   const settings = new Map<string, string>();
-  const move = (bitnamiName: string, listener?: string): void => {
+  const moveSetting = (bitnamiName: string, listener?: string): void => {
     const value = takeSetting(properties, bitnamiName);
     const prefix = listener === undefined ? '' : listenerPrefix(listener);
     if (value !== undefined) settings.set(`${prefix}ssl.client.auth`, value);
   };
 
-  move('tls.client.auth');
-  move('tls.inter.broker.auth', properties.get('inter.broker.listener.name') ?? 'INTERNAL');
-  move('tls.controller.auth', plan.controllerNames[0] ?? 'CONTROLLER');
+  moveSetting('tls.client.auth');
+  moveSetting('tls.inter.broker.auth', properties.get('inter.broker.listener.name') ?? 'INTERNAL');
+  moveSetting('tls.controller.auth', plan.controllerNames[0] ?? 'CONTROLLER');
   for (const listener of listenerNames(plan)) {
-    move(`tls.${listener.toLowerCase().replaceAll('_', '.')}.client.auth`, listener);
+    moveSetting(`tls.${listener.toLowerCase().replaceAll('_', '.')}.client.auth`, listener);
   }
   return settings;
 }

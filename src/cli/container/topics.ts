@@ -8,7 +8,7 @@ import { MAX_PARTITIONS, parseInteger } from '../shared/values';
 import type { Variables } from './container';
 
 /** The protocol has the replication factor as an int16. */
-const MAX_REPLICAS = 2 ** 15 - 1;
+const MAX_REPLICATION_FACTOR = 2 ** 15 - 1;
 const CREATE_TIMEOUT_MS = 60_000;
 const RETRY_MS = 250;
 /** Matches `--config ` and `--config=`, with the white space around them. */
@@ -19,6 +19,7 @@ const CONFIG_OPTION = /\s*--config[=\s]\s*/;
  * ExitError if a number is invalid.
  */
 export function parseTopicsToCreate(variables: Variables, log: Logger): PlannedTopic[] {
+  // In the list form of `environment`, Compose keeps quotes as part of the value.
   const unquotedText = (variables.KAFKA_CREATE_TOPICS ?? '').replace(/["']/g, '');
   // As in a shell's IFS, each character is a separator.
   const separators = variables.KAFKA_CREATE_TOPICS_SEPARATOR || ',';
@@ -47,10 +48,13 @@ function parseTopic(entry: string, log: Logger): PlannedTopic {
     settings: parseTopicSettings(policyField),
   };
   if (!replicas) return topic;
-  return { ...topic, replicationFactor: parseInteger(errorLabel, replicas, MAX_REPLICAS, 1) };
+  return {
+    ...topic,
+    replicationFactor: parseInteger(errorLabel, replicas, MAX_REPLICATION_FACTOR, 1),
+  };
 }
 
-/** The original image passes the policy to a shell, so people append `--config name=value`. */
+/** wurstmeister/kafka passes the policy to a shell, so people append `--config name=value`. */
 function parseTopicSettings(policyField: string): Record<string, string> {
   const [policy, ...assignments] = policyField.split(CONFIG_OPTION);
   if (policy) assignments.unshift(`cleanup.policy=${policy}`);
@@ -64,10 +68,10 @@ export function dropReplicationFactors(topics: readonly PlannedTopic[]): Planned
 }
 
 /**
- * Creates the topics, and resolves with those that need more brokers than there are. As in the
- * original image, any other failure is only logged and does not stop the broker.
+ * Creates the topics, and resolves with those that need more brokers than there are. As in
+ * wurstmeister/kafka, any other failure is only logged and does not stop the broker.
  */
-export async function createTopics(
+export async function tryCreateTopics(
   node: KafkaNode,
   topics: readonly PlannedTopic[],
   log: Logger,
@@ -97,7 +101,7 @@ export async function createTopics(
  * Retries the topics until enough brokers have started. Startup must not await this, because the
  * other brokers may wait for this one to be ready.
  */
-export async function createTopicsLater(
+export async function retryPendingTopics(
   node: KafkaNode,
   topics: readonly PlannedTopic[],
   { clock, log }: Platform,
@@ -107,6 +111,6 @@ export async function createTopicsLater(
     const names = pendingTopics.map(({ topic }) => topic);
     log.recurring('warn', 'waiting for enough brokers to create the topics', { names });
     await clock.sleep(RETRY_MS);
-    pendingTopics = await createTopics(node, pendingTopics, log);
+    pendingTopics = await tryCreateTopics(node, pendingTopics, log);
   }
 }

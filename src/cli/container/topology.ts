@@ -1,4 +1,7 @@
-/** Starts the node of a container standalone, in a KRaft cluster, or in place of ZooKeeper. */
+/**
+ * Starts the node of a container: standalone, in a KRaft cluster, or as a broker that was
+ * configured for ZooKeeper. `zookeeper/` has the substitute that ottla runs in ZooKeeper's place.
+ */
 
 import { errorMessage } from '../../base/system-error';
 import type { KafkaNode } from '../../broker/node';
@@ -10,15 +13,15 @@ import { prepareClusterNode } from './cluster-node';
 import { completeNode } from './complete-node';
 import { printLogLine } from './log-lines';
 import { ZooKeeperBroker, type ZooKeeperBrokerOptions } from './zookeeper/broker';
-import { readRole } from './zookeeper/role';
+import { readZooKeeperConfig } from './zookeeper/config';
 import { ZooKeeperSubstitute } from './zookeeper/substitute';
 
 /** What the arguments and variables of a container say about its node. */
 export interface NodeSetup extends Omit<ZooKeeperBrokerOptions, 'connect' | 'start'> {
-  /** The value of `zookeeper.connect`. */
+  /** The value of `zookeeper.connect`, or undefined unless the broker is in ZooKeeper mode. */
   readonly zookeeper: string | undefined;
   /** True if the container is known to be a broker, even if it has no settings. */
-  readonly isBroker: boolean;
+  readonly isKnownBroker: boolean;
 }
 
 /** A node that accepts clients, with the log lines that announce it. */
@@ -27,7 +30,7 @@ export interface ReadyNode extends Pick<KafkaNode, 'stop' | 'failed'> {
 }
 
 interface TopologyOptions extends NodeSetup {
-  /** Starts the node with its final settings. With ZooKeeper, this can happen more than once. */
+  /** Starts the node with its final settings. In ZooKeeper mode, each restart calls it again. */
   readonly start: (properties: Properties) => Promise<KafkaNode>;
 }
 
@@ -49,7 +52,7 @@ export async function startInTopology(options: TopologyOptions): Promise<Running
 
   const properties = await prepareKraftNode(userPlan, platform);
   // Some images of ZooKeeper need no variable, so a container without settings plays both roles.
-  const mayReplaceZooKeeper = toSettings(userPlan).size === 0 && !options.isBroker;
+  const mayReplaceZooKeeper = toSettings(userPlan).size === 0 && !options.isKnownBroker;
   const substitute = mayReplaceZooKeeper ? await tryStartSubstitute(platform) : undefined;
   const node = await start(properties).catch(async (error: unknown) => {
     await substitute?.stop();
@@ -81,10 +84,12 @@ async function prepareKraftNode(userPlan: NodePlan, platform: Platform): Promise
  */
 async function tryStartSubstitute(platform: Platform): Promise<ZooKeeperSubstitute | undefined> {
   try {
-    const role = { ...readRole(platform.variables), adminPort: undefined };
-    const substitute = await ZooKeeperSubstitute.start(role, platform);
+    // ZooKeeper's AdminServer stays off, because the broker's HTTP port is also 8080.
+    const config = { ...readZooKeeperConfig(platform.variables), adminPort: undefined };
+    const substitute = await ZooKeeperSubstitute.start(config, platform);
+    const { clientPort } = config;
     const line =
-      `This container has no settings, so it also replaces ZooKeeper on port ${role.clientPort}. ` +
+      `This container has no settings, so it also replaces ZooKeeper on port ${clientPort}. ` +
       'Set KAFKA_NODE_ID=1 for only a broker, or ZOO_PORT=2181 for only ZooKeeper.';
     printLogLine('info', line);
     return substitute;

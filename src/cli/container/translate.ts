@@ -21,14 +21,14 @@ import { readProperties } from '../shared/properties-file';
 import { type Container, findFile, takeSetting, type Variables } from './container';
 import { translateHttpVariables } from './http-port';
 import { correctListenerSetting, translateListeners } from './listeners';
-import { translateOtherVersions } from './other-versions';
+import { readZooKeeperConnect, translateOtherVersions } from './other-versions';
 import { translateSasl } from './sasl';
 import { translateTls } from './tls';
 import { parseTopicsToCreate } from './topics';
 import {
   isForBitnami,
   listIgnoredBitnamiVariables,
-  mapVariablesToSettingNames,
+  listSettingVariables,
   resolveFileVariables,
   variablesAsSettings,
 } from './variables';
@@ -65,9 +65,11 @@ export function translate(
     customProviders ?? new ConfigProviders(rawProperties, { files: nodeFiles, variables });
   const userProperties = new Map(providers.resolveAll(rawProperties));
 
-  // This comes first, because the next step removes the `zookeeper.*` settings.
+  // These are read first, because `translateOtherVersions` removes the `zookeeper.*` settings.
   const isZooKeeperSecured = hasZooKeeperSecurity(userProperties);
-  const zookeeper = translateOtherVersions(userProperties, variables, log);
+  const zookeeper = readZooKeeperConnect(userProperties);
+  translateOtherVersions(userProperties, variables, log);
+
   const usesAdvertisedPorts =
     variableSettings.has('advertised.listeners') && !isForBitnami(variables);
   const listenerPlan = translateListeners(userProperties, { usesAdvertisedPorts });
@@ -76,7 +78,7 @@ export function translate(
   translateClusterId(properties, listenerPlan, variables);
   correctSettingNames(properties, listenerPlan, variableSettings.keys());
   translateTls(properties, listenerPlan, container);
-  translateSasl(properties, listenerPlan, container, providers, log);
+  translateSasl(properties, { plan: listenerPlan, container, providers, log });
   dropUnknownVariables(properties, variables, log);
   warnOfIgnoredBitnamiVariables(variables, log);
 
@@ -153,7 +155,7 @@ function correctSettingNames(
 }
 
 /**
- * Removes the variables that are no setting of Kafka 4, with a warning. Throws an ExitError if one
+ * Removes the variables that name no setting of Kafka 4, with a warning. Throws an ExitError if one
  * of them is meant to protect the node.
  */
 function dropUnknownVariables(
@@ -161,13 +163,13 @@ function dropUnknownVariables(
   variables: Variables,
   log: Logger,
 ): void {
-  const unknownVariables = [...mapVariablesToSettingNames(variables)]
-    .map(([variable, setting]) => ({ variable, setting }))
-    .filter(({ setting }) => properties.has(setting) && !isKnownSetting(setting));
+  const unknownVariables = listSettingVariables(variables).filter(
+    ({ setting }) => properties.has(setting) && !isKnownSetting(setting),
+  );
   if (unknownVariables.length === 0) return;
 
-  for (const { variable, setting } of unknownVariables) {
-    const problem = ignoredSecurityProblem(setting, variables[variable] ?? '', properties);
+  for (const { variable, setting, value } of unknownVariables) {
+    const problem = ignoredSecurityProblem(setting, value, properties);
     if (problem !== undefined) {
       throw new ExitError(USAGE, `ottla: cannot use ${variable}: ${problem}`);
     }

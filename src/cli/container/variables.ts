@@ -5,7 +5,7 @@
 
 import type { Properties } from '../../settings/settings';
 import { unescapeValue } from '../shared/properties-file';
-import { type Container, findFile, readText, type Variables } from './container';
+import { type Container, findFile, readVariableFile, type Variables } from './container';
 
 /** Variables for Java, for Confluent's additions and for the scripts of an image. */
 const NOT_SETTINGS = [
@@ -47,7 +47,14 @@ const NOT_IN_BITNAMI = /^KAFKA_(ADVERTISED_)?(HOST_NAME|PORT)$/;
 const MAY_BE_EMPTY = /_(IDENTIFICATION_ALGORITHM|KEYSTORE_PASSWORD)$/;
 
 /** If several variables name the same setting, the one with the highest priority wins. */
-const PRIORITY = { belowCfg: 0, cfg: 1, aboveCfg: 2 };
+const PRIORITY = { belowCfg: 0, cfg: 1, aboveCfg: 2 } as const;
+
+interface SettingVariable {
+  readonly variable: string;
+  /** The name of the setting that the variable stands for. */
+  readonly setting: string;
+  readonly value: string;
+}
 
 /** A `KAFKA_CFG_` variable for the cluster or the listeners, without which a node cannot run. */
 interface CoreVariable {
@@ -59,14 +66,14 @@ interface CoreVariable {
 /** Returns the settings in the variables. Backslashes work as in a properties file. */
 export function variablesAsSettings(variables: Variables): Properties {
   const settings = new Map<string, string>();
-  for (const [variable, setting] of mapVariablesToSettingNames(variables)) {
-    settings.set(setting, unescapeValue(setting, variables[variable] ?? ''));
+  for (const { setting, value } of listSettingVariables(variables)) {
+    settings.set(setting, unescapeValue(setting, value));
   }
   return settings;
 }
 
-/** Maps each variable that is a setting to the name of that setting. Later entries win. */
-export function mapVariablesToSettingNames(variables: Variables): ReadonlyMap<string, string> {
+/** Lists the variables that stand for settings. Of two for one setting, the later one wins. */
+export function listSettingVariables(variables: Variables): SettingVariable[] {
   const isBitnami = isForBitnami(variables);
   const ignoredNames = listIgnoredBitnamiVariables(variables);
   const isForOtherImage = (name: string): boolean =>
@@ -76,14 +83,16 @@ export function mapVariablesToSettingNames(variables: Variables): ReadonlyMap<st
     return isBitnami && !OVERRIDES_CFG_VARIABLE.test(name) ? PRIORITY.belowCfg : PRIORITY.aboveCfg;
   };
 
-  const names = Object.keys(variables)
-    .filter((name) => isSetting(name, variables[name]) && !isForOtherImage(name))
-    .sort((left, right) => getPriority(left) - getPriority(right));
-  const aliases = isBitnami ? BITNAMI_ALIASES : undefined;
-  return new Map(names.map((name) => [name, aliases?.get(name) ?? toSettingName(name)]));
+  const entries: SettingVariable[] = [];
+  for (const [variable, value = ''] of Object.entries(variables)) {
+    if (!isSetting(variable, value) || isForOtherImage(variable)) continue;
+    const alias = isBitnami ? BITNAMI_ALIASES.get(variable) : undefined;
+    entries.push({ variable, setting: alias ?? toSettingName(variable), value });
+  }
+  return entries.sort((left, right) => getPriority(left.variable) - getPriority(right.variable));
 }
 
-function isSetting(name: string, value = ''): boolean {
+function isSetting(name: string, value: string): boolean {
   if (!name.startsWith('KAFKA_')) return false;
   if (value.trim() === '' && !MAY_BE_EMPTY.test(name)) return false;
   const isServiceLink =
@@ -140,7 +149,7 @@ export function resolveFileVariables(container: Container): Variables {
   for (const [name, path] of Object.entries(container.variables)) {
     const target = FILE_VARIABLE.exec(name)?.[1];
     if (target === undefined || !path) continue;
-    variables[target] = readText(name, findFile(container, path) ?? path);
+    variables[target] = readVariableFile(name, findFile(container, path) ?? path);
     delete variables[name];
   }
   return variables;

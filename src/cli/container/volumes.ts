@@ -1,12 +1,13 @@
 /**
- * Distinguishes the volumes that the user has mounted from the anonymous ones that the engine
- * creates for the Dockerfile's `VOLUME`. Those keep data only until `docker compose down`, so data
- * goes there only if the user has mounted nothing for it.
+ * Distinguishes the volumes that the user has mounted from the anonymous ones that Docker creates
+ * for the Dockerfile's `VOLUME`. An anonymous volume keeps data only until `docker compose down`,
+ * so the user's volumes are preferred.
  */
 
 import { existsSync, readFileSync } from 'node:fs';
 import { OperatorError } from '../../base/operator-error';
 
+// The data volumes of cp-kafka, cp-zookeeper and wurstmeister/kafka, which ottla's image also has.
 export const KAFKA_VOLUME = '/var/lib/kafka/data';
 export const ZOOKEEPER_VOLUME = '/var/lib/zookeeper/data';
 export const WURSTMEISTER_VOLUME = '/kafka';
@@ -41,7 +42,7 @@ export function readMountSources(mountInfoPath = '/proc/self/mountinfo'): MountS
   return sources;
 }
 
-/** Reads the mount points of this process, and sorts out the image's anonymous volumes. */
+/** Reads the mount points of this process, and separates the image's anonymous volumes. */
 export function readMounts(mountInfoPath?: string): Mounts {
   const userPaths: string[] = [];
   const anonymousPaths: string[] = [];
@@ -53,7 +54,7 @@ export function readMounts(mountInfoPath?: string): Mounts {
   return { userPaths, anonymousPaths };
 }
 
-/** Returns the innermost of the mount points that contain the directory, if any does. */
+/** Returns the innermost mount point that contains the directory, or undefined if none does. */
 export function findMountPoint(dir: string, mountPoints: readonly string[]): string | undefined {
   const ancestors = mountPoints.filter((mountPoint) => `${dir}/`.startsWith(`${mountPoint}/`));
   return ancestors.sort((left, right) => right.length - left.length)[0];
@@ -63,7 +64,7 @@ export function findMountPoint(dir: string, mountPoints: readonly string[]): str
  * Whether a configured directory is a good place for data: the user has mounted it, or there is no
  * anonymous volume that would keep the data longer.
  */
-export function canHoldData(dir: string, mounts: Mounts): boolean {
+export function isDurableEnough(dir: string, mounts: Mounts): boolean {
   return mounts.anonymousPaths.length === 0 || isInUserMount(dir, mounts);
 }
 

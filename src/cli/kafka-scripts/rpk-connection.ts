@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { splitList } from '../../base/split-list';
 import type { Properties } from '../../settings/settings';
-import { bootstrapUser } from '../container/redpanda/settings';
+import { bootstrapUser, DEFAULT_MECHANISM } from '../container/redpanda/settings';
 import { addressFile } from '../container/redpanda/start';
 import { readProperties } from '../shared/properties-file';
 import { settingsOf } from '../shared/values';
@@ -62,14 +62,16 @@ export function buildClientProperties(
   // Redpanda's admin API needs no login, so a health check names no user. If the broker of this
   // container requires one, the client logs in as the user in RP_BOOTSTRAP_USER.
   const usesBootstrapUser = api === 'admin' && localBroker.get('protocol') === 'SASL_PLAINTEXT';
-  // Without the variable, only the mechanism has a default.
-  const defaultLogin = bootstrapUser(usesBootstrapUser ? env : {});
-  const user = flags.user ?? settings.get('user') ?? defaultLogin.user;
+  const defaultLogin = usesBootstrapUser ? bootstrapUser(env) : undefined;
+  const user = flags.user ?? settings.get('user') ?? defaultLogin?.user;
   if (user === undefined) return properties;
 
-  const password = flags.password ?? settings.get('pass') ?? defaultLogin.password ?? '';
+  const password = flags.password ?? settings.get('pass') ?? defaultLogin?.password ?? '';
   const mechanism =
-    flags['sasl-mechanism'] ?? settings.get('sasl.mechanism') ?? defaultLogin.mechanism;
+    flags['sasl-mechanism'] ??
+    settings.get('sasl.mechanism') ??
+    defaultLogin?.mechanism ??
+    DEFAULT_MECHANISM;
   properties.set('security.protocol', 'SASL_PLAINTEXT');
   properties.set('sasl.mechanism', mechanism.toUpperCase());
   properties.set('sasl.jaas.config', formatJaasConfig(user, password));

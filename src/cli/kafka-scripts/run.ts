@@ -131,7 +131,7 @@ class Invocation {
       const isDestructive = args.hasAny('delete', 'remove');
       const servers =
         zookeeperAddress &&
-        (await bootstrapServersBehind(zookeeperAddress, env, warn, isDestructive));
+        (await bootstrapServersBehind(zookeeperAddress, env, warn, { isDestructive }));
       const client = createClient(properties ?? readClientProperties(args, servers));
       await waitForBrokers(client, warn);
       return client;

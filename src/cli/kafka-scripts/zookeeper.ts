@@ -7,9 +7,9 @@ import { text as readText } from 'node:stream/consumers';
 import { invariant } from '../../base/invariant';
 import type { ClusterMetadata } from '../../tools/admin/cluster-client';
 import { substituteCommand } from '../container/zookeeper/command';
+import { hasBrokerVariables, readZooKeeperConfig } from '../container/zookeeper/config';
 import { bootstrapServersBehind, listBrokers } from '../container/zookeeper/find-brokers';
 import { exchange, parseConnect, probe } from '../container/zookeeper/messages';
-import { hasBrokerVariables, readRole } from '../container/zookeeper/role';
 import { UsageError } from './arguments';
 import { ToolError } from './java-errors';
 import type { Environment, Tool, ToolContext } from './tool';
@@ -66,7 +66,7 @@ export const ZK_CLI: Tool = {
     const [firstWord, address, ...commandWords] = positionals;
     if (firstWord === '-server') return runShell(address, commandWords, context);
 
-    const { clientPort } = readRole(context.env);
+    const { clientPort } = readZooKeeperConfig(context.env);
     return runShell(`localhost:${clientPort}`, positionals, context);
   },
 };
@@ -102,7 +102,7 @@ async function printStatus(
   configFile: string | undefined,
   { env, print }: ToolContext,
 ): Promise<void> {
-  const port = readRole(env, configFile).clientPort;
+  const port = readZooKeeperConfig(env, configFile).clientPort;
   const server = { host: 'localhost', port };
   // A failed connection gets the same message as a response without a mode.
   const response = await exchange(server, 'srvr', STATUS_TIMEOUT_MS).catch(() => '');

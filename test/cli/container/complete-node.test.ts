@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { OperatorError } from '../../../src/base/operator-error';
 import { planOf, toSettings } from '../../../src/broker/plan/node-plan';
 import { completeNode } from '../../../src/cli/container/complete-node';
-import { chooseDataDir, preferUserVolume } from '../../../src/cli/container/data-dir';
+import { chooseDataDir, prepareDirInUserVolume } from '../../../src/cli/container/data-dir';
 import { explainVolume, readMounts } from '../../../src/cli/container/volumes';
 import { silentLogger } from '../../../src/platform/logging/logger';
 import { readListeners } from '../../../src/settings/listeners';
@@ -129,7 +129,7 @@ test.each([
   ['/var/lib/kafka/database', ['/var/lib/kafka']],
 ])('the directory %s stays where it is with volumes at %j', (dir, userPaths) => {
   const mounts = { userPaths, anonymousPaths: ['/var/lib/kafka/data'] };
-  expect(preferUserVolume(dir, mounts, silentLogger)).toBe(dir);
+  expect(prepareDirInUserVolume(dir, mounts, silentLogger)).toBe(dir);
 });
 
 test('a data directory that cannot be used is an error with the fix', async () => {

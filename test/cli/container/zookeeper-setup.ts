@@ -5,8 +5,8 @@ import { freePorts } from '../../../compat-tests/support/free-port';
 import { planOf } from '../../../src/broker/plan/node-plan';
 import { startNode } from '../../../src/broker/start-node';
 import { ZooKeeperBroker } from '../../../src/cli/container/zookeeper/broker';
-import { exchange, type WAIT_TIMEOUTS_MS } from '../../../src/cli/container/zookeeper/messages';
-import type { Role } from '../../../src/cli/container/zookeeper/role';
+import type { ZooKeeperConfig } from '../../../src/cli/container/zookeeper/config';
+import { exchange, type WaitTimeouts } from '../../../src/cli/container/zookeeper/messages';
 import { ZooKeeperSubstitute } from '../../../src/cli/container/zookeeper/substitute';
 import { clientOf } from '../../../src/cli/shared/connect';
 import { nodePlatform } from '../../../src/platform/node';
@@ -20,12 +20,17 @@ export const SECRET = { OTTLA_ZOOKEEPER_SECRET: 'sixteen or more characters' };
 export const ACLS = { 'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer' };
 export const ALICE = { user: 'alice', mechanism: 'SCRAM-SHA-256', password: 'secret' } as const;
 const NEVER = Number.POSITIVE_INFINITY;
-export const LONG_TIMEOUT = { missing: NEVER, silent: NEVER, needsOthers: NEVER, lost: NEVER };
-export const NO_WAIT: typeof WAIT_TIMEOUTS_MS = {
-  missing: 0,
-  silent: 0,
-  needsOthers: 0,
-  lost: NEVER,
+export const LONG_TIMEOUT = {
+  missingHostMs: NEVER,
+  silentHostMs: NEVER,
+  replicatedBrokerMs: NEVER,
+  lostControllerMs: NEVER,
+};
+export const NO_WAIT: WaitTimeouts = {
+  missingHostMs: 0,
+  silentHostMs: 0,
+  replicatedBrokerMs: 0,
+  lostControllerMs: NEVER,
 };
 
 export let dir: string;
@@ -69,7 +74,7 @@ export async function substitute(
     quorumPort: ports[3 + at] as number,
     electionPort: ports[6 + at] as number,
   }));
-  const self = ensemble[index] as Role['self'];
+  const self = ensemble[index] as ZooKeeperConfig['self'];
   const adminPort = count === 1 ? ports[11] : undefined;
   const role = {
     clientPort: ports[index] as number,

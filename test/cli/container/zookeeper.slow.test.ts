@@ -206,7 +206,7 @@ test('a tool guesses the brokers only in the image, and not if it deletes someth
   running.push({ stop: () => real.close() });
   await once(real.listen(ports[0], '127.0.0.1'), 'listening');
   const find = (env: Strings, deletes: boolean) =>
-    bootstrapServersBehind(connect, env, () => undefined, deletes);
+    bootstrapServersBehind(connect, env, () => undefined, { isDestructive: deletes });
   const inImage = { OTTLA_READY_FILE: '/ready' };
   expect(await find(inImage, false)).toContain('kafka:9092');
   expect(await find({ ...inImage, KAFKA_LISTENERS: 'A://:1234' }, true)).toBe('localhost:1234');
@@ -222,7 +222,7 @@ test('a container with any setting does not replace ZooKeeper, even without list
     startInTopology({
       zookeeper: undefined,
       isZooKeeperSecured: false,
-      isBroker: false,
+      isKnownBroker: false,
       userPlan: given,
       platform: platform(),
       start,

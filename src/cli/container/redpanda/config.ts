@@ -4,6 +4,7 @@
  */
 
 import { existsSync, readFileSync } from 'node:fs';
+import { invariant } from '../../../base/invariant';
 import { OperatorError } from '../../../base/operator-error';
 import { splitList } from '../../../base/split-list';
 import { errorMessage } from '../../../base/system-error';
@@ -15,13 +16,14 @@ export type Config = Readonly<Record<string, unknown>>;
 
 /** An address from a flag or from `redpanda.yaml`. */
 export interface RedpandaListener extends Endpoint {
-  /** For example `sasl` or `http_basic`. Empty if the listener does not specify it. */
-  readonly authentication: string;
+  /** For example `sasl` or `http_basic`. Undefined if the listener does not specify it. */
+  readonly authentication: string | undefined;
 }
 
-/** The three places that can hold a list of addresses, in the order of their precedence. */
+/** Where a list of addresses is set. The flag wins over the variable, then the YAML property. */
 export interface AddressSource {
   readonly flag: string;
+  readonly shortFlag?: string;
   readonly variable: string;
   readonly property: string;
   readonly defaultPort: number;
@@ -68,7 +70,7 @@ function readOverrides(flags: readonly string[]): Config {
   for (const assignment of readFlagValues(flags, '--set')) {
     const { name, value } = ASSIGNMENT.exec(assignment)?.groups ?? {};
     if (name === undefined || value === undefined) continue;
-    // That part is usually the listener's security, so ignoring it would be unsafe.
+    // Such a path usually sets the listener's security, so ignoring it would be unsafe.
     if (LISTENER_PART.test(name)) {
       throw new OperatorError(`--set of ${name} is not supported: set the whole listener.`);
     }
@@ -81,11 +83,11 @@ function readOverrides(flags: readonly string[]): Config {
 }
 
 /** Returns the values of each `--flag value` and `--flag=value`. */
-function readFlagValues(words: readonly string[], flag: string): string[] {
+function readFlagValues(words: readonly string[], flag: string, shortFlag?: string): string[] {
   const prefix = `${flag}=`;
   const values: string[] = [];
   for (const [index, word] of words.entries()) {
-    const isFlag = word === flag || (word === '-s' && flag === '--seeds');
+    const isFlag = word === flag || word === shortFlag;
     const nextWord = words[index + 1];
     if (isFlag && nextWord !== undefined) values.push(nextWord);
     else if (word.startsWith(prefix)) values.push(word.slice(prefix.length));
@@ -112,9 +114,9 @@ function parseYaml(source: string, text: string): unknown {
 /** Reads addresses from the first place that has any. A malformed one is an OperatorError. */
 export function readAddresses(
   { flags, variables, config }: RedpandaInput,
-  { flag, variable, property, defaultPort }: AddressSource,
+  { flag, shortFlag, variable, property, defaultPort }: AddressSource,
 ): RedpandaListener[] {
-  const list = readFlagValues(flags, flag).join(',') || variables[variable];
+  const list = readFlagValues(flags, flag, shortFlag).join(',') || variables[variable];
   if (!list) return parseYamlAddresses(flag, config[property], defaultPort);
   const unquotedList = list.replace(/["']/g, '');
   return splitList(unquotedList).map((text) => parseAddress(flag, text, defaultPort));
@@ -138,18 +140,21 @@ function formatAsFlag(entry: unknown): string {
   const scheme = fields.name && `${fields.name}://`;
   const port = fields.port && `:${fields.port}`;
   const authentication = fields.authentication_method && `|${fields.authentication_method}`;
+  // `join` leaves out the parts that are undefined or null.
   return [scheme, fields.address, port, authentication].join('');
 }
 
 function parseAddress(label: string, text: string, defaultPort: number): RedpandaListener {
   const match = ADDRESS.exec(text);
   if (match === null) throw new OperatorError(`${label} has '${text}': use name://host:port.`);
-  const [, name, ipv6, host, port, authentication] = match;
+  const [, name, ipv6, hostName, port, authentication] = match;
+  const host = ipv6 ?? hostName;
+  invariant(host !== undefined, 'the pattern captures one of the two forms of a host');
   return {
     name: name?.toUpperCase() ?? 'PLAINTEXT',
-    host: ipv6 ?? host ?? '',
+    host,
     port: Number(port ?? defaultPort),
-    authentication: authentication ?? '',
+    authentication,
   };
 }
 

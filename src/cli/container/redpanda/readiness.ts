@@ -11,9 +11,7 @@ import { HttpError, jsonResponse, type Route } from '../../../tools/http/types';
 
 const READY_PATH = '/v1/status/ready';
 const ADMIN_METHODS = ['GET', 'POST', 'PUT', 'DELETE'] as const;
-/**
- * A request may have a body, so that it gets the explanation instead of an error about its size.
- */
+/** Bodies are accepted, so that a POST gets the explanation and not an error about its size. */
 const MAX_BODY_BYTES = 64 * 1024;
 
 const ROUTES: readonly Route[] = [

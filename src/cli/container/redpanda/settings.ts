@@ -31,30 +31,31 @@ export interface RedpandaNode {
   readonly seeds: readonly Endpoint[];
   /** The port on which this node listens for other nodes. */
   readonly rpcPort: number;
-  /** Where other nodes reach this one, if the user has said so. */
+  /** Where other nodes reach this one, or undefined if that is not configured. */
   readonly advertisedRpc: Endpoint | undefined;
-  /** The addresses of the admin API. */
-  readonly admin: readonly Endpoint[];
+  readonly adminAddresses: readonly Endpoint[];
   /** The addresses of the schema registry. */
   readonly registries: readonly Endpoint[];
   /** Warnings for the user, in complete sentences. */
   readonly notes: readonly string[];
 }
 
-/** The first SASL user. The name and password are undefined if there is none. */
+/** The SASL user with which Redpanda creates a cluster. */
 interface BootstrapUser {
-  readonly user: string | undefined;
-  readonly password: string | undefined;
+  readonly user: string;
+  readonly password: string;
   readonly mechanism: string;
 }
 
-const ADMIN_PORT = 9644;
-const RPC_PORT = 33_145;
+/** The SASL mechanism that Redpanda and rpk use unless the user names another. */
+export const DEFAULT_MECHANISM = 'SCRAM-SHA-256';
+const DEFAULT_ADMIN_PORT = 9644;
+const DEFAULT_RPC_PORT = 33_145;
 const DEFAULT_LISTENER: RedpandaListener = {
   name: 'PLAINTEXT',
   host: '0.0.0.0',
   port: DEFAULT_KAFKA_PORT,
-  authentication: '',
+  authentication: undefined,
 };
 /** Matches `name:password[:mechanism]`. The password can contain colons. */
 const BOOTSTRAP_USER = /^(?<user>[^:]+):(?<password>.+?)(?::(?<mechanism>SCRAM-SHA-\d+))?$/;
@@ -96,19 +97,20 @@ const ADDRESS_SOURCES = {
     flag: '--rpc-addr',
     variable: 'REDPANDA_RPC_ADDRESS',
     property: 'rpc_server',
-    defaultPort: RPC_PORT,
+    defaultPort: DEFAULT_RPC_PORT,
   },
   advertisedRpc: {
     flag: '--advertise-rpc-addr',
     variable: 'REDPANDA_ADVERTISE_RPC_ADDRESS',
     property: 'advertised_rpc_api',
-    defaultPort: RPC_PORT,
+    defaultPort: DEFAULT_RPC_PORT,
   },
   seeds: {
     flag: '--seeds',
+    shortFlag: '-s',
     variable: 'REDPANDA_SEEDS',
     property: 'seed_servers',
-    defaultPort: RPC_PORT,
+    defaultPort: DEFAULT_RPC_PORT,
   },
   registry: {
     flag: '--schema-registry-addr',
@@ -163,9 +165,13 @@ export function redpandaNode(
   return {
     plan,
     seeds: readAddresses(input, ADDRESS_SOURCES.seeds),
-    rpcPort: readAddresses(input, ADDRESS_SOURCES.rpc)[0]?.port ?? RPC_PORT,
+    rpcPort: readAddresses(input, ADDRESS_SOURCES.rpc)[0]?.port ?? DEFAULT_RPC_PORT,
     advertisedRpc: readAddresses(input, ADDRESS_SOURCES.advertisedRpc)[0],
-    admin: parseYamlAddresses('admin', config.admin ?? { port: ADMIN_PORT }, ADMIN_PORT),
+    adminAddresses: parseYamlAddresses(
+      'admin',
+      config.admin ?? { port: DEFAULT_ADMIN_PORT },
+      DEFAULT_ADMIN_PORT,
+    ),
     registries,
     notes,
   };
@@ -215,7 +221,7 @@ function chooseProtocol({ name, authentication }: RedpandaListener, config: Conf
     );
   }
   const defaultMethod = isTrue(config.enable_sasl) ? 'sasl' : 'none';
-  const method = authentication || defaultMethod;
+  const method = authentication ?? defaultMethod;
   if (method === 'none') return 'PLAINTEXT';
   if (method === 'sasl') return 'SASL_PLAINTEXT';
   throw new OperatorError(
@@ -224,13 +230,14 @@ function chooseProtocol({ name, authentication }: RedpandaListener, config: Conf
 }
 
 function enableScram(properties: Map<string, string>, variables: Variables): void {
-  const { user, password, mechanism } = bootstrapUser(variables);
-  if (user === undefined) {
+  const firstUser = bootstrapUser(variables);
+  if (firstUser === undefined) {
     throw new OperatorError(
       "SASL needs a first user, and Redpanda's admin API is not served: " +
         'set RP_BOOTSTRAP_USER=name:password.',
     );
   }
+  const { user, password, mechanism } = firstUser;
   properties.set('sasl.enabled.mechanisms', 'SCRAM-SHA-256,SCRAM-SHA-512');
   properties.set('ottla.format.add.scram', `${mechanism}=[name=${user},password="${password}"]`);
 }
@@ -241,15 +248,16 @@ function enableAcls(properties: Map<string, string>, config: Config): void {
   properties.set('super.users', superUsers.join(';'));
 }
 
-/** Whether any listener of a translated node requires a login. None of them has TLS. */
+/** Whether any listener of a translated node requires a login. Such a node never has TLS. */
 export function hasSasl(protocols: NodePlan['protocols']): boolean {
   return protocols.some(({ protocol }) => protocol !== 'PLAINTEXT');
 }
 
-/** Parses `RP_BOOTSTRAP_USER`. A malformed value counts as no user. */
-export function bootstrapUser(variables: Variables): BootstrapUser {
+/** Parses `RP_BOOTSTRAP_USER`. Returns undefined if it is missing or malformed. */
+export function bootstrapUser(variables: Variables): BootstrapUser | undefined {
   const match = variables.RP_BOOTSTRAP_USER?.match(BOOTSTRAP_USER);
-  const { user, password, mechanism = 'SCRAM-SHA-256' } = match?.groups ?? {};
+  const { user, password, mechanism = DEFAULT_MECHANISM } = match?.groups ?? {};
+  if (user === undefined || password === undefined) return undefined;
   return { user, password, mechanism };
 }
 

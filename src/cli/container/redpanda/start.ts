@@ -50,7 +50,7 @@ export async function startAsRedpanda(command: readonly string[]): Promise<boole
   const args = [...toSettings(plan)].flatMap(([name, value]) => ['--override', `${name}=${value}`]);
   await containerCommand(args, process.env, node.registries);
 
-  await openAdminPorts(node.admin);
+  await openAdminPorts(node.adminAddresses);
   printReadyLines(node);
   return true;
 }
@@ -109,15 +109,16 @@ export function planClusterMember(node: RedpandaNode, containerHost: string): No
 function planController(node: RedpandaNode): NodePlan {
   const { advertisedRpc, rpcPort } = node;
   const plan = withDefaults(node.plan, [['node.id', String(CONTROLLER_ID)]]);
+  // Other nodes need advertised addresses to join, and their listeners would bypass SASL and ACLs.
   const isStandalone =
     isSecured(plan) || plan.advertised.length === 0 || advertisedRpc === undefined;
   if (isStandalone) return plan;
 
-  const member = addClusterSettings(plan, advertisedRpc.host);
-  const advertised = [...member.advertised, { ...advertisedRpc, name: 'CONTROLLER' }];
+  const memberPlan = addClusterSettings(plan, advertisedRpc.host);
+  const advertised = [...memberPlan.advertised, { ...advertisedRpc, name: 'CONTROLLER' }];
   // No node knows how many others there are, so each one is completed on its own.
   return completeSingleNode(
-    { ...member, advertised },
+    { ...memberPlan, advertised },
     { controllers: 1, host: ALL_INTERFACES, controllerPort: () => rpcPort },
   );
 }
@@ -133,8 +134,8 @@ function planBroker(node: RedpandaNode, rpcHost: string): NodePlan {
     throw new OperatorError('A node with --seeds needs --advertise-kafka-addr.');
   }
 
-  const member = addClusterSettings({ ...plan, bootstrapServers: node.seeds }, rpcHost);
-  return completeSingleNode(member, {
+  const memberPlan = addClusterSettings({ ...plan, bootstrapServers: node.seeds }, rpcHost);
+  return completeSingleNode(memberPlan, {
     controllers: 0,
     host: ALL_INTERFACES,
     controllerPort: () => node.rpcPort,
@@ -142,14 +143,14 @@ function planBroker(node: RedpandaNode, rpcHost: string): NodePlan {
 }
 
 function addClusterSettings(plan: NodePlan, rpcHost: string): NodePlan {
-  let member: NodePlan = {
+  let memberPlan: NodePlan = {
     ...plan,
     listeners: [...plan.listeners, { name: REPLICATION_LISTENER, host: ALL_INTERFACES, port: 0 }],
     advertised: [...plan.advertised, { name: REPLICATION_LISTENER, host: rpcHost, port: 0 }],
   };
-  member = withProtocol(member, REPLICATION_LISTENER, 'PLAINTEXT');
-  member = withProtocol(member, 'CONTROLLER', 'PLAINTEXT');
-  return withSettings(member, [
+  memberPlan = withProtocol(memberPlan, REPLICATION_LISTENER, 'PLAINTEXT');
+  memberPlan = withProtocol(memberPlan, 'CONTROLLER', 'PLAINTEXT');
+  return withSettings(memberPlan, [
     ['inter.broker.listener.name', REPLICATION_LISTENER],
     ['ottla.format.cluster.id', DEFAULT_CLUSTER_ID],
   ]);
@@ -159,7 +160,9 @@ function isSecured({ protocols, settings }: NodePlan): boolean {
   return hasSasl(protocols) || settings.has('authorizer.class.name');
 }
 
-/** A Redpanda cluster assigns ids. Here an id is a hash of the host, so it survives a restart. */
+/**
+ * Redpanda assigns node ids, but KRaft needs one up front. A hash of the host survives restarts.
+ */
 function deriveBrokerId(host: string): number {
   let hash = 0;
   for (const letter of host) hash = (hash * HASH_MULTIPLIER + letter.charCodeAt(0)) % HASH_MODULUS;

@@ -38,6 +38,7 @@ export async function runRegistry(variables: Variables): Promise<void> {
   for (const note of service.notes) warn(note);
 
   const bootstrapServer = await findBootstrapServers(service.client, variables, warn);
+  // The registry's image has its Java options, which name the JAAS file, in another variable.
   const properties = withJaasLogin(service.client, { KAFKA_OPTS: variables.SCHEMA_REGISTRY_OPTS });
   const client = clientOf({ bootstrapServer }, properties);
   await waitForKafka(client, bootstrapServer, warn);
@@ -73,18 +74,19 @@ async function findBootstrapServers(
   if (servers !== undefined) return servers;
 
   // Before Confluent 7, the registry could find the brokers in ZooKeeper.
-  const connect = clientSettings.get('connection.url');
-  invariant(connect !== undefined, 'validated settings name either the brokers or ZooKeeper');
-  const substitute = await findSubstitute(connect);
-  if (substitute !== undefined) return bootstrapServersBehind(connect, variables, warn);
+  const zookeeperConnect = clientSettings.get('connection.url');
+  invariant(zookeeperConnect !== undefined, 'validated settings name the brokers or ZooKeeper');
+  const substitute = await findSubstitute(zookeeperConnect);
+  if (substitute !== undefined) return bootstrapServersBehind(zookeeperConnect, variables, warn);
   throw new OperatorError(
-    `ottla cannot read ZooKeeper at ${connect}. Use ottla's image for the ZooKeeper ` +
+    `ottla cannot read ZooKeeper at ${zookeeperConnect}. Use ottla's image for the ZooKeeper ` +
       'and Kafka services, or set SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS.',
   );
 }
 
 async function waitForKafka(client: ClusterClient, servers: string, warn: Warn): Promise<void> {
   try {
+    // Metadata for no topics is the cheapest request that tests the connection and the login.
     await startAndKeepAlive(() => retryUntilTimeout(Infinity, warn, () => client.metadata([])));
   } catch (error) {
     throw new OperatorError(`The registry cannot use Kafka at ${servers}: ${errorMessage(error)}`);

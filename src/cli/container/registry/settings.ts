@@ -11,7 +11,7 @@ import { type Endpoint, parseEndpoint } from '../../../settings/listeners';
 import type { Properties } from '../../../settings/settings';
 import { hasVariable, type Variables } from '../container';
 import { variablesAsSettings } from '../variables';
-import { hasBrokerVariables } from '../zookeeper/role';
+import { hasBrokerVariables } from '../zookeeper/config';
 
 /** The validated settings of a container that runs only a schema registry. */
 export interface RegistryService {
@@ -19,11 +19,11 @@ export interface RegistryService {
   readonly listeners: readonly Endpoint[];
   /** The settings of its Kafka client. Without `bootstrap.servers`, `connection.url` is set. */
   readonly client: Properties;
-  /** The topic that stores the schemas, unless it is the default one. */
+  /** The topic that stores the schemas, or undefined for the default topic. */
   readonly topic: string | undefined;
-  /** The level for subjects that have none. */
+  /** The compatibility level of subjects without their own, or undefined for the default. */
   readonly compatibility: string | undefined;
-  /** `OTTLA_REGISTRY_MAX_BYTES`, which is `ottla.registry.max.bytes` of a broker. */
+  /** The limit that a broker has as `ottla.registry.max.bytes`, or undefined for the default. */
   readonly maxBytes: number | undefined;
   /** Warnings for the user, in complete sentences. */
   readonly notes: readonly string[];
@@ -33,9 +33,12 @@ export interface RegistryService {
 type RegistryVariables = ReadonlyMap<string, string>;
 
 const PREFIX = 'SCHEMA_REGISTRY_';
-/** Applications use other variables with this prefix, such as `SCHEMA_REGISTRY_URL`. */
+/** Matches variables that only a registry has. Its clients have `SCHEMA_REGISTRY_URL` too. */
 const REGISTRY_VARIABLE = /^SCHEMA_REGISTRY_(KAFKASTORE_\w+|HOST_NAME|LISTENERS)$/;
-/** These configure the Kafka client. This and the next patterns match names without `PREFIX`. */
+
+// The following patterns match names without `PREFIX`.
+
+/** These configure the Kafka client. */
 const CLIENT_SETTING = /^KAFKASTORE_(BOOTSTRAP_SERVERS$|CONNECTION_URL$|SECURITY_|SASL_|SSL_)/;
 /** These configure the registry itself. */
 const REGISTRY_SETTING = /^(LISTENERS|KAFKASTORE_TOPIC|(SCHEMA|AVRO)_COMPATIBILITY_LEVEL)$/;
@@ -52,7 +55,7 @@ const SECURITY_SETTINGS = [
   /RESOURCE_EXTENSION_CLASS=.*Security/s,
 ];
 
-const ONLY_HTTP =
+const ONLY_HTTP_MESSAGE =
   'SCHEMA_REGISTRY_LISTENERS has ports that stay closed, because ottla serves only http://';
 
 /**
@@ -61,7 +64,7 @@ const ONLY_HTTP =
  */
 export function isRegistry(variables: Variables, hosts: readonly string[]): boolean {
   if (hasBrokerVariables(variables)) {
-    return hosts.includes(variables.SCHEMA_REGISTRY_HOST_NAME ?? '');
+    return hosts.some((host) => host === variables.SCHEMA_REGISTRY_HOST_NAME);
   }
   return hasVariable(variables, REGISTRY_VARIABLE);
 }
@@ -77,10 +80,10 @@ export function registryService(variables: Variables): RegistryService {
   const listenerList = values.get('LISTENERS') || `http://0.0.0.0:${DEFAULT_REGISTRY_PORT}`;
   const endpoints = splitList(listenerList).map((url) => parseEndpoint(`${PREFIX}LISTENERS`, url));
   const listeners = endpoints.filter(({ name }) => name === 'HTTP');
-  if (listeners.length === 0) throw new OperatorError(`${ONLY_HTTP}: add such a listener.`);
+  if (listeners.length === 0) throw new OperatorError(`${ONLY_HTTP_MESSAGE}: add such a listener.`);
 
   const notes: string[] = [];
-  if (listeners.length < endpoints.length) notes.push(`${ONLY_HTTP}.`);
+  if (listeners.length < endpoints.length) notes.push(`${ONLY_HTTP_MESSAGE}.`);
   const ignoredNames = listIgnoredVariables(values);
   if (ignoredNames.length > 0) {
     notes.push(`These variables have no effect: ${ignoredNames.join(', ')}.`);

@@ -6,20 +6,25 @@
 
 import { hostname } from 'node:os';
 import { isLoopback } from '../../../base/addresses';
+import { deferred } from '../../../base/deferred';
+import type { Offset } from '../../../base/ids';
+import { invariant } from '../../../base/invariant';
 import { OperatorError } from '../../../base/operator-error';
 import { errorMessage } from '../../../base/system-error';
+import type { MonotonicMs } from '../../../base/times';
 import { type LogDirs, logDirs } from '../../../broker/format/log-dirs';
 import { takeOverMetadata } from '../../../broker/format/metadata-copy';
 import type { KafkaNode, StopProgress } from '../../../broker/node';
 import { idOf, type NodePlan, toSettings } from '../../../broker/plan/node-plan';
+import { silentLogger } from '../../../platform/logging/logger';
 import { addressesOf } from '../../../platform/network/host-names';
-import { nodePlatform } from '../../../platform/node';
 import type { Platform } from '../../../platform/platform';
 import { type Address, interBrokerListenerName } from '../../../settings/listeners';
 import { type Properties, Settings } from '../../../settings/settings';
 import { isProtected, listClientListeners } from '../../../tools/endpoints/options';
 import { CLUSTER_DEFAULTS } from '../cluster-node';
 import { completeNode } from '../complete-node';
+import { findZooKeeperSecurity } from './config';
 import {
   type Admission,
   ANNOUNCE_INTERVAL_MS,
@@ -30,11 +35,11 @@ import {
   probe,
   type RunningBroker,
   sendRequest,
-  WAIT_TIMEOUTS_MS,
+  WAIT_TIMEOUTS,
+  type WaitTimeouts,
 } from './messages';
 import { buildBrokerProperties, pickControllerSettings } from './node-properties';
 import { storeQueuedPasswords } from './pending-passwords';
-import { findZooKeeperSecurity } from './role';
 import { readSecret, SET_SECRET_HINT } from './secret';
 import { discardData, hasRecords, readStoredData, type StoredData } from './stored-data';
 
@@ -58,7 +63,7 @@ export interface ZooKeeperBrokerOptions {
   readonly start: (properties: Properties) => Promise<KafkaNode>;
   readonly platform: Platform;
   /** Tests replace the default timeouts. */
-  readonly timeouts?: typeof WAIT_TIMEOUTS_MS;
+  readonly timeouts?: WaitTimeouts;
 }
 
 /** Owns the node of a broker, and restarts it when it has to join or leave a cluster. */
@@ -72,27 +77,28 @@ export class ZooKeeperBroker {
   readonly #settings: Settings;
   readonly #dirs: LogDirs;
   /** Identifies this broker to the substitutes, also in a new container if possible. */
-  readonly #address: string;
+  readonly #identity: string;
   /** Once a real ZooKeeper has responded, the broker stops looking for a substitute. */
   #hasSeenRealZooKeeper = false;
-  /** When the broker last had a sign of its controller, on the monotonic clock. */
-  #lastContactMs = 0;
-  #fail: (error: unknown) => void = () => undefined;
-  /** `start` sets this before it returns the broker. */
-  #node!: KafkaNode;
+  /** When the broker last had a sign of its controller. */
+  #lastContactMs: MonotonicMs;
+  readonly #failure = deferred<never>();
+  #currentNode: KafkaNode | undefined;
   #properties: Properties = new Map();
   #isStandalone = false;
-  /** The metadata end offset after a standalone startup with new directories. */
-  #unusedOffset: number | undefined;
+  /**
+   * The end of the metadata log after a standalone startup with new directories, which shows
+   * whether anything was stored since. It is undefined after any other startup.
+   */
+  #initialMetadataOffset: Offset | undefined;
   #lastRestart: Promise<void> = Promise.resolve();
   #isStopped = false;
 
   private constructor(options: ZooKeeperBrokerOptions, standalonePlan: NodePlan) {
     const { connect, platform } = options;
-    this.#options = { timeouts: WAIT_TIMEOUTS_MS, ...options };
-    this.failed = new Promise((_resolve, reject) => {
-      this.#fail = reject;
-    });
+    this.#options = { timeouts: WAIT_TIMEOUTS, ...options };
+    this.#lastContactMs = platform.clock.monotonicMs();
+    this.failed = this.#failure.promise;
 
     const { servers, chroot } = parseConnect(connect);
     this.#servers = servers;
@@ -101,7 +107,7 @@ export class ZooKeeperBroker {
     this.#settings = new Settings(toSettings(standalonePlan));
     this.#dirs = logDirs(platform.disk, this.#settings);
     const advertised = this.#settings.get('advertised.listeners')?.join();
-    this.#address = advertised ?? `${hostname()} ${this.#settings.get('listeners')}`;
+    this.#identity = advertised ?? `${hostname()} ${this.#settings.get('listeners')}`;
   }
 
   /**
@@ -110,17 +116,19 @@ export class ZooKeeperBroker {
    */
   static async start(options: ZooKeeperBrokerOptions): Promise<ZooKeeperBroker> {
     // The warnings apply only if the broker really runs standalone, and are logged then.
-    const silentLog = nodePlatform().log;
-    const standalonePlan = await completeNode(options.userPlan, silentLog, { hadZooKeeper: true });
+    const standalonePlan = await completeNode(options.userPlan, silentLogger, {
+      hadZooKeeper: true,
+    });
     const broker = new ZooKeeperBroker(options, standalonePlan);
     await broker.#start();
-    broker.#watch().catch(broker.#fail);
+    broker.#watch().catch(broker.#failure.reject);
     return broker;
   }
 
   /** The current node. A restart replaces it. */
   get node(): KafkaNode {
-    return this.#node;
+    invariant(this.#currentNode !== undefined, 'the node has started');
+    return this.#currentNode;
   }
 
   /** The settings with which the current node has started. */
@@ -132,7 +140,7 @@ export class ZooKeeperBroker {
   async stop(progress?: StopProgress): Promise<void> {
     this.#isStopped = true;
     await this.#lastRestart;
-    await this.#node.stop(progress);
+    await this.node.stop(progress);
   }
 
   async #start(): Promise<void> {
@@ -144,17 +152,17 @@ export class ZooKeeperBroker {
         ? await this.#prepareStandalone(storedData)
         : this.#buildMemberProperties(admission, storedData);
 
-    this.#node = await start(this.#properties);
-    this.#node.failed.catch(this.#fail);
+    this.#currentNode = await start(this.#properties);
+    this.node.failed.catch(this.#failure.reject);
     this.#isStandalone = admission === undefined;
-    if (!this.#isStandalone && this.#secret === undefined && isProtected(this.#node)) {
+    if (!this.#isStandalone && this.#readSecret() === undefined && isProtected(this.node)) {
       const event = 'anyone who can reach the ZooKeeper service can bypass the ACLs';
       platform.log.warn(event, { fix: SET_SECRET_HINT });
     }
 
-    await storeQueuedPasswords(this.#node, platform);
+    await storeQueuedPasswords(this.node, platform);
     const isUnused = this.#isStandalone && storedData === undefined;
-    this.#unusedOffset = isUnused ? this.#node.quorum.raftClient.endOffset : undefined;
+    this.#initialMetadataOffset = isUnused ? this.node.quorum.raftClient.endOffset : undefined;
   }
 
   async #prepareStandalone(storedData: StoredData | undefined): Promise<Properties> {
@@ -187,17 +195,18 @@ export class ZooKeeperBroker {
   }
 
   /** This is never cached: a substitute in this container creates the secret when it starts. */
-  get #secret(): string | undefined {
+  #readSecret(): string | undefined {
     return readSecret(this.#options.platform.variables);
   }
 
   /**
    * Whether this broker needs a shared secret and has none. Without one, anyone can pose as the
-   * controller, or use it to bypass security. Before startup, only the settings tell.
+   * controller, or use it to bypass security. Before startup there are no bound listeners, so the
+   * default for `node` has only the settings.
    */
   #lacksSecret(node: NodeSecurity = { settings: this.#settings, listeners: [] }): boolean {
     const { platform, isZooKeeperSecured } = this.#options;
-    if (this.#secret !== undefined) return false;
+    if (this.#readSecret() !== undefined) return false;
     if (findZooKeeperSecurity(Object.entries(platform.variables)).length > 0) return true;
     return isProtected(node) && (isZooKeeperSecured || !allowsEveryone(node));
   }
@@ -211,10 +220,12 @@ export class ZooKeeperBroker {
     const { clock, log } = platform;
     const mayRunStandalone = storedData?.mode !== 'one-of-several';
     const startMs = clock.monotonicMs();
-    let maxWaitMs = this.#needsOtherBrokers ? timeouts.needsOthers : timeouts.missing;
+    let maxWaitMs = this.#needsOtherBrokers ? timeouts.replicatedBrokerMs : timeouts.missingHostMs;
 
     for (;;) {
-      const probes = await Promise.all(this.#servers.map((server) => this.#probe(server)));
+      const probes = await Promise.all(
+        this.#servers.map((server) => this.#probeAndRemember(server)),
+      );
       const substitutes = this.#servers.filter((_, index) => probes[index] === 'substitute');
       if (substitutes.length === 0 && probes.includes('zookeeper')) {
         if (mayRunStandalone) return undefined;
@@ -230,10 +241,10 @@ export class ZooKeeperBroker {
 
       // Once a substitute has responded, giving up would split the cluster.
       if (substitutes.length > 0) maxWaitMs = Number.POSITIVE_INFINITY;
-      if (probes.includes('silent')) maxWaitMs = Math.max(maxWaitMs, timeouts.silent);
+      if (probes.includes('silent')) maxWaitMs = Math.max(maxWaitMs, timeouts.silentHostMs);
       const waitedMs = clock.monotonicMs() - startMs;
       if (mayRunStandalone && waitedMs >= maxWaitMs) return undefined;
-      if (waitedMs > timeouts.silent) {
+      if (waitedMs > timeouts.silentHostMs) {
         log.recurring('warn', 'waiting for the controller', { connect, reason: response.reason });
       }
       await clock.sleep(RETRY_MS);
@@ -269,19 +280,19 @@ export class ZooKeeperBroker {
       );
     }
 
-    const secret = this.#secret;
+    const secret = this.#readSecret();
     const hasSecret = secret !== undefined;
     const request = {
       chroot: this.#chroot,
       brokerId: idOf(userPlan) === undefined ? storedData?.nodeId : this.#settings.nodeId,
       clusterId: storedData?.clusterId,
-      address: this.#address,
+      address: this.#identity,
       settings: pickControllerSettings(this.#settings.properties, { hasSecret }),
     };
     return sendRequest(server, 'join', request, secret);
   }
 
-  async #probe(server: Address): Promise<ProbeResult> {
+  async #probeAndRemember(server: Address): Promise<ProbeResult> {
     const result = await probe(server);
     if (result === 'zookeeper') this.#hasSeenRealZooKeeper = true;
     return result;
@@ -302,7 +313,7 @@ export class ZooKeeperBroker {
       const listings = await this.#tryAnnounce();
       if (this.#isStopped) return;
       // A dynamic setting can turn on authentication while the broker runs.
-      if (!this.#isStandalone && this.#lacksSecret(this.#node)) {
+      if (!this.#isStandalone && this.#lacksSecret(this.node)) {
         const event = "anyone can bypass this broker's authentication through its controller";
         log.recurring('error', event, { fix: SET_SECRET_HINT });
       }
@@ -315,7 +326,7 @@ export class ZooKeeperBroker {
       }
       if (separatedBrokers.length > 0) this.#logSplitCluster(separatedBrokers);
 
-      await this.#checkController(listings);
+      await this.#handleControllerLoss(listings);
       await clock.sleep(ANNOUNCE_INTERVAL_MS);
     }
   }
@@ -324,12 +335,12 @@ export class ZooKeeperBroker {
   #findSeparatedBrokers(listings: readonly Listing[]): RunningBroker[] {
     const otherBrokers = listings
       .flatMap(({ brokers }) => brokers)
-      .filter(({ address }) => address !== this.#address);
+      .filter(({ address }) => address !== this.#identity);
     return this.#isStandalone ? otherBrokers : otherBrokers.filter(({ isAlone }) => isAlone);
   }
 
   #logSplitCluster(separatedBrokers: readonly RunningBroker[]): void {
-    const brokers = [this.#describe(), ...separatedBrokers];
+    const brokers = [this.#buildAnnouncement(), ...separatedBrokers];
     const level = this.#isStandalone ? 'error' : 'warn';
     this.#options.platform.log.recurring(level, 'brokers are not in the same cluster', {
       alone: brokers.filter(({ isAlone }) => isAlone).map(({ id }) => id),
@@ -338,19 +349,20 @@ export class ZooKeeperBroker {
   }
 
   /** Reacts if the substitutes no longer have this cluster, or have been silent for too long. */
-  async #checkController(listings: readonly Listing[]): Promise<void> {
+  async #handleControllerLoss(listings: readonly Listing[]): Promise<void> {
     const { platform, timeouts } = this.#options;
     const nowMs = platform.clock.monotonicMs();
-    if (listings.some(({ clusterId }) => clusterId === this.#node.clusterId)) {
+    if (listings.some(({ clusterId }) => clusterId === this.node.clusterId)) {
       this.#lastContactMs = nowMs;
       return;
     }
+    // Null or another id shows that the cluster is gone. Undefined means that it is not known yet.
     const hasDefiniteAnswer = listings.some(({ clusterId }) => clusterId !== undefined);
-    const isLost = hasDefiniteAnswer || nowMs - this.#lastContactMs > timeouts.lost;
+    const isLost = hasDefiniteAnswer || nowMs - this.#lastContactMs > timeouts.lostControllerMs;
     if (this.#isStandalone || !isLost) return;
 
     // Only a single broker may take over, because several copies of the metadata can differ.
-    if (this.#node.quorum.metadata.image.brokers.size === 1) {
+    if (this.node.quorum.metadata.image.brokers.size === 1) {
       await this.#restart('restarting, because the controller is gone');
     } else {
       const fix = 'start the ZooKeeper service with its previous data';
@@ -373,23 +385,23 @@ export class ZooKeeperBroker {
   }
 
   async #announce(): Promise<Listing[]> {
-    const request = { chroot: this.#chroot, self: this.#describe() };
+    const request = { chroot: this.#chroot, self: this.#buildAnnouncement() };
     const listings = await Promise.all(
       this.#servers.map(async (server) => {
-        const probeResult = await this.#probe(server);
+        const probeResult = await this.#probeAndRemember(server);
         if (probeResult !== 'substitute') return undefined;
-        if (this.#isStandalone && this.#lacksSecret(this.#node)) {
+        if (this.#isStandalone && this.#lacksSecret(this.node)) {
           throw new OperatorError(`This secured broker has no shared secret. ${SET_SECRET_HINT}`);
         }
-        return sendRequest(server, 'list', request, this.#secret);
+        return sendRequest(server, 'list', request, this.#readSecret());
       }),
     );
     return listings.filter((listing) => listing !== undefined);
   }
 
-  #describe(): RunningBroker {
+  #buildAnnouncement(): RunningBroker {
     const interBrokerName = interBrokerListenerName(this.#settings);
-    const brokerListeners = this.#node.listeners.filter((listener) => !listener.isForControllers);
+    const brokerListeners = this.node.listeners.filter((listener) => !listener.isForControllers);
     const orderedListeners = [
       ...brokerListeners.filter(({ name }) => name === interBrokerName),
       ...brokerListeners.filter(({ name }) => name !== interBrokerName),
@@ -400,8 +412,8 @@ export class ZooKeeperBroker {
       return { host: advertised.host, port: advertised.port, protocol };
     });
     return {
-      id: this.#node.nodeId,
-      address: this.#address,
+      id: this.node.nodeId,
+      address: this.#identity,
       isAlone: this.#isStandalone,
       listeners,
     };
@@ -409,8 +421,8 @@ export class ZooKeeperBroker {
 
   /** Whether nothing was stored since this broker started standalone with new directories. */
   get #isUnused(): boolean {
-    const { endOffset } = this.#node.quorum.raftClient;
-    return endOffset === this.#unusedOffset && !hasRecords(this.#dirs);
+    const { endOffset } = this.node.quorum.raftClient;
+    return endOffset === this.#initialMetadataOffset && !hasRecords(this.#dirs);
   }
 
   #restart(logMessage: string): Promise<void> {
@@ -420,10 +432,12 @@ export class ZooKeeperBroker {
   }
 
   async #replaceNode(): Promise<void> {
-    const offsetBeforeClose = this.#node.quorum.raftClient.endOffset;
-    await this.#node.close();
+    const offsetBeforeClose = this.node.quorum.raftClient.endOffset;
+    await this.node.close();
     // This checks again, because a client may have written data just before the close.
-    if (offsetBeforeClose === this.#unusedOffset && this.#isUnused) discardData(this.#dirs);
+    if (offsetBeforeClose === this.#initialMetadataOffset && this.#isUnused) {
+      discardData(this.#dirs);
+    }
     await this.#start();
   }
 }

@@ -10,6 +10,7 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import { invariant } from '../../../base/invariant';
+import { Mutex } from '../../../base/mutex';
 import { OperatorError } from '../../../base/operator-error';
 import { errorMessage } from '../../../base/system-error';
 import { randomUuid } from '../../../broker/format/random-uuid';
@@ -20,6 +21,7 @@ import { generateCertificate } from '../../../platform/crypto/generate-certifica
 import type { Platform } from '../../../platform/platform';
 import { type Address, isWildcardAddress } from '../../../settings/listeners';
 import { createObserver } from '../../../tools/observer/observer';
+import { CLUSTERS_FILE, type EnsembleServer, type ZooKeeperConfig } from './config';
 import {
   type Admission,
   type Cluster,
@@ -30,9 +32,12 @@ import {
   type PendingPassword,
   sendRequest,
 } from './messages';
-import { buildControllerProperties, CONTROLLER_NAME, type Voter } from './node-properties';
+import {
+  buildControllerProperties,
+  CONTROLLER_CERTIFICATE_NAME,
+  type Voter,
+} from './node-properties';
 import { storePasswords } from './pending-passwords';
-import { CLUSTERS_FILE, type Role, type Server } from './role';
 import { deriveKey, SET_SECRET_HINT } from './secret';
 
 const MAX_CLUSTERS = 16;
@@ -46,26 +51,32 @@ const CREATED_WITHOUT_SECRET =
   'the cluster was created without a secret, so anybody could have changed it: start a ' +
   'broker that has data of that cluster, or delete the volume of the ZooKeeper service';
 
+interface ClustersOptions {
+  readonly config: ZooKeeperConfig;
+  /** The directory for the records and for the controllers' data. */
+  readonly dir: string;
+  /** The secret that the servers and brokers share, or undefined if anyone may join. */
+  readonly secret: string | undefined;
+  readonly platform: Platform;
+  /** Called if a controller has stopped permanently. */
+  readonly onFailure: (error: unknown) => void;
+}
+
 /** Stores the record of each cluster and runs its controller. Changes happen one at a time. */
 export class Clusters {
-  /** The records and their controllers are both keyed by chroot path. */
-  readonly #clusters = new Map<string, Cluster>();
-  readonly #controllers = new Map<string, KafkaNode>();
+  readonly #options: ClustersOptions;
+  readonly #clustersByChroot = new Map<string, Cluster>();
+  readonly #controllersByChroot = new Map<string, KafkaNode>();
   /** The servers whose clusters this one knows. */
-  readonly #syncedServers: Set<Server>;
+  readonly #syncedServers: Set<EnsembleServer>;
   /** The passwords for chroot paths that have no controller yet. */
   #pendingPasswords: { readonly chroot: string; readonly password: PendingPassword }[] = [];
-  #lastChange: Promise<unknown> = Promise.resolve();
+  readonly #changeMutex = new Mutex();
   #isStopped = false;
 
-  constructor(
-    private readonly role: Role,
-    private readonly dir: string,
-    private readonly secret: string | undefined,
-    private readonly platform: Platform,
-    private readonly onFailure: (error: unknown) => void,
-  ) {
-    this.#syncedServers = new Set([role.self]);
+  constructor(options: ClustersOptions) {
+    this.#options = options;
+    this.#syncedServers = new Set([options.config.self]);
   }
 
   /** Starts the controllers of the stored clusters. Changes wait for that. */
@@ -73,29 +84,29 @@ export class Clusters {
     return this.#enqueue(async () => {
       if (!existsSync(this.#file)) return;
       const records: Cluster[] = JSON.parse(readFileSync(this.#file, 'utf8'));
-      if (this.secret === undefined && records.some(({ certificate }) => certificate)) {
+      if (this.#options.secret === undefined && records.some(({ certificate }) => certificate)) {
         throw new OperatorError(
-          `The cluster in ${this.dir} requires its secret. ${SET_SECRET_HINT}`,
+          `The cluster in ${this.#options.dir} requires its secret. ${SET_SECRET_HINT}`,
         );
       }
-      for (const cluster of records) this.#clusters.set(cluster.chroot, cluster);
+      for (const cluster of records) this.#clustersByChroot.set(cluster.chroot, cluster);
       for (const cluster of records) await this.#startController(cluster);
     });
   }
 
   get records(): readonly Cluster[] {
-    return [...this.#clusters.values()];
+    return [...this.#clustersByChroot.values()];
   }
 
   /** Until a majority has responded, a cluster can exist that this server does not know. */
   get hasMajority(): boolean {
-    return this.#syncedServers.size > this.role.ensemble.length / 2;
+    return this.#syncedServers.size > this.#options.config.ensemble.length / 2;
   }
 
   /** Whether this server leads the first cluster, or would create it. */
   get isLeader(): boolean {
-    const [controller] = this.#controllers.values();
-    if (controller === undefined) return this.role.self === this.#firstServer;
+    const [controller] = this.#controllersByChroot.values();
+    if (controller === undefined) return this.#options.config.self === this.#firstServer;
     return controller.quorum.leaderId === controller.nodeId;
   }
 
@@ -104,7 +115,7 @@ export class Clusters {
    * unknown, because too few servers have responded.
    */
   findClusterId(chroot: string): string | null | undefined {
-    const cluster = this.#clusters.get(chroot);
+    const cluster = this.#clustersByChroot.get(chroot);
     if (cluster !== undefined) return cluster.id;
     return this.hasMajority ? null : undefined;
   }
@@ -115,17 +126,19 @@ export class Clusters {
    * controller cannot start with the broker's settings.
    */
   async join(request: JoinRequest, ownIp: string): Promise<JoinResponse> {
-    if (!this.#clusters.has(request.chroot)) await this.sync();
+    // Another server may already have the cluster.
+    if (!this.#clustersByChroot.has(request.chroot)) await this.sync();
     const refusal = this.#findRefusal(request);
     if (refusal !== undefined) return refusal;
 
     const brokerId = await this.#registerAtFirstServer(request);
+    // This spreads the changed record from the first server.
     await this.sync();
 
-    const cluster = this.#clusters.get(request.chroot);
+    const cluster = this.#clustersByChroot.get(request.chroot);
     const isRegistered =
       cluster !== undefined && brokerId !== undefined && cluster.brokers[brokerId] !== undefined;
-    if (!isRegistered || this.#awaitsSecret(cluster)) {
+    if (!isRegistered || this.#predatesSecret(cluster)) {
       const reason = `a new broker needs the first server, ${this.#firstServer.host}`;
       return { kind: 'wait', reason };
     }
@@ -135,8 +148,10 @@ export class Clusters {
   /** Sets SCRAM passwords now, or when the first broker has joined. */
   async addPasswords(chroot: string, passwords: readonly PendingPassword[]): Promise<void> {
     // The queue makes this wait for a controller that is starting.
-    const controller = await this.#enqueue(async () => this.#controllers.get(chroot));
-    if (controller !== undefined) return storePasswords(controller, this.platform, passwords);
+    const controller = await this.#enqueue(async () => this.#controllersByChroot.get(chroot));
+    if (controller !== undefined) {
+      return storePasswords(controller, this.#options.platform, passwords);
+    }
 
     const entries = [
       ...this.#pendingPasswords,
@@ -150,7 +165,8 @@ export class Clusters {
 
   /** Exchanges the records with those other servers that are running. */
   async sync(): Promise<void> {
-    const peers = this.role.ensemble.filter((server) => server !== this.role.self);
+    const { ensemble, self } = this.#options.config;
+    const peers = ensemble.filter((server) => server !== self);
     await Promise.all(peers.map((server) => this.#syncWith(server)));
   }
 
@@ -158,12 +174,12 @@ export class Clusters {
   adopt(clusters: readonly Cluster[]): Promise<void> {
     return this.#enqueue(async () => {
       for (const cluster of clusters) {
-        const current = this.#clusters.get(cluster.chroot);
+        const current = this.#clustersByChroot.get(cluster.chroot);
         // An attacker must not plant a cluster that later looks protected by the secret.
-        if (this.secret === undefined && cluster.certificate) {
+        if (this.#options.secret === undefined && cluster.certificate) {
           throw new OperatorError(SET_SECRET_HINT);
         }
-        if (current === undefined || isNewer(cluster, current)) await this.#store(cluster);
+        if (current === undefined || isNewer(cluster, current)) await this.#applyRecord(cluster);
       }
     });
   }
@@ -172,46 +188,45 @@ export class Clusters {
   stop(): Promise<void> {
     return this.#enqueue(async () => {
       this.#isStopped = true;
-      await Promise.all([...this.#controllers.values()].map((node) => node.stop()));
+      await Promise.all([...this.#controllersByChroot.values()].map((node) => node.stop()));
     });
   }
 
-  get #firstServer(): Server {
-    const [server] = this.role.ensemble;
+  get #firstServer(): EnsembleServer {
+    const [server] = this.#options.config.ensemble;
     invariant(server !== undefined, 'the ensemble includes this server');
     return server;
   }
 
   get #file(): string {
-    return `${this.dir}/${CLUSTERS_FILE}`;
+    return `${this.#options.dir}/${CLUSTERS_FILE}`;
   }
 
   /** Whether the cluster was created before the secret was set. Its controller does not run. */
-  #awaitsSecret({ certificate }: Cluster): boolean {
-    return this.secret !== undefined && certificate === undefined;
+  #predatesSecret({ certificate }: Cluster): boolean {
+    return this.#options.secret !== undefined && certificate === undefined;
   }
 
   /** The password is derived, not stored, so changing the secret revokes the old password. */
   #deriveNodePassword({ id }: Cluster): string {
-    return deriveKey(`nodes of ${id}`, this.secret ?? '').toString('base64url');
+    // Without a secret, anyone may join, so the password only tells nodes from anonymous clients.
+    return deriveKey(`nodes of ${id}`, this.#options.secret ?? '').toString('base64url');
   }
 
   #enqueue<T>(change: () => Promise<T>): Promise<T> {
     // A request during shutdown gets no response, so that its broker retries.
-    const result = this.#lastChange.then(() =>
+    return this.#changeMutex.run(() =>
       this.#isStopped ? new Promise<never>(() => undefined) : change(),
     );
-    // The caller gets the error.
-    this.#lastChange = result.catch(() => undefined);
-    return result;
   }
 
-  async #syncWith(server: Server): Promise<void> {
+  async #syncWith(server: EnsembleServer): Promise<void> {
+    const { secret, platform } = this.#options;
     const address = toElectionAddress(server);
     const request = { clusters: this.records };
-    const response = await sendRequest(address, 'sync', request, this.secret).catch((error) => {
+    const response = await sendRequest(address, 'sync', request, secret).catch((error: unknown) => {
       const reason = errorMessage(error);
-      this.platform.log.recurring('error', 'cannot sync with another server', { reason });
+      platform.log.recurring('error', 'cannot sync with another server', { reason });
     });
     if (response === undefined) return;
 
@@ -225,17 +240,17 @@ export class Clusters {
     const hasData = clusterId !== undefined;
     if (hasData && clusterId !== currentId) return { kind: 'unknown-cluster' };
 
-    const cluster = this.#clusters.get(chroot);
-    if (!hasData && cluster !== undefined && this.#awaitsSecret(cluster)) {
+    const cluster = this.#clustersByChroot.get(chroot);
+    if (!hasData && cluster !== undefined && this.#predatesSecret(cluster)) {
       return { kind: 'wait', reason: CREATED_WITHOUT_SECRET };
     }
     return undefined;
   }
 
   #buildAdmission(cluster: Cluster, brokerId: number, ownIp: string): Admission {
-    const controllers = this.role.ensemble.map((server) => {
+    const controllers = this.#options.config.ensemble.map((server) => {
       const voter = toVoter(server, cluster);
-      const isSelf = server === this.role.self;
+      const isSelf = server === this.#options.config.self;
       return { ...voter, host: isSelf ? ownIp : voter.host, isSelf };
     });
     return {
@@ -253,39 +268,41 @@ export class Clusters {
    * that a broker that has registered before can still start.
    */
   async #registerAtFirstServer(request: JoinRequest): Promise<number | undefined> {
-    if (this.#firstServer === this.role.self) return this.#enqueue(() => this.#register(request));
+    if (this.#firstServer === this.#options.config.self) {
+      return this.#enqueue(() => this.#register(request));
+    }
     const address = toElectionAddress(this.#firstServer);
-    const response = await sendRequest(address, 'join', request, this.secret);
+    const response = await sendRequest(address, 'join', request, this.#options.secret);
     return response?.kind === 'admitted' ? response.admission.brokerId : request.brokerId;
   }
 
   /** Adds the broker and its settings to the record of its cluster, and returns its id. */
   async #register({ chroot, brokerId, address, settings }: JoinRequest): Promise<number> {
-    const { random, clock } = this.platform;
-    const previous: Cluster = this.#clusters.get(chroot) ?? {
+    const { random, clock } = this.#options.platform;
+    const previous: Cluster = this.#clustersByChroot.get(chroot) ?? {
       chroot,
       id: randomUuid(random),
       version: 0,
-      portOffset: this.#clusters.size * PORT_STEP,
+      portOffset: this.#clustersByChroot.size * PORT_STEP,
       settings,
       brokers: {},
     };
 
     const id = brokerId ?? chooseBrokerId(previous, address);
     const updated = { ...previous, settings, brokers: { ...previous.brokers, [id]: address } };
-    if (this.#awaitsSecret(previous)) {
-      updated.certificate = generateCertificate([CONTROLLER_NAME], clock.wallMs());
+    if (this.#predatesSecret(previous)) {
+      updated.certificate = generateCertificate([CONTROLLER_CERTIFICATE_NAME], clock.wallMs());
     }
     if (!isDeepStrictEqual(updated, previous)) {
-      await this.#store({ ...updated, version: previous.version + 1 });
+      await this.#applyRecord({ ...updated, version: previous.version + 1 });
     }
     return id;
   }
 
-  /** Only a cluster whose controller has started is stored, so invalid settings do not persist. */
-  async #store(cluster: Cluster): Promise<void> {
-    const previous = this.#clusters.get(cluster.chroot);
-    if (previous === undefined && this.#clusters.size >= MAX_CLUSTERS) {
+  /** Restarts the controller if needed, then saves the record, so bad settings never persist. */
+  async #applyRecord(cluster: Cluster): Promise<void> {
+    const previous = this.#clustersByChroot.get(cluster.chroot);
+    if (previous === undefined && this.#clustersByChroot.size >= MAX_CLUSTERS) {
       throw new OperatorError(`At most ${MAX_CLUSTERS} chroot paths are supported.`);
     }
     if (Buffer.byteLength(JSON.stringify(cluster)) > MAX_CLUSTER_BYTES) {
@@ -300,39 +317,42 @@ export class Clusters {
       !isDeepStrictEqual(previous.certificate, cluster.certificate);
     if (needsNewController) await this.#replaceController(cluster, previous);
 
-    this.#clusters.set(cluster.chroot, cluster);
-    await this.platform.disk.replace(this.#file, Buffer.from(JSON.stringify(this.records)));
+    this.#clustersByChroot.set(cluster.chroot, cluster);
+    const content = Buffer.from(JSON.stringify(this.records));
+    await this.#options.platform.disk.replace(this.#file, content);
   }
 
   /** If the new controller cannot start, this restores the previous one and rejects. */
   async #replaceController(cluster: Cluster, previous: Cluster | undefined): Promise<void> {
-    await this.#controllers.get(cluster.chroot)?.close();
+    await this.#controllersByChroot.get(cluster.chroot)?.close();
     try {
       await this.#startController(cluster);
     } catch (error) {
-      if (previous !== undefined) await this.#startController(previous).catch(this.onFailure);
+      if (previous !== undefined) {
+        await this.#startController(previous).catch(this.#options.onFailure);
+      }
       throw new OperatorError(errorMessage(error), { cause: error });
     }
   }
 
   async #startController(cluster: Cluster): Promise<void> {
-    const { platform, role } = this;
+    const { platform, config, dir, onFailure } = this.#options;
     if (!SAFE_CLUSTER_ID.test(cluster.id)) throw new OperatorError('The cluster id is not valid.');
-    if (this.#awaitsSecret(cluster)) return;
+    if (this.#predatesSecret(cluster)) return;
 
-    mkdirSync(this.dir, { recursive: true });
+    mkdirSync(dir, { recursive: true });
     // The records contain passwords and keys.
-    platform.disk.makePrivate?.(this.dir);
+    platform.disk.makePrivate?.(dir);
 
     const properties = buildControllerProperties(cluster, {
       password: this.#deriveNodePassword(cluster),
-      self: toVoter(role.self, cluster),
-      controllers: role.ensemble.map((server) => toVoter(server, cluster)),
-      dataDir: `${this.dir}/${cluster.id}`,
+      self: toVoter(config.self, cluster),
+      controllers: config.ensemble.map((server) => toVoter(server, cluster)),
+      dataDir: `${dir}/${cluster.id}`,
     });
     const node = await startNode({ createObserver, platform, properties, localHost: hostname });
-    node.failed.catch(this.onFailure);
-    this.#controllers.set(cluster.chroot, node);
+    node.failed.catch(onFailure);
+    this.#controllersByChroot.set(cluster.chroot, node);
     this.#flushPasswords(cluster.chroot, node);
   }
 
@@ -344,8 +364,8 @@ export class Clusters {
     this.#pendingPasswords = this.#pendingPasswords.filter((entry) => entry.chroot !== chroot);
 
     // Waiting would deadlock an ensemble, whose other controllers start only after this change.
-    storePasswords(controller, this.platform, passwords).catch((error: unknown) =>
-      this.platform.log.error('cannot store the passwords of kafka-configs', { error }),
+    storePasswords(controller, this.#options.platform, passwords).catch((error: unknown) =>
+      this.#options.platform.log.error('cannot store the passwords of kafka-configs', { error }),
     );
   }
 }
@@ -366,7 +386,7 @@ function isNewer(candidate: Cluster, current: Cluster): boolean {
   return candidate.version > current.version;
 }
 
-function toVoter({ id, host, quorumPort }: Server, { portOffset }: Cluster): Voter {
+function toVoter({ id, host, quorumPort }: EnsembleServer, { portOffset }: Cluster): Voter {
   return {
     id: CONTROLLER_ID_BASE + id,
     // In the list of an ensemble, a server can call itself 0.0.0.0.
@@ -375,6 +395,6 @@ function toVoter({ id, host, quorumPort }: Server, { portOffset }: Cluster): Vot
   };
 }
 
-function toElectionAddress({ host, electionPort }: Server): Address {
+function toElectionAddress({ host, electionPort }: EnsembleServer): Address {
   return { host, port: electionPort };
 }

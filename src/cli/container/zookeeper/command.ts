@@ -8,7 +8,7 @@ import { writeReadyFile } from '../../shared/ready-file';
 import { exitOnFailure, stopOnSignals } from '../../shared/signals';
 import type { Variables } from '../container';
 import { ignoreWriteErrors, printLogLine } from '../log-lines';
-import { hasBrokerVariables, mayHaveLogins, readRole } from './role';
+import { hasBrokerVariables, mayHaveLoginsOrAcls, readZooKeeperConfig } from './config';
 import { createLocalSecret } from './secret';
 import { ZooKeeperSubstitute } from './substitute';
 
@@ -20,21 +20,22 @@ import { ZooKeeperSubstitute } from './substitute';
 export async function substituteCommand(variables: Variables, configFile?: string): Promise<void> {
   const signals = stopOnSignals();
   ignoreWriteErrors(process.stdout);
-  const role = readRole(variables, configFile);
+  const config = readZooKeeperConfig(variables, configFile);
   const platform = nodePlatform({ level: 'warn', write: printLogLine });
 
-  // Testcontainers starts ZooKeeper in the broker's container. Nobody else needs their secret.
+  // Testcontainers starts ZooKeeper in the broker's container. Both can read a generated secret
+  // from a file there, so the user need not set one.
   const isNextToBroker = hasBrokerVariables(variables);
-  const needsSecret = role.securedBy.length > 0 || mayHaveLogins(variables);
+  const needsSecret = config.securedBy.length > 0 || mayHaveLoginsOrAcls(variables);
   if (isNextToBroker && needsSecret) createLocalSecret(variables);
 
   // Something else in the container of a broker may want the port of ZooKeeper's AdminServer.
-  const adminPort = isNextToBroker ? undefined : role.adminPort;
-  const substitute = await ZooKeeperSubstitute.start({ ...role, adminPort }, platform);
+  const adminPort = isNextToBroker ? undefined : config.adminPort;
+  const substitute = await ZooKeeperSubstitute.start({ ...config, adminPort }, platform);
   exitOnFailure(substitute);
 
   // Scripts wait for this line of ZooKeeper's log.
-  const readyLine = `binding to port 0.0.0.0/0.0.0.0:${role.clientPort}`;
+  const readyLine = `binding to port 0.0.0.0/0.0.0.0:${config.clientPort}`;
   printLogLine('info', `${readyLine}: ottla is the controller in place of ZooKeeper`);
   // A container with a broker is healthy only when the broker has written the file.
   const readyFile = variables.OTTLA_READY_FILE;

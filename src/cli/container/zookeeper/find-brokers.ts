@@ -15,7 +15,7 @@ import {
   probe,
   type RunningBroker,
   sendRequest,
-  WAIT_TIMEOUTS_MS,
+  WAIT_TIMEOUTS,
 } from './messages';
 import { readSecret } from './secret';
 
@@ -34,21 +34,23 @@ const LISTENER_VARIABLES = [
 const LISTENER_PORTS = /(?<=:)\d+\b/g;
 
 /**
- * Finds the bootstrap servers for `connect`, the value of `--zookeeper`. Without a substitute, they
- * are the broker of this container or a guess, and `warn` says so. A guess can be another cluster.
- * So outside the image, and for a destructive command, this throws an OperatorError.
+ * Returns the comma-separated bootstrap servers for `connect`, the value of `--zookeeper`. If no
+ * substitute responds, this warns and falls back to the broker of this container, or else guesses.
+ * A guess can hit another cluster, so a destructive command gets an OperatorError instead. Outside
+ * ottla's image there is no fallback, and every command gets that error.
  */
 export async function bootstrapServersBehind(
   connect: string,
   variables: Variables,
   warn: (line: string) => void,
-  isDestructive = false,
+  { isDestructive = false }: { readonly isDestructive?: boolean } = {},
 ): Promise<string> {
   const substitute = await findSubstitute(connect);
   if (substitute !== undefined) return waitForBrokers(substitute, connect, variables);
 
   const localServers = readLocalBrokerPorts(variables).map((port) => `localhost:${port}`);
   const mustGuess = localServers.length === 0;
+  // ottla's image sets this variable for its health check.
   const isInImage = variables.OTTLA_READY_FILE !== undefined;
   if (!isInImage || (isDestructive && mustGuess)) {
     throw new OperatorError(`${connect} does not know the brokers: use --bootstrap-server.`);
@@ -73,8 +75,8 @@ export async function findSubstitute(connect: string): Promise<Address | undefin
     if (results.includes('zookeeper')) return undefined;
 
     const timeoutMs = results.includes('silent')
-      ? WAIT_TIMEOUTS_MS.silent
-      : WAIT_TIMEOUTS_MS.missing;
+      ? WAIT_TIMEOUTS.silentHostMs
+      : WAIT_TIMEOUTS.missingHostMs;
     if (performance.now() - startMs > timeoutMs) return undefined;
     await sleep(RETRY_MS);
   }
@@ -114,7 +116,9 @@ export function listBrokers(
   return sendRequest(substitute, 'list', { chroot }, readSecret(variables));
 }
 
-/** Returns the ports of the broker that the variables of this container describe, if any. */
+/**
+ * Returns the ports in this container's listener variables. A container without a broker has none.
+ */
 export function readLocalBrokerPorts(variables: Variables): string[] {
   const listeners = LISTENER_VARIABLES.map((name) => variables[name]).find(Boolean);
   return listeners?.match(LISTENER_PORTS) ?? [];
@@ -129,6 +133,7 @@ export function ignoringLoopback(transport: Transport): Transport {
   return {
     ...transport,
     async connect(node) {
+      // As in Kafka's clients, bootstrap servers have negative ids.
       const isBootstrapServer = node.id < 0;
       if (!isBootstrapServer && isLoopback(node.host)) {
         return transport.connect(remoteServer ?? node);

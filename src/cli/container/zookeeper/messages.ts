@@ -1,6 +1,7 @@
 /**
- * The protocol between brokers, tools and the substitutes for ZooKeeper. A connection carries one
- * line of JSON in each direction. Only ottla understands it, so `probe` comes first.
+ * The protocol between brokers, tools and substitutes, which are the servers that ottla runs in
+ * place of ZooKeeper. A connection carries one line of JSON in each direction. A real ZooKeeper
+ * does not understand it, so callers `probe` an address first.
  */
 
 import { connect, type Socket } from 'node:net';
@@ -25,16 +26,23 @@ export const MAX_REQUEST_BYTES = 32 * 1024;
 /** The first line of a substitute's response to ZooKeeper's command `srvr`. */
 export const VERSION_LINE = 'Zookeeper version: ottla, a KRaft controller in place of ZooKeeper';
 
-/** How long a broker waits for a substitute before it runs standalone, in milliseconds. */
-export const WAIT_TIMEOUTS_MS = {
+/** How long a broker waits for a substitute before it runs standalone. */
+export interface WaitTimeouts {
   /** The name does not resolve: the service is gone, or its container has not started yet. */
-  missing: 1_500,
+  readonly missingHostMs: number;
   /** The container exists, but does not respond yet. */
-  silent: 5_000,
-  /** The settings of this broker work only with other brokers. */
-  needsOthers: 30_000,
+  readonly silentHostMs: number;
+  /** The broker has a replication factor above 1, so it works only with other brokers. */
+  readonly replicatedBrokerMs: number;
   /** The substitute of a running broker has disappeared. */
-  lost: 10_000,
+  readonly lostControllerMs: number;
+}
+
+export const WAIT_TIMEOUTS: WaitTimeouts = {
+  missingHostMs: 1_500,
+  silentHostMs: 5_000,
+  replicatedBrokerMs: 30_000,
+  lostControllerMs: 10_000,
 };
 
 const QUICK_RESPONSE_TIMEOUT_MS = 2_000;
@@ -83,7 +91,7 @@ export interface Admission {
   readonly password: string;
   /** The CA that signed the controllers' certificate. Missing if they have no TLS. */
   readonly authority?: string | undefined;
-  /** The host of the responding server is its IP address. */
+  /** `isSelf` marks the controller of the responding server, whose host is an IP address. */
   readonly controllers: readonly (Address & { readonly id: number; readonly isSelf: boolean })[];
 }
 
@@ -99,6 +107,7 @@ export type JoinResponse =
 /** What a broker announces about itself. */
 export interface RunningBroker {
   readonly id: number;
+  /** Identifies the broker, as in `JoinRequest`. To connect to it, use `listeners`. */
   readonly address: string;
   /** The broker runs standalone, as its own controller. */
   readonly isAlone: boolean;
@@ -135,7 +144,7 @@ interface SyncMessage {
 interface Exchanges {
   join: { request: JoinRequest; response: JoinResponse };
   list: { request: ListRequest; response: Listing };
-  passwords: { request: PasswordsRequest; response: object };
+  passwords: { request: PasswordsRequest; response: Record<string, never> };
   sync: { request: SyncMessage; response: SyncMessage };
 }
 
@@ -143,6 +152,9 @@ interface Exchanges {
 export type Request = {
   [Kind in keyof Exchanges]: Exchanges[Kind]['request'] & { readonly kind: Kind };
 }[keyof Exchanges];
+
+/** The response to any request that has succeeded. */
+export type Response = Exchanges[keyof Exchanges]['response'];
 
 /** `silent`: the host exists, but nothing responds. `missing`: its name does not resolve. */
 export type ProbeResult = 'substitute' | 'zookeeper' | 'silent' | 'missing';
@@ -248,6 +260,7 @@ function openSocket({ host, port }: Address, secret: string | undefined): Socket
   const options = { host, port, lookup: sharedLookup };
   if (secret === undefined) return connect(options);
 
+  // Most containers have no secret, and start faster without this module.
   const tls: typeof import('node:tls') = require('node:tls');
   return tls.connect({
     ...options,

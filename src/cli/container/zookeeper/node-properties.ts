@@ -28,9 +28,12 @@ const CONTROLLER_LISTENER = 'ZOOKEEPER';
  */
 const NODE_USER = 'ottla-zookeeper-node';
 /** The name in the certificate of the controllers. Nodes check only who has signed it. */
-export const CONTROLLER_NAME = 'controller';
+export const CONTROLLER_CERTIFICATE_NAME = 'controller';
 
-/** With ZooKeeper, a broker was the controller. So the brokers have the controller's settings. */
+/**
+ * Matches the settings that a KRaft controller uses. Users set them on their brokers, because in
+ * ZooKeeper mode one of the brokers was the controller.
+ */
 const CONTROLLER_SETTINGS = [
   /^(num\.partitions|default\.replication\.factor|delete\.topic\.enable|min\.insync\.replicas)$/,
   /^(auto\.leader|leader\.imbalance|unclean\.leader|delegation\.token|group|compression)\./,
@@ -42,7 +45,7 @@ const CONTROLLER_SETTINGS = [
  * This setting is passed on only with a shared secret, because it contains passwords and can name a
  * file that the controller reads.
  */
-const SCRAM_USERS = 'ottla.format.add.scram';
+const SCRAM_USERS_SETTING = 'ottla.format.add.scram';
 
 /** Matches the settings for TLS keys, stores, cipher suites and protocol versions. */
 const TLS_SETTING = /^ssl\.(key|trust|cipher|enabled)/;
@@ -69,7 +72,9 @@ export function pickControllerSettings(
   { hasSecret }: { hasSecret: boolean },
 ): Record<string, string> {
   const isForController = (name: string): boolean =>
-    name === SCRAM_USERS ? hasSecret : CONTROLLER_SETTINGS.some((pattern) => pattern.test(name));
+    name === SCRAM_USERS_SETTING
+      ? hasSecret
+      : CONTROLLER_SETTINGS.some((pattern) => pattern.test(name));
   return Object.fromEntries([...settings].filter(([name]) => isForController(name)));
 }
 
@@ -79,7 +84,8 @@ export function buildControllerProperties(
   { password, self, controllers, dataDir }: ControllerOptions,
 ): Properties {
   const { id: clusterId, certificate } = cluster;
-  // Brokers filter their settings too. But without a secret, anybody can send settings.
+  // The settings are filtered again here, because without a secret anybody can have sent them.
+  // Only a cluster with a secret has a certificate.
   const hasSecret = certificate !== undefined;
   const brokerSettings = pickControllerSettings(Object.entries(cluster.settings), { hasSecret });
   const properties = new Map([
@@ -98,9 +104,9 @@ export function buildControllerProperties(
 
   const plan = { ...planOf(properties), advertised: [{ ...self, name: CONTROLLER_LISTENER }] };
   const authority = certificate?.authority;
-  const member = addQuorumAccess(plan, { clusterId, password, authority, controllers });
+  const memberPlan = addQuorumAccess(plan, { clusterId, password, authority, controllers });
   const options = { host: ALL_INTERFACES, controllerPort: () => self.port, hasOthers: true };
-  return toSettings(completeSingleNode(member, options));
+  return toSettings(completeSingleNode(memberPlan, options));
 }
 
 /** Turns the complete plan of a standalone node into the settings of a broker in the cluster. */
@@ -141,14 +147,15 @@ function addQuorumAccess(
   if (authority !== undefined) {
     settings.set(`${prefix}ssl.truststore.type`, 'PEM');
     settings.set(`${prefix}ssl.truststore.certificates`, authority);
+    // An empty value turns off the check of the host name, which the certificate does not contain.
     settings.set(`${prefix}ssl.endpoint.identification.algorithm`, '');
   }
 
   // A cluster with a secret has TLS. Without it, an impostor controller would get the password, and
   // control over the brokers.
   const protocol = authority === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL';
-  const member = { ...plan, controllerNames: [CONTROLLER_LISTENER], voters: controllers };
-  return withSettings(withProtocol(member, CONTROLLER_LISTENER, protocol), settings);
+  const memberPlan = { ...plan, controllerNames: [CONTROLLER_LISTENER], voters: controllers };
+  return withSettings(withProtocol(memberPlan, CONTROLLER_LISTENER, protocol), settings);
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
  * With ZooKeeper, `kafka-configs` could create SCRAM users before any broker ran. ottla queues them
- * in the broker's container or in the substitute until there is a controller.
+ * in the broker's container or in its substitute for ZooKeeper until there is a controller.
  */
 
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
@@ -23,11 +23,11 @@ export async function queuePasswords(
 ): Promise<boolean> {
   const isQueuedLocally = tryQueueInContainer(passwords, variables);
 
-  // A container can have the variables of a broker and never start one, so that is not enough.
+  // The substitute gets them too, because this container may never start its broker.
   const substitute = await findSubstitute(connect);
   if (substitute === undefined) return isQueuedLocally;
   const listing = await listBrokers(substitute, connect, variables);
-  if (!listing) return isQueuedLocally;
+  if (listing === undefined) return isQueuedLocally;
   // A standalone broker is its own controller, so it would never see the substitute's passwords.
   if (listing.brokers.some(({ isAlone }) => isAlone)) return false;
 
@@ -36,13 +36,15 @@ export async function queuePasswords(
   return response !== undefined;
 }
 
-/** Returns false unless this container describes a broker that has yet to start. */
+/**
+ * Queues the passwords in a file if this container's broker has yet to start, and returns whether
+ * it did.
+ */
 function tryQueueInContainer(passwords: readonly PendingPassword[], variables: Variables): boolean {
   const file = getPrivateFilePath(variables, 'passwords');
+  if (file === undefined || readLocalBrokerPorts(variables).length === 0) return false;
   // The image creates this marker as soon as the container's node begins to start.
-  const hasStarted = existsSync(`${variables.OTTLA_READY_FILE}.expected`);
-  const describesBroker = readLocalBrokerPorts(variables).length > 0;
-  if (file === undefined || hasStarted || !describesBroker) return false;
+  if (existsSync(`${variables.OTTLA_READY_FILE}.expected`)) return false;
 
   appendFileSync(file, `${JSON.stringify(passwords)}\n`, { mode: 0o600 });
   return true;

@@ -22,7 +22,7 @@ export interface Peer {
 }
 
 interface PortOptions {
-  /** Also limits the number of requests that wait for their response. */
+  /** The limit for open connections, and separately for requests that await their response. */
   readonly maxConnections: number;
   readonly maxRequestBytes: number;
   /** If this is set, the port also accepts TLS from peers that know the secret. */
@@ -40,12 +40,12 @@ export function createRequestServer(options: PortOptions): Server {
 
 class Connections {
   readonly #options: PortOptions;
-  /** It never listens, but takes over the connections that start with a handshake. */
+  /** Takes over connections that start with a handshake. Undefined if there is no secret. */
   readonly #tlsServer: Server | undefined;
   /** The open connections, oldest first. */
   readonly #sockets = new Set<Socket>();
-  /** These count separately, because a request can wait long after its connection has closed. */
-  #pendingRequests = 0;
+  /** Requests are counted apart from sockets, because one can outlive its connection. */
+  #pendingRequestCount = 0;
 
   constructor(options: PortOptions) {
     this.#options = options;
@@ -84,6 +84,7 @@ class Connections {
   }
 
   #createTlsServer(secret: string): Server {
+    // Most containers have no secret, and start faster without this module.
     const tls: typeof import('node:tls') = require('node:tls');
     const options = { ...TLS_WITH_SECRET, pskCallback: () => deriveKey('TLS', secret) };
     return tls.createServer(options, (socket) => this.#serveRequest({ socket, hasSecret: true }));
@@ -100,7 +101,7 @@ class Connections {
   }
 
   #serveRequest(peer: Peer): void {
-    const { maxRequestBytes, maxConnections, respond } = this.#options;
+    const { maxRequestBytes, maxConnections } = this.#options;
     const { socket } = peer;
     let text = '';
     let receivedBytes = 0;
@@ -110,21 +111,23 @@ class Connections {
     socket.on('end', () => {
       if (!isComplete) socket.end();
     });
-    socket.on('data', async (chunk: string) => {
+    socket.on('data', (chunk: string) => {
       receivedBytes += Buffer.byteLength(chunk);
-      const isOverloaded = this.#pendingRequests >= maxConnections;
+      const isOverloaded = this.#pendingRequestCount >= maxConnections;
       if (receivedBytes > maxRequestBytes || isOverloaded) socket.destroy();
       if (isComplete || socket.destroyed) return;
 
       text += chunk;
       isComplete = LINE_REQUEST.test(text) ? chunk.includes('\n') : text.length >= COMMAND_LENGTH;
-      if (!isComplete) return;
-
-      this.#pendingRequests++;
-      socket.end(await respond(text, peer));
-      this.#pendingRequests--;
+      if (isComplete) void this.#sendResponse(text, peer);
     });
     socket.setEncoding('utf8');
     socket.resume();
+  }
+
+  async #sendResponse(request: string, peer: Peer): Promise<void> {
+    this.#pendingRequestCount++;
+    peer.socket.end(await this.#options.respond(request, peer));
+    this.#pendingRequestCount--;
   }
 }

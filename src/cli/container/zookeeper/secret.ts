@@ -9,15 +9,16 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { OperatorError } from '../../../base/operator-error';
 import type { Variables } from '../container';
 
-const VARIABLE = 'OTTLA_ZOOKEEPER_SECRET';
-/** An attacker who poses as a substitute can guess secrets offline. */
-const MIN_LENGTH = 16;
+const SECRET_VARIABLE = 'OTTLA_ZOOKEEPER_SECRET';
+/** A secret must be long, because an attacker who poses as a substitute can guess it offline. */
+const MIN_SECRET_LENGTH = 16;
 const GENERATED_SECRET_BYTES = 24;
 
 /** The fix that every message about a missing or wrong secret includes. */
 export const SET_SECRET_HINT =
-  `Set ${VARIABLE} to the same random string of at least ${MIN_LENGTH} characters on ` +
-  'the ZooKeeper services, on all brokers, and on services that run `kafka-configs --zookeeper`.';
+  `Set ${SECRET_VARIABLE} to the same random string of at least ${MIN_SECRET_LENGTH} ` +
+  'characters on the ZooKeeper services, on all brokers, and on services that run ' +
+  '`kafka-configs --zookeeper`.';
 
 /**
  * The TLS options for both sides. With TLS 1.3 or another cipher, a server could show a certificate
@@ -33,10 +34,10 @@ export const TLS_WITH_SECRET = {
  * OperatorError if the user's secret is too short.
  */
 export function readSecret(variables: Variables): string | undefined {
-  const userSecret = variables[VARIABLE]?.trim();
+  const userSecret = variables[SECRET_VARIABLE]?.trim();
   if (!userSecret) return readLocalSecret(variables);
-  if (userSecret.length >= MIN_LENGTH) return userSecret;
-  throw new OperatorError(`${VARIABLE} is too short. ${SET_SECRET_HINT}`);
+  if (userSecret.length >= MIN_SECRET_LENGTH) return userSecret;
+  throw new OperatorError(`${SECRET_VARIABLE} is too short. ${SET_SECRET_HINT}`);
 }
 
 function readLocalSecret(variables: Variables): string | undefined {
@@ -60,7 +61,10 @@ export function deriveKey(purpose: string, secret: string): Buffer {
  * Returns a path for confidential data, or undefined outside the image. It is next to the file for
  * the image's health check, whose directory is in memory and belongs to one container.
  */
-export function getPrivateFilePath(variables: Variables, extension: string): string | undefined {
+export function getPrivateFilePath(
+  variables: Variables,
+  extension: 'secret' | 'passwords',
+): string | undefined {
   const readyFile = variables.OTTLA_READY_FILE;
   return readyFile ? `${readyFile}.${extension}` : undefined;
 }

@@ -4,7 +4,7 @@
  */
 
 import { readdirSync, rmSync, statSync } from 'node:fs';
-import { METADATA_PARTITION } from '../../../base/ids';
+import { METADATA_PARTITION, type NodeId } from '../../../base/ids';
 import type { LogDirs } from '../../../broker/format/log-dirs';
 import { lastStaticVoters, registeredBrokers } from '../../../broker/format/metadata-copy';
 import type { Disk } from '../../../platform/platform';
@@ -14,11 +14,11 @@ import { CONTROLLER_ID_BASE } from './messages';
 
 /** What a broker's directories say about its previous run. */
 export interface StoredData {
-  readonly nodeId: number;
+  readonly nodeId: NodeId;
   readonly clusterId: string;
   /**
    * A `standalone` broker was its own controller. In the other modes, its controller ran in the
-   * substitute for ZooKeeper.
+   * substitute for ZooKeeper, and it was that cluster's `only-broker` or `one-of-several`.
    */
   readonly mode: 'standalone' | 'only-broker' | 'one-of-several';
 }
@@ -32,8 +32,10 @@ export function readStoredData(disk: Disk, dirs: LogDirs): StoredData | undefine
   const voterIds = lastStaticVoters(disk, dirs.metadata);
   if (voterIds?.every((id) => id < CONTROLLER_ID_BASE)) return { ...identity, mode: 'standalone' };
 
-  const hasOthers = registeredBrokers(disk, dirs.metadata).some((id) => id !== identity.nodeId);
-  return { ...identity, mode: hasOthers ? 'one-of-several' : 'only-broker' };
+  const hasOtherBrokers = registeredBrokers(disk, dirs.metadata).some(
+    (id) => id !== identity.nodeId,
+  );
+  return { ...identity, mode: hasOtherBrokers ? 'one-of-several' : 'only-broker' };
 }
 
 /** Whether any partition other than the metadata log contains a record. */

@@ -6,10 +6,13 @@
 import { once } from 'node:events';
 import type { Server, Socket } from 'node:net';
 import { plainAddress } from '../../../base/addresses';
+import { deferred } from '../../../base/deferred';
 import { OperatorError } from '../../../base/operator-error';
 import { errorMessage } from '../../../base/system-error';
+import type { MonotonicMs } from '../../../base/times';
 import type { Platform } from '../../../platform/platform';
 import { Clusters } from './clusters';
+import { prepareSubstituteDir, type ZooKeeperConfig } from './config';
 import {
   ANNOUNCE_INTERVAL_MS,
   CONTROLLER_ID_BASE,
@@ -19,11 +22,11 @@ import {
   MAX_MESSAGE_BYTES,
   MAX_REQUEST_BYTES,
   type Request,
+  type Response,
   type RunningBroker,
   VERSION_LINE,
 } from './messages';
 import { COMMAND_LENGTH, createRequestServer, type Peer } from './port';
-import { prepareSubstituteDir, type Role } from './role';
 import { readSecret, SET_SECRET_HINT } from './secret';
 
 /** Brokers, tools and health checks use the client port. Other servers use the election port. */
@@ -35,8 +38,8 @@ const PORT_LIMITS = {
 };
 const MAX_ANNOUNCEMENTS = 100;
 const MAX_ANNOUNCEMENT_BYTES = 4096;
-/** One command sets a password for each of the two SCRAM mechanisms. Each costs milliseconds. */
-const MAX_PASSWORDS = 2;
+/** Hashing is slow, and `kafka-configs` sends at most one password for each SCRAM mechanism. */
+const MAX_PASSWORDS_PER_REQUEST = 2;
 const SYNC_INTERVAL_MS = 250;
 /** A broker counts as running for this long after it has announced itself. */
 const ANNOUNCEMENT_TTL_MS = 3 * ANNOUNCE_INTERVAL_MS;
@@ -48,7 +51,7 @@ const ADMIN_COMMAND = /^\w+ \/commands\/(ruok|srvr|stats?|mntr|monitor|server_st
 interface Announcement {
   readonly chroot: string;
   readonly broker: RunningBroker;
-  readonly receivedMs: number;
+  readonly receivedMs: MonotonicMs;
 }
 
 /** One server in place of ZooKeeper. It owns the ports and tracks which brokers are running. */
@@ -58,34 +61,38 @@ export class ZooKeeperSubstitute {
   readonly #clusters: Clusters;
   readonly #servers: Server[] = [];
   readonly #announcements = new Map<string, Announcement>();
-  #fail: (error: unknown) => void = () => undefined;
+  readonly #failure = deferred<never>();
   #isStopped = false;
 
   private constructor(
-    private readonly role: Role,
+    private readonly config: ZooKeeperConfig,
     private readonly platform: Platform,
     private readonly secret: string | undefined,
   ) {
-    this.failed = new Promise((_resolve, reject) => {
-      this.#fail = reject;
+    this.failed = this.#failure.promise;
+    const dir = prepareSubstituteDir(config, platform.log);
+    this.#clusters = new Clusters({
+      config,
+      dir,
+      secret,
+      platform,
+      onFailure: this.#failure.reject,
     });
-    const dir = prepareSubstituteDir(role, platform.log);
-    this.#clusters = new Clusters(role, dir, secret, platform, this.#fail);
   }
 
   /**
    * Starts the controllers of the stored clusters and opens the ports. Rejects with an
    * OperatorError if that fails, or if ZooKeeper was secured and there is no shared secret.
    */
-  static async start(role: Role, platform: Platform): Promise<ZooKeeperSubstitute> {
+  static async start(config: ZooKeeperConfig, platform: Platform): Promise<ZooKeeperSubstitute> {
     const secret = readSecret(platform.variables);
-    if (secret === undefined && role.securedBy.length > 0) {
+    if (secret === undefined && config.securedBy.length > 0) {
       throw new OperatorError(
-        `ZooKeeper has SASL or TLS (${role.securedBy.join(', ')}). Instead, ottla restricts ` +
+        `ZooKeeper has SASL or TLS (${config.securedBy.join(', ')}). Instead, ottla restricts ` +
           `access with a shared secret. ${SET_SECRET_HINT}`,
       );
     }
-    const substitute = new ZooKeeperSubstitute(role, platform, secret);
+    const substitute = new ZooKeeperSubstitute(config, platform, secret);
     try {
       await substitute.#start();
       return substitute;
@@ -103,11 +110,11 @@ export class ZooKeeperSubstitute {
   }
 
   async #start(): Promise<void> {
-    const { clientPort, adminPort, self, ensemble } = this.role;
+    const { clientPort, adminPort, self, ensemble } = this.config;
     await this.#clusters.load();
     await this.#listen(this.#createServer('client'), clientPort);
     if (ensemble.length > 1) await this.#listen(this.#createServer('election'), self.electionPort);
-    this.#findMajority().catch(this.#fail);
+    this.#syncUntilMajority().catch(this.#failure.reject);
     if (adminPort !== undefined) await this.#startAdminServer(adminPort);
   }
 
@@ -125,7 +132,7 @@ export class ZooKeeperSubstitute {
     }
   }
 
-  async #findMajority(): Promise<void> {
+  async #syncUntilMajority(): Promise<void> {
     while (!this.#isStopped && !this.#clusters.hasMajority) {
       await this.#clusters.sync();
       await this.platform.clock.sleep(SYNC_INTERVAL_MS);
@@ -139,50 +146,51 @@ export class ZooKeeperSubstitute {
     this.#servers.push(server);
   }
 
-  #createServer(port: PortKind): Server {
+  #createServer(portKind: PortKind): Server {
     return createRequestServer({
-      ...PORT_LIMITS[port],
+      ...PORT_LIMITS[portKind],
       secret: this.secret,
-      respond: (text, peer) => this.#respond(text, peer, port),
+      respond: (text, peer) => this.#respond(text, peer, portKind),
     });
   }
 
-  async #respond(text: string, peer: Peer, port: PortKind): Promise<string> {
+  async #respond(text: string, peer: Peer, portKind: PortKind): Promise<string> {
     const isJson = text.startsWith('{');
     if (!isJson) return this.#respondToCommand(text.slice(0, COMMAND_LENGTH), peer.socket);
 
-    const response = await this.#handleRequest(text, peer, port).catch((error: unknown) => ({
+    const response = await this.#handleRequest(text, peer, portKind).catch((error: unknown) => ({
       error: errorMessage(error),
     }));
     return `${JSON.stringify(response)}\n`;
   }
 
   /** Rejects if the request is malformed or not allowed. The peer then gets the message. */
-  async #handleRequest(text: string, peer: Peer, port: PortKind): Promise<object> {
-    const request = this.#parseAndAuthorize(text, peer, port);
-    if (request.kind === 'sync' && port === 'election') {
-      await this.#clusters.adopt(request.clusters);
-      return { clusters: this.#clusters.records };
+  async #handleRequest(text: string, peer: Peer, portKind: PortKind): Promise<Response> {
+    const request = this.#parseAndAuthorize(text, peer, portKind);
+    if (!isValidRequest(request, text, portKind)) {
+      throw new OperatorError('The request is not valid.');
     }
-    if (request.kind === 'join' && isValidJoin(request)) {
-      return this.#clusters.join(request, formatIp(peer.socket.localAddress));
+
+    switch (request.kind) {
+      case 'sync':
+        await this.#clusters.adopt(request.clusters);
+        return { clusters: this.#clusters.records };
+      case 'join':
+        return this.#clusters.join(request, formatIp(peer.socket.localAddress));
+      case 'passwords':
+        await this.#clusters.addPasswords(request.chroot, request.passwords);
+        return {};
+      case 'list':
+        return this.#handleList(request, formatIp(peer.socket.remoteAddress));
     }
-    if (request.kind === 'passwords' && request.passwords.length <= MAX_PASSWORDS) {
-      await this.#clusters.addPasswords(request.chroot, request.passwords);
-      return {};
-    }
-    if (request.kind === 'list' && isValidList(request, text)) {
-      return this.#handleList(request, formatIp(peer.socket.remoteAddress));
-    }
-    throw new OperatorError('The request is not valid.');
   }
 
-  #parseAndAuthorize(text: string, peer: Peer, port: PortKind): Request {
+  #parseAndAuthorize(text: string, peer: Peer, portKind: PortKind): Request {
     const isTrusted = this.secret === undefined || peer.hasSecret;
     if (isTrusted) return JSON.parse(text);
 
     // The election port allows large requests, so an untrusted one is not even parsed there.
-    if (port === 'client') {
+    if (portKind === 'client') {
       const request: Request | null = JSON.parse(text);
       // As in ZooKeeper, everybody may read the addresses of the brokers.
       if (request?.kind === 'list' && request.self === undefined) return request;
@@ -223,7 +231,7 @@ export class ZooKeeperSubstitute {
 
   /** The state that health checks see. It is undefined while an ensemble has no majority. */
   get #mode(): 'standalone' | 'leader' | 'follower' | undefined {
-    if (this.role.ensemble.length === 1) return 'standalone';
+    if (this.config.ensemble.length === 1) return 'standalone';
     if (!this.#clusters.hasMajority) return undefined;
     return this.#clusters.isLeader ? 'leader' : 'follower';
   }
@@ -243,7 +251,7 @@ export class ZooKeeperSubstitute {
       case 'mntr':
         return isServing ? `zk_version\tottla\nzk_server_state\t${mode}\n` : NOT_SERVING;
       case 'conf':
-        return `clientPort=${this.role.clientPort}\nserverId=${this.role.self.id}\n`;
+        return `clientPort=${this.config.clientPort}\nserverId=${this.config.self.id}\n`;
     }
     if (FOUR_LETTER_WORD.test(word)) {
       return `${word} is not executed because ottla does not support it.\n`;
@@ -261,6 +269,7 @@ export class ZooKeeperSubstitute {
   #respondToHttp(request: string): string {
     const command = ADMIN_COMMAND.exec(request)?.[1];
     const mode = this.#mode;
+    // ZooKeeper reports success as `"error" : null`.
     let error: string | null = null;
     if (command === undefined) error = 'ottla does not support this command';
     else if (mode === undefined && command !== 'ruok') error = NOT_SERVING.trim();
@@ -283,6 +292,22 @@ export class ZooKeeperSubstitute {
 /** A socket that has closed may have no address. */
 function formatIp(socketAddress: string | undefined): string {
   return plainAddress(socketAddress ?? '');
+}
+
+function isValidRequest(request: Request, text: string, portKind: PortKind): boolean {
+  switch (request.kind) {
+    case 'sync':
+      return portKind === 'election';
+    case 'join':
+      return isValidJoin(request);
+    case 'passwords':
+      return request.passwords.length <= MAX_PASSWORDS_PER_REQUEST;
+    case 'list':
+      return isValidList(request, text);
+    default:
+      // The request is untrusted JSON, so it can have any kind.
+      return false;
+  }
 }
 
 /** Checks the types in a join request, because it is untrusted JSON and gets stored. */

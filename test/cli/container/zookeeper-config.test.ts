@@ -2,13 +2,13 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { parseConnect } from '../../../src/cli/container/zookeeper/messages';
 import {
   isZooKeeper,
-  mayHaveLogins,
+  mayHaveLoginsOrAcls,
   prepareSubstituteDir,
-  readRole,
-} from '../../../src/cli/container/zookeeper/role';
+  readZooKeeperConfig,
+} from '../../../src/cli/container/zookeeper/config';
+import { parseConnect } from '../../../src/cli/container/zookeeper/messages';
 import { silentLogger } from '../../../src/platform/logging/logger';
 import { skipOnWindows } from '../../support/skip';
 
@@ -35,7 +35,7 @@ test.each([
       'server.3=c:2890:3890;2181',
   },
 ])('%j is the second of three servers', (variables) => {
-  const { self, ensemble, clientPort } = readRole(variables);
+  const { self, ensemble, clientPort } = readZooKeeperConfig(variables);
   expect(self).toMatchObject({ id: 2, host: 'b', quorumPort: 2889, electionPort: 3889 });
   expect([clientPort, ...ensemble.map(({ host }) => host)]).toEqual([2181, 'a', 'b', 'c']);
 });
@@ -58,13 +58,13 @@ test.each([
   [{ KAFKA_ZOOKEEPER_PROTOCOL: 'SASL' }, ['KAFKA_ZOOKEEPER_PROTOCOL']],
   [{ KAFKA_ZOOKEEPER_PROTOCOL: 'PLAINTEXT' }, []],
 ])('of %j, these turn on SASL or TLS in ZooKeeper: %j', (variables, names) => {
-  expect(readRole(variables).securedBy).toEqual(names);
+  expect(readZooKeeperConfig(variables).securedBy).toEqual(names);
 });
 
 test('a file can turn on SASL or TLS in ZooKeeper too', () => {
   const dir = mkdtempSync(join(tmpdir(), 'ottla-zoo-'));
   writeFileSync(`${dir}/zoo.cfg`, 'clientPort=1\nauthProvider.1=a.B\nsecureClientPort=2');
-  const { securedBy } = readRole({}, `${dir}/zoo.cfg`);
+  const { securedBy } = readZooKeeperConfig({}, `${dir}/zoo.cfg`);
   rmSync(dir, { recursive: true });
   expect(securedBy).toEqual(['authProvider.1', 'secureClientPort']);
 });
@@ -73,12 +73,12 @@ test.each([
   ['A:PLAINTEXT,SASL_SSL:SASL_SSL', false],
   ['A:SASL_SSL,SASL_SSL:SASL_SSL', true],
 ])('that the protocols %s hint at logins is %s', (map, expected) => {
-  expect(mayHaveLogins({ KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: map })).toBe(expected);
+  expect(mayHaveLoginsOrAcls({ KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: map })).toBe(expected);
 });
 
 test('a server that is missing in its ensemble does not start as one of its own', () => {
   const variables = { ZOO_MY_ID: '3', ZOO_SERVERS: 'server.1=a:1:2 server.2=b:1:2' };
-  expect(() => readRole(variables)).toThrow('the ensemble has only 1, 2');
+  expect(() => readZooKeeperConfig(variables)).toThrow('the ensemble has only 1, 2');
 });
 
 test.each([
@@ -93,7 +93,7 @@ test.each([
 });
 
 test('if its directory is unusable, the metadata goes where people mount no volume for ZooKeeper', () => {
-  const role = { ...readRole({}, undefined), dataDir: `${__filename}/data` };
+  const role = { ...readZooKeeperConfig({}, undefined), dataDir: `${__filename}/data` };
   expect(dirname(prepareSubstituteDir(role, silentLogger))).toBe(tmpdir());
 });
 
@@ -103,5 +103,7 @@ skipOnWindows('volumes have POSIX paths').test.each([
   [`${__filename}/data`, [__dirname], '/var/lib/zookeeper/data/ottla-zookeeper'],
 ])('with dataDir %s, the metadata is always in a volume', (dataDir, userPaths, dir) => {
   const mounts = { userPaths, anonymousPaths: ['/kafka', '/var/lib/zookeeper/data'] };
-  expect(prepareSubstituteDir({ ...readRole({}), dataDir }, silentLogger, mounts)).toBe(dir);
+  expect(prepareSubstituteDir({ ...readZooKeeperConfig({}), dataDir }, silentLogger, mounts)).toBe(
+    dir,
+  );
 });

@@ -1,4 +1,7 @@
-/** Detects whether a container replaces ZooKeeper, and reads its settings. */
+/**
+ * Detects whether a container was configured for ZooKeeper. Reads the settings, and prepares the
+ * directory, of the substitute that ottla runs in ZooKeeper's place.
+ */
 
 import { accessSync, constants, cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,7 +14,7 @@ import { readProperties } from '../../shared/properties-file';
 import { hasVariable, type Variables } from '../container';
 import { formatChownCommand } from '../existing-data';
 import { ALL_INTERFACES } from '../listeners';
-import { canHoldData, readMounts, WURSTMEISTER_VOLUME, ZOOKEEPER_VOLUME } from '../volumes';
+import { isDurableEnough, readMounts, WURSTMEISTER_VOLUME, ZOOKEEPER_VOLUME } from '../volumes';
 import { DEFAULT_CLIENT_PORT } from './messages';
 
 /**
@@ -51,15 +54,15 @@ const MOUNTED_FILES = ['/conf/zoo.cfg', '/opt/bitnami/zookeeper/conf/zoo.cfg'];
 /** Where the images of ZooKeeper have their data. */
 const DATA_MOUNT =
   /^(\/data|\/bitnami(\/zookeeper)?|\/(var\/lib|tmp|opt)\/zookeeper[\d.-]*)(\/data)?$/;
-/** A server on port 2181 uses 2888 for other servers. */
-const QUORUM_PORT_DISTANCE = 707;
+/** A single server derives its quorum port from its client port, so 2181 gives the usual 2888. */
+const QUORUM_PORT_DISTANCE = 2888 - DEFAULT_CLIENT_PORT;
 const DEFAULT_ADMIN_PORT = 8080;
 const DEFAULT_SERVER_ID = 1;
 /** The file in the substitute's directory that holds the records of its clusters. */
 export const CLUSTERS_FILE = 'clusters.json';
 
 /** A member of a ZooKeeper ensemble. */
-export interface Server {
+export interface EnsembleServer {
   readonly id: number;
   readonly host: string;
   /** The controller listens here. */
@@ -69,19 +72,21 @@ export interface Server {
 }
 
 /** The settings of the ZooKeeper server that this container replaces. */
-export interface Role {
+export interface ZooKeeperConfig {
   readonly clientPort: number;
-  /** The port of ZooKeeper's AdminServer, if it is on. */
+  /** The port of ZooKeeper's AdminServer, or undefined if that is off. */
   readonly adminPort: number | undefined;
-  readonly self: Server;
-  /** All servers including this one, by id. */
-  readonly ensemble: readonly Server[];
+  /** This server. It is the same object as its entry in `ensemble`. */
+  readonly self: EnsembleServer;
+  /** All servers including this one, sorted by id. */
+  readonly ensemble: readonly EnsembleServer[];
+  /** ZooKeeper's data directory, or undefined if the user has not set one. */
   readonly dataDir: string | undefined;
   /** The variables and settings that turn on SASL or TLS. The substitute then needs a secret. */
   readonly securedBy: readonly string[];
 }
 
-interface ListedServer extends Server {
+interface ListedServer extends EnsembleServer {
   readonly clientPort: number | undefined;
 }
 
@@ -96,6 +101,7 @@ export function isZooKeeper(variables: Variables): boolean {
   if (hasBrokerVariables(variables)) return false;
   return (
     hasVariable(variables, ZOOKEEPER_VARIABLE) ||
+    // ZooKeeper takes its Java options from `*JVMFLAGS`, and Kafka from `KAFKA_OPTS`.
     findZooKeeperSecurity(Object.entries(variables)).some((name) => name.endsWith('JVMFLAGS')) ||
     MOUNTED_FILES.some((path) => existsSync(path))
   );
@@ -122,7 +128,7 @@ function enablesSecurity(name: string, value = ''): boolean {
 }
 
 /** Whether a broker's variables suggest logins or ACLs. */
-export function mayHaveLogins(variables: Variables): boolean {
+export function mayHaveLoginsOrAcls(variables: Variables): boolean {
   return Object.entries(variables).some(([name, value = '']) =>
     BROKER_SECURITY.test(`${name}=${value.replace(DEFAULT_SASL_MAPPINGS, '')}`),
   );
@@ -132,7 +138,7 @@ export function mayHaveLogins(variables: Variables): boolean {
  * Reads ZooKeeper's settings. `path` is a `zoo.cfg` or `zookeeper.properties`, which need not
  * exist. Throws an OperatorError if a number is malformed or the ensemble lacks this server.
  */
-export function readRole(variables: Variables, path?: string): Role {
+export function readZooKeeperConfig(variables: Variables, path?: string): ZooKeeperConfig {
   const file = readConfigFile(path);
   const sources = { file, variables };
   const dataDir = file.get('dataDir') ?? variables.ZOO_DATA_DIR ?? variables.ZOOKEEPER_DATA_DIR;
@@ -236,7 +242,7 @@ function findOwnEntry(servers: readonly ListedServer[], ownId: number): ListedSe
 }
 
 /** A single server has no peers, so it never opens its election port. */
-function describeSingleServer(clientPort: number): Server {
+function describeSingleServer(clientPort: number): EnsembleServer {
   const quorumPort = clientPort + QUORUM_PORT_DISTANCE;
   return { id: DEFAULT_SERVER_ID, host: ALL_INTERFACES, quorumPort, electionPort: 0 };
 }
@@ -246,11 +252,11 @@ function describeSingleServer(clientPort: number): Server {
  * possible: brokers keep their data when Compose recreates them, and then need this metadata.
  */
 export function prepareSubstituteDir(
-  { dataDir }: Role,
+  { dataDir }: ZooKeeperConfig,
   log: Logger,
   mounts = readMounts(),
 ): string {
-  const canUseDataDir = dataDir !== undefined && canHoldData(dataDir, mounts);
+  const canUseDataDir = dataDir !== undefined && isDurableEnough(dataDir, mounts);
   const parentDir = canUseDataDir
     ? dataDir
     : mounts.userPaths.find((path) => DATA_MOUNT.test(path));
