@@ -50,7 +50,7 @@ function listFetchesWithoutGroup(
   for (const [topic, partitions] of consumer.topics) {
     for (const [partition, progress] of partitions) {
       if (!progress.fetch || reads.groupsOf(progress).length > 0) continue;
-      fetches.push({ topic, partition, firstFetchOffset: progress.fetch.first });
+      fetches.push({ topic, partition, firstFetchOffset: progress.fetch.firstOffset });
     }
   }
   return fetches;

@@ -11,7 +11,7 @@ import type {
   Denial,
   LoggedRequest,
   Rejection,
-  Repeated,
+  Repetitions,
 } from '../observer/reports/client-activity';
 import type { ClusterClient } from './cluster-client';
 import { createDescribeBrokersRequest } from './cluster-health';
@@ -165,7 +165,7 @@ function findProducerHints(connections: readonly ConnectionSummary[]): string[] 
 }
 
 /** Merges incidents that differ only in their count and times, as those of several brokers do. */
-function mergeIncidents<Incident extends Repeated>(incidents: readonly Incident[]): Incident[] {
+function mergeIncidents<Incident extends Repetitions>(incidents: readonly Incident[]): Incident[] {
   const groups = groupBy(incidents, (incident) =>
     JSON.stringify({ ...incident, count: 0, firstMs: 0, lastMs: 0 }),
   );

@@ -161,12 +161,12 @@ export function isAwaitingTopic({ topic, count, isOpen }: AdvertisedAddress): bo
 
 /** Lists the groups whose clients fail. They need not have members, or exist. */
 export function listGroupsWithFailures(facts: ClientFacts): string[] {
+  // Without a group in the query, brokers report only connections with a rejected request.
+  const traceGroups = facts.connections.traces.filter(isRecent).map((trace) => trace.consumerGroup);
   const incidents = [
-    // Without a group in the query, brokers report only connections with a rejected request.
-    ...facts.connections.traces.filter(isRecent),
     ...facts.failures.filter(isPersistent),
     ...facts.departures.filter(({ isOpen, pollIntervalMs }) => isOpen && pollIntervalMs !== null),
     ...facts.advertisedAddresses.filter((address) => isUnreachable(facts, address)),
   ];
-  return incidents.map(({ group }) => group).filter((group) => group !== null);
+  return [...traceGroups, ...incidents.map(({ group }) => group)].filter((group) => group !== null);
 }

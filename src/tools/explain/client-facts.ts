@@ -5,7 +5,12 @@
 import type { NodeId } from '../../base/ids';
 import type { ClusterClient } from '../admin/cluster-client';
 import { inspectAll } from '../admin/inspect';
-import type { Commits, Evidence, EvidenceQuery, Writes } from '../observer/reports/evidence';
+import type {
+  CommitReport,
+  Evidence,
+  EvidenceQuery,
+  TopicWrite,
+} from '../observer/reports/evidence';
 import { Connections } from './connections';
 
 /** The evidence of all brokers. Lists of incidents start with the latest one. */
@@ -20,7 +25,7 @@ export interface ClientFacts extends Omit<Evidence, 'nowMs' | 'activeOrigins' | 
   /** For each broker, the origins (`LISTENER host`) of the clients that got past bootstrapping. */
   readonly activeOrigins: ReadonlyMap<NodeId, readonly string[]>;
   /** The latest write to each topic. */
-  readonly writes: ReadonlyMap<string, Writes>;
+  readonly writes: ReadonlyMap<string, TopicWrite>;
 }
 
 /** Queries all brokers. `clientIds` adds the connections of these clients that name no group. */
@@ -58,8 +63,8 @@ function mergeLatestFirst<Item extends { lastAgoMs: number }>(lists: (readonly I
   return lists.flat().sort((a, b) => a.lastAgoMs - b.lastAgoMs);
 }
 
-function findLatestWrites(evidence: readonly Evidence[]): Map<string, Writes> {
-  const writesByTopic = new Map<string, Writes>();
+function findLatestWrites(evidence: readonly Evidence[]): Map<string, TopicWrite> {
+  const writesByTopic = new Map<string, TopicWrite>();
   for (const write of mergeLatestFirst(evidence.map((report) => report.writes))) {
     if (!writesByTopic.has(write.topic)) writesByTopic.set(write.topic, write);
   }
@@ -67,7 +72,7 @@ function findLatestWrites(evidence: readonly Evidence[]): Map<string, Writes> {
 }
 
 /** Former coordinators of the group still report their history, so the latest commit decides. */
-function findLatestCommits(evidence: readonly Evidence[]): Commits | null {
+function findLatestCommits(evidence: readonly Evidence[]): CommitReport | null {
   const histories = evidence.map((report) => report.commits).filter((commits) => commits !== null);
   histories.sort((a, b) => (a.lastAgoMs ?? Infinity) - (b.lastAgoMs ?? Infinity));
   return histories[0] ?? null;

@@ -45,7 +45,7 @@ export async function explainClientsWithoutGroup(
   const isNew = (agoMs: number) => agoMs < Math.min(maxAgeMs, MAX_AGE_MS);
 
   const rejectedTraces = facts.connections.traces
-    .filter((trace) => trace.group === null && isNew(getLastSeenAgoMs(trace)))
+    .filter((trace) => trace.consumerGroup === null && isNew(getLastSeenAgoMs(trace)))
     .filter(isMissingAccess)
     .slice(0, MAX_REJECTED_TRACES);
   const accessFindings = await Promise.all(

@@ -8,7 +8,7 @@ import { type ClusterClient, partitionName } from '../admin/cluster-client';
 import type { Member } from '../admin/groups';
 import { inspectAll } from '../admin/inspect';
 import {
-  MAX_TRACED_ID,
+  MAX_TRACED_ID_LENGTH,
   type PartitionTrace,
   RECENT_MS,
   type Trace,
@@ -94,14 +94,14 @@ export class Connections {
 
   /** Lists the connections that have tried to join a group, or have looked up its coordinator. */
   listGroupTraces(group: string): Trace[] {
-    return this.traces.filter((trace) => trace.group === group);
+    return this.traces.filter((trace) => trace.consumerGroup === group);
   }
 
   /** Lists a connection, and then those of the same client that have not joined another group. */
   listClientTraces(trace: Trace): Trace[] {
     const siblings = this.traces
       .filter((sibling) => sibling !== trace && isSameClient(sibling, trace))
-      .filter(({ memberId, group }) => memberId === null || group === trace.group);
+      .filter((other) => other.memberId === null || other.consumerGroup === trace.consumerGroup);
     return [trace, ...siblings];
   }
 
@@ -118,7 +118,7 @@ export class Connections {
   /** Finds a connected client that fetches, and that uses the group id without joining. */
   findManualConsumer(group: string): ManualConsumer | undefined {
     for (const trace of this.traces) {
-      if (!isOpen(trace) || trace.namedGroup !== group || trace.memberId !== null) continue;
+      if (!isOpen(trace) || trace.requestedGroup !== group || trace.memberId !== null) continue;
       const fetchedPartitions = this.#listManualFetches(trace, group);
       if (fetchedPartitions.length > 0) return { coordinatorTrace: trace, fetchedPartitions };
     }
@@ -135,7 +135,7 @@ export class Connections {
     // A member that has left keeps its other connections until it joins again. So only connections
     // that were opened afterwards count.
     const formerMembers = clientTraces.filter(
-      (trace) => trace.group === group && trace.memberId !== null,
+      (trace) => trace.consumerGroup === group && trace.memberId !== null,
     );
     return openTraces
       .filter(({ ageMs }) => formerMembers.every((member) => getLastSeenAgoMs(member) > ageMs))
@@ -171,7 +171,7 @@ export function mayBelongToMember(trace: Trace, memberTraces: readonly Trace[]):
 
 /** Shortens a client id or member id as the brokers do in their traces. */
 function truncateId(id: string): string {
-  return id.slice(0, MAX_TRACED_ID);
+  return id.slice(0, MAX_TRACED_ID_LENGTH);
 }
 
 function compareOpenAndNewestFirst(a: Trace, b: Trace): number {

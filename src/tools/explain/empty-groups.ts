@@ -46,8 +46,8 @@ export function checkManualAssignment(facts: Facts): Finding | undefined {
 
 /** Reports a partition in `assign()` that does not exist. Clients wait for it without an error. */
 export function checkMissingPartition({ connections, description }: Facts): Finding | undefined {
-  for (const { namedGroup, missingPartition, clientId } of connections.traces.filter(isOpen)) {
-    if (namedGroup !== description.group || missingPartition === null) continue;
+  for (const { requestedGroup, missingPartition, clientId } of connections.traces.filter(isOpen)) {
+    if (requestedGroup !== description.group || missingPartition === null) continue;
     const parts = msg`The client ${formatClient(clientId)} requested its offset in
       ${formatPartition(missingPartition)}, which does not exist: partitions are numbered from 0, so
       correct the number in ${formatCode('assign()')}, or add partitions.`;
@@ -80,7 +80,7 @@ async function explainFailedAttempt(facts: Facts, attempt: Trace): Promise<Findi
   const { client, connections, description } = facts;
   const clientTraces = connections
     .listClientTraces(attempt)
-    .filter(({ group }) => group === null || group === description.group)
+    .filter(({ consumerGroup }) => consumerGroup === null || consumerGroup === description.group)
     .filter((trace) => getLastSeenAgoMs(trace) <= attempt.ageMs);
 
   function isRelevantTopic(topic: string, { denials }: Trace): boolean {
@@ -109,8 +109,8 @@ export async function checkLeftWithoutCommit(facts: Facts): Promise<Finding | un
 
   // A Fetch that is still waiting when its member leaves can return a record that nobody reads.
   const leftAgoMs = (facts.departures[0]?.lastAgoMs ?? 0) - facts.sinceConnectionsMs;
-  const hasOutlivedMember = fetch.idleMs < leftAgoMs && leftAgoMs <= fetch.firstAgoMs;
-  if (hasOutlivedMember && fetch.offset === offset && fetch.repeated === null) return undefined;
+  const hasOutlivedMember = fetch.idleMs < leftAgoMs && leftAgoMs <= fetch.firstFetchAgoMs;
+  if (hasOutlivedMember && fetch.offset === offset && fetch.redelivery === null) return undefined;
 
   // A tool may have rewound the group to records that the member had committed.
   const externalCommit = findExternalCommit(facts);
@@ -144,7 +144,7 @@ export async function explainMissingMembers(facts: Facts): Promise<Finding> {
 }
 
 function checkNewlyAllowedClient(facts: Facts, attempts: readonly Trace[]): Finding | undefined {
-  const attempt = attempts.find(({ isAllowedNow }) => isAllowedNow);
+  const attempt = attempts.find((trace) => trace.isGroupDenialLifted);
   if (attempt === undefined) return undefined;
 
   const parts = msg`${describeEmptyGroup(facts)}, but the ACLs now allow the client

@@ -115,7 +115,7 @@ async function findUsage(
   // its connections show what it has used.
   for (const { topic } of offsets.values()) topics.add(topic);
   const { traces } = await Connections.query(client, { group, clientIds: [], topics: [] });
-  const groupTraces = traces.filter(({ namedGroup }) => namedGroup === group);
+  const groupTraces = traces.filter(({ requestedGroup }) => requestedGroup === group);
   for (const { clientId, memberId, partitions } of groupTraces) {
     clientIds.add(clientId);
     if (memberId === null) continue;

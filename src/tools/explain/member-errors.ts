@@ -51,14 +51,14 @@ function listMemberTraces({ description: { group, members }, connections }: Fact
 
   const siblings = connections.traces
     .filter(isMissingAccess)
-    .filter((trace) => trace.group === null || trace.group === group)
+    .filter((trace) => trace.consumerGroup === null || trace.consumerGroup === group)
     .filter((trace) => mayBelongToMember(trace, isOpen(trace) ? groupTraces : closedGroupTraces));
   return [...groupTraces, ...siblings];
 }
 
 /** Whether a connection has requested the topic in order to consume it for this group. */
 function isSubscribedTopic({ description, topics }: Facts, topic: string, trace: Trace): boolean {
-  const isJoining = trace.group !== null && trace.memberId === '';
+  const isJoining = trace.consumerGroup !== null && trace.memberId === '';
   if (isJoining || topics.includes(topic)) return true;
 
   // librdkafka looks up all its topics at once, and subscribes only to those that it has found.
@@ -79,7 +79,7 @@ export function checkInjectedFault(facts: Facts): Finding | undefined {
 
   const groupTraces = connections.listGroupTraces(description.group);
   const isMemberTrace = (trace: Trace) =>
-    trace.group === description.group ||
+    trace.consumerGroup === description.group ||
     (trace.partitions.length > 0 && mayBelongToMember(trace, groupTraces));
   const faultyTraces = connections.traces.filter(({ fault }) => fault !== null);
   return explainInjectedFault(faultyTraces.filter(isMemberTrace));

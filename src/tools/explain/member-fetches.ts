@@ -81,8 +81,8 @@ export class MemberFetches {
     const areCandidatesAlike = candidates.every((candidate) => isEquivalent(candidate, fetch));
     return {
       ...fetch,
-      hasStartedAtLatest: uses.some(({ latest }) => latest === fetch.first),
-      hadNoOffset: coordinatorUse?.hadNoOffset || hadPredecessorNoOffset(uses, fetch.first),
+      hasStartedAtLatest: uses.some((use) => use.listedEndOffset === fetch.firstOffset),
+      hadNoOffset: coordinatorUse?.hadNoOffset || hadPredecessorNoOffset(uses, fetch.firstOffset),
       isAmbiguous: !hasSender(owner, owners) || !areCandidatesAlike,
     };
   }
@@ -101,23 +101,23 @@ export class MemberFetches {
     const { connections, coordinatorTrace } = this;
     const ownersByGroup = new Map<string | null, TracedOwner>();
     for (const trace of connections.memberTraces) {
-      if (trace.group === coordinatorTrace.group) continue;
+      if (trace.consumerGroup === coordinatorTrace.consumerGroup) continue;
       if (!isOpen(trace) || !isSameClient(trace, coordinatorTrace)) continue;
 
       const use = connections.findPartitionTrace(trace, partition);
       if (use === undefined) continue;
-      const hasLookedUp = use.offsetRequestedAgoMs !== null || use.lookedUp !== null;
-      if (hasLookedUp) ownersByGroup.set(trace.group, createOwner(trace, use));
+      const hasLookedUp = use.offsetRequestedAgoMs !== null || use.lookedUpOffset !== null;
+      if (hasLookedUp) ownersByGroup.set(trace.consumerGroup, createOwner(trace, use));
     }
     return ownersByGroup.values();
   }
 }
 
-function createOwner({ group }: Trace, use: PartitionTrace | undefined): TracedOwner {
+function createOwner({ consumerGroup }: Trace, use: PartitionTrace | undefined): TracedOwner {
   return {
-    group: group ?? '',
+    group: consumerGroup ?? '',
     offsetRequestedAgoMs: use?.offsetRequestedAgoMs ?? Infinity,
-    lookedUp: use?.lookedUp ?? null,
+    lookedUp: use?.lookedUpOffset ?? null,
     committed: null,
     senders: [],
   };
@@ -129,7 +129,7 @@ function listOpenFetches(uses: readonly PartitionUse[]): ConnectionFetch[] {
   for (const { fetch, trace } of uses) {
     if (fetch !== null && isOpen(trace)) fetches.push({ ...fetch, trace });
   }
-  return fetches.sort((a, b) => b.firstAgoMs - a.firstAgoMs);
+  return fetches.sort((a, b) => b.firstFetchAgoMs - a.firstFetchAgoMs);
 }
 
 /** Decides which groups each fetch may belong to, and adds it to the `senders` of their owners. */
@@ -141,9 +141,9 @@ function attributeFetches(
   for (const fetch of fetches) {
     // A member requests its offset before it fetches.
     const earlierOwners = owners.filter(
-      ({ offsetRequestedAgoMs }) => fetch.firstAgoMs <= offsetRequestedAgoMs + SKEW_MS,
+      ({ offsetRequestedAgoMs }) => fetch.firstFetchAgoMs <= offsetRequestedAgoMs + SKEW_MS,
     );
-    const sender = { fetch, groups: groupsOfSender(fetch.first, earlierOwners) };
+    const sender = { fetch, groups: groupsOfSender(fetch.firstOffset, earlierOwners) };
     senders.push(sender);
     for (const owner of earlierOwners) {
       if (sender.groups.includes(owner.group)) owner.senders.push(sender);
@@ -161,7 +161,7 @@ function selectCandidates(senders: readonly TracedSender[], owner: TracedOwner):
 
 function isEquivalent(a: ConnectionFetch, b: ConnectionFetch): boolean {
   return (
-    a.first === b.first &&
+    a.firstOffset === b.firstOffset &&
     a.offset === b.offset &&
     a.trace.isReadCommitted === b.trace.isReadCommitted
   );
@@ -173,8 +173,8 @@ function isEquivalent(a: ConnectionFetch, b: ConnectionFetch): boolean {
  */
 function hadPredecessorNoOffset(uses: readonly PartitionUse[], firstOffset: Offset): boolean {
   const hasStartedThere = uses.some(
-    ({ trace, fetch }) => !isOpen(trace) && fetch?.first === firstOffset,
+    ({ trace, fetch }) => !isOpen(trace) && fetch?.firstOffset === firstOffset,
   );
-  const hasReadBefore = uses.some(({ fetch }) => fetch !== null && fetch.first < firstOffset);
+  const hasReadBefore = uses.some(({ fetch }) => fetch !== null && fetch.firstOffset < firstOffset);
   return hasStartedThere && !hasReadBefore && uses.some(({ hadNoOffset }) => hadNoOffset);
 }

@@ -62,7 +62,7 @@ function isReconnecting({ description, connections }: Facts, closedTrace: Trace)
   if (namesakes.length !== 1) return false;
   return connections
     .listClientTraces(closedTrace)
-    .some((trace) => isOpen(trace) && trace.namedGroup === closedTrace.group);
+    .some((trace) => isOpen(trace) && trace.requestedGroup === closedTrace.consumerGroup);
 }
 
 /** Reports a client that has left because it exceeded its `max.poll.interval.ms`. */

@@ -5,7 +5,7 @@ import { listAcls } from '../admin/acls';
 import type { ClusterClient } from '../admin/cluster-client';
 import { remedyOf } from '../admin/denials';
 import { offsetRanges, partitionsOfAll } from '../admin/partitions';
-import type { Denial, Trace } from '../observer/reports/consumer-traces';
+import type { ConsumerDenial, Trace } from '../observer/reports/consumer-traces';
 import type { Finding } from './finding';
 import {
   formatClient,
@@ -61,7 +61,7 @@ export async function explainMissingAccess(
 async function explainMissingAcl(
   client: ClusterClient,
   trace: Trace,
-  denial: Denial,
+  denial: ConsumerDenial,
 ): Promise<Finding> {
   const operation = denial.operation === 'read' ? 'Read' : 'Describe';
   const resource: Named = { kind: denial.type, name: denial.name };
@@ -74,8 +74,8 @@ async function explainMissingAcl(
 
 async function suggestAclRemedy(
   client: ClusterClient,
-  { principal, host, group }: Trace,
-  { type, name, operation }: Denial,
+  { principal, host, consumerGroup: group }: Trace,
+  { type, name, operation }: ConsumerDenial,
 ): Promise<Phrase> {
   const acls = await listAcls(client, [{ resourceType: type, name, patternType: 'match' }]);
   const denyingAcl = acls.find(

@@ -5,7 +5,7 @@
 import { errorName } from '../../protocol/errors';
 import type { GroupDescription, Member } from '../admin/groups';
 import { topicsWithPartitions } from '../admin/partitions';
-import type { Failure, Writes } from '../observer/reports/evidence';
+import type { Failure, TopicWrite } from '../observer/reports/evidence';
 import type { Facts } from './facts';
 import { getLag, isEmpty, type PartitionFacts } from './partition-facts';
 import {
@@ -130,7 +130,7 @@ function describeLastCommit({ commits }: Facts): Phrase | undefined {
   return msg`The last commit came ${formatAgo(commits.lastAgoMs)} from the client ${client}.`;
 }
 
-function describeWrite(write: Writes, groupTopics: readonly string[]): Phrase {
+function describeWrite(write: TopicWrite, groupTopics: readonly string[]): Phrase {
   const name = formatTopic(write.topic);
   const isRead = groupTopics.includes(write.topic);
   const topic = isRead ? name : msg`${name}, which the group does not read,`;

@@ -142,8 +142,8 @@ async function findReaders(
 /** Returns the first offset that the group has not finished, as far as the broker can tell. */
 export function getUnfinishedOffset(partition: PartitionFacts): Offset {
   const { startOffset, committedOffset, fetch } = partition;
-  const resumeOffset = committedOffset ?? fetch?.first ?? startOffset;
-  const seekOffset = fetch?.jumpedTo ?? startOffset;
+  const resumeOffset = committedOffset ?? fetch?.firstOffset ?? startOffset;
+  const seekOffset = fetch?.seekOffset ?? startOffset;
   return Math.max(startOffset, resumeOffset, seekOffset);
 }
 

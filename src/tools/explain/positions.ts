@@ -53,8 +53,9 @@ function explainInvalidOffset(
 ): Finding | undefined {
   const { fetch, startOffset, highWatermark } = partition;
   const hasReset = fetch !== undefined && fetch.offset !== offset;
-  if (hasReset && offset < startOffset && fetch.first <= startOffset) {
-    const parts = msg`${describeGroup(description)} missed offsets ${offset} to ${fetch.first - 1}
+  if (hasReset && offset < startOffset && fetch.firstOffset <= startOffset) {
+    const lastOffset = fetch.firstOffset - 1;
+    const parts = msg`${describeGroup(description)} missed offsets ${offset} to ${lastOffset}
       of ${formatPartition(partition)}, which were deleted before it read them: check
       ${formatCode('retention.ms')} and ${formatCode('retention.bytes')}, and who deletes records.`;
     return { cause: 'deleted-records', isProblem: !fetch.hasReceived, parts };
@@ -172,7 +173,7 @@ export function checkStartAtLatest({ description, partitions }: Facts): Finding 
 
 function hasSkippedToLatest(partition: PartitionFacts): boolean {
   const { fetch, startOffset, lastCommit } = partition;
-  if (!fetch?.hasStartedAtLatest || fetch.first <= startOffset) return false;
+  if (!fetch?.hasStartedAtLatest || fetch.firstOffset <= startOffset) return false;
   if (fetch.hadNoOffset) return true;
   // A client that never requested the committed offset cannot have reset for lack of one. The
   // coordinator has no history for such a partition.
@@ -219,5 +220,5 @@ export async function checkOnlyAbortedRecords(facts: Facts): Promise<Finding | u
 
 /** Returns the end of a partition that is not fetched, so that none of its records count. */
 function getFirstFetchOffset({ fetch, highWatermark }: PartitionFacts): Offset {
-  return fetch?.first ?? highWatermark;
+  return fetch?.firstOffset ?? highWatermark;
 }

@@ -176,7 +176,7 @@ export async function checkFailingProducer(facts: Facts): Promise<Finding | unde
 function listPossibleProducers(facts: Facts): Trace[] {
   const lastWriteAgoMs = getLastWriteAgoMs(facts, facts.topics);
   return facts.connections.traces.filter((trace) => {
-    const isConsumer = trace.group !== null || trace.partitions.length > 0;
+    const isConsumer = trace.consumerGroup !== null || trace.partitions.length > 0;
     const changedAgoMs = (trace.closedAgoMs ?? trace.ageMs) + facts.sinceConnectionsMs;
     return !isConsumer && isRecent(trace) && changedAgoMs < lastWriteAgoMs;
   });

@@ -45,15 +45,15 @@ export async function checkRepeatedRecord(facts: Facts): Promise<Finding | undef
 
 function findRepeatedOffset(facts: Facts, partition: PartitionFacts): Offset | undefined {
   const offset = getUnfinishedOffset(partition);
-  const rewind = partition.fetch?.repeated;
+  const rewind = partition.fetch?.redelivery;
   if (rewind && rewind.offset >= offset && rewind.count >= MIN_REPEATS) return rewind.offset;
 
   // A consumer that crashes at the record leaves a closed connection for each attempt.
   let attempts = 0;
   for (const { trace, fetch } of listUncommittedFetches(facts, partition)) {
     if (isOpen(trace)) continue;
-    if (fetch.repeated?.offset === offset) attempts += fetch.repeated.count;
-    else if (fetch.first === offset) attempts += 1;
+    if (fetch.redelivery?.offset === offset) attempts += fetch.redelivery.count;
+    else if (fetch.firstOffset === offset) attempts += 1;
   }
   return attempts >= MIN_REPEATS ? offset : undefined;
 }

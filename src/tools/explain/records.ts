@@ -119,11 +119,11 @@ export function listUncommittedFetches(
   for (const trace of connections.traces) {
     const fetch = connections.findPartitionTrace(trace, partition)?.fetch;
     if (!fetch) continue;
-    const offset = Math.max(partition.startOffset, partition.committedOffset ?? fetch.first);
-    if (offset < fetch.first || offset >= fetch.receivedUpTo) continue;
+    const offset = Math.max(partition.startOffset, partition.committedOffset ?? fetch.firstOffset);
+    if (offset < fetch.firstOffset || offset >= fetch.receivedUpTo) continue;
 
     const owners = listPossibleOwners(trace, fetch, memberTraces);
-    if (owners.length > 0 && owners.every(({ group }) => group === description.group)) {
+    if (owners.length > 0 && owners.every((owner) => owner.consumerGroup === description.group)) {
       fetches.push({ partition, offset, trace, fetch });
     }
   }
@@ -135,7 +135,7 @@ function listPossibleOwners(trace: Trace, fetch: FetchTrace, members: readonly T
   if (trace.memberId !== null) return [trace];
   return members.filter((member) => {
     const wasConnectedAtFirstFetch =
-      member.ageMs >= fetch.firstAgoMs && getLastSeenAgoMs(member) <= fetch.firstAgoMs;
+      member.ageMs >= fetch.firstFetchAgoMs && getLastSeenAgoMs(member) <= fetch.firstFetchAgoMs;
     return (
       wasConnectedAtFirstFetch && isSameClient(member, trace) && isOpen(member) === isOpen(trace)
     );

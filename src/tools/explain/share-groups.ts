@@ -6,7 +6,11 @@ import { groupBy } from '../../base/group-by';
 import { SHARE_STATE_TOPIC } from '../../base/ids';
 import { partitionName } from '../admin/cluster-client';
 import { inspectAll } from '../admin/inspect';
-import { type ArchivedRecords, countLocked, type ShareLock } from '../observer/reports/inspection';
+import {
+  type ArchivedRecords,
+  countLockedOffsets,
+  type ShareLock,
+} from '../observer/reports/inspection';
 import { type Facts, fetchSettings } from './facts';
 import type { Finding } from './finding';
 import { getLag, getUnfinishedOffset, type PartitionFacts } from './partition-facts';
@@ -78,7 +82,7 @@ function checkFullWindow(facts: ShareFacts): Finding | undefined {
   for (const partition of facts.partitions) {
     const locks = listLocks(facts, partition);
     const lock = locks.find(({ isBlocking }) => isBlocking);
-    const areAllRecordsDelivered = partition.shareLag === countLocked(locks);
+    const areAllRecordsDelivered = partition.shareLag === countLockedOffsets(locks);
     if (lock === undefined || areAllRecordsDelivered) continue;
 
     const parts = msg`${describeGroup(facts.description)} gets no new records from
@@ -128,7 +132,9 @@ function hasNeverReceivedRecords(facts: ShareFacts): boolean {
   const firstKnownEpoch = timeline?.rebalances[0]?.result?.epoch ?? Infinity;
   const isHistoryComplete = firstKnownEpoch <= MAX_FIRST_EPOCH && connections.isComplete;
   const traces = connections.listGroupTraces(description.group);
-  return isHistoryComplete && archived.length === 0 && !traces.some((trace) => trace.hasAcquired);
+  return (
+    isHistoryComplete && archived.length === 0 && !traces.some((trace) => trace.hasAcquiredRecords)
+  );
 }
 
 function checkUnassignedPartition({ description, partitions }: ShareFacts): Finding | undefined {

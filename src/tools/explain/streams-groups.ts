@@ -63,7 +63,7 @@ function checkStatuses({ connections, description }: Facts): Finding | undefined
   // Only the newest member counts, because a status of an earlier run may be outdated.
   const newestMember = connections.listGroupTraces(group).find(({ memberId }) => memberId !== null);
   const hasExited = state === 'Empty';
-  for (const { code, detail } of newestMember?.statuses ?? []) {
+  for (const { code, detail } of newestMember?.streamsStatuses ?? []) {
     const status = BLOCKING_STATUSES[code];
     if (status === undefined || (hasExited && code !== INCORRECTLY_PARTITIONED_TOPICS)) continue;
 

@@ -29,13 +29,13 @@ interface Family {
 const CHUNK_LENGTH = 16 * 1024;
 /** A group id can have 32,767 bytes, and is repeated for each partition. */
 const MAX_LABEL_LENGTH = 1000;
-const HASH_LENGTH = 32;
+const HASH_HEX_DIGITS = 32;
 /** Matches the usual label values, which need no escaping. */
 const PLAIN_LABEL = /^[\w.:-]*$/;
 /** Lone surrogates have no UTF-8, parsers fail on NUL, and U+FFFD marks a changed value. */
 const UNSAFE_CHARACTERS = /[\p{Surrogate}\0\uFFFD]/gu;
 
-/** Builds the body of one scrape. It takes series in any order, but each only once. */
+/** Builds the body of one scrape. Callers may add series in any order, but must not repeat one. */
 export class Exposition {
   readonly #families = new Map<MetricName, Family>();
   /** Caches the last label that needed escaping. The series of a group follow each other. */
@@ -45,7 +45,7 @@ export class Exposition {
   constructor(
     readonly options: {
       /** Whether to keep the series that have the label `partition`. */
-      readonly hasPartitions: boolean;
+      readonly includesPartitions: boolean;
       /** Beyond this size, series with labels are left out. */
       readonly maxBytes: number;
     },
@@ -62,9 +62,8 @@ export class Exposition {
     value: number | boolean | undefined,
     ...labels: LabelValues<Name>
   ): void {
-    if (value === undefined) return;
-    const family = this.#openFamily(name, labels);
-    if (family === undefined) return;
+    if (value === undefined || this.#isDropped(name, labels)) return;
+    const family = this.#getOrCreateFamily(name);
     this.#write(family, name, this.#formatLabels(family, labels), Number(value));
   }
 
@@ -75,10 +74,10 @@ export class Exposition {
     { buckets, totalMs }: Durations,
     ...labels: LabelValues<Name>
   ): void {
-    const family = this.#openFamily(name, labels);
-    if (family === undefined) return;
-    const pairs = this.#formatLabels(family, labels);
-    const labelPrefix = pairs === '' ? '' : `${pairs},`;
+    if (this.#isDropped(name, labels)) return;
+    const family = this.#getOrCreateFamily(name);
+    const labelText = this.#formatLabels(family, labels);
+    const labelPrefix = labelText === '' ? '' : `${labelText},`;
     const upperBounds = [...boundsMs.map((boundMs) => boundMs / 1000), '+Inf'];
 
     let count = 0;
@@ -86,8 +85,8 @@ export class Exposition {
       count += buckets[index] ?? 0;
       this.#write(family, `${name}_bucket`, `${labelPrefix}le="${upperBound}"`, count);
     }
-    this.#write(family, `${name}_sum`, pairs, totalMs / 1000);
-    this.#write(family, `${name}_count`, pairs, count);
+    this.#write(family, `${name}_sum`, labelText, totalMs / 1000);
+    this.#write(family, `${name}_count`, labelText, count);
   }
 
   /** Returns the whole body, in chunks of about 16 KiB. Call it once, after the last series. */
@@ -98,14 +97,16 @@ export class Exposition {
     );
   }
 
-  /** Returns the family for a series, creating it if necessary, or undefined to drop the series. */
-  #openFamily(name: MetricName, values: readonly LabelValue[]): Family | undefined {
-    const { type, help, labels }: Metric = METRICS[name];
-    if (this.isFull && values.length > 0) return undefined;
-    if (!this.options.hasPartitions && labels.includes('partition')) return undefined;
+  #isDropped(name: MetricName, labelValues: readonly LabelValue[]): boolean {
+    if (this.isFull && labelValues.length > 0) return true;
+    const { labels }: Metric = METRICS[name];
+    return !this.options.includesPartitions && labels.includes('partition');
+  }
 
+  #getOrCreateFamily(name: MetricName): Family {
     let family = this.#families.get(name);
     if (family === undefined) {
+      const { type, help, labels }: Metric = METRICS[name];
       family = { labels, chunks: [], text: `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n` };
       this.#families.set(name, family);
     }
@@ -113,15 +114,15 @@ export class Exposition {
   }
 
   #formatLabels({ labels }: Family, values: readonly LabelValue[]): string {
-    let pairs = '';
+    let labelText = '';
     for (let index = 0; index < labels.length; index++) {
       const value = values[index];
       if (value === undefined || value === '') continue;
       const text = typeof value === 'number' ? value : this.#escape(value);
-      if (pairs !== '') pairs += ',';
-      pairs += `${labels[index]}="${text}"`;
+      if (labelText !== '') labelText += ',';
+      labelText += `${labels[index]}="${text}"`;
     }
-    return pairs;
+    return labelText;
   }
 
   #escape(value: string): string {
@@ -130,8 +131,8 @@ export class Exposition {
     return this.#lastEscaped.text;
   }
 
-  #write(family: Family, name: string, pairs: string, value: number): void {
-    family.text += pairs === '' ? `${name} ${value}\n` : `${name}{${pairs}} ${value}\n`;
+  #write(family: Family, name: string, labelText: string, value: number): void {
+    family.text += labelText === '' ? `${name} ${value}\n` : `${name}{${labelText}} ${value}\n`;
     if (family.text.length < CHUNK_LENGTH) return;
 
     const chunk = Buffer.from(family.text);
@@ -143,13 +144,16 @@ export class Exposition {
 
 /**
  * Escapes a label value. Different values must give different labels, or a series would appear
- * twice. So a value that loses characters ends with U+FFFD and its hash, and no value with that
- * character stays as it is.
+ * twice. So a value that loses characters ends with U+FFFD and its hash. A value that already
+ * contains U+FFFD gets a hash too, so that it cannot imitate such a label.
  */
 function escapeLabel(value: string): string {
   let text = value;
   if (value.length > MAX_LABEL_LENGTH || value.search(UNSAFE_CHARACTERS) >= 0) {
-    const hash = createHash('sha256').update(value, 'utf16le').digest('hex').slice(0, HASH_LENGTH);
+    const hash = createHash('sha256')
+      .update(value, 'utf16le')
+      .digest('hex')
+      .slice(0, HASH_HEX_DIGITS);
     const prefix = value.slice(0, MAX_LABEL_LENGTH).replace(UNSAFE_CHARACTERS, '\uFFFD');
     text = `${prefix}\uFFFD${hash}`;
   }

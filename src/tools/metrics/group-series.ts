@@ -13,7 +13,7 @@ import type { Exposition } from './exposition';
 import { CommitSnapshot } from './lag-series';
 
 /** Each state has a series from startup, so that an alert sees the first group enter it. */
-const STATES: Readonly<Record<GroupType, readonly string[]>> = {
+const STATES_BY_TYPE: Readonly<Record<GroupType, readonly string[]>> = {
   classic: ['Empty', 'PreparingRebalance', 'CompletingRebalance', 'Stable'],
   consumer: ['Empty', 'Assigning', 'Reconciling', 'Stable'],
   share: ['Empty', 'Stable'],
@@ -28,28 +28,28 @@ export function* addGroupSeries(
 ): Steps<CommitSnapshot> {
   const snapshot = new CommitSnapshot(image);
   const countsByState = new Map<string, number>();
-  // Each term holds the groups of one partition of `__consumer_offsets`.
+  // A term is this broker's leadership of one partition of `__consumer_offsets`, with its groups.
   for (const { decider, runner } of [...node.brokerRole.groups.terms.values()]) {
     if (runner.phase !== 'leading') continue;
-    const { state, live } = decider;
+    const { state, live: liveGroups } = decider;
     // Iterate over a copy, or a group that is deleted and created meanwhile would appear twice.
     for (const groupId of [...state.groupIds()]) {
       yield;
       // During the pause, the group may have been deleted or moved to another coordinator.
-      const group = live.find(groupId);
+      const group = liveGroups.find(groupId);
       if (group === undefined || runner.phase !== 'leading') continue;
       const stateKey = toStateKey(group.type, group.state);
       countsByState.set(stateKey, (countsByState.get(stateKey) ?? 0) + 1);
       if (out.isFull) continue;
 
       out.add('kafka_consumergroup_members', group.members.size, groupId);
-      const rebalances = live.rebalances.countsOf(groupId);
+      const rebalances = liveGroups.rebalances.countsOf(groupId);
       for (const cause of CAUSE_KINDS) {
         out.add('ottla_consumergroup_rebalances_total', rebalances[cause] ?? 0, groupId, cause);
       }
 
       const subscription = yield* findSubscribedTopics(group, image);
-      if (group.type === 'share') snapshot.shareSubscriptions.set(groupId, subscription);
+      if (group.type === 'share') snapshot.addShareGroup(groupId, subscription);
       else yield* snapshot.addGroup(groupId, subscription, new Map(state.offsets.ofGroup(groupId)));
     }
   }
@@ -70,9 +70,9 @@ function* findSubscribedTopics(group: Group, image: MetadataImage): Steps<Set<st
 }
 
 function addGroupCounts(out: Exposition, countsByState: ReadonlyMap<string, number>): void {
-  for (const type of Object.keys(STATES) as GroupType[]) {
+  for (const type of Object.keys(STATES_BY_TYPE) as GroupType[]) {
     let total = 0;
-    for (const state of STATES[type]) {
+    for (const state of STATES_BY_TYPE[type]) {
       const count = countsByState.get(toStateKey(type, state)) ?? 0;
       out.add(`kafka_server_group_coordinator_metrics_${type}_group_count`, count, state);
       total += count;
@@ -86,15 +86,16 @@ const toStateKey = (type: GroupType, state: string): string => `${type} ${state}
 /** Adds the age of the oldest open transaction. It is open until all its markers are written. */
 export function* addTransactionSeries(out: Exposition, { brokerRole, services }: KafkaNode): Steps {
   const nowMs = services.clock.wallMs();
-  let oldestMs: number = nowMs;
+  let oldestStartMs: number = nowMs;
   for (const { decider, runner } of [...brokerRole.transactions.coordinator.terms.values()]) {
     if (runner.phase !== 'leading') continue;
     for (const transaction of decider.context.state.all()) {
       const { status, startedAtMs } = transaction;
       const isOpen = status === 'Ongoing' || isEnding(transaction);
-      if (isOpen && startedAtMs !== NO_TIMESTAMP) oldestMs = Math.min(oldestMs, startedAtMs);
+      if (isOpen && startedAtMs !== NO_TIMESTAMP)
+        oldestStartMs = Math.min(oldestStartMs, startedAtMs);
       yield;
     }
   }
-  out.add('ottla_oldest_open_transaction_age_seconds', (nowMs - oldestMs) / 1000);
+  out.add('ottla_oldest_open_transaction_age_seconds', (nowMs - oldestStartMs) / 1000);
 }

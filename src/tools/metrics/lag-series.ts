@@ -33,7 +33,7 @@ interface TopicCommits {
   readonly partitions: ReadonlyMap<number, ConsumedPartition>;
 }
 
-/** The totals of a group over the partitions of a topic. All but the first can be `UNKNOWN`. */
+/** The totals of a group over the partitions of a topic. All but `offsetSum` can be `UNKNOWN`. */
 interface TopicLag {
   offsetSum: number;
   lagSum: number;
@@ -45,11 +45,15 @@ interface TopicLag {
 export class CommitSnapshot {
   readonly entries: TopicCommits[] = [];
   /** The topics of each share group, by group id. Share coordinators have their offsets. */
-  readonly shareSubscriptions = new Map<string, ReadonlySet<string>>();
+  readonly #shareSubscriptions = new Map<string, ReadonlySet<string>>();
   readonly partitionsByLeader = new Map<NodeId, ConsumedPartition[]>();
   readonly #partitionsByTopic = new Map<Topic, Map<number, ConsumedPartition>>();
 
   constructor(private readonly image: MetadataImage) {}
+
+  get shareGroupIds(): string[] {
+    return [...this.#shareSubscriptions.keys()];
+  }
 
   /** Adds each topic to which a group subscribes, or in which it has a valid offset. */
   *addGroup(
@@ -73,12 +77,17 @@ export class CommitSnapshot {
     }
   }
 
-  /** Adds the offsets that were fetched for the groups in `shareSubscriptions`. */
-  *addShareGroups(groups: readonly GroupOffsets[]): Steps {
+  /** Adds a share group, whose offsets must follow in `addShareOffsets`. */
+  addShareGroup(groupId: string, subscription: ReadonlySet<string>): void {
+    this.#shareSubscriptions.set(groupId, subscription);
+  }
+
+  /** Adds the offsets that were fetched for `shareGroupIds`. */
+  *addShareOffsets(groups: readonly GroupOffsets[]): Steps {
     for (const { groupId, errorCode, offsets } of groups) {
       if (errorCode !== Errors.NONE) continue;
       const offsetsByTopic = groupBy(offsets, ({ topic }) => topic);
-      const subscription = this.shareSubscriptions.get(groupId) ?? [];
+      const subscription = this.#shareSubscriptions.get(groupId) ?? [];
       for (const name of new Set([...offsetsByTopic.keys(), ...subscription])) {
         const topic = this.image.topicByName(name);
         if (topic === undefined) continue;
@@ -96,10 +105,10 @@ export class CommitSnapshot {
     const partitions = yield* this.#getOrCreatePartitions(topic);
     for (const [index, { agesMs }] of partitions) {
       yield;
-      // The key asks the leader for the age at this offset. Without a commit, all is unread.
-      agesMs.set(commits.get(index)?.committed ?? 0, undefined);
+      // `LeaderClient` fills in the age for each key. Without a commit, the whole log is unread.
+      agesMs.set(commits.get(index)?.committed ?? 0, null);
     }
-    const isShareGroup = this.shareSubscriptions.has(groupId);
+    const isShareGroup = this.#shareSubscriptions.has(groupId);
     this.entries.push({ groupId, isShareGroup, topic, commits, partitions });
   }
 
@@ -116,8 +125,8 @@ export class CommitSnapshot {
         topic: topic.name,
         partition: index,
         currentLeaderEpoch: leaderEpoch,
-        start: null,
-        end: null,
+        startOffset: null,
+        endOffset: null,
         agesMs: new Map(),
       };
       partitions.set(index, partition);
@@ -195,8 +204,8 @@ function getPosition({ commits, partitions }: TopicCommits, index: number): Grou
   const partition = partitions.get(index);
   return {
     committed: commit?.committed ?? null,
-    start: partition?.start ?? null,
-    end: partition?.end ?? null,
+    start: partition?.startOffset ?? null,
+    end: partition?.endOffset ?? null,
     shareLag: commit?.shareLag,
   };
 }

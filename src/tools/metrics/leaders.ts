@@ -16,14 +16,14 @@ import { MAX_AGE_POSITIONS } from '../observer/reports/inspection';
 export interface ConsumedPartition extends TopicPartition {
   readonly currentLeaderEpoch: LeaderEpoch;
   /** The log start offset, or null if it is unknown. */
-  start: Offset | null;
+  startOffset: Offset | null;
   /** The high watermark, or null if it is unknown. */
-  end: Offset | null;
+  endOffset: Offset | null;
   /**
    * The age of the next batch after each committed offset. The caller adds the keys. A value stays
-   * undefined if it is unknown, or if the offset has no lag.
+   * null if it is unknown, or if the offset has no lag.
    */
-  readonly agesMs: Map<Offset, number | undefined>;
+  readonly agesMs: Map<Offset, number | null>;
 }
 
 /** A committed offset in a partition. */
@@ -48,25 +48,25 @@ const GROUPS_PER_REQUEST = 20;
 
 /** Sends the requests of a node's scrapes, with at most one in flight for each target. */
 export class LeaderClient {
-  /** Leaders that have not responded to an earlier scrape yet. They are skipped in this one. */
+  /** Targets that have not responded to an earlier scrape yet. They are skipped in this one. */
   readonly #busyTargets = new Set<Target>();
 
   constructor(private readonly client: ClusterClient) {}
 
   /**
    * Sets the offsets and ages of the partitions to what their leaders report. It resolves within
-   * two seconds, and changes nothing after that.
+   * `TIMEOUT_MS`, and changes nothing after that.
    */
   async fillPartitions(byLeader: ReadonlyMap<NodeId, readonly ConsumedPartition[]>): Promise<void> {
     await this.#runWithDeadline((deadline) => {
       const queries = Array.from(byLeader, ([leader, partitions]) =>
-        this.#runUnlessBusy(leader, () => this.#queryLeader(leader, partitions, deadline)),
+        this.#runUnlessBusy(leader, () => this.#fillFromLeader(leader, partitions, deadline)),
       );
       return Promise.all(queries);
     });
   }
 
-  /** Returns the offsets of those share groups that the coordinator reports within two seconds. */
+  /** Returns the offsets of those share groups that the coordinator reports within `TIMEOUT_MS`. */
   async fetchShareOffsets(
     coordinator: NodeId,
     groupIds: readonly string[],
@@ -109,7 +109,7 @@ export class LeaderClient {
     if (this.#busyTargets.has(target)) return;
     this.#busyTargets.add(target);
     try {
-      // This tells the client the current addresses of the brokers.
+      // A request for no topics refreshes the client's addresses of the brokers.
       await this.client.metadata([]);
       await run();
     } catch (error) {
@@ -120,64 +120,61 @@ export class LeaderClient {
     }
   }
 
-  async #queryLeader(
+  async #fillFromLeader(
     leader: NodeId,
     partitions: readonly ConsumedPartition[],
     deadline: Deadline,
   ): Promise<void> {
-    const { client } = this;
     // All offsets come first, because the ages matter less if the time runs out.
     for (const batch of batchUntilDeadline(partitions, PARTITIONS_PER_REQUEST, deadline)) {
-      await nextTurn(client.platform.clock);
-      await queryOffsets(client, leader, batch, 'start', deadline);
-      await nextTurn(client.platform.clock);
-      await queryOffsets(client, leader, batch, 'end', deadline);
+      await this.#fillOffsets(leader, batch, 'startOffset', deadline);
+      await this.#fillOffsets(leader, batch, 'endOffset', deadline);
     }
 
     const laggingPositions = findLaggingPositions(partitions);
     for (const positions of batchUntilDeadline(laggingPositions, MAX_AGE_POSITIONS, deadline)) {
-      await nextTurn(client.platform.clock);
-      await queryAges(client, leader, positions, deadline);
+      await this.#fillAges(leader, positions, deadline);
     }
   }
-}
 
-async function queryOffsets(
-  client: ClusterClient,
-  leader: NodeId,
-  partitions: readonly ConsumedPartition[],
-  field: 'start' | 'end',
-  deadline: Deadline,
-): Promise<void> {
-  const timestamp = field === 'start' ? EARLIEST : LATEST;
-  const results = await offsetsOnLeader(client, leader, partitions, timestamp);
-  if (deadline.hasPassed) return;
-  for (const { partition, result } of results) {
-    if (result.errorCode === Errors.NONE) partition[field] = result.offset;
+  async #fillOffsets(
+    leader: NodeId,
+    partitions: readonly ConsumedPartition[],
+    field: 'startOffset' | 'endOffset',
+    deadline: Deadline,
+  ): Promise<void> {
+    await nextTurn(this.client.platform.clock);
+    const timestamp = field === 'startOffset' ? EARLIEST : LATEST;
+    const results = await offsetsOnLeader(this.client, leader, partitions, timestamp);
+    if (deadline.hasPassed) return;
+    for (const { partition, result } of results) {
+      if (result.errorCode === Errors.NONE) partition[field] = result.offset;
+    }
   }
-}
 
-async function queryAges(
-  client: ClusterClient,
-  leader: NodeId,
-  requested: readonly Position[],
-  deadline: Deadline,
-): Promise<void> {
-  const positions = requested.map(({ partition: { topic, partition }, offset }) => ({
-    topic,
-    partition,
-    offset,
-  }));
-  const result = await inspect(client, leader, { kind: 'recordAges', positions });
-  if (deadline.hasPassed) return;
-  for (const [index, { partition, offset }] of requested.entries()) {
-    partition.agesMs.set(offset, result?.agesMs[index] ?? undefined);
+  async #fillAges(
+    leader: NodeId,
+    laggingPositions: readonly Position[],
+    deadline: Deadline,
+  ): Promise<void> {
+    await nextTurn(this.client.platform.clock);
+    const positions = laggingPositions.map(({ partition: { topic, partition }, offset }) => ({
+      topic,
+      partition,
+      offset,
+    }));
+    const result = await inspect(this.client, leader, { kind: 'recordAges', positions });
+    if (deadline.hasPassed) return;
+    for (const [index, { partition, offset }] of laggingPositions.entries()) {
+      partition.agesMs.set(offset, result?.agesMs[index] ?? null);
+    }
   }
 }
 
 function* findLaggingPositions(partitions: readonly ConsumedPartition[]): Generator<Position> {
   for (const partition of partitions) {
-    const endOffset = partition.end ?? 0;
+    const { endOffset } = partition;
+    if (endOffset === null) continue;
     for (const offset of partition.agesMs.keys()) {
       if (offset < endOffset) yield { partition, offset };
     }

@@ -37,10 +37,10 @@ const MAX_HELD_BYTES = 2 * MAX_SCRAPE_BYTES;
 const RETRY_TIMEOUT_MS = 0;
 const HEADERS = { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' };
 
-/** Responds to the scrapes of a node. Create it after the node starts, and close it with it. */
+/** Responds to the scrapes of a node. Create it once the node runs, and close both together. */
 export class NodeMetrics {
   readonly #node: KafkaNode;
-  readonly #process = new ProcessMonitor();
+  readonly #processMonitor = new ProcessMonitor();
   readonly #clock: Clock;
   readonly #scrapes: SharedScrapes;
   readonly #leaders: LeaderClient;
@@ -66,24 +66,24 @@ export class NodeMetrics {
   }
 
   close(): void {
-    this.#process.close();
+    this.#processMonitor.close();
     this.#leaders.close();
   }
 
   async #collect(): Promise<Buffer[]> {
     const node = this.#node;
     const { settings } = node.services;
-    const hasPartitions = settings.get('ottla.metrics.per.partition');
-    const out = new Exposition({ hasPartitions, maxBytes: MAX_SCRAPE_BYTES });
+    const includesPartitions = settings.get('ottla.metrics.per.partition');
+    const out = new Exposition({ includesPartitions, maxBytes: MAX_SCRAPE_BYTES });
 
     // The first scrape may just have spent a turn on loading this module.
     await nextTurn(this.#clock);
-    addProcessSeries(out, await this.#process.read(), this.#loopTotals);
+    addProcessSeries(out, await this.#processMonitor.read(), this.#loopTotals);
     addDiskSeries(out, node);
     addQuorumSeries(out, node, this.#raftTotals);
     addConnectionSeries(out, node);
-    await this.#run(addRequestSeries(out, node));
-    if (settings.hasRole('controller')) await this.#run(addControllerSeries(out, node));
+    await this.#runInTurns(addRequestSeries(out, node));
+    if (settings.hasRole('controller')) await this.#runInTurns(addControllerSeries(out, node));
     if (settings.hasRole('broker')) await this.#addBrokerSeries(out);
     return out.finish();
   }
@@ -93,26 +93,28 @@ export class NodeMetrics {
     const image = node.services.image();
     const { hasSession } = node.brokerRole;
     addDeliverySeries(out, node);
-    await this.#run(addReplicaSeries(out, node, image, { includesOffsets: hasSession }));
-    await this.#run(addTrafficSeries(out, node, image));
+    await this.#runInTurns(addReplicaSeries(out, node, image, { includesOffsets: hasSession }));
+    await this.#runInTurns(addTrafficSeries(out, node, image));
     // If this broker has lost its session with the controller, other brokers have taken over and
     // report the remaining series.
     if (!hasSession) return;
 
-    await this.#run(addClusterSeries(out, node.nodeId, image));
-    await this.#run(addTransactionSeries(out, node));
-    const snapshot = await this.#run(addGroupSeries(out, node, image));
+    await this.#runInTurns(addClusterSeries(out, node.nodeId, image));
+    await this.#runInTurns(addTransactionSeries(out, node));
+    const snapshot = await this.#runInTurns(addGroupSeries(out, node, image));
 
-    const shareGroupIds = [...snapshot.shareSubscriptions.keys()];
+    const { shareGroupIds } = snapshot;
     const shareOffsets = await this.#leaders.fetchShareOffsets(node.nodeId, shareGroupIds);
-    await this.#run(snapshot.addShareGroups(shareOffsets));
+    await this.#runInTurns(snapshot.addShareOffsets(shareOffsets));
     await this.#leaders.fillPartitions(snapshot.partitionsByLeader);
-    await this.#run(addTopicLagSeries(out, snapshot));
+    await this.#runInTurns(addTopicLagSeries(out, snapshot));
     // These are the most numerous series. They come last, so that the size limit drops them first.
-    if (out.options.hasPartitions) await this.#run(addPartitionLagSeries(out, snapshot));
+    if (out.options.includesPartitions) {
+      await this.#runInTurns(addPartitionLagSeries(out, snapshot));
+    }
   }
 
-  #run<Result>(steps: Steps<Result>): Promise<Result> {
+  #runInTurns<Result>(steps: Steps<Result>): Promise<Result> {
     return inTurns(this.#clock, steps);
   }
 }

@@ -46,8 +46,8 @@ const MAX_SOFTWARE_NAMES = 100;
 const MAX_SOFTWARE_BYTES = 64;
 
 /** Adds the CPU, memory and I/O usage of the process, and the load of its event loop. */
-export function addProcessSeries(out: Exposition, usage: ProcessUsage, recent: LoopTotals): void {
-  const { getGrowth } = recent.update(usage);
+export function addProcessSeries(out: Exposition, usage: ProcessUsage, totals: LoopTotals): void {
+  const { getGrowth } = totals.update(usage);
   const idleRatio = divideOrZero(getGrowth('idleMs'), getGrowth('idleMs') + getGrowth('activeMs'));
   out.add('kafka_network_socketserver_networkprocessoravgidle_percent', idleRatio);
   out.add('kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent', idleRatio);
@@ -70,7 +70,7 @@ export function addDiskSeries(out: Exposition, { services: { disk } }: KafkaNode
 }
 
 /** Adds the node's state in the metadata quorum, and its traffic with the quorum. */
-export function addQuorumSeries(out: Exposition, { quorum }: KafkaNode, recent: RaftTotals): void {
+export function addQuorumSeries(out: Exposition, { quorum }: KafkaNode, totals: RaftTotals): void {
   const { election, isVoter, highWatermark, endOffset, counters } = quorum.raftClient;
   const { state, epoch, leaderId = -1, votedId = -1 } = election;
   const isObserver = state === 'follower' && !isVoter;
@@ -78,11 +78,11 @@ export function addQuorumSeries(out: Exposition, { quorum }: KafkaNode, recent: 
   out.add('kafka_server_raftmetrics_current_leader', leaderId);
   out.add('kafka_server_raftmetrics_current_vote', votedId);
   out.add('kafka_server_raftmetrics_current_epoch', epoch);
-  // Here 0 means unknown, for which Kafka reports -1.
+  // The Raft client uses 0 for an unknown high watermark, but Kafka reports -1.
   out.add('kafka_server_raftmetrics_high_watermark', highWatermark === 0 ? -1 : highWatermark);
   out.add('kafka_server_raftmetrics_log_end_offset', endOffset);
 
-  const { seconds, getGrowth } = recent.update(counters);
+  const { seconds, getGrowth } = totals.update(counters);
   const latencyMs = divideOrZero(getGrowth('commitMs'), getGrowth('commits'));
   const appendRate = divideOrZero(getGrowth('appendedRecords'), seconds);
   const fetchRate = divideOrZero(getGrowth('fetchedRecords'), seconds);
@@ -166,7 +166,7 @@ function countErrorsByName(api: ApiCounters): Map<ErrorName, number> {
 /** Adds what has happened to the records that this broker delivered to share groups. */
 export function addDeliverySeries(out: Exposition, { counters, brokerRole }: KafkaNode): void {
   const { acknowledged, lockTimeouts, deadLetters, lostDeadLetters } = counters.deliveries;
-  // As in Kafka, gaps are left out, because they are not records.
+  // As in Kafka, acknowledgements of the type Gap are left out: those offsets have no records.
   const ackMetric = 'kafka_server_sharegroupmetrics_recordacknowledgements_total';
   out.add(ackMetric, acknowledged.accept, 'Accept');
   out.add(ackMetric, acknowledged.release, 'Release');
@@ -183,6 +183,7 @@ export function addDeliverySeries(out: Exposition, { counters, brokerRole }: Kaf
 /** Adds the bytes, records and requests of each topic, and their totals without a topic label. */
 export function* addTrafficSeries(out: Exposition, node: KafkaNode, image: MetadataImage): Steps {
   const { counters, nodeId } = node;
+  // `Exposition` omits an empty label.
   addTopicCounters(out, '', counters.allTopics());
 
   const zeroCounts = new TopicCounters();

@@ -11,7 +11,7 @@ import type { Partition } from '../../replication/partition/partition';
 import { hostAndPort } from '../../settings/listeners';
 import type { Exposition } from './exposition';
 
-/** The replicas on this broker. Without a session, another broker may report the same offsets. */
+/** How many replicas this broker has, and how many of them are in each state. */
 interface ReplicaCounts {
   replicas: number;
   leaders: number;
@@ -38,7 +38,8 @@ export function* addReplicaSeries(
       if (!registration.replicas.includes(nodeId)) continue;
       const partition = replicas.get(name, index);
       if (partition?.topicId !== id) continue;
-      addIsrSeries(out, partition, counts);
+      addIsrSeries(out, partition);
+      countReplica(counts, partition);
 
       const { log, isLeader } = partition;
       if (log === undefined) continue;
@@ -60,21 +61,28 @@ export function* addReplicaSeries(
   out.add('kafka_log_logmanager_offlinelogdirectorycount', offlineDirs.length);
 }
 
-/** Adds the replication state of one partition, and counts it. Followers report 0. */
-function addIsrSeries(out: Exposition, partition: Partition, counts: ReplicaCounts): void {
-  const { topic, index, leaderState, isLeader, isUnderMinIsr, settings } = partition;
-  const replicaCount = isLeader ? (partition.registration?.replicas.length ?? 0) : 0;
+/** Adds the replication state of one partition. Followers report 0. */
+function addIsrSeries(out: Exposition, partition: Partition): void {
+  const { topic, index, leaderState, isUnderMinIsr, settings } = partition;
   const minIsr = leaderState?.effectiveMinIsr(settings.minInsyncReplicas);
-  const isrSize = leaderState?.isr.size ?? 0;
-  out.add('kafka_cluster_partition_atminisr', isrSize === minIsr, topic, index);
+  out.add('kafka_cluster_partition_atminisr', getIsrSize(partition) === minIsr, topic, index);
   out.add('kafka_cluster_partition_underminisr', isUnderMinIsr, topic, index);
-  out.add('kafka_cluster_partition_replicascount', replicaCount, topic, index);
-
-  counts.replicas += 1;
-  if (isLeader) counts.leaders += 1;
-  if (isrSize < replicaCount) counts.underReplicated += 1;
-  if (isUnderMinIsr) counts.underMinIsr += 1;
+  out.add('kafka_cluster_partition_replicascount', getReplicaCount(partition), topic, index);
 }
+
+function countReplica(counts: ReplicaCounts, partition: Partition): void {
+  counts.replicas += 1;
+  if (partition.isLeader) counts.leaders += 1;
+  if (getIsrSize(partition) < getReplicaCount(partition)) counts.underReplicated += 1;
+  if (partition.isUnderMinIsr) counts.underMinIsr += 1;
+}
+
+/** Returns 0 on a follower. */
+const getIsrSize = ({ leaderState }: Partition): number => leaderState?.isr.size ?? 0;
+
+/** Returns 0 on a follower. */
+const getReplicaCount = ({ isLeader, registration }: Partition): number =>
+  isLeader && registration ? registration.replicas.length : 0;
 
 /** Adds the series about the whole cluster, if this is the unfenced broker with the lowest id. */
 export function* addClusterSeries(out: Exposition, nodeId: NodeId, image: MetadataImage): Steps {

@@ -9,7 +9,7 @@ const WINDOW_MS = 30_000;
 
 interface Sample<Name extends string> {
   readonly takenAtMs: number;
-  /** Undefined at the start, when all are 0. */
+  /** Undefined in the first sample, when all totals are 0. */
   readonly totals: Readonly<Record<Name, number>> | undefined;
 }
 
@@ -22,29 +22,29 @@ interface Period<Name extends string> {
 
 /**
  * Keeps the totals of two earlier scrapes, so it needs no timer. The period is therefore longer if
- * scrapes are rare. The first one begins at `startedAtMs`, a monotonic time.
+ * scrapes are rare. The first period begins at `startedAtMs`, a monotonic time.
  */
 export class RecentTotals<Name extends string> {
-  #older: Sample<Name>;
-  #newer: Sample<Name>;
+  #olderSample: Sample<Name>;
+  #newerSample: Sample<Name>;
 
   constructor(
     private readonly clock: Pick<Clock, 'monotonicMs'>,
     startedAtMs: number,
   ) {
-    this.#older = { takenAtMs: startedAtMs, totals: undefined };
-    this.#newer = this.#older;
+    this.#olderSample = { takenAtMs: startedAtMs, totals: undefined };
+    this.#newerSample = this.#olderSample;
   }
 
   /** Takes the current totals, and returns the period that ends now. */
   update(totals: Readonly<Record<Name, number>>): Period<Name> {
     const nowMs = this.clock.monotonicMs();
-    if (nowMs - this.#newer.takenAtMs >= WINDOW_MS) {
-      this.#older = this.#newer;
-      this.#newer = { takenAtMs: nowMs, totals: { ...totals } };
+    if (nowMs - this.#newerSample.takenAtMs >= WINDOW_MS) {
+      this.#olderSample = this.#newerSample;
+      this.#newerSample = { takenAtMs: nowMs, totals: { ...totals } };
     }
 
-    const baseline = this.#older;
+    const baseline = this.#olderSample;
     return {
       seconds: (nowMs - baseline.takenAtMs) / 1000,
       getGrowth: (name) => totals[name] - (baseline.totals?.[name] ?? 0),

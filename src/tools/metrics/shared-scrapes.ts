@@ -4,7 +4,7 @@ import { coalesceCalls } from '../../platform/disk/coalesce-calls';
 import type { Clock } from '../../platform/platform';
 import { HttpError } from '../http/types';
 
-/** A fast reader never lets a write wait, so the writing must pause by itself. */
+/** A fast reader causes no backpressure, so the stream must yield to the event loop by itself. */
 const CHUNKS_PER_TURN = 8;
 
 interface ScrapeBody {
@@ -33,6 +33,7 @@ export class SharedScrapes {
       const bytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
       return { chunks, bytes, readerCount: 0 };
     };
+    // After a failed collection, the next scrape tries again.
     const isFailureFinal = false;
     this.#collect = coalesceCalls(collectBody, isFailureFinal);
   }
@@ -68,11 +69,11 @@ export class SharedScrapes {
   /** Counts a body against the memory limit, and evicts older ones until the rest fits. */
   #hold(newest: ScrapeBody): void {
     this.#heldBodies.add(newest);
-    let bytes = [...this.#heldBodies].reduce((sum, body) => sum + body.bytes, 0);
+    let heldBytes = [...this.#heldBodies].reduce((sum, body) => sum + body.bytes, 0);
     for (const body of this.#heldBodies) {
-      if (bytes <= this.maxHeldBytes || body === newest) return;
+      if (heldBytes <= this.maxHeldBytes || body === newest) return;
       body.chunks = undefined;
-      bytes -= body.bytes;
+      heldBytes -= body.bytes;
       this.#heldBodies.delete(body);
     }
   }

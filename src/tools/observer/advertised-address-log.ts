@@ -3,6 +3,7 @@
  * bootstrapping. A client that cannot reach the advertised address gets no error from any broker.
  */
 import { BoundedMap } from '../../base/bounded-map';
+import type { NodeId } from '../../base/ids';
 import type { ResponseDraft } from '../../protocol/api';
 import type { FindCoordinator } from '../../protocol/apis/find-coordinator';
 import type { Metadata } from '../../protocol/apis/metadata';
@@ -18,11 +19,11 @@ const MAX_ORIGINS = 1000;
 
 /** The broker to which a response directs a client. */
 interface Destination {
-  readonly nodeId: number;
+  readonly nodeId: NodeId;
   readonly host: string;
   readonly port: number;
-  /** The topic that the client looked up, if any. */
-  readonly topic?: string | undefined;
+  /** The topic that the client looked up. Null if it asked for a coordinator or the brokers. */
+  readonly topic: string | null;
 }
 
 /**
@@ -36,7 +37,7 @@ export class AdvertisedAddressLog {
   readonly #closedOrigins = new BoundedMap<string, true>(MAX_ORIGINS);
 
   constructor(
-    private readonly nodeId: number,
+    private readonly nodeId: NodeId,
     private readonly openSessions: ReadonlyMap<Session, unknown>,
   ) {}
 
@@ -68,7 +69,7 @@ export class AdvertisedAddressLog {
       nodeId: destination.nodeId,
       address: hostAndPort(destination),
       localAddress: isThisNode ? hostAndPort(local) : null,
-      topic: destination.topic ?? null,
+      topic: destination.topic,
       group: group === undefined ? null : shorten(group),
     };
     this.entries.add(formatOrigin(session), advertised, nowMs);
@@ -82,25 +83,27 @@ export class AdvertisedAddressLog {
   /** The broker to which the response directs the client, if the client needs to connect to one. */
   #findDestination(api: string, request: Names, response: unknown): Destination | undefined {
     if (api === 'FindCoordinator') {
-      return findCoordinator(response as ResponseDraft<typeof FindCoordinator>);
+      return readCoordinator(response as ResponseDraft<typeof FindCoordinator>);
     }
     // A request for all topics does not count, because health checks send those.
     if (api !== 'Metadata' || !request.topics) return undefined;
 
     const { brokers, topics } = response as ResponseDraft<typeof Metadata>;
     const [topic] = topics;
+    // A client that asks only for the brokers may connect to any, so this one stands for them all.
     const brokerId = topic === undefined ? this.nodeId : topic.partitions[0]?.leaderId;
     const broker = brokers.find(({ nodeId }) => nodeId === brokerId);
     if (broker === undefined) return undefined;
     const { nodeId, host, port } = broker;
-    return { nodeId, host, port, topic: topic?.name ?? undefined };
+    return { nodeId, host, port, topic: topic?.name ?? null };
   }
 }
 
-function findCoordinator(response: ResponseDraft<typeof FindCoordinator>): Destination | undefined {
+function readCoordinator(response: ResponseDraft<typeof FindCoordinator>): Destination | undefined {
   // Before version 4, the response has the fields of its only coordinator at the top level.
+  // That is why they are optional, although a response without an error has them all.
   const { errorCode, nodeId = -1, host = '', port = 0 } = response.coordinators?.[0] ?? response;
-  return errorCode ? undefined : { nodeId, host, port };
+  return errorCode ? undefined : { nodeId, host, port, topic: null };
 }
 
 const formatOrigin = ({ listener, clientHost }: Session): string => `${listener} ${clientHost}`;

@@ -9,7 +9,13 @@ import type { DeleteGroups } from '../../protocol/apis/delete-groups';
 import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
 import type { ObservedRequest } from '../../server/client-observer';
 import { shorten } from './incident-log';
-import { groupsOf, type NamedTopic, type Names, topicName } from './request-names';
+import {
+  getOffsetFetchTopics,
+  groupsOf,
+  type NamedTopic,
+  type Names,
+  topicName,
+} from './request-names';
 
 /**
  * Memory is measured as a weight, in which a partition counts 1. Beyond this total, which is about
@@ -20,7 +26,7 @@ const MAX_TOTAL_WEIGHT = 100_000;
 const MAX_GROUP_WEIGHT = 5000;
 const MAX_GROUPS = 2000;
 const EMPTY_GROUP_WEIGHT = MAX_TOTAL_WEIGHT / MAX_GROUPS;
-/** A group with a longer id starts at the maximum weight. */
+/** A group with a longer id starts at the maximum weight, to account for the id's memory. */
 const MAX_GROUP_ID_LENGTH = 1000;
 
 /** What OffsetCommit and TxnOffsetCommit have in common. */
@@ -34,7 +40,7 @@ interface CommitRequest {
 
 /** What is known about the committed offset of one partition. */
 interface PartitionCommits {
-  /** -1 if the group has no offset, and null if it is unknown. */
+  /** -1, as in OffsetFetch, if the group has no offset. Null until a request has shown it. */
   offset: Offset | null;
   /** The member that committed last. Empty for a client that is not a member. */
   memberId: string;
@@ -44,12 +50,13 @@ interface PartitionCommits {
 
 class GroupCommits {
   /** The monotonic time of the latest commit. Null if this broker has seen none. */
-  lastMs: number | null = null;
+  lastCommitMs: number | null = null;
   lastClientId = '';
   /** False if the latest commit came from a tool, or from a consumer that uses `assign()`. */
   isByMember = false;
   /** The keys are the topic name and the partition index. */
   readonly topics = new Map<string, Map<number, PartitionCommits>>();
+  /** The group's share of `MAX_TOTAL_WEIGHT`. */
   weight = 0;
 }
 
@@ -99,7 +106,7 @@ export class CommitHistory {
       }
     }
 
-    group.lastMs = nowMs;
+    group.lastCommitMs = nowMs;
     group.lastClientId = shorten(session.clientId);
     group.isByMember = memberId !== '';
   }
@@ -107,7 +114,7 @@ export class CommitHistory {
   /** The response also reveals commits that this broker has not seen, and deleted offsets. */
   #onOffsetFetch({ body }: ObservedRequest, response: ResponseDraft<typeof OffsetFetch>): void {
     const [groupId] = groupsOf(body as Names);
-    const topics = response.groups?.[0]?.topics ?? response.topics ?? [];
+    const topics = getOffsetFetchTopics(response);
     if (groupId === undefined || topics.length === 0) return;
     const group = this.#getOrCreateGroup(groupId);
     for (const topic of topics) {

@@ -10,7 +10,7 @@ import type { Fetch } from '../../protocol/apis/fetch';
 import { Errors } from '../../protocol/errors';
 import type { AclClient } from '../../security/authorizer/authorizer';
 import type { FetchPosition, PartitionProgress } from './partition-progress';
-import { MAX_TRACED_ID, type Trace } from './reports/consumer-traces';
+import { MAX_TRACED_ID_LENGTH, type StreamsStatus } from './reports/consumer-traces';
 
 const MAX_GROUP_ID_LENGTH = 1000;
 const MAX_RECENT_MEMBERS = 20;
@@ -29,14 +29,26 @@ export interface InjectedFault {
   readonly isOver: boolean;
 }
 
+interface FailedLookup {
+  readonly failedTopics: readonly string[];
+  readonly foundTopics: readonly string[];
+}
+
 /** A partition that a connection currently fetches. */
 interface FetchedPartition extends TopicPartition {
   readonly progress: PartitionProgress;
   readonly position: FetchPosition;
 }
 
-/** Truncates a string. It copies the characters, as a slice would keep all of them in memory. */
-export const limitLength = (text: string, maxLength = MAX_TRACED_ID): string =>
+/** Whether a heartbeat with this member epoch joins its group (KIP-848). */
+export const isJoinEpoch = (memberEpoch: number | undefined): boolean => memberEpoch === 0;
+
+/** Whether a heartbeat with this member epoch leaves its group, for good or as a static member. */
+export const isLeaveEpoch = (memberEpoch: number | undefined): boolean =>
+  memberEpoch !== undefined && memberEpoch < 0;
+
+/** Truncates a string. It copies the characters, as a slice would keep the original in memory. */
+export const limitLength = (text: string, maxLength = MAX_TRACED_ID_LENGTH): string =>
   text.length > maxLength ? [...text.slice(0, maxLength)].join('') : text;
 
 /** Returns a key of bounded length for a member, for use in maps and sets. */
@@ -59,16 +71,16 @@ class Membership {
   groupId: string | null = null;
   /** Empty until the coordinator has assigned an id. */
   memberId: string | null = null;
-  /** The keys of its latest members. Some clients share a connection among consumers. */
+  /** The keys of the latest members, newest first. Consumers can share a connection. */
   recentMembers: readonly string[] = [];
   /** The coordinator's latest error code for `groupId`. */
   errorCode: number = Errors.NONE;
   hasCommitted = false;
   /** The latest statuses that the coordinator sent to a streams group member (KIP-1071). */
-  statuses: Trace['statuses'] = [];
+  streamsStatuses: readonly StreamsStatus[] = [];
 
   /** The group in which it consumes. Null if it has only used the group as a tool does. */
-  get consumedGroupId(): string | null {
+  get consumerGroupId(): string | null {
     return this.state === 'non-member' ? null : this.groupId;
   }
 
@@ -108,12 +120,15 @@ class Membership {
 
   reset(): void {
     this.errorCode = Errors.NONE;
-    this.statuses = [];
+    this.streamsStatuses = [];
     if (this.memberId === null) this.groupId = null;
   }
 }
 
-/** The Fetch requests of a connection: `waiting` from a request until its response, else `idle`. */
+/**
+ * The Fetch requests of a connection: `waiting` from a request until its response, else `idle`. The
+ * fetch settings are those of the latest request.
+ */
 class FetchState {
   state: 'idle' | 'waiting' = 'idle';
   /**
@@ -121,17 +136,17 @@ class FetchState {
    * its `FetchPosition.generation` is the same.
    */
   generation = 0;
-  // These three describe the latest request.
   minBytes = 0;
   maxWaitMs = 0;
   isReadCommitted = false;
   /** The time of the latest response, or 0 before the first. */
   respondedMs = 0;
+  /** Null if no response has been throttled. */
   throttledUntilMs: number | null = null;
   /** Whether any partition has had an error. Until then, the tracker skips empty partitions. */
   hasSeenError = false;
 
-  becomeWaiting(request: RequestOf<typeof Fetch>): void {
+  onRequest(request: RequestOf<typeof Fetch>): void {
     this.state = 'waiting';
     const isFullFetch = request.sessionEpoch <= 0;
     if (isFullFetch) this.generation += 1;
@@ -160,12 +175,12 @@ export class ConsumerConnection {
   isComplete = true;
   /** Null while the connection is open. */
   closedMs: number | null = null;
-  /** The topics of its latest lookup that failed for at least one. */
-  failedLookup: { readonly failed: string[]; readonly found: string[] } | undefined;
+  /** The topics in the latest Metadata request or subscription that failed for some topic. */
+  failedLookup: FailedLookup | undefined;
   /** It requested the committed offset of this partition, which does not exist. */
   missingPartition: TopicPartition | null = null;
   /** Whether a ShareFetch has returned records. */
-  hasAcquired = false;
+  hasAcquiredRecords = false;
   /** The latest injected fault that applied to one of its requests. */
   lastFault: { readonly fault: InjectedFault; readonly api: string } | undefined;
 
@@ -220,6 +235,6 @@ export class ConsumerConnection {
     this.isComplete = true;
     this.failedLookup = undefined;
     this.missingPartition = null;
-    this.hasAcquired = false;
+    this.hasAcquiredRecords = false;
   }
 }

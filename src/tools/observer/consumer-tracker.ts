@@ -23,15 +23,23 @@ import type { Session } from '../../server/session';
 import {
   ConsumerConnection,
   type InjectedFault,
+  isLeaveEpoch,
   limitLength,
   type MemberIds,
 } from './consumer-connection';
-import { PartitionProgress } from './partition-progress';
-import { GROUP_KEY_TYPE, groupsOf, isFromFollower, type Names, topicName } from './request-names';
+import { LATEST_TIMESTAMP, PartitionProgress } from './partition-progress';
+import {
+  GROUP_KEY_TYPE,
+  getOffsetFetchTopics,
+  groupsOf,
+  isFromFollower,
+  type Names,
+  topicName,
+} from './request-names';
 
 /** The limit for all connections together. This many partitions need about 40 MB. */
 const MAX_PARTITIONS = 200_000;
-/** A Fetch is handled in one turn. Tracking more partitions would make that turn too long. */
+/** A Fetch is handled without a pause. Tracking more partitions would block other clients. */
 const MAX_FETCHED_PARTITIONS = 20_000;
 /** A rejected consumer often exits, so its state outlives the connection. */
 const MAX_CLOSED_CONNECTIONS = 200;
@@ -39,10 +47,8 @@ const MAX_CLOSED_CONNECTIONS = 200;
 const MAX_CLOSED_PARTITIONS = 200;
 const MAX_LOOKUP_TOPICS = 20;
 const MAX_STATUS_LENGTH = 400;
-/** The timestamp with which ListOffsets asks for the end of the log. */
-const LATEST_TIMESTAMP = -1n;
 
-const JAVA_CLIENT = 'apache-kafka-java';
+const JAVA_SOFTWARE_NAME = 'apache-kafka-java';
 /** Matches the names of the APIs on which a consumer depends. */
 const CONSUMER_APIS = /Fetch|Group|Heartbeat|Coordinator|Offset|Metadata/;
 
@@ -52,12 +58,18 @@ type Heartbeat = Partial<
 >;
 type HeartbeatResponse = Partial<ResponseDraft<typeof StreamsGroupHeartbeat>>;
 
+/** The top-level fields that mean the same in all responses that have them. */
+interface CommonResponseFields {
+  readonly errorCode?: number;
+  readonly memberId?: string | null;
+}
+
 /** Keeps a `ConsumerConnection` for each open or recently closed connection of a consumer. */
 export class ConsumerTracker {
   readonly #open = new Map<Session, ConsumerConnection>();
   /** The closed connections that had a group or a problem, the oldest first. */
-  #closed: ConsumerConnection[] = [];
-  /** The closed connections that only fetched. In `#closed`, they would evict rejected clients. */
+  #closedConsumers: ConsumerConnection[] = [];
+  /** The closed connections that only fetched. In one list, they would evict rejected clients. */
   #closedFetchers: ConsumerConnection[] = [];
   /** The sum of `partitionCount` over the open connections. */
   #partitionCount = 0;
@@ -70,7 +82,7 @@ export class ConsumerTracker {
 
   /** Returns the open and the recently closed connections, the most recently opened first. */
   listNewestFirst(): ConsumerConnection[] {
-    const consumers = [...this.#open.values(), ...this.#closed, ...this.#closedFetchers];
+    const consumers = [...this.#open.values(), ...this.#closedConsumers, ...this.#closedFetchers];
     return consumers.sort((left, right) => right.openedMs - left.openedMs);
   }
 
@@ -90,34 +102,38 @@ export class ConsumerTracker {
       case 'FindCoordinator': {
         const { keyType, key, coordinatorKeys } = body as RequestOf<typeof FindCoordinator>;
         if (keyType !== GROUP_KEY_TYPE) break;
-        this.#track(request).membership.onGroupNamed(coordinatorKeys[0] ?? key);
+        this.#getOrCreateConsumer(request).membership.onGroupNamed(coordinatorKeys[0] ?? key);
         break;
       }
       case 'JoinGroup':
       case 'SyncGroup':
       case 'Heartbeat': {
         const { groupId, memberId } = body as MemberIds;
-        this.#track(request).membership.becomeMember(groupId, memberId, 'classic-member');
+        this.#getOrCreateConsumer(request).membership.becomeMember(
+          groupId,
+          memberId,
+          'classic-member',
+        );
         break;
       }
       case 'ShareGroupHeartbeat':
       case 'StreamsGroupHeartbeat':
       case 'ConsumerGroupHeartbeat': {
         const { groupId, memberId } = body as MemberIds;
-        this.#track(request).membership.becomeMember(groupId, memberId, 'member');
+        this.#getOrCreateConsumer(request).membership.becomeMember(groupId, memberId, 'member');
         break;
       }
       case 'LeaveGroup':
-        this.#track(request).membership.leaveClassicGroup();
+        this.#getOrCreateConsumer(request).membership.leaveClassicGroup();
         break;
       case 'ShareFetch': {
         const { groupId } = body as RequestOf<typeof ShareFetch>;
-        this.#track(request).membership.setGroup(groupId ?? '');
+        this.#getOrCreateConsumer(request).membership.setGroup(groupId ?? '');
         break;
       }
       case 'OffsetCommit':
       case 'OffsetFetch': {
-        const { membership } = this.#track(request);
+        const { membership } = this.#getOrCreateConsumer(request);
         membership.becomeNonMember();
         membership.onGroupNamed(groupsOf(body as Names)[0] ?? '');
         if (name === 'OffsetCommit') membership.hasCommitted = true;
@@ -128,7 +144,7 @@ export class ConsumerTracker {
       case 'ShareGroupDescribe':
       case 'StreamsGroupDescribe':
       case 'DeleteGroups':
-        this.#track(request).membership.becomeNonMember();
+        this.#getOrCreateConsumer(request).membership.becomeNonMember();
     }
   }
 
@@ -149,7 +165,7 @@ export class ConsumerTracker {
     }
 
     const { membership } = consumer;
-    const { errorCode = Errors.NONE, memberId } = response as HeartbeatResponse;
+    const { errorCode = Errors.NONE, memberId } = response as CommonResponseFields;
     if (memberId) membership.onMemberIdAssigned(memberId);
     switch (name) {
       case 'OffsetFetch':
@@ -179,7 +195,7 @@ export class ConsumerTracker {
   onFault(request: ObservedRequest, fault: InjectedFault): void {
     const api = request.handler.api.name;
     if (CONSUMER_APIS.test(api)) {
-      this.#track(request).lastFault = { fault, api };
+      this.#getOrCreateConsumer(request).lastFault = { fault, api };
     }
   }
 
@@ -191,20 +207,21 @@ export class ConsumerTracker {
     this.#partitionCount -= partitionCount;
     consumer.close(this.clock.monotonicMs());
 
-    const hasGroup = membership.memberId !== null || membership.consumedGroupId !== null;
-    const isRelevant = hasGroup || failedLookup || lastFault || consumer.deniedTopics.length > 0;
+    const hasGroup = membership.memberId !== null || membership.consumerGroupId !== null;
+    const hasGroupOrProblem =
+      hasGroup || failedLookup || lastFault || consumer.deniedTopics.length > 0;
     const hasFetched = consumer.fetches.generation > 0;
-    if (!isRelevant && !hasFetched) return;
+    if (!hasGroupOrProblem && !hasFetched) return;
 
     if (partitionCount > MAX_CLOSED_PARTITIONS) consumer.topics.clear();
-    const history = isRelevant ? this.#closed : this.#closedFetchers;
+    const history = hasGroupOrProblem ? this.#closedConsumers : this.#closedFetchers;
     history.push(consumer);
     if (history.length > MAX_CLOSED_CONNECTIONS) history.shift();
   }
 
   /** Clears the history. The open connections keep their groups and their fetch sessions. */
   reset(): void {
-    this.#closed = [];
+    this.#closedConsumers = [];
     this.#closedFetchers = [];
     for (const consumer of this.#open.values()) {
       consumer.reset();
@@ -218,10 +235,10 @@ export class ConsumerTracker {
 
   #onFetch(request: ObservedRequest, body: RequestOf<typeof Fetch>, image: MetadataImage): void {
     if (isFromFollower(body) || request.session.listenerType !== 'broker') return;
-    const consumer = this.#track(request);
+    const consumer = this.#getOrCreateConsumer(request);
     const { fetches } = consumer;
     const nowMs = request.receivedAtMs;
-    fetches.becomeWaiting(body);
+    fetches.onRequest(body);
     for (const topic of body.forgottenTopicsData) {
       const trackedPartitions = consumer.topics.get(topicName(topic, image));
       for (const index of topic.partitions) {
@@ -238,7 +255,7 @@ export class ConsumerTracker {
       }
       const name = topicName(topic, image);
       for (const { partition, fetchOffset } of topic.partitions) {
-        const progress = this.#trackPartition(consumer, name, partition, image);
+        const progress = this.#getOrCreateProgress(consumer, name, partition, image);
         progress?.onFetch(int64ToNumber(fetchOffset), nowMs, fetches.generation);
       }
     }
@@ -273,13 +290,13 @@ export class ConsumerTracker {
   #onShareFetch(consumer: ConsumerConnection, response: ResponseDraft<typeof ShareFetch>): void {
     const image = this.getImage();
     for (const topic of response.responses.slice(0, MAX_FETCHED_PARTITIONS)) {
-      consumer.hasAcquired ||= topic.partitions.some(
+      consumer.hasAcquiredRecords ||= topic.partitions.some(
         ({ acquiredRecords }) => acquiredRecords.length > 0,
       );
       // An ACL covers a whole topic, so it is enough to track one partition.
       const isDenied = topic.partitions[0]?.errorCode === Errors.TOPIC_AUTHORIZATION_FAILED;
       if (!isDenied && consumer.topics.size === 0) continue;
-      const progress = this.#trackPartition(consumer, topicName(topic, image), 0, image);
+      const progress = this.#getOrCreateProgress(consumer, topicName(topic, image), 0, image);
       if (progress !== undefined) progress.isDenied = isDenied;
     }
   }
@@ -288,7 +305,7 @@ export class ConsumerTracker {
   #onMetadata(request: ObservedRequest, { topics }: ResponseDraft<typeof Metadata>): void {
     if (topics.every(({ errorCode }) => errorCode === Errors.NONE)) {
       const consumer = this.#open.get(request.session);
-      const failedTopic = consumer?.failedLookup?.failed[0];
+      const failedTopic = consumer?.failedLookup?.failedTopics[0];
       if (failedTopic && topics.some(({ name }) => name === failedTopic)) {
         consumer.failedLookup = undefined;
       }
@@ -297,9 +314,9 @@ export class ConsumerTracker {
 
     const failedTopics = topics.filter(({ errorCode }) => errorCode !== Errors.NONE);
     const foundTopics = topics.filter(({ errorCode }) => errorCode === Errors.NONE);
-    this.#track(request).failedLookup = {
-      failed: limitTopics(failedTopics.map(({ name }) => name)),
-      found: limitTopics(foundTopics.map(({ name }) => name)),
+    this.#getOrCreateConsumer(request).failedLookup = {
+      failedTopics: limitTopics(failedTopics.map(({ name }) => name)),
+      foundTopics: limitTopics(foundTopics.map(({ name }) => name)),
     };
   }
 
@@ -315,17 +332,17 @@ export class ConsumerTracker {
         const offset = Number(result.oldStyleOffsets?.[0] ?? result.offset ?? -1);
         if (result.errorCode || offset < 0) continue;
 
-        const consumer = this.#track(request);
+        const consumer = this.#getOrCreateConsumer(request);
         const lookup = requestedTopics[topicIndex]?.partitions[index];
         const isLatest = lookup?.timestamp === LATEST_TIMESTAMP;
         // Consumers that can look up a position long before they fetch send the leader epoch.
         const hasEpoch = lookup !== undefined && lookup.currentLeaderEpoch >= 0;
         if (!isLatest && !hasEpoch && consumer.membership.memberId === null) continue;
-        const progress = this.#trackPartition(consumer, name, result.partitionIndex, image);
-        progress?.onListedOffset(offset, isLatest);
+        const progress = this.#getOrCreateProgress(consumer, name, result.partitionIndex, image);
+        progress?.onListedOffset(offset, lookup?.timestamp);
         // The epoch alone proves no consumer, because some admin clients send it too. Only Java's
         // consumer needs this state, because it waits for `poll` before it fetches.
-        const isJava = request.session.clientSoftwareName === JAVA_CLIENT;
+        const isJava = request.session.clientSoftwareName === JAVA_SOFTWARE_NAME;
         if (hasEpoch && isJava) progress?.becomePositioned();
       }
     }
@@ -337,24 +354,22 @@ export class ConsumerTracker {
     nowMs: number,
   ): void {
     const image = this.getImage();
-    // From version 8 on, the response lists the topics inside each group.
-    const responseTopics = response.groups?.[0]?.topics ?? response.topics ?? [];
-    for (const responseTopic of responseTopics) {
+    for (const responseTopic of getOffsetFetchTopics(response)) {
       const topic = topicName(responseTopic, image);
-      // A missing topic is another problem than a missing partition, so it has no upper bound.
+      // If the whole topic is missing, Infinity keeps its partitions from being reported as well.
       const partitionCount = image.topicByName(topic)?.partitions.length ?? Infinity;
       for (const result of responseTopic.partitions) {
         const { partitionIndex: partition, committedOffset, errorCode } = result;
         if (partition >= partitionCount) consumer.missingPartition = { topic, partition };
         if (errorCode || consumer.membership.memberId === null) continue;
-        const progress = this.#trackPartition(consumer, topic, partition, image);
+        const progress = this.#getOrCreateProgress(consumer, topic, partition, image);
         progress?.onCommittedOffset(Number(committedOffset), nowMs);
       }
     }
   }
 
-  /** Returns the state of the request's connection, and creates it if necessary. */
-  #track({ session, clientId, receivedAtMs }: ObservedRequest): ConsumerConnection {
+  /** For a closed or unauthenticated connection, the result is a throwaway that is not stored. */
+  #getOrCreateConsumer({ session, clientId, receivedAtMs }: ObservedRequest): ConsumerConnection {
     let consumer = this.#open.get(session);
     if (consumer !== undefined) return consumer;
 
@@ -368,11 +383,8 @@ export class ConsumerTracker {
     return consumer;
   }
 
-  /**
-   * Returns the progress in a partition, and creates it if necessary. Returns undefined if the
-   * partition does not exist, or if the limit is reached.
-   */
-  #trackPartition(
+  /** Returns undefined if the partition does not exist, or if `MAX_PARTITIONS` is reached. */
+  #getOrCreateProgress(
     consumer: ConsumerConnection,
     topic: string,
     index: number,
@@ -408,14 +420,13 @@ function onHeartbeat(
   consumer.membership.errorCode = errorCode;
   if (errorCode === Errors.TOPIC_AUTHORIZATION_FAILED) {
     const sources = topology?.subtopologies.flatMap(({ sourceTopics }) => sourceTopics);
-    const failed = limitTopics(subscribedTopicNames ?? sources ?? []);
-    consumer.failedLookup = { failed, found: [] };
+    const failedTopics = limitTopics(subscribedTopicNames ?? sources ?? []);
+    consumer.failedLookup = { failedTopics, foundTopics: [] };
   }
 
   // The heartbeat with which an application leaves must not erase the status that made it leave.
-  const isLeaving = memberEpoch !== undefined && memberEpoch < 0;
-  if (!status || isLeaving) return;
-  consumer.membership.statuses = status.map(({ statusCode, statusDetail }) => ({
+  if (!status || isLeaveEpoch(memberEpoch)) return;
+  consumer.membership.streamsStatuses = status.map(({ statusCode, statusDetail }) => ({
     code: statusCode,
     detail: limitLength(statusDetail, MAX_STATUS_LENGTH),
   }));

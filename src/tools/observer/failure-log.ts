@@ -9,6 +9,7 @@ import { Errors } from '../../protocol/errors';
 import type { ObservedRequest } from '../../server/client-observer';
 import type { FirstError } from '../../server/response-errors';
 import type { Session } from '../../server/session';
+import { isJoinEpoch, isLeaveEpoch } from './consumer-connection';
 import { IncidentLog, IncidentRateLimit, shorten, toClientName } from './incident-log';
 import type { Departure, Failure, Occurrences, RecoveryState } from './reports/evidence';
 import { groupsOf, isFromFollower, type NamedTopic, type Names, topicName } from './request-names';
@@ -32,6 +33,7 @@ const EXPECTED_ERRORS: readonly number[] = [
   Errors.MEMBER_ID_REQUIRED,
   Errors.REBALANCE_IN_PROGRESS,
 ];
+/** The recovery of a connection's older entries is not tracked. */
 const MAX_ENTRIES_PER_CONNECTION = 20;
 const MAX_ENTRIES_PER_MS = 20;
 /**
@@ -40,7 +42,11 @@ const MAX_ENTRIES_PER_MS = 20;
  */
 const POLL_TIMEOUT_RATIO = 0.9;
 
-/** A log entry that later requests on the same connection can mark as recovered. */
+/**
+ * A log entry that later requests on the same connection can mark as recovered. The fields of an
+ * incident are its key in the log, so the optional fields, which change, are set only after the log
+ * has stored the entry.
+ */
 interface TrackedEntry extends Partial<RecoveryState> {
   /** The API whose success counts as a recovery. */
   api: string;
@@ -50,7 +56,7 @@ interface TrackedEntry extends Partial<RecoveryState> {
 }
 
 /** The stored form of a report. The log adds the count and the times. */
-type Stored<Report> = Omit<Report, keyof Occurrences | keyof RecoveryState> & TrackedEntry;
+type StoredIncident<Report> = Omit<Report, keyof Occurrences | keyof RecoveryState> & TrackedEntry;
 
 /** The fields that the requests of members can have. */
 interface MemberFields extends Names {
@@ -69,18 +75,18 @@ interface FailedRequest {
   readonly errorMessage?: string | null | undefined;
 }
 
-interface Join {
+interface LastJoin {
   readonly joinedMs: number;
-  /** The member's `max.poll.interval.ms`, or -1 if it is unknown. */
+  /** The member's `max.poll.interval.ms`, or the protocol's -1 if the request did not have it. */
   readonly pollIntervalMs: number;
 }
 
 /** The recent errors of clients and departures of members on one node. All times are monotonic. */
 export class FailureLog {
-  readonly errors = new IncidentLog<Stored<Failure>>();
-  readonly departures = new IncidentLog<Stored<Departure>>();
+  readonly errors = new IncidentLog<StoredIncident<Failure>>();
+  readonly departures = new IncidentLog<StoredIncident<Departure>>();
   readonly #entriesBySession = new Map<Session, Set<TrackedEntry>>();
-  readonly #joins = new WeakMap<Session, Join>();
+  readonly #lastJoins = new WeakMap<Session, LastJoin>();
   readonly #rateLimit = new IncidentRateLimit(MAX_ENTRIES_PER_MS);
   #lastInvalidBatch: { connectionId: number; code: number; reason: string } | undefined;
 
@@ -175,12 +181,13 @@ export class FailureLog {
   }
 
   #trackMembership(session: Session, api: string, body: MemberFields, nowMs: number): void {
-    // A heartbeat joins the group with epoch 0, and leaves it with a negative epoch (KIP-848).
-    const epoch = body.memberEpoch;
-    if (api === 'JoinGroup' || epoch === 0) {
+    if (api === 'JoinGroup' || isJoinEpoch(body.memberEpoch)) {
       // Consumers send `max.poll.interval.ms` as their rebalance timeout.
-      this.#joins.set(session, { joinedMs: nowMs, pollIntervalMs: body.rebalanceTimeoutMs ?? -1 });
-    } else if (api === 'LeaveGroup' || (epoch !== undefined && epoch < 0)) {
+      this.#lastJoins.set(session, {
+        joinedMs: nowMs,
+        pollIntervalMs: body.rebalanceTimeoutMs ?? -1,
+      });
+    } else if (api === 'LeaveGroup' || isLeaveEpoch(body.memberEpoch)) {
       this.#addDeparture(session, api, body, nowMs);
     }
   }
@@ -189,7 +196,7 @@ export class FailureLog {
     const isAdmitted = this.#tryAdmit(session, nowMs);
     if (!isAdmitted) return;
 
-    const join = this.#joins.get(session);
+    const join = this.#lastJoins.get(session);
     const rejoinApi = api === 'LeaveGroup' ? 'JoinGroup' : api;
     const departure = {
       ...toClientName(session),
@@ -232,7 +239,7 @@ export class FailureLog {
   }
 }
 
-const hasPollIntervalElapsed = ({ joinedMs, pollIntervalMs }: Join, nowMs: number): boolean =>
+const hasPollIntervalElapsed = ({ joinedMs, pollIntervalMs }: LastJoin, nowMs: number): boolean =>
   pollIntervalMs > 0 && nowMs - joinedMs >= POLL_TIMEOUT_RATIO * pollIntervalMs;
 
 const shortenOrNull = (text: string | null | undefined): string | null =>

@@ -8,6 +8,9 @@ import type { MetadataImage } from '../../metadata/image/image';
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { ConsumerGroupHeartbeat } from '../../protocol/apis/consumer-group-heartbeat';
 import type { DeleteGroups } from '../../protocol/apis/delete-groups';
+import type { JoinGroup } from '../../protocol/apis/join-group';
+import type { LeaveGroup } from '../../protocol/apis/leave-group';
+import type { ShareGroupHeartbeat } from '../../protocol/apis/share-group-heartbeat';
 import type { StreamsGroupHeartbeat } from '../../protocol/apis/streams-group-heartbeat';
 import type { SyncGroup } from '../../protocol/apis/sync-group';
 import { decodeAssignment } from '../../protocol/consumer-protocol';
@@ -15,7 +18,12 @@ import { MalformedFrameError } from '../../protocol/errors';
 import type { ObservedRequest } from '../../server/client-observer';
 import type { Services } from '../../server/services';
 import type { Log } from '../../storage/log/log';
-import type { ConsumerConnection, MemberIds } from './consumer-connection';
+import {
+  type ConsumerConnection,
+  isJoinEpoch,
+  isLeaveEpoch,
+  type MemberIds,
+} from './consumer-connection';
 import { observerOf } from './observer';
 import type { PartitionProgress } from './partition-progress';
 import type { Sender } from './reports/fetch-senders';
@@ -23,22 +31,14 @@ import { type NamedTopic, topicName } from './request-names';
 
 /** Beyond this number, the oldest group is evicted. */
 const MAX_GROUPS = 10_000;
-/** The member epoch of a heartbeat that joins its group. A negative epoch leaves it (KIP-848). */
-const JOIN_EPOCH = 0;
 
 export type PartitionId = Pick<Log, 'topic' | 'topicId' | 'partition'>;
 /** In each range, `to` is the first offset after the range. */
 export type OffsetRanges = readonly { readonly from: Offset; readonly to: Offset }[];
-/** The fields that the requests of members can have. */
-export type MemberRequest = RequestOf<typeof ConsumerGroupHeartbeat> &
-  Partial<RequestOf<typeof StreamsGroupHeartbeat>>;
-type MemberResponse = ResponseDraft<typeof ConsumerGroupHeartbeat> &
-  Pick<ResponseDraft<typeof StreamsGroupHeartbeat>, 'activeTasks'>;
 type AssignedTopic = NamedTopic & { readonly partitions: readonly number[] };
 
 /** The partitions that a response gives to a member. They replace its earlier ones. */
 interface Assignment extends MemberIds {
-  readonly consumer: ConsumerConnection;
   readonly topics: readonly AssignedTopic[];
   /** A member that rejoins may look up its offsets again, so its earlier fetches do not count. */
   readonly isRejoin: boolean;
@@ -71,7 +71,7 @@ export interface GroupPartition extends PartitionId {
   startOffset: Offset | undefined;
   /** The offsets that no connection of the group can have received. */
   skipped: OffsetRanges;
-  /** The state of the latest fetcher. It outlives the member. */
+  /** The live position of the latest fetcher, or a snapshot of it after a member has left. */
   lastFetch?: { readonly receivedUpTo: Offset } | undefined;
 }
 
@@ -84,6 +84,15 @@ class Group {
   readonly taskInputs = new Map<string, readonly string[]>();
   /** For a share group: the subscription of each member. */
   readonly subscriptions = new Map<string, readonly string[]>();
+
+  updateTopology({ topology }: RequestOf<typeof StreamsGroupHeartbeat>): void {
+    if (!topology) return;
+    this.taskInputs.clear();
+    for (const { subtopologyId, sourceTopics, repartitionSourceTopics } of topology.subtopologies) {
+      const repartitionTopics = repartitionSourceTopics.map(({ name }) => name);
+      this.taskInputs.set(subtopologyId, [...sourceTopics, ...repartitionTopics]);
+    }
+  }
 }
 
 /** Returns a key for maps. It has the topic id, so a recreated topic gets new keys. */
@@ -93,48 +102,17 @@ export const toPartitionKey = ({ topicId, partition }: Omit<PartitionId, 'topic'
 /** The partitions of all groups, with their current owners. */
 export class GroupAssignments {
   readonly #groups = new BoundedMap<string, Group>(MAX_GROUPS, (group) => this.#revokeAll(group));
-  /** Indexes the owned partitions by key, because most groups of an old broker have no members. */
-  readonly #owned = new Map<string, Set<GroupPartition>>();
+  /** Indexes the owned partitions by key, because after many tests most groups are empty. */
+  readonly #ownedByKey = new Map<string, Set<GroupPartition>>();
 
   constructor(private readonly mayHaveMember: (groupId: string, memberId: string) => boolean) {}
 
   /** Records what a successful response of a coordinator says about members and assignments. */
   onResponse(request: ObservedRequest, response: unknown, services: Services): void {
-    const api = request.handler.api.name;
-    const body = request.body as MemberRequest;
-    const { groupId, memberEpoch } = body;
-    const memberResponse = response as MemberResponse;
-    const memberId = memberResponse.memberId || body.memberId;
-    if (api === 'LeaveGroup' || memberEpoch < 0) this.#onLeave(groupId);
-
-    let topics: readonly AssignedTopic[] | undefined;
-    switch (api) {
-      case 'JoinGroup':
-        this.#onJoin(groupId, memberId);
-        break;
-      case 'SyncGroup':
-        this.#getOrCreateGroup(groupId).joiningMembers.delete(memberId);
-        topics = decodeClassicAssignment(response as ResponseDraft<typeof SyncGroup>);
-        break;
-      case 'ConsumerGroupHeartbeat':
-        topics = memberResponse.assignment?.topicPartitions;
-        break;
-      case 'StreamsGroupHeartbeat':
-        this.#updateTopology(body);
-        topics = this.#resolveTasks(groupId, memberResponse);
-        break;
-      case 'ShareGroupHeartbeat':
-        this.#updateSubscription(memberId, body);
-        break;
-      case 'DeleteGroups':
-        this.#onGroupsDeleted(response as ResponseDraft<typeof DeleteGroups>);
-    }
-    if (topics === undefined) return;
-
+    const assignment = this.#applyResponse(request, response);
+    if (assignment === undefined) return;
     const consumer = observerOf(services).consumers.of(request.session);
-    if (consumer === undefined) return;
-    const isRejoin = api === 'SyncGroup' || memberEpoch === JOIN_EPOCH;
-    this.#assign({ groupId, memberId, consumer, topics, isRejoin }, services.image());
+    if (consumer !== undefined) this.#assign(assignment, consumer, services.image());
   }
 
   listGroupIds(): string[] {
@@ -146,14 +124,14 @@ export class GroupAssignments {
     return [...(this.#groups.get(groupId)?.partitions.values() ?? [])];
   }
 
-  /** Returns the owned partitions of all groups. `confirmOwnership` tells if an owner has left. */
+  /** Returns the owned partitions of all groups. An owner may be gone: see `revokeIfOwnerLeft`. */
   listOwned(): GroupPartition[] {
-    return [...this.#owned.values()].flatMap((entries) => [...entries]);
+    return [...this.#ownedByKey.values()].flatMap((entries) => [...entries]);
   }
 
   /** Like `listOwned`, but for one partition. */
   findOwned(partitionKey: string): Iterable<GroupPartition> {
-    return this.#owned.get(partitionKey) ?? [];
+    return this.#ownedByKey.get(partitionKey) ?? [];
   }
 
   findPartition(groupId: string, partitionKey: string): GroupPartition | undefined {
@@ -183,13 +161,12 @@ export class GroupAssignments {
   }
 
   /**
-   * Revokes the partition if its owner has left, and returns the ownership that remains. A timeout
-   * or a reset removes a member without any request that would show it.
+   * Call this before relying on `entry.ownership`, because a timeout or a reset removes a member
+   * without any request that would show it.
    */
-  confirmOwnership(entry: GroupPartition): Ownership | undefined {
+  revokeIfOwnerLeft(entry: GroupPartition): void {
     const { groupId, ownership } = entry;
     if (ownership && !this.mayHaveMember(groupId, ownership.memberId)) this.#revoke(entry);
-    return entry.ownership;
   }
 
   /** Removes former members, partitions without an owner, and the groups that are then empty. */
@@ -198,26 +175,71 @@ export class GroupAssignments {
       this.#removeFormerMembers(groupId, joiningMembers);
       this.#removeFormerMembers(groupId, subscriptions);
       for (const [key, entry] of partitions) {
-        const ownership = this.confirmOwnership(entry);
-        if (ownership === undefined) partitions.delete(key);
+        this.revokeIfOwnerLeft(entry);
+        if (entry.ownership === undefined) partitions.delete(key);
       }
       const isEmpty = partitions.size + subscriptions.size + joiningMembers.size === 0;
       if (isEmpty) this.#groups.delete(groupId);
     }
   }
 
-  #onJoin(groupId: string, memberId: string): void {
-    const { joiningMembers } = this.#getOrCreateGroup(groupId);
-    this.#removeFormerMembers(groupId, joiningMembers);
-    joiningMembers.add(memberId);
+  /** Updates the group, and returns the member's new assignment if the response has one. */
+  #applyResponse({ handler, body }: ObservedRequest, response: unknown): Assignment | undefined {
+    switch (handler.api.name) {
+      case 'SyncGroup':
+        return this.#onSync(
+          body as RequestOf<typeof SyncGroup>,
+          response as ResponseDraft<typeof SyncGroup>,
+        );
+      case 'ConsumerGroupHeartbeat':
+        return this.#onConsumerHeartbeat(
+          body as RequestOf<typeof ConsumerGroupHeartbeat>,
+          response as ResponseDraft<typeof ConsumerGroupHeartbeat>,
+        );
+      case 'StreamsGroupHeartbeat':
+        return this.#onStreamsHeartbeat(
+          body as RequestOf<typeof StreamsGroupHeartbeat>,
+          response as ResponseDraft<typeof StreamsGroupHeartbeat>,
+        );
+      case 'ShareGroupHeartbeat':
+        this.#onShareHeartbeat(
+          body as RequestOf<typeof ShareGroupHeartbeat>,
+          response as ResponseDraft<typeof ShareGroupHeartbeat>,
+        );
+        break;
+      case 'JoinGroup':
+        this.#onJoin(
+          body as RequestOf<typeof JoinGroup>,
+          response as ResponseDraft<typeof JoinGroup>,
+        );
+        break;
+      case 'LeaveGroup':
+        this.#onLeave(body as RequestOf<typeof LeaveGroup>);
+        break;
+      case 'DeleteGroups':
+        this.#onGroupsDeleted(response as ResponseDraft<typeof DeleteGroups>);
+    }
+    return undefined;
   }
 
-  #onLeave(groupId: string): void {
+  #onJoin({ groupId, memberId }: MemberIds, response: ResponseDraft<typeof JoinGroup>): void {
+    const { joiningMembers } = this.#getOrCreateGroup(groupId);
+    this.#removeFormerMembers(groupId, joiningMembers);
+    joiningMembers.add(response.memberId || memberId);
+  }
+
+  #onSync({ groupId, memberId }: MemberIds, response: ResponseDraft<typeof SyncGroup>): Assignment {
+    this.#getOrCreateGroup(groupId).joiningMembers.delete(memberId);
+    return { groupId, memberId, topics: decodeClassicAssignment(response), isRejoin: true };
+  }
+
+  #onLeave({ groupId }: { readonly groupId: string }): void {
     for (const entry of this.listPartitions(groupId)) {
-      // A Fetch of the member may still be waiting, but nobody will handle its records. The copy
-      // keeps them from counting as received.
-      entry.lastFetch &&= { receivedUpTo: entry.lastFetch.receivedUpTo };
-      this.confirmOwnership(entry);
+      // A Fetch of the member may still be waiting, and its response would advance the live
+      // position. Nobody will handle those records, so a snapshot replaces the position.
+      const livePosition = entry.lastFetch;
+      if (livePosition !== undefined) entry.lastFetch = { receivedUpTo: livePosition.receivedUpTo };
+      this.revokeIfOwnerLeft(entry);
     }
   }
 
@@ -230,32 +252,51 @@ export class GroupAssignments {
     }
   }
 
-  #updateSubscription(memberId: string, { groupId, subscribedTopicNames }: MemberRequest): void {
+  #onConsumerHeartbeat(
+    request: RequestOf<typeof ConsumerGroupHeartbeat>,
+    response: ResponseDraft<typeof ConsumerGroupHeartbeat>,
+  ): Assignment | undefined {
+    const { groupId, memberEpoch } = request;
+    if (isLeaveEpoch(memberEpoch)) this.#onLeave(request);
+    const topics = response.assignment?.topicPartitions;
+    if (topics === undefined) return undefined;
+
+    const memberId = response.memberId || request.memberId;
+    return { groupId, memberId, topics, isRejoin: isJoinEpoch(memberEpoch) };
+  }
+
+  #onStreamsHeartbeat(
+    request: RequestOf<typeof StreamsGroupHeartbeat>,
+    response: ResponseDraft<typeof StreamsGroupHeartbeat>,
+  ): Assignment | undefined {
+    const { groupId, memberEpoch } = request;
+    if (isLeaveEpoch(memberEpoch)) this.#onLeave(request);
+    const group = this.#getOrCreateGroup(groupId);
+    group.updateTopology(request);
+    if (!response.activeTasks) return undefined;
+
+    const topics = response.activeTasks.flatMap(({ subtopologyId, partitions }) => {
+      const inputTopics = group.taskInputs.get(subtopologyId) ?? [];
+      return inputTopics.map((name) => ({ name, partitions }));
+    });
+    const memberId = response.memberId || request.memberId;
+    return { groupId, memberId, topics, isRejoin: isJoinEpoch(memberEpoch) };
+  }
+
+  #onShareHeartbeat(
+    request: RequestOf<typeof ShareGroupHeartbeat>,
+    response: ResponseDraft<typeof ShareGroupHeartbeat>,
+  ): void {
+    const { groupId, memberEpoch, subscribedTopicNames } = request;
+    if (isLeaveEpoch(memberEpoch)) this.#onLeave(request);
     const { subscriptions } = this.#getOrCreateGroup(groupId);
+    const memberId = response.memberId || request.memberId;
     if (subscribedTopicNames) subscriptions.set(memberId, subscribedTopicNames);
     this.#removeFormerMembers(groupId, subscriptions);
   }
 
-  #updateTopology({ groupId, topology }: MemberRequest): void {
-    const { taskInputs } = this.#getOrCreateGroup(groupId);
-    if (!topology) return;
-    taskInputs.clear();
-    for (const { subtopologyId, sourceTopics, repartitionSourceTopics } of topology.subtopologies) {
-      const repartitionTopics = repartitionSourceTopics.map(({ name }) => name);
-      taskInputs.set(subtopologyId, [...sourceTopics, ...repartitionTopics]);
-    }
-  }
-
-  /** Returns the partitions that the active tasks read, or undefined if they are unchanged. */
-  #resolveTasks(groupId: string, { activeTasks }: MemberResponse): AssignedTopic[] | undefined {
-    return activeTasks?.flatMap(({ subtopologyId, partitions }) => {
-      const inputTopics = this.#groups.get(groupId)?.taskInputs.get(subtopologyId) ?? [];
-      return inputTopics.map((name) => ({ name, partitions }));
-    });
-  }
-
-  #assign(assignment: Assignment, image: MetadataImage): void {
-    const { groupId, memberId, consumer, topics, isRejoin } = assignment;
+  #assign(assignment: Assignment, consumer: ConsumerConnection, image: MetadataImage): void {
+    const { groupId, memberId, topics, isRejoin } = assignment;
     const revoked = new Map<GroupPartition, Ownership>();
     for (const entry of this.listPartitions(groupId)) {
       if (entry.ownership?.memberId === memberId) {
@@ -279,18 +320,18 @@ export class GroupAssignments {
 
   #grant(entry: GroupPartition, ownership: Ownership): void {
     const key = toPartitionKey(entry);
-    const ownedEntries = this.#owned.get(key) ?? new Set();
+    const ownedEntries = this.#ownedByKey.get(key) ?? new Set();
     entry.ownership = ownership;
     ownedEntries.add(entry);
-    this.#owned.set(key, ownedEntries);
+    this.#ownedByKey.set(key, ownedEntries);
   }
 
   #revoke(entry: GroupPartition): void {
     const key = toPartitionKey(entry);
-    const ownedEntries = this.#owned.get(key);
+    const ownedEntries = this.#ownedByKey.get(key);
     entry.ownership = undefined;
     ownedEntries?.delete(entry);
-    if (ownedEntries?.size === 0) this.#owned.delete(key);
+    if (ownedEntries?.size === 0) this.#ownedByKey.delete(key);
   }
 
   #revokeAll({ partitions }: Group): void {

@@ -7,9 +7,10 @@ import type { Offset, TopicPartition, Uuid } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import { whenReady } from '../../base/when-ready';
 import type { MetadataImage } from '../../metadata/image/image';
-import type { ResponseDraft } from '../../protocol/api';
+import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { AlterShareGroupOffsets } from '../../protocol/apis/alter-share-group-offsets';
 import type { ShareFetch } from '../../protocol/apis/share-fetch';
+import type { ShareGroupHeartbeat } from '../../protocol/apis/share-group-heartbeat';
 import type { InFlightRequest } from '../../server/connection/in-flight-request';
 import { handleRequest } from '../../server/dispatch';
 import type { Services } from '../../server/services';
@@ -20,7 +21,6 @@ import {
   GroupAssignments,
   type GroupPartition,
   hasTopic,
-  type MemberRequest,
   type OffsetRanges,
   type Ownership,
   type PartitionId,
@@ -33,12 +33,13 @@ import { groupsOfSender, hasSender, type Owner } from './reports/fetch-senders';
 /** The state of the running coordinators. */
 export interface Coordinators {
   committedOffset(groupId: string, topic: string, partition: number): Offset | undefined;
+  /** False only if the member is known to be gone. */
   mayHaveMember(groupId: string, memberId: string): boolean;
   isNewToShareGroup(groupId: string, topicId: Uuid): boolean;
 }
 
 /** What a snapshot of the cluster keeps: the offsets that each group has skipped. */
-export type SavedReads = readonly (PartitionId & { groupId: string; skipped: OffsetRanges })[];
+export type SavedReads = readonly (PartitionId & Pick<GroupPartition, 'groupId' | 'skipped'>)[];
 
 interface PartitionReads extends TopicPartition {
   /** Where the group started to read. Undefined if it has not started. */
@@ -68,7 +69,9 @@ export class GroupReads {
     const { handler, body } = request;
     const { name } = handler.api;
     if (name === 'Fetch') this.#onFetch(request, services);
-    if (name === 'ShareGroupHeartbeat') this.#onShareHeartbeat(body as MemberRequest, services);
+    if (name === 'ShareGroupHeartbeat') {
+      this.#onShareHeartbeat(body as RequestOf<typeof ShareGroupHeartbeat>, services);
+    }
 
     const result = handleRequest(handler, body, request, services);
     const isGroupApi = name.includes('Group') || name === 'ShareFetch';
@@ -107,7 +110,7 @@ export class GroupReads {
       if (!this.coordinators.mayHaveMember(groupId, ownership.memberId)) return true;
       if (ownership.fetchers.size === 0) return false;
 
-      const owners = this.#findOwners(toPartitionKey(entry), ownership.consumer.clientId);
+      const owners = this.#refreshOwners(toPartitionKey(entry), ownership.consumer.clientId);
       const owner = owners.find(({ group }) => group === groupId);
       invariant(owner !== undefined, 'a current member is among the owners of its partition');
       // A member that has looked up its offset misses nothing, however late it fetches.
@@ -125,10 +128,11 @@ export class GroupReads {
     });
   }
 
-  /** Yields an item for each partition of each current member, in all groups. */
+  /** Yields the partitions of all current members, and revokes those of members that have left. */
   *assigned(): Generator<AssignedPartition> {
     for (const entry of this.#assignments.listOwned()) {
-      const ownership = this.#assignments.confirmOwnership(entry);
+      this.#assignments.revokeIfOwnerLeft(entry);
+      const { ownership } = entry;
       if (ownership === undefined) continue;
       const isFetched = [...ownership.fetchers].some(({ consumer }) => consumer.isOpen);
       yield { groupId: entry.groupId, memberId: ownership.memberId, topic: entry.topic, isFetched };
@@ -177,11 +181,12 @@ export class GroupReads {
       const offset = Math.max(position.offset, session.removedUpTo?.(log) ?? 0);
       if (offset < log.startOffset || offset > log.endOffset) continue;
 
-      // The first Fetch of a partition decides to which groups the connection may belong.
+      // The first Fetch of a partition decides to which groups the connection may belong. If the
+      // topic is recreated, its key changes, and the next Fetch decides again.
       const partitionKey = toPartitionKey(log);
       let fetcher = this.#fetchers.get(progress);
       if (fetcher?.partitionKey !== partitionKey) {
-        const owners = this.#findOwners(partitionKey, consumer.clientId);
+        const owners = this.#refreshOwners(partitionKey, consumer.clientId);
         const groups = groupsOfSender(position.offset, owners);
         fetcher = { partitionKey, consumer, progress, groups };
         this.#fetchers.set(progress, fetcher);
@@ -221,16 +226,17 @@ export class GroupReads {
     entry.skipped = [...truncateRanges(entry.skipped, from), { from, to: offset }];
   }
 
-  /** Returns the members with this client id that own the partition, in any group. */
-  #findOwners(partitionKey: string, clientId: string): Owner[] {
+  /** Drops the partition's owners that have left. Returns the others that have this client id. */
+  #refreshOwners(partitionKey: string, clientId: string): Owner[] {
     const owners: Owner[] = [];
     for (const entry of this.#assignments.findOwned(partitionKey)) {
-      const ownership = this.#assignments.confirmOwnership(entry);
+      this.#assignments.revokeIfOwnerLeft(entry);
+      const { ownership } = entry;
       if (ownership?.consumer.clientId !== clientId) continue;
       const progress = ownership.consumer.topics.get(entry.topic)?.get(entry.partition);
       owners.push({
         group: entry.groupId,
-        lookedUp: progress?.lookups.first ?? null,
+        lookedUp: progress?.lookups.firstOffset ?? null,
         committed: this.#getCommittedOffset(entry) ?? null,
         senders: [...ownership.fetchers].filter(({ consumer }) => consumer.isOpen),
       });
@@ -239,7 +245,7 @@ export class GroupReads {
   }
 
   /** A topic that is new to a share group counts as skipped, up to the first record it gets. */
-  #onShareHeartbeat(request: MemberRequest, services: Services): void {
+  #onShareHeartbeat(request: RequestOf<typeof ShareGroupHeartbeat>, services: Services): void {
     const { groupId, memberId, subscribedTopicNames } = request;
     const topicNames = subscribedTopicNames ?? this.#assignments.getSubscription(groupId, memberId);
     for (const name of topicNames) {
@@ -256,20 +262,29 @@ export class GroupReads {
   #onResponse(request: InFlightRequest, response: unknown, services: Services): void {
     const { errorCode } = response as { errorCode?: number };
     if (errorCode) return;
-    const { groupId } = request.body as MemberRequest;
     switch (request.handler.api.name) {
       case 'ShareFetch':
-        this.#onShareFetch(groupId, response as ResponseDraft<typeof ShareFetch>);
+        this.#onShareFetch(
+          request.body as RequestOf<typeof ShareFetch>,
+          response as ResponseDraft<typeof ShareFetch>,
+        );
         break;
       case 'AlterShareGroupOffsets':
-        this.#onOffsetsAltered(groupId, response as ResponseDraft<typeof AlterShareGroupOffsets>);
+        this.#onOffsetsAltered(
+          request.body as RequestOf<typeof AlterShareGroupOffsets>,
+          response as ResponseDraft<typeof AlterShareGroupOffsets>,
+        );
         break;
       default:
         this.#assignments.onResponse(request, response, services);
     }
   }
 
-  #onShareFetch(groupId: string, response: ResponseDraft<typeof ShareFetch>): void {
+  #onShareFetch(
+    { groupId }: RequestOf<typeof ShareFetch>,
+    response: ResponseDraft<typeof ShareFetch>,
+  ): void {
+    if (groupId === null) return;
     for (const { topicId, partitions } of response.responses) {
       for (const { partitionIndex, acquiredRecords } of partitions) {
         const offset = acquiredRecords[0]?.firstOffset;
@@ -278,8 +293,11 @@ export class GroupReads {
     }
   }
 
-  /** Records that an operator moves a share group past do not count as skipped. */
-  #onOffsetsAltered(groupId: string, response: ResponseDraft<typeof AlterShareGroupOffsets>): void {
+  /** If an operator moves a share group forward, the records in between do not count as skipped. */
+  #onOffsetsAltered(
+    { groupId }: RequestOf<typeof AlterShareGroupOffsets>,
+    response: ResponseDraft<typeof AlterShareGroupOffsets>,
+  ): void {
     for (const { topicId, partitions } of response.responses) {
       for (const { partitionIndex, errorCode } of partitions) {
         if (!errorCode) this.#clearSkippedFrom(groupId, topicId, partitionIndex, 0);

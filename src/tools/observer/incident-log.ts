@@ -2,25 +2,29 @@
  * A bounded log of incidents, such as ACL denials or rejected connections. Any client can cause
  * incidents, so this file also has the limits on their size and their rate.
  */
+import { invariant } from '../../base/invariant';
 import { truncate } from '../../protocol/truncate';
+import type { AclOperation } from '../../security/authorizer/operations';
 import { formatPrincipal } from '../../security/principal';
 import type { Session } from '../../server/session';
-import type { Denial, Rejection, Repeated } from './reports/client-activity';
+import type { Denial, Rejection, Repetitions } from './reports/client-activity';
 import type { ClientName } from './reports/evidence';
 
 /** The fields that identify an ACL denial in the log. */
-export type DeniedOperation = Omit<Denial, keyof Repeated | 'isAllowedNow' | 'deniedBy'>;
+export type DeniedOperation = Omit<Denial, keyof Repetitions | 'isAllowedNow' | 'deniedBy'> & {
+  readonly operation: AclOperation;
+};
 /** The fields that identify a rejected connection in the log. */
-export type RejectedClient = Omit<Rejection, keyof Repeated>;
+export type RejectedClient = Omit<Rejection, keyof Repetitions>;
 
 const MAX_INCIDENTS = 500;
-/** Keeps one source from evicting the incidents of all others. */
-const MAX_PER_SOURCE = 100;
+/** Keeps one source, such as a client or a group, from evicting the incidents of all others. */
+const MAX_INCIDENTS_PER_SOURCE = 100;
 /** Every valid topic name fits into this length. */
 const MAX_STRING_BYTES = 300;
 
 /** An incident with the number and the times of its occurrences. */
-type Counted<Incident> = Incident & Repeated;
+type Counted<Incident> = Incident & Repetitions;
 
 interface Entry<Incident> {
   readonly source: string;
@@ -59,8 +63,8 @@ export class IncidentLog<Incident extends object> {
     this.#keysBySource.set(source, sourceKeys);
     this.#entries.set(key, entry);
 
-    if (sourceKeys.size > MAX_PER_SOURCE) this.#removeFirst(sourceKeys.keys());
-    else if (this.#entries.size > MAX_INCIDENTS) this.#removeFirst(this.#entries.keys());
+    if (sourceKeys.size > MAX_INCIDENTS_PER_SOURCE) this.#removeOldest(sourceKeys.keys());
+    else if (this.#entries.size > MAX_INCIDENTS) this.#removeOldest(this.#entries.keys());
     return entry.incident;
   }
 
@@ -69,7 +73,7 @@ export class IncidentLog<Incident extends object> {
     this.#keysBySource.clear();
   }
 
-  #removeFirst(keys: Iterator<string>): void {
+  #removeOldest(keys: Iterator<string>): void {
     this.#remove(keys.next().value);
   }
 
@@ -78,8 +82,9 @@ export class IncidentLog<Incident extends object> {
     if (source === undefined) return;
     this.#entries.delete(key);
     const keys = this.#keysBySource.get(source);
-    keys?.delete(key);
-    if (keys?.size === 0) this.#keysBySource.delete(source);
+    invariant(keys !== undefined, 'each entry is listed under its source');
+    keys.delete(key);
+    if (keys.size === 0) this.#keysBySource.delete(source);
   }
 }
 
@@ -90,7 +95,7 @@ export class IncidentRateLimit {
 
   constructor(private readonly maxPerMs: number) {}
 
-  /** Counts an incident, and returns whether it is within the limit. */
+  /** Counts an incident, and returns whether it is within the limit. `nowMs` must be an integer. */
   tryAcquire(nowMs: number): boolean {
     this.#count = nowMs === this.#currentMs ? this.#count + 1 : 1;
     this.#currentMs = nowMs;
@@ -100,8 +105,8 @@ export class IncidentRateLimit {
 
 /** Limits the length of a string that a client has chosen. A shortened string ends with `…`. */
 export function shorten(text: string): string {
-  const start = truncate(text, MAX_STRING_BYTES);
-  return start.length < text.length ? `${start}…` : start;
+  const prefix = truncate(text, MAX_STRING_BYTES);
+  return prefix.length < text.length ? `${prefix}…` : prefix;
 }
 
 /** Returns the fields that name the client of a session in an incident. */

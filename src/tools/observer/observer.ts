@@ -31,11 +31,12 @@ import type { RequestLog } from './request-log';
 
 /** One request can name 50,000 resources. Recording every denial would delay other clients. */
 const MAX_DENIALS_PER_REQUEST = 100;
+/** The limit for all connections together. */
 const MAX_DENIALS_PER_MS = 50;
 const MAX_AUTO_CREATED_TOPICS = 1000;
 const MAX_DELETED_TOPICS = 1000;
 
-/** Runs for every response. Comparisons are cheaper than a lookup in a Set. */
+// This runs for every response, and comparisons are cheaper than a lookup in a Set.
 const isCommittedOffsetApi = (api: string): boolean =>
   api === 'OffsetCommit' || api === 'TxnOffsetCommit' || api === 'OffsetFetch';
 
@@ -51,7 +52,7 @@ export function observerOf({ observer }: { observer: ClientObserver | undefined 
 
 /** Owns all that one node knows about its clients. `ClientObserver` documents the events. */
 export class Observer implements ClientObserver {
-  /** The open connections, including those of consoles, and when each was opened (wall time). */
+  /** The open connections, including those of consoles, and the wall time when each opened. */
   readonly sessions = new Map<Session, number>();
   readonly consumers: ConsumerTracker;
   readonly failures: FailureLog;
@@ -75,7 +76,7 @@ export class Observer implements ClientObserver {
    * denial, which saves a lookup for each request.
    */
   #denialCounts: WeakMap<Session, number> | undefined;
-  readonly #denialRate = new IncidentRateLimit(MAX_DENIALS_PER_MS);
+  readonly #denialRateLimit = new IncidentRateLimit(MAX_DENIALS_PER_MS);
 
   constructor(private readonly node: ObservedNode) {
     const getImage = () => node.metadata.image;
@@ -188,15 +189,15 @@ export class Observer implements ClientObserver {
     this.#denialCounts.set(session, count + 1);
 
     const nowMs = this.node.clock.wallMs();
-    const isWithinLimit = this.#denialRate.tryAcquire(nowMs);
+    const isWithinLimit = this.#denialRateLimit.tryAcquire(nowMs);
     if (!isWithinLimit) return;
 
-    const denied = { ...toClientName(session), operation, resourceType: type, name: shorten(name) };
-    this.denials.add(`${denied.host} ${denied.principal}`, denied, nowMs);
+    const denial = { ...toClientName(session), operation, resourceType: type, name: shorten(name) };
+    this.denials.add(`${denial.host} ${denial.principal}`, denial, nowMs);
   }
 
   onRejected(session: Session, { kind, reason, user, fix }: ClientRejection): void {
-    const rejected: RejectedClient = {
+    const rejection: RejectedClient = {
       kind,
       listener: session.listener,
       host: session.clientHost,
@@ -205,8 +206,8 @@ export class Observer implements ClientObserver {
       reason: shorten(reason),
       fix: fix === undefined ? null : shorten(fix),
     };
-    this.rejections.add(`${rejected.host} ${kind}`, rejected, this.node.clock.wallMs());
-    this.#requestLog?.onRejected(session, rejected.reason);
+    this.rejections.add(`${rejection.host} ${kind}`, rejection, this.node.clock.wallMs());
+    this.#requestLog?.onRejected(session, rejection.reason);
   }
 
   inspect(query: Uint8Array, session: Session): Promise<Uint8Array | null> {
@@ -214,7 +215,7 @@ export class Observer implements ClientObserver {
     return runQuery(query, { session, services: this.node.services(), observer: this });
   }
 
-  /** Clears the history. Keeps the open connections, `autoCreated` and `deleted`. */
+  /** Clears the history. Keeps the open connections, and the auto-created and deleted topics. */
   reset(): void {
     this.onReset?.();
     this.writes.clear();
@@ -225,6 +226,7 @@ export class Observer implements ClientObserver {
     this.denials.clear();
     this.rejections.clear();
 
+    // A running request log is replaced by an empty one.
     if (this.#requestLog !== undefined) {
       this.#requestLog = undefined;
       this.enableRequestLog();

@@ -8,9 +8,12 @@ import { invariant } from '../../base/invariant';
 import { Errors } from '../../protocol/errors';
 import type { FetchTrace } from './reports/consumer-traces';
 
+/** The protocol's value for an absent offset. It is below all real offsets. */
 const NO_OFFSET = -1;
 /** The generation of a partition that has left the fetch session. No session has this value. */
 const NO_GENERATION = -1;
+/** The timestamp with which ListOffsets asks for the end of the log. */
+export const LATEST_TIMESTAMP = -1n;
 
 /**
  * The position of a connection that has fetched the partition.
@@ -18,23 +21,23 @@ const NO_GENERATION = -1;
  * - `fetching`: the normal state. Each Fetch moves `offset` forward or repeats it.
  * - `out-of-range`: the latest response was OFFSET_OUT_OF_RANGE, so the next Fetch is a restart.
  *
- * A Fetch at a lower offset is a restart too. `first`, `hasReceived` and `jumpedTo` describe the
- * time since the latest restart, so `first <= offset` always holds.
+ * A Fetch at a lower offset is a restart too. `firstOffset`, `hasReceived` and `seekOffset`
+ * describe the time since the latest restart, so `firstOffset <= offset` always holds.
  */
 export class FetchPosition {
-  state: 'fetching' | 'out-of-range' = 'fetching';
+  #state: 'fetching' | 'out-of-range' = 'fetching';
   /** The offset of the first Fetch. */
-  first: Offset;
+  firstOffset: Offset;
   /** Whether a response has had records. */
   hasReceived = false;
   /** The offset of the latest Fetch beyond the received records, as after a seek. */
-  jumpedTo: Offset | null = null;
+  seekOffset: Offset | null = null;
   /** When a Fetch last named the partition, or removed it from the fetch session. */
   lastFetchMs: number;
   /** The high watermark in the latest response with records. No later record was received. */
   receivedUpTo: Offset = 0;
   /** The latest offset from which it received records more than once, and how often. */
-  repeated: FetchTrace['repeated'] = null;
+  redelivery: FetchTrace['redelivery'] = null;
   /** The latest offset for which it got OFFSET_OUT_OF_RANGE. */
   outOfRangeOffset: Offset | null = null;
   /** The offset of the latest Fetch that returned records. */
@@ -47,22 +50,22 @@ export class FetchPosition {
     /** The number of the fetch session that has the partition. Each full Fetch starts one. */
     public generation: number,
   ) {
-    this.first = offset;
+    this.firstOffset = offset;
     this.lastFetchMs = firstFetchMs;
   }
 
   /** Records a further Fetch that names the partition. */
   moveTo(offset: Offset, nowMs: number, generation: number): void {
     // A client can send -1 before it has a position.
-    if (this.state === 'out-of-range' || offset < this.offset || this.first === NO_OFFSET) {
+    if (this.#state === 'out-of-range' || offset < this.offset || this.firstOffset === NO_OFFSET) {
       this.#restartAt(offset);
     } else if (offset > this.offset && offset > this.receivedUpTo) {
-      this.jumpedTo = offset;
+      this.seekOffset = offset;
     }
     this.offset = offset;
     this.lastFetchMs = nowMs;
     this.generation = generation;
-    invariant(this.first <= offset, 'a fetch at a lower offset is a restart');
+    invariant(this.firstOffset <= offset, 'a fetch at a lower offset is a restart');
   }
 
   /** Records that an incremental Fetch has dropped the partition from its session (KIP-227). */
@@ -73,10 +76,10 @@ export class FetchPosition {
 
   onResponse(errorCode: number | undefined): void {
     if (errorCode === Errors.OFFSET_OUT_OF_RANGE) {
-      this.state = 'out-of-range';
+      this.#state = 'out-of-range';
       this.outOfRangeOffset = this.offset < 0 ? null : this.offset;
     } else {
-      this.state = 'fetching';
+      this.#state = 'fetching';
     }
   }
 
@@ -86,30 +89,30 @@ export class FetchPosition {
     this.hasReceived = true;
     this.receivedUpTo = highWatermark;
     if (offset <= this.#lastServedOffset) {
-      const earlierCount = this.repeated?.offset === offset ? this.repeated.count : 1;
-      this.repeated = { offset, count: earlierCount + 1 };
+      const earlierCount = this.redelivery?.offset === offset ? this.redelivery.count : 1;
+      this.redelivery = { offset, count: earlierCount + 1 };
     }
     this.#lastServedOffset = offset;
   }
 
   #restartAt(offset: Offset): void {
-    this.state = 'fetching';
-    this.first = offset;
+    this.#state = 'fetching';
+    this.firstOffset = offset;
     this.hasReceived = false;
-    this.jumpedTo = null;
+    this.seekOffset = null;
   }
 }
 
-/** The results of OffsetFetch and ListOffsets. Each field keeps its first value. */
+/** The results of OffsetFetch and ListOffsets. Once a field is set, it keeps its value. */
 class OffsetLookups {
   /** When a member first requested the committed offset. */
   requestedMs: number | null = null;
   /** Whether a response said that the group has no committed offset. */
   hadNoOffset = false;
-  /** The result of the first request for the latest offset. */
-  latest: Offset | null = null;
+  /** The result of the first ListOffsets for the end of the log. */
+  endOffset: Offset | null = null;
   /** The first offset that any lookup returned. */
-  first: Offset | null = null;
+  firstOffset: Offset | null = null;
 }
 
 /** The offset lookups and the fetch position of one connection in one partition. */
@@ -139,13 +142,13 @@ export class PartitionProgress {
   onCommittedOffset(offset: Offset, nowMs: number): void {
     this.lookups.requestedMs ??= nowMs;
     if (offset < 0) this.lookups.hadNoOffset = true;
-    else this.lookups.first ??= offset;
+    else this.lookups.firstOffset ??= offset;
   }
 
-  /** Records the result of a ListOffsets. `isLatest` says that it asked for the end of the log. */
-  onListedOffset(offset: Offset, isLatest: boolean): void {
-    this.lookups.first ??= offset;
-    if (isLatest) this.lookups.latest ??= offset;
+  /** Records the offset that a ListOffsets returned for the requested timestamp. */
+  onListedOffset(offset: Offset, timestamp: bigint | undefined): void {
+    this.lookups.firstOffset ??= offset;
+    if (timestamp === LATEST_TIMESTAMP) this.lookups.endOffset ??= offset;
   }
 
   /** Marks the connection as a consumer of the partition, even if it has not fetched yet. */
@@ -158,7 +161,10 @@ export class PartitionProgress {
     else this.#state.moveTo(offset, nowMs, generation);
   }
 
-  /** Clears the history. A partition in the fetch session keeps its offset: no Fetch repeats it. */
+  /**
+   * Clears the history. A partition in the fetch session keeps its offset, because an incremental
+   * Fetch does not send an unchanged offset again.
+   */
   reset(currentGeneration: number): void {
     const { fetch } = this;
     this.lookups = new OffsetLookups();

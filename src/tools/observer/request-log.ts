@@ -19,19 +19,19 @@ import type { ConnectionSummary, LoggedRequest } from './reports/client-activity
 import type { NamedTopic, Names } from './request-names';
 import * as requestNames from './request-names';
 
-// In the lazily loaded part of the bundle, each use of an import would call a getter.
+// In the lazily loaded part of the bundle, each use of a named import would call a getter. These
+// functions run for every request, so they are read only once.
 const { shorten } = incidents;
 const { groupsOf, topicName, topicsOf } = requestNames;
 
+const MAX_REQUESTS_PER_CONNECTION = 40;
 /** Failed requests have their own list, so that successful ones cannot evict them. */
-const MAX_REQUESTS = 40;
-const MAX_FAILURES = 10;
+const MAX_FAILURES_PER_CONNECTION = 10;
 /** Additional open connections keep only their totals. */
 const MAX_DETAILED_CONNECTIONS = 1_000;
 /** The limit for closed connections with errors, and separately for those without. */
-const MAX_CLOSED = 100;
-/** An entry names at most this many topics. */
-const MAX_TOPICS = 3;
+const MAX_CLOSED_CONNECTIONS = 100;
+const MAX_TOPICS_PER_ENTRY = 3;
 /**
  * How long a reading of the wall clock is reused. This is below `TOLERATED_LATENESS_MS`, so the
  * clock is read again after the process has paused.
@@ -88,16 +88,18 @@ class ConnectionLog {
   acks: number | null = null;
   lastRequestMs: number | null = null;
   closeReason: string | null = null;
-  /** The latest series of transient errors, in monotonic time. */
-  firstRetryMs = -Infinity;
-  lastRetryMs = -Infinity;
+  /** The monotonic time at which the latest series of transient errors began. */
+  #firstRetryMs = -Infinity;
+  /** The monotonic time of the latest transient error. */
+  #lastRetryMs = -Infinity;
   /** A ring buffer: the next request replaces the one at `#nextIndex`. */
   readonly recent: LoggedRequest[] = [];
   #nextIndex = 0;
   /** The failed requests, the oldest first. */
   readonly failures: LoggedRequest[] = [];
-  /** Empty fetches and heartbeats each share one entry, until another request comes between. */
+  /** The entry that empty fetches share, until a request that is not idle comes between. */
   idleFetch: LoggedRequest | undefined;
+  /** The entry that heartbeats share, in the same way. */
   heartbeat: LoggedRequest | undefined;
   /** Most requests name the same topic as the one before, so their entries share this list. */
   lastTopics: readonly string[] = [];
@@ -110,7 +112,7 @@ class ConnectionLog {
 
   add(entry: LoggedRequest, api: AnyApi): void {
     this.recent[this.#nextIndex] = entry;
-    this.#nextIndex = (this.#nextIndex + 1) % MAX_REQUESTS;
+    this.#nextIndex = (this.#nextIndex + 1) % MAX_REQUESTS_PER_CONNECTION;
     if (!entry.isIdle) {
       this.idleFetch = undefined;
       this.heartbeat = undefined;
@@ -121,7 +123,14 @@ class ConnectionLog {
     }
   }
 
-  /** Returns an equal entry if there is one, and otherwise adds and returns `entry`. */
+  /** Records a transient error, and returns for how many milliseconds such errors have lasted. */
+  addRetry(nowMs: number): number {
+    if (nowMs - this.#lastRetryMs > MAX_RETRY_MS) this.#firstRetryMs = nowMs;
+    this.#lastRetryMs = nowMs;
+    return nowMs - this.#firstRetryMs;
+  }
+
+  /** Makes an equal entry the newest failure, or else adds `entry`. Returns the stored entry. */
   addFailure(entry: LoggedRequest): LoggedRequest {
     const { api, version, error, group, topics } = entry;
     const index = this.failures.findIndex(
@@ -135,7 +144,7 @@ class ConnectionLog {
     const failure = this.failures[index] ?? entry;
     if (index >= 0) this.failures.splice(index, 1);
     this.failures.push(failure);
-    if (this.failures.length > MAX_FAILURES) this.failures.shift();
+    if (this.failures.length > MAX_FAILURES_PER_CONNECTION) this.failures.shift();
     return failure;
   }
 }
@@ -158,9 +167,9 @@ export class RequestLog {
   readonly #closedWithProblem: LoggedConnection[] = [];
   #detailedCount = 0;
   #requestCount = 0;
-  /** Reading the wall clock is slow, so we add the monotonic time since the last read. */
-  #wallMs = 0;
-  #wallReadAtMs = Number.NEGATIVE_INFINITY;
+  #cachedWallMs = 0;
+  /** The monotonic time at which `#cachedWallMs` was read. */
+  #wallReadAtMs = -Infinity;
 
   constructor(
     private readonly clock: Pick<Clock, 'wallMs'>,
@@ -202,7 +211,7 @@ export class RequestLog {
     const closed = hasProblem ? this.#closedWithProblem : this.#closed;
     const summary = summarizeConnection(session, log, this.clock.wallMs());
     closed.push({ summary, log });
-    if (closed.length > MAX_CLOSED) closed.shift();
+    if (closed.length > MAX_CLOSED_CONNECTIONS) closed.shift();
   }
 
   onAppended(session: Session, recordCount: number, hasProducerId: boolean): void {
@@ -224,12 +233,7 @@ export class RequestLog {
     const log = this.#open.get(request.session);
     if (log === undefined) return;
 
-    if (monotonicMs - this.#wallReadAtMs > MAX_WALL_AGE_MS) {
-      this.#wallMs = this.clock.wallMs();
-      this.#wallReadAtMs = monotonicMs;
-    }
-    const nowMs = this.#wallMs + (monotonicMs - this.#wallReadAtMs);
-
+    const nowMs = this.#readWallMs(monotonicMs);
     log.lastRequestMs = nowMs;
     log.requests += 1;
     log.requestBytes += request.sizeInBytes;
@@ -251,7 +255,16 @@ export class RequestLog {
     entry.responseBytes = responseBytes;
   }
 
-  /** Returns whether an error counts as a failure, and tracks how long transient errors last. */
+  /** Reading the wall clock is slow, so this adds the elapsed time to a cached reading. */
+  #readWallMs(monotonicMs: number): number {
+    if (monotonicMs - this.#wallReadAtMs > MAX_WALL_AGE_MS) {
+      this.#cachedWallMs = this.clock.wallMs();
+      this.#wallReadAtMs = monotonicMs;
+    }
+    return this.#cachedWallMs + (monotonicMs - this.#wallReadAtMs);
+  }
+
+  /** Records a transient error as a retry. Returns whether the error counts as a failure. */
   #trackError(log: ConnectionLog, request: ObservedRequest, code: number, nowMs: number): boolean {
     const { name } = request.handler.api;
     if (EXPECTED_ERRORS.has(code) || FALLBACK_ERRORS[name] === code) return false;
@@ -262,12 +275,15 @@ export class RequestLog {
       this.canAutoCreateTopics();
     if (!isCreatingTopic && !TRANSIENT_ERRORS.has(code)) return true;
 
-    if (nowMs - log.lastRetryMs > MAX_RETRY_MS) log.firstRetryMs = nowMs;
-    log.lastRetryMs = nowMs;
-    return nowMs - log.firstRetryMs > MAX_RETRY_MS;
+    const retryDurationMs = log.addRetry(nowMs);
+    return retryDurationMs > MAX_RETRY_MS;
   }
 
-  /** Returns the entry of earlier, equivalent requests, or adds a new one. */
+  /**
+   * Returns the entry of earlier, equivalent requests, or adds a new one whose counters the caller
+   * fills in. The parameters are positional, because an object would cost an allocation per
+   * request.
+   */
   #findOrAddEntry(
     log: ConnectionLog,
     { session, handler: { api }, apiVersion, body }: ObservedRequest,
@@ -308,7 +324,7 @@ export class RequestLog {
       isFailure,
       isIdle,
       topics: this.#resolveTopicNames(topics, log),
-      moreTopics: Math.max(0, topics.length - MAX_TOPICS),
+      moreTopics: Math.max(0, topics.length - MAX_TOPICS_PER_ENTRY),
       group: group === undefined ? null : shorten(group),
     };
     if (entry.isFailure) return log.addFailure(entry);
@@ -323,7 +339,8 @@ export class RequestLog {
     if (isSingleTopic && topicName(topics[0] as NamedTopic, this.getImage()) === lastTopics[0]) {
       return lastTopics;
     }
-    const firstTopics = topics.length > MAX_TOPICS ? topics.slice(0, MAX_TOPICS) : topics;
+    const firstTopics =
+      topics.length > MAX_TOPICS_PER_ENTRY ? topics.slice(0, MAX_TOPICS_PER_ENTRY) : topics;
     const names = firstTopics.map((topic) => shorten(topicName(topic, this.getImage())));
     log.lastTopics = names.filter((name) => name !== '');
     return log.lastTopics;

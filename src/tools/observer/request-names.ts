@@ -1,10 +1,11 @@
 /**
- * Extracts the topics, groups and transactional ids from a request of any API. Kafka's APIs and
+ * Extracts the topics, groups and transactional ids from requests and responses. Kafka's APIs and
  * their versions use different fields for the same thing, and this file hides those differences.
  */
 import type { MetadataImage } from '../../metadata/image/image';
-import type { RequestOf } from '../../protocol/api';
+import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
+import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
 
 /** The ways in which requests and responses name a topic. */
 export type NamedTopic =
@@ -42,7 +43,7 @@ export interface Names {
   readonly coordinatorKeys?: readonly string[];
 }
 
-/** For each kind of name, the fields of which an API needs one to carry such a name. */
+/** An API can name a topic, group or transactional id if it has any of the listed fields. */
 export const NAME_FIELDS = {
   topic: ['topicData', 'topics', 'topicNames', 'v3AndBelowTopics'],
   group: ['groupId', 'groups', 'groupIds', 'groupsNames', 'keyType'],
@@ -54,13 +55,13 @@ export const GROUP_KEY_TYPE = 0;
 const TRANSACTION_KEY_TYPE = 1;
 
 /** All empty results share this array, which saves an allocation per request. */
-const NONE: readonly never[] = [];
+const NO_NAMES: readonly never[] = [];
 
 /** Returns the topics in a request. */
 export function topicsOf(request: Names): readonly NamedTopic[] {
   if (request.topics?.length) return request.topics;
   const topics = request.topicData ?? request.topicNames ?? request.v3AndBelowTopics;
-  return topics ?? request.groups?.flatMap(getGroupTopics) ?? NONE;
+  return topics ?? request.groups?.flatMap(getGroupTopics) ?? NO_NAMES;
 }
 
 /** Returns the ids of the groups in a request. */
@@ -76,14 +77,18 @@ export function transactionalIdOf(request: Names): string | null {
   return transactionalId || getCoordinatorKeys(request, TRANSACTION_KEY_TYPE)[0] || null;
 }
 
+/** Returns the topics of the first group. From version 8 on, a response can have several groups. */
+export const getOffsetFetchTopics = (response: ResponseDraft<typeof OffsetFetch>) =>
+  response.groups?.[0]?.topics ?? response.topics ?? NO_NAMES;
+
 /** Whether a replica sent the Fetch. From version 15 on, its id is in `replicaState` (KIP-903). */
 export const isFromFollower = ({ replicaId, replicaState }: RequestOf<typeof Fetch>): boolean =>
   replicaId >= 0 || replicaState.replicaId >= 0;
 
 /** An OffsetFetch for several groups lists the topics inside each group. */
 function getGroupTopics(group: string | Names): readonly NamedTopic[] {
-  if (typeof group === 'string') return NONE;
-  return group.topics ?? NONE;
+  if (typeof group === 'string') return NO_NAMES;
+  return group.topics ?? NO_NAMES;
 }
 
 function getGroupId(group: string | Names): string {
@@ -92,7 +97,7 @@ function getGroupId(group: string | Names): string {
 }
 
 function getCoordinatorKeys(request: Names, keyType: number): readonly string[] {
-  if (request.keyType !== keyType) return NONE;
+  if (request.keyType !== keyType) return NO_NAMES;
   if (request.key) return [request.key];
-  return request.coordinatorKeys ?? NONE;
+  return request.coordinatorKeys ?? NO_NAMES;
 }

@@ -6,7 +6,7 @@ import { RecentTotals } from '../../../src/tools/metrics/recent-totals';
 import { SharedScrapes } from '../../../src/tools/metrics/shared-scrapes';
 import { parse, valuesOf } from './scrape';
 
-const exposition = (maxBytes = Infinity) => new Exposition({ hasPartitions: true, maxBytes });
+const exposition = (maxBytes = Infinity) => new Exposition({ includesPartitions: true, maxBytes });
 const seriesOf = (out: Exposition) => parse(Buffer.concat(out.finish()).toString());
 const nextTurn = (callback: () => void) => queueMicrotask(callback);
 

@@ -21,7 +21,7 @@ import {
 } from '../../admin/groups';
 import { inspect, inspectAll } from '../../admin/inspect';
 import type { Count } from '../../admin/lag';
-import { countLocked, MAX_LOCKS, type ShareLock } from '../../observer/reports/inspection';
+import { countLockedOffsets, MAX_LOCKS, type ShareLock } from '../../observer/reports/inspection';
 import { readString } from '../arguments';
 import type { ConsoleContext } from '../context';
 import { defineRead } from '../endpoint';
@@ -144,7 +144,7 @@ async function toPartitionRows(
     return {
       ...partition,
       isHeldBack: isHeldBack(partition, now()),
-      locked: lockReport?.isComplete ? countLocked(locks) : null,
+      locked: lockReport?.isComplete ? countLockedOffsets(locks) : null,
       /** Indexes into `members`. */
       owners: owners.get(toOwnerKey(partition)) ?? [],
     };

@@ -1,27 +1,29 @@
 /** Handles the queries `clients` and `requests`: what clients do, and which were rejected. */
 import { OPERATIONS, PATTERN_TYPES } from '../../../protocol/acl-codes';
 import { ApiError, Errors } from '../../../protocol/errors';
-import type { AclOperation } from '../../../security/authorizer/operations';
 import { formatPrincipal, parsePrincipal } from '../../../security/principal';
 import type { Services } from '../../../server/services';
+import type { Session } from '../../../server/session';
 import type { DeniedOperation } from '../incident-log';
 import type {
   ConnectionSummary,
   Denial,
   LoggedRequest,
-  Repeated,
+  Repetitions,
 } from '../reports/client-activity';
-import type { RequestLog } from '../request-log';
-import { canSeeAll, type QueryContext, type QueryHandler, requireString } from './query';
+import { canSeeAllNames, type QueryHandler, requireString } from './query';
 
 const MAX_CONNECTIONS = 1_200;
-/** A result has at most this many successful requests, and as many failed ones and connections. */
+/** The limit for the connections that a result of `requests` lists or takes requests from. */
+const MAX_CONNECTIONS_PER_CLIENT = 200;
+/** The limit for the failed requests in a result, and separately for the other ones. */
 const MAX_REQUESTS = 200;
 
 /** Reports the connections, those with errors first, and the ACL denials and rejected clients. */
 export const reportClients: QueryHandler<'clients'> = (_query, context) => {
-  const { observer, services } = context;
-  const log = openRequestLog(context);
+  const { session, observer, services } = context;
+  authorizeRequestLog(session);
+  const log = observer.enableRequestLog();
   const summaries = Array.from(log.listConnections(), ({ summary }) => summary);
   summaries.sort(
     (left, right) => compareFailedFirst(left, right) || compareLatestFirst(left, right),
@@ -36,10 +38,11 @@ export const reportClients: QueryHandler<'clients'> = (_query, context) => {
 };
 
 /** Reports the connections of one client id, and their latest requests, the failed ones first. */
-export const reportRequests: QueryHandler<'requests'> = (query, context) => {
+export const reportRequests: QueryHandler<'requests'> = (query, { session, observer }) => {
   const clientId = requireString(query, 'clientId');
   const connectionId = query.connectionId ?? null;
-  const connections = [...openRequestLog(context).listConnections()]
+  authorizeRequestLog(session);
+  const connections = [...observer.enableRequestLog().listConnections()]
     .filter(({ summary }) => summary.clientId === clientId)
     .sort((left, right) => compareLatestFirst(left.summary, right.summary));
 
@@ -49,17 +52,17 @@ export const reportRequests: QueryHandler<'requests'> = (query, context) => {
   const failedRequests = mergeLatest(selectedConnections.map(({ log }) => log.failures));
   const otherRequests = mergeLatest(selectedConnections.map(({ log }) => log.recent));
   return {
-    connections: connections.slice(0, MAX_REQUESTS).map(({ summary }) => summary),
+    connections: connections.slice(0, MAX_CONNECTIONS_PER_CLIENT).map(({ summary }) => summary),
     requests: [...failedRequests, ...otherRequests],
   };
 };
 
 /**
- * Authorizes the caller, and starts the request log if necessary. Other users cannot even see their
- * own denials, which could reveal the name of a topic that they know only by its id.
+ * Throws unless the caller may see all names. Other users cannot even see their own denials, which
+ * could reveal the name of a topic that they know only by its id.
  */
-function openRequestLog({ session, observer }: QueryContext): RequestLog {
-  if (canSeeAll(session)) return observer.enableRequestLog();
+function authorizeRequestLog(session: Session): void {
+  if (canSeeAllNames(session)) return;
   const message = `${formatPrincipal(session.principal)} needs the operation ALTER on the cluster.`;
   throw new ApiError(Errors.CLUSTER_AUTHORIZATION_FAILED, message);
 }
@@ -68,7 +71,7 @@ function openRequestLog({ session, observer }: QueryContext): RequestLog {
 function mergeLatest(requestLists: readonly (readonly LoggedRequest[])[]): LoggedRequest[] {
   return requestLists
     .filter((requests) => requests.length > 0)
-    .slice(0, MAX_REQUESTS)
+    .slice(0, MAX_CONNECTIONS_PER_CLIENT)
     .flat()
     .sort((left, right) => right.sequence - left.sequence)
     .slice(0, MAX_REQUESTS);
@@ -81,9 +84,9 @@ const compareLatestFirst = (left: ConnectionSummary, right: ConnectionSummary): 
   (right.lastRequestMs ?? right.openedMs) - (left.lastRequestMs ?? left.openedMs);
 
 /** Adds what the current ACLs say about an operation that was denied earlier. */
-function recheckDenial(denial: DeniedOperation & Repeated, { authorizer }: Services): Denial {
+function recheckDenial(denial: DeniedOperation & Repetitions, { authorizer }: Services): Denial {
   const client = { principal: parsePrincipal(denial.principal), clientHost: denial.host };
-  const operation = denial.operation as AclOperation;
+  const { operation } = denial;
   const resource = { type: denial.resourceType, name: denial.name };
   const isAllowedNow = authorizer?.isAllowed(client, operation, resource) ?? true;
   const acl = authorizer?.denyingAcl(client, operation, resource);

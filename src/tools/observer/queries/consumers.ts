@@ -9,7 +9,13 @@ import { formatPrincipal } from '../../../security/principal';
 import type { Services } from '../../../server/services';
 import type { ConsumerConnection } from '../consumer-connection';
 import type { FetchPosition } from '../partition-progress';
-import type { Denial, FetchTrace, PartitionTrace, Trace } from '../reports/consumer-traces';
+import type {
+  ConsumerDenial,
+  FetchTrace,
+  PartitionTrace,
+  Trace,
+  TracesReport,
+} from '../reports/consumer-traces';
 import {
   authorizeClientQuery,
   type QueryArguments,
@@ -21,12 +27,12 @@ import {
 
 const MAX_TRACES = 1000;
 /** The limit for connections that a result includes only because a request of theirs failed. */
-const MAX_REJECTED = 50;
+const MAX_PROBLEM_TRACES = 50;
 const MAX_PARTITIONS = 5000;
 const MAX_DENIALS_PER_TRACE = 5;
 /** How many connections and topics one turn of the event loop processes. */
 const STEPS_PER_TURN = 2000;
-/** A client that is throttled all the time still gets a response now and then. */
+/** A client counts as throttled for this much longer, to bridge the gaps between its delays. */
 const THROTTLE_GRACE_MS = 2000;
 
 type ConnectionTrace = Omit<Trace, 'partitions'>;
@@ -37,25 +43,24 @@ export const reportConsumers: QueryHandler<'consumers'> = async (query, context)
   const collector = new TraceCollector(query, authorizeClientQuery(session), services);
   let steps = 0;
   for (const consumer of observer.consumers.listNewestFirst()) {
-    steps += 1 + consumer.topics.size + (consumer.failedLookup?.failed.length ?? 0);
+    steps += 1 + consumer.topics.size + (consumer.failedLookup?.failedTopics.length ?? 0);
     if (steps > STEPS_PER_TURN) {
       steps = 0;
       await nextTurn(services.clock);
     }
     collector.addIfSelected(consumer);
   }
-  const { traces, isComplete } = collector;
-  return { nowMs: services.clock.wallMs(), traces, isComplete };
+  return collector.toReport();
 };
 
 /** Collects the traces for one query, within the limits of a result. */
 class TraceCollector {
-  readonly traces: Trace[] = [];
-  isComplete = true;
+  readonly #traces: Trace[] = [];
+  #isComplete = true;
   readonly #clientIds: ReadonlySet<string>;
   readonly #topics: ReadonlySet<string>;
   #partitionCount = 0;
-  #rejectedCount = 0;
+  #problemTraceCount = 0;
 
   constructor(
     private readonly query: QueryArguments,
@@ -70,26 +75,31 @@ class TraceCollector {
     const trace = traceConnection(consumer, this.services);
     if (!this.#isVisible(consumer, trace)) return;
 
-    const matchesGroup = trace.namedGroup !== null && trace.namedGroup === this.query.group;
+    const matchesGroup = trace.requestedGroup !== null && trace.requestedGroup === this.query.group;
     const matchesClient = this.#clientIds.has(consumer.clientId);
-    if (matchesClient && !consumer.isComplete) this.isComplete = false;
+    if (matchesClient && !consumer.isComplete) this.#isComplete = false;
 
     const topics = matchesGroup || matchesClient ? this.#selectTopics(consumer) : [];
     if (matchesGroup || topics.length > 0) {
       this.#add(consumer, trace, topics);
-    } else if (isRejected(trace) && this.#rejectedCount < MAX_REJECTED) {
-      this.#rejectedCount += 1;
+    } else if (hasProblem(trace) && this.#problemTraceCount < MAX_PROBLEM_TRACES) {
+      this.#problemTraceCount += 1;
       this.#add(consumer, trace, []);
     }
+  }
+
+  toReport(): TracesReport {
+    const nowMs = this.services.clock.wallMs();
+    return { nowMs, traces: this.#traces, isComplete: this.#isComplete };
   }
 
   /** Whether the caller may see the group and all topics that the trace can name. */
   #isVisible(consumer: ConsumerConnection, trace: ConnectionTrace): boolean {
     const { canSee } = this.visibility;
-    const failedTopics = consumer.failedLookup?.failed ?? [];
+    const failedTopics = consumer.failedLookup?.failedTopics ?? [];
     const topics = [...failedTopics, ...trace.foundTopics, ...consumer.deniedTopics];
     if (trace.missingPartition !== null) topics.push(trace.missingPartition.topic);
-    return canSee('group', trace.namedGroup) && topics.every((topic) => canSee('topic', topic));
+    return canSee('group', trace.requestedGroup) && topics.every((topic) => canSee('topic', topic));
   }
 
   #selectTopics(consumer: ConsumerConnection): string[] {
@@ -101,8 +111,8 @@ class TraceCollector {
   #add(consumer: ConsumerConnection, trace: ConnectionTrace, topics: readonly string[]): void {
     let partitionCount = this.#partitionCount;
     for (const topic of topics) partitionCount += consumer.topics.get(topic)?.size ?? 0;
-    if (partitionCount > MAX_PARTITIONS || this.traces.length === MAX_TRACES) {
-      this.isComplete = false;
+    if (partitionCount > MAX_PARTITIONS || this.#traces.length === MAX_TRACES) {
+      this.#isComplete = false;
       return;
     }
     this.#partitionCount = partitionCount;
@@ -110,12 +120,12 @@ class TraceCollector {
     const nowMs = this.services.clock.monotonicMs();
     const partitions = topics.flatMap((topic) => tracePartitions(consumer, topic, nowMs));
     // The message of a status can name any topic.
-    const statuses = this.visibility.isPrivileged ? trace.statuses : [];
-    this.traces.push({ ...trace, partitions, statuses });
+    const streamsStatuses = this.visibility.isPrivileged ? trace.streamsStatuses : [];
+    this.#traces.push({ ...trace, partitions, streamsStatuses });
   }
 }
 
-const isRejected = ({ denials, missingTopics, fault }: ConnectionTrace): boolean =>
+const hasProblem = ({ denials, missingTopics, fault }: ConnectionTrace): boolean =>
   denials.length > 0 || missingTopics.length > 0 || fault !== null;
 
 function traceConnection(consumer: ConsumerConnection, services: Services): ConnectionTrace {
@@ -137,32 +147,32 @@ function traceConnection(consumer: ConsumerConnection, services: Services): Conn
     principal: formatPrincipal(client.principal),
     ageMs: nowMs - consumer.openedMs,
     closedAgoMs: toAgeMs(consumer.closedMs, nowMs),
-    group: membership.consumedGroupId,
-    namedGroup: membership.groupId,
+    consumerGroup: membership.consumerGroupId,
+    requestedGroup: membership.groupId,
     memberId: membership.memberId,
     denials: denials.slice(0, MAX_DENIALS_PER_TRACE),
-    isAllowedNow: possibleDenials.some(isGroupDenial) && !denials.some(isGroupDenial),
-    missingTopics: failedLookup?.failed.filter(isMissing) ?? [],
-    foundTopics: failedLookup?.found ?? [],
+    isGroupDenialLifted: possibleDenials.some(isGroupDenial) && !denials.some(isGroupDenial),
+    missingTopics: failedLookup?.failedTopics.filter(isMissing) ?? [],
+    foundTopics: failedLookup?.foundTopics ?? [],
     isReadCommitted: fetches.isReadCommitted,
     isThrottled: throttledUntilMs !== null && nowMs < throttledUntilMs + THROTTLE_GRACE_MS,
     hasCommitted: membership.hasCommitted,
     missingPartition: findMissingPartition(consumer, services),
     waitingFetch: fetches.state === 'waiting' ? { minBytes, maxWaitMs } : null,
-    hasAcquired: consumer.hasAcquired,
-    statuses: membership.statuses,
+    hasAcquiredRecords: consumer.hasAcquiredRecords,
+    streamsStatuses: membership.streamsStatuses,
     fault: hasActiveFault ? { name: lastFault.fault.name, api: lastFault.api } : null,
   };
 }
 
 /** Returns the operations of the connection that failed, possibly for lack of an ACL. */
-function listPossibleDenials(consumer: ConsumerConnection): Denial[] {
-  const { consumedGroupId, errorCode } = consumer.membership;
-  const denials: Denial[] = [];
-  if (consumedGroupId !== null && errorCode === Errors.GROUP_AUTHORIZATION_FAILED) {
-    denials.push({ operation: 'read', type: 'group', name: consumedGroupId });
+function listPossibleDenials(consumer: ConsumerConnection): ConsumerDenial[] {
+  const { consumerGroupId, errorCode } = consumer.membership;
+  const denials: ConsumerDenial[] = [];
+  if (consumerGroupId !== null && errorCode === Errors.GROUP_AUTHORIZATION_FAILED) {
+    denials.push({ operation: 'read', type: 'group', name: consumerGroupId });
   }
-  for (const name of consumer.failedLookup?.failed ?? []) {
+  for (const name of consumer.failedLookup?.failedTopics ?? []) {
     denials.push({ operation: 'describe', type: 'topic', name });
   }
   for (const name of consumer.deniedTopics) {
@@ -171,7 +181,7 @@ function listPossibleDenials(consumer: ConsumerConnection): Denial[] {
   return denials;
 }
 
-const isGroupDenial = ({ type }: Denial): boolean => type === 'group';
+const isGroupDenial = ({ type }: ConsumerDenial): boolean => type === 'group';
 
 /** Returns the nonexistent partition that the connection asked for, unless it exists by now. */
 function findMissingPartition(
@@ -194,8 +204,8 @@ function tracePartitions(
     partition,
     offsetRequestedAgoMs: toAgeMs(lookups.requestedMs, nowMs),
     hadNoOffset: lookups.hadNoOffset,
-    latest: lookups.latest,
-    lookedUp: lookups.first,
+    listedEndOffset: lookups.endOffset,
+    lookedUpOffset: lookups.firstOffset,
     fetch: fetch === undefined ? null : traceFetch(consumer, fetch, nowMs),
   }));
 }
@@ -205,20 +215,20 @@ function traceFetch(
   position: FetchPosition,
   nowMs: number,
 ): FetchTrace {
-  const { first, offset, hasReceived, receivedUpTo, repeated, jumpedTo } = position;
+  const { firstOffset, offset, hasReceived, receivedUpTo, redelivery, seekOffset } = position;
   const isInSession = position.generation === fetches.generation;
   // An incremental Fetch covers all partitions of its session without naming them (KIP-227).
   const fetchedMs = Math.max(position.lastFetchMs, isInSession ? fetches.respondedMs : 0);
   return {
-    first,
-    firstAgoMs: nowMs - position.firstFetchMs,
+    firstOffset,
+    firstFetchAgoMs: nowMs - position.firstFetchMs,
     offset,
     isInLatestFetch: isInSession,
     idleMs: isInSession && fetches.state === 'waiting' ? 0 : nowMs - fetchedMs,
     hasReceived,
     receivedUpTo,
-    repeated,
-    jumpedTo,
+    redelivery,
+    seekOffset,
     outOfRangeOffset: position.outOfRangeOffset,
   };
 }

@@ -6,17 +6,17 @@ import { Errors } from '../../../protocol/errors';
 import { parsePrincipal } from '../../../security/principal';
 import type { Services } from '../../../server/services';
 import { shorten } from '../incident-log';
-import type { Repeated } from '../reports/client-activity';
+import type { Repetitions } from '../reports/client-activity';
 import { RECENT_MS } from '../reports/consumer-traces';
 import type {
   AdvertisedAddress,
-  Commits,
+  CommitReport,
   Departure,
   Evidence,
   Failure,
   PartitionCommit,
   RecoveryState,
-  Writes,
+  TopicWrite,
 } from '../reports/evidence';
 import {
   authorizeClientQuery,
@@ -31,12 +31,14 @@ import {
 /** The limit for each list of incidents or groups in the result. */
 const MAX_ENTRIES = 50;
 const MAX_QUERY_TOPICS = 200;
+/** The limit for recently written topics that the query did not name. */
 const MAX_OTHER_TOPICS = 3;
 /** These need Write on a topic. The other APIs in the failure log need Read. */
 const WRITE_APIS: ReadonlySet<string> = new Set(['Produce', 'AddPartitionsToTxn']);
 
 /** What a query asks about, reduced to the names that its caller may see. */
 interface Scope extends Visibility {
+  /** Null if the query names no group, or one that the caller may not see. */
   readonly group: string | null;
   readonly topics: ReadonlySet<string>;
   readonly matches: (incident: Pick<Failure, 'topic' | 'group'>) => boolean;
@@ -130,8 +132,9 @@ function listRejections({ observer, services }: QueryContext): Evidence['rejecti
     const { listener, host, clientId, reason, lastAgoMs } = rejection;
     // A producer with acks=0 is already among the failures, together with its topic.
     if (reason.includes('acks=0')) return false;
-    const openedMs = openedMsByClient.get(toClientKey(listener, host, clientId)) ?? 0;
-    return openedMs < nowMs - lastAgoMs;
+    const openedMs = openedMsByClient.get(toClientKey(listener, host, clientId));
+    const hasReconnected = openedMs !== undefined && openedMs >= nowMs - lastAgoMs;
+    return !hasReconnected;
   });
 }
 
@@ -152,7 +155,7 @@ function listAdvertisedAddresses(scope: Scope, { observer }: QueryContext): Adve
 }
 
 /** Returns the latest write to each topic of the query, then those to a few other topics. */
-function listWrites({ topics, canSee, nowMs }: Scope, { observer }: QueryContext): Writes[] {
+function listWrites({ topics, canSee, nowMs }: Scope, { observer }: QueryContext): TopicWrite[] {
   const writes = Array.from(observer.writes, ([topic, { lastMs, lastClientId }]) => ({
     topic,
     lastAgoMs: nowMs - lastMs,
@@ -182,7 +185,10 @@ function listUsedGroups({ canSee }: Scope, { observer }: QueryContext): string[]
   return [...groupIds].slice(0, MAX_ENTRIES).filter((groupId) => canSee('group', groupId));
 }
 
-function findCommits({ group, topics, nowMs }: Scope, { observer }: QueryContext): Commits | null {
+function findCommits(
+  { group, topics, nowMs }: Scope,
+  { observer }: QueryContext,
+): CommitReport | null {
   if (group === null) return null;
   const history = observer.commits?.get(group);
   if (history === undefined) return null;
@@ -193,12 +199,12 @@ function findCommits({ group, topics, nowMs }: Scope, { observer }: QueryContext
       partitions.push({ topic, partition, memberId, previousOffset });
     }
   }
-  const { lastMs, lastClientId, isByMember } = history;
-  return { lastAgoMs: toAgeMs(lastMs, nowMs), lastClientId, isByMember, partitions };
+  const { lastCommitMs, lastClientId, isByMember } = history;
+  return { lastAgoMs: toAgeMs(lastCommitMs, nowMs), lastClientId, isByMember, partitions };
 }
 
 /** Keeps the recent entries, up to the limit, and replaces their times with ages. */
-function selectRecent<Entry extends Repeated>(entries: readonly Entry[], nowMs: number) {
+function selectRecent<Entry extends Repetitions>(entries: readonly Entry[], nowMs: number) {
   return entries
     .filter(({ lastMs }) => nowMs - lastMs < RECENT_MS)
     .slice(0, MAX_ENTRIES)

@@ -26,6 +26,7 @@ export type QueryArguments = Readonly<Record<string, unknown>>;
 
 /** The part of `Observer` that queries read. Importing the class itself would create a cycle. */
 export interface ObserverState {
+  /** The open connections, and the wall time when each opened. */
   readonly sessions: ReadonlyMap<Session, number>;
   readonly consumers: ConsumerTracker;
   readonly failures: FailureLog;
@@ -75,11 +76,15 @@ export function authorizeGroup(session: Session, groupId: string): void {
 
 /**
  * Whether the caller may see text that can name any topic or group, such as the requests of others.
- * Only those who could learn all names anyway may: users who can change ACLs, and nodes.
+ * That holds for nodes and for users who can change ACLs, as they could learn all names anyway.
  */
-export const canSeeAll = (session: Session): boolean =>
+export const canSeeAllNames = (session: Session): boolean =>
   session.isAllowedSilently('alter', CLUSTER) ||
   session.isAllowedSilently('clusterAction', CLUSTER);
+
+/** Whether a result may list the topic. A refusal is not logged: the caller did not name it. */
+export const canDescribeTopic = (session: Session, name: string): boolean =>
+  session.isAllowedSilently('describe', { type: 'topic', name });
 
 /** Which names a result may reveal to its caller. */
 export interface Visibility {
@@ -98,7 +103,7 @@ export function authorizeClientQuery(session: Session): Visibility {
     const message = `${formatPrincipal(session.principal)} needs Describe on the cluster.`;
     throw new ApiError(Errors.CLUSTER_AUTHORIZATION_FAILED, message);
   }
-  const isPrivileged = canSeeAll(session);
+  const isPrivileged = canSeeAllNames(session);
   const canSee = (type: 'topic' | 'group', name: string | null) =>
     name === null || isPrivileged || session.isAllowedSilently('describe', { type, name });
   return { isPrivileged, canSee };

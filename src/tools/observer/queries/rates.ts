@@ -1,6 +1,6 @@
 /** Handles the query `rates`. It reports totals, and the caller derives rates from two results. */
 import type { TopicTraffic } from '../reports/inspection';
-import type { QueryHandler } from './query';
+import { canDescribeTopic, type QueryHandler } from './query';
 
 const MAX_TOPICS = 10_000;
 
@@ -8,7 +8,7 @@ const MAX_TOPICS = 10_000;
 export const reportRates: QueryHandler<'rates'> = (_query, { session, services }) => {
   const topics: TopicTraffic[] = [];
   for (const [topic, { messagesIn, bytesIn, bytesOut }] of services.counters.topics) {
-    if (!session.isAllowedSilently('describe', { type: 'topic', name: topic })) continue;
+    if (!canDescribeTopic(session, topic)) continue;
     if (topics.length === MAX_TOPICS) return { topics, isTruncated: true };
     topics.push({ topic, messagesIn, bytesIn, bytesOut });
   }

@@ -10,18 +10,16 @@ import { ApiError, Errors } from '../../../protocol/errors';
 import { BATCH_OVERHEAD, NO_LEADER_EPOCH } from '../../../protocol/records/batch';
 import type { Partition } from '../../../replication/partition/partition';
 import { isControl, lastOffset, maxTimestamp } from '../../../storage/segment/batch-header';
-import { MAX_AGE_POSITIONS, type Query } from '../reports/inspection';
+import { type LogPosition, MAX_AGE_POSITIONS } from '../reports/inspection';
 import type { QueryHandler } from './query';
 
-type Position = Query<'recordAges'>['positions'][number];
-
-/** After this many markers in a row, the age stays unknown. */
-const MAX_BATCHES = 32;
+/** After this many transaction markers in a row, the age stays unknown. */
+const MAX_SKIPPED_MARKERS = 32;
 
 /** Reports an age for each position: 0 if no record follows it, and null if it is unknown. */
 export const reportRecordAges: QueryHandler<'recordAges'> = async ({ positions }, context) => {
   const isBoundedList = Array.isArray(positions) && positions.length <= MAX_AGE_POSITIONS;
-  if (!isBoundedList || !positions.every(isPosition)) {
+  if (!isBoundedList || !positions.every(isLogPosition)) {
     const message = `The query needs at most ${MAX_AGE_POSITIONS} "positions".`;
     throw new ApiError(Errors.INVALID_REQUEST, message);
   }
@@ -35,8 +33,8 @@ export const reportRecordAges: QueryHandler<'recordAges'> = async ({ positions }
   return { agesMs };
 };
 
-function isPosition(value: unknown): value is Position {
-  const { topic, partition, offset } = (value ?? {}) as Partial<Position>;
+function isLogPosition(value: unknown): value is LogPosition {
+  const { topic, partition, offset } = (value ?? {}) as Partial<LogPosition>;
   return typeof topic === 'string' && [partition, offset].every(Number.isSafeInteger);
 }
 
@@ -47,7 +45,7 @@ function measureNextBatchAgeMs(
   clock: Clock,
 ): number | null {
   let offset = Math.max(startOffset, partition.startOffset);
-  for (let count = 0; count < MAX_BATCHES; count++) {
+  for (let count = 0; count < MAX_SKIPPED_MARKERS; count++) {
     const header = readBatchHeader(partition, offset);
     if (header === 'end') return 0;
     if (header === 'unavailable') return null;
@@ -78,6 +76,7 @@ function readBatchHeader(partition: Partition, offset: Offset): Buffer | 'end' |
     leaderEpoch: NO_LEADER_EPOCH,
     lastFetchedEpoch: NO_LEADER_EPOCH,
     isLeaderRequired: true,
+    // The smallest limit selects exactly one batch.
     maxBytes: 1,
     isAtLeastOneBatch: true,
     upTo: 'high-watermark',

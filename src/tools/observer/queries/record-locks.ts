@@ -2,9 +2,14 @@
  * Handles the query `recordLocks`: which members of a share group (KIP-932) hold which records, and
  * which records the group has archived. Kafka's own APIs do not expose this.
  */
-import type { Session } from '../../../server/session';
 import { type ArchivedRecords, MAX_LOCKS, type ShareLock } from '../reports/inspection';
-import { authorizeGroup, type QueryContext, type QueryHandler, requireString } from './query';
+import {
+  authorizeGroup,
+  canDescribeTopic,
+  type QueryContext,
+  type QueryHandler,
+  requireString,
+} from './query';
 
 /** Reports on the partitions that this broker leads, in topics that the caller may describe. */
 export const reportRecordLocks: QueryHandler<'recordLocks'> = (query, context) => {
@@ -54,6 +59,3 @@ function listArchived(groupId: string, { session, services }: QueryContext): Arc
   }
   return archived;
 }
-
-const canDescribeTopic = (session: Session, name: string): boolean =>
-  session.isAllowedSilently('describe', { type: 'topic', name });

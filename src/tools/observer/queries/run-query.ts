@@ -48,6 +48,7 @@ function parseQuery(bytes: Uint8Array): QueryArguments | undefined {
     const query = JSON.parse(Buffer.from(bytes).toString());
     return typeof query === 'object' && query !== null ? query : undefined;
   } catch (error) {
+    // `instanceof` is unreliable in the sandbox of a test runner, which has its own globals.
     if ((error as Error).name === 'SyntaxError') return undefined;
     throw error;
   }

@@ -5,15 +5,15 @@
  */
 import type { OPERATIONS, RESOURCES } from '../../../protocol/acl-codes';
 
-/** How often the same thing has happened, and when. */
-export interface Repeated {
+/** How often an event has occurred, and when. The broker's logs update these fields in place. */
+export interface Repetitions {
   count: number;
   readonly firstMs: number;
   lastMs: number;
 }
 
 /** An operation that the ACLs did not allow. */
-export interface Denial extends Readonly<Repeated> {
+export interface Denial extends Readonly<Repetitions> {
   /** For example `User:alice`. */
   readonly principal: string;
   readonly host: string;
@@ -35,7 +35,7 @@ export interface Denial extends Readonly<Repeated> {
 }
 
 /** A failed login, a failed TLS handshake, or a connection that the broker closed. */
-export interface Rejection extends Readonly<Repeated> {
+export interface Rejection extends Readonly<Repetitions> {
   readonly kind: 'login' | 'handshake' | 'closed';
   readonly listener: string;
   readonly host: string;
@@ -43,11 +43,11 @@ export interface Rejection extends Readonly<Repeated> {
   /** Null unless the broker knows the user: any other name could be a misplaced password. */
   readonly user: string | null;
   readonly reason: string;
-  /** What the user can do about it, if the broker knows. */
+  /** What the user can do about the rejection. Null if the broker has no advice. */
   readonly fix: string | null;
 }
 
-/** Who is behind a connection, and the totals of its requests. */
+/** Who is behind a connection, and the totals of its requests since `ClientsReport.sinceMs`. */
 export interface ConnectionSummary {
   /** Unique while the node runs. */
   readonly connectionId: number;
@@ -65,23 +65,28 @@ export interface ConnectionSummary {
   readonly closedMs: number | null;
   /** Null unless the broker closed it because of a problem. */
   readonly closeReason: string | null;
-  /** This and the following fields cover the time since `ClientsReport.sinceMs`. */
+  /** Null if the log has seen no request of this connection. */
   readonly lastRequestMs: number | null;
   readonly requests: number;
   /** The requests that failed. See `LoggedRequest.isFailure`. */
   readonly errors: number;
   readonly requestBytes: number;
   readonly responseBytes: number;
-  /** The batches and records that the client has appended. */
+  /** The number of batches that the client has appended. */
   readonly batches: number;
+  /** The number of records in those batches. */
   readonly records: number;
   readonly batchesWithoutProducerId: number;
   /** The `acks` of its latest Produce request. Null if it has sent none. */
   readonly acks: number | null;
 }
 
-/** A request, or several equivalent ones: heartbeats, empty fetches, or equal failures. */
-export interface LoggedRequest extends Repeated {
+/**
+ * A request, or several equivalent ones: heartbeats, empty fetches, or equal failures. Each
+ * repetition overwrites the mutable fields, so the duration and the sizes are those of the latest
+ * request.
+ */
+export interface LoggedRequest extends Repetitions {
   /** Unique on its node. */
   readonly id: number;
   /** Orders the requests of one node, also those of the same millisecond. */
@@ -89,11 +94,10 @@ export interface LoggedRequest extends Repeated {
   readonly connectionId: number;
   readonly api: string;
   readonly version: number;
-  /** The duration, in milliseconds, and the sizes are those of the latest request. */
   durationMs: number;
   requestBytes: number;
   responseBytes: number;
-  /** Kafka's name for the first error code in the response. */
+  /** Kafka's name for the first error code in the response. Null if the request succeeded. */
   readonly error: string | null;
   /** It has an error, and that is neither a normal step of the protocol nor a brief retry. */
   readonly isFailure: boolean;
@@ -103,6 +107,7 @@ export interface LoggedRequest extends Repeated {
   readonly topics: readonly string[];
   /** The number of topics beyond those first few. */
   readonly moreTopics: number;
+  /** The first group in the request. Null if it names none. */
   readonly group: string | null;
 }
 
@@ -114,7 +119,8 @@ export interface ClientsReport {
   readonly connections: readonly ConnectionSummary[];
   /** The number of connections beyond the limit of one report. */
   readonly omittedConnections: number;
-  /** Both lists cover the time since the broker started. New entries evict old ones. */
+  /** The latest denials, including those before `sinceMs`. */
   readonly denials: readonly Denial[];
+  /** The latest rejections, including those before `sinceMs`. */
   readonly rejections: readonly Rejection[];
 }

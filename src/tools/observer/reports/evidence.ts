@@ -6,13 +6,18 @@
 import type { NodeId, Offset, TopicPartition } from '../../../base/ids';
 import type { Rejection } from './client-activity';
 
-/** The group and the topics to explain. Without topics, incidents of any topic match. */
+/** The group and the topics to explain. */
 export interface EvidenceQuery {
+  /** Null asks about the clients of all groups, and those without one. */
   readonly group: string | null;
+  /** An empty list matches the incidents of all topics. */
   readonly topics: readonly string[];
 }
 
-/** What one broker knows. Incidents are listed latest first, for the last ten minutes. */
+/**
+ * What one broker knows. An incident is a failure, a departure, a rejection or an advertised
+ * address. Each list of incidents covers the last ten minutes, the latest first.
+ */
 export interface Evidence {
   /** The time from which all ages count, in milliseconds since 1970. */
   readonly nowMs: number;
@@ -22,14 +27,14 @@ export interface Evidence {
   /** The rejected connections, without clients that have connected successfully since then. */
   readonly rejections: readonly (Omit<Rejection, 'firstMs' | 'lastMs'> & Occurrences)[];
   readonly advertisedAddresses: readonly AdvertisedAddress[];
-  /** The places from which a client got past bootstrapping, each as `LISTENER host`. */
+  /** Each listener and client host, as `LISTENER host`, where a client got past bootstrapping. */
   readonly activeOrigins: readonly string[];
   /** The latest write to each topic of the query, and to a few other recently written topics. */
-  readonly writes: readonly Writes[];
+  readonly writes: readonly TopicWrite[];
   /** The groups that former members or open connections named. Empty if the query has a group. */
   readonly usedGroups: readonly string[];
   /** The group's commits. Only its coordinator knows them, so other brokers report null. */
-  readonly commits: Commits | null;
+  readonly commits: CommitReport | null;
 }
 
 /** Identifies a client across its connections. */
@@ -54,24 +59,27 @@ export interface RecoveryState {
   hasRecovered: boolean;
   /** How often the incident recurred after a recovery. */
   recurrences: number;
-  /** The broker's message, or the reason that a member gave for leaving. */
+  /** The broker's message, or a member's reason for leaving. Null if it is absent or hidden. */
   detail: string | null;
 }
 
 /** A client received an error code. A producer with `acks=0` loses its connection instead. */
-export interface Failure extends ClientName, Occurrences, RecoveryState {
+export interface Failure extends ClientName, Occurrences, Readonly<RecoveryState> {
   readonly api: string;
+  /** Kafka's error code. */
   readonly code: number;
+  /** Null if the error belongs to no topic. */
   readonly topic: string | null;
+  /** Null if the request names no group. */
   readonly group: string | null;
-  /** The `group.instance.id` in the request. */
+  /** The `group.instance.id` in the request. Null unless the sender is a static member. */
   readonly instanceId: string | null;
 }
 
 /** A member has left its group. */
-export interface Departure extends ClientName, Occurrences, RecoveryState {
+export interface Departure extends ClientName, Occurrences, Readonly<RecoveryState> {
   readonly group: string;
-  /** Its `max.poll.interval.ms`, if it had been a member for at least that long. */
+  /** Its `max.poll.interval.ms`. Null if that is unknown, or if it left too early to exceed it. */
   readonly pollIntervalMs: number | null;
 }
 
@@ -84,20 +92,21 @@ export interface AdvertisedAddress extends ClientName, Occurrences {
   readonly localAddress: string | null;
   /** A connection of this client is open and still bootstrapping. */
   readonly isOpen: boolean;
-  /** What it looked up. Both are null if it requested only the list of brokers. */
+  /** The topic whose leader the client looked up, or else null. */
   readonly topic: string | null;
+  /** The group whose coordinator the client looked up, or else null. */
   readonly group: string | null;
 }
 
 /** When a topic last got records on this broker, and from which client. */
-export interface Writes {
+export interface TopicWrite {
   readonly topic: string;
   readonly lastAgoMs: number;
   readonly lastClientId: string;
 }
 
 /** The latest commit of a group, and who committed each partition of the query's topics. */
-export interface Commits {
+export interface CommitReport {
   /** Null if the broker has seen no commit, only requests for the committed offsets. */
   readonly lastAgoMs: number | null;
   readonly lastClientId: string;

@@ -17,11 +17,11 @@ export interface Sender {
 /** The member that owns the partition in one group. */
 export interface Owner {
   readonly group: string;
-  /** The first offset that its own connection got from OffsetFetch or ListOffsets. */
+  /** The first offset that its own connection got from OffsetFetch or ListOffsets, or else null. */
   readonly lookedUp: Offset | null;
-  /** The group's committed offset, if it has one. */
+  /** The group's committed offset. Null if there is none, or if the caller does not know it. */
   readonly committed: Offset | null;
-  /** The open connections that may have fetched for it since it got the partition. */
+  /** The open connections that may have fetched for the member since it got the partition. */
   readonly senders: readonly Sender[];
 }
 
@@ -57,9 +57,9 @@ export function hasSender(owner: Owner, owners: readonly Owner[]): boolean {
   if (owner.senders.length === 0) return false;
 
   const groupIds = new Set(owner.senders.flatMap(({ groups }) => groups));
-  const candidates = owners.filter(({ group }) => groupIds.has(group));
-  const exclusiveSenders = candidates
+  const competingOwners = owners.filter(({ group }) => groupIds.has(group));
+  const exclusiveSenders = competingOwners
     .flatMap(({ senders }) => senders)
     .filter(({ groups }) => groups.every((groupId) => groupIds.has(groupId)));
-  return new Set(exclusiveSenders).size >= candidates.length;
+  return new Set(exclusiveSenders).size >= competingOwners.length;
 }

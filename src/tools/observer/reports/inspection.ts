@@ -3,43 +3,52 @@
  * tagged field of DescribeCluster, so they can contain no bigint and no Map.
  * See docs/decisions/last-rebalance-field.md.
  */
+import type { Offset, TopicPartition } from '../../../base/ids';
 import type { RebalanceTimeline } from '../../../protocol/rebalances';
 import type { ClientsReport, ConnectionSummary, LoggedRequest } from './client-activity';
-import type { Traces, TracesQuery } from './consumer-traces';
+import type { TracesQuery, TracesReport } from './consumer-traces';
 import type { Evidence, EvidenceQuery } from './evidence';
+
+/** The most locks that one result of `recordLocks` lists. */
+export const MAX_LOCKS = 2000;
+
+/** The most positions that one `recordAges` query may have. Each costs a few small reads. */
+export const MAX_AGE_POSITIONS = 100;
+
+type NoArguments = Record<never, never>;
 
 /** Each kind of query: its arguments, and the result from one broker. */
 export interface Inspections {
   /** What the connections of consumers have requested and received. */
-  consumers: { query: TracesQuery; result: Traces };
+  consumers: { query: TracesQuery; result: TracesReport };
   /** The recent errors, writes and commits that concern a group or its topics. */
   evidence: { query: EvidenceQuery; result: Evidence };
   /** The recent rebalances of a group. Send it to the group's coordinator. */
-  rebalances: { query: { groupId: string }; result: RebalanceTimeline };
+  rebalances: { query: { readonly groupId: string }; result: RebalanceTimeline };
   /**
    * For each position, the age of the next batch of records below the high watermark: 0 if there is
    * none, null if it is unknown. Send it to the leader.
    */
   recordAges: {
-    query: { positions: readonly { topic: string; partition: number; offset: number }[] };
-    result: { agesMs: readonly (number | null)[] };
+    query: { readonly positions: readonly LogPosition[] };
+    result: { readonly agesMs: readonly (number | null)[] };
   };
-  /** The locks of a share group in the partitions that the broker leads, up to a limit. */
+  /** The locks of a share group in the partitions that the broker leads, up to `MAX_LOCKS`. */
   recordLocks: {
-    query: { groupId: string };
+    query: { readonly groupId: string };
     result: { readonly locks: readonly ShareLock[]; readonly archived: readonly ArchivedRecords[] };
   };
   /** The records and bytes that went into and out of each topic. */
-  rates: { query: object; result: TopicTotals };
+  rates: { query: NoArguments; result: TrafficReport };
   /**
    * The broker's connections, ACL denials and rejected clients. Like `requests`, it needs ALTER on
    * the cluster, and starts the request log if that is not running yet.
    */
-  clients: { query: object; result: ClientsReport };
+  clients: { query: NoArguments; result: ClientsReport };
   /** The connections and the latest requests of one client id. */
   requests: {
     /** `connectionId` limits the requests, but not the list of connections. */
-    query: { clientId: string; connectionId?: number | undefined };
+    query: { readonly clientId: string; readonly connectionId?: number | undefined };
     result: {
       readonly connections: readonly ConnectionSummary[];
       readonly requests: readonly LoggedRequest[];
@@ -53,13 +62,16 @@ export type Query<Kind extends InspectionKind> = { kind: Kind } & Inspections[Ki
 /** The JSON with which a broker responds. */
 export type QueryResult<Kind extends InspectionKind> = Inspections[Kind]['result'];
 
+export interface LogPosition extends TopicPartition {
+  readonly offset: Offset;
+}
+
 /** Offsets that a member of a share group has acquired and not yet acknowledged. */
-export interface ShareLock {
-  readonly topic: string;
-  readonly partition: number;
+export interface ShareLock extends TopicPartition {
   readonly memberId: string;
-  readonly firstOffset: number;
-  readonly lastOffset: number;
+  readonly firstOffset: Offset;
+  /** The range includes this offset. */
+  readonly lastOffset: Offset;
   readonly deliveryCount: number;
   /** The time until the lock expires. */
   readonly remainingMs: number;
@@ -70,23 +82,14 @@ export interface ShareLock {
 }
 
 /** The records of a partition that were rejected or out of attempts while this broker led it. */
-export interface ArchivedRecords {
-  readonly topic: string;
-  readonly partition: number;
+export interface ArchivedRecords extends TopicPartition {
   readonly count: number;
-  /** The most recently archived record. */
-  readonly lastOffset: number;
+  /** The offset of the most recently archived record. */
+  readonly lastOffset: Offset;
 }
 
-/** Returns the number of offsets in these locks. */
-export const countLocked = (locks: readonly ShareLock[]): number =>
+export const countLockedOffsets = (locks: readonly ShareLock[]): number =>
   locks.reduce((sum, { firstOffset, lastOffset }) => sum + lastOffset - firstOffset + 1, 0);
-
-/** The most locks that one result of `recordLocks` lists. */
-export const MAX_LOCKS = 2000;
-
-/** The most positions that one `recordAges` query may have. Each costs a few small reads. */
-export const MAX_AGE_POSITIONS = 100;
 
 /** What one topic has received from producers and sent to consumers on this broker. */
 export interface TopicTraffic {
@@ -97,10 +100,10 @@ export interface TopicTraffic {
 }
 
 /**
- * The result of `rates`. The caller computes the rates from two of these. A restart or a reset sets
- * the totals back to 0.
+ * The result of `rates`. It has running totals, so the caller computes the rates from two results.
+ * A restart or a reset sets the totals back to 0.
  */
-export interface TopicTotals {
+export interface TrafficReport {
   /** Topics that nobody has used on this broker are missing. */
   readonly topics: readonly TopicTraffic[];
   /** The broker has more topics than a result may list. */
