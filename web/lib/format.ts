@@ -108,3 +108,8 @@ function pad(value: number, digits = 2): string {
 export function formatPartition({ topic, partition }: TopicPartition): string {
   return `${topic}-${partition}`;
 }
+
+/** Converts the first character to upper case, and leaves the rest unchanged. */
+export function capitalize(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}

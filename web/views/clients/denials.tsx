@@ -1,6 +1,6 @@
 /** The cards of the Clients view for operations that the ACLs denied, and how to allow them. */
 import type { Acl } from '../../../src/tools/admin/acls';
-import { visible } from '../../lib/format';
+import { capitalize, visible } from '../../lib/format';
 import { Badge, Code, GroupLink, Name, ottlaCommand, TopicLink } from '../../ui';
 import { formatAclTerm, WILDCARD } from '../cluster/acls/acl-text';
 import { IncidentCard, IncidentList, IncidentOrigin } from './incident-cards';
@@ -114,8 +114,4 @@ function RemedyCommand({ commandLine }: RemedyCommandProps) {
   }
   const args = commandLine.slice(1);
   return <Code text={ottlaCommand(args)} label="Copy the command" />;
-}
-
-function capitalize(word: string): string {
-  return word.charAt(0).toUpperCase() + word.slice(1);
 }

@@ -1,5 +1,6 @@
 /** The types, labels and small components that several parts of the Groups view share. */
 import type { ComponentChildren } from 'preact';
+import type { TopicPartition } from '../../../src/base/ids';
 import type { GroupDetail } from '../../../src/tools/console/groups/detail';
 import type { GroupRow } from '../../../src/tools/console/groups/list';
 import type { Summary } from '../../../src/tools/console/groups/summary';
@@ -12,17 +13,13 @@ import { Amount, None, ottlaCommand, TopicLink } from '../../ui';
 export type Group = Json<GroupDetail>;
 export type Member = Group['members'][number];
 
-interface PartitionId {
-  topic: string;
-  partition: number;
-}
-
 /** Clients choose the name of their protocol, so it can be very long. */
 const MAX_PROTOCOL_LENGTH = 40;
 
 /** Names a group's type or, for a classic group of non-consumers, its protocol (`connect`). */
 export function formatGroupKind({ type, protocol }: Pick<GroupRow, 'type' | 'protocol'>): string {
   if (type !== 'classic' || protocol === 'consumer') return type;
+  // A group has no protocol if its clients only commit offsets, and never join.
   return protocol === '' ? 'offsets only' : visible(protocol.slice(0, MAX_PROTOCOL_LENGTH));
 }
 
@@ -36,11 +33,6 @@ export function buildGroupCommand(
   return ottlaCommand(['groups', subcommand, groupId, ...options]);
 }
 
-/** Returns a unique key for the table row of a partition. */
-export function getPartitionKey({ topic, partition }: PartitionId): string {
-  return `${partition} ${topic}`;
-}
-
 /** The unread records of a whole group. Without a summary, the count is shown as unknown. */
 export function UnreadCount({ summary }: { summary: Summary | undefined }) {
   if (summary?.topicCount === 0) return <None />;
@@ -48,7 +40,7 @@ export function UnreadCount({ summary }: { summary: Summary | undefined }) {
 }
 
 /** A link to the topic, followed by the partition's number. */
-export function PartitionName({ topic, partition }: PartitionId) {
+export function PartitionName({ topic, partition }: TopicPartition) {
   return (
     <span class="cell">
       <TopicLink topic={topic} />
@@ -57,7 +49,7 @@ export function PartitionName({ topic, partition }: PartitionId) {
   );
 }
 
-interface OffsetLinkProps extends PartitionId {
+interface OffsetLinkProps extends TopicPartition {
   /** A decimal string, because an offset can exceed the safe integers. */
   offset: string;
   children: ComponentChildren;

@@ -49,6 +49,7 @@ interface GroupPaneProps {
 
 /** Polls and shows a group. The group need not exist yet. */
 export function GroupPane({ groupId, onClose }: GroupPaneProps) {
+  // The server responds with null if the group does not exist.
   const groupRead = useRead<Group | null>('/groups/detail', { group: groupId });
   const actions = groupRead.data && (
     <IfWritable>
@@ -98,7 +99,7 @@ function GroupContent({ group, onDeleted }: DeletableGroupProps) {
 }
 
 function GroupFacts({ group }: { group: Group }) {
-  const { summary, oldestMs, nowMs } = group;
+  const { summary, oldestMs: oldestUnreadMs, nowMs } = group;
   const isKafkaLagDifferent = summary.lag !== null && summary.lag !== summary.unread?.count;
   const facts = {
     State: group.state,
@@ -109,7 +110,7 @@ function GroupFacts({ group }: { group: Group }) {
         <Num value={summary.lag} />
       </span>
     ),
-    'Oldest unread': oldestMs !== null && formatDuration(Math.max(0, nowMs - oldestMs)),
+    'Oldest unread': oldestUnreadMs !== null && formatDuration(Math.max(0, nowMs - oldestUnreadMs)),
     Assignor: group.assignor !== '' && <Name text={group.assignor} />,
     Epoch: group.epoch,
     Coordinator: `node ${group.coordinator}`,
@@ -204,9 +205,10 @@ function DeleteForm({ group, onDeleted }: DeletableGroupProps) {
   );
 }
 
-function describeDeletion({ members, topicCount }: Group['summary']): string {
-  if (members > 0) {
-    return `The group has ${plural(members, 'member')}. Stop its consumers before you delete it.`;
+function describeDeletion({ members: memberCount, topicCount }: Group['summary']): string {
+  if (memberCount > 0) {
+    const members = plural(memberCount, 'member');
+    return `The group has ${members}. Stop its consumers before you delete it.`;
   }
   if (topicCount === 0) return 'Deletes the group. It has no offsets.';
   return (

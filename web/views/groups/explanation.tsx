@@ -17,6 +17,7 @@ export function Explanation({ groupId }: { groupId: string }) {
   if (diagnosis === undefined) return <div class="explanation" />;
 
   const { isProblem, facts } = diagnosis;
+  // The diagnosis itself is the main finding.
   const findings = [diagnosis, ...diagnosis.others];
   const command = findSuggestedCommand(diagnosis.parts);
 

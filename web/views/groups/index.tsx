@@ -7,7 +7,7 @@ import type { GroupList, GroupRow } from '../../../src/tools/console/groups/list
 import { formatNumber, plural, shellCommand, visible } from '../../lib/format';
 import { type Read, useRead } from '../../lib/hooks';
 import { info } from '../../lib/info';
-import { hrefWith, param, setParams } from '../../lib/route';
+import { hrefWith, isFlagSet, param, setParams } from '../../lib/route';
 import {
   Badge,
   Checkbox,
@@ -25,13 +25,14 @@ import {
   Table,
   TopicLink,
 } from '../../ui';
+import { formatGroupKind, UnreadCount } from './common';
 import { GroupPane } from './detail';
 import './groups.css';
-import { formatGroupKind, UnreadCount } from './common';
 
-/** Checking many groups is costly, so the polling interval grows in steps with their number. */
+// The server checks each group for problems, so the polling interval grows with their number.
 const POLL_INTERVAL_STEP_MS = 2000;
 const GROUPS_PER_INTERVAL_STEP = 1000;
+
 /** The table writes this to the `sort` parameter for the Unread column in descending order. */
 const MOST_UNREAD_FIRST = '-Unread';
 
@@ -78,7 +79,7 @@ const COLUMNS: Column<GroupRow>[] = [
 interface GroupFilter {
   /** A substring of the group id. The empty string matches all groups. */
   readonly search: string;
-  readonly onlyProblems: boolean;
+  readonly showsOnlyProblems: boolean;
 }
 
 /** The page. It keeps the filter, the order and the selected group in the URL. */
@@ -86,12 +87,13 @@ export default function Groups() {
   const selectedGroupId = param('group');
   const filter: GroupFilter = {
     search: param('search') ?? '',
-    onlyProblems: param('withProblems') !== undefined,
+    showsOnlyProblems: isFlagSet('withProblems'),
   };
   const listRead = useGroupList(filter);
   const list = listRead.data;
-  const isFiltered = filter.search !== '' || filter.onlyProblems;
+  const isFiltered = filter.search !== '' || filter.showsOnlyProblems;
   const hasNoGroups = list?.total === 0 && !isFiltered;
+  // While a new filter loads, an empty list may only be the result of the previous filter.
   const showsTable = !hasNoGroups || listRead.isLoading;
   const closePane = () => setParams({ group: undefined, tab: undefined, action: undefined });
 
@@ -114,18 +116,7 @@ export default function Groups() {
             ))}
             {!showsTable && failures.length === 0 && <NoGroups />}
             {showsTable && (
-              <Table
-                label="Groups"
-                rows={groups}
-                columns={COLUMNS}
-                keyOf={(row) => row.group}
-                selected={selectedGroupId}
-                sortParam="sort"
-                onOpen={(row) => setParams({ group: row.group, action: undefined })}
-                empty={
-                  filter.onlyProblems ? 'No matching group has a problem.' : 'No group matches.'
-                }
-              />
+              <GroupTable groups={groups} filter={filter} selectedGroupId={selectedGroupId} />
             )}
           </>
         )}
@@ -134,19 +125,40 @@ export default function Groups() {
   );
 }
 
+interface GroupTableProps {
+  groups: readonly GroupRow[];
+  filter: GroupFilter;
+  selectedGroupId: string | undefined;
+}
+
+function GroupTable({ groups, filter, selectedGroupId }: GroupTableProps) {
+  return (
+    <Table
+      label="Groups"
+      rows={groups}
+      columns={COLUMNS}
+      keyOf={(row) => row.group}
+      selected={selectedGroupId}
+      sortParam="sort"
+      onOpen={(row) => setParams({ group: row.group, action: undefined })}
+      empty={filter.showsOnlyProblems ? 'No matching group has a problem.' : 'No group matches.'}
+    />
+  );
+}
+
 interface GroupListRead extends Read<GroupList> {
   /** True until the current query has a response. Meanwhile, `data` is the previous list. */
   readonly isLoading: boolean;
 }
 
-function useGroupList({ search, onlyProblems }: GroupFilter): GroupListRead {
+function useGroupList({ search, showsOnlyProblems }: GroupFilter): GroupListRead {
   const lastList = useRef<GroupList>(undefined);
   const checkedCount = lastList.current?.checked ?? 0;
   const intervalSteps = 1 + Math.floor(checkedCount / GROUPS_PER_INTERVAL_STEP);
 
   // The server needs the order too, because it decides which groups a truncated list contains.
   const sort = param('sort') === MOST_UNREAD_FIRST ? 'lag' : 'name';
-  const query = { search, withProblems: onlyProblems, sort };
+  const query = { search, withProblems: showsOnlyProblems, sort };
   const { data, error } = useRead<GroupList>(
     '/groups',
     query,
@@ -177,7 +189,7 @@ function Toolbar({ filter, problemCount }: ToolbarProps) {
       />
       <Checkbox
         label={problemsLabel}
-        value={filter.onlyProblems}
+        value={filter.showsOnlyProblems}
         onChange={(withProblems) => setParams({ withProblems })}
       />
     </>
@@ -185,7 +197,7 @@ function Toolbar({ filter, problemCount }: ToolbarProps) {
 }
 
 function formatFooter(list: GroupList, filter: GroupFilter): string {
-  const matchCount = filter.onlyProblems ? list.withProblems : list.total;
+  const matchCount = filter.showsOnlyProblems ? list.withProblems : list.total;
   const matches = plural(matchCount, 'group');
   const areAllChecked = list.checked >= list.total;
   if (areAllChecked && list.groups.length >= matchCount) return matches;

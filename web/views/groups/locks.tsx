@@ -2,9 +2,9 @@
  * The Locks tab of a share group (KIP-932). A member holds a lock on each record that it has
  * received and not yet acknowledged.
  */
-import { formatDuration, formatNumber } from '../../lib/format';
+import { formatDuration, formatNumber, formatPartition } from '../../lib/format';
 import { ClientLink, type Column, Num, Table } from '../../ui';
-import { type Group, getPartitionKey, type Member, OffsetLink, PartitionName } from './common';
+import { type Group, type Member, OffsetLink, PartitionName } from './common';
 
 type Lock = NonNullable<Group['locks']>[number];
 
@@ -23,7 +23,7 @@ export function Locks({ locks, members }: LocksProps) {
       label="Locks"
       rows={locks}
       columns={buildColumns(members)}
-      keyOf={(lock) => `${lock.firstOffset} ${getPartitionKey(lock)}`}
+      keyOf={(lock) => `${lock.firstOffset} ${formatPartition(lock)}`}
       maxRows={MAX_VISIBLE_ROWS}
       empty="No member holds a record now."
     />

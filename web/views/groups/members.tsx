@@ -6,7 +6,7 @@ import { type Group, LabeledLine, type Member, OmittedCount } from './common';
 /** A static member has this epoch while it restarts (KIP-848). */
 const STATIC_LEAVE_EPOCH = -2;
 
-/** One card for each member, or the reason reason the group has none. */
+/** One card for each member, or the reason why the group has none. */
 export function Members({ group }: { group: Group }) {
   const { members, summary, protocol } = group;
   if (summary.members === 0) {
@@ -83,7 +83,7 @@ function Identity({ member }: { member: Member }) {
   );
 }
 
-/** Only members of streams groups have tasks. These replace the subscription and the target. */
+/** Only members of streams groups have tasks. Their cards omit the subscription and target. */
 function StreamsTasks({ member }: { member: Member }) {
   const { tasks, targetTasks } = member;
   return (
@@ -129,6 +129,7 @@ function Assignments({ member, group }: MemberProps) {
   // A classic group reports no assignments during a rebalance. With a protocol other than
   // `consumer`, such as Connect's, only the members can decode them.
   const isAssignmentKnown = group.type !== 'classic' || isStableConsumerGroup(group);
+  // The target is the assignment towards which the coordinator moves the member (KIP-848).
   const isReconciling = targetAssignment !== undefined && !isSameJson(targetAssignment, assignment);
   return (
     <>

@@ -1,7 +1,7 @@
 /** The Partitions tab of a group: its lag over time, and its position in each partition. */
-import { formatDuration, formatNumber, plural } from '../../lib/format';
+import { formatDuration, formatNumber, formatPartition, plural } from '../../lib/format';
 import { Amount, Badge, Chart, ClientLink, type Column, None, Num, Table, Unknown } from '../../ui';
-import { type Group, getPartitionKey, OffsetLink, PartitionName } from './common';
+import { type Group, OffsetLink, PartitionName } from './common';
 
 type Partition = Group['partitions'][number];
 
@@ -24,7 +24,7 @@ export function Partitions({ group }: { group: Group }) {
         label="Partitions"
         rows={partitions}
         columns={buildColumns(group)}
-        keyOf={getPartitionKey}
+        keyOf={formatPartition}
         sortParam="partitions"
         maxRows={MAX_VISIBLE_ROWS}
         empty="The group has no subscription and no committed offset."
@@ -107,6 +107,7 @@ interface CellProps {
 }
 
 function OwnersCell({ row, group }: CellProps) {
+  // The owners are the members to which the partition is assigned, as indexes into `members`.
   const [firstOwner, ...otherOwners] = row.owners.map((index) => group.members[index]);
   if (firstOwner === undefined) {
     const isMemberListTruncated = group.members.length < group.summary.members;
@@ -122,7 +123,7 @@ function OwnersCell({ row, group }: CellProps) {
 
 /** Shows the age of the oldest unread record, unless the partition has a problem. */
 function TimeLagCell({ row, group }: CellProps) {
-  const { topic, partition, leader, committed, start, unread, ahead } = row;
+  const { topic, partition, leader, committed, start, unread, ahead: backlog } = row;
   if (leader === null) return <span class="muted">does not exist</span>;
 
   const problem = findProblem(row);
@@ -134,14 +135,14 @@ function TimeLagCell({ row, group }: CellProps) {
     );
   }
 
-  const hasRecordsInOpenTransaction = Boolean(ahead?.open);
+  const hasRecordsInOpenTransaction = Boolean(backlog?.open);
   const isCaughtUp = unread?.count === 0 && !hasRecordsInOpenTransaction;
   if (isCaughtUp) return <span class="muted">caught up</span>;
-  if (ahead?.oldestMs == null) return <Unknown why="The time of the record was not read." />;
+  if (backlog?.oldestMs == null) return <Unknown why="The time of the record was not read." />;
 
   return (
     <OffsetLink topic={topic} partition={partition} offset={String(committed ?? start)}>
-      {formatDuration(Math.max(0, group.nowMs - ahead.oldestMs))}
+      {formatDuration(Math.max(0, group.nowMs - backlog.oldestMs))}
     </OffsetLink>
   );
 }
@@ -151,6 +152,7 @@ interface Problem {
   readonly hint: string;
 }
 
+/** Returns the partition's most serious problem. `start` and `end` are the offsets of its log. */
 function findProblem({ committed, start, end, isHeldBack }: Partition): Problem | undefined {
   if (end === null) {
     return { label: 'unavailable', hint: 'The partition has no reachable leader.' };
@@ -164,7 +166,7 @@ function findProblem({ committed, start, end, isHeldBack }: Partition): Problem 
       hint: 'With read_committed, consumers wait until it ends.',
     };
   }
-  if (committed !== null && Number(committed) < (start ?? 0)) {
+  if (committed !== null && start !== null && Number(committed) < start) {
     return {
       label: 'before the start',
       hint: 'The records at the committed offset have been deleted.',

@@ -5,7 +5,7 @@
 import { useId, useState } from 'preact/hooks';
 import type { ResetPreview } from '../../../src/tools/console/groups/actions';
 import { type Json, post } from '../../lib/api';
-import { formatNumber, plural, timeParts, zoneAt } from '../../lib/format';
+import { formatNumber, formatPartition, plural, timeParts, zoneAt } from '../../lib/format';
 import { type Read, useRead } from '../../lib/hooks';
 import {
   announce,
@@ -21,7 +21,7 @@ import {
   Table,
   TextField,
 } from '../../ui';
-import { buildGroupCommand, type Group, getPartitionKey, PartitionName } from './common';
+import { buildGroupCommand, type Group, PartitionName } from './common';
 
 type Preview = Json<ResetPreview>;
 /** The old and the new offset of one partition. */
@@ -74,7 +74,7 @@ interface ResetFormProps {
   onClose: () => void;
 }
 
-/** The form with its preview. It cannot be submitted while the group has members. */
+/** The form with its preview. The form cannot be submitted while the group has members. */
 export function ResetForm({ group, onClose }: ResetFormProps) {
   const groupId = group.group;
   const [draft, setDraft] = useState(INITIAL_DRAFT);
@@ -84,12 +84,16 @@ export function ResetForm({ group, onClose }: ResetFormProps) {
   const { data: preview, error } = usePreview(groupId, draft);
   const isPreviewCurrent = preview !== undefined && error === undefined;
   const moves = isPreviewCurrent ? preview.moves : [];
+  // A partition's first commit has no distance (null), and also counts as a change.
   const hasChanges = moves.some((move) => getDistance(move) !== 0n);
   const memberCount = preview?.members ?? group.summary.members;
 
   const commitOffsets = async () => {
-    const { moved } = await post<{ moved: number }>('/groups/reset', { group: groupId, moves });
-    announce(`Moved ${plural(moved, 'partition')}.`);
+    const { moved: movedCount } = await post<{ moved: number }>('/groups/reset', {
+      group: groupId,
+      moves,
+    });
+    announce(`Moved ${plural(movedCount, 'partition')}.`);
     onClose();
   };
 
@@ -123,7 +127,7 @@ export function ResetForm({ group, onClose }: ResetFormProps) {
           label="Preview"
           rows={moves}
           columns={PREVIEW_COLUMNS}
-          keyOf={getPartitionKey}
+          keyOf={formatPartition}
           maxRows={MAX_VISIBLE_ROWS}
         />
       )}
@@ -241,8 +245,8 @@ function needsValue(target: Target): boolean {
 /** Returns the timestamp, offset or shift, or undefined if the draft has no valid one. */
 function parseValue({ target, value }: Draft): number | undefined {
   if (!needsValue(target) || value === '') return undefined;
-  const number = target === 'timestampMs' ? Date.parse(value) : Number(value);
-  return Number.isSafeInteger(number) ? number : undefined;
+  const parsedValue = target === 'timestampMs' ? Date.parse(value) : Number(value);
+  return Number.isSafeInteger(parsedValue) ? parsedValue : undefined;
 }
 
 /** Removes whitespace and a trailing comma. Returns undefined if all partitions are selected. */

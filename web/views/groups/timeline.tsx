@@ -6,7 +6,7 @@ import type {
   Rebalance,
   RebalanceTimeline,
 } from '../../../src/protocol/rebalances';
-import { formatDuration, plural, visible } from '../../lib/format';
+import { capitalize, formatDuration, plural, visible } from '../../lib/format';
 import { Badge, ClientLink, Notice, Time } from '../../ui';
 import { type Group, LabeledLine, OmittedCount } from './common';
 
@@ -29,7 +29,7 @@ export function Timeline({ group }: { group: Group }) {
 
   const { rebalances, total, waitingFor } = timeline;
   const getDurationMs = ({ startMs, endMs }: Rebalance) => Math.max(0, (endMs ?? nowMs) - startMs);
-  const longestMs = Math.max(1, ...rebalances.map(getDurationMs));
+  const longestDurationMs = Math.max(1, ...rebalances.map(getDurationMs));
   // Counting the rebalances that the coordinator has discarded keeps the keys stable.
   const discardedCount = total - rebalances.length;
   const entries = rebalances.map((rebalance, index) => (
@@ -37,7 +37,7 @@ export function Timeline({ group }: { group: Group }) {
       key={discardedCount + index}
       rebalance={rebalance}
       durationMs={getDurationMs(rebalance)}
-      longestMs={longestMs}
+      longestDurationMs={longestDurationMs}
       epochLabel={group.type === 'classic' ? 'Generation' : 'Epoch'}
       waitingFor={rebalance.endMs === null ? waitingFor : null}
     />
@@ -61,7 +61,7 @@ export function Timeline({ group }: { group: Group }) {
 
 interface RebalanceEntryProps extends DurationBarProps {
   rebalance: Rebalance;
-  epochLabel: string;
+  epochLabel: 'Generation' | 'Epoch';
   /** The members that delay this rebalance now. It is null once the rebalance has ended. */
   waitingFor: RebalanceTimeline['waitingFor'];
 }
@@ -69,7 +69,7 @@ interface RebalanceEntryProps extends DurationBarProps {
 function RebalanceEntry({
   rebalance,
   durationMs,
-  longestMs,
+  longestDurationMs,
   epochLabel,
   waitingFor,
 }: RebalanceEntryProps) {
@@ -81,7 +81,7 @@ function RebalanceEntry({
   return (
     <li class={hasProblem ? 'has-problem' : undefined}>
       <div class="group-cause">
-        <strong>{cause.charAt(0).toUpperCase() + cause.slice(1)}</strong>
+        <strong>{capitalize(cause)}</strong>
         {causedBy && <MemberLink member={causedBy} />}
         {isRunning && <Badge tone="warning">running</Badge>}
         {rebalance.isInterrupted && <Badge>interrupted by the next</Badge>}
@@ -89,7 +89,7 @@ function RebalanceEntry({
       </div>
       <dl class="group-lines">
         <LabeledLine label="Duration">
-          <DurationBar durationMs={durationMs} longestMs={longestMs} />
+          <DurationBar durationMs={durationMs} longestDurationMs={longestDurationMs} />
         </LabeledLine>
         {waitingFor && (
           <LabeledLine label="Waits for">
@@ -115,11 +115,11 @@ function RebalanceEntry({
 interface DurationBarProps {
   durationMs: number;
   /** The duration that gets a bar of full width. It must not be 0. */
-  longestMs: number;
+  longestDurationMs: number;
 }
 
-function DurationBar({ durationMs, longestMs }: DurationBarProps) {
-  const widthPx = (MAX_BAR_WIDTH_PX * durationMs) / longestMs;
+function DurationBar({ durationMs, longestDurationMs }: DurationBarProps) {
+  const widthPx = (MAX_BAR_WIDTH_PX * durationMs) / longestDurationMs;
   return (
     <span class="cell">
       <i class="group-bar" style={{ width: `${widthPx}px` }} />
@@ -128,6 +128,7 @@ function DurationBar({ durationMs, longestMs }: DurationBarProps) {
   );
 }
 
+/** Names the member that delayed a rebalance, and the step that the coordinator waited for. */
 function AwaitedMember({ rebalance }: { rebalance: Rebalance }) {
   const { waitedFor, left } = rebalance;
   if (!waitedFor) return null;
@@ -169,7 +170,7 @@ function MemberLinks({ members }: { members: MemberSample }) {
   );
 }
 
-/** Links to a member's client. Members often share a client id, so it adds the member id's end. */
+/** Links to a member's client. The end of the member id distinguishes members of one client id. */
 function MemberLink({ member }: { member: MemberName }) {
   const { clientId, memberId, clientHost } = member;
   // Kafka formats hosts as Java does, with a leading slash.

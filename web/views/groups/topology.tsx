@@ -40,9 +40,9 @@ function SubtopologyCard({ subtopology }: { subtopology: Subtopology }) {
         <Badge>{changelogs.topicCount > 0 ? 'stateful' : 'stateless'}</Badge>
       </div>
       <dl class="group-lines">
-        <TopicLine label="Reads" list={reads} />
-        <TopicLine label="Repartitions" list={repartitionsTo} />
-        <TopicLine label="Changelogs" list={changelogs} />
+        <TopicLine label="Reads" topicList={reads} />
+        <TopicLine label="Repartitions" topicList={repartitionsTo} />
+        <TopicLine label="Changelogs" topicList={changelogs} />
       </dl>
     </li>
   );
@@ -51,24 +51,24 @@ function SubtopologyCard({ subtopology }: { subtopology: Subtopology }) {
 interface TopicLineProps {
   label: string;
   /** The first few topics with their partition counts, and the number of all topics. */
-  list: Subtopology['reads'];
+  topicList: Subtopology['reads'];
 }
 
-function TopicLine({ label, list }: TopicLineProps) {
-  if (list.topicCount === 0) return null;
+function TopicLine({ label, topicList }: TopicLineProps) {
+  if (topicList.topicCount === 0) return null;
   return (
     <LabeledLine label={label}>
-      {list.topics.map(({ topic, partitions }) => (
+      {topicList.topics.map(({ topic, partitions: partitionCount }) => (
         <span key={topic} class="cell">
           <TopicLink topic={topic} />
-          {partitions === null ? (
+          {partitionCount === null ? (
             <Badge tone="warning">does not exist</Badge>
           ) : (
-            <span class="muted">{plural(partitions, 'partition')}</span>
+            <span class="muted">{plural(partitionCount, 'partition')}</span>
           )}
         </span>
       ))}
-      <OmittedCount count={list.topicCount - list.topics.length} />
+      <OmittedCount count={topicList.topicCount - topicList.topics.length} />
     </LabeledLine>
   );
 }

@@ -7,7 +7,7 @@ import { reasonsIn } from '../../../src/base/incompatibility-reasons';
 import type { checkSchema } from '../../../src/tools/console/schemas';
 import type { SchemaType } from '../../../src/tools/schemas/formats/format';
 import { post, type ResponseOf } from '../../lib/api';
-import { visible } from '../../lib/format';
+import { formatNumber, visible } from '../../lib/format';
 import { TYPE_TITLES, typeOf, type Version } from '../../lib/registry';
 import { Button, Form, Notice, Select, TextField } from '../../ui';
 import { formatSchemaLines } from './text';
@@ -56,7 +56,7 @@ interface CompatibilityCheckProps {
 }
 
 /** An editor for a schema and its references, followed by the registry's verdict. */
-export function CompatibilityCheck({ baseVersion, level = '' }: CompatibilityCheckProps) {
+export function CompatibilityCheck({ baseVersion, level }: CompatibilityCheckProps) {
   const [draft, setDraft] = useState(() => createDraft(baseVersion));
   const [lastCheck, setLastCheck] = useState<CompletedCheck>();
 
@@ -65,7 +65,6 @@ export function CompatibilityCheck({ baseVersion, level = '' }: CompatibilityChe
     const response = await requestCheck(baseVersion.subject, draft);
     setLastCheck({ draft, response });
   };
-  const levelDescription = LEVEL_DESCRIPTIONS[level] ?? '';
 
   return (
     <div class="stack">
@@ -74,7 +73,7 @@ export function CompatibilityCheck({ baseVersion, level = '' }: CompatibilityChe
           label="New schema"
           rows={14}
           isRequired
-          hint={`${levelDescription} The check does not register the schema.`}
+          hint={describeCheck(level)}
           value={draft.schema}
           onInput={(schema) => setDraft({ ...draft, schema })}
         />
@@ -104,6 +103,12 @@ export function CompatibilityCheck({ baseVersion, level = '' }: CompatibilityChe
       </div>
     </div>
   );
+}
+
+function describeCheck(level: string | undefined): string {
+  const note = 'The check does not register the schema.';
+  const rule = level === undefined ? undefined : LEVEL_DESCRIPTIONS[level];
+  return rule === undefined ? note : `${rule} ${note}`;
 }
 
 function createDraft(version: Version): Draft {
@@ -175,6 +180,7 @@ function Verdict({ response }: { response: CheckResponse }) {
 }
 
 function Incompatibilities({ reasons }: { reasons: readonly string[] }) {
+  const omittedCount = reasons.length - MAX_REASONS;
   return (
     <Notice tone="warning">
       <strong>Not compatible.</strong>
@@ -182,7 +188,7 @@ function Incompatibilities({ reasons }: { reasons: readonly string[] }) {
         {reasons.slice(0, MAX_REASONS).map((reason, index) => (
           <li key={index}>{visible(reason.slice(0, MAX_REASON_LENGTH))}</li>
         ))}
-        {reasons.length > MAX_REASONS && <li>and {reasons.length - MAX_REASONS} more</li>}
+        {omittedCount > 0 && <li>and {formatNumber(omittedCount)} more</li>}
       </ul>
     </Notice>
   );

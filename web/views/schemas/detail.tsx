@@ -6,7 +6,7 @@ import { Fragment } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
 import type { topicNames } from '../../../src/tools/console/messages';
 import type { ResponseOf } from '../../lib/api';
-import { isNotFoundError, NO_POLLING, type Read, useRead } from '../../lib/hooks';
+import { isNotFoundError, isPending, NO_POLLING, type Read, useRead } from '../../lib/hooks';
 import { TYPE_TITLES, topicOf, typeOf, useRegistry, type Version } from '../../lib/registry';
 import { href, param, setParams } from '../../lib/route';
 import {
@@ -46,7 +46,9 @@ export function SubjectDetail({ subject, onClose }: SubjectDetailProps) {
   const configRead = useRegistry('config', { subject });
   const topic = useSubjectTopic(subject);
   const selectedNumber = Number(param('version')) || history?.latestNumber;
-  const versionRead = useSelectedVersion(subject, selectedNumber);
+  const versionRead = useLastLoadedVersion(subject, selectedNumber);
+  // The content needs the history too, so until that arrives the pane shows its progress or error.
+  const contentRead = history ? versionRead : { data: undefined, error: historyError };
   const level = configRead.data?.compatibilityLevel;
 
   const actions = history && (
@@ -59,7 +61,7 @@ export function SubjectDetail({ subject, onClose }: SubjectDetailProps) {
       <Select<string>
         label="Version"
         value={String(selectedNumber)}
-        options={buildVersionOptions(history.numbers, history)}
+        options={buildVersionOptions(history.versionNumbers, history)}
         onChange={(version) => setParams({ version, with: undefined })}
       />
     </>
@@ -67,7 +69,7 @@ export function SubjectDetail({ subject, onClose }: SubjectDetailProps) {
 
   return (
     <Detail label="Subject" title={<Name text={subject} />} actions={actions} onClose={onClose}>
-      <Loaded read={history ? versionRead : { data: undefined, error: historyError }}>
+      <Loaded read={contentRead}>
         {(version) =>
           history && (
             <>
@@ -91,7 +93,7 @@ export function SubjectDetail({ subject, onClose }: SubjectDetailProps) {
 
 interface VersionHistory {
   /** All version numbers. They include soft-deleted ones, because records still link to those. */
-  readonly numbers: readonly number[];
+  readonly versionNumbers: readonly number[];
   /** The newest live version, or else the newest deleted one. Undefined while that is unknown. */
   readonly latestNumber: number | undefined;
   readonly isDeleted: (versionNumber: number) => boolean;
@@ -99,16 +101,18 @@ interface VersionHistory {
 
 /** The registry does not mark deleted versions, so this reads the list with and without them. */
 function useVersionHistory(subject: string): Read<VersionHistory> {
-  const { data: numbers, error } = useRegistry('versions', { subject, deleted: true });
-  const { data: liveNumbers, error: liveError } = useRegistry('versions', { subject });
-  if (numbers === undefined) return { data: undefined, error };
+  const { data: versionNumbers, error } = useRegistry('versions', { subject, deleted: true });
+  const liveRead = useRegistry('versions', { subject });
+  if (versionNumbers === undefined) return { data: undefined, error };
 
-  const isLiveListPending = liveNumbers === undefined && liveError === undefined;
-  const latestNumber = isLiveListPending ? undefined : (liveNumbers?.at(-1) ?? numbers.at(-1));
+  const liveNumbers = liveRead.data;
+  const latestNumber = isPending(liveRead)
+    ? undefined
+    : (liveNumbers?.at(-1) ?? versionNumbers.at(-1));
   // The registry responds with 404 if the subject has no live version.
   const isDeleted = (versionNumber: number) =>
-    liveNumbers ? !liveNumbers.includes(versionNumber) : isNotFoundError(liveError);
-  return { data: { numbers, latestNumber, isDeleted }, error };
+    liveNumbers ? !liveNumbers.includes(versionNumber) : isNotFoundError(liveRead.error);
+  return { data: { versionNumbers, latestNumber, isDeleted }, error };
 }
 
 /** Returns the topic that the subject is named after, if that topic exists. */
@@ -123,25 +127,30 @@ function useVersion(subject: string, version: number | undefined): Read<Version>
   return useRegistry('version', version !== undefined && { subject, version, deleted: true });
 }
 
-/** Returns the previous version while another one loads, so that the pane keeps its focus. */
-function useSelectedVersion(subject: string, versionNumber: number | undefined): Read<Version> {
+/** Keeps the last response while another version loads, so that the pane keeps the focus. */
+function useLastLoadedVersion(subject: string, versionNumber: number | undefined): Read<Version> {
   const read = useVersion(subject, versionNumber);
   const lastSettledRead = useRef(read);
-  if (read.data || read.error) lastSettledRead.current = read;
+  if (!isPending(read)) lastSettledRead.current = read;
   return lastSettledRead.current;
 }
 
 function buildVersionOptions(
-  numbers: readonly number[],
+  versionNumbers: readonly number[],
   history: VersionHistory,
 ): Record<string, string> {
-  return Object.fromEntries(numbers.map((number) => [number, formatVersionTitle(number, history)]));
+  return Object.fromEntries(
+    versionNumbers.map((versionNumber) => [
+      versionNumber,
+      formatVersionTitle(versionNumber, history),
+    ]),
+  );
 }
 
-function formatVersionTitle(number: number, history: VersionHistory): string {
-  if (history.isDeleted(number)) return `Version ${number} (deleted)`;
-  if (number === history.latestNumber) return `Version ${number} (latest)`;
-  return `Version ${number}`;
+function formatVersionTitle(versionNumber: number, history: VersionHistory): string {
+  if (history.isDeleted(versionNumber)) return `Version ${versionNumber} (deleted)`;
+  if (versionNumber === history.latestNumber) return `Version ${versionNumber} (latest)`;
+  return `Version ${versionNumber}`;
 }
 
 interface VersionProps {
@@ -220,8 +229,11 @@ function SchemaTab({ version }: { version: Version }) {
 /** Compares a version with another one: by default its predecessor, or else its successor. */
 function ChangesTab({ version, history }: VersionProps) {
   const { subject, version: selectedNumber } = version;
-  const candidates = history.numbers.filter((number) => number !== selectedNumber);
-  const defaultNumber = candidates.findLast((number) => number < selectedNumber) ?? candidates[0];
+  const candidates = history.versionNumbers.filter(
+    (versionNumber) => versionNumber !== selectedNumber,
+  );
+  const defaultNumber =
+    candidates.findLast((versionNumber) => versionNumber < selectedNumber) ?? candidates[0];
   const requestedNumber = Number(param('with'));
   const otherNumber = requestedNumber > 0 ? requestedNumber : defaultNumber;
   const otherRead = useVersion(subject, otherNumber);
@@ -238,7 +250,7 @@ function ChangesTab({ version, history }: VersionProps) {
         label="Compare with"
         value={String(otherNumber)}
         options={buildVersionOptions(candidates, history)}
-        onChange={(number) => setParams({ with: number })}
+        onChange={(versionNumber) => setParams({ with: versionNumber })}
       />
     </span>
   );

@@ -7,6 +7,7 @@
  */
 import { invariant } from '../../../src/base/invariant';
 
+/** A line of either version. A line that both have carries the text of the new version. */
 export interface DiffLine {
   readonly kind: 'same' | 'removed' | 'added';
   readonly text: string;
@@ -23,6 +24,7 @@ interface Edit {
 
 /** The size of the trace grows with the square of the number of edits. */
 const MAX_EDITS = 2000;
+/** Marks a diagonal without a path. It is below all indexes, so any real path wins against it. */
 const UNREACHED = -1;
 
 /**
@@ -30,7 +32,10 @@ const UNREACHED = -1;
  * gives up, and reports all old lines as removed and all new lines as added.
  */
 export function diffLines(oldLines: readonly string[], newLines: readonly string[]): DiffLine[] {
-  const trace = findShortestPath(oldLines.map(stripComma), newLines.map(stripComma));
+  const trace = traceShortestPath(
+    oldLines.map(stripTrailingComma),
+    newLines.map(stripTrailingComma),
+  );
   if (trace !== undefined) return backtrack(trace, oldLines, newLines);
   return [
     ...oldLines.map((text): DiffLine => ({ kind: 'removed', text })),
@@ -39,12 +44,12 @@ export function diffLines(oldLines: readonly string[], newLines: readonly string
 }
 
 /** Appending a JSON member adds a comma to the line before it, which must not count as a change. */
-function stripComma(line: string): string {
+function stripTrailingComma(line: string): string {
   return line.endsWith(',') ? line.slice(0, -1) : line;
 }
 
 /** Allows one more edit in each round, until a path reaches the end of both texts. */
-function findShortestPath(
+function traceShortestPath(
   oldLines: readonly string[],
   newLines: readonly string[],
 ): Trace | undefined {
@@ -74,22 +79,22 @@ function backtrack(
   newLines: readonly string[],
 ): DiffLine[] {
   const reversedLines: DiffLine[] = [];
-  const oldRest = [...oldLines];
-  const newRest = [...newLines];
+  const remainingOldLines = [...oldLines];
+  const remainingNewLines = [...newLines];
 
   const takeLastLine = (kind: DiffLine['kind']) => {
-    const text = kind === 'removed' ? oldRest.pop() : newRest.pop();
+    const text = kind === 'removed' ? remainingOldLines.pop() : remainingNewLines.pop();
     invariant(text !== undefined, 'the shortest path stays within both texts');
-    if (kind === 'same') oldRest.pop();
+    if (kind === 'same') remainingOldLines.pop();
     reversedLines.push({ kind, text });
   };
 
   for (let edits = trace.length - 1; edits > 0; edits--) {
-    const edit = chooseLastEdit(trace, edits, oldRest.length - newRest.length);
-    while (oldRest.length > edit.oldIndex) takeLastLine('same');
+    const edit = chooseLastEdit(trace, edits, remainingOldLines.length - remainingNewLines.length);
+    while (remainingOldLines.length > edit.oldIndex) takeLastLine('same');
     takeLastLine(edit.kind);
   }
-  while (oldRest.length > 0) takeLastLine('same');
+  while (remainingOldLines.length > 0) takeLastLine('same');
   return reversedLines.reverse();
 }
 

@@ -143,7 +143,7 @@ function formatFooter(matchCount: number, totalCount: number): string {
 }
 
 function buildColumns(summaries: SummariesBySubject): Column<string>[] {
-  const createCell = (field: keyof Summary) => (subject: string) => {
+  const createCellRenderer = (field: keyof Summary) => (subject: string) => {
     const result = summaries.get(subject)?.result;
     if (result === undefined) return null;
     if (result instanceof Error) return <Unknown why={result.message} />;
@@ -157,15 +157,20 @@ function buildColumns(summaries: SummariesBySubject): Column<string>[] {
       minWidth: 240,
       cell: (subject) => <NameLink text={subject} to={hrefWith(buildSelectionParams(subject))} />,
     },
-    { title: 'Format', width: 120, cell: createCell('format') },
+    { title: 'Format', width: 120, cell: createCellRenderer('format') },
     {
       title: 'Compatibility',
       width: 190,
       isOptional: true,
-      cell: createCell('compatibilityLevel'),
+      cell: createCellRenderer('compatibilityLevel'),
     },
-    { title: 'Latest version', width: 116, ...optionalNumber, cell: createCell('latestVersion') },
-    { title: 'Schema id', width: 100, ...optionalNumber, cell: createCell('schemaId') },
+    {
+      title: 'Latest version',
+      width: 116,
+      ...optionalNumber,
+      cell: createCellRenderer('latestVersion'),
+    },
+    { title: 'Schema id', width: 100, ...optionalNumber, cell: createCellRenderer('schemaId') },
   ];
 }
 
@@ -176,6 +181,8 @@ function buildColumns(summaries: SummariesBySubject): Column<string>[] {
  */
 function useSummaries(subjects: readonly string[], refreshTrigger: unknown): SummariesBySubject {
   const [summaries, setSummaries] = useState<SummariesBySubject>(new Map());
+  // Each render passes a new array, so the effect depends on its contents.
+  const subjectsKey = JSON.stringify(subjects);
 
   useEffect(() => {
     const controller = new AbortController();
@@ -197,8 +204,7 @@ function useSummaries(subjects: readonly string[], refreshTrigger: unknown): Sum
       controller.abort();
       clearTimeout(timer);
     };
-    // Each render passes a new array, so the effect depends on its contents.
-  }, [JSON.stringify(subjects), refreshTrigger]);
+  }, [subjectsKey, refreshTrigger]);
 
   return summaries;
 }
@@ -208,14 +214,14 @@ function isFresh(entry: CachedSummary | undefined): boolean {
 }
 
 async function fetchSummary(subject: string, abortSignal: AbortSignal): Promise<Summary> {
-  const [latest, config] = await Promise.all([
+  const [latestVersion, config] = await Promise.all([
     getRegistry('version', { subject }, abortSignal),
     getRegistry('config', { subject }, abortSignal),
   ]);
   return {
-    format: TYPE_TITLES[typeOf(latest)],
+    format: TYPE_TITLES[typeOf(latestVersion)],
     compatibilityLevel: config.compatibilityLevel,
-    latestVersion: latest.version,
-    schemaId: latest.id,
+    latestVersion: latestVersion.version,
+    schemaId: latestVersion.id,
   };
 }

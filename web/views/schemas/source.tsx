@@ -45,7 +45,7 @@ interface SchemaDiffProps {
 export function SchemaDiff({ older, newer }: SchemaDiffProps) {
   const [isUnfolded, setUnfolded] = useState(false);
   const lines = useMemo(
-    () => diffLines(formatVersion(older), formatVersion(newer)),
+    () => diffLines(formatVersionLines(older), formatVersionLines(newer)),
     [older, newer],
   );
 
@@ -65,7 +65,7 @@ export function SchemaDiff({ older, newer }: SchemaDiffProps) {
 }
 
 /** Two versions may differ in nothing but references or metadata, so these become lines too. */
-function formatVersion({ schema, references = [], metadata }: Version): string[] {
+function formatVersionLines({ schema, references = [], metadata }: Version): string[] {
   const header = references.map(
     ({ name, subject, version }) => `// ${name} is ${subject}, version ${version}`,
   );

@@ -40,8 +40,8 @@ export function formatSchemaLines(schema: string): string[] {
 }
 
 /** Each field of a schema gets a line of its own, so that adding one changes no other line. */
-function isAlwaysExpanded({ depth, step }: JsonToken): boolean {
-  return depth === 0 || step === 'fields' || step === 'properties';
+function isAlwaysExpanded({ depth, step: memberName }: JsonToken): boolean {
+  return depth === 0 || memberName === 'fields' || memberName === 'properties';
 }
 
 function formatLine(tokens: readonly JsonToken[], depth: number): string {

@@ -15,8 +15,8 @@ type ReadersChunk = ResponseOf<typeof topicReaders>;
 /** A group that subscribes to a topic or has an offset in it. */
 export type Reader = ReadersChunk['readers'][number];
 
-/** A rate is undefined until the second response, and null if it cannot be computed. */
-export type RatePerSecond = number | null | undefined;
+/** A rate is `measuring` until the second response, and `unknown` if it cannot be computed. */
+export type RatePerSecond = number | 'measuring' | 'unknown';
 
 /** A topic in one response, with the time of its counters and the nodes that supplied them. */
 type Sample = TopicsChunk['topics'][number] & Pick<TopicsChunk, 'atMs' | 'countedBy'>;
@@ -40,11 +40,12 @@ interface TopicListRead extends Read<TopicList> {
   readonly pollIntervalMs: number;
 }
 
+/** The groups that read the topics, and how far they are behind. */
 export interface Readers {
   /** The readers of each topic by descending lag. Unknown lag counts as the largest. */
   readonly byTopic: ReadonlyMap<string, readonly Reader[]>;
   /** The most recent values of each topic's largest lag. */
-  readonly trends: ReadonlyMap<string, readonly Point[]>;
+  readonly lagTrends: ReadonlyMap<string, readonly Point[]>;
   /** False if the server could not read some groups. */
   readonly isComplete: boolean;
 }
@@ -90,6 +91,11 @@ export function getUnreadCount(reader: Reader | undefined): number | null {
   return reader?.unread?.count ?? null;
 }
 
+/** Returns a rate for sorting or plotting, where null stands for a missing value. */
+export function getRateValue(rate: RatePerSecond): number | null {
+  return typeof rate === 'number' ? rate : null;
+}
+
 /** Calls `build` once for each response, and passes it the result for the previous response. */
 function useAccumulated<Input, Result>(
   response: Input | undefined,
@@ -109,20 +115,21 @@ function buildTopicList(
 ): TopicList {
   const previousByName = new Map(previous?.topics.map((row) => [row.topic, row]));
   const topics = chunks.flatMap(({ topics: rows, atMs, countedBy }) =>
-    rows.map((row) => addRates({ ...row, atMs, countedBy }, previousByName.get(row.topic))),
+    rows.map((row) => buildTopicRow({ ...row, atMs, countedBy }, previousByName.get(row.topic))),
   );
   topics.sort((left, right) => (left.topic < right.topic ? -1 : 1));
   // Each chunk repeats the failures of the earlier ones.
   return { topics, failures: chunks.at(-1)?.failures ?? [] };
 }
 
-function addRates(sample: Sample, previous: Topic | undefined): Topic {
+function buildTopicRow(sample: Sample, previous: Topic | undefined): Topic {
   const rates = {
     messagesIn: computeRate('messagesIn', sample, previous),
     bytesIn: computeRate('bytesIn', sample, previous),
     bytesOut: computeRate('bytesOut', sample, previous),
   };
-  const trend = previous === undefined ? [] : extendTrend(previous.trend, rates.messagesIn ?? null);
+  const trend =
+    previous === undefined ? [] : extendTrend(previous.trend, getRateValue(rates.messagesIn));
   return { ...sample, rates, trend };
 }
 
@@ -132,16 +139,16 @@ function computeRate(
   previous: Sample | undefined,
 ): RatePerSecond {
   const count = readCounter(sample, counter);
-  if (count === null) return null;
-  if (previous === undefined) return undefined;
+  if (count === null) return 'unknown';
+  if (previous === undefined) return 'measuring';
 
   const elapsedSeconds = (sample.atMs - previous.atMs) / 1000;
   const hasSameNodes = sample.countedBy === previous.countedBy;
-  if (!hasSameNodes || elapsedSeconds <= 0) return null;
+  if (!hasSameNodes || elapsedSeconds <= 0) return 'unknown';
 
   const previousCount = readCounter(previous, counter);
   // A counter starts again from 0 when its node restarts, or when the topic is recreated.
-  if (previousCount === null || count < previousCount) return null;
+  if (previousCount === null || count < previousCount) return 'unknown';
   return (count - previousCount) / elapsedSeconds;
 }
 
@@ -157,12 +164,12 @@ function buildReaders(chunks: readonly ReadersChunk[], previous: Readers | undef
   readers.sort((left, right) => getSortKey(right) - getSortKey(left));
   const byTopic = Map.groupBy(readers, (reader) => reader.topic);
 
-  const trends = new Map<string, Point[]>();
+  const lagTrends = new Map<string, Point[]>();
   for (const [topic, [slowestReader]] of byTopic) {
-    const previousTrend = previous?.trends.get(topic) ?? [];
-    trends.set(topic, extendTrend(previousTrend, getUnreadCount(slowestReader)));
+    const previousTrend = previous?.lagTrends.get(topic) ?? [];
+    lagTrends.set(topic, extendTrend(previousTrend, getUnreadCount(slowestReader)));
   }
-  return { byTopic, trends, isComplete: chunks.every((chunk) => chunk.isComplete) };
+  return { byTopic, lagTrends, isComplete: chunks.every((chunk) => chunk.isComplete) };
 }
 
 function extendTrend(trend: readonly Point[], value: number | null): Point[] {

@@ -133,7 +133,7 @@ function ActionForm({ topic, description, readers, onDeleted }: ActionFormProps)
         <EmptyTopicForm
           topic={topic}
           summary={summary}
-          partitions={partitions}
+          countsByPartition={partitions}
           onClose={closeForm}
         />
       )}
@@ -202,7 +202,11 @@ function SubjectLinks({ topic, subjects }: SubjectLinksProps) {
   );
 }
 
-function TopicTabs({ topic, description, readersRead }: TopicProps & GroupsTabProps) {
+interface TopicTabsProps extends TopicProps {
+  readersRead: Read<Readers>;
+}
+
+function TopicTabs({ topic, description, readersRead }: TopicTabsProps) {
   const tab = TABS.find((name) => name === param('tab')) ?? 'partitions';
   return (
     <>
@@ -288,6 +292,7 @@ function buildPartitionColumns(topic: string): Column<Partition>[] {
   ];
 }
 
+/** Kafka reports the leader of an offline partition as -1. */
 function hasLeader({ leader }: Partition): boolean {
   return leader >= 0;
 }

@@ -10,12 +10,12 @@ import { useRead } from '../../lib/hooks';
 import { info } from '../../lib/info';
 import { announce, Detail, Form, ottlaCommand, TextField } from '../../ui';
 import type { Readers, Topic } from './data';
-import type { Counts } from './stats';
+import type { MessageCounts } from './stats';
 
 /** Matches `name=value`, with optional spaces around the equals sign. */
 const SETTING_LINE = /^(?<name>.+?)\s*=\s*(?<value>.*)$/;
 const EQUALS_WITH_SPACES = /\s*=\s*/;
-const UNKNOWN_COUNTS: Counts = { messages: null, offsets: null };
+const UNKNOWN_COUNTS: MessageCounts = { messages: null, offsets: null };
 
 /** A new topic as the user typed it. An empty count leaves the choice to the broker. */
 interface TopicDraft {
@@ -108,10 +108,12 @@ async function createTopic({
   });
 }
 
-function parseSetting(line: string) {
-  const fields = SETTING_LINE.exec(line)?.groups;
-  if (fields === undefined) throw new Error(`Write the setting "${line}" as name=value.`);
-  return { name: fields.name, value: fields.value };
+function parseSetting(line: string): { name: string; value: string } {
+  const { name, value } = SETTING_LINE.exec(line)?.groups ?? {};
+  if (name === undefined || value === undefined) {
+    throw new Error(`Write the setting "${line}" as name=value.`);
+  }
+  return { name, value };
 }
 
 function buildCreateCommand(draft: TopicDraft): string | undefined {
@@ -165,22 +167,27 @@ export function AddPartitionsForm({ topic, currentCount, onClose }: AddPartition
 
 interface EmptyTopicFormProps {
   topic: string;
-  summary: Counts & Pick<Topic, 'partitions'>;
-  /** The counts by partition number. The list of a very large topic is truncated. */
-  partitions: readonly Counts[];
+  summary: MessageCounts & Pick<Topic, 'partitions'>;
+  /** The server truncates this list for a very large topic. */
+  countsByPartition: readonly MessageCounts[];
   /** Runs when the user cancels, and after success. */
   onClose: () => void;
 }
 
 /** Deletes all messages of a topic, or of one of its partitions. */
-export function EmptyTopicForm({ topic, summary, partitions, onClose }: EmptyTopicFormProps) {
+export function EmptyTopicForm({
+  topic,
+  summary,
+  countsByPartition,
+  onClose,
+}: EmptyTopicFormProps) {
   const [partition, setPartition] = useState('');
   const needsPolicyChange = useNeedsPolicyChange(topic);
 
   const isWholeTopic = partition === '';
   const targetName = isWholeTopic ? `the topic ${topic}` : `partition ${partition} of ${topic}`;
-  const targetExists = Number(partition) < summary.partitions;
-  const counts = isWholeTopic ? summary : (partitions[Number(partition)] ?? UNKNOWN_COUNTS);
+  const targetExists = isWholeTopic || Number(partition) < summary.partitions;
+  const counts = isWholeTopic ? summary : (countsByPartition[Number(partition)] ?? UNKNOWN_COUNTS);
   const commandArgs = ['topics', 'empty', topic];
   if (!isWholeTopic) commandArgs.push('--partition', partition);
 
@@ -233,13 +240,13 @@ export function EmptyTopicForm({ topic, summary, partitions, onClose }: EmptyTop
 function useNeedsPolicyChange(topic: string): boolean {
   const path = info().isInBroker ? undefined : '/topics/settings';
   const { data: settings } = useRead<ResponseOf<typeof topicSettings>>(path, { topic });
-  const policy = settings?.find(({ name }) => name === 'cleanup.policy')?.value ?? 'delete';
-  return !policy.includes('delete');
+  const policy = settings?.find(({ name }) => name === 'cleanup.policy')?.value;
+  return typeof policy === 'string' && !policy.includes('delete');
 }
 
 interface DeleteTopicFormProps {
   topic: string;
-  summary: Counts & Pick<Topic, 'partitions' | 'bytes'>;
+  summary: MessageCounts & Pick<Topic, 'partitions' | 'bytes'>;
   /** The groups that read the topic. Undefined until they have loaded. */
   readers: Readers | undefined;
   onCancel: () => void;
@@ -287,7 +294,7 @@ export function DeleteTopicForm({
   );
 }
 
-function formatMessageCount({ messages, offsets }: Counts): string {
+function formatMessageCount({ messages, offsets }: MessageCounts): string {
   if (messages === 0) return 'no messages';
   if (messages !== null) return plural(messages, 'message');
   if (offsets !== null) return `up to ${plural(offsets, 'message')}`;

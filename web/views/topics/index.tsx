@@ -1,10 +1,11 @@
 /** The Topics view: the list, and beside it one topic or the form for a new one. */
 import './topics.css';
 import { useMemo } from 'preact/hooks';
-import { formatBytes, formatNumber, plural } from '../../lib/format';
+import { sum } from '../../../src/base/sum';
+import { formatBytes, formatNumber, plural, visible } from '../../lib/format';
 import { isNetworkError, type Read } from '../../lib/hooks';
 import { info } from '../../lib/info';
-import { hrefWith, type Params, param, setParams } from '../../lib/route';
+import { hrefWith, isFlagSet, type Params, param, setParams } from '../../lib/route';
 import {
   Amount,
   Badge,
@@ -28,6 +29,7 @@ import {
   Unknown,
 } from '../../ui';
 import {
+  getRateValue,
   getUnreadCount,
   type Reader,
   type Readers,
@@ -43,7 +45,7 @@ interface TopicFilter {
   readonly search: string;
   readonly showsInternal: boolean;
   /** Shows only unhealthy topics, including internal ones regardless of `showsInternal`. */
-  readonly onlyProblems: boolean;
+  readonly showsOnlyProblems: boolean;
 }
 
 /** The page. It keeps the filter, the order and the selected topic in the URL. */
@@ -53,13 +55,13 @@ export default function Topics() {
   const topics = topicsRead.data?.topics ?? [];
 
   const filter = readFilterFromUrl();
-  const { search, showsInternal, onlyProblems } = filter;
-  const listedTopics = topics.filter(({ isInternal }) => showsInternal || !isInternal);
+  const { search, showsInternal, showsOnlyProblems } = filter;
+  const unhiddenTopics = topics.filter(({ isInternal }) => showsInternal || !isInternal);
   const unhealthyTopics = topics.filter(isUnhealthy);
   const rows = useMemo(
-    () => searchTopics(onlyProblems ? unhealthyTopics : listedTopics, search),
+    () => searchTopics(showsOnlyProblems ? unhealthyTopics : unhiddenTopics, search),
     // The table may be sorted by lag, so new readers must give it a new array to sort.
-    [topicsRead.data, readersRead.data, search, showsInternal, onlyProblems],
+    [topicsRead.data, readersRead.data, search, showsInternal, showsOnlyProblems],
   );
 
   return (
@@ -76,10 +78,10 @@ export default function Topics() {
           <>
             {failures.map(({ nodeId, error }) => (
               <Notice key={nodeId} tone="warning">
-                <strong>Statistics from node {nodeId} are missing.</strong> {error}
+                <strong>Statistics from node {nodeId} are missing.</strong> {visible(error)}
               </Notice>
             ))}
-            {listedTopics.length === 0 && !onlyProblems ? (
+            {unhiddenTopics.length === 0 && !showsOnlyProblems ? (
               <NoTopics />
             ) : (
               <Table
@@ -90,7 +92,7 @@ export default function Topics() {
                 selected={param('topic')}
                 onOpen={(row) => selectTopic(row.topic)}
                 sortParam="sort"
-                empty={`None of the ${plural(listedTopics.length, 'topic')} matches the search.`}
+                empty={`None of the ${plural(unhiddenTopics.length, 'topic')} matches the search.`}
               />
             )}
           </>
@@ -103,8 +105,8 @@ export default function Topics() {
 function readFilterFromUrl(): TopicFilter {
   return {
     search: param('search') ?? '',
-    showsInternal: param('internal') === 'true',
-    onlyProblems: param('withProblems') === 'true',
+    showsInternal: isFlagSet('internal'),
+    showsOnlyProblems: isFlagSet('withProblems'),
   };
 }
 
@@ -165,10 +167,10 @@ function Toolbar({ filter, problemCount, firstMatch }: ToolbarProps) {
         value={filter.showsInternal}
         onChange={(internal) => setParams({ internal })}
       />
-      {(problemCount > 0 || filter.onlyProblems) && (
+      {(problemCount > 0 || filter.showsOnlyProblems) && (
         <Checkbox
           label={`Only with problems (${formatNumber(problemCount)})`}
-          value={filter.onlyProblems}
+          value={filter.showsOnlyProblems}
           onChange={(withProblems) => setParams({ withProblems })}
         />
       )}
@@ -189,7 +191,7 @@ interface FooterProps {
 
 function Footer({ rows, readersRead }: FooterProps) {
   const { data: readers, error } = readersRead;
-  const partitionCount = rows.reduce((sum, row) => sum + row.partitions, 0);
+  const partitionCount = sum(rows.map((row) => row.partitions));
   return (
     <>
       <span>{plural(rows.length, 'topic')}</span>
@@ -213,10 +215,10 @@ function NoTopics() {
   );
 }
 
-const OPTIONAL_NUMBER = { isNumber: true, isOptional: true };
+const OPTIONAL_NUMBER_COLUMN = { isNumber: true, isOptional: true };
 
 function buildColumns(topics: readonly Topic[], readers: Readers | undefined): Column<Topic>[] {
-  // Only ottla's brokers count traffic. All topics of a response agree in this.
+  // Only ottla's brokers count traffic. With others, `countedBy` is null for every topic.
   const hasTraffic = topics[0]?.countedBy !== null;
   const columns: Column<Topic>[] = [
     {
@@ -234,7 +236,7 @@ function buildColumns(topics: readonly Topic[], readers: Readers | undefined): C
       sortBy: ({ messages, offsets }) => messages ?? offsets,
     },
     {
-      ...OPTIONAL_NUMBER,
+      ...OPTIONAL_NUMBER_COLUMN,
       title: 'Unread',
       hint: 'The unread records of the group that is furthest behind',
       width: 170,
@@ -242,7 +244,7 @@ function buildColumns(topics: readonly Topic[], readers: Readers | undefined): C
       sortBy: ({ topic }) => getUnreadCount(findSlowestReader(readers, topic)),
     },
     {
-      ...OPTIONAL_NUMBER,
+      ...OPTIONAL_NUMBER_COLUMN,
       title: 'Rate',
       hint: hasTraffic ? 'New messages per second' : 'New offsets per second',
       width: 136,
@@ -252,10 +254,10 @@ function buildColumns(topics: readonly Topic[], readers: Readers | undefined): C
           <Rate value={rates.messagesIn} />
         </span>
       ),
-      sortBy: ({ rates }) => rates.messagesIn ?? null,
+      sortBy: ({ rates }) => getRateValue(rates.messagesIn),
     },
     {
-      ...OPTIONAL_NUMBER,
+      ...OPTIONAL_NUMBER_COLUMN,
       title: 'Size',
       hint: 'Excludes the replicas on followers',
       width: 96,
@@ -263,14 +265,14 @@ function buildColumns(topics: readonly Topic[], readers: Readers | undefined): C
       sortBy: ({ bytes }) => bytes,
     },
     {
-      ...OPTIONAL_NUMBER,
+      ...OPTIONAL_NUMBER_COLUMN,
       title: 'Partitions',
       width: 96,
       cell: ({ partitions }) => <Num value={partitions} />,
       sortBy: ({ partitions }) => partitions,
     },
     {
-      ...OPTIONAL_NUMBER,
+      ...OPTIONAL_NUMBER_COLUMN,
       title: 'Replicas',
       width: 88,
       cell: ({ replicas }) => <Num value={replicas} />,
@@ -288,11 +290,11 @@ function buildColumns(topics: readonly Topic[], readers: Readers | undefined): C
 
 function buildByteRateColumn(title: string, counter: 'bytesIn' | 'bytesOut'): Column<Topic> {
   return {
-    ...OPTIONAL_NUMBER,
+    ...OPTIONAL_NUMBER_COLUMN,
     title,
     width: 110,
     cell: ({ rates }) => <Rate value={rates[counter]} format={formatBytes} />,
-    sortBy: ({ rates }) => rates[counter] ?? null,
+    sortBy: ({ rates }) => getRateValue(rates[counter]),
   };
 }
 
@@ -316,7 +318,7 @@ function UnreadCell({ topic, readers }: UnreadCellProps) {
   if (slowestReader === undefined) return readers.isComplete ? <None /> : <Unknown />;
   return (
     <span class="cell">
-      <Sparkline points={readers.trends.get(topic)} />
+      <Sparkline points={readers.lagTrends.get(topic)} />
       <Amount value={slowestReader.unread} />
     </span>
   );

@@ -139,11 +139,12 @@ function Documentation({ setting }: { setting: Setting }) {
 function SettingForm({ topic, setting }: SettingProps) {
   const { name } = setting;
   const [text, setText] = useState(setting.value ?? '');
-  const [isReset, setReset] = useState(false);
+  const [shouldReset, setShouldReset] = useState(false);
 
-  const newValue = isReset ? null : text;
+  // Null removes the topic's override.
+  const newValue = shouldReset ? null : text;
   const warning = describeDataLoss(setting, newValue);
-  const commandArgs = isReset
+  const commandArgs = shouldReset
     ? ['configs', 'delete', 'topic', topic, name]
     : ['configs', 'set', 'topic', topic, `${name}=${text}`];
 
@@ -163,11 +164,15 @@ function SettingForm({ topic, setting }: SettingProps) {
       isDestructive={warning !== undefined}
       command={ottlaCommand(commandArgs)}
     >
-      {!isReset && (
+      {!shouldReset && (
         <TextField label="Value" value={text} onInput={setText} hint={humanizeValue(name, text)} />
       )}
       {isOverride(setting) && (
-        <Checkbox label="Reset to the broker's value" value={isReset} onChange={setReset} />
+        <Checkbox
+          label="Reset to the broker's value"
+          value={shouldReset}
+          onChange={setShouldReset}
+        />
       )}
     </Form>
   );
@@ -181,14 +186,16 @@ function isOverride({ source }: Setting): boolean {
 function humanizeValue(name: string, value: string | null): string | undefined {
   const isDuration = name.endsWith('.ms');
   if (!isDuration && !name.endsWith('.bytes')) return undefined;
-  if (value === MAX_INT64 || (value === '-1' && name.startsWith('retention.'))) return 'no limit';
+
+  const isUnlimitedRetention = name.startsWith('retention.') && value === '-1';
+  if (isUnlimitedRetention || value === MAX_INT64) return 'no limit';
 
   const amount = Number(value);
   if (Number.isNaN(amount) || amount < MIN_VALUE_TO_HUMANIZE) return undefined;
   return isDuration ? formatDuration(amount) : formatBytes(amount);
 }
 
-/** Returns a warning if the change can delete messages. Null stands for the broker's value. */
+/** Warns if the change can delete messages. A `newValue` of null restores the broker's value. */
 function describeDataLoss({ name, value }: Setting, newValue: string | null): string | undefined {
   if (!CLEANUP_SETTINGS.includes(name)) return undefined;
   if (newValue === null) return "The broker's value may delete messages that the topic keeps now.";

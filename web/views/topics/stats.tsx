@@ -8,10 +8,10 @@ const OFFSETS_HINT =
   'of compaction have offsets too.';
 
 /** The size of a topic or partition. A count is null if it is unknown. */
-export type Counts = Pick<Topic, 'messages' | 'offsets'>;
+export type MessageCounts = Pick<Topic, 'messages' | 'offsets'>;
 
 /** The number of messages or, if the server has not counted them, the number of offsets. */
-export function MessageCount({ messages, offsets }: Counts) {
+export function MessageCount({ messages, offsets }: MessageCounts) {
   if (messages !== null || offsets === null) return <Num value={messages} />;
   return (
     <span title={OFFSETS_HINT}>
@@ -29,8 +29,8 @@ interface RateProps {
 
 /** A rate per second, or a placeholder while it is unknown or still being measured. */
 export function Rate({ value, format = formatRounded }: RateProps) {
-  if (value === null) return <Unknown />;
-  if (value === undefined) {
+  if (value === 'unknown') return <Unknown />;
+  if (value === 'measuring') {
     return (
       <span class="muted" title="A rate needs two measurements.">
         …
