@@ -32,7 +32,7 @@ interface ChangeArgs extends ResourceArgs {
 
 type Resource = Pick<Acl, 'resourceType' | 'name' | 'patternType'>;
 
-/** A filter matches any value of a field that is undefined. */
+/** Replaces a list of hosts or operations. It yields one filter, whose unset field matches all. */
 const MATCH_ANY = [undefined];
 /** Matches the type in `User:alice`, but not the colon in a certificate's name such as `CN=a:b`. */
 const PRINCIPAL_TYPE = /^\w+:/;
@@ -52,8 +52,9 @@ const list: AdminCommand<ResourceArgs & { user?: string }> = {
     const principal = args.user === undefined ? undefined : toPrincipal(args.user);
     const filters = parseResourceFilters(args).map((resource): AclFilter => {
       // `match` also finds the prefixed and wildcard ACLs that apply to a name.
-      if (resource.patternType === 'literal')
+      if (resource.patternType === 'literal') {
         return { ...resource, principal, patternType: 'match' };
+      }
       return { ...resource, principal };
     });
     const acls = await client.retry(() => listAcls(client, filters));
@@ -79,8 +80,9 @@ const defineAddCommand = (permission: Acl['permission']): AdminCommand<ChangeArg
     const acls: Acl[] = [];
     for (const resource of resources) {
       for (const operation of parseOperations(names, resource.resourceType)) {
-        for (const host of hosts)
+        for (const host of hosts) {
           acls.push({ ...resource, principal, host, operation, permission });
+        }
       }
     }
     await client.retry(() => createAcls(client, acls));

@@ -6,7 +6,10 @@ import type { ClusterClient } from '../../tools/admin/cluster-client';
 import type { Position } from '../../tools/admin/partitions';
 import { ExitError, USAGE } from '../shared/output';
 
-/** A command that talks to a cluster. `Args` has its arguments and options as they were typed. */
+/**
+ * A command that talks to a cluster. `Args` has its arguments and options as the user typed them.
+ * With the default `never`, the type accepts any command.
+ */
 export interface AdminCommand<Args = never> {
   /** In the syntax of yargs: `describe <topic>`. */
   readonly usage: string;
@@ -35,6 +38,7 @@ export const POSITIONS =
   'earliest, latest, an offset (42), a shift (-10), a time (2026-01-31T12:00Z) or an age (15m)';
 
 const CONTROL_CHARACTER = /\p{Cc}/gu;
+const ISO_DATE_PREFIX = /^\d{4}-\d\d-\d\d/;
 
 /** Defines an option with one value. */
 export const string = (describe: string): Options => ({ type: 'string', nargs: 1, describe });
@@ -84,10 +88,19 @@ export function parsePosition(option: string, text: string): Position {
   if (/^\d+$/.test(text)) return { kind: 'offset', value: Number(text) };
   if (/^[+-]\d+$/.test(text)) return { kind: 'relative', value: Number(text) };
 
-  const isDate = /^\d{4}-\d\d-\d\d/.test(text);
-  const timeMs = isDate ? Date.parse(text) : Date.now() - (parseDurationMs(text) ?? Number.NaN);
-  if (Number.isNaN(timeMs)) {
+  const timestampMs = parseTimeOrAge(text);
+  if (timestampMs === undefined) {
     throw new ExitError(USAGE, `ottla: ${option} needs ${POSITIONS}, not '${text}'.`);
   }
-  return { kind: 'timestampMs', value: Math.max(0, timeMs) };
+  // Negative timestamps have other meanings in ListOffsets.
+  return { kind: 'timestampMs', value: Math.max(0, timestampMs) };
+}
+
+function parseTimeOrAge(text: string): number | undefined {
+  if (ISO_DATE_PREFIX.test(text)) {
+    const timestampMs = Date.parse(text);
+    return Number.isNaN(timestampMs) ? undefined : timestampMs;
+  }
+  const ageMs = parseDurationMs(text);
+  return ageMs === undefined ? undefined : Date.now() - ageMs;
 }

@@ -7,7 +7,7 @@ import type { Properties } from '../../settings/settings';
 import type * as StandaloneConsole from '../../tools/endpoints/standalone-console';
 import { bootstrapServersOf, type CommonArgs, clientOf, clientProperties } from '../shared/connect';
 import { onStop } from '../shared/signals';
-import { parseInteger } from '../shared/values';
+import { parsePort } from '../shared/values';
 import { type AdminCommand, defineFlag, defineList, string } from './command';
 
 interface ConsoleArgs extends CommonArgs {
@@ -18,7 +18,6 @@ interface ConsoleArgs extends CommonArgs {
   registryUrl?: string;
 }
 
-const MAX_PORT = 65_535;
 /** With this port, the operating system picks a free one. */
 const ANY_PORT = '0';
 
@@ -34,7 +33,8 @@ export const CONSOLE: AdminCommand<ConsoleArgs> = {
   },
   async run(args, { client, print }) {
     const properties = toConsoleProperties(args);
-    // A wrong address or password is easier to understand here than in the browser.
+    // This request only tests the connection, because a wrong address or password is easier to
+    // understand here than in the browser.
     await client.metadata([]);
     await prepareZstd();
 
@@ -64,7 +64,7 @@ export const CONSOLE: AdminCommand<ConsoleArgs> = {
 function toConsoleProperties(args: ConsoleArgs): Properties {
   const { httpPort = ANY_PORT, httpHost, allowHost = [], readOnly, registryUrl = '' } = args;
   const properties = new Map([
-    [HTTP_PORT, String(parseInteger('--http-port', httpPort, MAX_PORT))],
+    [HTTP_PORT, String(parsePort('--http-port', httpPort))],
     ['ottla.http.allowed.hosts', allowHost.join(',')],
     ['ottla.console.read.only', String(readOnly === true)],
     [REGISTRY_URL, registryUrl],

@@ -14,8 +14,8 @@ import {
   typesAtPath,
   type ValueType,
 } from '../../base/value-types';
-import type { BatchRecord } from '../../protocol/records/record';
 import { type Filter, Matcher } from '../../tools/admin/browse/filter';
+import type { SearchableRecord } from '../../tools/admin/browse/formats/format';
 import {
   type Content,
   type FormatName,
@@ -23,6 +23,7 @@ import {
   type RecordPart,
   TopicFormats,
 } from '../../tools/admin/browse/formats/formats';
+import { partitionName } from '../../tools/admin/cluster-client';
 import { isText } from '../../tools/admin/message-json';
 import type { Message } from '../../tools/admin/messages';
 import { PARTS, type Part } from '../../tools/schemas/frame';
@@ -52,11 +53,11 @@ const NON_FINITE_NUMBERS = ['NaN', 'Infinity', '-Infinity'];
 
 /** Selects the messages to print, batch by batch, and remembers what may have hidden a match. */
 export class MessageSelector {
-  /** Without a registry, this is the reason to give for data with a schema id. */
-  readonly #codec: RecordCodec | string;
-  readonly #conditions: Condition[];
+  /** The registry's codec, or else the reason why data with a schema id cannot be decoded. */
+  readonly #codecOrReason: RecordCodec | string;
+  readonly #conditions: readonly Condition[];
   /** The first problem with decoding a key, and the first with a value. */
-  readonly #problems = new Map<Part, string>();
+  readonly #decodingProblems = new Map<Part, string>();
   /** Whether some keys are plain text. Those that fail to decode then probably have no schema. */
   #hasTextKeys = false;
   /** For each condition that no message's schema has allowed so far, the reason. */
@@ -69,7 +70,8 @@ export class MessageSelector {
     private readonly args: FilterArgs,
     private readonly clock: StepClock,
   ) {
-    this.#codec = findRegistry(args)?.codec ?? `It seems to have a schema id. ${REGISTRY_HINT}`;
+    this.#codecOrReason =
+      findRegistry(args)?.codec ?? `It seems to have a schema id. ${REGISTRY_HINT}`;
     try {
       this.#conditions = (args.where ?? []).map(parseCondition);
     } catch (error) {
@@ -86,7 +88,7 @@ export class MessageSelector {
     // `--encoding` prints the raw bytes, so only a filter needs them decoded.
     if (encoding !== undefined && !isFiltering) return messages;
 
-    const decodedMessages = await decodeWithSchemas(this.clock, this.#codec, messages);
+    const decodedMessages = await decodeWithSchemas(this.clock, this.#codecOrReason, messages);
     for (const message of decodedMessages) this.#recordProblems(message);
     if (!isFiltering) return decodedMessages;
 
@@ -99,11 +101,11 @@ export class MessageSelector {
   /** Throws an ExitError if the search may have missed a message. Call it after the last batch. */
   checkComplete(): void {
     const isSearched = (part: Part) => this.#conditions.some(({ field }) => field.source === part);
-    if (this.#problems.has('value') && (isSearched('value') || this.args.search)) {
+    if (this.#decodingProblems.has('value') && (isSearched('value') || this.args.search)) {
       throw new ExitError(FAILED, 'ottla: the search could not decode all values.');
     }
-    if (this.#problems.has('key') && isSearched('key') && !this.#hasTextKeys) {
-      throw new ExitError(FAILED, `ottla: ${this.#problems.get('key')}`);
+    if (this.#decodingProblems.has('key') && isSearched('key') && !this.#hasTextKeys) {
+      throw new ExitError(FAILED, `ottla: ${this.#decodingProblems.get('key')}`);
     }
 
     const [impossibleCondition] = this.#mismatches.keys();
@@ -117,7 +119,7 @@ export class MessageSelector {
 
   #matches(message: DecodedMessage, filter: Filter): boolean {
     const formats = new DecodedFormats(this.args.topic, message);
-    return new Matcher(filter, message.partition, formats).matches(toRecord(message));
+    return new Matcher(filter, message.partition, formats).evaluate(toRecord(message));
   }
 
   #recordMismatches(message: DecodedMessage): void {
@@ -161,11 +163,11 @@ export class MessageSelector {
     this.#hasTextKeys ||= key !== null && decoded?.key === undefined && isText(key);
     for (const part of PARTS) {
       const reason = problemIn(message, part);
-      if (reason === undefined || this.#problems.has(part)) continue;
+      if (reason === undefined || this.#decodingProblems.has(part)) continue;
+      const name = partitionName({ topic: this.args.topic, partition });
       const problem =
-        `the ${part} at offset ${offset} of ${this.args.topic}-${partition} ` +
-        `cannot be decoded. ${formatCell(reason)}`;
-      this.#problems.set(part, problem);
+        `the ${part} at offset ${offset} of ${name} ` + `cannot be decoded. ${formatCell(reason)}`;
+      this.#decodingProblems.set(part, problem);
       // Many binary keys start with a zero byte like a schema id, so they get no warning.
       if (part === 'value') printError(`ottla: ${problem}`);
     }
@@ -221,21 +223,19 @@ class DecodedFormats extends TopicFormats {
   override findFormat(
     part: RecordPart,
     bytes: Buffer,
-    record: BatchRecord,
+    record: SearchableRecord,
   ): FormatName | undefined {
     const isDecoded = isKeyOrValue(part.source) && jsonIn(this.message, part.source) !== undefined;
     return isDecoded ? 'schema' : super.findFormat(part, bytes, record);
   }
 
-  override read(part: RecordPart, bytes: Buffer, record: BatchRecord): Content {
+  override read(part: RecordPart, bytes: Buffer, record: SearchableRecord): Content {
     const result = isKeyOrValue(part.source) ? this.message.decoded?.[part.source] : undefined;
     if (result === undefined || 'problem' in result) return super.read(part, bytes, record);
     return { encoding: 'json', text: result.json, type: result.type, isDecoded: true };
   }
 }
 
-/** Adapts a message to `Matcher`, which reads only these members of a record. */
-function toRecord({ key, value, offset, timestamp, headers }: DecodedMessage): BatchRecord {
-  const eachHeader: BatchRecord['eachHeader'] = () => headers;
-  return { key, value, offset, exactTimestamp: BigInt(timestamp), eachHeader } as BatchRecord;
+function toRecord({ key, value, offset, timestamp, headers }: DecodedMessage): SearchableRecord {
+  return { key, value, offset, exactTimestamp: BigInt(timestamp), eachHeader: () => headers };
 }

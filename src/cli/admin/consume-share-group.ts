@@ -44,6 +44,7 @@ export async function consumeShareGroup(
       const messagesLeft = maxMessages - printedCount;
       const limit = Math.min(messagesLeft, MESSAGES_PER_FETCH);
       const deliveries = await client.retry(async () => (isStopped ? [] : consumer.fetch(limit)));
+      // A broker may exceed the limit, to deliver a whole batch.
       const messages = deliveries.slice(0, messagesLeft);
       if (messages.length > 0) {
         await print(messages);
@@ -58,7 +59,7 @@ export async function consumeShareGroup(
   } finally {
     await leaveGroup(consumer);
   }
-  if (printedCount === 0 && !isStopped) explainEmptyQueue(group, topic);
+  if (printedCount === 0 && !isStopped) printEmptyQueueHint(group, topic);
 }
 
 /** Throws an ExitError for options that apply only to a consumer without a share group. */
@@ -117,7 +118,7 @@ async function countDrainedPartitions(
   return [...offsets.values()].filter((entry) => entry.topic === topic && entry.lag === 0).length;
 }
 
-function explainEmptyQueue(group: string, topic: string): void {
+function printEmptyQueueHint(group: string, topic: string): void {
   const command = formatResetCommand(group, topic, 'earliest');
   printError(
     `ottla: the share group ${group} has no messages now. Add --follow to wait for new ones.\n` +

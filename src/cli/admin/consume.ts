@@ -2,6 +2,7 @@
 
 import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { NO_BYTES } from '../../protocol/schema';
+import { partitionName } from '../../tools/admin/cluster-client';
 import { consume } from '../../tools/admin/consumer';
 import { headersByName } from '../../tools/admin/message-json';
 import type { Part } from '../../tools/schemas/frame';
@@ -99,8 +100,10 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
       from,
       follows,
       isReadCommitted: !args.uncommitted,
-      lostPosition: (index, offset) =>
-        printError(`ottla: ${topic}-${index} has no offset ${offset}: reading from its start.`),
+      lostPosition: (lostPartition, offset) => {
+        const name = partitionName({ topic, partition: lostPartition });
+        printError(`ottla: ${name} has no offset ${offset}: reading from its start.`);
+      },
     });
     for await (const batch of batches) {
       const messages = await selector.select(batch);
@@ -142,8 +145,8 @@ function formatJson(message: ConsumedMessage, { topic, encoding }: ConsumeArgs):
   const { partition, offset, timestamp, headers, deliveryCount } = message;
   const formatPart = (part: Part) =>
     findDecodedJson(message, part, encoding) ?? JSON.stringify(toText(message[part], encoding));
-  const location = formatMembers({ topic, partition, offset, timestamp });
-  const details = formatMembers({
+  const location = formatJsonMembers({ topic, partition, offset, timestamp });
+  const details = formatJsonMembers({
     headers: headersByName(headers, (bytes) => toText(bytes, encoding)),
     deliveryCount,
     // Without these, `produce` would mistake base64 or decoded fields for the raw payload.
@@ -154,8 +157,8 @@ function formatJson(message: ConsumedMessage, { topic, encoding }: ConsumeArgs):
 }
 
 /** Returns the JSON of an object without its braces. */
-function formatMembers(object: object): string {
-  return JSON.stringify(object).slice(1, -1);
+function formatJsonMembers(members: Record<string, unknown>): string {
+  return JSON.stringify(members).slice(1, -1);
 }
 
 /** An explicit encoding asks for the raw bytes, even if a filter has decoded them. */

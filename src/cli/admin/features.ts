@@ -10,7 +10,7 @@ import { type AdminCommand, table } from './command';
 /** A level is an int16 in the protocol. */
 const MAX_LEVEL = 2 ** 15 - 1;
 
-const list: AdminCommand<object> = {
+const list: AdminCommand<unknown> = {
   usage: 'list',
   describe: 'list the features and their levels; 0 means disabled',
   async run(_args, { client, print }) {
@@ -33,7 +33,7 @@ const upgrade: AdminCommand<{ levels: string[] }> = {
     const results = await client.retry(() => updateFeatures(client, levels));
     for (const result of results) checked(result, `feature ${result.feature}`);
 
-    // ottla accepts some levels below the current one, but keeps the current one. Report that one.
+    // ottla accepts some requests for a lower level without applying them, so the old level stays.
     for (const { feature, level: oldLevel } of oldFeatures) {
       const requestedLevel = levels.get(feature);
       if (requestedLevel !== undefined) levels.set(feature, Math.max(requestedLevel, oldLevel));

@@ -2,7 +2,7 @@
  * `ottla groups`: lists, describes, explains and deletes consumer, share and streams groups, and
  * resets their offsets.
  */
-import type { TopicPartition } from '../../base/ids';
+import type { Offset, TopicPartition } from '../../base/ids';
 import { type ClusterClient, NotFoundError, partitionName } from '../../tools/admin/cluster-client';
 import { currentOffsets, setOffsets, topicsToReset } from '../../tools/admin/group-offsets';
 import { progressOf } from '../../tools/admin/group-progress';
@@ -42,9 +42,10 @@ import {
   timeOf,
 } from './command';
 
+/** A partition in the output of `describe`. A field is null if its value is absent or unknown. */
 interface PartitionRow extends TopicPartition {
-  readonly committed: number | null;
-  readonly end: number | null;
+  readonly committed: Offset | null;
+  readonly end: Offset | null;
   readonly lag: number | null;
   readonly unread: Count | null;
   /** The client of the member that the partition is assigned to. */
@@ -52,12 +53,12 @@ interface PartitionRow extends TopicPartition {
 }
 
 /** How often `explain --follow` polls the group. */
-const POLL_MS = 250;
+const POLL_INTERVAL_MS = 250;
 const NO_LAST_REBALANCE =
   'The coordinator does not report the last rebalance. Apache Kafka only logs it: search the log ' +
   'of the brokers for the group id.\nWith --follow, you see who joins and leaves.';
 
-const list: AdminCommand<object> = {
+const list: AdminCommand<unknown> = {
   usage: 'list',
   describe: 'list the groups',
   async run(_args, { client, print }) {
@@ -103,9 +104,10 @@ const explain: AdminCommand<{ group: string; follow?: boolean }> = {
     const { cause, parts } = explanation;
     // The parts of an explanation are plain text, or objects that name what it refers to.
     const names = parts.filter((part) => typeof part !== 'string');
-    // Details need a coordinator, and without any group the lookup would create a topic.
-    const hasGroup = cause !== 'no-coordinator' && (await client.retry(() => hasGroups(client)));
-    const description = hasGroup ? await findGroup(client, group) : undefined;
+    // In a cluster without groups, looking for the coordinator would create `__consumer_offsets`.
+    const clusterHasGroups =
+      cause !== 'no-coordinator' && (await client.retry(() => hasGroups(client)));
+    const description = clusterHasGroups ? await findGroup(client, group) : undefined;
 
     const { state = null, members = [], lastRebalance = null } = description ?? {};
     await print(
@@ -186,6 +188,7 @@ function findGroup(client: ClusterClient, group: string): Promise<GroupDescripti
     if (description?.type !== 'share' && description?.type !== 'streams') return description;
 
     // These two types have their last rebalance only in the coordinator's timeline.
+    // The Metadata request names no topics, because it only refreshes the brokers' addresses.
     await client.metadata([]);
     const coordinator = await client.coordinatorOf('group', group);
     const timeline = await inspect(client, coordinator.id, { kind: 'rebalances', groupId: group });
@@ -285,7 +288,7 @@ async function watchGroup(
 ): Promise<never> {
   let oldGroup = initialGroup;
   for (;;) {
-    await client.platform.clock.sleep(POLL_MS);
+    await client.platform.clock.sleep(POLL_INTERVAL_MS);
     const newGroup = await requireGroup(client, initialGroup.group);
     const time = timeOf(Date.now());
     for (const change of describeChanges(oldGroup, newGroup)) {

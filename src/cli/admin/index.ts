@@ -77,7 +77,8 @@ export function addAdminCommands(yargs: Argv, commandLine: readonly string[]): v
     );
   }
   for (const command of SINGLE_COMMANDS) {
-    addCommand(yargs, { ...command, options: { ...command.options, ...COMMON_OPTIONS } });
+    const options = { ...command.options, ...COMMON_OPTIONS };
+    addCommand(yargs, { ...command, options }, { isDefault: false });
   }
 }
 
@@ -101,7 +102,11 @@ function addSubcommands(
   }
 }
 
-function addCommand(yargs: Argv, command: AdminCommand, { isDefault = false } = {}): void {
+function addCommand(
+  yargs: Argv,
+  command: AdminCommand,
+  { isDefault }: { isDefault: boolean },
+): void {
   const { usage, describe, options = {} } = command;
   // The words after the command's name are the names of its arguments.
   const [, ...positionals] = usage.match(/\w+/g) ?? [];
@@ -120,11 +125,15 @@ function addCommand(yargs: Argv, command: AdminCommand, { isDefault = false } = 
 async function runInTerminal(command: AdminCommand, args: ParsedArgs): Promise<void> {
   rejectRepeatedOptions(command, args);
   appendTrailingArgs(command, args);
-  // The failed write reports the error, so that the command can clean up.
+  // Without a listener, this event would crash the process. `write` rejects with the same error.
   process.stdout.on('error', () => undefined);
   try {
     // Each command has its own type of arguments, which yargs has parsed from its definition.
-    await runAdmin(command, args as never, { input: openInput, write, onStop: stopWithExitCode });
+    await runAdmin(command, args as never, {
+      input: openInput,
+      write,
+      onStop: registerStopHandler,
+    });
   } catch (error) {
     // A reader such as `head` closes the pipe when it has enough.
     if (!isClosedPipe(error)) throw error;
@@ -149,7 +158,7 @@ function appendTrailingArgs({ usage }: AdminCommand, args: ParsedArgs): void {
   args[name] = [args[name] ?? [], trailingArgs].flat();
 }
 
-function stopWithExitCode(stop: () => void): void {
+function registerStopHandler(stop: () => void): void {
   onStop((exitCode) => {
     process.exitCode = exitCode;
     stop();

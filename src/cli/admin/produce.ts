@@ -68,7 +68,7 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
     const encode = createEncoder(args, choices);
     const partition = parseOptionalInteger('--partition', args.partition);
 
-    // Opening can create the topic, so a wrong subject must fail before that.
+    // Encoding no messages checks the subjects, before opening the producer can create the topic.
     await encode([]);
     const producer = await Producer.open(client, topic, { only: partition });
     const printSummary = (): Promise<void> => {
@@ -188,7 +188,12 @@ function prepareForSchemas(
   return result;
 }
 
-function toJsonPart(message: NewMessage, part: Part, jsonLine?: string): NewMessage[Part] {
+/** Returns the part as JSON. Plain text such as `abc` becomes a JSON string. */
+function toJsonPart(
+  message: NewMessage,
+  part: Part,
+  jsonLine: string | undefined,
+): NewMessage[Part] {
   // The original text of the member keeps its quotes, and all digits of its numbers.
   const json = jsonLine && [...jsonAt(jsonLine, [part])].at(-1)?.text;
   if (json) return json === 'null' ? null : Buffer.from(json);

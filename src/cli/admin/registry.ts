@@ -3,9 +3,8 @@ import { workerFile } from '../../broker/worker-file';
 import { nodePlatform } from '../../platform/node';
 import { httpSend, RegistryClient, withSendTimeout } from '../../tools/schemas/client';
 import { RecordCodec } from '../../tools/schemas/records';
-import type { CommonArgs } from '../shared/connect';
+import { type CommonArgs, DEFAULT_TIMEOUT_SECONDS, parseTimeoutSeconds } from '../shared/connect';
 import { ExitError, USAGE } from '../shared/output';
-import { parseInteger } from '../shared/values';
 import { string } from './command';
 
 export interface RegistryArgs extends CommonArgs {
@@ -25,19 +24,16 @@ export const REGISTRY_OPTIONS = {
 export const REGISTRY_HINT =
   'Specify a schema registry with --registry-url or SCHEMA_REGISTRY_URL.';
 
-const DEFAULT_TIMEOUT_SECONDS = '15';
-const MAX_TIMEOUT_SECONDS = 24 * 60 * 60;
 const LOOPBACK_URL = /^http:\/\/(localhost|127\.0\.0\.1|\[::1\]):\d+$/;
 
-/** Returns the registry of `--registry-url` or SCHEMA_REGISTRY_URL, or undefined without either. */
+/** Creates a client for `--registry-url` or SCHEMA_REGISTRY_URL. Undefined without either. */
 export function findRegistry(args: RegistryArgs): Registry | undefined {
   const url = args.registryUrl ?? process.env.SCHEMA_REGISTRY_URL;
   if (!url) return undefined;
 
   // The patterns of a JSON Schema run only in a worker process, which can be killed.
   const { network, clock, offload } = nodePlatform({ keepsProcessAlive: false, workerFile });
-  const { timeout = DEFAULT_TIMEOUT_SECONDS } = args;
-  const timeoutMs = 1000 * parseInteger('--timeout', timeout, MAX_TIMEOUT_SECONDS, 1);
+  const timeoutMs = 1000 * parseTimeoutSeconds(args.timeout ?? DEFAULT_TIMEOUT_SECONDS);
   const send = httpSend(network, addInheritedLogin(url));
   const client = new RegistryClient(withSendTimeout(send, clock, timeoutMs));
   return { client, codec: new RecordCodec(client, offload) };

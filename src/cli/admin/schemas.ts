@@ -8,7 +8,7 @@ import { decodeTextFile } from '../../settings/text-file';
 import { type RegistryClient, RegistryError, subjectPath } from '../../tools/schemas/client';
 import { SCHEMA_TYPES, type SchemaType } from '../../tools/schemas/formats/format';
 import { ExitError, FAILED, USAGE } from '../shared/output';
-import { parseOptionalInteger } from '../shared/values';
+import { MAX_INT32, parseInteger, parseOptionalInteger } from '../shared/values';
 import { type AdminCommand, defineFlag, defineList, formatCell, string, table } from './command';
 import { REGISTRY_OPTIONS, type RegistryArgs, requireRegistry } from './registry';
 
@@ -66,10 +66,12 @@ const describe: AdminCommand<RegistryArgs & { subject: string; number?: string }
   options: REGISTRY_OPTIONS,
   async run(args, { print }) {
     const { client } = requireRegistry(args);
-    const { subject, number = 'latest' } = args;
-    const versionNumber =
-      number === 'latest' ? undefined : parseOptionalInteger('the version', number, 1);
-    const subjectVersion = await client.version(subject, versionNumber ?? 'latest');
+    const { subject, number: versionText = 'latest' } = args;
+    const requestedVersion =
+      versionText === 'latest'
+        ? versionText
+        : parseInteger('the version', versionText, MAX_INT32, 1);
+    const subjectVersion = await client.version(subject, requestedVersion);
     const { type } = await client.sourceOf(subjectVersion);
     const { version, id, schema, references = [], metadata } = subjectVersion;
     const compatibility = await fetchCompatibilityLevel(client, subject);
@@ -158,7 +160,7 @@ function readSchemaFile(file: string): string {
 
 function inferSchemaType(file: string, schema: string): SchemaType {
   const type = TYPES_BY_EXTENSION[extname(file).toLowerCase()];
-  // Avro is often in a .json file. As a JSON Schema, it could accept every change.
+  // An Avro schema is often in a .json file. Read as a JSON Schema, it could pass every check.
   const isAmbiguous = type === 'JSON' && AVRO_RECORD.test(schema);
   if (type !== undefined && !isAmbiguous) return type;
   throw new ExitError(USAGE, `ottla: add --type ${SCHEMA_TYPES.join(', ')} for ${file}.`);

@@ -14,11 +14,10 @@ import {
 } from '../../tools/admin/topics';
 import { topicsOf } from '../commands/start-options';
 import { ExitError, FAILED, printError } from '../shared/output';
-import { parseInteger, parseOptionalInteger, settingsOf } from '../shared/values';
+import { MAX_INT32, parseInteger, parseOptionalInteger, settingsOf } from '../shared/values';
 import { type AdminCommand, defineFlag, defineList, string, table } from './command';
 
-// The protocol has an int32 for the number of partitions, and an int16 for that of replicas.
-const MAX_PARTITION_COUNT = 2 ** 31 - 1;
+/** The replication factor is an int16 in the protocol. */
 const MAX_REPLICATION_FACTOR = 2 ** 15 - 1;
 /** Makes CreateTopics use the broker's `default.replication.factor`. */
 const DEFAULT_REPLICATION_FACTOR = -1;
@@ -94,7 +93,7 @@ const alter: AdminCommand<{ topic: string; partitions: string }> = {
   describe: 'add partitions to a topic',
   options: { partitions: { ...string('the new number of partitions'), demandOption: true } },
   async run({ topic, partitions }, { client, print }) {
-    const count = parseInteger('--partitions', partitions, MAX_PARTITION_COUNT, 1);
+    const count = parseInteger('--partitions', partitions, MAX_INT32, 1);
     await client.retry(() => addPartitions(client, topic, count));
     await print({ topic, partitions: count }, `The topic ${topic} now has ${count} partitions.`);
   },
@@ -107,9 +106,10 @@ const empty: AdminCommand<{ topic: string; partition?: string }> = {
   async run(args, { client, print }) {
     const { topic } = args;
     const partition = parseOptionalInteger('--partition', args.partition);
-    await emptyTopic(client, topic, partition, (undo) =>
+    await emptyTopic(client, topic, partition, (undoCommand) =>
       printError(
-        `The topic is compacted, so its settings change briefly. If interrupted, run: ${undo}`,
+        'The topic is compacted, so its settings change briefly. ' +
+          `If interrupted, run: ${undoCommand}`,
       ),
     );
     const sentence =

@@ -22,7 +22,9 @@ const list: AdminCommand<{ open?: boolean }> = {
   describe: 'list the transactional ids',
   options: { open: defineFlag('only those with an open transaction') },
   async run({ open = false }, { client, print }) {
-    const rows = await client.retry(() => listTransactions(client, open ? OPEN_STATES : []));
+    // An empty filter matches all states.
+    const stateFilter = open ? OPEN_STATES : [];
+    const rows = await client.retry(() => listTransactions(client, stateFilter));
     await print(rows, table(rows, ['transactionalId', 'state', 'producerId']));
   },
 };

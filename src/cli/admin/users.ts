@@ -20,7 +20,7 @@ const MECHANISM_OPTION = string(`only ${MECHANISMS.join(' or ')} (both)`);
 const STDIN = '-';
 const FINAL_LINE_BREAK = /\r?\n$/;
 
-const list: AdminCommand<object> = {
+const list: AdminCommand<unknown> = {
   usage: 'list',
   describe: 'list the users',
   async run(_args, { client, print }) {

@@ -11,7 +11,7 @@ import { addressesOf, isThisMachine } from '../../platform/network/host-names';
 import { type Endpoint, isWildcardAddress } from '../../settings/listeners';
 import type { ComposeNode } from './brokers';
 import type { Service } from './file';
-import { findHostBindings, type HostBinding, usesHostPort } from './ports';
+import { ANY_FREE_PORT, findHostBindings, type HostBinding, usesHostPort } from './ports';
 import { toServiceError } from './validation';
 
 /** A node whose plan has addresses of this machine instead of the container's. */
@@ -37,7 +37,7 @@ interface Placement {
   readonly takenPorts: Set<number>;
 }
 
-const ANY_FREE_PORT = 0;
+/** Kafka's default: port 9092 on all interfaces. */
 const DEFAULT_LISTENER = { host: '', port: 9092 };
 /** Matches the names that containers use for the Docker host. */
 const DOCKER_HOST =
@@ -71,6 +71,7 @@ export function restrictToLoopback(plan: NodePlan): NodePlan {
   const listeners = plan.listeners.map((listener) => {
     const advertisedHost = named(plan.advertised, listener.name)?.host ?? 'localhost';
     if (!isLoopback(advertisedHost) || isLoopback(listener.host)) return listener;
+    // Binding `localhost` also serves the clients that try the IPv6 loopback address.
     return { ...listener, host: advertisedHost === '127.0.0.1' ? 'localhost' : advertisedHost };
   });
   return { ...plan, listeners };
@@ -114,7 +115,8 @@ function chooseBinding(
   containerPort: number,
   advertised: Endpoint | undefined,
 ): HostBinding | undefined {
-  const isForLocalClients = advertised === undefined || isLocal(advertised.host, [service]);
+  const isForLocalClients =
+    advertised === undefined || isMachineOrContainer(advertised.host, [service]);
   const bindings = findHostBindings(service.ports, containerPort);
   const suitableBindings = bindings.filter(
     ({ address }) => address === '' || isLoopback(address) === isForLocalClients,
@@ -137,7 +139,11 @@ async function placeNode(node: ComposeNode, placement: Placement): Promise<Place
     boundEndpoints.push(bound);
 
     const isMain = listener === mainListener;
-    const { endpoint, note } = await advertise(listener, { bound, isMain }, placement.services);
+    const { endpoint, note } = await chooseAdvertisedEndpoint(
+      listener,
+      { bound, isMain },
+      placement.services,
+    );
     if (endpoint !== undefined) advertisedEndpoints.push(endpoint);
     if (note !== undefined) notes.push(note);
   }
@@ -164,7 +170,7 @@ function scoreListener(listener: Listener, services: readonly Service[]): number
   if (listener.advertised !== undefined) score += WEIGHTS.advertised;
   if (listener.published !== undefined) score += WEIGHTS.published;
   if (isLoopback(advertisedHost)) score += WEIGHTS.loopback;
-  if (!isLocal(advertisedHost, services)) score += WEIGHTS.externalHost;
+  if (!isMachineOrContainer(advertisedHost, services)) score += WEIGHTS.externalHost;
   if (!listener.isForBrokers) score += WEIGHTS.clientsOnly;
   return score;
 }
@@ -178,6 +184,7 @@ function chooseBindHost({ host, published }: Listener): string {
   return isWildcardAddress(host) ? host : '';
 }
 
+/** Returns the published port, or else reserves the preferred one if it is still available. */
 function takePort(listener: Listener, service: Service, placement: Placement): number {
   if (listener.published?.port !== undefined) return listener.published.port;
 
@@ -199,7 +206,7 @@ function choosePreferredPort({ port, advertised }: Listener, { isSingleNode }: P
 }
 
 /** Chooses the address that a listener advertises, with a note if it may surprise the user. */
-async function advertise(
+async function chooseAdvertisedEndpoint(
   listener: Listener,
   { bound, isMain }: { bound: Endpoint; isMain: boolean },
   services: readonly Service[],
@@ -208,7 +215,7 @@ async function advertise(
   if (advertised === undefined) return {};
   if (isLoopback(advertised.host)) return { endpoint: { ...bound, host: advertised.host } };
   const localEndpoint = { ...bound, host: 'localhost' };
-  if (isLocal(advertised.host, services)) return { endpoint: localEndpoint };
+  if (isMachineOrContainer(advertised.host, services)) return { endpoint: localEndpoint };
 
   // Any other listener may serve containers, under a name that this machine does not know.
   const isUsedLocally = isMain || isForBrokers || isForControllers || published === undefined;
@@ -229,7 +236,7 @@ async function advertise(
 }
 
 /** Whether the host is this machine, or the container of one of the services. */
-function isLocal(host: string, services: readonly Service[]): boolean {
+function isMachineOrContainer(host: string, services: readonly Service[]): boolean {
   if (isWildcardAddress(host) || isLoopback(host)) return true;
   return services.some(({ hosts }) => hosts.includes(host));
 }

@@ -28,7 +28,7 @@ export interface ComposeNode {
   readonly variables: Variables;
   /** The node's plan inside the container, but without its data directories. */
   readonly plan: NodePlan;
-  /** The controllers, ZooKeeper servers or seeds that it names. */
+  /** The hosts of the controllers, ZooKeeper servers or Redpanda seeds in the node's settings. */
   readonly peers: readonly string[];
   /** The ports in the container on which it serves the schema registry. */
   readonly registryPorts: readonly number[];
@@ -123,7 +123,10 @@ function refersTo(node: ComposeNode, other: ComposeNode): boolean {
   );
 }
 
-/** An application can share its `env_file` with the broker, so only the best matches count. */
+/**
+ * Prefers services with both a broker's variables and its image, then those with the variables,
+ * then those with the image. An application can share its `env_file` with the broker.
+ */
 function findKafkaServices(services: readonly Service[]): Service[] {
   const configuredServices = services.filter(isConfiguredAsBroker);
   const bestMatches = configuredServices.filter(({ image }) => BROKER_IMAGE.test(image));
@@ -173,16 +176,17 @@ function readKafkaService(
   variableOverrides: Variables,
   log: Logger,
 ): ComposeNode {
-  const notes = checkUnsetReferences(service);
+  const referenceNotes = checkUnsetReferences(service);
   const calls = findCalls(service, service.command);
   const startCall = calls.filter(({ program }) => START_PROGRAM.test(program)).at(-1);
+  const exported = separateUnknownValues(findKafkaExports(startCall));
 
   // Bitnami's image sets this variable itself.
   const imageVariables = BITNAMI_IMAGE.test(service.image) ? { BITNAMI_APP_NAME: 'kafka' } : {};
   const variables = replaceCommandPlaceholders({
     ...imageVariables,
     ...service.variables,
-    ...Object.fromEntries(dropUnknownValues(findKafkaExports(startCall), notes)),
+    ...Object.fromEntries(exported.knownValues),
     ...variableOverrides,
   });
 
@@ -191,15 +195,16 @@ function readKafkaService(
   const serverArgs = startCall?.program === 'kafka-server-start' ? startCall.args : [];
   const [propertiesPath, ...flags] = serverArgs;
   const hostPath = propertiesPath === undefined ? undefined : locate(propertiesPath);
-  const overrides = dropUnknownValues(findOverrides(flags, calls), notes);
+  const overrides = separateUnknownValues(findOverrides(flags, calls));
   const file = hostPath && existsSync(hostPath) ? readProperties(hostPath) : undefined;
 
-  const translation = translate({ variables, locate, file, overrides }, log);
+  const translation = translate({ variables, locate, file, overrides: overrides.knownValues }, log);
   checkIdentity(toSettings(translation.plan));
 
   const plan = withoutSettings(translation.plan, DIR_SETTINGS);
   const peers = listPeers(service, plan, translation.zookeeper);
   const registryPorts = splitList(plan.settings.get(REGISTRY_PORT)).map(Number);
+  const notes = [...referenceNotes, ...exported.notes, ...overrides.notes];
   return { service, variables, plan, peers, registryPorts, notes };
 }
 
@@ -227,11 +232,12 @@ function findScramUsers({ program, args }: Call): string[] {
   );
 }
 
-/** Leaves out the values that only a running shell knows, and appends a note for each. */
-function dropUnknownValues(
-  values: ReadonlyMap<string, string>,
-  notes: string[],
-): Map<string, string> {
+/** Returns the known values, and a note for each value that only a running shell knows. */
+function separateUnknownValues(values: ReadonlyMap<string, string>): {
+  knownValues: Map<string, string>;
+  notes: string[];
+} {
+  const notes: string[] = [];
   const knownValues = new Map<string, string>();
   for (const [name, value] of values) {
     if (value.includes(UNKNOWN)) {
@@ -242,7 +248,7 @@ function dropUnknownValues(
       knownValues.set(name, value);
     }
   }
-  return knownValues;
+  return { knownValues, notes };
 }
 
 /**

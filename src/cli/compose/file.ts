@@ -57,7 +57,7 @@ interface ComposeFile {
 interface Networks {
   /** The aliases and fixed addresses of the container. */
   readonly hosts: readonly string[];
-  /** The address on this machine for published ports that name none. It can be empty. */
+  /** The address on this machine for published ports that name none. Empty for all interfaces. */
   readonly defaultAddress: string;
 }
 
@@ -77,14 +77,18 @@ const RELATIVE_VOLUME = /^\./;
  * Reads the services of a file and of the files that it includes. `shellVariables` override those
  * of `.env`. Throws an Error that names the invalid service and field.
  */
-export function readServices(path: string, shellVariables: Variables, depth = 0): Service[] {
+export function readServices(path: string, shellVariables: Variables): Service[] {
+  return readServicesAtDepth(path, shellVariables, 0);
+}
+
+function readServicesAtDepth(path: string, shellVariables: Variables, depth: number): Service[] {
   if (depth > MAX_DEPTH) throw new Error('the compose files include each other.');
   const dotEnvPath = join(dirname(path), '.env');
   const dotEnv = existsSync(dotEnvPath) ? readEnvFile(dotEnvPath, shellVariables) : {};
   const file = parseFile(path, { ...dotEnv, ...shellVariables });
 
   const services = listIncludedPaths(file).flatMap((includedPath) =>
-    readServices(includedPath, file.hostVariables, depth + 1),
+    readServicesAtDepth(includedPath, file.hostVariables, depth + 1),
   );
   for (const name of Object.keys(findServiceDefinitions(file))) {
     try {
@@ -101,6 +105,7 @@ function parseFile(path: string, hostVariables: Variables): ComposeFile {
   const { parse }: typeof import('yaml') = require('yaml');
   const document: unknown = parse(readFileSync(path, 'utf8'), {
     merge: true,
+    // Settings can hold 64-bit numbers, which must keep all their digits.
     intAsBigInt: true,
     uniqueKeys: false,
     maxAliasCount: MAX_ALIASES,
@@ -132,9 +137,10 @@ class ServiceReader {
   readonly #unsetReferences = new Map<string, string>();
 
   constructor(
-    readonly name: string,
-    readonly file: ComposeFile,
-    readonly depth = 0,
+    private readonly name: string,
+    private readonly file: ComposeFile,
+    /** How many references through `network_mode` have led to this service. */
+    private readonly depth = 0,
   ) {
     if (depth > MAX_DEPTH) throw new Error('it refers to itself.');
     this.#fields = resolveExtends(name, file);
@@ -252,7 +258,10 @@ class ServiceReader {
     return value.map((word) => this.#expand(readString(`each item of ${field}`, word)));
   }
 
-  /** Replaces each `${NAME}`. If `text` is the value of a variable, `variable` is its name. */
+  /**
+   * Replaces each `${NAME}`, and records the unset ones. If `text` is the value of one of the
+   * container's variables, `variable` is that variable's name.
+   */
   #expand(text: string, variable?: string): string {
     return interpolate(text, this.file.hostVariables, (unsetName, requiredMessage) => {
       if (variable !== undefined) this.#unsetReferences.set(variable, unsetName);

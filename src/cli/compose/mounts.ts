@@ -1,7 +1,6 @@
 /**
  * Maps paths in a container to files on this machine, by the `volumes`, `secrets` and `configs` of
- * its compose service. That is how ottla finds key stores, settings and scripts. It only reads
- * them.
+ * its compose service. That is how ottla finds key stores, settings and scripts.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
@@ -48,7 +47,8 @@ export function readMounts(service: Fields, context: MountContext): Mount[] {
 
 /**
  * Returns where a file of the container is on this machine, or undefined if it is not mounted from
- * here. The deepest mount wins, and among equally deep ones the last.
+ * here. The deepest mount wins, and among equally deep ones the last. An inline secret or config
+ * is first written to a temporary file.
  */
 export function findHostPath(mounts: readonly Mount[], containerPath: string): string | undefined {
   const absolutePath = posix.resolve('/', containerPath);

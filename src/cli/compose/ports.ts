@@ -2,6 +2,8 @@
  * Reads the field `ports` of a compose service, and tells where Docker would publish a port of the
  * container. ottla listens at the same place, so that clients need no change.
  */
+
+import { MAX_PORT } from '../../base/addresses';
 import { type Fields, isMap, readList, readString } from './fields';
 import type { Interpolator } from './variables';
 
@@ -37,7 +39,8 @@ interface PortEntry {
   readonly sourceText: string;
 }
 
-const MAX_PORT = 65_535;
+/** A listener with this port gets a free one. */
+export const ANY_FREE_PORT = 0;
 /** Matches `9092` or `9092-9094`. */
 const PORT_RANGE = /^(\d+)(?:-(\d+))?$/;
 const IPV6_BRACKETS = /[[\]]/g;
@@ -76,7 +79,7 @@ export function findHostBindings(
 /** Whether a mapping reserves this port of this machine. `ALL_PORTS` reserves none. */
 export function usesHostPort(mappings: readonly PortMapping[], hostPort: number): boolean {
   return mappings.some(({ first, last, firstOnHost }) => {
-    if (!firstOnHost) return false;
+    if (firstOnHost === undefined || firstOnHost === ALL_PORTS.firstOnHost) return false;
     const lastOnHost = firstOnHost + last - first;
     return firstOnHost <= hostPort && hostPort <= lastOnHost;
   });
@@ -110,7 +113,7 @@ function toMapping(entry: PortEntry, defaultAddress: string): PortMapping {
   // Docker chooses the port if the file omits it or says 0.
   const hostPort = parseRange(entry.published || '0', entry.sourceText).first;
   const address = (entry.address || defaultAddress).replace(IPV6_BRACKETS, '');
-  return { address, first, last, firstOnHost: hostPort === 0 ? undefined : hostPort };
+  return { address, first, last, firstOnHost: hostPort === ANY_FREE_PORT ? undefined : hostPort };
 }
 
 function parseRange(text: string, sourceText: string): PortRange {

@@ -16,6 +16,7 @@ import {
 } from '../../broker/plan/node-plan';
 import { DEFAULT_CLUSTER_ID } from '../container/translate';
 import { type PlacedNode, restrictToLoopback } from './addresses';
+import { ANY_FREE_PORT } from './ports';
 import { withServiceContext } from './validation';
 
 interface ClusterResources {
@@ -26,7 +27,7 @@ interface ClusterResources {
 }
 
 const CLUSTER_ID_SETTING = 'ottla.format.cluster.id';
-/** With this id, Kafka generates one. */
+/** This value of `broker.id` asks Kafka to generate an id. */
 const UNASSIGNED_ID = '-1';
 const USER_SUFFIX_LENGTH = 8;
 
@@ -51,7 +52,7 @@ export function formCluster(
   return nodes.map((node, index) => {
     const plan = completePlans[index];
     invariant(plan !== undefined, 'Each node has a complete plan.');
-    // The nodes find the controllers on localhost.
+    // The nodes find the controllers on localhost, so controller listeners are not advertised.
     const advertised = plan.advertised.filter(({ name }) => !plan.controllerNames.includes(name));
     return { ...node, plan: restrictToLoopback(disableHostnameChecks({ ...plan, advertised })) };
   });
@@ -109,15 +110,15 @@ function createControllerLogin(secret: string): { user: string; password: string
   };
 }
 
-/** Replaces each port 0, because the nodes must know each other's ports before they start. */
+/** Chooses the free ports, because the nodes must know each other's ports before they start. */
 function assignPorts(plan: NodePlan, takeFreePort: () => number): NodePlan {
   const listeners = plan.listeners.map((listener) => ({
     ...listener,
-    port: listener.port || takeFreePort(),
+    port: listener.port === ANY_FREE_PORT ? takeFreePort() : listener.port,
   }));
   const advertised = plan.advertised.map((endpoint) => {
     const listener = named(listeners, endpoint.name);
-    if (endpoint.port !== 0 || listener === undefined) return endpoint;
+    if (endpoint.port !== ANY_FREE_PORT || listener === undefined) return endpoint;
     return { ...endpoint, port: listener.port };
   });
   return { ...plan, listeners, advertised };

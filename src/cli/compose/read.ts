@@ -41,6 +41,7 @@ interface ComposeOptions {
   readonly topics: readonly PlannedTopic[];
 }
 
+/** Finds addresses such as `kafka:9092` in the variables and the command of a service. */
 const HOST_AND_PORT = /[\w.-]+:\d+/g;
 
 /** Plans the clusters of a compose file. Rejects with an ExitError if ottla cannot use the file. */
@@ -190,6 +191,7 @@ function needsBroker(service: Service, nodes: readonly PlacedNode[]): boolean {
   const hosts = addresses.map((address) => address.slice(0, address.indexOf(':')));
   if (brokers.some((broker) => broker.hosts.some((host) => hosts.includes(host)))) return true;
 
+  // A listener that is not advertised as localhost stays reachable from a container.
   const usesExternalListener = nodes
     .flatMap(({ plan }) => plan.advertised)
     .some(({ host, port }) => host !== 'localhost' && addresses.includes(`${host}:${port}`));

@@ -12,7 +12,7 @@ import { registryService } from '../container/registry/settings';
 import type { PlacedNode } from './addresses';
 import { groupIntoClusters, runsRegistry } from './brokers';
 import type { Service } from './file';
-import { findHostBindings, type HostBinding } from './ports';
+import { ANY_FREE_PORT, findHostBindings, type HostBinding } from './ports';
 
 type RegistrySettings = Map<string, string>;
 
@@ -104,9 +104,10 @@ function planBuiltInRegistry({ service, registryPorts, plan }: PlacedNode): Regi
   return toAddressSettings(binding);
 }
 
-/** Without a published port, the registry gets port 0, which means any free port. */
 function toAddressSettings(binding: HostBinding | undefined): RegistrySettings {
-  const settings: RegistrySettings = new Map([[REGISTRY_PORT, String(binding?.port ?? 0)]]);
+  const settings: RegistrySettings = new Map([
+    [REGISTRY_PORT, String(binding?.port ?? ANY_FREE_PORT)],
+  ]);
   // A registry may have no authentication, so only an explicit address opens it to other machines.
   if (binding?.address) settings.set(REGISTRY_HOST, binding.address);
   return settings;

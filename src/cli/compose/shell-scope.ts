@@ -12,7 +12,7 @@ export interface VariableScope {
   /** The values by name. Only an array has several. */
   readonly values: Map<string, readonly string[]>;
   readonly exportedNames: Set<string>;
-  /** The outer values of the `local` variables of the current function. */
+  /** The outer values of the current function's `local` variables, undefined if they were unset. */
   readonly shadowedValues: Map<string, readonly string[] | undefined>;
   /** `$0`, `$1` and so on. */
   readonly args: string[];
@@ -71,6 +71,7 @@ export function visitBranch({ values }: VariableScope, visit: () => void): void 
   const previousValues = new Map(values);
   visit();
   for (const [name, value] of values) {
+    // Each assignment stores a new array, so comparing identities finds it.
     if (previousValues.get(name) !== value) values.set(name, [UNKNOWN]);
   }
 }
@@ -91,6 +92,7 @@ export function expandWord(word: Bash.Word, scope: VariableScope): string[] {
 /** Returns the numbers of `{1..3}`, `$(seq 3)` or `$(seq 1 $N)`, and undefined for other words. */
 export function expandRange({ text }: Bash.Word, scope: VariableScope): string[] | undefined {
   const bounds = BRACE_RANGE.exec(text)?.slice(1) ?? expandSeqArguments(text, scope);
+  // With one argument, `seq` starts at 1.
   const [first = '', last = ''] = bounds.length === 1 ? ['1', ...bounds] : bounds;
   if (!RANGE_BOUND.test(first) || !RANGE_BOUND.test(last)) return undefined;
 

@@ -12,7 +12,7 @@ export const UNKNOWN = '\0';
 /** Returns the values of a variable, or undefined if it is not set. Only an array has several. */
 export type Lookup = (name: string) => readonly string[] | undefined;
 
-/** Marks the places at which an expanded word splits into fields. */
+/** Marks the places at which an expanded word splits into fields (separate arguments). */
 const FIELD_BREAK = '\u0001';
 /** Matches a run of quoted strings, escaped characters and anything else but white space. */
 const WORD = /(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s'"\\])+/gs;
@@ -79,8 +79,11 @@ function expandPart(part: WordPart, lookup: Lookup): string {
 }
 
 /** Supports `$a`, `${a[@]}`, `${a[1]}`, `${a:-default}`, `${a%%:*}`, `${a#*:}` and `${a//,/ }`. */
-function expandParameter(part: Partial<ParameterExpansionPart>, lookup: Lookup): string {
-  const { parameter = '', operation } = part;
+function expandParameter(
+  part: Pick<ParameterExpansionPart, 'parameter'> & Partial<ParameterExpansionPart>,
+  lookup: Lookup,
+): string {
+  const { parameter, operation } = part;
   const index = part.index?.text ?? '0';
   if (!LITERAL_INDEX.test(index)) return UNKNOWN;
 
@@ -95,6 +98,7 @@ function expandParameter(part: Partial<ParameterExpansionPart>, lookup: Lookup):
 
   // The image may define a variable that the file does not.
   if (value === undefined) return UNKNOWN;
+  // `${a:?message}` only checks the variable, and does not change its value.
   if (operation === undefined || operation.operator.endsWith('?')) return value;
   return applyOperation(value, operation);
 }

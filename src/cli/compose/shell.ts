@@ -6,7 +6,9 @@
  */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { posix } from 'node:path';
+import { types } from 'node:util';
 import type * as Bash from 'unbash' with { 'resolution-mode': 'import' };
+import { unreachable } from '../../base/invariant';
 import type { Service } from './file';
 import { findHostPath } from './mounts';
 import {
@@ -65,9 +67,9 @@ type ForLoop = Bash.For | Bash.Select | Bash.ArithmeticFor;
 /** A condition that no call decides, such as a pattern of `case`. */
 const OPAQUE_CONDITION: Condition = [];
 /** These commands skip the rest of their script, function or loop. */
-const JUMPS = ['exit', 'return', 'break', 'continue'];
+const JUMP_KEYWORDS = ['exit', 'return', 'break', 'continue'];
 /** Scripts call these programs to choose a branch. Other programs before `&&` should succeed. */
-const TESTS = new Set(['[', '[[', 'test', 'grep', 'egrep', 'fgrep', 'false', 'return']);
+const TEST_PROGRAMS = new Set(['[', '[[', 'test', 'grep', 'egrep', 'fgrep', 'false', 'return']);
 const SHELLS = new Set(['sh', 'bash', 'ash', 'dash', 'zsh']);
 /** These programs run the rest of their arguments. */
 const WRAPPERS = new Set(['exec', 'env', 'nohup', 'time', 'timeout', 'command', 'sudo']);
@@ -99,7 +101,7 @@ const MAX_STEPS = 12_500;
 const MAX_SCRIPT_BYTES = 256 * 1024;
 
 /** Returns the calls that `command` would make in the container of the service, in their order. */
-export function findCalls(service: Service, command: readonly string[]): Call[] {
+export function findCalls(service: Service, command: readonly string[]): readonly Call[] {
   const scope: Scope = {
     conditions: [],
     values: new Map(Object.entries(service.variables).map(([name, value = '']) => [name, [value]])),
@@ -115,20 +117,25 @@ export function findCalls(service: Service, command: readonly string[]): Call[] 
     collector.visitCall(command, scope);
   } catch (error) {
     // Extreme nesting overflows the stack, also in the parser. The user gets a note instead.
-    if ((error as Error).name !== 'RangeError') throw error;
+    // `instanceof` would miss an error from another realm, such as a test runner's sandbox.
+    if (!types.isNativeError(error) || error.name !== 'RangeError') throw error;
     collector.visitCall([UNKNOWN], scope);
   }
   return collector.calls;
 }
 
 class CallCollector {
-  readonly calls: Call[] = [];
+  readonly #calls: Call[] = [];
   #stepCount = 0;
   #pendingJumps: Jump[] = [];
   /** After `cd`, a relative path could lead to the wrong file. */
   #hasChangedDir = false;
 
-  constructor(readonly service: Service) {}
+  constructor(private readonly service: Service) {}
+
+  get calls(): readonly Call[] {
+    return this.#calls;
+  }
 
   /** Follows expanded words into the function or script that they call, or else records them. */
   visitCall(words: readonly string[], scope: Scope, { isSourced = false } = {}): void {
@@ -216,7 +223,7 @@ class CallCollector {
     const syntaxError = errors?.[0];
     const statements = commands.filter(({ end }) => end < (syntaxError?.pos ?? Infinity));
     if (isSourced) this.#catchJumps(['return'], () => this.#visitStatements(statements, scope));
-    else this.#catchJumps(JUMPS, () => this.#visitStatements(statements, forkScope(scope)));
+    else this.#catchJumps(JUMP_KEYWORDS, () => this.#visitStatements(statements, forkScope(scope)));
 
     if (syntaxError !== undefined) {
       const unparsedText = text.slice(statements.at(-1)?.end);
@@ -229,8 +236,9 @@ class CallCollector {
 
   /** Returns the calls that the statements add. */
   #visitStatements(statements: readonly Bash.Statement[], scope: Scope): Call[] {
-    const firstCallIndex = this.calls.length;
+    const firstCallIndex = this.#calls.length;
     for (const { command } of statements) {
+      // Only the first statement beyond the limit is reported.
       if (this.#stepCount === MAX_STEPS) this.#record(UNKNOWN, [], scope);
       this.#stepCount++;
       if (this.#stepCount > MAX_STEPS) return [];
@@ -238,7 +246,7 @@ class CallCollector {
       if (command.type === 'AndOr') this.#visitAndOr(command.commands, command.operators, scope);
       else this.#visitAndOr([command], [], scope);
     }
-    return this.calls.slice(firstCallIndex);
+    return this.#calls.slice(firstCallIndex);
   }
 
   /** Visits pipelines with `&&` or `||` between them. */
@@ -247,17 +255,18 @@ class CallCollector {
     operators: readonly string[],
     scope: Scope,
   ): void {
-    const firstCallIndex = this.calls.length;
+    const firstCallIndex = this.#calls.length;
     let followsTest = false;
     for (const [index, pipeline] of pipelines.entries()) {
       const isConditional = followsTest || operators[index - 1] === '||';
-      const condition = isConditional ? this.calls.slice(firstCallIndex) : undefined;
+      const condition = isConditional ? this.#calls.slice(firstCallIndex) : undefined;
       const commands = pipeline.type === 'Pipeline' ? pipeline.commands : [pipeline];
       for (const command of commands) {
-        const previousCallCount = this.calls.length;
+        const previousCallCount = this.#calls.length;
         if (condition === undefined) this.#visitCommand(command, scope);
         else this.#visitConditionalCommand(command, condition, scope);
-        if (this.calls.length > previousCallCount && isTest(this.calls.at(-1))) followsTest = true;
+        if (this.#calls.length > previousCallCount && isTest(this.#calls.at(-1)))
+          followsTest = true;
       }
     }
   }
@@ -345,8 +354,13 @@ class CallCollector {
           visitBranch(scope, () => this.#visitWhileLoop(node, scope)),
         );
         break;
-      default:
+      case 'For':
+      case 'Select':
+      case 'ArithmeticFor':
         this.#catchJumps(['break'], () => this.#visitForLoop(node, scope));
+        break;
+      default:
+        unreachable(node, 'Unknown compound command');
     }
   }
 
@@ -396,10 +410,10 @@ class CallCollector {
     const program = toProgramName(path);
     const jumpConditions = this.#pendingJumps.flatMap((jump) => jump.conditions);
     const conditions = [...scope.conditions, ...jumpConditions];
-    this.calls.push({ program, path, args, exported: collectExports(scope), conditions });
+    this.#calls.push({ program, path, args, exported: collectExports(scope), conditions });
 
     if (program === 'cd' || program === 'pushd') this.#hasChangedDir = true;
-    if (JUMPS.includes(program)) this.#recordJump(program, args, scope);
+    if (JUMP_KEYWORDS.includes(program)) this.#recordJump(program, args, scope);
   }
 
   #recordJump(program: string, args: readonly string[], scope: Scope): void {
@@ -428,7 +442,7 @@ function toProgramName(path: string): string {
 }
 
 function isTest(call: Call | undefined): boolean {
-  return call !== undefined && TESTS.has(call.program);
+  return call !== undefined && TEST_PROGRAMS.has(call.program);
 }
 
 function enterBlock(scope: Scope): Scope {

@@ -35,18 +35,18 @@ interface CreateCommand {
   readonly servers: string | undefined;
 }
 
-const TEXT = { type: 'string' } as const;
-const FLAG = { type: 'boolean' } as const;
-const KAFKA_OPTIONS = {
-  create: FLAG,
-  'if-not-exists': FLAG,
-  topic: TEXT,
-  partitions: TEXT,
-  'replication-factor': TEXT,
-  config: { ...TEXT, multiple: true },
-  'bootstrap-server': TEXT,
-  zookeeper: TEXT,
-  'command-config': TEXT,
+const STRING_OPTION = { type: 'string' } as const;
+const FLAG_OPTION = { type: 'boolean' } as const;
+const KAFKA_TOPICS_OPTIONS = {
+  create: FLAG_OPTION,
+  'if-not-exists': FLAG_OPTION,
+  topic: STRING_OPTION,
+  partitions: STRING_OPTION,
+  'replication-factor': STRING_OPTION,
+  config: { ...STRING_OPTION, multiple: true },
+  'bootstrap-server': STRING_OPTION,
+  zookeeper: STRING_OPTION,
+  'command-config': STRING_OPTION,
 } as const;
 /** These programs change no cluster, so skipping them needs no warning. */
 const HARMLESS_PROGRAMS = new Set(
@@ -87,11 +87,11 @@ export function findCreatedTopics(
     findCalls(service, command),
   );
   const healthCheckCalls = findCalls(service, service.healthCheck);
-  const hasTools = hasKafkaImage(service) || calls.some(isKafkaTool);
+  const hasKafkaTools = hasKafkaImage(service) || calls.some(isKafkaTool);
   const canChangeCluster = (call: Call): boolean => {
     // Some health checks create a topic. Their other commands are read-only.
     if (healthCheckCalls.includes(call)) return false;
-    if (hasTools) return !isImageStartup(call) && !isReadOnly(call);
+    if (hasKafkaTools) return !isImageStartup(call) && !isReadOnly(call);
     // An application runs many programs, but only a shell script is likely to call Kafka's tools.
     return usesBroker && call.path.endsWith('.sh');
   };
@@ -100,7 +100,7 @@ export function findCreatedTopics(
   const conditionalStarts = calls.filter(
     (call) => startsBroker(call) && call.conditions.length > 0,
   );
-  if (hasTools && conditionalStarts.length > 1) {
+  if (hasKafkaTools && conditionalStarts.length > 1) {
     notes.add(
       'ottla cannot tell which branch of its command starts the broker. Check its settings.',
     );
@@ -113,6 +113,7 @@ export function findCreatedTopics(
       if (command !== undefined) collector.add(toTopics(command), call.conditions);
       else if (canChangeCluster(call)) notes.add(describeSkippedCall(call));
     } catch (error) {
+      // The cluster can start without this topic, so the failure is only a warning.
       notes.add(describeRejectedCall(call, error));
     }
   }
@@ -121,6 +122,7 @@ export function findCreatedTopics(
 
 /** Keeps the first definition of each topic, unless the outcome depends on which branch runs. */
 class TopicCollector {
+  /** The keys combine host and topic name, because each host can belong to another cluster. */
   readonly #definitions = new Map<string, { topic: CreatedTopic; isConditional: boolean }>();
   readonly #ambiguousKeys = new Set<string>();
 
@@ -195,7 +197,7 @@ function parseKafkaTopics(args: string[]): CreateCommand | undefined {
   }
   if (!args.includes('--create')) return undefined;
 
-  const { values, positionals } = parseOptions(args, KAFKA_OPTIONS);
+  const { values, positionals } = parseOptions(args, KAFKA_TOPICS_OPTIONS);
   if (positionals.length > 0 || values.topic === undefined) {
     throw new Error('it has unexpected arguments');
   }
@@ -220,7 +222,7 @@ function parseRpkTopicCreate(args: string[]): CreateCommand {
   };
 }
 
-function parseOptions<Options extends typeof KAFKA_OPTIONS | typeof RPK_OPTIONS>(
+function parseOptions<Options extends typeof KAFKA_TOPICS_OPTIONS | typeof RPK_OPTIONS>(
   args: string[],
   options: Options,
 ) {

@@ -16,7 +16,7 @@ import { variablesAsSettings } from '../container/variables';
 import type { Service } from './file';
 
 /** If these are too high, only transactions, share groups or new topics fail. */
-const NONESSENTIAL_FACTORS = [
+const NONESSENTIAL_REPLICATION_SETTINGS = [
   'transaction.state.log.replication.factor',
   'share.coordinator.state.topic.replication.factor',
   'default.replication.factor',
@@ -33,7 +33,7 @@ export function checkNode(service: Service, plan: NodePlan, brokerCount: number)
   const properties = toSettings(plan);
   return withServiceContext(service, () => {
     const settings = new Settings(properties);
-    // Reading the listeners validates them.
+    // Reading the listeners validates them. The result is unused, so any host name will do.
     readListeners(settings, () => 'localhost');
     checkSettings(settings);
     if (hasTlsListener(plan)) checkTlsStoresExist(properties);
@@ -118,7 +118,7 @@ function checkReplicationFactors(properties: Properties, brokerCount: number): s
   if (isTooHigh(offsetsSetting)) {
     throw new Error(`${formatProblem(offsetsSetting)} No consumer group could work.`);
   }
-  return NONESSENTIAL_FACTORS.filter(isTooHigh).map(formatProblem);
+  return NONESSENTIAL_REPLICATION_SETTINGS.filter(isTooHigh).map(formatProblem);
 }
 
 /** Appends a sentence that names the variables behind the settings that the message mentions. */

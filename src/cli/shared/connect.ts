@@ -25,7 +25,7 @@ export interface CommonArgs {
   json?: boolean;
 }
 
-const DEFAULT_TIMEOUT_SECONDS = '15';
+export const DEFAULT_TIMEOUT_SECONDS = '15';
 const MAX_TIMEOUT_SECONDS = 24 * 60 * 60;
 /** Matches `host`, `host:9092`, `[::1]:9092` and `:9092`, also after a prefix such as `SSL://`. */
 const ADDRESS = /^(?:[\w-]+:\/\/)?(?:\[(?<ipv6>.+)\]|(?<host>[^:]+)|(?=:))(?::(?<port>\d+))?$/;

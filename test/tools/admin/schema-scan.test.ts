@@ -123,7 +123,7 @@ test('a filter gets the schema of a part that it reaches only after another one 
   const records = [0, 1].map((state) => ({ key: unknown(8), value: order(state) }));
   const found = await setUp().scan(records, { where: ['key = 0', 'value.state = PAID'] });
   expect(offsetsOf(found)).toEqual([1]);
-  expect(found.undecoded).toBe(0);
+  expect(found.undecodedCount).toBe(0);
 });
 
 test('a search counts the records that it cannot check, and each of them says why', async () => {
@@ -131,11 +131,11 @@ test('a search counts the records that it cannot check, and each of them says wh
   const records = [order(1), unknown(9), order(1), order(5), 'paid'].map((value) => ({ value }));
   expect(await scan(records, { search: 'paid' })).toMatchObject({
     rows: [{ offset: 0 }, { offset: 2 }, { offset: 4 }],
-    undecoded: 2,
+    undecodedCount: 2,
   });
   // The next page counts those before its first row.
-  expect((await scan(records, { search: 'paid', limit: 2 })).undecoded).toBe(1);
-  expect((await scan(records, { where: ['offset = 3'] })).undecoded).toBe(0);
+  expect((await scan(records, { search: 'paid', limit: 2 })).undecodedCount).toBe(1);
+  expect((await scan(records, { where: ['offset = 3'] })).undecodedCount).toBe(0);
   const { rows } = await scan(records);
   expect(rows[1]?.value?.decodeError).toBe('The registry has no schema with the id 9.');
   expect(rows[3]?.value).toMatchObject({

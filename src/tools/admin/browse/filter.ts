@@ -14,8 +14,8 @@ import {
 } from '../../../base/json-tokens';
 import type { Condition, Field } from '../../../base/record-filter';
 import { kindOfStrings, type LogicalKind, numberOf, typesAtPath } from '../../../base/value-types';
-import type { BatchRecord } from '../../../protocol/records/record';
 import type { Part } from '../../schemas/frame';
+import type { SearchableRecord } from './formats/format';
 import {
   type Content,
   isKeyOrValue,
@@ -40,6 +40,7 @@ export interface Filter {
   readonly conditions: readonly Condition[];
 }
 
+/** Content with the ranges that match the filter (marks), which the console highlights. */
 export interface MarkedContent extends Content {
   /** The size of the raw bytes, before decoding. */
   readonly size: number;
@@ -65,12 +66,11 @@ const OBJECT_OR_ARRAY_START = /^\s*[[{]/;
 export class Matcher {
   /** False if the filter is empty, so that every record matches. */
   readonly isFiltering: boolean;
-  /** The records for which `matches` needed a schema that did not decode them. */
-  readonly undecodedOffsets: Offset[] = [];
+  readonly #undecodedOffsets: Offset[] = [];
   readonly #searchText: string;
   readonly #containsSearchText: (bytes: Buffer) => boolean;
   /** The key and the value of the last record, so that each is decoded once. */
-  #cache: { readonly record: BatchRecord; key?: Content; value?: Content } | undefined;
+  #cache: { readonly record: SearchableRecord; key?: Content; value?: Content } | undefined;
 
   constructor(
     private readonly filter: Filter,
@@ -82,32 +82,37 @@ export class Matcher {
     this.isFiltering = this.#searchText !== '' || filter.conditions.length > 0;
   }
 
+  /** The offsets of the evaluated records whose schema failed to decode a needed part. */
+  get undecodedOffsets(): readonly Offset[] {
+    return this.#undecodedOffsets;
+  }
+
   /** Checks the raw records of a batch in one pass. This rules out most batches of a search. */
   mayMatch(records: Buffer): boolean {
     return this.#containsSearchText(records) || this.formats.mayDecode(records);
   }
 
-  /** Checks one record, and adds it to `undecodedOffsets` if its schema fails to decode it. */
-  matches(record: BatchRecord): boolean {
+  /** Returns whether a record matches, and updates `undecodedOffsets`. */
+  evaluate(record: SearchableRecord): boolean {
     const isMatch =
       this.#matchesSearch(record) &&
       this.filter.conditions.every((condition) => this.#matchesCondition(record, condition));
     const cache = this.#cache;
     if (cache?.record === record && (hasSchemaError(cache.key) || hasSchemaError(cache.value))) {
-      this.undecodedOffsets.push(record.offset);
+      this.#undecodedOffsets.push(record.offset);
     }
     return isMatch;
   }
 
   /** Reads the key or the value if its format is `schema`. Otherwise returns undefined. */
-  readWithSchema(record: BatchRecord, source: Part): Content | undefined {
+  readWithSchema(record: SearchableRecord, source: Part): Content | undefined {
     const bytes = record[source];
     const hasSchema = bytes && this.formats.findFormat({ source }, bytes, record) === 'schema';
     return hasSchema ? this.#read(record, { source }, bytes) : undefined;
   }
 
   /** Returns the start of a field's values with commas between them, or null if it has none. */
-  formatField(record: BatchRecord, field: Field, maxLength: number): string | null {
+  formatField(record: SearchableRecord, field: Field, maxLength: number): string | null {
     const excerpts: string[] = [];
     let length = 0;
     for (const { encoding, text } of this.#readValues(record, field)) {
@@ -120,7 +125,7 @@ export class Matcher {
   }
 
   /** Reads a part of the record, and marks what the search and the conditions find in it. */
-  markPart(record: BatchRecord, part: RecordPart, bytes: Buffer): MarkedContent {
+  markPart(record: SearchableRecord, part: RecordPart, bytes: Buffer): MarkedContent {
     const content = this.#read(record, part, bytes);
     const marks = findOccurrences(content, this.#searchText);
     for (const condition of this.filter.conditions) {
@@ -139,7 +144,7 @@ export class Matcher {
     return { ...content, size: name.length, marks: findOccurrences(content, this.#searchText) };
   }
 
-  #read(record: BatchRecord, part: RecordPart, bytes: Buffer): Content {
+  #read(record: SearchableRecord, part: RecordPart, bytes: Buffer): Content {
     const { source } = part;
     if (!isKeyOrValue(source)) return this.formats.read(part, bytes, record);
     if (this.#cache?.record !== record) this.#cache = { record };
@@ -147,7 +152,7 @@ export class Matcher {
     return this.#cache[source];
   }
 
-  #matchesSearch(record: BatchRecord): boolean {
+  #matchesSearch(record: SearchableRecord): boolean {
     if (this.#searchText === '') return true;
     if (this.#searchPart(record, { source: 'value' }, record.value)) return true;
     if (this.#searchPart(record, { source: 'key' }, record.key)) return true;
@@ -159,7 +164,7 @@ export class Matcher {
   }
 
   /** Searches the decoded text if a format decodes the part, and otherwise its raw bytes. */
-  #searchPart(record: BatchRecord, part: RecordPart, bytes: Buffer | null): boolean {
+  #searchPart(record: SearchableRecord, part: RecordPart, bytes: Buffer | null): boolean {
     if (bytes === null) return false;
     if (!this.formats.findFormat(part, bytes, record)) return this.#containsSearchText(bytes);
     const { isDecoded, text } = this.#read(record, part, bytes);
@@ -167,7 +172,7 @@ export class Matcher {
   }
 
   /** If a field has several values, one must match, and for `!=` none may be equal. */
-  #matchesCondition(record: BatchRecord, condition: Condition): boolean {
+  #matchesCondition(record: SearchableRecord, condition: Condition): boolean {
     const { field, operator } = condition;
     if (operator === 'exists') return this.#hasField(record, field);
     if (operator === 'missing') return !this.#hasField(record, field);
@@ -178,13 +183,13 @@ export class Matcher {
     return false;
   }
 
-  #hasField(record: BatchRecord, field: Field): boolean {
+  #hasField(record: SearchableRecord, field: Field): boolean {
     const [firstValue] = this.#readValues(record, field);
     // A null key or value counts as missing, but a header exists even if its value is null.
     return firstValue === NULL_PART ? field.source === 'header' : firstValue !== undefined;
   }
 
-  #hasOnlyOtherValues(record: BatchRecord, condition: Condition): boolean {
+  #hasOnlyOtherValues(record: SearchableRecord, condition: Condition): boolean {
     let hasValue = false;
     for (const value of this.#readValues(record, condition.field)) {
       if (compareWithOperand(value, condition) === 0) return false;
@@ -193,7 +198,7 @@ export class Matcher {
     return hasValue;
   }
 
-  *#readValues(record: BatchRecord, field: Field): Generator<FieldValue> {
+  *#readValues(record: SearchableRecord, field: Field): Generator<FieldValue> {
     const { source } = field;
     if (isKeyOrValue(source)) {
       yield* this.#readPartValues(record, field, record[source]);
@@ -208,7 +213,11 @@ export class Matcher {
     }
   }
 
-  #readPartValues(record: BatchRecord, field: Field, bytes: Buffer | null): Iterable<FieldValue> {
+  #readPartValues(
+    record: SearchableRecord,
+    field: Field,
+    bytes: Buffer | null,
+  ): Iterable<FieldValue> {
     if (bytes === null) return field.path.length === 0 ? [NULL_PART] : [];
     return findValues(this.#read(record, field, bytes), field.path);
   }
@@ -227,6 +236,7 @@ function markCondition(content: Content, condition: Condition): Mark[] {
     if (marks.length >= MAX_MARKS) break;
     if (!matchesValue(value, condition)) continue;
     const valueMarks = operator === 'contains' ? findOccurrences(value, operand) : [];
+    // A match without a position highlights the whole value.
     if (valueMarks.length === 0) valueMarks.push([0, value.text.length]);
     for (const [start, end] of valueMarks) marks.push([value.start + start, value.start + end]);
   }

@@ -30,9 +30,9 @@ export interface BatchRange extends FetchedBatches, TopicPartition {
 
 export interface ScanProgress {
   /** The first offset that was not scanned. */
-  next: Offset;
+  nextOffset: Offset;
   /** The uncompressed size of the scanned records. */
-  bytes: number;
+  scannedBytes: number;
 }
 
 export interface RecordMatch {
@@ -45,7 +45,7 @@ export interface RecordMatch {
 }
 
 /** A scan ends with the batch that exceeds this size, so that other tasks get their turn. */
-export const SCAN_BYTES = 4 * 1024 * 1024;
+export const MAX_SCAN_BYTES = 4 * 1024 * 1024;
 const MAX_DECOMPRESSED_BATCH_BYTES = 32 * 1024 * 1024;
 const RECORD_BATCH_MAGIC = 2;
 
@@ -63,24 +63,26 @@ export function* findRecords(
   const outcomes = findOutcomes(range, positions);
 
   for (const position of positions) {
-    if (progress.bytes >= SCAN_BYTES) return;
+    if (progress.scannedBytes >= MAX_SCAN_BYTES) return;
     const endOffset = Math.min(to, readLastOffset(bytes, position) + 1);
     const outcome = outcomes.get(position);
     try {
       for (const record of readCandidates(range, position, progress, matcher)) {
         if (record.offset >= to) break;
-        if (record.offset < from || matcher?.matches(record) === false) continue;
-        progress.next = record.offset + 1;
+        if (record.offset < from) continue;
+        const isMatch = matcher?.evaluate(record) ?? true;
+        if (!isMatch) continue;
+        progress.nextOffset = record.offset + 1;
         yield { position, outcome, record };
       }
     } catch (error) {
       if (!(error instanceof CorruptRecordError)) throw error;
       // A failed decompression may have cost a lot, so it counts as a whole scan.
-      progress.bytes += SCAN_BYTES;
-      progress.next = endOffset;
+      progress.scannedBytes += MAX_SCAN_BYTES;
+      progress.nextOffset = endOffset;
       yield { position, outcome, record: error };
     }
-    progress.next = Math.max(progress.next, endOffset);
+    progress.nextOffset = Math.max(progress.nextOffset, endOffset);
     if (endOffset === to) return;
   }
 }
@@ -111,7 +113,7 @@ function readCandidates(
   if (matcher?.isFiltering && batch.isControl(bytes, position)) return [];
 
   const payload = decompressedRecords(bytes, position, MAX_DECOMPRESSED_BATCH_BYTES);
-  progress.bytes += payload.end - payload.start;
+  progress.scannedBytes += payload.end - payload.start;
   if (matcher && !matcher.mayMatch(payload.bytes.subarray(payload.start, payload.end))) return [];
   return recordsOf(bytes, position, payload);
 }
@@ -125,6 +127,7 @@ function findOutcomes(
   positions: readonly number[],
 ): Map<number, Outcome> {
   const outcomes = new Map<number, Outcome>();
+  // The earliest transaction is last, so that `pop` returns them in offset order.
   const aborts = [...(aborted ?? [])].sort((left, right) => right.firstOffset - left.firstOffset);
   const abortingProducers = new Set<ProducerId>();
   const openPositionsByProducer = new Map<ProducerId, number[]>();

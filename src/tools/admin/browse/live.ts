@@ -1,6 +1,7 @@
 /**
  * Tails partitions for the console's live list. It polls their end offsets instead of fetching from
  * all of them, so an idle partition costs little, and a flood can be skipped without being read.
+ * One poll is called a round. Rows are matched to their batches by the batch checksum (`crc`).
  */
 import { BoundedMap } from '../../../base/bounded-map';
 import { eachInTurns } from '../../../base/steps';
@@ -9,8 +10,8 @@ import { partitionName } from '../cluster-client';
 import { EARLIEST, LATEST } from '../partitions';
 import type { Outcome } from './find-records';
 import {
-  merge,
-  PAGE_ROWS,
+  MAX_PAGE_ROWS,
+  mergePartitions,
   PartitionScanner,
   summarizeUndecoded,
   type UndecodedRecords,
@@ -40,6 +41,7 @@ export interface LiveChanges {
   /** How many new offsets were skipped. */
   skipped: number;
   undecoded: UndecodedRecords;
+  /** How many partitions are selected. */
   partitions: number;
   problems: ProblemSummary | null;
 }
@@ -62,7 +64,7 @@ const MAX_PENDING_BATCHES_PER_PARTITION = 1000;
 /** A Fetch returns the first batch even if it exceeds the limit, so this asks for exactly one. */
 const ONE_BATCH_BYTES = 1;
 /** The most that one round reads. The rest is skipped. */
-const ROUND_BYTES = 16 * 1024 * 1024;
+const MAX_ROUND_BYTES = 16 * 1024 * 1024;
 
 const isPending = (outcome: Outcome | undefined) => outcome === 'open' || outcome === 'unknown';
 
@@ -76,7 +78,7 @@ export class LiveTail {
   /** The next round that lists and polls all partitions, and not only the visible ones. */
   #nextFullRound = 0;
 
-  /** Starts at the `end` of each source. */
+  /** Takes ownership of `sources`, and moves the `start` of each readable one to its `end`. */
   constructor(
     private readonly reader: Reader,
     private readonly selection: Selection,
@@ -128,14 +130,14 @@ export class LiveTail {
     const visibleSources = [...this.#visiblePartitions.keys()]
       .map((name) => this.#sources.get(name))
       .filter((source) => source !== undefined);
-    const candidates = await this.#findGrownSources(
+    const candidates = await this.#refreshEndOffsets(
       isFullRound ? sources : visibleSources,
       changes,
     );
     const idleSource = this.#pickIdleSource(visibleSources);
     if (idleSource) candidates.add(idleSource);
 
-    for (const source of candidates) await this.#checkVisibleRows(source, changes);
+    for (const source of candidates) await this.#refreshVisibleRows(source, changes);
     await this.#readNewRows([...candidates].filter(hasRecords), changes);
     this.show(changes.rows);
     return { ...changes, partitions: sources.length, problems: summarizeProblems(sources) };
@@ -165,18 +167,23 @@ export class LiveTail {
   }
 
   /** Updates the end offsets, and returns the partitions that have unread records. */
-  async #findGrownSources(sources: readonly Source[], changes: LiveChanges): Promise<Set<Source>> {
+  async #refreshEndOffsets(sources: readonly Source[], changes: LiveChanges): Promise<Set<Source>> {
     const grownSources = new Set<Source>();
     await lookUpOffsets(this.reader.client, sources, LATEST, (source, end) => {
       source.end = end;
+      // A log that has become shorter was truncated or reset.
       if (end < source.start) this.#discardRows(source, changes);
       if (source.start < end) grownSources.add(source);
     });
     return grownSources;
   }
 
-  /** After a reset, a log can have its old length again. So idle partitions are checked in turn. */
+  /**
+   * Picks the visible partitions in turn for a check of their rows. An unchanged end offset proves
+   * nothing, because a log that was reset can have grown to its old length between two rounds.
+   */
   #pickIdleSource(visibleSources: readonly Source[]): Source | undefined {
+    if (visibleSources.length === 0) return undefined;
     if (this.#roundCount % ROUNDS_PER_IDLE_CHECK !== 0) return undefined;
     const checkCount = this.#roundCount / ROUNDS_PER_IDLE_CHECK;
     return visibleSources[checkCount % visibleSources.length];
@@ -190,7 +197,7 @@ export class LiveTail {
   }
 
   /** Finds rows that are no longer in the log, and transactions that have ended. */
-  async #checkVisibleRows(source: Source, changes: LiveChanges): Promise<void> {
+  async #refreshVisibleRows(source: Source, changes: LiveChanges): Promise<void> {
     const partition = this.#visiblePartitions.get(source.name);
     if (partition === undefined) return;
     try {
@@ -239,15 +246,24 @@ export class LiveTail {
       source.start = Math.min(Math.max(source.start, start), source.end);
     });
     const scanners = sources.map(
-      (source) => new PartitionScanner(source, 'older', source.end, source.start),
+      (source) =>
+        new PartitionScanner(source, {
+          direction: 'older',
+          startOffset: source.end,
+          stopOffset: source.start,
+        }),
     );
 
     let bytesRead = 0;
     // A round cannot show more partitions than rows.
-    for await (const step of merge(this.reader, scanners.slice(-PAGE_ROWS), 'older')) {
+    for await (const step of mergePartitions(
+      this.reader,
+      scanners.slice(-MAX_PAGE_ROWS),
+      'older',
+    )) {
       if (step.kind === 'row') changes.rows.push(step.row);
       else bytesRead += step.bytesRead;
-      if (bytesRead > ROUND_BYTES) break;
+      if (bytesRead > MAX_ROUND_BYTES) break;
     }
     changes.undecoded = summarizeUndecoded(scanners);
     for (const scanner of scanners) finishScan(scanner, changes);
@@ -256,13 +272,13 @@ export class LiveTail {
 
 /** Adds the rows that were read but not merged in time, and skips the partition's other offsets. */
 function finishScan(scanner: PartitionScanner, changes: LiveChanges): void {
-  while (changes.rows.length < PAGE_ROWS) {
+  while (changes.rows.length < MAX_PAGE_ROWS) {
     const row = scanner.take();
     if (row === undefined) break;
     changes.rows.push(row);
   }
   // A partition that failed before its first row is read again in a later round.
-  if (scanner.source.problem !== undefined && scanner.boundary === scanner.origin) return;
+  if (scanner.source.problem !== undefined && scanner.resumeOffset === scanner.startOffset) return;
   changes.skipped += scanner.offsetsLeft;
   scanner.source.start = scanner.source.end;
 }

@@ -6,7 +6,7 @@ import type { Offset } from '../../../base/ids';
 import { invariant } from '../../../base/invariant';
 import { eachInTurns } from '../../../base/steps';
 import { sumBy } from '../sum-by';
-import { SCAN_BYTES } from './find-records';
+import { MAX_SCAN_BYTES } from './find-records';
 import { MAX_FETCH_BYTES, type Reader, type ReadResult, readRows } from './read';
 import type { Row } from './rows';
 import { problemOf, type Source } from './sources';
@@ -24,7 +24,7 @@ export interface UndecodedRecords {
   readonly example?: Pick<Row, 'topic' | 'partition' | 'offset'>;
 }
 
-export const PAGE_ROWS = 200;
+export const MAX_PAGE_ROWS = 200;
 /** Fetches start small and grow, because a page needs only a few rows of most partitions. */
 const FIRST_FETCH_BYTES = 32 * 1024;
 const FETCH_GROWTH_FACTOR = 4;
@@ -34,15 +34,15 @@ const MAX_SPAN_GROWTH_FACTOR = 8;
 const TARGET_FILL = 0.8;
 
 /**
- * Yields up to `PAGE_ROWS` rows. It also yields after each Fetch, so that the caller can report
+ * Yields up to `MAX_PAGE_ROWS` rows. It also yields after each Fetch, so that the caller can report
  * progress or stop a long search. A failed partition drops out, and its source gets a `problem`.
  */
-export async function* merge(
+export async function* mergePartitions(
   reader: Reader,
   scanners: readonly PartitionScanner[],
   direction: Direction,
 ): AsyncGenerator<MergeStep> {
-  const rowsPerPartition = Math.ceil(PAGE_ROWS / scanners.length);
+  const rowsPerPartition = Math.ceil(MAX_PAGE_ROWS / scanners.length);
   const queue: PartitionScanner[] = [];
   const enqueue = (scanner: PartitionScanner): void => {
     if (scanner.offsetsLeft === 0 || scanner.source.problem !== undefined) return;
@@ -51,7 +51,7 @@ export async function* merge(
   await eachInTurns(reader.client.platform.clock, scanners, enqueue);
 
   let rowCount = 0;
-  while (rowCount < PAGE_ROWS) {
+  while (rowCount < MAX_PAGE_ROWS) {
     const scanner = queue.pop();
     if (scanner === undefined) return;
     const row = scanner.take();
@@ -85,73 +85,92 @@ function insertSorted(
 }
 
 function isOlder(left: PartitionScanner, right: PartitionScanner): boolean {
-  if (left.nextMs === right.nextMs) return isBefore(left.source, right.source);
-  return left.nextMs < right.nextMs;
+  if (left.nextTimestampMs === right.nextTimestampMs)
+    return precedesOnTie(left.source, right.source);
+  return left.nextTimestampMs < right.nextTimestampMs;
 }
 
 /** Defines the order of partitions whose records have the same timestamp. */
-export function isBefore(left: Source, right: Pick<Source, 'name'>): boolean {
+export function precedesOnTie(left: Source, right: Pick<Source, 'name'>): boolean {
   return left.name < right.name;
 }
 
 /** Counts the records that the scanners could not decode, and names one of them. */
 export function summarizeUndecoded(scanners: readonly PartitionScanner[]): UndecodedRecords {
-  const count = sumBy(scanners, (scanner) => scanner.undecodedCount);
-  for (const { source, undecodedOffset: offset } of scanners) {
-    if (offset === undefined) continue;
-    return { count, example: { topic: source.topic, partition: source.partition, offset } };
-  }
-  return { count };
+  const summaries = scanners.map(({ undecoded }) => undecoded);
+  const count = sumBy(summaries, (summary) => summary.count);
+  const example = summaries.find((summary) => summary.example !== undefined)?.example;
+  return example === undefined ? { count } : { count, example };
+}
+
+interface ScannerOptions {
+  readonly direction: Direction;
+  /** Where reading starts. `newer` includes this offset, and `older` begins just below it. */
+  readonly startOffset: Offset;
+  /** Where reading stops. `newer` ends just below this offset, and `older` includes it. */
+  readonly stopOffset: Offset;
+  /** An estimate of the first record's timestamp. Without one, the partition is read at once. */
+  readonly expectedTimestampMs?: number | undefined;
 }
 
 /** Reads one partition in one direction. */
 export class PartitionScanner {
+  readonly startOffset: Offset;
+  readonly #stopOffset: Offset;
+  readonly #direction: Direction;
+  #expectedTimestampMs: number;
   /** Rows that were read but not taken. The next one is last. */
   #rows: Row[] = [];
   /** The boundary between read and unread offsets. */
-  #position: Offset;
+  #fetchOffset: Offset;
   /** How many offsets the next step backward tries to cover. */
   #span = FIRST_SPAN_OFFSETS;
   #maxBytes = FIRST_FETCH_BYTES;
   #rowsTaken = 0;
-  /** How many records the filter could not check, because they could not be decoded. */
-  undecodedCount = 0;
-  /** The offset of one of them. */
-  undecodedOffset: Offset | undefined;
+  #undecodedCount = 0;
+  /** The offset of one undecoded record, as an example for the user. */
+  #undecodedOffset: Offset | undefined;
 
   constructor(
     readonly source: Source,
-    private readonly direction: Direction,
-    /** The start position. `newer` includes this offset, and `older` begins just below it. */
-    readonly origin: Offset,
-    /** Where reading stops. */
-    private readonly stopOffset: Offset,
-    /** An estimate of the next record's timestamp, used until that record is read. */
-    private expectedMs = direction === 'older' ? Infinity : -Infinity,
+    options: ScannerOptions,
   ) {
-    this.#position = origin;
+    const { direction, startOffset, stopOffset, expectedTimestampMs } = options;
+    this.startOffset = startOffset;
+    this.#stopOffset = stopOffset;
+    this.#direction = direction;
+    this.#fetchOffset = startOffset;
+    const frontOfQueueMs = direction === 'older' ? Infinity : -Infinity;
+    this.#expectedTimestampMs = expectedTimestampMs ?? frontOfQueueMs;
   }
 
-  /** The boundary of the offsets that were already taken or did not match. */
-  get boundary(): Offset {
+  get undecoded(): UndecodedRecords {
+    if (this.#undecodedOffset === undefined) return { count: 0 };
+    const { topic, partition } = this.source;
+    const example = { topic, partition, offset: this.#undecodedOffset };
+    return { count: this.#undecodedCount, example };
+  }
+
+  /** The `startOffset` from which a new scanner would return the rows that are not taken yet. */
+  get resumeOffset(): Offset {
     const nextRow = this.#rows.at(-1);
-    if (nextRow === undefined) return this.#position;
-    return this.direction === 'older' ? nextRow.offset + 1 : nextRow.offset;
+    if (nextRow === undefined) return this.#fetchOffset;
+    return this.#direction === 'older' ? nextRow.offset + 1 : nextRow.offset;
   }
 
   get offsetsRead(): number {
-    return Math.abs(this.#position - this.origin);
+    return Math.abs(this.#fetchOffset - this.startOffset);
   }
 
-  /** The offsets between `boundary` and `stopOffset`. */
+  /** The offsets between `resumeOffset` and `stopOffset`. */
   get offsetsLeft(): number {
-    return Math.abs(this.stopOffset - this.boundary);
+    return Math.abs(this.#stopOffset - this.resumeOffset);
   }
 
   /** The timestamp of the next row, or an estimate if that row has not been read. */
-  get nextMs(): number {
+  get nextTimestampMs(): number {
     const nextRow = this.#rows.at(-1);
-    return nextRow === undefined ? this.expectedMs : Number(nextRow.timestamp);
+    return nextRow === undefined ? this.#expectedTimestampMs : Number(nextRow.timestamp);
   }
 
   /** Removes and returns the next row. Returns undefined if `read` has to be called first. */
@@ -162,15 +181,15 @@ export class PartitionScanner {
   }
 
   /**
-   * Fetches once, and keeps up to `rowShare` rows, or more if the partition has already supplied
-   * more. Returns the number of scanned bytes. A failed request becomes the source's `problem`.
+   * Fetches once, and keeps up to `rowsPerPartition` rows, or more if the partition has already
+   * supplied more. Returns the scanned bytes. A failed request becomes the source's `problem`.
    */
-  async read(reader: Reader, rowShare: number): Promise<number> {
-    const limit = Math.min(PAGE_ROWS, Math.max(rowShare, this.#rowsTaken));
+  async read(reader: Reader, rowsPerPartition: number): Promise<number> {
+    const limit = Math.min(MAX_PAGE_ROWS, Math.max(rowsPerPartition, this.#rowsTaken));
     const maxBytes = this.#maxBytes;
     this.#maxBytes = Math.min(MAX_FETCH_BYTES, FETCH_GROWTH_FACTOR * maxBytes);
     try {
-      if (this.direction === 'newer') return await this.#readForward(reader, limit, maxBytes);
+      if (this.#direction === 'newer') return await this.#readForward(reader, limit, maxBytes);
       return await this.#readBackward(reader, limit, maxBytes);
     } catch (error) {
       this.source.problem = problemOf(error);
@@ -179,39 +198,42 @@ export class PartitionScanner {
   }
 
   async #readForward(reader: Reader, limit: number, maxBytes: number): Promise<number> {
-    const range = { from: this.#position, to: this.stopOffset, maxBytes };
+    const range = { from: this.#fetchOffset, to: this.#stopOffset, maxBytes };
     const result = await readRows(reader, this.source, range, { limit, keeps: 'first' });
     result.rows.reverse();
-    this.#advanceTo(result.next, result);
-    return result.bytes;
+    this.#advanceTo(result.nextOffset, result);
+    return result.scannedBytes;
   }
 
   /** Kafka reads only forward, so this guesses how far back one Fetch reaches. */
   async #readBackward(reader: Reader, limit: number, maxBytes: number): Promise<number> {
-    const to = this.#position;
-    const from = Math.max(this.stopOffset, to - this.#span);
-    const range = { from, to, floor: this.stopOffset, maxBytes };
+    const to = this.#fetchOffset;
+    const from = Math.max(this.#stopOffset, to - this.#span);
+    const range = { from, to, minOffset: this.#stopOffset, maxBytes };
     const result = await readRows(reader, this.source, range, { limit, keeps: 'last' });
-    if (result.next < to) {
+    if (result.nextOffset < to) {
       // These rows would leave a gap. The next attempt goes back only half as far.
       this.#span = Math.ceil((to - from) / 2);
-      return result.bytes;
+      return result.scannedBytes;
     }
 
-    const fill = Math.max(result.usedBytes / this.#maxBytes, result.bytes / SCAN_BYTES);
+    // The next span grows or shrinks toward the size that fills one Fetch or one scan.
+    const fill = Math.max(result.usedBytes / this.#maxBytes, result.scannedBytes / MAX_SCAN_BYTES);
     const growthFactor = Math.min(MAX_SPAN_GROWTH_FACTOR, TARGET_FILL / fill);
     this.#span = Math.ceil((to - result.from) * growthFactor);
     const [oldestRow] = result.rows;
-    this.#advanceTo(result.hasMore && oldestRow ? oldestRow.offset : result.from, result);
-    return result.bytes;
+    this.#advanceTo(result.hasEarlierMatches && oldestRow ? oldestRow.offset : result.from, result);
+    return result.scannedBytes;
   }
 
-  #advanceTo(position: Offset, result: ReadResult): void {
-    this.#position = position;
+  #advanceTo(fetchOffset: Offset, result: ReadResult): void {
+    this.#fetchOffset = fetchOffset;
     this.#rows = result.rows;
-    this.undecodedCount += result.undecoded;
-    this.undecodedOffset ??= result.undecodedOffset;
+    this.#undecodedCount += result.undecodedCount;
+    this.#undecodedOffset ??= result.undecodedOffset;
     const [furthestRow] = result.rows;
-    this.expectedMs = Number(furthestRow?.timestamp ?? result.firstBatchMs ?? this.expectedMs);
+    this.#expectedTimestampMs = Number(
+      furthestRow?.timestamp ?? result.firstBatchTimestampMs ?? this.#expectedTimestampMs,
+    );
   }
 }

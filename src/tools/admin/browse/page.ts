@@ -4,21 +4,22 @@
  */
 import type { Offset, TopicPartition } from '../../../base/ids';
 import { MAX_INT64 } from '../../../base/int64';
+import { unreachable } from '../../../base/invariant';
 import { OperatorError } from '../../../base/operator-error';
 import { eachInTurns } from '../../../base/steps';
 import { type ClusterClient, partitionName } from '../cluster-client';
 import { sumBy } from '../sum-by';
 import {
   type Direction,
-  isBefore,
-  merge,
+  mergePartitions,
   PartitionScanner,
+  precedesOnTie,
   summarizeUndecoded,
   type UndecodedRecords,
 } from './merge';
 import { fetchBatches, MAX_FETCH_BYTES, type Reader, runScanTask } from './read';
 import type { Row } from './rows';
-import { type ExportedLines, exportTask } from './scan';
+import { exportTask } from './scan';
 import {
   hasRecords,
   lookUpOffsets,
@@ -55,9 +56,11 @@ export interface PageProgress {
 
 export interface PageEnd {
   readonly kind: 'end';
-  /** Where the adjacent pages start. Null if there is no such page. */
+  /** Where the page of older records starts. Null if there are none. */
   readonly older: Cursor | null;
+  /** Where the page of newer records starts. Null if there are none. */
   readonly newer: Cursor | null;
+  /** How many partitions are selected. */
   readonly partitions: number;
   /** The offsets that the page covers, if they are in one partition. */
   readonly range: (TopicPartition & { readonly first: Offset; readonly last: Offset }) | null;
@@ -85,9 +88,7 @@ const MAX_CURSOR_CHARACTERS = 4000;
 export async function* readPage(
   reader: Reader,
   sources: readonly Source[],
-  cursor: Cursor,
-  direction: Direction,
-  signal: AbortSignal,
+  { cursor, direction, signal }: { cursor: Cursor; direction: Direction; signal: AbortSignal },
 ): AsyncGenerator<PageProgress | PageEnd> {
   const { clock } = reader.client.platform;
   const scanners = await createScanners(
@@ -109,7 +110,7 @@ export async function* readPage(
   };
 
   let progressDueMs = clock.monotonicMs() + PROGRESS_INTERVAL_MS;
-  for await (const step of merge(reader, scanners, direction)) {
+  for await (const step of mergePartitions(reader, scanners, direction)) {
     if (signal.aborted) return;
     if (step.kind === 'row') rows.push(step.row);
     else bytesRead += step.bytesRead;
@@ -138,7 +139,7 @@ export async function* readPage(
 export async function* exportLines(
   reader: Reader,
   sources: readonly Source[],
-): AsyncGenerator<Pick<ExportedLines, 'lines' | 'undecoded'>> {
+): AsyncGenerator<{ lines: string; undecoded: number }> {
   const { filter, formats } = reader;
   for (const source of sources) {
     const { topic, partition, name, end: to } = source;
@@ -152,12 +153,17 @@ export async function* exportLines(
       if (isPastStableOffset) break;
 
       const input = { ...batches, topic, partition, from, to, filter, formats };
-      const { lines, next, problem, undecoded } = await runScanTask(reader, exportTask, input);
-      yield { lines, undecoded };
+      const { lines, nextOffset, problem, undecodedCount } = await runScanTask(
+        reader,
+        exportTask,
+        input,
+      );
+      yield { lines, undecoded: undecodedCount };
       if (problem !== undefined) {
-        throw new OperatorError(`cannot read ${name} near offset ${next - 1}: ${problem}`);
+        throw new OperatorError(`cannot read ${name} near offset ${nextOffset - 1}: ${problem}`);
       }
-      from = Math.max(next, from + 1);
+      // Each pass advances, even if the response has no complete batch.
+      from = Math.max(nextOffset, from + 1);
     }
   }
 }
@@ -177,10 +183,15 @@ async function createScanners(
     const { start, end } = source;
     const timedOffset = timedOffsets.get(source);
     const offset = getExplicitOffset(cursor, source) ?? timedOffset?.offset ?? end;
-    const origin = Math.min(Math.max(offset, start), end);
+    const startOffset = Math.min(Math.max(offset, start), end);
     const stopOffset = isBackward ? start : end;
-    const expectedMs = isBackward ? maxTimestamps?.get(source) : timedOffset?.timestampMs;
-    return new PartitionScanner(source, direction, origin, stopOffset, expectedMs);
+    const expectedTimestampMs = isBackward ? maxTimestamps?.get(source) : timedOffset?.timestampMs;
+    return new PartitionScanner(source, {
+      direction,
+      startOffset,
+      stopOffset,
+      expectedTimestampMs,
+    });
   });
 }
 
@@ -214,8 +225,8 @@ async function lookUpCursorTime(
   if (cursor.kind === 'row') {
     // In the partitions that sort before the row's, records with its timestamp precede the cursor.
     const name = partitionName(cursor);
-    const earlierSources = sources.filter((source) => isBefore(source, { name }));
-    const laterSources = sources.filter((source) => !isBefore(source, { name }));
+    const earlierSources = sources.filter((source) => precedesOnTie(source, { name }));
+    const laterSources = sources.filter((source) => !precedesOnTie(source, { name }));
     const { timestamp } = cursor;
     await seek(earlierSources, timestamp < MAX_INT64 ? timestamp + 1n : timestamp);
     await seek(laterSources, timestamp);
@@ -223,16 +234,30 @@ async function lookUpCursorTime(
   return timedOffsets;
 }
 
+/** Returns undefined if the cursor gives only a time for this partition. */
 function getExplicitOffset(cursor: Cursor, source: Source): Offset | undefined {
-  if (cursor.kind === 'earliest') return source.start;
-  if (cursor.kind === 'offset') return cursor.value;
-  if (cursor.kind === 'offsets') return cursor.values.get(source.name) ?? source.start;
-  if (cursor.kind === 'row' && source.name === partitionName(cursor)) return cursor.offset;
-  return undefined;
+  switch (cursor.kind) {
+    case 'earliest':
+      return source.start;
+    case 'latest':
+      return source.end;
+    case 'offset':
+      return cursor.value;
+    case 'offsets':
+      return cursor.values.get(source.name) ?? source.start;
+    case 'row':
+      return source.name === partitionName(cursor) ? cursor.offset : undefined;
+    case 'time':
+      return undefined;
+    default:
+      return unreachable(cursor, 'Unknown kind of cursor');
+  }
 }
 
-const getPageStart = ({ origin, boundary }: PartitionScanner): Offset => Math.min(origin, boundary);
-const getPageEnd = ({ origin, boundary }: PartitionScanner): Offset => Math.max(origin, boundary);
+const getPageStart = ({ startOffset, resumeOffset }: PartitionScanner): Offset =>
+  Math.min(startOffset, resumeOffset);
+const getPageEnd = ({ startOffset, resumeOffset }: PartitionScanner): Offset =>
+  Math.max(startOffset, resumeOffset);
 
 function findOlderCursor(
   scanners: readonly PartitionScanner[],

@@ -48,22 +48,22 @@ interface FetchRange {
   /** The exclusive end. */
   readonly to: Offset;
   /** If the first batch starts before `from`, its records are scanned too, down to this offset. */
-  readonly floor?: Offset;
+  readonly minOffset?: Offset;
   readonly maxBytes: number;
 }
 
 export interface ReadResult extends ScannedRows {
   /** The offset at which the scan started. */
   readonly from: Offset;
-  /** The greatest timestamp of the first batch, if it has one. */
-  readonly firstBatchMs: number | undefined;
+  /** The greatest timestamp of the first batch. Undefined for an empty or legacy response. */
+  readonly firstBatchTimestampMs: number | undefined;
   /** How many of the fetched bytes were before the end of the range. */
   readonly usedBytes: number;
 }
 
 export const MAX_FETCH_BYTES = 1024 * 1024;
 /** The event loop reads this much itself, unless it is compressed. Most pages need no worker. */
-const INLINE_BYTES = 32 * 1024;
+const MAX_INLINE_BYTES = 32 * 1024;
 /** Sending bytes to the worker thread copies their whole buffer in one turn. */
 const MAX_COPIED_BYTES = 2 * MAX_FETCH_BYTES;
 const NO_COMPRESSION = 0;
@@ -72,10 +72,10 @@ const NO_TRANSACTION = -1;
 
 /** A hostile batch can need much time and memory, so the workers run one scan at a time. */
 const mutexes = new WeakMap<Offload, Mutex>();
-/** V8 frees shared memory late, so a reader reuses its buffer. It runs one task at a time. */
+/** V8 frees shared memory late, so the tasks of a reader, which never overlap, share a buffer. */
 const sharedMemory = new WeakMap<Reader, Uint8Array>();
 
-/** Fetches once, and scans the records in the range. `next` is always after the range's start. */
+/** Fetches once, and scans the range. The result's `nextOffset` is always after `range.from`. */
 export async function readRows(
   reader: Reader,
   target: FetchTarget,
@@ -84,12 +84,12 @@ export async function readRows(
 ): Promise<ReadResult> {
   const { client, filter, formats, columns } = reader;
   const { topic, partition } = target;
-  const { to, floor = range.from } = range;
+  const { to, minOffset = range.from } = range;
   const { bytes, aborted } = await fetchBatches(client, target, range.from, range.maxBytes);
   const positions = batchPositions(bytes);
   const isEmpty = positions.length === 0;
   const firstOffset = isEmpty ? range.from : batch.baseOffset(bytes, 0);
-  const from = Math.max(floor, Math.min(firstOffset, range.from));
+  const from = Math.max(minOffset, Math.min(firstOffset, range.from));
 
   const input = { topic, partition, bytes, aborted, from, to, filter, formats, columns };
   const output = await runScanTask(reader, scanTask, { ...input, ...selection });
@@ -100,8 +100,9 @@ export async function readRows(
     ...output,
     from,
     // The response is empty if compaction has removed the rest of the partition.
-    next: output.next > range.from ? output.next : to,
-    firstBatchMs: isEmpty || isLegacyBatch(bytes, 0) ? undefined : batch.maxTimestamp(bytes, 0),
+    nextOffset: output.nextOffset > range.from ? output.nextOffset : to,
+    firstBatchTimestampMs:
+      isEmpty || isLegacyBatch(bytes, 0) ? undefined : batch.maxTimestamp(bytes, 0),
     usedBytes: endPosition ?? bytes.length,
   };
 }
@@ -113,8 +114,13 @@ export async function readRow(
   offset: Offset,
   options: RowOptions = {},
 ): Promise<Row | undefined> {
-  const range = { from: offset, to: offset + 1, maxBytes: INLINE_BYTES };
-  const selection: RecordSelection = { ...options, limit: 1, keeps: 'first', includesAll: true };
+  const range = { from: offset, to: offset + 1, maxBytes: MAX_INLINE_BYTES };
+  const selection: RecordSelection = {
+    ...options,
+    limit: 1,
+    keeps: 'first',
+    includesNonMatching: true,
+  };
   const { rows } = await readRows(reader, target, range, selection);
   return rows[0];
 }
@@ -148,6 +154,7 @@ export async function fetchBatches(
     return { bytes: stableData.records, aborted: stableData.abortedTransactions ?? [] };
   }
 
+  // Records after the last stable offset are visible only with `read_uncommitted`.
   const { records } = await fetch(ISOLATION_LEVELS.uncommitted);
   return { bytes: records ?? NO_BYTES, aborted: undefined };
 }
@@ -186,10 +193,12 @@ function trimToRange({ bytes, to, aborted }: ScanInput): Uint8Array {
 }
 
 function canRunInline(reader: Reader, { bytes, schemas }: ScanInput): boolean {
-  if (reader.formats.length > 0 || schemas?.byId.size) return false;
+  // Decoding can expand a few bytes to megabytes.
+  const hasSchemas = schemas !== undefined && schemas.byId.size > 0;
+  if (reader.formats.length > 0 || hasSchemas) return false;
   // Each condition and each column reads every record once more.
   const passes = 1 + reader.filter.conditions.length + (reader.columns?.length ?? 0);
-  if (passes * bytes.length > INLINE_BYTES) return false;
+  if (passes * bytes.length > MAX_INLINE_BYTES) return false;
   return batchPositions(bytes).every(
     (position) => batch.compressionId(bytes, position) === NO_COMPRESSION,
   );
@@ -197,7 +206,7 @@ function canRunInline(reader: Reader, { bytes, schemas }: ScanInput): boolean {
 
 /**
  * A task with schemas runs in a worker process, because a schema can need any amount of memory or
- * time. If it needs too much, a worker thread runs the task again and leaves the records undecoded.
+ * time. If that process fails, a worker thread repeats the task without decoding the records.
  */
 async function runOffloaded<Input extends ScanInput, Output>(
   offload: Offload,
@@ -207,6 +216,7 @@ async function runOffloaded<Input extends ScanInput, Output>(
   const schemas = [...(input.schemas?.byId ?? [])];
   if (schemas.every(([, schema]) => 'problem' in schema)) return offload.run(task, input);
   try {
+    // Naming a client selects a worker process instead of a thread.
     return await offload.run(task, input, { client: 'scans' });
   } catch (error) {
     const isTooSlow = error instanceof WorkerTimeoutError;

@@ -21,7 +21,7 @@ export interface Row extends TopicPartition {
   readonly timestamp: bigint;
   readonly key: Preview | null;
   readonly value: Preview | null;
-  /** The checksum of its batch. It changes if another record takes this offset. */
+  /** The checksum of the record's batch, which reveals if another record takes this offset. */
   readonly crc: number;
   readonly transaction?: { readonly producerId: bigint; outcome: Outcome } | undefined;
   /** The first header that matches the filter, unless the key or the value shows a match. */
@@ -42,7 +42,7 @@ export interface RowOptions {
 
 /** An excerpt of a key or a value: its start, or the part that matches the filter. */
 export interface Preview extends Omit<MarkedContent, 'marks'> {
-  /** If the encoding is `bytes`, it has two hexadecimal digits per byte. */
+  /** If the encoding is `bytes`, the text has two hexadecimal digits per byte. */
   readonly text: string;
   /** Whether something comes before `text`. */
   readonly isExcerpt?: boolean;
@@ -68,19 +68,19 @@ export interface PartDetail extends Omit<MarkedContent, 'text'> {
   readonly decoded?: string;
 }
 
-const PREVIEW_CHARACTERS = 200;
-const PREVIEW_BYTES = 32;
-const PREVIEW_MARKS = 10;
+const MAX_PREVIEW_CHARACTERS = 200;
+const MAX_PREVIEW_BYTES = 32;
+const MAX_PREVIEW_MARKS = 10;
 /** A preview moves to the first match if that starts after this fraction of its length. */
 const LATE_MATCH_FRACTION = 3 / 4;
 /** A preview that has moved uses this fraction of its length for the text before the match. */
 const CONTEXT_FRACTION = 1 / 16;
 /** The limit for the key, the value and the headers together. */
-const DETAIL_BYTES = 2 * 1024 * 1024;
-const DETAIL_DECODED_CHARACTERS = 2 * DETAIL_BYTES;
-const DETAIL_HEADERS = 1000;
+const MAX_DETAIL_BYTES = 2 * 1024 * 1024;
+const MAX_DETAIL_DECODED_CHARACTERS = 2 * MAX_DETAIL_BYTES;
+const MAX_DETAIL_HEADERS = 1000;
 /** After this many marks, each further header gets only its first one. */
-const DETAIL_MARKS = 1000;
+const MAX_DETAIL_MARKS = 1000;
 
 /** Describes a record, a transaction marker or an unreadable batch of `input`. */
 export function toRow(
@@ -107,12 +107,13 @@ export function toRow(
   if (batch.isControl(bytes, position)) return { ...row, kind: 'marker' };
 
   const formatColumn = (field: Field) =>
-    copyText(matcher.formatField(record, field, PREVIEW_CHARACTERS));
+    copyText(matcher.formatField(record, field, MAX_PREVIEW_CHARACTERS));
   const fields = columns.length > 0 ? columns.map(formatColumn) : undefined;
   const key = record.key && toPreview(matcher.markPart(record, { source: 'key' }, record.key));
   const value =
     record.value && toPreview(matcher.markPart(record, { source: 'value' }, record.value));
-  const header = key?.marks || value?.marks ? undefined : findMatchingHeader(matcher, record);
+  const showsMatch = key?.marks !== undefined || value?.marks !== undefined;
+  const header = showsMatch ? undefined : findMatchingHeader(matcher, record);
   return { ...row, kind: 'record', key, value, header, fields };
 }
 
@@ -121,10 +122,10 @@ function findMatchingHeader(matcher: Matcher, record: BatchRecord): Row['header'
   let headerCount = 0;
   for (const { key, value: bytes } of record.eachHeader()) {
     headerCount += 1;
-    if (headerCount > DETAIL_HEADERS) break;
+    if (headerCount > MAX_DETAIL_HEADERS) break;
     const name = matcher.markHeaderName(key);
     const value = bytes && matcher.markPart(record, { source: 'header', name: key }, bytes);
-    if (name.marks.length > 0 || value?.marks.length) {
+    if (name.marks.length > 0 || (value !== null && value.marks.length > 0)) {
       return { name: toPreview(name), value: value && toPreview(value) };
     }
   }
@@ -132,14 +133,14 @@ function findMatchingHeader(matcher: Matcher, record: BatchRecord): Row['header'
 }
 
 function toPreview({ text, marks, ...attributes }: MarkedContent): Preview {
-  const length = attributes.encoding === 'bytes' ? PREVIEW_BYTES : PREVIEW_CHARACTERS;
+  const length = attributes.encoding === 'bytes' ? MAX_PREVIEW_BYTES : MAX_PREVIEW_CHARACTERS;
   const [matchStart = 0] = marks[0] ?? [];
   const isMatchLate = matchStart >= LATE_MATCH_FRACTION * length;
   const start = isMatchLate ? matchStart - Math.ceil(CONTEXT_FRACTION * length) : 0;
 
   const excerpt = copyText(text.slice(start, start + length));
   const excerptMarks = marks
-    .slice(0, PREVIEW_MARKS)
+    .slice(0, MAX_PREVIEW_MARKS)
     .filter(([from]) => from < start + length)
     .map(([from, to]): Mark => [from - start, Math.min(to - start, excerpt.length)]);
   return {
@@ -150,17 +151,17 @@ function toPreview({ text, marks, ...attributes }: MarkedContent): Preview {
   };
 }
 
-/** A slice of a string keeps the whole string in memory, which can be megabytes for each row. */
+/** Detaches a slice from its parent string, which V8 would otherwise keep in memory. */
 function copyText<Text extends string | null>(text: Text): Text {
   return structuredClone(text);
 }
 
-/** Builds the detail of one record, whose key, value and headers share the limits. */
+/** Builds the detail of one record, whose key, value and headers use up a common budget. */
 class DetailBuilder {
   // Each of these is negative once its limit is exceeded.
-  #bytesLeft = DETAIL_BYTES;
-  #charactersLeft = DETAIL_DECODED_CHARACTERS;
-  #marksLeft = DETAIL_MARKS;
+  #bytesLeft = MAX_DETAIL_BYTES;
+  #charactersLeft = MAX_DETAIL_DECODED_CHARACTERS;
+  #marksLeft = MAX_DETAIL_MARKS;
 
   constructor(
     private readonly matcher: Matcher,
@@ -168,30 +169,30 @@ class DetailBuilder {
   ) {}
 
   build({ position: _, ...batchHeader }: batch.BatchHeader): RecordDetail {
-    const key = this.#describePart({ source: 'key' }, this.record.key);
-    const value = this.#describePart({ source: 'value' }, this.record.value);
-    const headers = this.#describeHeaders();
+    const key = this.#takePart({ source: 'key' }, this.record.key);
+    const value = this.#takePart({ source: 'value' }, this.record.value);
+    const headers = this.#takeHeaders();
     const { headerCount, sequence } = this.record;
     const isCut = this.#bytesLeft < 0 || this.#charactersLeft < 0 || headers.length < headerCount;
     return { key, value, headers, headerCount, isCut, sequence, batch: batchHeader };
   }
 
-  #describeHeaders(): RecordDetail['headers'] {
+  #takeHeaders(): RecordDetail['headers'] {
     const headers = [];
     for (const { key, value: bytes } of this.record.eachHeader()) {
       this.#bytesLeft -= key.length;
-      if (this.#bytesLeft < 0 || headers.length === DETAIL_HEADERS) break;
-      const marks = this.#limitMarks(this.matcher.markHeaderName(key).marks);
-      const value = this.#describePart({ source: 'header', name: key }, bytes);
+      if (this.#bytesLeft < 0 || headers.length === MAX_DETAIL_HEADERS) break;
+      const marks = this.#takeMarks(this.matcher.markHeaderName(key).marks);
+      const value = this.#takePart({ source: 'header', name: key }, bytes);
       headers.push({ key, marks, value });
     }
     return headers;
   }
 
-  #describePart(part: RecordPart, bytes: Buffer | null): PartDetail | null {
+  #takePart(part: RecordPart, bytes: Buffer | null): PartDetail | null {
     if (bytes === null) return null;
     const { text, ...attributes } = this.matcher.markPart(this.record, part, bytes);
-    const marks = this.#limitMarks(attributes.marks);
+    const marks = this.#takeMarks(attributes.marks);
     const base64 = bytes.toString('base64', 0, Math.max(0, this.#bytesLeft));
     this.#bytesLeft -= bytes.length;
     const detail = { ...attributes, marks, isText: isText(bytes), base64 };
@@ -202,7 +203,7 @@ class DetailBuilder {
     return { ...detail, decoded };
   }
 
-  #limitMarks(marks: readonly Mark[]): readonly Mark[] {
+  #takeMarks(marks: readonly Mark[]): readonly Mark[] {
     this.#marksLeft -= marks.length;
     return this.#marksLeft < 0 ? marks.slice(0, 1) : marks;
   }

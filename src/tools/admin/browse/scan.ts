@@ -28,12 +28,12 @@ export interface RecordSelection extends RowOptions {
   /** Which rows to return if there are more than `limit`. */
   readonly keeps: 'first' | 'last';
   /** Whether to return records that do not match, too. The filter then only marks matches. */
-  readonly includesAll?: boolean;
+  readonly includesNonMatching?: boolean;
 }
 
 export interface ScanOutput extends ScanProgress {
   /** How many records the filter could not check, because their schema did not decode them. */
-  readonly undecoded: number;
+  readonly undecodedCount: number;
   /** The schema ids in the batches, if a schema was missing. The task should then run again. */
   readonly neededIds?: SchemaModule.NeededIds;
 }
@@ -41,9 +41,9 @@ export interface ScanOutput extends ScanProgress {
 export interface ScannedRows extends ScanOutput {
   /** The rows in the order of their offsets. */
   readonly rows: Row[];
-  /** Whether earlier matches were left out. `undecoded` then counts only from the first row on. */
-  readonly hasMore: boolean;
-  /** The offset of the first record that `undecoded` counts. */
+  /** Whether `limit` left out earlier matches. `undecodedCount` then starts at the first row. */
+  readonly hasEarlierMatches: boolean;
+  /** The offset of the first record that `undecodedCount` counts. */
   readonly undecodedOffset: Offset | undefined;
 }
 
@@ -56,7 +56,7 @@ export interface ExportedLines extends ScanOutput {
 const MAX_EXPORTED_HEADERS = 100_000;
 const MAX_LINE_CHARACTERS = 8 * 1024 * 1024;
 /** An export task ends with the line that exceeds this length. */
-const EXPORT_CHARACTERS = 1024 * 1024;
+const MAX_EXPORT_CHARACTERS = 1024 * 1024;
 const LINE_TOO_LONG = {
   problem: 'the record has more than 8 MiB as JSON. Use ottla consume --json',
 };
@@ -69,10 +69,14 @@ export const exportTask = createTask('export records', exportRecords);
 
 function scanRows(input: ScanInput & RecordSelection, matcher: Matcher): ScannedRows {
   const { limit, keeps } = input;
-  const progress = { next: input.from, bytes: 0 };
+  const progress = { nextOffset: input.from, scannedBytes: 0 };
   const matches: RecordMatch[] = [];
   let matchCount = 0;
-  for (const match of findRecords(input, progress, input.includesAll ? undefined : matcher)) {
+  for (const match of findRecords(
+    input,
+    progress,
+    input.includesNonMatching ? undefined : matcher,
+  )) {
     matchCount += 1;
     matches.push(match);
     if (matches.length === limit && keeps === 'first') break;
@@ -81,22 +85,24 @@ function scanRows(input: ScanInput & RecordSelection, matcher: Matcher): Scanned
   }
 
   const rows = matches.slice(-limit).map((match) => toRow(input, matcher, match));
-  const hasMore = matchCount > limit;
-  const firstOffset = hasMore && rows[0] ? rows[0].offset : 0;
+  const hasEarlierMatches = matchCount > limit;
+  // The scan that returns the earlier matches will count the undecoded records among them.
+  const firstOffset = hasEarlierMatches && rows[0] ? rows[0].offset : input.from;
   const undecodedOffsets = matcher.undecodedOffsets.filter((offset) => offset >= firstOffset);
   return {
     ...progress,
     rows,
-    hasMore,
-    undecoded: undecodedOffsets.length,
+    hasEarlierMatches,
+    undecodedCount: undecodedOffsets.length,
     undecodedOffset: undecodedOffsets[0],
   };
 }
 
 function exportRecords(input: ScanInput, matcher: Matcher): ExportedLines {
-  const progress = { next: input.from, bytes: 0 };
+  const progress = { nextOffset: input.from, scannedBytes: 0 };
   let lines = '';
   let problem: string | undefined;
+  // A record outside of a transaction has no outcome, and counts as committed.
   for (const { position, outcome = 'committed', record } of findRecords(input, progress, matcher)) {
     if (outcome !== 'committed' || batch.isControl(input.bytes, position)) continue;
     const result = exportRecord(input, matcher, record);
@@ -105,9 +111,9 @@ function exportRecords(input: ScanInput, matcher: Matcher): ExportedLines {
       break;
     }
     lines += result.line;
-    if (lines.length >= EXPORT_CHARACTERS) break;
+    if (lines.length >= MAX_EXPORT_CHARACTERS) break;
   }
-  return { ...progress, lines, problem, undecoded: matcher.undecodedOffsets.length };
+  return { ...progress, lines, problem, undecodedCount: matcher.undecodedOffsets.length };
 }
 
 function exportRecord(
@@ -165,7 +171,7 @@ function createSchemaDecoder(schemas: SchemaModule.Schemas): SchemaModule.Schema
 }
 
 function* readAllRecords(range: BatchRange): Generator<BatchRecord> {
-  for (const { record } of findRecords(range, { next: range.from, bytes: 0 })) {
+  for (const { record } of findRecords(range, { nextOffset: range.from, scannedBytes: 0 })) {
     if (!(record instanceof CorruptRecordError)) yield record;
   }
 }

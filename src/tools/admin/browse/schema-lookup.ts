@@ -22,14 +22,14 @@ interface TopicState {
 /** Limits the requests, because binary keys that start with a zero can look like a million ids. */
 const MAX_FAILURES_PER_PART = 20;
 /** Limits the schemas of one scan, which the event loop copies to the worker process. */
-const MAX_CHARACTERS = 8 * 1024 * 1024;
+const MAX_SCHEMA_CHARACTERS = 8 * 1024 * 1024;
 /** Cached results expire after this time, because a live list outlasts a registry outage. */
-const CACHE_MS = 10_000;
+const CACHE_TTL_MS = 10_000;
 
 /** Provides scans with their schemas, and caches these by topic. */
 export class SchemaLookup {
   readonly #topics = new Map<string, TopicState>();
-  /** Why the registry did not respond. Each further request could take as long to fail. */
+  /** Why the registry did not respond. While set, no request is sent, as each could time out. */
   #outage: NoSchema | undefined;
   #expiresAtMs = 0;
   /** The total length of the schemas that were added to `#topics` since it was cleared. */
@@ -55,6 +55,7 @@ export class SchemaLookup {
     if (output.neededIds === undefined) return output;
 
     const byId = await this.#loadSchemas(topic, state, output.neededIds);
+    // No part is fetchable now, so the second scan is the last.
     return scan({ byId, fetchableParts: [] });
   }
 
@@ -73,13 +74,14 @@ export class SchemaLookup {
           schema = await this.#fetchSchema(id, `${topic}-${part}`);
           if ('problem' in schema && schema !== this.#outage) state.failureCounts[part] += 1;
         }
-        if (schema !== undefined) schemas.set(id, schema);
-        characters += JSON.stringify(schema ?? '').length;
-        if (characters > MAX_CHARACTERS) break;
+        if (schema === undefined) continue;
+        schemas.set(id, schema);
+        characters += JSON.stringify(schema).length;
+        if (characters > MAX_SCHEMA_CHARACTERS) break;
       }
     }
 
-    if (this.#cachedCharacters + characters > MAX_CHARACTERS) this.#clearTopics();
+    if (this.#cachedCharacters + characters > MAX_SCHEMA_CHARACTERS) this.#clearTopics();
     this.#cachedCharacters += characters;
     this.#topics.set(topic, { ...state, schemas });
     return schemas;
@@ -89,7 +91,7 @@ export class SchemaLookup {
     if (this.clock.monotonicMs() < this.#expiresAtMs) return;
     this.#clearTopics();
     this.#outage = undefined;
-    this.#expiresAtMs = this.clock.monotonicMs() + CACHE_MS;
+    this.#expiresAtMs = this.clock.monotonicMs() + CACHE_TTL_MS;
   }
 
   #clearTopics(): void {
@@ -97,6 +99,7 @@ export class SchemaLookup {
     this.#cachedCharacters = 0;
   }
 
+  /** Returns the schema or the reason why there is none. Without a response, sets `#outage`. */
   async #fetchSchema(id: SchemaId, subject: string): Promise<KnownSchema | NoSchema> {
     try {
       const schema = await this.registry.schemaOf(id, subject);
@@ -109,7 +112,7 @@ export class SchemaLookup {
       if (!(error instanceof OperatorError)) throw error;
       if (error instanceof RegistryError) return noSchema(id, error);
       this.#outage = { problem: error.message };
-      this.#expiresAtMs = this.clock.monotonicMs() + CACHE_MS;
+      this.#expiresAtMs = this.clock.monotonicMs() + CACHE_TTL_MS;
       return this.#outage;
     }
   }

@@ -23,27 +23,28 @@ import {
   partitionName,
 } from '../cluster-client';
 import { EARLIEST, LATEST, offsetsOnLeader } from '../partitions';
-
 import { sumBy } from '../sum-by';
 
 /** The topics and partitions that the user has chosen. */
 export interface Selection {
-  /** All topics by default. It is a prefix if it ends in `*`, or if no topic has this name. */
+  /** A name, or a prefix if it ends in `*` or no topic has this name. All topics by default. */
   readonly topic?: string | undefined;
   readonly partition?: number | undefined;
   /** Whether "all topics" includes internal topics. */
   readonly hasInternal?: boolean;
 }
 
+/** A partition to read. Lookups and fetches update its leader, range and problem in place. */
 export interface Source extends TopicPartition {
   /** The topic and the partition, as in `orders-0`. */
   readonly name: string;
   readonly topicId: Uuid;
   leader: NodeId;
-  /** The offsets to read: from `start` to before `end`. */
+  /** The first offset to read. */
   start: Offset;
+  /** The offset after the last one to read. */
   end: Offset;
-  /** Why the last request for it failed. */
+  /** Why the last request for this partition failed. Undefined if that request succeeded. */
   problem: string | undefined;
 }
 
@@ -56,13 +57,14 @@ export interface ProblemSummary extends TopicPartition {
 type TopicMetadata = ClusterMetadata['topics'][number];
 
 /** With ACLs, Kafka does not reveal whether a topic exists that the user may not describe. */
-const NO_SUCH_TOPIC: readonly number[] = [
+const MISSING_TOPIC_ERRORS: readonly number[] = [
   Errors.UNKNOWN_TOPIC_OR_PARTITION,
   Errors.TOPIC_AUTHORIZATION_FAILED,
   Errors.INVALID_TOPIC_EXCEPTION,
 ];
-/** Limits the partitions per request, because a lookup by timestamp reads each log. */
-const PARTITIONS_PER_REQUEST = { ends: 250, times: 50 };
+const MAX_PARTITIONS_PER_END_LOOKUP = 250;
+/** A lookup by timestamp reads each log, so its requests are smaller. */
+const MAX_PARTITIONS_PER_TIME_LOOKUP = 50;
 
 /**
  * Lists the selected partitions, whose ranges are empty until `findRanges` sets them. `listedCount`
@@ -82,7 +84,7 @@ export async function sourcesOf(
   };
 
   const exactTopic = hasWildcard ? undefined : (await client.metadata([topic])).topics[0];
-  const exists = exactTopic !== undefined && !NO_SUCH_TOPIC.includes(exactTopic.errorCode);
+  const exists = exactTopic !== undefined && !MISSING_TOPIC_ERRORS.includes(exactTopic.errorCode);
   const listedTopics = exists ? [exactTopic] : (await client.metadata(null)).topics;
   const topics = listedTopics.filter(isSelected);
 
@@ -134,7 +136,7 @@ export async function lookUpOffsets(
   onOffset: (source: Source, offset: Offset, timestamp: bigint) => void,
 ): Promise<void> {
   const isLogEnd = timestamp === LATEST || timestamp === EARLIEST;
-  const chunkSize = isLogEnd ? PARTITIONS_PER_REQUEST.ends : PARTITIONS_PER_REQUEST.times;
+  const chunkSize = isLogEnd ? MAX_PARTITIONS_PER_END_LOOKUP : MAX_PARTITIONS_PER_TIME_LOOKUP;
 
   const sendRequest = async (leader: NodeId, chunk: readonly Source[]): Promise<void> => {
     await nextTurn(client.platform.clock);

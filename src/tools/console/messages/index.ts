@@ -111,7 +111,11 @@ export const messages = defineStream('/messages', async function* (context, { qu
     await findRanges(client, sources);
 
     const rows = [];
-    const page = readPage(reader, sources, cursor ?? { kind: 'latest' }, direction, signal);
+    const page = readPage(reader, sources, {
+      cursor: cursor ?? { kind: 'latest' },
+      direction,
+      signal,
+    });
     for await (const line of page) {
       if (line.kind === 'progress') {
         rows.push(...line.rows);

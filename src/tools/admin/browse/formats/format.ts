@@ -3,28 +3,40 @@
  * the interface and what the formats share. `formats.ts` lists them.
  */
 import { shortestFloat } from '../../../../base/shortest-float';
+import type { BatchRecord } from '../../../../protocol/records/record';
 
 export interface Format {
   /** The name that the user sees. */
   readonly title: string;
   /** Whether `decode` returns JSON. Otherwise it returns plain text. */
   readonly isJson?: boolean;
-  /**
-   * Converts bytes to text, possibly in a worker. Throws a FormatError if they are not in this
-   * format. `recordKey` is the key of their record, or undefined if the bytes are that key.
-   */
-  decode(bytes: Buffer, recordKey: Buffer | null | undefined): string;
+  /** Converts bytes to text. Throws a FormatError if they are not in this format. */
+  decode(bytes: Buffer, context: DecodeContext): string;
 }
+
+/** Where the bytes come from. In an internal topic, the key determines the layout of the value. */
+export interface DecodeContext {
+  /** Whether the bytes are the record's key. */
+  readonly isKey: boolean;
+  readonly recordKey: Buffer | null;
+}
+
+/** The members of a record that formats and filters read. */
+export type SearchableRecord = Pick<
+  BatchRecord,
+  'key' | 'value' | 'offset' | 'exactTimestamp' | 'eachHeader'
+>;
 
 /** Reports unsuitable bytes. The console shows its message after "This does not fit the format". */
 export class FormatError extends Error {
   override readonly name = 'FormatError';
 }
 
-// A scan reports one of these instead of the decoded data if its schemas exceed a limit.
+/** Replaces the decoded data of a scan whose worker process has crashed. */
 export const TOO_LARGE = {
   problem: 'Decoding this record and its neighbours needs too much memory.',
 };
+/** Replaces the decoded data of a scan that has exceeded its time limit. */
 export const TOO_SLOW = { problem: 'Decoding this record and its neighbours took too long.' };
 
 /** Formats bytes as `{"$hex":"00ff"}`. JSON has no bytes, and a string would look like text. */

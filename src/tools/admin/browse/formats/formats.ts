@@ -10,10 +10,16 @@ import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../../../.
 import { jsonTokens, NotJsonError } from '../../../../base/json-tokens';
 import { type Field, parseField } from '../../../../base/record-filter';
 import type { ValueType } from '../../../../base/value-types';
-import type { BatchRecord } from '../../../../protocol/records/record';
 import { searchInChunks } from '../../chunked-search';
 import { isText } from '../../message-json';
-import { type Format, FormatError, formatBytes, formatDouble, formatFloat } from './format';
+import {
+  type Format,
+  FormatError,
+  formatBytes,
+  formatDouble,
+  formatFloat,
+  type SearchableRecord,
+} from './format';
 import type * as InternalTopics from './internal-topics';
 import { decodeMessagePack } from './message-pack';
 import type { SchemaDecoder, SchemaName } from './schemas';
@@ -93,7 +99,7 @@ export interface Content {
   readonly isDecoded?: boolean;
   /** Why the bytes do not fit the format. They are then read without a format. */
   readonly decodeError?: string;
-  /** The schema that the bytes refer to. If it is set, `decodeError` is a complete sentence. */
+  /** The schema that the bytes refer to. With a schema, `decodeError` is a complete sentence. */
   readonly schema?: SchemaName;
   /** The field types from that schema. Only filters use them. */
   readonly type?: ValueType;
@@ -138,7 +144,7 @@ export class TopicFormats {
   findFormat(
     { source, name }: RecordPart,
     bytes: Buffer,
-    record: BatchRecord,
+    record: SearchableRecord,
   ): FormatName | undefined {
     const userChoice = this.#choices.find(
       (choice) => choice.source === source && choice.name === name,
@@ -155,7 +161,7 @@ export class TopicFormats {
   }
 
   /** Decodes a part with its format. If that fails, returns it undecoded with a `decodeError`. */
-  read(part: RecordPart, bytes: Buffer, record: BatchRecord): Content {
+  read(part: RecordPart, bytes: Buffer, record: SearchableRecord): Content {
     const format = this.findFormat(part, bytes, record);
     if (format === undefined) return readRaw(bytes);
     if (format === 'text' || format === 'bytes') return { ...readRaw(bytes, format), format };
@@ -164,7 +170,7 @@ export class TopicFormats {
     const { decode, isJson }: Format = FORMATS[format];
     try {
       if (bytes.length > MAX_DECODED_BYTES) throw new FormatError('ottla decodes at most 4 MiB');
-      const text = decode(bytes, part.source === 'key' ? undefined : record.key);
+      const text = decode(bytes, { isKey: part.source === 'key', recordKey: record.key });
       return { encoding: isJson ? 'json' : 'text', text, format, isDecoded: true };
     } catch (error) {
       if (!(error instanceof FormatError)) throw error;
@@ -172,7 +178,7 @@ export class TopicFormats {
     }
   }
 
-  #readWithSchema({ source }: RecordPart, bytes: Buffer, record: BatchRecord): Content {
+  #readWithSchema({ source }: RecordPart, bytes: Buffer, record: SearchableRecord): Content {
     const format = 'schema';
     const readUndecoded = (details: Pick<Content, 'schema' | 'decodeError'>): Content => ({
       ...readRaw(bytes),
@@ -230,9 +236,9 @@ function createInternalFormat(title: string, name: keyof typeof InternalTopics.D
   return {
     title,
     isJson: true,
-    decode(bytes, recordKey) {
+    decode(bytes, context) {
       const { DECODERS }: typeof InternalTopics = require('./internal-topics');
-      return DECODERS[name](bytes, recordKey);
+      return DECODERS[name](bytes, context);
     },
   };
 }

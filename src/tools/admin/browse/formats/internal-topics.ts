@@ -34,8 +34,8 @@ function createDecoder(table: RecordTable): Format['decode'] {
     }
   };
 
-  return (bytes, recordKey) => {
-    const isKey = recordKey === undefined;
+  return (bytes, { isKey, recordKey }) => {
+    // The codec reads whole records, so a key on its own is decoded as a tombstone.
     const result = isKey ? decode(bytes, null) : decode(recordKey, bytes);
     if (result.kind === 'unknown') {
       throw new FormatError(`the key has the unknown type ${result.id}`);
@@ -66,6 +66,7 @@ function formatMembers(shape: Shape, struct: unknown, version: number): string[]
   return members;
 }
 
+/** The casts hold because the codec has decoded `value` according to `type`. */
 function formatValue(type: FieldType, value: unknown, version: number): string {
   if (value === null) return 'null';
   switch (type.kind) {

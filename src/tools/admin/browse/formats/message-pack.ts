@@ -43,21 +43,24 @@ const CODES = {
 
 /** Converts MessagePack to JSON. Throws a FormatError unless the bytes are exactly one value. */
 export function decodeMessagePack(bytes: Buffer): string {
-  const reader = new MessagePackReader(bytes);
-  const json = reader.readValue(0);
-  if (reader.position < bytes.length) {
-    throw new FormatError(`a value ends at byte ${reader.position} of ${bytes.length}`);
-  }
-  return json;
+  return new MessagePackReader(bytes).readDocument();
 }
 
 class MessagePackReader {
-  position = 0;
+  #position = 0;
 
   constructor(private readonly bytes: Buffer) {}
 
+  readDocument(): string {
+    const json = this.#readValue(0);
+    if (this.#position < this.bytes.length) {
+      throw new FormatError(`a value ends at byte ${this.#position} of ${this.bytes.length}`);
+    }
+    return json;
+  }
+
   /** Returns the next value as JSON. `depth` is the number of maps and arrays around it. */
-  readValue(depth: number): string {
+  #readValue(depth: number): string {
     const code = this.#readUnsigned(1);
     // The code of a "fix" type contains its value or its length.
     if (code < CODES.fixMap) return String(code);
@@ -71,7 +74,7 @@ class MessagePackReader {
       case CODES.nil:
         return 'null';
       case CODES.neverUsed:
-        throw new FormatError(`byte ${this.position} is c1, which is not a type`);
+        throw new FormatError(`byte ${this.#position} is c1, which is not a type`);
       case CODES.false:
         return 'false';
       case CODES.true:
@@ -97,7 +100,7 @@ class MessagePackReader {
     }
   }
 
-  /** In these families, the size of the value or of its length doubles from code to code. */
+  /** Reads a type whose consecutive codes mean a value or a length of 1, 2, 4, … bytes. */
   #readSizedValue(code: number): string {
     const getSize = (firstCode: number) => 1 << (code - firstCode);
     if (code >= CODES.str) return this.#readString(this.#readUnsigned(getSize(CODES.str)));
@@ -113,7 +116,7 @@ class MessagePackReader {
     const items: string[] = [];
     let characters = 0;
     while (items.length < count) {
-      const item = kind === 'map' ? this.#readMapEntry(depth + 1) : this.readValue(depth + 1);
+      const item = kind === 'map' ? this.#readMapEntry(depth + 1) : this.#readValue(depth + 1);
       items.push(item);
       characters += item.length + 1;
       if (characters > MAX_CHARACTERS) throw new FormatError('it has more than 8 MiB as JSON');
@@ -122,12 +125,12 @@ class MessagePackReader {
   }
 
   #readMapEntry(depth: number): string {
-    const key = this.readValue(depth);
+    const key = this.#readValue(depth);
     // A JSON key must be a string. Each level of keys inside keys would double its escapes.
     const isNested = key.startsWith('[') || (key.startsWith('{') && !BYTES_JSON.test(key));
     if (isNested) throw new FormatError('a map has a key that JSON cannot show');
     const quotedKey = key.startsWith('"') ? key : JSON.stringify(key);
-    return `${quotedKey}:${this.readValue(depth)}`;
+    return `${quotedKey}:${this.#readValue(depth)}`;
   }
 
   #readString(size: number): string {
@@ -158,9 +161,9 @@ class MessagePackReader {
 
   /** Moves past the next `size` bytes, and returns where they start. */
   #advance(size: number): number {
-    const start = this.position;
+    const start = this.#position;
     if (size > this.bytes.length - start) throw new FormatError('it ends in the middle of a value');
-    this.position += size;
+    this.#position += size;
     return start;
   }
 }

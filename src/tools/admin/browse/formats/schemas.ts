@@ -13,7 +13,7 @@ import {
   schemaHeaderOf,
 } from '../../../schemas/frame';
 import type { KnownSchema, NoSchema } from '../../../schemas/records';
-import { TOO_SLOW } from './format';
+import { type SearchableRecord, TOO_SLOW } from './format';
 
 export interface Schemas {
   /** The schema of each id that was looked up, or the reason why there is none. */
@@ -48,15 +48,19 @@ const loadJobs = (): typeof Jobs => require('../../../schemas/formats/jobs');
 
 /** Decodes the records of one scan. */
 export class SchemaDecoder {
-  /** Whether a record refers to a schema that has to be fetched. */
-  needsSchemas = false;
+  #needsSchemas = false;
   #isTooSlow = false;
   readonly #decoders = new Map<SchemaId, (payload: Uint8Array) => Jobs.Decoded>();
 
   constructor(private readonly schemas: Schemas) {}
 
+  /** Whether `decode` has seen an id whose schema still has to be fetched. */
+  get needsSchemas(): boolean {
+    return this.#needsSchemas;
+  }
+
   /**
-   * Runs `scan`. A few bytes can decode to megabytes, so if it takes too long, it runs again
+   * Runs `scan`. A few bytes can decode to megabytes, so a scan that takes too long is repeated
    * without decoding.
    */
   runWithTimeLimit<Result>(scan: () => Result): Result {
@@ -71,7 +75,7 @@ export class SchemaDecoder {
   }
 
   /** Returns the schema id and the payload of a key or a value, or undefined if it has no id. */
-  findFrame(record: BatchRecord, part: Part): Frame | undefined {
+  findFrame(record: SearchableRecord, part: Part): Frame | undefined {
     const headerName = schemaHeaderOf(part);
     // A record can have millions of headers. Only the last one with this name counts.
     let headers: BatchRecord['headers'] = [];
@@ -86,7 +90,7 @@ export class SchemaDecoder {
     const entry = this.schemas.byId.get(id);
     if (entry === undefined) {
       // If the schema can be fetched, the scan runs again and the user never sees this problem.
-      if (this.schemas.fetchableParts.includes(part)) this.needsSchemas = true;
+      if (this.schemas.fetchableParts.includes(part)) this.#needsSchemas = true;
       return { ...TOO_MANY_IDS, schema: { id } };
     }
     if ('problem' in entry) return { problem: entry.problem, schema: { id } };
