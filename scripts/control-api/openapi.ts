@@ -1,6 +1,7 @@
 /** Describes the control port with OpenAPI 3.1, from the types and docstrings of its methods. */
 import ts from 'typescript';
-import { API_VERSION, STATUS } from '../../src/testing/control/methods';
+import { LANGUAGES } from '../../src/base/language';
+import { API_VERSION, LANGUAGE_HEADER, STATUS } from '../../src/testing/control/methods';
 import { mapValues } from '../../src/testing/helpers/map-values';
 import {
   type ControlApi,
@@ -20,14 +21,21 @@ const ERRORS = {
   [STATUS.timedOut]: 'A wait has timed out. The message describes the state at that time.',
 };
 
+const LANGUAGE_PARAMETER = {
+name: LANGUAGE_HEADER, in: 'header',
+description: 'The programming language whose names and units the message of an error uses.',
+schema: { type: 'string', enum: [...LANGUAGES.keys()], default: 'node' },
+};
+
 type Schema = Record<string, unknown>;
 
 /** Returns the OpenAPI document. Throws if a method uses a type that JSON cannot express. */
 export function describeWithOpenApi({ checker, methods, readyLine }: ControlApi): object {
   const converter = new SchemaConverter(checker);
+  const parameters = [{ $ref: '#/components/parameters/language' }];
   const paths = methods.map((method) => [
     `/${method.name}`,
-    { post: toOperation(method, converter) },
+    { parameters, post: toOperation(method, converter) },
   ]);
   // No method returns the ready line, but generated clients need a class for it.
   converter.convert(readyLine);
@@ -44,7 +52,8 @@ export function describeWithOpenApi({ checker, methods, readyLine }: ControlApi)
     paths: Object.fromEntries(paths),
     components: {
       securitySchemes: { token: { type: 'http', scheme: 'bearer' } },
-      responses: mapValues(ERRORS, (description) => ({
+      parameters: { language: LANGUAGE_PARAMETER },
+responses: mapValues(ERRORS, (description) => ({
         description,
         content: toContent(toReference('Error')),
       })),

@@ -4,6 +4,7 @@
  */
 import { fstatSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { LANGUAGES, type Language, setOutputLanguage } from '../../base/language';
 import { errorMessage } from '../../base/system-error';
 import { checkOptions } from '../../testing/options/check';
 import type { EntryPoint } from '../../testing/options/table';
@@ -24,12 +25,17 @@ export const TEST_OPTIONS = {
   },
   'several-workers': { type: 'boolean', describe: 'The --runner has more than one worker.' },
   shared: { type: 'string', describe: 'All workers of the --runner with this id share a broker.' },
+  language: {
+    type: 'string',
+    describe: 'Start errors and warnings use the names of node (the default), python or java.',
+  },
 } as const;
 
 type Flags = FlagValues & {
   readonly runner?: string;
   readonly 'several-workers'?: boolean;
   readonly shared?: string;
+  readonly language?: string;
 };
 
 /** These presets implement `shared` and `resetBeforeEach`, and pass them here for validation. */
@@ -45,6 +51,7 @@ const STDIN_FD = 0;
  */
 export async function runStartTest(args: readonly string[]): Promise<void> {
   const flags = parseCommandLine(args);
+  if (flags.language !== undefined) setOutputLanguage(parseLanguage(flags.language));
   // The parent may be gone, or may have closed its end of a pipe.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
 
@@ -66,6 +73,13 @@ export async function runStartTest(args: readonly string[]): Promise<void> {
     process.exit(reportFailure(error, print));
   }
   printLine(JSON.stringify(broker.readyLine));
+}
+
+function parseLanguage(name: string): Language {
+  const language = LANGUAGES.get(name);
+  if (language !== undefined) return language;
+  const validNames = [...LANGUAGES.keys()].join(', ');
+  throw new ExitError(USAGE, `ottla: --language must be one of ${validNames}, not '${name}'.`);
 }
 
 function printErrorAsJson(message: string): void {

@@ -4,8 +4,9 @@ import { rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { invariant } from '../../base/invariant';
+import { formatOutput } from '../../base/language';
+import { getErrorText } from '../../base/localized-error';
 import { InUseError } from '../../base/operator-error';
-import { errorMessage } from '../../base/system-error';
 import { clientListeners, type NodePlan, planOf, protocolOf } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import type { Platform } from '../../platform/platform';
@@ -75,7 +76,7 @@ export async function describeUnusedFaults(broker: TestBroker): Promise<string |
     await broker[PLUMBING].checkFaults();
     return undefined;
   } catch (error) {
-    return errorMessage(error);
+    return formatOutput(getErrorText(error));
   }
 }
 
@@ -92,7 +93,7 @@ async function lockClientFiles(dir: string): Promise<void> {
   if (hasLock) return;
   throw new InUseError(
     `The directory ${dir} is in use.`,
-    "Give each broker its own directory for 'clientFiles'.",
+    (language) => `Give each broker its own directory for '${language.formatName('clientFiles')}'.`,
   );
 }
 
@@ -190,6 +191,10 @@ function checkListenersAreReplaceable(options: BrokerOptions, plan: NodePlan): v
   }
   for (const name of ['host', 'advertisedHost'] as const) {
     if (options[name] === undefined) continue;
-    throw new ExitError(USAGE, `ottla: with --nodes the host is localhost: remove '${name}'.`);
+    throw new ExitError(
+      USAGE,
+      (language) =>
+        `ottla: with --nodes the host is localhost: remove '${language.formatName(name)}'.`,
+    );
   }
 }

@@ -2,15 +2,17 @@
 import { types } from 'node:util';
 import { ArgumentError } from '../../base/argument-error';
 import { InvariantError } from '../../base/invariant';
+import { formatOutput, type Text } from '../../base/language';
+import { getErrorText, LocalizedError } from '../../base/localized-error';
 import { OperatorError } from '../../base/operator-error';
 import { systemErrorCode } from '../../base/system-error';
 
 /** Exits the command with this message and exit code. */
-export class ExitError extends Error {
+export class ExitError extends LocalizedError {
   override readonly name = 'ExitError';
   constructor(
     readonly exitCode: number,
-    sentence: string,
+    sentence: Text,
   ) {
     super(sentence);
   }
@@ -47,17 +49,18 @@ export function printError(line: string): void {
 
 /** Prints an error and returns the exit code. Adds the stack trace only if users cannot fix it. */
 export function reportFailure(error: unknown, print = printError): number {
+  const message = formatOutput(getErrorText(error));
   if (error instanceof ExitError) {
-    print(error.message);
+    print(message);
     return error.exitCode;
   }
   // This message needs no prefix, because it starts with the name of what was called.
   if (error instanceof ArgumentError) {
-    print(error.message);
+    print(message);
     return USAGE;
   }
   if (error instanceof OperatorError || isSystemError(error)) {
-    print(`ottla: ${error.message}`);
+    print(`ottla: ${message}`);
     return USAGE;
   }
   return reportCrash(error);

@@ -10,6 +10,9 @@ import type { Info } from './api';
 /** Incremented only for breaking changes. New methods and fields do not change it. */
 export const API_VERSION = 1;
 
+/** The header in which a caller names its programming language, for the messages of errors. */
+export const LANGUAGE_HEADER = 'Ottla-Language';
+
 /** The HTTP status for each way in which a method can reject. */
 export const STATUS = { invalidArgument: 400, failed: 409, timedOut: 504 } as const;
 
@@ -44,7 +47,10 @@ export function toArguments(method: MethodName, fields: Fields): unknown[] {
   const [unknownField] = Object.keys(options);
   if (unknownField === undefined) return args;
   const validFields = parameters.join(', ') || 'no arguments';
-  throw new ArgumentError(`${method}: '${unknownField}' is unknown. It takes ${validFields}.`);
+  throw new ArgumentError(
+    (language) =>
+      `${language.formatName(method)}: '${unknownField}' is unknown. It takes ${validFields}.`,
+  );
 }
 
 /** Builds the result of `/info` from what `startBroker` or `startCluster` has returned. */

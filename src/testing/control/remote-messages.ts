@@ -2,6 +2,7 @@
  * The helpers of `connectBroker` that write and read messages. They transfer bytes as base64, and
  * filter in the test's process, because a function or a matcher in `where` cannot be sent.
  */
+import { formatText } from '../../base/language';
 import { inTurns } from '../../base/steps';
 import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import { nodeClock } from '../../platform/clock/node-clock';
@@ -83,7 +84,6 @@ function createMessageSource(call: Dispatch, waitTimeoutMs: number): MessageSour
   const clock = nodeClock();
   return {
     ...createMethods('TestHelpers', call),
-    ...createMethods('HelperCalls', call),
     clock,
     waitTimeout: waitTimeoutMs,
 
@@ -91,6 +91,10 @@ function createMessageSource(call: Dispatch, waitTimeoutMs: number): MessageSour
       checkMessagesOptions('messages', topic, options);
       const messages = await fetchMessages(call, topic, toReadOptions(options), options.timeout);
       return await inTurns(clock, selectMessages(topic, messages, options));
+    },
+
+    async waitBeforeAssertion(assertionCall, options) {
+      await call('prepareAssertion', [formatText(assertionCall), options]);
     },
 
     async read(topic, options) {

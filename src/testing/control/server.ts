@@ -1,9 +1,10 @@
 /** The control port serves the test helpers as JSON over HTTP, to other processes and languages. */
+import { formatText, LANGUAGES, type Language } from '../../base/language';
+import { getErrorText } from '../../base/localized-error';
 import { inTurns } from '../../base/steps';
-import { errorMessage } from '../../base/system-error';
 import { rejectOrigins, rejectWebPages, requireToken } from '../../tools/http/guards';
 import { startHttpServer } from '../../tools/http/server';
-import { HttpError, jsonResponse, type Route } from '../../tools/http/types';
+import { HttpError, jsonResponse, type RequestHeaders, type Route } from '../../tools/http/types';
 import type { TestCluster } from '../cluster';
 import { callMethod, METHOD_NAMES, type MethodName } from '../declarations';
 import { check, integer } from '../helpers/arguments';
@@ -11,7 +12,7 @@ import type { ReadMessage } from '../helpers/decoded';
 import { isClusterFailure, isInvalidArgument } from '../helpers/failures';
 import { TimeoutError } from '../helpers/wait';
 import { PLUMBING } from '../plumbing';
-import { type Fields, infoOf, STATUS, toArguments } from './methods';
+import { type Fields, infoOf, LANGUAGE_HEADER, STATUS, toArguments } from './methods';
 import { parseRequest } from './requests';
 import { stringifyMessages } from './responses';
 
@@ -65,7 +66,9 @@ export async function openControlPort(
   const handler = new ControlHandler(cluster, broker);
   cluster.controls = (method, args) => handler.handleConsoleCall(method, args);
   const routes = METHOD_NAMES.map((method) =>
-    createRoute(method, async ({ body }) => jsonResponse(await handler.handle(method, body))),
+    createRoute(method, async ({ body, headers }) =>
+      jsonResponse(await handler.handle(method, body, readLanguage(headers))),
+    ),
   );
 
   const mounts = [{ prefix: '', guards, routes: [...routes, CHECK_GUARANTEE_HINT] }];
@@ -77,6 +80,19 @@ function createRoute(name: string, handle: Route['handle']): Route {
   return { method: 'POST', path: `/${name}`, maxBodyBytes: MAX_BODY_BYTES, handle };
 }
 
+/** Each request names its own language, because tests in several languages can share a broker. */
+function readLanguage(headers: RequestHeaders): Language {
+  const name = String(headers[LANGUAGE_HEADER.toLowerCase()] ?? 'node');
+  const language = LANGUAGES.get(name);
+  if (language !== undefined) return language;
+
+  const validNames = [...LANGUAGES.keys()].join(', ');
+  throw new HttpError(
+    STATUS.invalidArgument,
+    `The header ${LANGUAGE_HEADER} must be one of ${validNames}, not '${name}'.`,
+  );
+}
+
 class ControlHandler {
   constructor(
     private readonly cluster: TestCluster,
@@ -84,7 +100,7 @@ class ControlHandler {
   ) {}
 
   /** Calls a method, and returns its result as JSON. Expected failures become HttpErrors. */
-  async handle(method: MethodName, body: Buffer): Promise<string> {
+  async handle(method: MethodName, body: Buffer, language?: Language): Promise<string> {
     try {
       const { fields, messageFormat } = parseRequest(method, body);
       const result = await this.#call(method, fields);
@@ -92,7 +108,7 @@ class ControlHandler {
       const steps = stringifyMessages(result as ReadMessage[], messageFormat);
       return await inTurns(this.cluster.platform.clock, steps);
     } catch (error) {
-      throw toHttpError(error);
+      throw toHttpError(error, language);
     }
   }
 
@@ -130,8 +146,8 @@ class ControlHandler {
 }
 
 /** Returns an unexpected error unchanged, so that the server reports a bug with status 500. */
-function toHttpError(error: unknown): unknown {
-  const message = errorMessage(error);
+function toHttpError(error: unknown, language?: Language): unknown {
+  const message = formatText(getErrorText(error), language);
   if (isInvalidArgument(error)) return new HttpError(STATUS.invalidArgument, message);
   if (error instanceof TimeoutError) return new HttpError(STATUS.timedOut, message);
   if (isClusterFailure(error)) return new HttpError(STATUS.failed, message);

@@ -3,6 +3,7 @@
  * redeliveries, holds and rebalances. `types.ts` documents them for users.
  */
 import { ArgumentError } from '../../base/argument-error';
+import { describeCall, formatText, type Language, type Text } from '../../base/language';
 import { OperatorError } from '../../base/operator-error';
 import { printWarning } from '../../platform/process/host-process';
 import type { TestCluster } from '../cluster';
@@ -32,7 +33,7 @@ interface Helpers {
   waitForGroup(
     groupId: string,
     options: WaitOptions & { members?: number },
-    call: string,
+    call: Text,
   ): Promise<Group>;
 }
 
@@ -93,13 +94,18 @@ export class Delivery implements DeliveryCalls {
     const { fault, held: heldRequests } = this.#getHold('waitForRequests', id);
     const { timeout = this.helpers.waitTimeout } = options;
 
-    const wait = { timeout, clock: this.cluster.platform.clock, call: `waitForRequests(${count})` };
+    const call = describeCall('waitForRequests', count);
+    const wait = { timeout, clock: this.cluster.platform.clock, call };
     return await waitFor(wait, () => {
       if (heldRequests.length >= count) return heldRequests.map((entry) => ({ ...entry }));
       const requests = pluralize(heldRequests.length, 'request');
-      const state = `the hold ${JSON.stringify(fault)} has held ${requests}`;
-      if (heldRequests.length === 0) throw new NotReadyError(state);
-      throw new NotReadyError(`${state}. Only the first request of each connection can be held`);
+      const formatState = (language: Language) =>
+        `the hold ${language.formatFault(fault)} has held ${requests}`;
+      if (heldRequests.length === 0) throw new NotReadyError(formatState);
+      throw new NotReadyError(
+        (language) =>
+          `${formatState(language)}. Only the first request of each connection can be held`,
+      );
     });
   }
 
@@ -131,7 +137,9 @@ export class Delivery implements DeliveryCalls {
     } catch (error) {
       if (!(error instanceof TimeoutError && this.faults.isHolding)) throw error;
       throw new TimeoutError(
-        `${error.message}\nIf a hold blocks a member, set the option wait to false.`,
+        (language) =>
+          `${formatText(error.text, language)}\n` +
+          'If a hold blocks a member, set the option wait to false.',
       );
     }
   }
@@ -145,7 +153,9 @@ export class Delivery implements DeliveryCalls {
     }
     if (this.#redeliveries.isEnabled(settings.group)) {
       throw new OperatorError(
-        'checkGuarantee: remove the call of redeliver(). The check redelivers by itself.',
+        (language) =>
+          `${language.formatName('checkGuarantee')}: remove the call of redeliver(). ` +
+          'The check redelivers by itself.',
       );
     }
 
@@ -200,10 +210,14 @@ export class Delivery implements DeliveryCalls {
   async #waitForGroup(method: string, groupId: string, timeoutMs: number): Promise<Group> {
     const warningTimer = this.cluster.platform.clock.setTimer(MISSING_GROUP_WARNING_MS, () => {
       if (findGroup(this.cluster, groupId) !== undefined) return;
-      printWarning(`ottla: ${method}() is still waiting, because there is no group ${groupId}.`);
+      printWarning(
+        (language) =>
+          `ottla: ${language.formatName(method)}() is still waiting, ` +
+          `because there is no group ${groupId}.`,
+      );
     });
     try {
-      const call = `${method}('${groupId}')`;
+      const call = describeCall(method, groupId);
       return await this.helpers.waitForGroup(groupId, { timeout: timeoutMs }, call);
     } finally {
       warningTimer.cancel();
@@ -213,8 +227,10 @@ export class Delivery implements DeliveryCalls {
   #getHold(method: string, id: number) {
     check(method, 'id', id, integer(1));
     const hold = this.faults.hold(id);
-    if (hold === undefined) throw new ArgumentError(`${method}: there is no hold ${id}.`);
-    return hold;
+    if (hold !== undefined) return hold;
+    throw new ArgumentError(
+      (language) => `${language.formatName(method)}: there is no hold ${id}.`,
+    );
   }
 
   /** If a member's first Fetch came after its removal, we could not attribute it to its group. */

@@ -111,7 +111,9 @@ function planListener(settings: Properties, options: StartBrokerOptions): NodePl
   const hasAddressOption = (options.port ?? options.host ?? advertisedHost) !== undefined;
   if (hasAddressOption && settings.has('listeners')) {
     throw new ArgumentError(
-      "startBroker: with the setting listeners, remove 'port', 'host' and 'advertisedHost'.",
+      (language) =>
+        "startBroker: with the setting listeners, remove 'port', 'host' and " +
+        `'${language.formatName('advertisedHost')}'.`,
     );
   }
 

@@ -125,8 +125,10 @@ function resolveNodeDir(dataDir: string | undefined, nodeId: number): string {
 function claimDir({ disk }: Platform, nodeDir: string): void {
   if (disk.exists(nodeDir)) {
     throw new OperatorError(
-      `The directory ${nodeDir} is in use, or has the data of an earlier cluster. Each start ` +
-        "creates a new cluster, so it needs an empty 'dataDir' of its own.",
+      (language) =>
+        `The directory ${nodeDir} is in use, or has the data of an earlier cluster. Each start ` +
+        `creates a new cluster, so it needs an empty '${language.formatName('dataDir')}' ` +
+        'of its own.',
     );
   }
   disk.makeDir(nodeDir);

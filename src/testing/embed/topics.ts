@@ -1,4 +1,5 @@
 /** Parses and creates the topics that users pass to the option `topics` or to `createTopics()`. */
+import { formatText, type Text } from '../../base/language';
 import { OperatorError } from '../../base/operator-error';
 import type { KafkaNode } from '../../broker/node';
 import type { PlannedTopic } from '../../broker/plan/node-plan';
@@ -23,8 +24,9 @@ import type { TopicOptions } from '../types';
 export type TopicList = readonly (string | TopicOptions)[];
 
 const CREATE_TIMEOUT_MS = 60_000;
-const EXISTING_TOPIC_ADVICE =
-  'Set the option ifNotExists, or call reset() with the option deleteTopics between tests.';
+const EXISTING_TOPIC_ADVICE: Text = (language) =>
+  `Set the option ${language.formatName('ifNotExists')}, or call reset() with the option ` +
+  `${language.formatName('deleteTopics')} between tests.`;
 
 const TOPICS = rule("an array like ['orders:6', { topic: 'invoices' }]", Array.isArray);
 /** Accepts a name, optionally followed by a colon and a positive number of partitions. */
@@ -118,6 +120,8 @@ export async function createTopics(
     if (duplicate === undefined) throw new OperatorError(message, { cause: error });
 
     const advice = leftovers?.explain(duplicate.topic) ?? EXISTING_TOPIC_ADVICE;
-    throw new OperatorError(`${message} ${advice}`, { cause: error });
+    throw new OperatorError((language) => `${message} ${formatText(advice, language)}`, {
+      cause: error,
+    });
   });
 }

@@ -5,6 +5,7 @@
 import { type InspectOptions, inspect } from 'node:util';
 import { ArgumentError } from '../../base/argument-error';
 import { closest } from '../../base/closest';
+import { formatText, type Language, type Text } from '../../base/language';
 import { OperatorError } from '../../base/operator-error';
 import { environmentVariable } from '../../platform/process/host-process';
 import { suggestOption } from './suggest-option';
@@ -14,6 +15,9 @@ export type Rule = (value: unknown) => string | undefined;
 
 /** A rule for each option, and no others. `true` leaves the check to the code that uses it. */
 export type OptionNames<Options> = Readonly<Record<keyof Options, Rule | true>>;
+
+/** What an error starts with: the name of a helper in Node.js, or a call that is shown as it is. */
+type Caller = string | { readonly call: string };
 
 /** Limits the cost of the search for a similar name. */
 const MAX_COMPARED_LENGTH = 100;
@@ -58,16 +62,20 @@ export const IDLE_OPTIONS = {
 };
 
 /** Validates the argument `name` of `method`. Throws an ArgumentError that shows the value. */
-export function check(method: string, name: string, value: unknown, valueRule: Rule): void {
+export function check(method: Caller, name: Text, value: unknown, valueRule: Rule): void {
   const expected = valueRule(value);
   if (expected === undefined) return;
   const actual = inspect(value, ONE_SHORT_LINE);
-  throw new ArgumentError(`${method}: ${name} must be ${expected}, not ${actual}.`);
+  throw new ArgumentError(
+    (language) =>
+      `${formatCaller(method, language)}: ${formatText(name, language)} must be ${expected}, ` +
+      `not ${actual}.`,
+  );
 }
 
 /** Validates each field of an object that is not undefined, and rejects fields without a rule. */
 export function checkFields(
-  method: string,
+  method: Caller,
   name: string,
   fields: unknown,
   rules: Readonly<Record<string, Rule | true>>,
@@ -77,12 +85,19 @@ export function checkFields(
     const fieldRule = Object.hasOwn(rules, field) ? rules[field] : undefined;
     if (fieldRule === undefined) {
       const advice = describeValidFields(field, Object.keys(rules));
-      throw new ArgumentError(`${method}: '${field}' is unknown in ${name}. ${advice}`);
+      throw new ArgumentError(
+        (language) =>
+          `${formatCaller(method, language)}: '${field}' is unknown in ${name}. ${advice}`,
+      );
     }
     if (value !== undefined && fieldRule !== true) {
-      check(method, `${name}.${field}`, value, fieldRule);
+      check(method, (language) => language.formatField(name, field), value, fieldRule);
     }
   }
+}
+
+function formatCaller(caller: Caller, language: Language): string {
+  return typeof caller === 'string' ? language.formatName(caller) : caller.call;
 }
 
 function describeValidFields(unknownField: string, validFields: readonly string[]): string {

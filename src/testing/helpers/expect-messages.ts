@@ -2,6 +2,7 @@
  * The helper `expectMessages`. To show that no further message comes, it watches the topic for a
  * while, waits until the services are idle, and then counts once more.
  */
+import { describeCall, formatText, type Text } from '../../base/language';
 import { OperatorError } from '../../base/operator-error';
 import { check, checkFields, IDLE_OPTIONS, integer, isValid, rule } from './arguments';
 import { formatMessageLine } from './format';
@@ -33,7 +34,7 @@ interface Expectation {
   readonly count: number;
   readonly filter: MessagesOptions;
   /** The call as errors show it. */
-  readonly call: string;
+  readonly call: Text;
 }
 
 class WrongCountError extends OperatorError {
@@ -54,7 +55,7 @@ export async function expectMessages(
   checkFields(METHOD, 'options', options, EXPECT_OPTIONS);
   const { during = DEFAULT_DURING_MS, groups, ignoreGroups, ignoreTopics, ...filter } = options;
   const { timeout = source.waitTimeout } = options;
-  const expectation = { source, topic, count, filter, call: `${METHOD}('${topic}', ${count})` };
+  const expectation = { source, topic, count, filter, call: describeCall(METHOD, topic, count) };
 
   if (count > 0) {
     await waitForMessages(source, topic, count, filter, { method: METHOD, namedGroups: groups });
@@ -87,7 +88,7 @@ async function watchForExcess(
 
 async function readWhenIdle(expectation: Expectation, idleOptions: IdleOptions): Promise<Matches> {
   try {
-    await expectation.source.prepareAssertion(expectation.call, idleOptions);
+    await expectation.source.waitBeforeAssertion(expectation.call, idleOptions);
   } catch (error) {
     if (!(error instanceof TimeoutError)) throw error;
     // An unexpected message says more than a group that is still busy.
@@ -105,6 +106,10 @@ async function readMatches({ source, topic, filter, call }: Expectation): Promis
   } catch (error) {
     if (!(error instanceof TimeoutError)) throw error;
     // The error must name the helper that the test has called.
-    throw new TimeoutError(error.message.replace(`messages('${topic}')`, () => call));
+    throw new TimeoutError((language) =>
+      formatText(error.text, language).replace(`messages('${topic}')`, () =>
+        formatText(call, language),
+      ),
+    );
   }
 }

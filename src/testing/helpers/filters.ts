@@ -94,7 +94,9 @@ function checkCanMatch(method: string, filter: RequestFilter): void {
     if (filter[name] === undefined) continue;
     if (NAME_FIELDS[name].some((field) => field in api.request.shape)) continue;
     throw new ArgumentError(
-      `${method}: ${api.name} requests contain no ${name}. Use the option clientId instead.`,
+      (language) =>
+        `${language.formatName(method)}: ${api.name} requests contain no ` +
+        `${language.formatName(name)}. Use the option ${language.formatName('clientId')} instead.`,
     );
   }
 }
@@ -102,7 +104,12 @@ function checkCanMatch(method: string, filter: RequestFilter): void {
 /** Validates the fault `duplicate`. It hits the records of a topic, and takes no other filter. */
 export function checkDuplicate(fault: Fault): void {
   checkFields('inject with duplicate', 'fault', fault, DUPLICATE_FIELDS);
-  check('inject with duplicate', 'fault.topic', fault.topic, NAME);
+  check(
+    'inject with duplicate',
+    (language) => language.formatField('fault', 'topic'),
+    fault.topic,
+    NAME,
+  );
 }
 
 /** Turns both `waitForIdle(options?)` and `waitForIdle(groups, options?)` into valid options. */

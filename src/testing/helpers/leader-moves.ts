@@ -3,6 +3,7 @@
  * replica, as an operator would. On a single broker nothing can move, so its clients only get the
  * error that a move causes.
  */
+import { formatText } from '../../base/language';
 import { OperatorError } from '../../base/operator-error';
 import { withResponseTimeout } from '../../client/channel';
 import { Errors } from '../../protocol/errors';
@@ -119,7 +120,9 @@ export class LeaderMoves {
       }
       if (!replicas.includes(targetId)) {
         throw new OperatorError(
-          `${move.call}: ${name} has replicas only on nodes ${replicas.join(', ')}.`,
+          (language) =>
+            `${formatText(move.call, language)}: ${name} has replicas only on nodes ` +
+            `${replicas.join(', ')}.`,
         );
       }
       if (!this.#canLead(targetId, state)) {
@@ -140,11 +143,15 @@ export class LeaderMoves {
   #getReplicas(topic: string, partition: number, { call }: Move): Replicas {
     const state = this.nodes.getTopic(topic).partitions.get(partition);
     if (state === undefined) {
-      throw new OperatorError(`${call}: there is no partition ${topic}-${partition}.`);
+      throw new OperatorError(
+        (language) => `${formatText(call, language)}: there is no partition ${topic}-${partition}.`,
+      );
     }
     if (!this.nodes.isSingle && state.replicas.length === 1) {
       throw new OperatorError(
-        `${call}: ${topic}-${partition} has only one replica. Use a higher replication factor.`,
+        (language) =>
+          `${formatText(call, language)}: ${topic}-${partition} has only one replica. ` +
+          'Use a higher replication factor.',
       );
     }
     return state;

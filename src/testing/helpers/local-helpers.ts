@@ -3,6 +3,7 @@
  * them. Each method validates its arguments, and leaves longer work to a neighbouring file.
  */
 import { ArgumentError } from '../../base/argument-error';
+import { describeCall, type Text } from '../../base/language';
 import { OperatorError } from '../../base/operator-error';
 import { inTurns } from '../../base/steps';
 import type { Clock } from '../../platform/platform';
@@ -197,7 +198,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
   }
 
   /** Another helper that waits for a group passes `call`, so that a timeout names that helper. */
-  async waitForGroup(groupId: string, options: WaitForGroupOptions = {}, call?: string) {
+  async waitForGroup(groupId: string, options: WaitForGroupOptions = {}, call?: Text) {
     check('waitForGroup', 'group', groupId, NAME);
     checkFields('waitForGroup', 'options', options, { members: integer(0), ...WAIT_OPTIONS });
     return await waitForGroup(this.#groups, this.cluster.traffic.reads, groupId, {
@@ -213,7 +214,11 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
 
   async prepareAssertion(call: string, options: IdleOptions = {}) {
     check('prepareAssertion', 'call', call, NAME);
-    checkFields(call, 'options', options, IDLE_OPTIONS);
+    checkFields({ call }, 'options', options, IDLE_OPTIONS);
+    await this.waitBeforeAssertion(call, options);
+  }
+
+  async waitBeforeAssertion(call: Text, options: IdleOptions) {
     await this.idle.beforeAssertion(this.#createWait(call, options));
   }
 
@@ -282,21 +287,26 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     check('moveLeader', 'topic', topic, NAME);
     check('moveLeader', 'partition', partition, int32(0));
     checkFields('moveLeader', 'options', options, MOVE_OPTIONS);
-    const wait = this.#createWait(`moveLeader('${topic}', ${partition})`, options);
+    const wait = this.#createWait(describeCall('moveLeader', topic, partition), options);
     return await this.#moves.moveLeader(topic, partition, wait);
   }
 
   async moveCoordinator(options: MoveCoordinatorOptions) {
     checkFields('moveCoordinator', 'options', options, MOVE_COORDINATOR_OPTIONS);
     const { group, transactionalId } = options;
-    const wait = this.#createWait(`moveCoordinator('${group ?? transactionalId}')`, options);
+    const call = describeCall('moveCoordinator', String(group ?? transactionalId));
+    const wait = this.#createWait(call, options);
     if (group !== undefined && transactionalId === undefined) {
       return await this.#moves.moveGroupCoordinator(group, wait);
     }
     if (transactionalId !== undefined && group === undefined) {
       return await this.#moves.moveTransactionCoordinator(transactionalId, wait);
     }
-    throw new ArgumentError('moveCoordinator: pass one of the options group and transactionalId.');
+    throw new ArgumentError(
+      (language) =>
+        `${language.formatName('moveCoordinator')}: pass one of the options group and ` +
+        `${language.formatName('transactionalId')}.`,
+    );
   }
 
   async startTest() {
@@ -345,7 +355,10 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     checkFilter('inject', fault);
     const effects = EFFECTS.filter((name) => fault[name] !== undefined);
     if (effects.length !== 1) {
-      throw new ArgumentError(`inject: pass exactly one of the options ${EFFECTS.join(', ')}.`);
+      throw new ArgumentError((language) => {
+        const names = EFFECTS.map(language.formatName).join(', ');
+        return `inject: pass exactly one of the options ${names}.`;
+      });
     }
     if (fault.duplicate) checkDuplicate(fault);
     if (fault.error !== undefined && fault.api === undefined) {
@@ -354,13 +367,15 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     // The lookup throws if there is no such node.
     if (fault.node !== undefined) this.cluster.node(fault.node);
     if (fault.staleMetadata && fault.api !== undefined) {
-      check('inject', 'the api of the option staleMetadata', fault.api, METADATA_API);
+      const name: Text = (language) =>
+        `the api of the option ${language.formatName('staleMetadata')}`;
+      check('inject', name, fault.api, METADATA_API);
     }
   }
 
   #requireSchemas(method: string): Schemas {
-    if (this.#schemas === undefined) throw new OperatorError(`${method}: ${NO_REGISTRY}`);
-    return this.#schemas;
+    if (this.#schemas !== undefined) return this.#schemas;
+    throw new OperatorError((language) => `${language.formatName(method)}: ${NO_REGISTRY}`);
   }
 
   /** After `redeliver()`, reads of topics and groups first wait for pending redeliveries. */
@@ -378,7 +393,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     return [...lines.map(onOwnLine), ...describeFaults(await this.faults())];
   }
 
-  #createWait<Options extends WaitOptions>(call: string, options: Options): Wait & Options {
+  #createWait<Options extends WaitOptions>(call: Text, options: Options): Wait & Options {
     return { ...options, timeout: options.timeout ?? this.waitTimeout, clock: this.clock, call };
   }
 }
@@ -391,12 +406,16 @@ function loadSchemas(cluster: TestCluster, waitTimeoutMs: number): Schemas | und
   return new Schemas(cluster.platform, send, waitTimeoutMs);
 }
 
-function formatWaitForGroup(groupId: string, { members }: WaitForGroupOptions): string {
-  if (members === undefined) return `waitForGroup('${groupId}')`;
-  return `waitForGroup('${groupId}', { members: ${members} })`;
+function formatWaitForGroup(groupId: string, { members }: WaitForGroupOptions): Text {
+  if (members === undefined) return describeCall('waitForGroup', groupId);
+  return (language) => {
+    const option = language.formatOptionArgument('members', members);
+    return `${language.formatName('waitForGroup')}('${groupId}', ${option})`;
+  };
 }
 
-function formatWaitForIdle({ groups = [] }: IdleOptions): string {
+function formatWaitForIdle({ groups = [] }: IdleOptions): Text {
+  if (groups.length <= 1) return describeCall('waitForIdle', ...groups);
   const names = groups.map((name) => `'${name}'`).join(', ');
-  return groups.length > 1 ? `waitForIdle([${names}])` : `waitForIdle(${names})`;
+  return (language) => `${language.formatName('waitForIdle')}([${names}])`;
 }

@@ -68,7 +68,9 @@ export class MessageWriter {
   async #createTopic(topic: string): Promise<void> {
     if (!this.nodes.newest.settings.get('auto.create.topics.enable') || hasInternalPrefix(topic)) {
       throw new OperatorError(
-        `produce: topic ${topic} does not exist. Create it with createTopics().`,
+        (language) =>
+          `produce: topic ${topic} does not exist. ` +
+          `Create it with ${language.formatName('createTopics')}().`,
       );
     }
     await this.nodes.attempt((client) => createTopics(client, [{ topic, ifNotExists: true }]));

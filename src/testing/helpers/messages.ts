@@ -4,6 +4,7 @@
  */
 import { types } from 'node:util';
 import { ArgumentError } from '../../base/argument-error';
+import type { Text } from '../../base/language';
 import { OperatorError } from '../../base/operator-error';
 import type { Steps } from '../../base/steps';
 import type { Clock } from '../../platform/platform';
@@ -22,7 +23,7 @@ import {
 import { KEEP_BYTES } from './contents';
 import { decodeMessage } from './decode-message';
 import type { ReadMessage } from './decoded';
-import type { Decoding, HelperCalls, Message, MessagesOptions, TestHelpers } from './types';
+import type { Decoding, IdleOptions, Message, MessagesOptions, TestHelpers } from './types';
 import { checkPattern } from './where/check-pattern';
 import { findDifferences } from './where/compare';
 import { diagnoseFilter, findUndecodable } from './where/mistakes';
@@ -32,15 +33,15 @@ import { hasMethod } from './where/patterns';
 export type ReadOptions = Required<Pick<MessagesOptions, 'isolation' | 'from'>>;
 
 /** What the waits for messages need from a broker, in this process or in another. */
-export interface MessageSource
-  extends Pick<TestHelpers, 'groups' | 'explain' | 'faults'>,
-    Pick<HelperCalls, 'prepareAssertion'> {
+export interface MessageSource extends Pick<TestHelpers, 'groups' | 'explain' | 'faults'> {
   /** The real clock. */
   readonly clock: Clock;
   /** The default timeout in milliseconds. */
   readonly waitTimeout: number;
   /** The public helper, which waits for the topic's leaders and applies all options. */
   messages(topic: string, options: MessagesOptions): Promise<Message<Decoding>[]>;
+  /** Waits until the services are idle. The error of a timeout starts with `call`. */
+  waitBeforeAssertion(call: Text, options: IdleOptions): Promise<void>;
   /** Reads a topic once, without a filter. Throws NotReadyError if that is not possible now. */
   read(topic: string, options: ReadOptions): Promise<ReadMessage[]>;
 }

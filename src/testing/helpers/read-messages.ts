@@ -107,8 +107,10 @@ class MemoryReservation {
     if (MemoryReservation.#totalBytes + bytes > this.#maxBytes) {
       const maxMib = Math.floor(this.#maxBytes / MIB);
       throw new OperatorError(
-        `Reading ${this.topic} needs more than ${maxMib} MiB of memory. ` +
-          'Read fewer messages with the option from, or give the broker more memory.',
+        (language) =>
+          `Reading ${this.topic} needs more than ${maxMib} MiB of memory. ` +
+          `Read fewer messages with the option ${language.formatName('from')}, ` +
+          'or give the broker more memory.',
       );
     }
     this.#reservedBytes += bytes;

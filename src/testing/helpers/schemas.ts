@@ -1,5 +1,6 @@
 /** Connects the helpers to the schema registry: they register schemas, and encode and decode. */
 import { ArgumentError } from '../../base/argument-error';
+import type { Language } from '../../base/language';
 import { OperatorError } from '../../base/operator-error';
 import type { Platform } from '../../platform/platform';
 import {
@@ -98,8 +99,11 @@ function checkSchemaOptions(options: SchemaOptions): void {
 }
 
 function toHelperError(error: RegistryError, subject: string, { type }: SchemaOptions): Error {
-  const message = `registerSchema('${subject}'): ${error.message}`;
-  if (error.code !== INVALID_SCHEMA) return new OperatorError(message);
-  if (type !== undefined) return new ArgumentError(message);
-  return new ArgumentError(`${message} Without the option type, it must be Avro.`);
+  const formatMessage = (language: Language) =>
+    `${language.formatName('registerSchema')}('${subject}'): ${error.message}`;
+  if (error.code !== INVALID_SCHEMA) return new OperatorError(formatMessage);
+  if (type !== undefined) return new ArgumentError(formatMessage);
+  return new ArgumentError(
+    (language) => `${formatMessage(language)} Without the option type, it must be Avro.`,
+  );
 }

@@ -1,5 +1,6 @@
 /** The helper `waitForMessages`, and the explanation that it gives when it times out. */
 import { ArgumentError } from '../../base/argument-error';
+import { describeCall } from '../../base/language';
 import { inTurns, mapping, type Steps } from '../../base/steps';
 import { summarize } from '../../tools/explain/summary';
 import { check, integer } from './arguments';
@@ -48,8 +49,9 @@ export async function waitForMessages(
 ): Promise<Message<Decoding>[]> {
   if (count === 0) {
     throw new ArgumentError(
-      'waitForMessages: a count of 0 is always reached. ' +
-        'To show that nothing was sent, call expectMessages().',
+      (language) =>
+        `${language.formatName('waitForMessages')}: a count of 0 is always reached. ` +
+        `To show that nothing was sent, call ${language.formatName('expectMessages')}().`,
     );
   }
   check(method, 'count', count, integer(1));
@@ -57,7 +59,7 @@ export async function waitForMessages(
 
   const collector = new MessageCollector(source, topic, count, options);
   const wait = {
-    call: `${method}('${topic}', ${count})`,
+    call: describeCall(method, topic, count),
     timeout: options.timeout ?? source.waitTimeout,
     clock: source.clock,
     explain: async () => (explainsTimeout ? collector.explainTimeout(namedGroups) : []),

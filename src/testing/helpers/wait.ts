@@ -1,4 +1,6 @@
 /** The polling loop behind the helpers' waits, and the parts of their timeout errors. */
+import { formatText, type Text } from '../../base/language';
+import { LocalizedError } from '../../base/localized-error';
 import type { Clock } from '../../platform/platform';
 import type { FaultEvent, Group, PartitionLag } from './types';
 
@@ -8,10 +10,10 @@ const MAX_POLL_INTERVAL_MS = 100;
 const BACKOFF_FRACTION = 0.05;
 
 /** A later attempt may succeed. The message describes the current state, in lower case. */
-export class NotReadyError extends Error {}
+export class NotReadyError extends LocalizedError {}
 
 /** A wait has given up. The message names the call, and describes the last state. */
-export class TimeoutError extends Error {
+export class TimeoutError extends LocalizedError {
   override readonly name = 'TimeoutError';
 }
 
@@ -22,9 +24,9 @@ export interface Wait {
   /** The real clock, which `advanceTime` does not move. */
   readonly clock: Clock;
   /** The call as the error shows it, for example `waitForIdle('billing')`. */
-  readonly call: string;
+  readonly call: Text;
   /** Collects more facts for the error. */
-  readonly explain?: () => Promise<readonly string[]>;
+  readonly explain?: () => Promise<readonly Text[]>;
 }
 
 /**
@@ -47,7 +49,7 @@ export async function waitFor<Result>(
       return await attempt(isLast);
     } catch (error) {
       if (!(error instanceof NotReadyError)) throw error;
-      if (isLast) throw createTimeoutError(wait, error.message, await explain?.());
+      if (isLast) throw createTimeoutError(wait, error.text, await explain?.());
     }
 
     // Sleep longer than the attempt took, so that clients in this process can also work.
@@ -57,20 +59,29 @@ export async function waitFor<Result>(
   }
 }
 
-/** Builds the error of a wait. Semicolons separate the facts, except those from `onOwnLine`. */
+/** Builds the error of a wait, from the last state that it has seen and further facts. */
 export function createTimeoutError(
   { call, timeout }: Wait,
-  lastState: string,
-  facts: readonly string[] = [],
+  lastState: Text,
+  facts: readonly Text[] = [],
 ): TimeoutError {
-  let message = `${call} timed out after ${timeout} ms: ${lastState}`;
+  return new TimeoutError((language) => {
+    const format = (text: Text) => formatText(text, language);
+    const details = joinFacts(format(lastState), facts.map(format));
+    return `${format(call)} timed out after ${language.formatDuration(timeout)}: ${details}`;
+  });
+}
+
+/** Semicolons separate the facts, except those from `onOwnLine`. */
+function joinFacts(lastState: string, facts: readonly string[]): string {
+  let message = lastState;
   let previousFact = lastState;
   for (const fact of facts) {
     if (!isOnOwnLine(fact)) message += isOnOwnLine(previousFact) ? '\n' : '; ';
     message += fact;
     previousFact = fact;
   }
-  return new TimeoutError(message);
+  return message;
 }
 
 /** Marks a fact as a whole sentence, which gets its own line in a timeout error. */

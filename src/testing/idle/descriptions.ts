@@ -1,9 +1,17 @@
 /** What the errors and warnings of the waits for idle say about pending work, and their advice. */
+import { type IdleHelper, type Language, type Text, toLiteral } from '../../base/language';
 import { partitionName } from '../../tools/admin/cluster-client';
 import type { IdleOptions } from '../helpers/types';
 import { formatList } from '../helpers/wait';
 import { listBusyGroups, type PendingRecords, type PendingWork } from './pending-work';
 import { REJOIN_TIMEOUT_MS, type WatchedGroup } from './watched-groups';
+
+/** The call that has timed out, and the language in which its error is shown. */
+interface FailedCall {
+  readonly helper: IdleHelper;
+  readonly options: IdleOptions;
+  readonly language: Language;
+}
 
 /** Describes pending work, as in `group billing has not committed orders-0 at offset 4`. */
 export function describeWork(work: readonly PendingWork[]): string {
@@ -11,14 +19,13 @@ export function describeWork(work: readonly PendingWork[]): string {
 }
 
 /** Returns the warning for records that have been uncommitted for a second, if there is advice. */
-export function describeSlowCommit(records: PendingRecords): string | undefined {
+export function describeSlowCommit(records: PendingRecords): Text | undefined {
   const { groupId, isConnected } = records.group;
   if (!isConnected) {
-    return (
+    return (language) =>
       `ottla: ${describeRecords(records)}. It has ${REJOIN_TIMEOUT_MS / 1000} s to rejoin. If it ` +
       'was stopped on purpose, name the services that still run in the option groups, or add ' +
-      `'${groupId}' to the option ignoreGroups.`
-    );
+      `'${groupId}' to the option ${language.formatName('ignoreGroups')}.`;
   }
 
   const advice = suggestFasterCommits(records.group);
@@ -30,18 +37,22 @@ export function describeSlowCommit(records: PendingRecords): string | undefined 
 export function suggestRemedies(
   work: readonly PendingWork[],
   groups: readonly WatchedGroup[],
-  callOptions: IdleOptions,
+  call: FailedCall,
 ): string[] {
-  if (work.length === 0) return [];
-
-  const remedies = work.map(suggestItemRemedy);
+  const remedies = work.map((item) => suggestItemRemedy(item, call.language));
   remedies.push('If this is your service, look for an error in its log.');
 
   // It makes no sense to ignore a group that the call itself has named.
-  const namesGroups = callOptions.groups !== undefined;
+  const namesGroups = call.options.groups !== undefined;
   const ignorableGroups = namesGroups ? [] : listBusyGroups(work);
-  const ignoreAdvice = suggestIgnoreOptions(ignorableGroups, listIgnorableTopics(work, groups));
-  if (!namesGroups || ignoreAdvice === undefined) remedies.push(suggestGroupsOption(work, groups));
+  const ignoreAdvice = suggestIgnoreOptions(
+    ignorableGroups,
+    listIgnorableTopics(work, groups),
+    call,
+  );
+  if (!namesGroups || ignoreAdvice === undefined) {
+    remedies.push(suggestGroupsOption(work, groups, call));
+  }
   remedies.push(ignoreAdvice);
   return [...new Set(remedies)].filter((remedy) => remedy !== undefined);
 }
@@ -71,8 +82,10 @@ function describeRecords(records: PendingRecords): string {
     : `group ${groupId} has no running member, and has not ${verb} ${position}`;
 }
 
-function suggestItemRemedy(item: PendingWork): string | undefined {
-  if (item.kind === 'skipped') return 'Call waitForGroup() before you produce.';
+function suggestItemRemedy(item: PendingWork, language: Language): string | undefined {
+  if (item.kind === 'skipped') {
+    return `Call ${language.formatName('waitForGroup')}() before you produce.`;
+  }
   return item.kind === 'uncommitted' ? suggestFasterCommits(item.group) : undefined;
 }
 
@@ -88,26 +101,26 @@ function suggestFasterCommits({ state, isConnected }: WatchedGroup): string | un
   return `${advice} See ottla's docs/guides/clients.md for each client.`;
 }
 
-/**
- * Shows the option `groups` with the connected groups that are idle. It has a line of its own,
- * which the packages for Python and Java translate.
- */
+/** Shows the option `groups` with the connected groups that are idle, on a line of its own. */
 function suggestGroupsOption(
   work: readonly PendingWork[],
   groups: readonly WatchedGroup[],
+  { helper, language }: FailedCall,
 ): string {
   // A write or a transaction belongs to no group, so only an empty list ends the wait for it.
   const isBusy = ({ groupId }: WatchedGroup) =>
     work.some((item) => !('group' in item) || item.group.groupId === groupId);
-  const idleGroups = groups.filter((group) => group.isConnected && !isBusy(group));
+  const idleGroupIds = groups
+    .filter((group) => group.isConnected && !isBusy(group))
+    .map(({ groupId }) => groupId);
   const advice =
-    idleGroups.length > 0
+    idleGroupIds.length > 0
       ? 'If the test should not wait for it, name all your services, for this call or once for ' +
         'the broker:'
       : 'If the test should not wait for it, turn the wait off for this call:';
   return [
     advice,
-    `  groups: [${idleGroups.map(({ groupId }) => toLiteral(groupId)).join(', ')}]`,
+    `  ${language.formatGroupsLine(helper, idleGroupIds)}`,
     'The wait then ignores every group that is not listed, even if it crashes or writes later.',
   ].join('\n');
 }
@@ -115,10 +128,13 @@ function suggestGroupsOption(
 function suggestIgnoreOptions(
   groupIds: readonly string[],
   topics: readonly string[],
+  { helper, language }: FailedCall,
 ): string | undefined {
+  const groupsOption = language.formatIdleOption(helper, 'ignoreGroups');
+  const topicsOption = language.formatIdleOption(helper, 'ignoreTopics');
   const choices: string[] = [];
-  if (groupIds.length > 0) choices.push(`${formatLiterals(groupIds)} to the option ignoreGroups`);
-  if (topics.length > 0) choices.push(`${formatLiterals(topics)} to the option ignoreTopics`);
+  if (groupIds.length > 0) choices.push(`${formatLiterals(groupIds)} to ${groupsOption}`);
+  if (topics.length > 0) choices.push(`${formatLiterals(topics)} to ${topicsOption}`);
   if (choices.length === 0) return undefined;
   return `To ignore only this work, and any crash in it, add ${choices.join(', or ')}.`;
 }
@@ -138,10 +154,4 @@ function listIgnorableTopics(
 
 function formatLiterals(names: readonly string[]): string {
   return formatList([...new Set(names)].map(toLiteral));
-}
-
-/** Puts a name in single quotes, with escapes that are valid in JavaScript, Python and Java. */
-function toLiteral(name: string): string {
-  const jsonWithoutQuotes = JSON.stringify(name).slice(1, -1);
-  return `'${jsonWithoutQuotes.replaceAll("'", "\\'")}'`;
 }

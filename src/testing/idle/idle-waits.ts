@@ -3,10 +3,11 @@
  * assertions and resets all wait here, and differ in what they do if a service stays busy.
  */
 import { BoundedMap } from '../../base/bounded-map';
+import type { IdleHelper, Text } from '../../base/language';
 import { printWarning } from '../../platform/process/host-process';
 import type { TestCluster } from '../cluster';
 import type { IdleOptions, WaitForIdleOptions } from '../helpers/types';
-import { NotReadyError, type Wait, waitFor } from '../helpers/wait';
+import { NotReadyError, onOwnLine, type Wait, waitFor } from '../helpers/wait';
 import { RunningNodes } from '../state/running-nodes';
 import { describeSlowCommit, suggestRemedies } from './descriptions';
 import { describeMissingInput, warnAboutSimilarTopics } from './missing-input';
@@ -19,9 +20,9 @@ import { StallTimer } from './stall-timer';
 const MAX_DIAGNOSED_GROUPS = 3;
 /** Warnings are remembered per group, and a shared broker can see any number of groups. */
 const MAX_REMEMBERED_WARNINGS = 1000;
-const TURNED_OFF_WARNING =
-  'ottla: waitForIdle() did not wait, because the option groups leaves no group to wait for. ' +
-  'Pass it the names of your services.';
+const TURNED_OFF_WARNING: Text = (language) =>
+  `ottla: ${language.formatName('waitForIdle')}() did not wait, because the option groups ` +
+  'leaves no group to wait for. Pass it the names of your services.';
 
 /** What the waits need from the other helpers. */
 interface Helpers {
@@ -65,7 +66,7 @@ export class IdleWaits {
     }
 
     const progress = this.#createProgress(scope);
-    const explain = () => this.#explainTimeout(wait, progress);
+    const explain = () => this.#explainTimeout('waitForIdle', wait, progress);
     await waitFor({ ...wait, explain }, async () => {
       await this.helpers.afterRedeliveries(() => progress.update());
       const inputProblem = wait.allowNoInput ? undefined : describeMissingInput(progress);
@@ -85,7 +86,7 @@ export class IdleWaits {
     if (isTurnedOff(scope)) return;
 
     const progress = this.#createProgress(scope);
-    const explain = () => this.#explainTimeout(wait, progress);
+    const explain = () => this.#explainTimeout('expectMessages', wait, progress);
     await waitFor({ ...wait, explain }, async () => {
       if (this.helpers.isServiceBlocked()) return;
       await this.helpers.afterRedeliveries(() => progress.update());
@@ -137,19 +138,26 @@ export class IdleWaits {
     return JSON.stringify({ positions, endOffsets });
   }
 
-  async #explainTimeout(options: IdleOptions, progress: Progress): Promise<string[]> {
+  async #explainTimeout(
+    helper: IdleHelper,
+    options: IdleOptions,
+    progress: Progress,
+  ): Promise<Text[]> {
     const { work, completedRounds, groups, scope } = progress;
-    const sentences = suggestRemedies(work, groups, options);
-    // One round for each stage of a pipeline is normal.
-    const hasExtraRounds = completedRounds > 0 && completedRounds >= groups.length;
-    if (work.length > 0 && hasExtraRounds)
-      sentences.unshift('New records arrived during the wait.');
+    const facts: Text[] = [];
+    if (work.length > 0) {
+      // One round for each stage of a pipeline is normal.
+      const hasExtraRounds = completedRounds > 0 && completedRounds >= groups.length;
+      if (hasExtraRounds) facts.push(onOwnLine('New records arrived during the wait.'));
+      facts.push((language) =>
+        suggestRemedies(work, groups, { helper, options, language }).map(onOwnLine).join(''),
+      );
+    }
 
     const busyGroupIds = listBusyGroups(work);
     const groupIds = new Set(busyGroupIds.length > 0 ? busyGroupIds : scope.groups);
     const diagnosis = await this.helpers.diagnose([...groupIds].slice(0, MAX_DIAGNOSED_GROUPS));
-    // The line break gives each sentence a line of its own in the error.
-    return [...sentences.map((sentence) => `\n${sentence}`), ...diagnosis];
+    return [...facts, ...diagnosis];
   }
 
   #warnAboutSlowCommit(records: PendingRecords, scope: Scope): void {
@@ -166,9 +174,11 @@ export class IdleWaits {
   #warnAboutBusyReset(reason: string): void {
     this.#warnOnce(
       'reset',
-      `ottla: a reset gave up waiting, so output may reach later tests: ${reason}. ` +
-        'If this is your service, call waitForIdle() at the end of the test, or raise the ' +
-        'option resetQuietPeriod. Otherwise name only your services in the option groups. ' +
+      (language) =>
+        `ottla: a reset gave up waiting, so output may reach later tests: ${reason}. ` +
+        `If this is your service, call ${language.formatName('waitForIdle')}() at the end of the ` +
+        `test, or raise the option ${language.formatName('resetQuietPeriod')}. ` +
+        'Otherwise name only your services in the option groups. ' +
         "For a client that commits on a timer, see ottla's docs/guides/clients.md.",
     );
   }
@@ -177,12 +187,14 @@ export class IdleWaits {
     if (completedRounds < MAX_ROUNDS) return;
     this.#warnOnce(
       'rounds',
-      'ottla: records kept arriving, so a wait for idle ended after the groups had caught up ' +
-        `${MAX_ROUNDS} times. Add the topics of periodic producers to the option ignoreTopics.`,
+      (language) =>
+        'ottla: records kept arriving, so a wait for idle ended after the groups had caught up ' +
+        `${MAX_ROUNDS} times. Add the topics of periodic producers to the option ` +
+        `${language.formatName('ignoreTopics')}.`,
     );
   }
 
-  #warnOnce(key: string, warning: string): void {
+  #warnOnce(key: string, warning: Text): void {
     if (this.#printedWarnings.has(key)) return;
     this.#printedWarnings.set(key, true);
     printWarning(warning);

@@ -3,17 +3,14 @@
  * Groups that have received nothing are idle, so `waitForIdle()` would pass and prove nothing.
  */
 import { isTypo } from '../../base/closest';
+import type { Text } from '../../base/language';
 import { printWarning } from '../../platform/process/host-process';
 import { formatList } from '../helpers/wait';
 import type { Progress } from './progress';
 import type { WatchedGroup } from './watched-groups';
 
-const MISSING_INPUT_ADVICE =
-  'If a group should read such a topic, check its name, and create it before the consumer ' +
-  'starts. Otherwise set the option allowNoInput';
-
 /** Describes the problem if the test has produced messages, but no group has had any input. */
-export function describeMissingInput(progress: Progress): string | undefined {
+export function describeMissingInput(progress: Progress): Text | undefined {
   const { groups, scope, producedTopics, writtenTopics } = progress;
   const inputTopics = listTopicsInUse(groups);
   if (inputTopics.some((topic) => producedTopics.has(topic) || writtenTopics.has(topic))) {
@@ -32,7 +29,9 @@ export function describeMissingInput(progress: Progress): string | undefined {
     inputTopics.length === 0
       ? `the test has produced to ${names}, but no running group reads it`
       : `the test has produced to ${names}, but nothing was written to ${formatList(inputTopics)}`;
-  return `${problem}. ${MISSING_INPUT_ADVICE}`;
+  return (language) =>
+    `${problem}. If a group should read such a topic, check its name, and create it before the ` +
+    `consumer starts. Otherwise set ${language.formatIdleOption('waitForIdle', 'allowNoInput')}`;
 }
 
 /**

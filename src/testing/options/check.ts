@@ -1,5 +1,6 @@
 /** Validates the options of a test broker, in the same way at each entry point. */
 import { ArgumentError } from '../../base/argument-error';
+import { formatText, type Text } from '../../base/language';
 import {
   BOOLEAN,
   check,
@@ -87,7 +88,9 @@ export function checkCombination(entryPoint: EntryPoint, options: BrokerOptions)
   const defaultNodes = entryPoint === 'startCluster' ? DEFAULT_CLUSTER_NODES : undefined;
   const conflict = findConflict(options, options.nodes ?? defaultNodes);
   if (conflict !== undefined) {
-    throw new ArgumentError(`${chooseErrorPrefix(entryPoint)}: ${conflict}`);
+    throw new ArgumentError(
+      (language) => `${chooseErrorPrefix(entryPoint)}: ${formatText(conflict, language)}`,
+    );
   }
 }
 
@@ -109,16 +112,18 @@ function createRangeRule({ min, max }: IntegerRange): Rule {
 }
 
 /** Describes the first conflict, if any. `nodeCount` is undefined if no cluster was requested. */
-function findConflict(options: BrokerOptions, nodeCount: number | undefined): string | undefined {
+function findConflict(options: BrokerOptions, nodeCount: number | undefined): Text | undefined {
   const { controllers, registry, registryPort, registryUrl } = options;
   if (controllers !== undefined && (nodeCount === undefined || controllers > nodeCount)) {
     return `with ${controllers} 'controllers', set 'nodes' to at least ${controllers}.`;
   }
   if (registryUrl !== undefined && (registry === true || registryPort !== undefined)) {
-    return "'registryUrl' cannot be combined with the built-in registry.";
+    return (language) =>
+      `'${language.formatName('registryUrl')}' cannot be combined with the built-in registry.`;
   }
   if (registry === false && registryPort !== undefined) {
-    return "'registryPort' runs a schema registry, but 'registry' is false.";
+    return (language) =>
+      `'${language.formatName('registryPort')}' runs a schema registry, but 'registry' is false.`;
   }
   if (options.onLog !== undefined && options.logFile !== undefined) {
     return "the log goes either to 'onLog' or to 'logFile'.";

@@ -111,7 +111,9 @@ export class RunningNodes {
       if (blocker === undefined) return action();
       if (clock.monotonicMs() > deadlineMs) {
         throw new OperatorError(
-          `The brokers were not ready within ${READY_TIMEOUT_MS} ms: ${blocker}.`,
+          (language) =>
+            `The brokers were not ready within ${language.formatDuration(READY_TIMEOUT_MS)}: ` +
+            `${blocker}.`,
         );
       }
       if (turn < EAGER_TURNS) await nextTurn(clock);

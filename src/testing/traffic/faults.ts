@@ -2,6 +2,7 @@
  * The list of injected faults and holds, and the history of their hits. It also reports faults that
  * never hit a request, because such a test proves nothing. `active-fault.ts` has the effects.
  */
+import type { Language } from '../../base/language';
 import { OperatorError } from '../../base/operator-error';
 import { printWarning } from '../../platform/process/host-process';
 import { observerOf } from '../../tools/observer/observer';
@@ -135,13 +136,17 @@ export class Faults implements Stage {
       fault.hasFailedCheck = true;
       this.remove(fault.id);
     }
-    if (faults.length > 0) throw new OperatorError(faults.map(describeUnused).join('\n'));
+    if (faults.length === 0) return;
+    throw new OperatorError((language) =>
+      faults.map((fault) => describeUnused(fault, language)).join('\n'),
+    );
   }
 
   /** Warns once of each fault that has hit no request, for tests that never call `check`. */
   printUnused(): void {
     for (const fault of this.#listUnusedFaults()) {
-      if (fault.id > this.#lastPrintedId) printWarning(`ottla: ${describeUnused(fault)}`);
+      if (fault.id <= this.#lastPrintedId) continue;
+      printWarning((language) => `ottla: ${describeUnused(fault, language)}`);
     }
     this.#lastPrintedId = this.#lastId;
   }
@@ -161,7 +166,9 @@ export class Faults implements Stage {
     this.#faults = this.#faults.filter(({ isOver }) => !isOver);
     if (this.#faults.length >= MAX_FAULTS) {
       throw new OperatorError(
-        `There are already ${MAX_FAULTS} faults. Call removeFaults() or reset().`,
+        (language) =>
+          `There are already ${MAX_FAULTS} faults. ` +
+          `Call ${language.formatName('removeFaults')}() or reset().`,
       );
     }
 
@@ -225,9 +232,9 @@ function describeHit(fault: ActiveFault, entry: JournalEntry): string {
   return `${fault.name}: ${request} from ${client} on node ${entry.node}`;
 }
 
-function describeUnused({ fault, matchCount }: ActiveFault): string {
+function describeUnused({ fault, matchCount }: ActiveFault, language: Language): string {
   const kind = fault.hold ? 'hold' : 'fault';
-  const options = JSON.stringify(fault);
+  const options = language.formatFault(fault);
   const problem =
     matchCount === 0
       ? `The ${kind} ${options} never hit a request.`

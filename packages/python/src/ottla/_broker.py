@@ -47,7 +47,6 @@ from ._types import (
     message,
     result,
 )
-from ._wording import in_python
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec, Unpack
@@ -558,7 +557,7 @@ class Broker:
         every = read("messages", is_filtered=False)
         lines = [f"{len(found)} of {count} messages match 'where'. Latest ({len(every)} in total):"]
         lines += [f"  {one!r:.500}" for one in every[-3:]]
-        lines += [in_python(one.sentence) for one in self.explain() if one.is_problem]
+        lines += [one.sentence for one in self.explain() if one.is_problem]
         raise WaitTimeoutError(f"{call} timed out after {seconds:g} s: " + "\n".join(lines))
 
     def _timeout(self, timeout: Seconds) -> int:
@@ -572,7 +571,8 @@ class Broker:
         limit = fields.get("timeout", self._broker_timeout_ms) / 1000 + 120
         if method in _WITHOUT_TIMEOUT:
             limit = None
-        url, headers = urlsplit(self.control_url), {"Authorization": f"Bearer {self.control_token}"}
+        url = urlsplit(self.control_url)
+        headers = {"Authorization": f"Bearer {self.control_token}", "Ottla-Language": "python"}
         try:
             # Unlike urllib, http.client never uses a proxy.
             with closing(HTTPConnection(url.netloc, timeout=limit)) as connection:
@@ -584,7 +584,7 @@ class Broker:
             problem = f"Cannot reach ottla's control port at {self.control_url}: {error}"
             raise NotRunningError(exit_reason or problem) from None
         if response.status != 200:
-            problem = in_python(str(payload.get("error", payload)))
+            problem = str(payload.get("error", payload))
             raise _ERRORS.get(response.status, OttlaError)(problem)
         return payload
 

@@ -69,13 +69,6 @@ def encode_options(options: Mapping[str, object]) -> str:
     return to_json(fields, "", allows_bytes=False)
 
 
-def translate_option_names(message: str) -> str:
-    """The command quotes options with the names that they have in Node.js."""
-    for name in BrokerOptions.__annotations__:
-        message = message.replace(f"'{camel_case(name)}'", f"'{name}'")
-    return message
-
-
 def _describe_unknown(name: str) -> str:
     from difflib import get_close_matches
 

@@ -14,8 +14,6 @@ from pathlib import Path
 from typing import Sequence
 
 from ._errors import NotRunningError
-from ._options import translate_option_names
-from ._wording import in_python
 
 __tracebackhide__ = True
 _STOP_TIMEOUT_SECONDS = 10
@@ -55,7 +53,7 @@ class Process:
         self._lock = threading.Lock()
         self._log = ""
         self._is_shared = any(flag.startswith("--shared=") for flag in flags)
-        argv = command("start", "--test", *flags)
+        argv = command("start", "--test", "--language=python", *flags)
         env = {name: value for name, value in os.environ.items() if name != "NODE_OPTIONS"}
         env["OTTLA_OPTIONS"] = options_json
         # Unlike a pipe, a file never fills, and has each line as soon as the broker has written it.
@@ -73,7 +71,7 @@ class Process:
         try:
             line = self._child.stdout.readline().decode(errors="replace")
             if not line.startswith('{"ready":true'):
-                problem = translate_option_names(self._describe_failed_start(line))
+                problem = self._describe_failed_start(line)
                 raise NotRunningError(f"ottla could not start. {problem}")
         except BaseException:
             self.stop()
@@ -82,7 +80,7 @@ class Process:
 
     def _describe_failed_start(self, line: str) -> str:
         if line.startswith('{"ready":false'):
-            return in_python(json.loads(line)["error"])
+            return str(json.loads(line)["error"])
         problem = self.exit_reason(wait=5) or "It did not report that it is ready."
         return f"{problem}\n{line}".strip()
 
@@ -93,7 +91,7 @@ class Process:
             return self._log
 
     def _read_log(self) -> None:
-        self._log += "".join(in_python(line) if is_advice(line) else line for line in self._reader)
+        self._log += self._reader.read()
 
     def exit_reason(self, wait: float = 0) -> str | None:
         """Describes how the broker exited. Returns None if it still runs after `wait` seconds."""

@@ -3,6 +3,7 @@
  * input, and wait for the service. `check.ts` lists the phases.
  */
 import { invariant } from '../../../base/invariant';
+import type { Text } from '../../../base/language';
 import { OperatorError } from '../../../base/operator-error';
 import type { Clock } from '../../../platform/platform';
 import type { TestCluster } from '../../cluster';
@@ -175,7 +176,7 @@ export class CheckDriver {
     try {
       this.#group = await startingGroup;
     } catch (error) {
-      throw error instanceof TimeoutError ? this.createInconclusiveError(error.message) : error;
+      throw error instanceof TimeoutError ? this.createInconclusiveError(error.text) : error;
     }
   }
 
@@ -255,7 +256,7 @@ export class CheckDriver {
   }
 
   /** Creates the error of a check that can neither pass nor fail the service. */
-  createInconclusiveError(reason: string): Error {
+  createInconclusiveError(reason: Text): Error {
     return this.verdicts.createInconclusiveError(reason);
   }
 

@@ -3,6 +3,7 @@
  * the user's `produce` has written, and what a commit has left unread.
  */
 import type { Offset, TopicPartition } from '../../../base/ids';
+import { describeCall } from '../../../base/language';
 import type { ResponseDraft } from '../../../protocol/api';
 import type { Fetch } from '../../../protocol/apis/fetch';
 import { partitionName } from '../../../tools/admin/cluster-client';
@@ -145,7 +146,7 @@ export class InputTopics implements Stage {
   }
 
   #retry<T>(attempt: () => T | Promise<T>): Promise<T> {
-    const wait = { timeout: this.timeoutMs, clock: this.#nodes.clock, call: 'checkGuarantee()' };
-    return waitFor(wait, attempt);
+    const call = describeCall('checkGuarantee');
+    return waitFor({ timeout: this.timeoutMs, clock: this.#nodes.clock, call }, attempt);
   }
 }

@@ -65,6 +65,6 @@ async function waitForRedelivery(driver: CheckDriver): Promise<void> {
       timeoutMs: driver.settings.timeout,
     });
   } catch (error) {
-    throw error instanceof OperatorError ? driver.createInconclusiveError(error.message) : error;
+    throw error instanceof OperatorError ? driver.createInconclusiveError(error.text) : error;
   }
 }

@@ -20,14 +20,20 @@ export async function checkPreconditions(
   const { group: groupId, outputs } = driver.settings;
   await driver.waitForGroup(startingGroup);
   if (driver.group.type === 'share') {
-    throw new ArgumentError(`checkGuarantee: ${groupId} is a share group, which has no commits.`);
+    throw new ArgumentError(
+      (language) =>
+        `${language.formatName('checkGuarantee')}: ${groupId} is a share group, ` +
+        'which has no commits.',
+    );
   }
 
   await waitForEarlierInput(driver);
   const inputTopic = driver.inputTopics.names.find((topic) => outputs.includes(topic));
   if (inputTopic !== undefined) {
     throw new ArgumentError(
-      `checkGuarantee: ${groupId} reads ${inputTopic}, so it is not an output.`,
+      (language) =>
+        `${language.formatName('checkGuarantee')}: ${groupId} reads ${inputTopic}, ` +
+        'so it is not an output.',
     );
   }
 
@@ -52,8 +58,10 @@ async function requireQuietOutputs(driver: CheckDriver): Promise<void> {
   const isQuiet = await driver.waitUntilQuiet();
   if (isQuiet) return;
   throw driver.createInconclusiveError(
-    `${formatList(driver.settings.outputs)} received messages without any input. If another ` +
-      "client writes them, set the option clientId to that of the service's producer",
+    (language) =>
+      `${formatList(driver.settings.outputs)} received messages without any input. If another ` +
+      `client writes them, set the option ${language.formatName('clientId')} to that of the ` +
+      "service's producer",
   );
 }
 

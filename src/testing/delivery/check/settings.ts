@@ -1,5 +1,6 @@
 /** Validates the options of `checkGuarantee()` that reach the broker, and adds their defaults. */
 import { ArgumentError } from '../../../base/argument-error';
+import type { Text } from '../../../base/language';
 import {
   BOOLEAN,
   check,
@@ -43,7 +44,8 @@ const REQUIRED_OPTIONS = ['group', 'guarantee'] as const;
 export function resolveSettings(request: CheckRequest): CheckSettings {
   checkFields('checkGuarantee', 'options', request, OPTION_RULES);
   for (const name of REQUIRED_OPTIONS) {
-    check('checkGuarantee', `options.${name}`, request[name], OPTION_RULES[name]);
+    const path: Text = (language) => language.formatField('options', name);
+    check('checkGuarantee', path, request[name], OPTION_RULES[name]);
   }
 
   const {
@@ -56,13 +58,19 @@ export function resolveSettings(request: CheckRequest): CheckSettings {
   if (sink !== undefined) {
     check('checkGuarantee', 'options.sink.canFail', sink.canFail, BOOLEAN);
   } else if (outputs.length === 0) {
-    throw new ArgumentError('checkGuarantee: set the option outputs, the option sink, or both.');
+    throw new ArgumentError(
+      (language) =>
+        `${language.formatName('checkGuarantee')}: set the option outputs, ` +
+        'the option sink, or both.',
+    );
   }
 
   const sharedTopic = outputs.find((topic) => deadLetters.includes(topic));
   if (sharedTopic !== undefined) {
     throw new ArgumentError(
-      `checkGuarantee: ${sharedTopic} is in the options outputs and deadLetters.`,
+      (language) =>
+        `${language.formatName('checkGuarantee')}: ${sharedTopic} is in the options outputs ` +
+        `and ${language.formatName('deadLetters')}.`,
     );
   }
   return { ...request, outputs, deadLetters, timeout, failFor };

@@ -3,6 +3,7 @@
  * There are three verdicts: the service loses messages, it repeats them, or the check is
  * inconclusive.
  */
+import { formatText, type Text } from '../../../base/language';
 import { OperatorError } from '../../../base/operator-error';
 import { sum } from '../../../base/sum';
 import { pluralize } from '../../helpers/wait';
@@ -106,9 +107,10 @@ export class Verdicts {
   }
 
   /** Creates the error of a check that can neither pass nor fail the service. */
-  createInconclusiveError(reason: string): Error {
+  createInconclusiveError(reason: Text): Error {
+    const { group } = this.context.settings;
     return this.#createError(
-      `The check of ${this.context.settings.group} is inconclusive: ${reason}`,
+      (language) => `The check of ${group} is inconclusive: ${formatText(reason, language)}`,
     );
   }
 
@@ -176,8 +178,10 @@ export class Verdicts {
     const unusualTopic = unnamedTopics.find((topic) => !baseline.usualTopics.has(topic));
     if (unusualTopic !== undefined) {
       return this.createInconclusiveError(
-        `it committed ${offsets} without its write to ${sink.name}, but may have kept the ` +
-          `message in ${unusualTopic}. If so, add that topic to the deadLetters option`,
+        (language) =>
+          `it committed ${offsets} without its write to ${sink.name}, but may have kept the ` +
+          `message in ${unusualTopic}. If so, add that topic to the ` +
+          `${language.formatName('deadLetters')} option`,
       );
     }
 
@@ -213,15 +217,19 @@ export class Verdicts {
     return this.#createError(`${group} loses messages: ${observation}`, defect, notes);
   }
 
-  #createError(verdict: string, defect?: Defect, notes: readonly string[] = []): Error {
-    // A verdict that quotes another error may already end with a period.
-    const lines = [verdict.endsWith('.') ? verdict : `${verdict}.`];
+  #createError(verdict: Text, defect?: Defect, notes: readonly string[] = []): Error {
+    const lines: string[] = [];
     const timeline = this.phase.timeline.format();
     if (timeline !== '') lines.push(timeline);
     lines.push(...notes);
     if (defect !== undefined) {
       lines.push(`Suggested fix: ${suggestFix(defect, this.context.baseline.client)}.`);
     }
-    return new GuaranteeError(lines.join('\n'));
+    return new GuaranteeError((language) => {
+      const sentence = formatText(verdict, language);
+      // A verdict that quotes another error may already end with a period.
+      const heading = sentence.endsWith('.') ? sentence : `${sentence}.`;
+      return [heading, ...lines].join('\n');
+    });
   }
 }

@@ -133,8 +133,10 @@ export class Redeliveries implements RedeliveryContext {
       if (this.#warnedGroups.has(groupId)) continue;
       this.#warnedGroups.add(groupId);
       printWarning(
-        `ottla: a test did not wait for the second delivery of ${groupId}, so its assertions may ` +
-          `have come too early. Call waitForIdle('${groupId}') before them.`,
+        (language) =>
+          `ottla: a test did not wait for the second delivery of ${groupId}, ` +
+          'so its assertions may have come too early. ' +
+          `Call ${language.formatName('waitForIdle')}('${groupId}') before them.`,
       );
     }
     this.#unawaitedGroups.clear();
@@ -310,8 +312,10 @@ function warnAboutStop(groupId: string, dueRanges: readonly LostRange[]): void {
 
 function warnAboutMissingCommit(groupId: string, timeoutMs: number): void {
   printWarning(
-    `ottla: ${groupId} has not committed its records within ${timeoutMs} ms, so the test ` +
-      'continues without their redelivery. If it is only slow, call waitForIdle().',
+    (language) =>
+      `ottla: ${groupId} has not committed its records within ` +
+      `${language.formatDuration(timeoutMs)}, so the test continues without their redelivery. ` +
+      `If it is only slow, call ${language.formatName('waitForIdle')}().`,
   );
 }
 
@@ -321,9 +325,10 @@ function createTimeoutError(
   timeoutMs: number,
 ): Error {
   return new OperatorError(
-    `${group.groupId} had to process ${formatRanges(dueRanges)} a second time, but has not ` +
-      `committed that within ${timeoutMs} ms. Look for an error in its log. ` +
-      `The ${groupSummary(group)}.`,
+    (language) =>
+      `${group.groupId} had to process ${formatRanges(dueRanges)} a second time, but has not ` +
+      `committed that within ${language.formatDuration(timeoutMs)}. ` +
+      `Look for an error in its log. The ${groupSummary(group)}.`,
   );
 }
 

@@ -90,7 +90,9 @@ export function checkPattern(method: string, pattern: MessagePattern): void {
 function checkValue(value: unknown, location: Location): void {
   const { method, path, depth, isInMatcher } = location;
   if (depth > MAX_DEPTH) {
-    throw new ArgumentError(`${method}: where is too deep, or contains itself.`);
+    throw new ArgumentError(
+      (language) => `${language.formatName(method)}: where is too deep, or contains itself.`,
+    );
   }
   if (isMatcher(value)) {
     checkMatcher(value, location);

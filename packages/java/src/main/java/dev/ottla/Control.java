@@ -69,7 +69,7 @@ final class Control {
                 switch (status) {
                     case 400, 413 -> throw new IllegalArgumentException(error);
                     case 401 -> throw new IllegalArgumentException(url + " rejected the token.");
-                    case 409, 504 -> throw new AssertionError(Wording.inJava(method, error));
+                    case 409, 504 -> throw new AssertionError(error);
                     default ->
                         throw new IllegalStateException(
                                 method + ": " + url + " returned HTTP " + status + ". " + error);
@@ -90,6 +90,7 @@ final class Control {
         http.setReadTimeout(
                 WITHOUT_TIMEOUT.contains(method) ? 0 : (int) Math.min(waits + GRACE_PERIOD_MS, Integer.MAX_VALUE));
         http.setRequestProperty("Authorization", "Bearer " + token);
+        http.setRequestProperty("Ottla-Language", "java");
         // Without a fixed length, Java silently repeats a POST whose connection breaks. Since it now
         // repeats nothing, it must not reuse a connection that the broker may be closing.
         http.setFixedLengthStreamingMode(body.length);
