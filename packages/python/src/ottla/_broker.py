@@ -75,31 +75,51 @@ class Broker:
 
     def __init__(self, url: str, token: str, *, _process: Process | None = None) -> None:
         """Use `Broker.start()` or `Broker.connect()`."""
-        self.control_url, self.control_token, self._process = url, token, _process
+        self.control_url = url
+        """The URL of the control port, for `Broker.connect()`."""
+        self.control_token = token
+        """The token of the control port, for `Broker.connect()`."""
+        self._process = _process
         self._broker_timeout_ms = 0
         info = _process.ready if _process else self._call("info")
         if info.get("apiVersion") != _API_VERSION:
             versions = f"version {info.get('apiVersion')} of the control API, not {_API_VERSION}"
             raise OttlaError(f"The broker at {url} has {versions}. Use the same version of ottla.")
         self.bootstrap_servers: str = info["bootstrapServers"]
+        """The value for a client's `bootstrap.servers`."""
         self.brokers: list[str] = info["brokers"]
+        """The address of each node, as "host:port"."""
         self.cluster_id: str = info["clusterId"]
+        """The id of the cluster."""
         self.env: dict[str, str] = info["env"]
+        """Environment variables for the application, such as KAFKA_BOOTSTRAP_SERVERS."""
         self.users: dict[str, str] = info["security"]["users"]
+        """The passwords by user name, with the option `users`."""
         self.ca: str | None = info["security"].get("ca")
+        """The certificate to trust as PEM, or None without TLS."""
         self.registry_url: str | None = info.get("registryUrl")
+        """The URL of the schema registry, or None if there is none."""
         self.console_url: str | None = info.get("consoleUrl")
+        """The link to the web console, or None if it is off."""
         self.pid: int | None = info.get("pid")
+        """The id of the broker's process, or None after `connect()`."""
         self.wait_timeout: float | timedelta = timedelta(milliseconds=info["waitTimeout"])
+        """The default `timeout` of the helpers. You can change it."""
         self.aio = AsyncHelpers(self)
+        """The same helpers for `await`."""
         self._broker_timeout_ms = info["waitTimeout"]
 
     @classmethod
     def start(cls, **options: Unpack[BrokerOptions]) -> Broker:
-        """Starts a broker: `Broker.start(topics=["orders:6"])`. Use it in `with`, or call `stop()`.
+        """Starts a broker as a child process. Use it in `with`, or call `stop()`.
 
         `help(ottla.BrokerOptions)` lists the options. It inherits none from `ottla exec`. Raises
         ArgumentError for an unknown option, and NotRunningError with the broker's own message.
+
+        Example::
+
+            with Broker.start(topics=["orders:6"]) as kafka:
+                run_service(kafka.bootstrap_servers)
         """
         return cls._from_process(Process(encode_options(options)))
 
@@ -185,12 +205,17 @@ class Broker:
         timeout: Seconds = None,
         **single: Unpack[NewMessage],
     ) -> list[Position]:
-        """Writes `messages`, or a single one: `produce("orders", key="a", value={"id": 1})`.
+        """Writes `messages`, or a single one, and returns the position of each.
 
         Bytes stay as they are, a str becomes UTF-8, None is a tombstone, and the rest becomes JSON.
         Times and UUIDs become strings, and a Decimal becomes a number with all its digits.
         `schema=True` encodes values with the latest schema of the subject `<topic>-value`, and a
         dict chooses its "subject", "version" and "message". `key_schema` is for keys.
+
+        Example::
+
+            kafka.produce("orders", key="a", value={"id": 1})
+            kafka.produce("orders", [{"value": "tea"}, {"value": "milk"}])
         """
         if (messages is None) != bool(single) or isinstance(messages, (str, bytes, Mapping)):
             raise ArgumentError("produce() needs either value=... or a list like [{'value': 'a'}].")
@@ -242,7 +267,13 @@ class Broker:
         from_offsets: Mapping[int, int] | None = None,
         timeout: Seconds = None,
     ) -> list[Message]:
-        """Waits for at least `count` messages that match as in `messages()`. Returns them all."""
+        """Waits for at least `count` messages that match as in `messages()`. Returns them all.
+
+        Example::
+
+            invoices = kafka.wait_for_messages("invoices", where={"key": "a"})
+            assert invoices[0].json() == {"amount": 5}
+        """
         _must_not_block("wait_for_messages")
         read = self._reader(topic, where, isolation, from_offsets)
         if not callable(where) or count < 1:
@@ -267,6 +298,11 @@ class Broker:
 
         It watches for at least `during`. `groups`, `ignore_groups` and `ignore_topics` are as in
         `wait_for_idle()`.
+
+        Example::
+
+            kafka.produce("orders", key="a", value={"cancelled": True})
+            kafka.expect_messages("invoices", 0, where={"key": "a"})
         """
         _must_not_block("expect_messages")
         pause = milliseconds("during", during, limit=60)
@@ -313,6 +349,12 @@ class Broker:
         default the broker's option. `[]` turns the wait off. Ignored names can contain `*`. It
         fails if the test's messages have reached no topic of the groups, unless `allow_no_input`
         is set.
+
+        Example::
+
+            kafka.produce("orders", value={"id": 1})
+            kafka.wait_for_idle("billing")
+            assert count_invoices_in_database() == 1
         """
         _must_not_block("wait_for_idle")
         scope = _idle_scope(groups, ignore_groups, ignore_topics)
@@ -345,12 +387,18 @@ class Broker:
         optional: bool = False,
         **match: Unpack[RequestFilter],
     ) -> Fault:
-        """Injects a fault into matching requests: `inject(api="Produce", latency=0.2)`.
+        """Injects a fault into the matching requests of clients.
 
         Pass exactly one of the first eight arguments. The fault starts with the `nth` match, and
         hits `times` requests: by default one with `nth`, and otherwise all. A fault that never
         hits fails the test, unless it is `optional`. `duplicate` appends each non-transactional
         record of a `topic` twice, also those of `produce()`.
+
+        Example::
+
+            with kafka.inject(api="Produce", nth=1, error="NOT_LEADER_OR_FOLLOWER"):
+                place_order()
+                kafka.expect_messages("orders", 1)
         """
         fault = self._call(
             "inject",
@@ -406,6 +454,15 @@ class Broker:
 
         Raises FailedError with a timeline if the service loses or repeats messages, and if the
         check is inconclusive. It makes writes fail, so the service may stop.
+
+        Example::
+
+            kafka.check_guarantee(
+                "billing",
+                guarantee="at-least-once",
+                produce=lambda n: kafka.produce("orders", value={"id": n}),
+                outputs=["invoices"],
+            )
         """
         _must_not_block("check_guarantee")
         options = _check_options(outputs, dead_letters, fail_for, timeout)
@@ -590,10 +647,15 @@ class Broker:
 
 
 class Fault:
-    """The end of a `with` block removes it, and raises FailedError if it has never hit."""
+    """A fault that `inject()` has returned.
+
+    The end of a `with` block removes it, and raises FailedError if it has never hit.
+    """
 
     def __init__(self, broker: Broker, id: int) -> None:
-        self._broker, self.id = broker, id
+        self._broker = broker
+        self.id = id
+        """Its id in `Broker.faults()`."""
 
     def hits(self) -> int:
         """How many requests the fault has hit."""
@@ -617,10 +679,12 @@ class Fault:
 
 
 class Hold:
-    """The end of a `with` block releases the requests."""
+    """The requests that `hold()` holds. The end of a `with` block releases them."""
 
     def __init__(self, broker: Broker, id: int) -> None:
-        self._broker, self.id = broker, id
+        self._broker = broker
+        self.id = id
+        """Its id in `Broker.faults()`."""
 
     def wait_for_requests(self, count: int = 1, *, timeout: Seconds = None) -> list[Request]:
         """Waits until `count` requests have been held, and returns all of them."""

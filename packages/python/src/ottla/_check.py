@@ -19,17 +19,18 @@ _GRACE_SECONDS = 10
 class Sink:
     """Where a service writes outside Kafka, such as a table. With `aio`, functions can be async.
 
-    `count(n)` returns how many effects input n has had. `block()` makes the service's writes wait,
-    and `fail()` makes them fail. Both return a function that undoes that. The check calls it once,
-    also after an error, a timeout or a cancellation, and does not call `count` until then.
-
-    `fail()` must look like an outage, not like bad data. It must stop only the effect, not the mark
-    that deduplicates it.
+    `block()` and `fail()` return a function that undoes them. The check calls it once, also after
+    an error, a timeout or a cancellation, and does not call `count` until then.
     """
 
     count: Callable[[int], int | Awaitable[int]]
+    """Returns how many effects the input with this number has had."""
     block: Callable[[], Undo | Awaitable[Undo]]
+    """Makes the service's writes wait."""
     fail: Callable[[], Undo | Awaitable[Undo]] | None = None
+    """Makes the service's writes fail. That must look like an outage, not like bad data. It must
+    stop only the effect, not the mark that deduplicates it.
+    """
 
 
 class Check:

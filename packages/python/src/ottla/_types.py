@@ -15,42 +15,63 @@ T = TypeVar("T")
 
 
 class NewMessage(TypedDict, total=False):
-    """A message for `produce`. It needs a `value`. A list as a header repeats that header."""
+    """A message for `produce`. It needs a `value`."""
 
     value: object
+    """Bytes stay as they are, a str becomes UTF-8, None is a tombstone, and the rest is JSON."""
     key: object
+    """The key, which is encoded like the value."""
     headers: Mapping[str, object]
+    """The headers by name. A list repeats the header for each of its items."""
     partition: int
+    """By default, the partition that Kafka's Java client chooses for the key."""
     timestamp: int | datetime
+    """Milliseconds since 1970 or a datetime, by default the time of the broker."""
 
 
 class RequestFilter(TypedDict, total=False):
-    """Selects requests for `requests`, `inject` and `hold`. `api` is a name like "Produce"."""
+    """Selects requests for `requests`, `inject` and `hold`. All given fields must match."""
 
     api: str
+    """The name of one of Kafka's APIs, like "Produce"."""
     topic: str
+    """A topic that the request refers to."""
     group: str
+    """A group that the request refers to."""
     transactional_id: str
+    """The `transactional.id` of the producer."""
     client_id: str
+    """The `client.id` of the client."""
     node: int
+    """The id of the node that receives the request."""
 
 
 @dataclass(frozen=True)
 class Position:
+    """Where `produce` has written a message."""
+
     partition: int
+    """The number of the partition."""
     offset: int
+    """The offset in that partition."""
 
 
 @dataclass(frozen=True)
 class Message:
-    """The value of a tombstone is None. A header that occurs several times is a list."""
+    """A message that was read from a topic."""
 
     key: bytes | None
+    """The bytes of the key, or None without a key."""
     value: bytes | None
+    """The bytes of the value, or None for a tombstone. `text` and `json()` decode them."""
     headers: dict[str, Any]
+    """The bytes of each header by name. A header that occurs several times is a list."""
     partition: int
+    """The number of the partition."""
     offset: int
+    """The offset in that partition."""
     timestamp: int
+    """Milliseconds since 1970."""
     _decoded: dict[str, Any] = field(default_factory=dict, repr=False, compare=False)
 
     @property
@@ -83,97 +104,142 @@ class Message:
 
 @dataclass(frozen=True)
 class SchemaVersion:
+    """A schema that `register_schema` has registered or found."""
+
     id: int
+    """The id in the registry, which encoded messages contain."""
     version: int
+    """The version in the subject."""
 
 
 @dataclass(frozen=True)
 class Member:
+    """A member of a group."""
+
     member_id: str
+    """The id that it has in the group."""
     client_id: str
+    """The `client.id` of its client."""
     assignment: dict[str, list[int]]
+    """Its partitions by topic."""
 
 
 @dataclass(frozen=True)
 class PartitionLag:
-    """The counts of `Group` for one partition. `unknown_reason` says why `unread` is None."""
+    """The progress of a group in one partition."""
 
     topic: str
+    """The name of the topic."""
     partition: int
+    """The number of the partition."""
     committed_offset: int | None
+    """The offset at which the group continues, or None if it has committed none."""
     end_offset: int
+    """The offset at which the partition ends."""
     lag: int | None
+    """The lag as in Kafka, which includes transaction markers."""
     unread: int | None
+    """How many messages the group still has to process, or None if that is not certain."""
     skipped: int
+    """How many messages the group never received."""
     unknown_reason: str | None
+    """Why `unread` is None."""
 
 
 @dataclass(frozen=True)
 class Group:
-    """`unread` counts the messages that the group still has to process, if that is certain.
-
-    `skipped` counts those it never received, and `archived` those a share group rejected.
-    `lag` is defined as in Kafka, so it includes transaction markers.
-    """
+    """A group with its members and its progress."""
 
     group_id: str
+    """The `group.id` of its clients."""
     type: str
+    """One of "classic", "consumer", "share" and "streams"."""
     state: str
+    """Kafka's name for its state, such as "Stable" or "Empty"."""
     members: list[Member]
+    """Its current members."""
     partitions: list[PartitionLag]
+    """Its progress in each partition."""
     lag: int | None
+    """The lag as in Kafka, which includes transaction markers."""
     unread: int | None
+    """How many messages it still has to process, or None if that is not certain."""
     skipped: int
+    """How many messages it never received."""
     archived: int | None
+    """How many messages a share group has rejected."""
 
 
 @dataclass(frozen=True)
 class Diagnosis:
+    """One finding of `explain`."""
+
     cause: str
+    """Identifies the finding, like "backlog". ottla's docs/reference/diagnoses.md lists all."""
     is_problem: bool
+    """False if a healthy consumer can be in this state, for example during a rebalance."""
     sentence: str
+    """The evidence and the remedy."""
 
 
 @dataclass(frozen=True)
 class Explanation(Diagnosis):
-    """The main finding. `group` is None for a client that has failed before it named one."""
+    """The main finding of `explain` about a group or a client."""
 
     group: str | None
+    """The id of the group, or None for a client that has failed before it named one."""
     others: list[Diagnosis]
+    """Further findings."""
     facts: list[str]
+    """What the broker has seen."""
 
 
 @dataclass(frozen=True)
 class Request:
-    """`error` is the first one in the response, and `fault` is what injected faults did."""
+    """A request that a client has sent."""
 
     timestamp: int
+    """Milliseconds since 1970."""
     node: int
+    """The id of the node that received it."""
     api: str
+    """The name of its API, like "Produce"."""
     version: int
+    """The version of that API."""
     client_id: str
+    """The `client.id` of the client."""
     topics: list[str]
+    """The topics that it refers to."""
     groups: list[str]
+    """The groups that it refers to."""
     transactional_id: str | None
+    """Its transactional id, if it has one."""
     error: str | None
+    """The name of the first error in the response, if any."""
     fault: str | None
+    """What injected faults did to it, if anything."""
 
 
 @dataclass(frozen=True)
 class FaultEvent:
-    """`id` is that of the fault, or None for a moved leader or coordinator."""
+    """An entry in the history that `faults` returns."""
 
     timestamp: int
+    """Milliseconds since 1970."""
     id: int | None
+    """The id of the fault, or None for a moved leader or coordinator."""
     description: str
+    """What has happened, in one line."""
 
 
 @dataclass(frozen=True)
 class GuaranteeReport:
-    """`summary` describes what the check tested and how the service behaved."""
+    """What `check_guarantee` returns if the service has passed."""
 
     summary: str
+    """What the check tested, and how the service behaved."""
     duration_ms: float
+    """How long the check took, in milliseconds."""
 
 
 _LISTS: dict[str, type] = {"members": Member, "partitions": PartitionLag, "others": Diagnosis}

@@ -43,11 +43,14 @@ class KafkaTestCase(unittest.TestCase):
     """
 
     kafka_options: ClassVar[Mapping[str, Any]] = {}
+    """The options of the broker. Set them in your subclass."""
     kafka_class: ClassVar[Broker]
+    """The broker, for use in `setUpClass`."""
     _ottla: ClassVar[RunnerBroker]
 
     @classmethod
     def setUpClass(cls) -> None:
+        """Starts the broker, and sets its environment variables until the class has finished."""
         if cls.kafka_options.get("shared"):
             cls._ottla = _find_or_start_shared(cls.kafka_options)
         else:
@@ -61,6 +64,7 @@ class KafkaTestCase(unittest.TestCase):
         super().setUpClass()
 
     def setUp(self) -> None:
+        """Sets `kafka` and by default resets it. A fault that never hits fails the test."""
         self.kafka = self.kafka_class
         self._ottla.start_test()
         self.addCleanup(self._ottla.end_test)

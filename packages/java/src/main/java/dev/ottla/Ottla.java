@@ -118,7 +118,13 @@ public final class Ottla implements AutoCloseable {
         control.call("createTopics", Json.object("topics", topics));
     }
 
-    /** Writes messages with {@code acks=all}, and creates the topic if it is missing. */
+    /**
+     * Writes messages with {@code acks=all}, and creates the topic if it is missing.
+     *
+     * <pre>{@code
+     * kafka.produce("orders", NewMessage.of("a", Map.of("id", 1)));
+     * }</pre>
+     */
     public List<Position> produce(String topic, NewMessage... messages) {
         return produce(topic, List.of(messages), null, null);
     }
@@ -137,8 +143,11 @@ public final class Ottla implements AutoCloseable {
 
     /** The language of a schema. */
     public enum SchemaType {
+        /** Apache Avro. */
         AVRO,
+        /** Protocol Buffers. */
         PROTOBUF,
+        /** JSON Schema. */
         JSON
     }
 
@@ -172,7 +181,14 @@ public final class Ottla implements AutoCloseable {
         return messages(topic, new Where().matching(predicate));
     }
 
-    /** Waits for at least {@code count} messages, which must be 1 or more, and returns all of them. */
+    /**
+     * Waits for at least {@code count} messages, which must be 1 or more, and returns all of them.
+     *
+     * <pre>{@code
+     * List<Message> invoices = kafka.waitForMessages("invoices", 1);
+     * assertEquals("a", invoices.get(0).keyText());
+     * }</pre>
+     */
     public List<Message> waitForMessages(String topic, int count) {
         return waitForMessages(topic, count, new Where());
     }
@@ -189,6 +205,11 @@ public final class Ottla implements AutoCloseable {
 
     /**
      * Expects exactly {@code count} messages, which can be 0, once the service is idle. It watches for at least 500 ms.
+     *
+     * <pre>{@code
+     * kafka.produce("orders", NewMessage.of(Map.of("cancelled", true)));
+     * kafka.expectMessages("invoices", 0);
+     * }</pre>
      */
     public List<Message> expectMessages(String topic, int count) {
         return expectMessages(topic, count, new Where());
@@ -225,6 +246,12 @@ public final class Ottla implements AutoCloseable {
      * Waits until these groups (by default those that the broker names, or else all running groups) have committed all
      * their records. Call it before you check an effect outside Kafka. It fails if the test's messages have reached no
      * topic of the groups.
+     *
+     * <pre>{@code
+     * kafka.produce("orders", NewMessage.of(Map.of("id", 1)));
+     * kafka.waitForIdle("billing");
+     * assertEquals(1, invoiceRepository.count());
+     * }</pre>
      */
     public void waitForIdle(String... groups) {
         waitForIdle(groups.length == 0 ? new Idle() : new Idle().groups(groups));
@@ -252,7 +279,15 @@ public final class Ottla implements AutoCloseable {
         return requests(new Requests()).stream().filter(predicate).toList();
     }
 
-    /** Makes requests of clients fail. */
+    /**
+     * Makes requests of clients fail.
+     *
+     * <pre>{@code
+     * kafka.inject(new Fault().api("Produce").nth(1).error("NOT_LEADER_OR_FOLLOWER"));
+     * placeOrder();
+     * kafka.expectMessages("orders", 1);
+     * }</pre>
+     */
     public InjectedFault inject(Fault fault) {
         return new InjectedFault(
                 control.call("inject", fault.fields).getAsJsonObject().get("id").getAsInt());
@@ -302,6 +337,12 @@ public final class Ottla implements AutoCloseable {
     /**
      * Checks that a running service keeps its guarantee. It delays and fails the service's writes and discards its
      * commits, so the service may have stopped afterwards.
+     *
+     * <pre>{@code
+     * kafka.checkGuarantee(
+     *         Guarantee.atLeastOnce("billing").outputs("invoices"),
+     *         n -> kafka.produce("orders", NewMessage.of(Map.of("id", n))));
+     * }</pre>
      *
      * @throws AssertionError with a timeline if the service loses or repeats messages, and if the check is inconclusive
      * @throws Exception what your functions throw, or an {@link InterruptedException}

@@ -205,6 +205,12 @@ public final class OttlaBuilder {
      * Starts the broker as a child process, which exits with {@link Ottla#close()} or with this JVM. It inherits
      * nothing from {@code ottla exec}.
      *
+     * <pre>{@code
+     * try (Ottla kafka = Ottla.builder().topics("orders:6").start()) {
+     *     runService(kafka.bootstrapServers());
+     * }
+     * }</pre>
+     *
      * @throws IllegalStateException with the broker's own message, or if there is no Node.js
      */
     public Ottla start() {
