@@ -45,8 +45,8 @@ export const CONSOLE: AdminCommand<ConsoleArgs> = {
     const platform = nodePlatform({ level: 'warn', keepsProcessAlive: false, workerFile });
     const { consoleUrl, close } = await openStandaloneConsole(platform, properties, {
       client,
-      newClient: () => clientOf(args, clientSettings),
-      bootstrapServers: () => bootstrapServersOf(args, clientSettings),
+      createClient: () => clientOf(args, clientSettings),
+      getBootstrapServers: () => bootstrapServersOf(args, clientSettings),
     });
 
     // The handler comes first, because a script may send its signal as soon as it sees the URL.

@@ -2,6 +2,8 @@
  * Reads the arguments of an endpoint from its query or its JSON body. Each reader throws an
  * HttpError with status 400 if the argument is invalid, or if it is required and missing.
  */
+
+import { MAX_STRING_BYTES } from '../../protocol/truncate';
 import { HttpError } from '../http/types';
 
 /** A JSON object whose fields are not checked yet. */
@@ -9,10 +11,12 @@ export type Body = Readonly<Record<string, unknown>>;
 /** The query or the body of a request. */
 export type Source = URLSearchParams | Body;
 
-const MAX_PROTOCOL_STRING_BYTES = 32_767;
 /** In UTF-8, this many characters always fit into a Kafka protocol string. */
 export const SAFE_STRING_LENGTH = 10_000;
+/** This exceeds Kafka's 249 characters, so that the broker gets to explain its own limit. */
+const MAX_TOPIC_ARGUMENT_LENGTH = 1_000;
 const MAX_INT32 = 2 ** 31 - 1;
+const DEFAULT_MAX_LIST_ITEMS = 10_000;
 const DECIMAL_INTEGER = /^-?\d+$/;
 
 /** Whether a value is a plain object, as opposed to null, an array or a query. */
@@ -45,15 +49,16 @@ export function readOptional<Limits extends unknown[], Value>(
   return getRawValue(source, name) === undefined ? undefined : readValue(source, name, ...limits);
 }
 
-/** Reads a string, which may be empty. */
-export function readString(
-  source: Source,
-  name: string,
-  maxLength = MAX_PROTOCOL_STRING_BYTES,
-): string {
+/** Reads a string of at most `maxLength` characters, which may be empty. */
+export function readString(source: Source, name: string, maxLength = MAX_STRING_BYTES): string {
   const value = getRawValue(source, name);
   if (typeof value === 'string' && value.length <= maxLength) return value;
   throw createArgumentError(name, `a string of at most ${maxLength} characters`);
+}
+
+/** Reads the argument `topic`, and leaves it to the broker to validate the name. */
+export function readTopic(source: Source): string {
+  return readString(source, 'topic', MAX_TOPIC_ARGUMENT_LENGTH);
 }
 
 /** Reads an integer from a number or a decimal string. Both limits are inclusive. */
@@ -100,11 +105,12 @@ export function readList<Item>(
   source: Source,
   name: string,
   readItem: (source: Source, name: string) => Item,
-  maxCount = 10_000,
+  maxCount = DEFAULT_MAX_LIST_ITEMS,
 ): Item[] {
   const values = isBody(source) ? (getRawValue(source, name) ?? []) : source.getAll(name);
   if (!Array.isArray(values) || values.length > maxCount) {
     throw createArgumentError(name, `a list of at most ${maxCount} items`);
   }
+  // A reader expects a named argument, so each item is wrapped under the name of the list.
   return values.map((value) => readItem({ [name]: value }, name));
 }

@@ -4,8 +4,9 @@ import { remedyOf } from '../admin/denials';
 import { readInteger, readOptional, readString } from './arguments';
 import { defineRead } from './endpoint';
 
-/** Each broker limits its own response. These limits hold for any number of brokers. */
+// Each broker limits its own report, but the merged lists would grow with the number of brokers.
 const MAX_CLIENTS = 2_000;
+/** The limit for each other list: denials, rejections, connections and requests. */
 const MAX_ITEMS = 500;
 
 /**
@@ -16,12 +17,13 @@ export const clientList = defineRead('/clients', async ({ client }) => {
   const { clients, denials, rejections, ...otherFields } = await listClients(client);
   const failingClients = clients.filter(({ errors }) => errors > 0);
   const healthyClients = clients.filter(({ errors }) => errors === 0);
-  const selection = new Set([...failingClients, ...healthyClients].slice(0, MAX_CLIENTS));
+  const keptClients = new Set([...failingClients, ...healthyClients].slice(0, MAX_CLIENTS));
 
   return {
     ...otherFields,
-    clients: clients.filter((candidate) => selection.has(candidate)),
-    omittedClients: clients.length - selection.size,
+    // Filtering preserves the original order.
+    clients: clients.filter((candidate) => keptClients.has(candidate)),
+    omittedClients: clients.length - keptClients.size,
     denials: denials.slice(0, MAX_ITEMS).map((denial) => ({ ...denial, remedy: remedyOf(denial) })),
     rejections: rejections.slice(0, MAX_ITEMS),
   };

@@ -5,15 +5,16 @@
 import type { Platform } from '../../platform/platform';
 import type { ClusterClient } from '../admin/cluster-client';
 import type { Send } from '../schemas/client';
+import type { Body } from './arguments';
 import type { LagHistory } from './groups/lag-history';
 
 export interface ConsoleContext {
   /** The client that all endpoints share for short requests. */
   readonly client: ClusterClient;
-  /** Opens a client for long polls, which would block the shared one. The caller closes it. */
-  newClient(): ClusterClient;
+  /** Creates a client for long polls, which would block the shared one. The caller closes it. */
+  createClient(): ClusterClient;
   readonly platform: Platform;
-  /** The broker's time in milliseconds since 1970, which `advanceTime` moves. */
+  /** The broker's time in milliseconds since 1970, which a test can move forward. */
   now(): number;
   /** Whether a broker serves this console. `ottla console -b` is a client like any other. */
   readonly isInBroker: boolean;
@@ -21,12 +22,12 @@ export interface ConsoleContext {
   /** The recent lag of all groups. Whoever opens the console's port starts and stops sampling. */
   readonly lagHistory: LagHistory;
   /** The addresses for clients, comma-separated. */
-  bootstrapServers(): string;
+  getBootstrapServers(): string;
   /** The schema registry of this node, or an external one. Undefined if there is none. */
-  registry(): Send | undefined;
+  getRegistry(): Send | undefined;
   /**
    * Calls a method of docs/reference/control-api.md, except `info`, which has passwords. Rejects
    * with an HttpError. Undefined unless the test controls are on.
    */
-  readonly controls: ((method: string, args: object) => Promise<unknown>) | undefined;
+  readonly controls: ((method: string, args: Body) => Promise<unknown>) | undefined;
 }

@@ -1,6 +1,11 @@
-/** The endpoints of the Controls view. They pass some methods on to the test controls. */
+/**
+ * The endpoints of the Controls view. They call the test controls (docs/reference/control-api.md),
+ * which inject faults, stop nodes and move time.
+ */
+
+import type { NodeId } from '../../base/ids';
 import { HttpError } from '../http/types';
-import { readEnum, readObject } from './arguments';
+import { type Body, readEnum, readObject } from './arguments';
 import type { ConsoleContext } from './context';
 import { defineAction, defineRead } from './endpoint';
 
@@ -24,12 +29,13 @@ const MAX_BODY_BYTES = 16 * 1024;
 /** The brokers and the injected faults of a test cluster. Only the console can request this. */
 export interface ControlStatus {
   readonly nodes: readonly {
-    readonly nodeId: number;
+    readonly nodeId: NodeId;
     readonly state: 'running' | 'paused' | 'stopped';
   }[];
   readonly faults: readonly {
     readonly id: number;
     readonly fault: Readonly<Record<string, unknown>>;
+    /** How often the fault has affected a request. */
     readonly hits: number;
     readonly isOver: boolean;
   }[];
@@ -43,6 +49,7 @@ interface ControlEvent {
 
 /** Reports the status of the test controls with their latest `events`, newest first. */
 export const controls = defineRead('/controls', async (context) => {
+  // Despite its name, the method `faults` returns past events. `status` has the injected faults.
   const events = await callControls<ControlEvent[]>(context, 'faults');
   const status = await fetchControlStatus(context);
   return { ...status, events: events.slice(-MAX_EVENTS).reverse() };
@@ -67,12 +74,13 @@ export function fetchControlStatus(context: ConsoleContext): Promise<ControlStat
 function callControls<Result>(
   context: ConsoleContext,
   method: string,
-  args: object = {},
+  args: Body = {},
 ): Promise<Result> {
   const call = context.controls;
   if (call === undefined) {
     throw new HttpError(404, 'The test controls are off. Start the broker with --control.');
   }
+  // The controls live in `testing/`, whose types this layer must not import.
   return call(method, args) as Promise<Result>;
 }
 

@@ -8,7 +8,10 @@ import type { ConsoleContext } from './context';
 
 const DEFAULT_MAX_BODY_BYTES = 1024 * 1024;
 
-/** Names of topics and groups go in the query or the body, because a group can be called `..`. */
+/**
+ * A handler with a fixed path. Names of topics and groups go in the query or the body, because a
+ * group can be called `..`, which would change the path.
+ */
 export type Endpoint = Read<unknown> | Stream<unknown> | Action<unknown>;
 
 export interface Read<Data> {

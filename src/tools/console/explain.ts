@@ -1,4 +1,6 @@
 /** The endpoints that explain why a consumer gets no records. `tools/explain` finds the causes. */
+
+import type { ClusterClient } from '../admin/cluster-client';
 import { type Explanation, explainAll, explainGroup } from '../explain/explain';
 import { readString } from './arguments';
 import type { ConsoleContext } from './context';
@@ -10,21 +12,12 @@ export interface Problems {
   readonly unchecked: number;
 }
 
-/** A search for problems in all groups. It is expensive, so all open tabs share it. */
-interface Search {
-  readonly result: Promise<Problems>;
-  /** The monotonic time until which requests reuse the result. Infinity while the search runs. */
-  expiresAtMs: number;
-  /** The problems that the latest successful search found, which may be an earlier search. */
-  latestProblems: readonly Explanation[];
-}
-
 /** A result is reused for this many times the duration of its search, within the limits below. */
 const REUSE_FACTOR = 4;
 const MIN_REUSE_MS = 2_000;
 const MAX_REUSE_MS = 30_000;
 
-const searches = new WeakMap<ConsoleContext, Search>();
+const searches = new WeakMap<ConsoleContext, ProblemSearch>();
 
 /** Labels for the causes that the list of groups cannot derive from offsets. */
 const LABELS: Partial<Record<Explanation['cause'], string>> = {
@@ -48,35 +41,51 @@ export const explanation = defineRead('/groups/explanation', ({ client }, { quer
 
 /** Lists the problems of all groups, from a running or recent search if there is one. */
 export const problems = defineRead('/groups/problems', (context): Promise<Problems> => {
-  const previousSearch = searches.get(context);
-  const nowMs = context.platform.clock.monotonicMs();
-  if (previousSearch !== undefined && nowMs < previousSearch.expiresAtMs) {
-    return previousSearch.result;
-  }
-
-  const search = startSearch(context, previousSearch?.latestProblems ?? []);
+  const search = searches.get(context) ?? new ProblemSearch(context);
   searches.set(context, search);
-  return search.result;
+  return search.runOrReuse();
 });
 
-function startSearch(context: ConsoleContext, latestProblems: readonly Explanation[]): Search {
-  const { clock } = context.platform;
-  const startMs = clock.monotonicMs();
-  const result = explainAll(context.client)
-    .then(({ explanations, unchecked }) => {
-      search.latestProblems = explanations.filter(({ isProblem }) => isProblem);
-      return { problems: search.latestProblems, unchecked };
-    })
-    .finally(() => {
+/** Searches all groups for problems. That is expensive, so all tabs of a console share a result. */
+class ProblemSearch {
+  #result: Promise<Problems> | undefined;
+  /** The monotonic time until which `#result` is reused. Infinity while the search runs. */
+  #expiresAtMs = Infinity;
+  #latestProblems: readonly Explanation[] = [];
+
+  constructor(private readonly context: ConsoleContext) {}
+
+  /** The problems that the latest successful run found. */
+  get latestProblems(): readonly Explanation[] {
+    return this.#latestProblems;
+  }
+
+  runOrReuse(): Promise<Problems> {
+    const hasExpired = this.context.platform.clock.monotonicMs() >= this.#expiresAtMs;
+    if (this.#result === undefined || hasExpired) this.#result = this.#run(this.context.client);
+    return this.#result;
+  }
+
+  async #run(client: ClusterClient): Promise<Problems> {
+    const { clock } = this.context.platform;
+    const startMs = clock.monotonicMs();
+    this.#expiresAtMs = Infinity;
+    try {
+      const { explanations, unchecked } = await explainAll(client);
+      this.#latestProblems = explanations.filter(({ isProblem }) => isProblem);
+      return { problems: this.#latestProblems, unchecked };
+    } finally {
       const endMs = clock.monotonicMs();
       const reuseMs = Math.max(MIN_REUSE_MS, REUSE_FACTOR * (endMs - startMs));
-      search.expiresAtMs = endMs + Math.min(reuseMs, MAX_REUSE_MS);
-    });
-  const search: Search = { result, expiresAtMs: Infinity, latestProblems };
-  return search;
+      this.#expiresAtMs = endMs + Math.min(reuseMs, MAX_REUSE_MS);
+    }
+  }
 }
 
-/** Returns a short label for the problem that the latest search found in a group, if any. */
+/**
+ * Returns a short label for the problem that the latest search found in a group. Returns undefined
+ * if the search found no problem, or if the cause has no label.
+ */
 export function findProblemLabel(context: ConsoleContext, group: string): string | undefined {
   const problem = searches.get(context)?.latestProblems.find((entry) => entry.group === group);
   return problem === undefined ? undefined : LABELS[problem.cause];

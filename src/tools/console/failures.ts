@@ -1,5 +1,6 @@
 /** Turns the errors of all endpoints into a status, Kafka's name for the error, and a remedy. */
 import { ArgumentError } from '../../base/argument-error';
+import { MAX_TOPIC_LENGTH, type NodeId } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { asError } from '../../base/system-error';
 import { ChannelError } from '../../client/channel';
@@ -17,7 +18,7 @@ export interface Failure {
 
 /** The failure of one broker, in a response that still has the data of the others. */
 export interface NodeFailure extends Failure {
-  readonly nodeId: number;
+  readonly nodeId: NodeId;
 }
 
 /** Matches an ordinary first word, but not a name such as `max.message.bytes`. */
@@ -30,7 +31,7 @@ const NEEDS_ACL =
 const REMEDIES: Readonly<Partial<Record<ErrorName, string>>> = {
   UNKNOWN_TOPIC_OR_PARTITION: 'Check the name, or create the topic.',
   TOPIC_ALREADY_EXISTS: 'Choose another name, or delete that topic first.',
-  INVALID_TOPIC_EXCEPTION: "Use at most 249 letters, digits, '.', '_' and '-'.",
+  INVALID_TOPIC_EXCEPTION: `Use at most ${MAX_TOPIC_LENGTH} letters, digits, '.', '_' and '-'.`,
   INVALID_REPLICATION_FACTOR: 'Use no more replicas than there are running brokers.',
   MESSAGE_TOO_LARGE: 'Send less data, or raise max.message.bytes of the topic.',
   NOT_ENOUGH_REPLICAS: 'Start the missing brokers, or lower min.insync.replicas.',
@@ -77,7 +78,7 @@ function convertApiError(error: ApiError): HttpError {
   const status = chooseStatus(error);
   const defaultRemedy = status === 503 ? TRY_AGAIN : undefined;
   const message = formatMessage(error, REMEDIES[kafkaError] ?? defaultRemedy);
-  return new HttpError(status, message, {}, { kafkaError });
+  return new HttpError(status, message, { fields: { kafkaError } });
 }
 
 function chooseStatus({ code }: ApiError): number {

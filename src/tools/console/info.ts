@@ -21,8 +21,8 @@ export const info = defineRead(
     isInBroker: context.isInBroker,
     isReadOnly: context.isReadOnly,
     hasControls: context.controls !== undefined,
-    hasRegistry: context.registry() !== undefined,
-    bootstrapServers: context.bootstrapServers(),
+    hasRegistry: context.getRegistry() !== undefined,
+    bootstrapServers: context.getBootstrapServers(),
     nowMs: context.now(),
   }),
 );

@@ -23,7 +23,7 @@ import { toFailure, toHttpError } from './failures';
 const DIST_DIR = __filename.endsWith('.js') ? __dirname : join(__dirname, '../../../dist');
 const PAGE_DIR = join(DIST_DIR, 'console');
 
-const HEADERS = {
+const SECURITY_HEADERS = {
   'content-security-policy':
     "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
   'x-content-type-options': 'nosniff',
@@ -34,9 +34,10 @@ const HEADERS = {
 };
 
 /** The maximum number of concurrent requests of each kind. A tab has one stream. */
-const MAX_RUNNING = { read: 64, stream: 16, action: 16 };
+const MAX_RUNNING_REQUESTS = { read: 64, stream: 16, action: 16 };
 
 export interface ConsoleAccess {
+  /** The bearer token that every request below `/api` must have. */
   readonly token: string;
   readonly hosts?: HostRules;
 }
@@ -54,7 +55,7 @@ export function createConsoleMounts(
 
   async function respond(endpoint: Endpoint, request: HttpRequest): Promise<HttpResponse> {
     const { kind } = endpoint;
-    if (runningCounts[kind] >= MAX_RUNNING[kind]) {
+    if (runningCounts[kind] >= MAX_RUNNING_REQUESTS[kind]) {
       throw new HttpError(429, 'The console has too many requests at once. Close some tabs.');
     }
     runningCounts[kind]++;
@@ -63,6 +64,7 @@ export function createConsoleMounts(
     };
 
     try {
+      // A stream outlives this function, so it counts as running until its last line.
       if (kind === 'stream') return await startStream(endpoint.handle(context, request), release);
 
       const data = await callEndpoint(context, endpoint, request);
@@ -98,9 +100,9 @@ export function createGuardedMounts(
   const guards = [requireKnownHost(hosts), requireOwnOrigin(hosts)];
   const tokenGuard = requireToken(token, "the token from the console's link");
   return [
-    { prefix: '/api', guards: [...guards, tokenGuard], routes, headers: HEADERS },
+    { prefix: '/api', guards: [...guards, tokenGuard], routes, headers: SECURITY_HEADERS },
     // The files need no token, because the page finds it in the link. They contain no data.
-    { prefix: '', guards, routes: createFileRoutes(PAGE_DIR), headers: HEADERS },
+    { prefix: '', guards, routes: createFileRoutes(PAGE_DIR), headers: SECURITY_HEADERS },
   ];
 }
 
@@ -117,8 +119,8 @@ function callEndpoint(
 }
 
 /**
- * Waits for the first item, so that an early error can still set the status. Unless that fails, it
- * calls `onEnd` when the stream has ended.
+ * Waits for the first item, so that an early error can still set the status. Calls `onEnd` when the
+ * stream has ended, but not after such an early error.
  */
 async function startStream(
   items: AsyncIterable<unknown>,
@@ -148,6 +150,7 @@ async function startStream(
   };
 }
 
+/** An empty body counts as an empty object. */
 function parseBody({ body }: HttpRequest): Body {
   let value: unknown;
   try {
@@ -167,7 +170,7 @@ function* toJsonInSteps(data: unknown): Steps<string> {
       parts.push(toJson(row));
       yield;
     }
-    return `[${parts.join()}]`;
+    return `[${parts.join(',')}]`;
   }
 
   if (!isBody(data) || 'toJSON' in data) return toJson(data);
@@ -176,9 +179,10 @@ function* toJsonInSteps(data: unknown): Steps<string> {
     const valueJson = yield* toJsonInSteps(value);
     parts.push(`${toJson(name)}:${valueJson}`);
   }
-  return `{${parts.join()}}`;
+  return `{${parts.join(',')}}`;
 }
 
+/** Serializes a value, with each bigint as a decimal string and undefined as null. */
 function toJson(data: unknown): string {
   return JSON.stringify(data ?? null, (_, value) =>
     typeof value === 'bigint' ? String(value) : value,

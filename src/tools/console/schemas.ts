@@ -5,6 +5,7 @@
 import { invariant } from '../../base/invariant';
 import { nextTurn } from '../../base/next-turn';
 import { OperatorError } from '../../base/operator-error';
+import { sumBy } from '../admin/sum-by';
 import { HttpError } from '../http/types';
 import type * as Client from '../schemas/client';
 import type * as Formats from '../schemas/formats/format';
@@ -24,7 +25,10 @@ import type { ConsoleContext } from './context';
 import { defineAction, defineRead, type Endpoint } from './endpoint';
 
 const MAX_BODY_BYTES = 3 * 1024 * 1024;
-/** A full registry can have ten times as many, and a response takes three copies in memory. */
+/**
+ * The limit for the total length of the subjects in a list. A full registry can have ten times as
+ * much, and a response takes three copies in memory.
+ */
 const MAX_LIST_CHARACTERS = 4 * 1024 * 1024;
 /** In a URL, these subjects would lead to another path. */
 const PATH_CHANGING_NAMES = ['', '.', '..'];
@@ -35,18 +39,20 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
 const RESOURCES = ['subjects', 'versions', 'version', 'config'] as const;
 export type Resource = (typeof RESOURCES)[number];
 
+/** The response to a compatibility check, with the field names of Confluent's API. */
 interface CompatibilityVerdict {
   readonly is_compatible: boolean;
-  readonly messages?: string[];
+  readonly messages?: readonly string[];
 }
 
 /** Creates a client for the console's schema registry. Returns undefined if there is none. */
 export function createRegistryClient(context: ConsoleContext): Client.RegistryClient | undefined {
-  const send = context.registry();
+  const send = context.getRegistry();
   if (send === undefined) return undefined;
   const { RegistryClient }: typeof Client = require('../schemas/client');
   return new RegistryClient(async (...request) => {
-    // The broker's own registry can respond synchronously, and one scan can need 1,000 schemas.
+    // The broker's own registry can respond synchronously, and one search of records can need
+    // 1,000 schemas. Without this pause, that would stall the event loop.
     await nextTurn(context.platform.clock);
     return send(...request);
   });
@@ -62,7 +68,7 @@ async function withRegistry<Result>(
   const { RegistryError }: typeof Client = require('../schemas/client');
   const { DataError, SchemaError }: typeof Formats = require('../schemas/formats/format');
 
-  return use(registry).catch((error: Error) => {
+  return use(registry).catch((error: unknown) => {
     // Confluent's error codes begin with the HTTP status, as in 40401.
     if (error instanceof RegistryError && String(error.code).startsWith('404')) {
       throw new HttpError(404, error.message);
@@ -127,7 +133,7 @@ export const readRegistry = defineRead('/schemas/read', async (context, { query 
   const data = await withRegistry(context, (registry) => registry.request<unknown>('GET', path));
 
   const items = Array.isArray(data) ? data : [];
-  const characters = items.reduce((sum, item) => sum + String(item).length, 0);
+  const characters = sumBy(items, (item) => String(item).length);
   if (characters > MAX_LIST_CHARACTERS) {
     throw new OperatorError('There are too many subjects to show. Use `ottla schemas list`.');
   }

@@ -7,19 +7,19 @@ import { type HttpPortOptions, requireStartedNode } from './options';
 /** Unless the node is embedded, both functions throw an HttpError until it has started. */
 export interface NodeClients {
   /** Creates a client that the caller must close. */
-  newClient(): ClusterClient;
-  /** Returns the shared client, which is replaced when the node restarts. */
+  createClient(): ClusterClient;
+  /** Returns the shared client. After a restart of the node, it closes and replaces the old one. */
   getSharedClient(): ClusterClient;
 }
 
 /**
- * Creates the clients for one port. `closeSignal` closes the shared client. `timeoutMs` is how long
- * a client retries a request, for example during an election.
+ * Creates the clients for one port. `closeSignal` closes the shared client. `retryTimeoutMs` is how
+ * long a client retries a request, for example during an election.
  */
 export function createNodeClients(
   options: HttpPortOptions,
   closeSignal: AbortSignal,
-  timeoutMs: number,
+  retryTimeoutMs: number,
 ): NodeClients {
   const { platform, embedded } = options;
   let cache: { readonly node: KafkaNode | undefined; readonly client: ClusterClient } | undefined;
@@ -32,8 +32,8 @@ export function createNodeClients(
     );
   }
 
-  function newClient(): ClusterClient {
-    return new ClusterClient(platform, createTransport(), timeoutMs);
+  function createClient(): ClusterClient {
+    return new ClusterClient(platform, createTransport(), retryTimeoutMs);
   }
 
   function getSharedClient(): ClusterClient {
@@ -41,10 +41,10 @@ export function createNodeClients(
     const node = embedded === undefined ? requireStartedNode(options) : undefined;
     if (cache === undefined || cache.node !== node) {
       cache?.client.close();
-      cache = { node, client: newClient() };
+      cache = { node, client: createClient() };
     }
     return cache.client;
   }
 
-  return { newClient, getSharedClient };
+  return { createClient, getSharedClient };
 }

@@ -20,14 +20,18 @@ const RETRY_TIMEOUT_MS = 5_000;
  * Creates the console's mounts, and samples the lag of all groups until `closeSignal` is aborted.
  * Sampling pauses while `isEnabled` returns false or the node has not started.
  */
-export function createNodeConsole(
+export function startNodeConsole(
   options: HttpPortOptions,
   { consoleToken, hosts, isReadOnly }: PortSettings,
   closeSignal: AbortSignal,
   isEnabled: () => boolean,
 ): { mounts: Mount[]; lagHistory: LagHistory } {
   const { platform, embedded } = options;
-  const { newClient, getSharedClient } = createNodeClients(options, closeSignal, RETRY_TIMEOUT_MS);
+  const { createClient, getSharedClient } = createNodeClients(
+    options,
+    closeSignal,
+    RETRY_TIMEOUT_MS,
+  );
   const now = () => embedded?.now() ?? platform.clock.wallMs();
   const lagHistory = new LagHistory(platform, now);
   closeSignal.addEventListener('abort', () => lagHistory.stop());
@@ -37,15 +41,15 @@ export function createNodeConsole(
     get client() {
       return getSharedClient();
     },
-    newClient,
+    createClient,
     platform,
     now,
     lagHistory,
     isInBroker: true,
     isReadOnly,
-    bootstrapServers: () =>
+    getBootstrapServers: () =>
       embedded?.bootstrapServers() ?? formatBootstrapServers(requireStartedNode(options)),
-    registry: () => options.registry?.() ?? getExternalRegistry(),
+    getRegistry: () => options.registry?.() ?? getExternalRegistry(),
     get controls() {
       return embedded?.controls();
     },

@@ -1,9 +1,10 @@
 /** Serves the metrics of a node at `/metrics` of its HTTP port, and decides who may read them. */
 import type { KafkaNode } from '../../broker/node';
 import { requireToken } from '../http/guards';
-import { HttpError, type Route } from '../http/types';
+import type { Route } from '../http/types';
 import type { NodeMetrics } from '../metrics/node-metrics';
 import {
+  checkNoOutage,
   type HttpPortOptions,
   isProtected,
   type PortSettings,
@@ -19,6 +20,7 @@ export function createMetricsHandler(
   { metricsToken, consoleToken, isEager }: PortSettings,
   closeSignal: AbortSignal,
 ): Route['handle'] {
+  // Loading the code now keeps the first scrape from stalling Kafka clients.
   if (isEager) loadMetricsModule();
   const tokens = [metricsToken, consoleToken].filter((token) => token !== undefined);
   const checkToken = requireToken(tokens, 'the token that you set as ottla.metrics.token');
@@ -27,7 +29,7 @@ export function createMetricsHandler(
   let cache: { readonly node: KafkaNode; readonly metrics: NodeMetrics } | undefined;
   closeSignal.addEventListener('abort', () => cache?.metrics.close());
 
-  function getMetrics(node: KafkaNode): NodeMetrics {
+  function getOrCreateMetrics(node: KafkaNode): NodeMetrics {
     if (cache?.node !== node) {
       cache?.metrics.close();
       const { NodeMetrics } = loadMetricsModule();
@@ -41,9 +43,8 @@ export function createMetricsHandler(
     const needsToken = metricsToken !== undefined || (node !== undefined && isProtected(node));
     if (needsToken) checkToken(headers);
 
-    const outage = options.embedded?.outage();
-    if (outage !== undefined) throw new HttpError(503, outage);
-    return getMetrics(requireStartedNode(options)).scrape();
+    checkNoOutage(options);
+    return getOrCreateMetrics(requireStartedNode(options)).scrape();
   };
 }
 

@@ -18,27 +18,36 @@ export type PortOptions = Omit<HttpPortOptions, 'node'>;
  * node starts, and stay open while it restarts. Opening a port rejects with an OperatorError.
  */
 export class NodeHost {
-  httpPort: HttpPort | undefined;
-  /** Only a container with Redpanda's settings can have more than one. */
-  registries: readonly RegistryPort[] = [];
+  #httpPort: HttpPort | undefined;
+  #registries: readonly RegistryPort[] = [];
   #latestNode: KafkaNode | undefined;
+
+  /** Undefined until `openHttpPort` has succeeded. */
+  get httpPort(): HttpPort | undefined {
+    return this.#httpPort;
+  }
+
+  /** Only a container with Redpanda's settings can have more than one registry. */
+  get registries(): readonly RegistryPort[] {
+    return this.#registries;
+  }
 
   /** Opens the port for health checks, metrics and the console, unless it is already open. */
   async openHttpPort(options: PortOptions): Promise<void> {
     const { openHttpPort }: typeof import('./port') = require('./port');
-    this.httpPort ??= await openHttpPort(this.#completeOptions(options));
+    this.#httpPort ??= await openHttpPort(this.#completeOptions(options));
   }
 
   /** Opens a schema registry for each candidate that sets a port, unless any is already open. */
   async openRegistries(...candidates: readonly PortOptions[]): Promise<void> {
     const enabledPorts = candidates.filter(({ properties }) => properties.has(REGISTRY_PORT));
-    if (enabledPorts.length === 0 || this.registries.length > 0) return;
+    if (enabledPorts.length === 0 || this.#registries.length > 0) return;
 
     const { openRegistryPort }: typeof import('./registry') = require('./registry');
     const registries = await Promise.all(
       enabledPorts.map((options) => openRegistryPort(this.#completeOptions(options))),
     );
-    this.registries = registries.filter((registry) => registry !== undefined);
+    this.#registries = registries.filter((registry) => registry !== undefined);
   }
 
   /** Starts a node. The ports switch to it as soon as it is created, before it is ready. */
@@ -48,17 +57,18 @@ export class NodeHost {
       createObserver,
       onCreated: (node) => {
         this.#latestNode = node;
-        this.httpPort?.onNodeCreated();
+        this.#httpPort?.onNodeCreated();
       },
     });
   }
 
   /** Closes the HTTP port and the registries. The caller stops the node. */
   async closePorts(): Promise<void> {
-    await Promise.all([this.httpPort, ...this.registries].map((port) => port?.close()));
+    await Promise.all([this.#httpPort, ...this.#registries].map((port) => port?.close()));
   }
 
   #completeOptions(options: PortOptions): HttpPortOptions {
-    return { registry: () => this.registries[0]?.send, ...options, node: () => this.#latestNode };
+    // The console uses this node's first registry, unless `options` name another one.
+    return { registry: () => this.#registries[0]?.send, ...options, node: () => this.#latestNode };
   }
 }

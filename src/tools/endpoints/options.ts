@@ -13,6 +13,7 @@ import {
   type Address,
   hostAndPort,
   parseEndpoint,
+  type SecurityProtocol,
   securityProtocolOf,
   usesSasl,
   usesTls,
@@ -24,13 +25,13 @@ import { HttpError } from '../http/types';
 import type { Send } from '../schemas/client';
 
 export interface HttpPortOptions {
-  /** It must not stop with the node, because the port is open before and after the node. */
+  /** This platform must outlive the node, because the port is open before and after it. */
   readonly platform: Platform;
-  /** Only the port's settings are read. Without `ottla.http.port`, it chooses a free port. */
+  /** Only the port's settings are read. Without `ottla.http.port`, any free port is used. */
   readonly properties: Properties;
   /** The node that was created last, whether it is starting, running or stopped. */
   node(): KafkaNode | undefined;
-  /** The schema registry for the console. By default, an external one, if one is named. */
+  /** The schema registry for the console. The fallback is the external one in the settings. */
   readonly registry?: () => Send | undefined;
   /** For a node that shares its process with a test or with other nodes. */
   readonly embedded?: Embedded;
@@ -44,7 +45,9 @@ export interface Embedded {
   running(): readonly KafkaNode[];
   /** Returns the message for clients if the test has killed or paused this node. */
   outage(): string | undefined;
+  /** The addresses for clients, comma-separated. */
   bootstrapServers(): string;
+  /** The cluster's time in milliseconds since 1970, which a test can move forward. */
   now(): number;
   controls(): ConsoleContext['controls'];
 }
@@ -56,9 +59,12 @@ interface AddressSettings extends Address {
 }
 
 export interface PortSettings extends AddressSettings {
-  /** If the user has set a port, its code loads at startup, where it delays no client. */
+  /**
+   * Whether to load the port's code at startup, where it delays no client, instead of on first use.
+   * True if the user has set a port number.
+   */
   readonly isEager: boolean;
-  /** Null if the user has not chosen. The console is then on unless the node `isProtected`. */
+  /** Whether the console is on. Null means the default: on, unless the node `isProtected`. */
   readonly hasConsole: boolean | null;
   readonly isReadOnly: boolean;
   readonly consoleToken: string;
@@ -69,6 +75,13 @@ export interface PortSettings extends AddressSettings {
 
 /** The parts of a node that determine its security. Before it starts, `listeners` is empty. */
 export type NodeConfiguration = Pick<KafkaNode, 'settings' | 'listeners'>;
+
+interface ClientListener {
+  readonly name: string;
+  readonly protocol: SecurityProtocol;
+}
+
+export const STARTING_MESSAGE = 'This node is starting.';
 
 /** A random token of this length cannot be brute-forced. */
 const SAFE_TOKEN_LENGTH = 16;
@@ -104,6 +117,7 @@ export function readPortSettings(options: HttpPortOptions): PortSettings {
   };
 }
 
+/** Returns undefined if the user has set no token. Logs a warning if the token is too weak. */
 function readToken(
   { platform, properties }: HttpPortOptions,
   { isLocal }: AddressSettings,
@@ -137,7 +151,7 @@ export function readAddressSettings(
 export function readHostRules(
   properties: Properties,
   host: string,
-  getNode?: HttpPortOptions['node'],
+  getNode: HttpPortOptions['node'] | undefined,
 ): HostRules {
   return {
     allowed: staticSetting(properties, 'ottla.http.allowed.hosts'),
@@ -178,7 +192,7 @@ export function isProtected(node: NodeConfiguration): boolean {
 }
 
 /** Lists the listeners on which clients use SASL or certificates. A listener can appear twice. */
-export function listLoginListeners(node: NodeConfiguration) {
+export function listLoginListeners(node: NodeConfiguration): ClientListener[] {
   return listClientListeners(node).filter(({ name, protocol }) => {
     const asksForCertificate = node.settings.ofListener(name).get('ssl.client.auth') !== 'none';
     return usesSasl(protocol) || (usesTls(protocol) && asksForCertificate);
@@ -186,7 +200,7 @@ export function listLoginListeners(node: NodeConfiguration) {
 }
 
 /** Lists the configured and the open listeners, except a broker's controller listeners. */
-export function listClientListeners({ settings, listeners }: NodeConfiguration) {
+export function listClientListeners({ settings, listeners }: NodeConfiguration): ClientListener[] {
   const controllerNames = settings.hasRole('broker')
     ? settings.get('controller.listener.names')
     : [];
@@ -205,7 +219,7 @@ export function createListenError(
   kind: 'http' | 'registry',
   { host, port }: Address,
   cause: unknown,
-) {
+): OperatorError {
   const name = kind === 'http' ? 'HTTP port' : "schema registry's port";
   const address = hostAndPort({ host: host || '0.0.0.0', port });
   if (systemErrorCode(cause) === 'EADDRINUSE') {
@@ -217,9 +231,15 @@ export function createListenError(
   return new OperatorError(message, { cause });
 }
 
+/** Throws an HttpError with status 503 if a test has killed or paused the port's node. */
+export function checkNoOutage({ embedded }: HttpPortOptions): void {
+  const outage = embedded?.outage();
+  if (outage !== undefined) throw new HttpError(503, outage);
+}
+
 /** Returns the port's node. Throws an HttpError with status 503 until the node has started. */
 export function requireStartedNode(options: HttpPortOptions): KafkaNode {
   const node = options.node();
   if (node?.hasStarted === true) return node;
-  throw new HttpError(503, node?.whyNotReady ?? 'This node is starting.');
+  throw new HttpError(503, node?.whyNotReady ?? STARTING_MESSAGE);
 }

@@ -18,17 +18,19 @@ import {
 import { observerOf } from '../observer/observer';
 import { createMetricsHandler } from './metrics';
 import {
+  checkNoOutage,
   createListenError,
   type HttpPortOptions,
   isProtected,
   type PortSettings,
   readPortSettings,
+  STARTING_MESSAGE,
 } from './options';
 
 export interface HttpPort {
   /** For example `http://127.0.0.1:8080`. */
   readonly url: string;
-  /** The link with the token. Undefined if the console is off. Read it after startup. */
+  /** The link with the token. Undefined if the console is off, or the node does not exist yet. */
   readonly consoleUrl: string | undefined;
   /** Whether the user has chosen the console's token, and so needs no link to learn it. */
   readonly isTokenGiven: boolean;
@@ -50,7 +52,7 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
   const settings = readPortSettings(options);
   const { host, port, isEager } = settings;
   const lifetime = new AbortController();
-  const webConsole = createConsole(options, settings, lifetime.signal);
+  const webConsole = startConsole(options, settings, lifetime.signal);
   const mounts = [
     ...createMonitoringMounts(options, settings, lifetime.signal),
     ...webConsole.mounts,
@@ -70,6 +72,7 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
     observer.enableRequestLog();
     observer.onReset = () => webConsole.lagHistory?.clear();
   }
+  // The port can also open after its node was created.
   onNodeCreated();
 
   return {
@@ -109,23 +112,22 @@ function createMonitoringMounts(
   const healthGuards = isLocal ? dataGuards : [requireOwnOrigin(hosts)];
   const reportLiveness = () => jsonResponse('{"status":"alive"}');
   return [
-    createMount('/livez', healthGuards, reportLiveness),
-    createMount('/healthz', healthGuards, reportLiveness),
-    createMount('/readyz', healthGuards, () => reportReadiness(options)),
-    createMount('/metrics', dataGuards, createMetricsHandler(options, settings, closeSignal)),
+    createGetMount('/livez', healthGuards, reportLiveness),
+    createGetMount('/healthz', healthGuards, reportLiveness),
+    createGetMount('/readyz', healthGuards, () => reportReadiness(options)),
+    createGetMount('/metrics', dataGuards, createMetricsHandler(options, settings, closeSignal)),
   ];
 }
 
-function createMount(prefix: string, guards: readonly Guard[], handle: Route['handle']): Mount {
+function createGetMount(prefix: string, guards: readonly Guard[], handle: Route['handle']): Mount {
   return { prefix, guards, headers: HEADERS, routes: [{ method: 'GET', path: '', handle }] };
 }
 
 function reportReadiness(options: HttpPortOptions): HttpResponse {
-  const outage = options.embedded?.outage();
-  if (outage !== undefined) throw new HttpError(503, outage);
+  checkNoOutage(options);
 
   const node = options.node();
-  const problem = node === undefined ? 'This node is starting.' : node.whyNotReady;
+  const problem = node === undefined ? STARTING_MESSAGE : node.whyNotReady;
   if (problem !== undefined) throw new HttpError(503, problem);
   return jsonResponse('{"status":"ready"}');
 }
@@ -134,14 +136,14 @@ function isConsoleEnabled(options: HttpPortOptions, settings: PortSettings): boo
   return findConsoleError(options, settings) === undefined;
 }
 
-/** Returns the error that explains why the console cannot be used now, if there is a reason. */
+/** Returns the reason why the console is unavailable, or undefined if it is available. */
 function findConsoleError(
   options: HttpPortOptions,
   { hasConsole }: PortSettings,
 ): HttpError | undefined {
   if (hasConsole === false) return new HttpError(404, `The console is off. ${HOW_TO_ENABLE}`);
   const node = options.node();
-  if (node === undefined) return new HttpError(503, 'This node is starting.');
+  if (node === undefined) return new HttpError(503, STARTING_MESSAGE);
   if (!node.settings.hasRole('broker')) {
     return new HttpError(404, 'This node is only a controller. Open the console of a broker.');
   }
@@ -151,7 +153,7 @@ function findConsoleError(
 }
 
 /** If the user has turned the console off, its code does not load, and all its paths say so. */
-function createConsole(
+function startConsole(
   options: HttpPortOptions,
   settings: PortSettings,
   closeSignal: AbortSignal,
@@ -164,9 +166,9 @@ function createConsole(
     return { mounts: [{ prefix: '', guards: [requireConsole], routes: [], headers: HEADERS }] };
   }
 
-  const { createNodeConsole }: typeof import('./console') = require('./console');
+  const { startNodeConsole }: typeof import('./console') = require('./console');
   const isEnabled = () => isConsoleEnabled(options, settings);
-  const { mounts, lagHistory } = createNodeConsole(options, settings, closeSignal, isEnabled);
+  const { mounts, lagHistory } = startNodeConsole(options, settings, closeSignal, isEnabled);
   const addGuard = (mount: Mount) => ({ ...mount, guards: [requireConsole, ...mount.guards] });
   return { mounts: mounts.map(addGuard), lagHistory };
 }

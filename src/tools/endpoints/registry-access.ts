@@ -25,17 +25,18 @@ export type AccessCheck = (request: RequestHead, operation: Operation) => Promis
 const BASIC_AUTHORIZATION = /^Basic +(\S+)$/i;
 const USER_AND_PASSWORD = /^([^:]+):(.+)$/s;
 const SCHEMAS_RESOURCE = { type: 'topic', name: SCHEMAS_TOPIC } as const;
-const CHALLENGE = { 'www-authenticate': 'Basic realm="ottla", charset="UTF-8"' };
-const NO_PASSWORDS =
+const CHALLENGE_HEADERS = { 'www-authenticate': 'Basic realm="ottla", charset="UTF-8"' };
+const NO_PASSWORDS_MESSAGE =
   'The schema registry would bypass the logins of this broker, because it can only check ' +
   'passwords, and no listener accepts just a password. Offer PLAIN or SCRAM in ' +
   'sasl.enabled.mechanisms, or turn the registry off';
 
 /** Checks at startup that users can log in to the registry. Throws an OperatorError if none can. */
 export function requirePasswords(settings: Settings): void {
+  // No listener is open yet, so only the configured ones count.
   const logins = loginsOf({ settings, listeners: [] });
   if (logins === undefined || logins.length > 0) return;
-  throw new OperatorError(`${NO_PASSWORDS} (ottla.registry.port).`);
+  throw new OperatorError(`${NO_PASSWORDS_MESSAGE} (ottla.registry.port).`);
 }
 
 /** Creates the check that the registry runs for each request. */
@@ -46,6 +47,7 @@ export function createAccessCheck(options: HttpPortOptions): AccessCheck {
     const principal = await authenticate(options, node, passwords, request);
     const client = { principal, clientHost: request.clientHost };
     checkAcls(node, client, operation);
+    // Error messages can quote stored schemas, which a client that may only write must not see.
     const mayRead = node.services.authorizer?.isAllowed(client, 'read', SCHEMAS_RESOURCE) ?? true;
     return { user: principal.name, mayRead };
   };
@@ -64,10 +66,9 @@ export function loginsOf(node: NodeConfiguration): PasswordLogin[] | undefined {
 
 /** Prefers a running node, because a killed or paused one lacks the newest users and ACLs. */
 function chooseAuthorizingNode(options: HttpPortOptions): KafkaNode {
-  const running = options.embedded?.running() ?? [];
-  return (
-    running.find((node) => node === options.node()) ?? running[0] ?? requireStartedNode(options)
-  );
+  const runningNodes = options.embedded?.running() ?? [];
+  const ownNode = runningNodes.find((node) => node === options.node());
+  return ownNode ?? runningNodes[0] ?? requireStartedNode(options);
 }
 
 /** Verifies the request's password. If the node has no logins, every client is anonymous. */
@@ -79,7 +80,7 @@ async function authenticate(
 ): Promise<Principal> {
   const logins = loginsOf(node);
   if (logins === undefined) return ANONYMOUS;
-  if (logins.length === 0) throw new HttpError(403, `${NO_PASSWORDS}.`);
+  if (logins.length === 0) throw new HttpError(403, `${NO_PASSWORDS_MESSAGE}.`);
 
   const { user, password } = parseCredentials(headers);
   const attempt = { user, clientHost, signal };
@@ -87,16 +88,17 @@ async function authenticate(
   if (verdict === true) return { type: 'User', name: user };
   if (signal.aborted) throw new HttpError(400, 'The client has disconnected.');
 
-  // Any verdict other than true or false means that the password was not checked.
+  // The verdict is undefined if the password was not checked, because too many checks wait.
   const isWrong = verdict === false;
   const event = isWrong
     ? 'a schema registry client sent a wrong user or password'
     : 'a schema registry client has too many concurrent login attempts';
   platform.log.recurring('warn', event, { clientHost }, clientHost);
   await platform.clock.sleep(node.settings.get('connection.failed.authentication.delay.ms'));
-  if (isWrong) throw new HttpError(401, 'The user or the password is wrong.', CHALLENGE);
+  if (isWrong)
+    throw new HttpError(401, 'The user or the password is wrong.', { headers: CHALLENGE_HEADERS });
   const message = 'Too many password checks are pending. Try again.';
-  throw new HttpError(429, message, { 'retry-after': '1' });
+  throw new HttpError(429, message, { headers: { 'retry-after': '1' } });
 }
 
 /** Parses HTTP Basic credentials (RFC 7617). Throws status 401 if they are missing or malformed. */
@@ -106,7 +108,7 @@ function parseCredentials({ authorization }: RequestHeaders): { user: string; pa
   const [, user, password] = USER_AND_PASSWORD.exec(credentials) ?? [];
   if (user === undefined || password === undefined) {
     const message = 'Authentication is required. Send a SASL user and password with HTTP Basic.';
-    throw new HttpError(401, message, CHALLENGE);
+    throw new HttpError(401, message, { headers: CHALLENGE_HEADERS });
   }
   return { user, password };
 }

@@ -24,7 +24,7 @@ const RETRY_TIMEOUT_MS = 30_000;
 
 /**
  * Opens the registry's port, which can open before its node and outlives it. Resolves with
- * undefined for a node that is only a controller, because that does not know the brokers' logins.
+ * undefined for a node that is only a controller, which does not know the brokers' logins.
  * Rejects with an OperatorError if the port cannot open, or if nobody could log in to it.
  */
 export async function openRegistryPort(
@@ -33,7 +33,9 @@ export async function openRegistryPort(
   const { platform, properties } = options;
   const settings = new Settings(properties);
   if (!settings.hasRole('broker')) return undefined;
-  if (listLoginListeners({ settings, listeners: [] }).length > 0) {
+  // The node may not have opened its listeners yet, so only the configured ones count.
+  const needsLogin = listLoginListeners({ settings, listeners: [] }).length > 0;
+  if (needsLogin) {
     const { requirePasswords }: typeof Access = require('./registry-access');
     requirePasswords(settings);
   }

@@ -7,11 +7,11 @@ import { invariant } from '../../base/invariant';
 import type { Clock, Platform } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';
 import type { Endpoint } from '../console/endpoint';
-import { info } from '../console/info';
+import { type Info, info } from '../console/info';
 import { buildConsoleLink, extractToken } from '../console/link';
 import { createGuardedMounts } from '../console/mount';
-import { type ForwardedResponse, forward, isHealthy } from '../http/forward';
-import { openTunnel } from '../http/tunnel';
+import { type ForwardedResponse, forward, probeHealth } from '../http/forward';
+import { openTunnel, TUNNEL_HOST } from '../http/tunnel';
 import {
   HttpError,
   type HttpRequest,
@@ -26,7 +26,7 @@ import { listen } from './port';
 const PROBE_TIMEOUT_MS = 1_000;
 /** How often the relay checks that a node with an open request still responds. */
 const PROBE_INTERVAL_MS = 1_000;
-/** Requests to a node that is unresponsive for this long are aborted. A busy node needs less. */
+/** A node that ignores a probe for this long is not merely busy, so its requests are aborted. */
 const UNRESPONSIVE_MS = 4_000;
 /** These paths describe a single node, so the relay does not forward them. */
 const PER_NODE_PATHS = ['/metrics', '/livez', '/healthz', '/readyz'];
@@ -43,9 +43,10 @@ export async function openRelay(
 ): Promise<{ consoleUrl: string; close(): Promise<void> }> {
   const { host, port, hosts } = readAddressSettings(properties);
   const nodeUrls = links.map((link) => new URL(link).origin);
-  const token = extractToken(links[0] ?? '');
+  invariant(links[0] !== undefined, 'A relay has at least one node with a console.');
+  const token = extractToken(links[0]);
   const chooseNode = createNodeChooser(nodeUrls, (url) =>
-    isHealthy(`${url}/readyz`, PROBE_TIMEOUT_MS),
+    probeHealth(`${url}/readyz`, PROBE_TIMEOUT_MS),
   );
 
   async function relay({ kind, path }: Endpoint, request: HttpRequest): Promise<HttpResponse> {
@@ -57,7 +58,7 @@ export async function openRelay(
     const response = await forward(method, `${nodeUrl}/api${path}`, { ...request, signal });
     // A node knows only its own address, and clients need one that outlives it.
     const isInfo = path === info.path && response.status === 200;
-    return isInfo ? replaceFields(response, { bootstrapServers }) : response;
+    return isInfo ? replaceBootstrapServers(response, bootstrapServers) : response;
   }
 
   const mounts = [
@@ -78,17 +79,16 @@ export async function openRegistryRelay(
   urls: readonly string[],
 ): Promise<string> {
   // A registry responds with status 503 until its node has started.
-  const chooseNode = createNodeChooser(urls, (url) => isHealthy(url, PROBE_TIMEOUT_MS));
-  const host = '127.0.0.1';
+  const chooseNode = createNodeChooser(urls, (url) => probeHealth(url, PROBE_TIMEOUT_MS));
   try {
     const boundPort = await openTunnel(port, platform.log, async (disconnectSignal) => {
       const url = await chooseNode();
       if (url === undefined) return undefined;
       return { url, signal: watchNode(platform.clock, url, disconnectSignal) };
     });
-    return `http://${host}:${boundPort}`;
+    return `http://${TUNNEL_HOST}:${boundPort}`;
   } catch (error) {
-    throw createListenError('registry', { host, port }, error);
+    throw createListenError('registry', { host: TUNNEL_HOST, port }, error);
   }
 }
 
@@ -128,7 +128,7 @@ function createNodeChooser(urls: readonly string[], probe: (url: string) => Prom
 function watchNode(clock: Clock, probeUrl: string, requestSignal: AbortSignal): AbortSignal {
   const controller = new AbortController();
   const probe = async () => {
-    const canContinue = !requestSignal.aborted && (await isHealthy(probeUrl, UNRESPONSIVE_MS));
+    const canContinue = !requestSignal.aborted && (await probeHealth(probeUrl, UNRESPONSIVE_MS));
     if (canContinue) clock.setTimer(PROBE_INTERVAL_MS, probe);
     else controller.abort();
   };
@@ -137,7 +137,10 @@ function watchNode(clock: Clock, probeUrl: string, requestSignal: AbortSignal): 
   return controller.signal;
 }
 
-async function replaceFields({ body }: ForwardedResponse, fields: object): Promise<HttpResponse> {
-  const original = (await json(body)) as object;
-  return jsonResponse(JSON.stringify({ ...original, ...fields }));
+async function replaceBootstrapServers(
+  { body }: ForwardedResponse,
+  bootstrapServers: string,
+): Promise<HttpResponse> {
+  const nodeInfo = (await json(body)) as Info;
+  return jsonResponse(JSON.stringify({ ...nodeInfo, bootstrapServers }));
 }

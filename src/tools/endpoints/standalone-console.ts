@@ -9,7 +9,7 @@ import { createRegistryLookup, readPortSettings } from './options';
 import { listen } from './port';
 
 /** The connection to the cluster that the console shows. */
-type RemoteCluster = Pick<ConsoleContext, 'client' | 'newClient' | 'bootstrapServers'>;
+type RemoteCluster = Pick<ConsoleContext, 'client' | 'createClient' | 'getBootstrapServers'>;
 
 /**
  * Serves a console for `cluster` on the port that `properties` describe, and resolves with its
@@ -31,7 +31,7 @@ export async function openStandaloneConsole(
     lagHistory,
     isInBroker: false,
     isReadOnly,
-    registry: createRegistryLookup(platform, properties),
+    getRegistry: createRegistryLookup(platform, properties),
     controls: undefined,
   };
 

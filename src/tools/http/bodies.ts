@@ -8,9 +8,16 @@ import { HttpError } from './types';
 /** The limit for all bodies together. Parsing them takes several times as much memory. */
 const MAX_TOTAL_BYTES = 16 * 1024 * 1024;
 /** A body up to this size is always accepted, so large ones cannot starve ordinary requests. */
-const MAX_SMALL_BYTES = 16 * 1024;
+const MAX_SMALL_BODY_BYTES = 16 * 1024;
 /** After this time without data, a body is rejected if another one needs its memory. */
 const STALLED_MS = 2_000;
+
+interface BodySize {
+  /** The Content-Length, or 0 if the request has none. */
+  readonly declaredBytes: number;
+  readonly receivedBytes: number;
+  readonly maxBytes: number;
+}
 
 interface PartialBody {
   lastChunkMs: number;
@@ -40,27 +47,14 @@ export class Bodies {
   ): Promise<Result> {
     const { req: request } = response;
     const declaredBytes = Number(request.headers['content-length'] ?? 0);
-    const checkSize = (receivedBytes: number): void => {
-      const bodyBytes = Math.max(declaredBytes, receivedBytes);
-      if (bodyBytes > maxBytes) {
-        throw new HttpError(413, `The body is too large. Send at most ${maxBytes} bytes.`);
-      }
-      if (bodyBytes <= MAX_SMALL_BYTES) return;
-
-      const limitBytes = Math.max(MAX_TOTAL_BYTES, maxBytes);
-      const missingBytes = bodyBytes - receivedBytes;
-      this.#freeMemory(() => {
-        // A client's other bodies count twice, so it gets at most half of what others leave.
-        const otherBodiesBytes = (this.#bytesByClient.get(client) ?? 0) - receivedBytes;
-        return this.#totalBytes + otherBodiesBytes + missingBytes <= limitBytes;
-      });
-    };
+    const makeRoom = (receivedBytes: number) =>
+      this.#makeRoom(client, { declaredBytes, receivedBytes, maxBytes });
 
     // The declared length alone can rule the body out, before the client is asked to send it.
-    checkSize(0);
+    makeRoom(0);
     if (expectsContinue(request)) response.writeContinue();
 
-    const body = await this.#read(request, client, checkSize);
+    const body = await this.#read(request, client, makeRoom);
     try {
       return await work(body);
     } finally {
@@ -75,8 +69,22 @@ export class Bodies {
     else this.#bytesByClient.set(client, clientBytes);
   }
 
-  /** Aborts stalled bodies until `fits` is true. Throws if that is not enough. */
-  #freeMemory(fits: () => boolean): void {
+  /** Aborts stalled bodies until the rest of this one fits. Throws if it cannot fit. */
+  #makeRoom(client: string, { declaredBytes, receivedBytes, maxBytes }: BodySize): void {
+    const bodyBytes = Math.max(declaredBytes, receivedBytes);
+    if (bodyBytes > maxBytes) {
+      throw new HttpError(413, `The body is too large. Send at most ${maxBytes} bytes.`);
+    }
+    if (bodyBytes <= MAX_SMALL_BODY_BYTES) return;
+
+    const limitBytes = Math.max(MAX_TOTAL_BYTES, maxBytes);
+    const missingBytes = bodyBytes - receivedBytes;
+    const fits = () => {
+      // A client's other bodies count twice, so it gets at most half of what others leave.
+      const otherBodiesBytes = (this.#bytesByClient.get(client) ?? 0) - receivedBytes;
+      return this.#totalBytes + otherBodiesBytes + missingBytes <= limitBytes;
+    };
+
     for (const { lastChunkMs, abort } of this.#partialBodies) {
       if (fits()) return;
       if (this.clock.preciseMs() - lastChunkMs < STALLED_MS) continue;
@@ -84,37 +92,37 @@ export class Bodies {
     }
     if (fits()) return;
     const message = 'The pending requests have too much data. Send fewer at once.';
-    throw new HttpError(429, message, { 'retry-after': '1' });
+    throw new HttpError(429, message, { headers: { 'retry-after': '1' } });
   }
 
-  /** Calls `checkSize` after each chunk. If that throws, it discards the rest of the body. */
+  /** Calls `makeRoom` after each chunk. If that throws, it discards the rest of the body. */
   #read(
     request: IncomingMessage,
     client: string,
-    checkSize: (receivedBytes: number) => void,
+    makeRoom: (receivedBytes: number) => void,
   ): Promise<Buffer> {
     const { promise, resolve, reject } = deferred<Buffer>();
     const chunks: Buffer[] = [];
-    let length = 0;
+    let receivedBytes = 0;
 
     const abort = (error: unknown): void => {
       request.off('data', onData);
       this.#partialBodies.delete(partialBody);
-      this.#addBytes(client, -length);
+      this.#addBytes(client, -receivedBytes);
       chunks.length = 0;
-      length = 0;
+      receivedBytes = 0;
       reject(error);
     };
     const partialBody = { lastChunkMs: 0, abort };
 
     const onData = (chunk: Buffer): void => {
       chunks.push(chunk);
-      length += chunk.length;
+      receivedBytes += chunk.length;
       this.#addBytes(client, chunk.length);
       partialBody.lastChunkMs = this.clock.preciseMs();
       this.#partialBodies.add(partialBody);
       try {
-        checkSize(length);
+        makeRoom(receivedBytes);
       } catch (error) {
         abort(error);
       }
@@ -124,6 +132,7 @@ export class Bodies {
     finished(request, (error) => {
       this.#partialBodies.delete(partialBody);
       if (error) abort(new HttpError(400, `The body is incomplete: ${error.message}`));
+      // Emptying `chunks` frees them while the listeners of the request still exist.
       else resolve(Buffer.concat(chunks.splice(0)));
     });
     return promise;

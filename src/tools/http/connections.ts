@@ -2,24 +2,25 @@
 import type http from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { invariant } from '../../base/invariant';
 import type { TakeTurn } from '../../base/shared-turns';
 import type { Logger } from '../../platform/platform';
 import { PacedSocket } from './paced-socket';
 
 /** How many requests a client may send before it has the responses to the earlier ones. */
-const MAX_PIPELINED = 16;
+const MAX_PIPELINED_REQUESTS = 16;
 /**
  * The limit for connections that are idle, are still sending their request, or do not read their
  * response. Anyone can hold them, and one turn of the event loop can read 64 KiB from each. A new
  * one replaces the oldest.
  */
-const MAX_UNSERVED = 600;
+const MAX_UNSERVED_CONNECTIONS = 600;
 /**
  * With more connections, each response closes its connection. Otherwise the pool of a busy client
  * would grow until idle connections are closed, and the client would lose the requests that it
  * sends on them.
  */
-const MAX_KEPT_ALIVE = 200;
+const MAX_KEEP_ALIVE_CONNECTIONS = 200;
 /** Checking the memory sorts all connections, so it happens only after this much new data. */
 const CHECK_MEMORY_AFTER_BYTES = 1024 * 1024;
 
@@ -50,7 +51,8 @@ export function serveConnections(
 
   const limiter = new ConnectionLimiter(limits);
   // Node's own listener starts the HTTP parser, and accepts any stream in place of the socket.
-  const [startParser] = server.listeners('connection') as [(stream: Duplex) => void];
+  const [startParser] = server.listeners('connection');
+  invariant(startParser !== undefined, 'An HTTP server listens to its own connections.');
   server.removeAllListeners('connection');
   server.on('connection', (socket: Socket) => {
     socket.unref();
@@ -72,7 +74,7 @@ export function serveConnections(
 class ConnectionLimiter {
   /** The open connections, oldest first. */
   readonly #connections = new Set<PacedSocket>();
-  #uncheckedBytes = 0;
+  #bytesSinceMemoryCheck = 0;
 
   constructor(private readonly limits: ConnectionLimits) {}
 
@@ -87,18 +89,21 @@ class ConnectionLimiter {
 
   /** Tracks a request until its response ends. Returns false if its connection is now closed. */
   admit(request: http.IncomingMessage, response: http.ServerResponse): boolean {
-    // The request's socket is the stream that the parser was started with.
-    const connection = request.socket as Duplex as PacedSocket;
+    const connection: Duplex = request.socket;
+    invariant(connection instanceof PacedSocket, 'The parser reads only from paced sockets.');
     if (connection.destroyed) return false;
 
-    connection.onRequest(request);
-    if (connection.requests.size > MAX_PIPELINED) {
-      this.#reject(connection, `send at most ${MAX_PIPELINED} requests before their responses`);
+    const isServerCrowded = this.#connections.size > MAX_KEEP_ALIVE_CONNECTIONS;
+    connection.onRequest(request, { isServerCrowded });
+    if (connection.openRequestCount > MAX_PIPELINED_REQUESTS) {
+      this.#reject(
+        connection,
+        `send at most ${MAX_PIPELINED_REQUESTS} requests before their responses`,
+      );
       return false;
     }
 
-    connection.isServerCrowded = this.#connections.size > MAX_KEPT_ALIVE;
-    if (connection.isServerCrowded) response.setHeader('connection', 'close');
+    if (isServerCrowded) response.setHeader('connection', 'close');
     response.once('close', () => {
       connection.onResponded(request);
       this.limitConnections();
@@ -110,17 +115,18 @@ class ConnectionLimiter {
   limitConnections(): void {
     const { maxConnections } = this.limits;
     const openCount = this.#connections.size;
-    if (openCount <= Math.min(maxConnections, MAX_UNSERVED)) return;
+    if (openCount <= Math.min(maxConnections, MAX_UNSERVED_CONNECTIONS)) return;
 
-    const unserved = [...this.#connections].filter(({ isServed }) => !isServed);
-    const isOverLimit = openCount > maxConnections || unserved.length > MAX_UNSERVED;
+    const unserved = [...this.#connections].filter(({ isBeingServed }) => !isBeingServed);
+    const isOverLimit = openCount > maxConnections || unserved.length > MAX_UNSERVED_CONNECTIONS;
     if (isOverLimit && unserved[0] !== undefined) this.#close(unserved[0]);
   }
 
+  /** Closes the connections that exceed `maxHeldBytes`, and spares those that hold the least. */
   #limitMemory(addedBytes: number): void {
-    this.#uncheckedBytes += addedBytes;
-    if (this.#uncheckedBytes < CHECK_MEMORY_AFTER_BYTES) return;
-    this.#uncheckedBytes = 0;
+    this.#bytesSinceMemoryCheck += addedBytes;
+    if (this.#bytesSinceMemoryCheck < CHECK_MEMORY_AFTER_BYTES) return;
+    this.#bytesSinceMemoryCheck = 0;
 
     const smallestFirst = [...this.#connections].sort((a, b) => a.heldBytes - b.heldBytes);
     const allButLargest = smallestFirst.slice(0, -1);

@@ -1,5 +1,6 @@
 /** The HTTP client with which `ottla cluster` probes its nodes and forwards requests to them. */
 import http from 'node:http';
+import { invariant } from '../../base/invariant';
 import { HttpError, type HttpRequest, type HttpResponse } from './types';
 
 /** The response of a node. Reading its body throws an HttpError if the node fails meanwhile. */
@@ -11,7 +12,7 @@ export type ForwardedResponse = HttpResponse & { readonly body: AsyncIterable<Ui
  * 503 if the node does not respond.
  */
 export function forward(
-  method: string,
+  method: 'GET' | 'POST',
   url: string,
   { query, headers, body, signal }: Pick<HttpRequest, 'query' | 'headers' | 'body' | 'signal'>,
 ): Promise<ForwardedResponse> {
@@ -24,8 +25,9 @@ export function forward(
         reject(new HttpError(503, `A node has failed: ${problem}.`));
       })
       .on('response', (response) => {
+        invariant(response.statusCode !== undefined, 'A response has a status.');
         resolve({
-          status: response.statusCode ?? 503,
+          status: response.statusCode,
           headers: { 'content-type': response.headers['content-type'] ?? '' },
           body: readChunks(response),
         });
@@ -38,12 +40,13 @@ async function* readChunks(response: http.IncomingMessage): AsyncGenerator<Uint8
   try {
     yield* response;
   } catch {
+    // The server would log any other type of error as a bug.
     throw new HttpError(503, 'A node has failed during its response.');
   }
 }
 
-/** Whether a GET for `url` gets a response in time, with a status below 500. */
-export function isHealthy(url: string, timeoutMs: number): Promise<boolean> {
+/** Sends a GET to `url`. Resolves with true if a status below 500 arrives in time. */
+export function probeHealth(url: string, timeoutMs: number): Promise<boolean> {
   return new Promise((resolve) => {
     http
       .get(url, { agent: false, signal: AbortSignal.timeout(timeoutMs) })

@@ -53,7 +53,7 @@ export function requireKnownHost(rules: HostRules): Guard {
     // Only HTTP/1.0 may omit the host, as the checks of load balancers do. Browsers never do.
     if (host === undefined || allowed.includes('*')) return;
     const name = toHostName(String(host));
-    if (isPrivate(name)) return;
+    if (isPrivateHost(name)) return;
 
     const knownHosts = allowed.concat(ownHosts?.() ?? []);
     if (knownHosts.some((knownHost) => toHostName(knownHost) === name)) return;
@@ -66,24 +66,27 @@ function toHostName(host: string): string {
 }
 
 /** IANA's top-level domains, loaded on first use. */
-let publicDomains: ReadonlySet<string> | undefined;
+let publicTopLevelDomains: ReadonlySet<string> | undefined;
 
 /**
  * Whether this is an IP address, or a name that nobody can register. That takes IANA's list,
  * because the Kubernetes service `registry.kafka` has the same form as `attacker.com`.
  */
-function isPrivate(name: string): boolean {
+function isPrivateHost(name: string): boolean {
   if (isIP(name.replace(BRACKETED_IPV6, '$1')) !== 0) return true;
   if (!DNS_NAME.test(name)) return false;
   if (!name.includes('.')) return true;
 
-  publicDomains ??= new Set<string>([...require('tlds'), ...EXAMPLE_DOMAINS]);
+  publicTopLevelDomains ??= new Set<string>([...require('tlds'), ...EXAMPLE_DOMAINS]);
   const domain = name.slice(name.lastIndexOf('.') + 1);
   // The list has international domains in Unicode, and a header has them in Punycode.
-  return !publicDomains.has(domain) && !domain.startsWith('xn--');
+  return !publicTopLevelDomains.has(domain) && !domain.startsWith('xn--');
 }
 
-/** Creates a guard that rejects other origins, even other ports. They may only link to this one. */
+/**
+ * Creates a guard that rejects requests from pages of other origins, including other ports of the
+ * same host. Following a link from such a page is allowed.
+ */
 export function requireOwnOrigin({ allowed = [], remedy = '' }: HostRules): Guard {
   const proxyOrigins = allowed.filter((name) => name.includes('://'));
   return (headers) => {
@@ -105,8 +108,11 @@ function isFromOwnOrigin(headers: RequestHeaders, proxyOrigins: readonly string[
   return site === undefined || site === 'same-origin' || site === 'none' || isNavigation;
 }
 
-/** Creates a guard that requires a bearer token (RFC 6750). `source` says where users find it. */
-export function requireToken(tokens: string | readonly string[], source: string): Guard {
+/**
+ * Creates a guard that requires one of `tokens` as a bearer token (RFC 6750). `tokenDescription`
+ * tells a rejected user which token to send.
+ */
+export function requireToken(tokens: string | readonly string[], tokenDescription: string): Guard {
   const validHashes = [tokens].flat().map(hashToken);
   const isValid = (token: string) =>
     validHashes.some((hash) => timingSafeEqual(hashToken(token), hash));
@@ -114,8 +120,8 @@ export function requireToken(tokens: string | readonly string[], source: string)
   return ({ authorization }) => {
     const token = BEARER_TOKEN.exec(String(authorization))?.[1];
     if (token !== undefined && isValid(token)) return;
-    const message = `Send 'Authorization: Bearer <token>' with ${source}.`;
-    throw new HttpError(401, message, { 'www-authenticate': 'Bearer' });
+    const message = `Send 'Authorization: Bearer <token>' with ${tokenDescription}.`;
+    throw new HttpError(401, message, { headers: { 'www-authenticate': 'Bearer' } });
   };
 }
 

@@ -14,7 +14,7 @@ const MAX_PARSED_BYTES = 1024;
 /** The most data per turn if it is only copied, as for a response or a body of known length. */
 const MAX_COPIED_BYTES = 64 * 1024;
 /** A chunk of a body takes about this much memory, however short it is. */
-const BYTES_PER_READ = 256;
+const OVERHEAD_BYTES_PER_READ = 256;
 /** While a request waits for an earlier one, reading stops after this many bytes. */
 const MAX_BYTES_AHEAD = 8 * 1024;
 /** A client that reads nothing of a response for this long is disconnected. */
@@ -28,11 +28,11 @@ const LINGER_MS = 2_000;
  */
 export class PacedSocket extends Duplex {
   /** The requests that have no complete response yet, the oldest first. */
-  readonly requests = new Set<IncomingMessage>();
+  readonly #openRequests = new Set<IncomingMessage>();
   /** Undefined if the client had already disconnected when it was accepted. */
   readonly remoteAddress: string | undefined;
   /** Whether the server had many connections when the latest request arrived. */
-  isServerCrowded = false;
+  #isServerCrowded = false;
   /** An estimate of the memory that the open requests take. */
   #requestBytes = 0;
   /** At least this much of the input is still the body of the latest request. */
@@ -40,13 +40,14 @@ export class PacedSocket extends Duplex {
   #latestRequest: IncomingMessage | undefined;
   /** Whether the parser has asked for input, and no turn is scheduled to pass it on. */
   #wantsInput = false;
+  /** Whether the rest of a rejected body is left unread until the connection closes. */
   #ignoresInput = false;
 
-  /** `onBytes` is called whenever `heldBytes` grows. */
+  /** `onBytesHeld` is called whenever `heldBytes` grows. */
   constructor(
     private readonly socket: Socket,
     private readonly takeTurn: TakeTurn,
-    private readonly onBytes: (count: number) => void,
+    private readonly onBytesHeld: (addedBytes: number) => void,
   ) {
     // Without a buffer, nothing piles up for the parser while it pauses.
     super({ readableHighWaterMark: 0 });
@@ -59,20 +60,28 @@ export class PacedSocket extends Duplex {
     socket.on('readable', () => this.#offerInput()).on('end', () => this.#offerInput());
   }
 
+  get openRequestCount(): number {
+    return this.#openRequests.size;
+  }
+
   /** The memory of the open requests, and of the response that the client has not read yet. */
   get heldBytes(): number {
     return this.#requestBytes + this.writableLength;
   }
 
-  /** Whether a route is handling a request. A client that waits for its login does not count. */
-  get isServed(): boolean {
-    const [request] = this.requests;
+  /**
+   * Whether the client waits for the server: the oldest request has been read in full, and no
+   * output is pending. A request whose login is still being checked has not been read yet.
+   */
+  get isBeingServed(): boolean {
+    const [request] = this.#openRequests;
     return request?.readableEnded === true && this.socket.writableLength === 0;
   }
 
   /** Records that the parser has read the headers of a request. */
-  onRequest(request: IncomingMessage): void {
-    this.requests.add(request);
+  onRequest(request: IncomingMessage, { isServerCrowded }: { isServerCrowded: boolean }): void {
+    this.#isServerCrowded = isServerCrowded;
+    this.#openRequests.add(request);
     this.#latestRequest = request;
     // The slice that ended the headers may have contained the start of the body.
     this.#bodyBytesLeft = Number(request.headers['content-length'] ?? 0) - MAX_PARSED_BYTES;
@@ -80,8 +89,8 @@ export class PacedSocket extends Duplex {
 
   /** Records that the response to a request has ended, which can resume reading. */
   onResponded(request: IncomingMessage): void {
-    this.requests.delete(request);
-    if (this.requests.size <= 1) this.#requestBytes = 0;
+    this.#openRequests.delete(request);
+    if (this.#openRequests.size <= 1) this.#requestBytes = 0;
     this.#offerInput();
   }
 
@@ -109,7 +118,7 @@ export class PacedSocket extends Duplex {
     this.socket.end();
     request.once('end', () => this.socket.destroySoon());
     // Reading hundreds of such bodies would delay other clients, and a chunked one may never end.
-    this.#ignoresInput = this.isServerCrowded || isChunked(request);
+    this.#ignoresInput = this.#isServerCrowded || isChunked(request);
     if (this.#ignoresInput) this.socket.setTimeout(LINGER_MS);
   }
 
@@ -122,7 +131,7 @@ export class PacedSocket extends Duplex {
     if (this.#ignoresInput) return false;
     // Node ends the connection as soon as the client does, so a pending response goes first.
     if (this.socket.readableEnded) return this.writableLength === 0;
-    const isFarAhead = this.requests.size > 1 && this.#requestBytes > MAX_BYTES_AHEAD;
+    const isFarAhead = this.#openRequests.size > 1 && this.#requestBytes > MAX_BYTES_AHEAD;
     return this.socket.readableLength > 0 && !isFarAhead;
   }
 
@@ -148,16 +157,20 @@ export class PacedSocket extends Duplex {
     const isEndOfInput = length === 0;
     this.push(isEndOfInput ? null : this.socket.read(length));
 
-    if (this.requests.size === 0) return;
-    this.#requestBytes += length + BYTES_PER_READ;
-    this.onBytes(length + BYTES_PER_READ);
+    if (this.#openRequests.size === 0) return;
+    this.#requestBytes += length + OVERHEAD_BYTES_PER_READ;
+    this.onBytesHeld(length + OVERHEAD_BYTES_PER_READ);
   }
 
-  /** Writes before it waits, because Node closes right after it rejects a malformed request. */
+  /**
+   * Writes the chunks in slices. The first slice does not wait for a turn, because Node destroys
+   * the connection right after its response to a malformed request.
+   */
   async #send(chunks: readonly Buffer[]): Promise<void> {
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
-    this.onBytes(bytes);
+    this.onBytesHeld(bytes);
 
+    // Joining small chunks sends the headers and the body in one write.
     const buffers = bytes <= MAX_COPIED_BYTES ? [Buffer.concat(chunks)] : chunks;
     for (const buffer of buffers) {
       for (let start = 0; start < buffer.length; start += MAX_COPIED_BYTES) {

@@ -12,7 +12,7 @@ import { nodeClock } from '../../platform/clock/node-clock';
 import type { ListeningSocket, Logger } from '../../platform/platform';
 import { FileDescriptors } from '../../platform/process/file-descriptors';
 import { Bodies, isChunked } from './bodies';
-import { serveConnections } from './connections';
+import { type ConnectionLimits, serveConnections } from './connections';
 import {
   type Handler,
   HttpError,
@@ -30,25 +30,24 @@ const TIMEOUTS = { headersTimeout: 60_000, requestTimeout: 300_000 };
 const MAX_HELD_BYTES = 64 * 1024 * 1024;
 /** Node's limit of 16 KiB admits thousands of tiny headers or parameters, which cost memory. */
 const MAX_HEADERS = 100;
-const MAX_PARAMETERS = 100;
+const MAX_QUERY_PARAMETERS = 100;
 /** The search for a similar route compares only this much of an unknown path. */
 const MAX_COMPARED_PATH_LENGTH = 100;
 
-export interface HttpServerOptions {
+export interface HttpServerOptions
+  extends Partial<Pick<ConnectionLimits, 'maxConnections' | 'maxHeldBytes'>> {
   readonly host: string;
   /** 0 chooses a free port. */
   readonly port: number;
   /** A request goes to the first mount whose prefix its path has. */
   readonly mounts: readonly Mount[];
   readonly log: Logger;
-  /** These override the default limits, which `ConnectionLimits` describes. */
-  readonly maxConnections?: number;
-  readonly maxHeldBytes?: number;
   /** Builds the routers now. Otherwise the first request does, which stalls the event loop. */
   readonly isEager?: boolean;
 }
 
 type Router = createRouter.Instance<createRouter.HTTPVersion.V1>;
+/** The server's own copy of a mount, which keeps its router once that is built. */
 type RoutedMount = Mount & { router?: Router };
 
 /** What all requests of a server share. */
@@ -129,7 +128,7 @@ async function serveRequest(
 ): Promise<void> {
   const [path = ''] = String(request.url).split('?', 1);
   const mount = mounts.find(({ prefix }) => `${path}/`.startsWith(`${prefix}/`));
-  const result = await respond(mount, path, response, bodies).catch((error: unknown) => {
+  const result = await dispatch(mount, path, response, bodies).catch((error: unknown) => {
     const toResponse = mount?.errorResponse ?? toErrorResponse;
     logIfBug(error, log);
     return toResponse(toHttpError(error), request.headers);
@@ -139,7 +138,7 @@ async function serveRequest(
   // Node would keep reading the body of a rejected request, which may never end.
   if (isChunked(request) && !request.complete) response.setHeader('connection', 'close');
   try {
-    await send(response, { ...result, headers }, takeTurn);
+    await sendResponse(response, { ...result, headers }, takeTurn);
   } catch (error) {
     logIfBug(error, log);
     response.destroy();
@@ -147,8 +146,8 @@ async function serveRequest(
 }
 
 function checkHead({ url = '', rawHeaders, headers, httpVersion }: http.IncomingMessage): void {
-  if (url.split('&', MAX_PARAMETERS + 1).length > MAX_PARAMETERS) {
-    throw new HttpError(414, `Send at most ${MAX_PARAMETERS} query parameters.`);
+  if (url.split('&', MAX_QUERY_PARAMETERS + 1).length > MAX_QUERY_PARAMETERS) {
+    throw new HttpError(414, `Send at most ${MAX_QUERY_PARAMETERS} query parameters.`);
   }
   // `rawHeaders` has two entries for each header: its name and its value.
   if (rawHeaders.length > 2 * MAX_HEADERS) {
@@ -163,13 +162,13 @@ function buildRouter({ prefix, routes }: Mount): Router {
   const create: typeof createRouter = require('find-my-way');
   // The name of a topic can be longer than the router allows by default.
   const router = create({ maxParamLength: http.maxHeaderSize });
-  // The router only finds the route. `respond` calls it.
+  // The router requires a handler but never calls it here: `dispatch` calls the stored route.
   for (const route of routes) router.on(route.method, prefix + route.path, () => undefined, route);
   return router;
 }
 
 /** Checks the request, reads its body and calls its route. */
-async function respond(
+async function dispatch(
   mount: RoutedMount | undefined,
   path: string,
   response: http.ServerResponse,
@@ -181,6 +180,7 @@ async function respond(
   if (mount === undefined) throw new HttpError(404, `There is no ${path}.`);
   for (const guard of mount.guards) guard(headers);
 
+  // Any other method matches no route, and gets status 404 or 405.
   const method = request.method === 'HEAD' ? 'GET' : (request.method as Route['method']);
   if (method === 'GET' && isChunked(request)) {
     throw new HttpError(400, 'A GET must not have a body.');
@@ -212,17 +212,22 @@ function findRoute(mount: RoutedMount, method: Route['method'], path: string) {
   return { route: match.store as Route, params: match.params };
 }
 
-async function send(response: http.ServerResponse, result: HttpResponse, takeTurn: TakeTurn) {
+async function sendResponse(
+  response: http.ServerResponse,
+  result: HttpResponse,
+  takeTurn: TakeTurn,
+): Promise<void> {
   const { status, headers, body } = result;
   if (typeof body === 'string' || types.isUint8Array(body)) {
     response.writeHead(status, { ...headers, 'content-length': Buffer.byteLength(body) });
-    await write(response, body);
+    await writeChunk(response, body);
   } else {
-    // Hundreds of requests can have waited for the same source, such as one scrape of the metrics.
+    // Hundreds of requests can wait for one source, such as a scrape of the metrics. Taking turns
+    // keeps them from all resuming at once.
     await takeTurn();
     response.writeHead(status, headers);
     for await (const chunk of body) {
-      await write(response, chunk);
+      await writeChunk(response, chunk);
       if (response.destroyed || response.req.method === 'HEAD') break;
     }
   }
@@ -230,8 +235,14 @@ async function send(response: http.ServerResponse, result: HttpResponse, takeTur
 }
 
 /** Resolves when the client is ready for more, or has disconnected. */
-async function write(response: http.ServerResponse, chunk: string | Uint8Array): Promise<void> {
-  if (response.destroyed || response.write(chunk)) return;
+async function writeChunk(
+  response: http.ServerResponse,
+  chunk: string | Uint8Array,
+): Promise<void> {
+  if (response.destroyed) return;
+  const canWriteMore = response.write(chunk);
+  if (canWriteMore) return;
+
   await new Promise<void>((resolve) => {
     const resume = () => {
       response.off('drain', resume).off('close', resume);
@@ -250,7 +261,7 @@ function createMissingRouteError(
   const allowed = [...methods].filter((method) => router.find(method, path) !== null);
   if (allowed.length > 0) {
     const message = `Use ${allowed.join(' or ')}. With curl, add -X ${allowed[0]}.`;
-    return new HttpError(405, message, { allow: allowed.join(', ') });
+    return new HttpError(405, message, { headers: { allow: allowed.join(', ') } });
   }
 
   const paths = routes.map((route) => prefix + route.path);

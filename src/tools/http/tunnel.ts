@@ -8,6 +8,8 @@ import { pipeline } from 'node:stream';
 import { urlToHttpOptions } from 'node:url';
 import type { Logger } from '../../platform/platform';
 
+/** A tunnel listens only on loopback, because its target cannot see who the client is. */
+export const TUNNEL_HOST = '127.0.0.1';
 const MAX_CONNECTIONS = 1000;
 
 interface Target {
@@ -20,8 +22,8 @@ interface Target {
 type ChooseTarget = (disconnectSignal: AbortSignal) => Promise<Target | undefined>;
 
 /**
- * Opens a tunnel and resolves with its port, or rejects with Node's error. The tunnel listens only
- * on loopback, because the target cannot see who the client is. It does not keep the process alive.
+ * Opens a tunnel and resolves with its port, or rejects with Node's error. The tunnel does not
+ * keep the process alive.
  */
 export async function openTunnel(
   port: number,
@@ -32,7 +34,7 @@ export async function openTunnel(
     forwardConnection(client, chooseTarget),
   );
   server.maxConnections = MAX_CONNECTIONS;
-  server.listen({ host: '127.0.0.1', port, exclusive: true });
+  server.listen({ host: TUNNEL_HOST, port, exclusive: true });
   server.unref();
   await once(server, 'listening');
 

@@ -7,11 +7,11 @@
 export interface Mount {
   /** For example `/metrics`. The empty string stands for all paths. */
   readonly prefix: string;
-  /** They run in this order, before the route is looked up and before the body is read. */
+  /** The guards run in this order, before the route is looked up and before the body is read. */
   readonly guards: readonly Guard[];
   readonly routes: readonly Route[];
   /** The headers to add to every response, including errors. */
-  readonly headers?: HttpResponse['headers'];
+  readonly headers?: ResponseHeaders;
   /**
    * Takes all requests instead of `routes`, for a module that finds its routes by itself. It runs
    * before the body is read, so it can check a login. Rejects with an HttpError to deny the
@@ -27,6 +27,8 @@ export type Guard = (headers: RequestHeaders) => void;
 
 /** Keyed by the lower-case header name. */
 export type RequestHeaders = Readonly<Record<string, string | string[] | undefined>>;
+
+type ResponseHeaders = Readonly<Record<string, string>>;
 
 /** The handler for one method and path of a mount. */
 export interface Route {
@@ -63,7 +65,7 @@ export interface HttpRequest {
 
 export interface HttpResponse {
   readonly status: number;
-  readonly headers: Readonly<Record<string, string>>;
+  readonly headers: ResponseHeaders;
   /**
    * The server pulls the next chunk when the client has read the last one, and stops when the
    * client disconnects. If a chunk fails, the client sees an incomplete response.
@@ -73,19 +75,27 @@ export interface HttpResponse {
 
 /** An expected failure. The client gets the status, the headers and `{"error": message}`. */
 export class HttpError extends Error {
+  readonly headers: ResponseHeaders;
+  /** The fields of the body besides `error`. */
+  readonly fields: Readonly<Record<string, unknown>>;
+
   constructor(
     readonly status: number,
     message: string,
-    readonly headers: HttpResponse['headers'] = {},
-    /** More fields for the body. */
-    readonly fields: object = {},
+    { headers = {}, fields = {} }: Partial<Pick<HttpError, 'headers' | 'fields'>> = {},
   ) {
     super(message);
+    this.headers = headers;
+    this.fields = fields;
   }
 }
 
 /** Creates a response from JSON that is already serialized. */
-export function jsonResponse(json: string, status = 200, headers = {}): HttpResponse {
+export function jsonResponse(
+  json: string,
+  status = 200,
+  headers: ResponseHeaders = {},
+): HttpResponse {
   return {
     status,
     headers: { 'content-type': 'application/json; charset=utf-8', ...headers },

@@ -30,7 +30,7 @@ export class RegistryError extends HttpError {
     readonly kind: keyof typeof CODES,
     message: string,
   ) {
-    super(Math.floor(CODES[kind] / 100), message, {}, { error_code: CODES[kind] });
+    super(Math.floor(CODES[kind] / 100), message, { fields: { error_code: CODES[kind] } });
   }
 }
 

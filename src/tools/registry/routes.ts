@@ -113,7 +113,7 @@ export function findRoute(method: string, path: string): RouteMatch {
   const match = routesOfPath.find((route) => route.method === method || route.method === '*');
   if (match === undefined) {
     const allow = routesOfPath.map((route) => route.method).join(', ');
-    throw new HttpError(405, `This path accepts only ${allow}.`, { allow });
+    throw new HttpError(405, `This path accepts only ${allow}.`, { headers: { allow } });
   }
 
   const segments = Object.entries(match.pattern.exec(path)?.groups ?? {});

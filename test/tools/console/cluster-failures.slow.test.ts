@@ -14,8 +14,8 @@ async function start() {
   const cluster = await BrokerCluster.start({ roles });
   const node = cluster.broker(4);
   const platform = { clock: node.services.clock, random };
-  const newClient = () => new ClusterClient(platform, nodeTransport(node), 5_000);
-  const context = { client: newClient(), newClient, platform } as unknown as ConsoleContext;
+  const createClient = () => new ClusterClient(platform, nodeTransport(node), 5_000);
+  const context = { client: createClient(), createClient, platform } as unknown as ConsoleContext;
   const topics = [
     { topic: 'a-safe', replicas: [[4]] },
     { topic: 'b-copied', replicas: [[5, 4]] },

@@ -32,7 +32,7 @@ test('the overview counts all partitions, and lists a limited number of them', a
   expect(quorum).toMatchObject({ state: 'active', leaderId: 1 });
   expect(nodes).toMatchObject([{ id: 1, state: 'running', isBroker: true, isVoter: true }]);
   expect(nodes[0]?.replicas).toMatchObject({ leading: 252, irreplaceable: 252 });
-  expect(partitions).toMatchObject({ counts: { healthy: 252 }, wanted: 252 });
+  expect(partitions).toMatchObject({ counts: { healthy: 252 }, matchCount: 252 });
   expect(partitions?.listed).toHaveLength(200);
   expect((await ask<ClusterOverview>('/cluster?topic=rde')).partitions?.listed).toHaveLength(2);
 });

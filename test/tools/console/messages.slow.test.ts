@@ -122,8 +122,8 @@ test('a batch that decompresses to too much is a row that says so, and stops an 
 test('a third export at the same time is rejected, until another has ended', async () => {
   await using broker = await startBroker();
   const platform = nodePlatform();
-  const newClient = () => clientOf(platform, [broker.bootstrapServers]);
-  const context: Partial<ConsoleContext> = { platform, newClient, registry: () => undefined };
+  const createClient = () => clientOf(platform, [broker.bootstrapServers]);
+  const context: Partial<ConsoleContext> = { platform, createClient, getRegistry: () => undefined };
   const request = { query: new URLSearchParams(), signal: new AbortController().signal };
   async function start() {
     const pieces = exportMessages.handle(context as ConsoleContext, request as HttpRequest);
@@ -143,7 +143,7 @@ test('at most four large records wait for clients that do not read them', async 
   const real = nodePlatform();
   const platform = { ...real, offload: inlineOffload(real.clock) };
   const client = clientOf(platform, [broker.bootstrapServers]);
-  const context: Partial<ConsoleContext> = { platform, client, registry: () => undefined };
+  const context: Partial<ConsoleContext> = { platform, client, getRegistry: () => undefined };
   const read = async (offset: number, { signal }: AbortController) => {
     const query = new URLSearchParams(`topic=t&partition=0&offset=${offset}`);
     return record.handle(context as ConsoleContext, { query, signal } as HttpRequest);

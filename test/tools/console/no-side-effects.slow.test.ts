@@ -33,11 +33,17 @@ async function lookAtEverything(link: string | undefined, name: string): Promise
 /** The console of a node in a process of its own reaches the other nodes over the network. */
 async function consoleOf(node: KafkaNode) {
   const platform = nodePlatform();
-  const newClient = () => new ClusterClient(platform, nodeTransport(node), 5_000);
+  const createClient = () => new ClusterClient(platform, nodeTransport(node), 5_000);
   const context = {
-    ...{ client: newClient(), newClient, platform, now: Date.now, bootstrapServers: () => '' },
+    ...{
+      client: createClient(),
+      createClient,
+      platform,
+      now: Date.now,
+      getBootstrapServers: () => '',
+    },
     ...{ isInBroker: true, isReadOnly: false, controls: undefined },
-    registry: () => undefined,
+    getRegistry: () => undefined,
     lagHistory: new LagHistory(platform, Date.now),
   };
   const mounts = createConsoleMounts(context, { token: 'a-token' });

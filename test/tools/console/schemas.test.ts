@@ -13,7 +13,7 @@ function setUp(status = 200, body = '{}') {
     return { status, body };
   };
   const platform = { clock: { nextTurn: setImmediate } };
-  const context = { registry: () => send, platform } as unknown as ConsoleContext;
+  const context = { getRegistry: () => send, platform } as unknown as ConsoleContext;
   const read = async (query: Record<string, string>) =>
     readRegistry.handle(context, { query: new URLSearchParams(query) } as HttpRequest);
   return { sent, context, read };
@@ -70,7 +70,7 @@ test('without a registry, the console loads none of its code', () => {
     const { scanTask } = require('../../../src/tools/admin/browse/scan');
     const { createRegistryClient } = require('../../../src/tools/console/schemas');
     require('../../../src/tools/console/messages');
-    expect(createRegistryClient({ registry: () => undefined })).toBeUndefined();
+    expect(createRegistryClient({ getRegistry: () => undefined })).toBeUndefined();
     const bytes = buildBatch([{ value: Buffer.of(0, 0, 0, 0, 1, 2), timestamp: 0 }]);
     const input = { bytes, from: 0, to: 1, filter: { conditions: [] }, formats: [], limit: 1 };
     expect(scanTask.work(input).rows).toMatchObject([{ value: { encoding: 'bytes' } }]);

@@ -188,7 +188,7 @@ test('a record names the groups that have committed in its partition', async () 
   await commitFor(broker, 'other', 'paged', 1);
   expect((await call.get('/messages/commits', { topic: 'read', partition: 0 })).body).toEqual({
     groups: [{ group: 'billing', committed: 1 }],
-    unknown: 0,
+    uncheckedCount: 0,
   });
   const topicsOf = async (query = {}) =>
     (await page({ search: 'billing', ...query })).rows.map(({ topic }) => topic);

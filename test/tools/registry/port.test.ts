@@ -14,7 +14,7 @@ beforeAll(async () => {
       if (authorization === undefined || authorization === access) {
         return { user: 'alice', mayRead: true };
       }
-      throw new HttpError(401, `No ${access}.`, { 'www-authenticate': 'Basic' });
+      throw new HttpError(401, `No ${access}.`, { headers: { 'www-authenticate': 'Basic' } });
     },
   });
 });

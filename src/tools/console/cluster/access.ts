@@ -1,9 +1,8 @@
 /** The endpoints for what clients may do: ACLs and quotas. */
-import { eachInTurns, sortInTurns } from '../../../base/steps';
+import { eachInTurns, type StepClock, sortInTurns } from '../../../base/steps';
 import { OPERATIONS, PERMISSIONS, RESOURCES } from '../../../protocol/acl-codes';
 import { ApiError, Errors } from '../../../protocol/errors';
 import { type Acl, createAcls, deleteAcls, listAcls, operationsOf } from '../../admin/acls';
-import type { ClusterClient } from '../../admin/cluster-client';
 import { alterQuotas, listQuotas, type QuotaEntity } from '../../admin/quotas';
 import {
   type Body,
@@ -25,7 +24,7 @@ const MAX_ROWS = 500;
 export const acls = defineRead('/cluster/acls', async ({ client }, { query }) => {
   try {
     const rows = await listAcls(client);
-    const matches = await filterRows(client, rows, query, Object.values);
+    const matches = await filterRows(client.platform.clock, rows, query, Object.values);
     const operations = listKeys(RESOURCES).map((type) => ({ type, names: operationsOf(type) }));
     return { ...matches, operations };
   } catch (error) {
@@ -64,6 +63,7 @@ export const quotas = defineRead('/cluster/quotas', async ({ client }, { query }
   const entries = await listQuotas(client);
   const rowsPerEntity = await eachInTurns(clock, entries, ({ entity, values }) =>
     Object.entries(values).map(([name, value]) => ({
+      /** Identifies the row, and determines its place in the list. */
       key: JSON.stringify([entity, name]),
       entity,
       name,
@@ -71,7 +71,7 @@ export const quotas = defineRead('/cluster/quotas', async ({ client }, { query }
     })),
   );
   const rows = await sortInTurns(clock, rowsPerEntity.flat(), (a, b) => (a.key < b.key ? -1 : 1));
-  return filterRows(client, rows, query, ({ entity, name }) => [...Object.values(entity), name]);
+  return filterRows(clock, rows, query, ({ entity, name }) => [...Object.values(entity), name]);
 });
 
 /** Sets the quota `name` of `entity` to `value`, or removes it if `value` is null. */
@@ -91,28 +91,33 @@ function readQuotaEntity(body: Body): QuotaEntity {
   const fields = readObject(body, 'entity');
   const entity: Record<string, string | null> = {};
   for (const key of Object.keys(fields)) {
+    // Wrapping the key makes an error name the argument `entity`.
     const type = readEnum({ entity: key }, 'entity', ['user', 'client-id', 'ip']);
     entity[type] = readOptional(fields, type, readString, SAFE_STRING_LENGTH) ?? null;
   }
   return entity;
 }
 
-/** Finds the rows in which a field contains the argument `filter`, ignoring case. */
+/**
+ * Finds the rows in which a field contains the argument `filter`, ignoring case. `total` counts all
+ * matches, and `listed` has the first `MAX_ROWS` of them.
+ */
 async function filterRows<Row>(
-  { platform }: ClusterClient,
+  clock: StepClock,
   rows: readonly Row[],
   query: URLSearchParams,
   getFields: (row: Row) => unknown[],
 ): Promise<{ total: number; listed: Row[] }> {
   const filter = readOptional(query, 'filter', readString)?.toLowerCase() ?? '';
   const matches: Row[] = [];
-  await eachInTurns(platform.clock, rows, (row) => {
+  await eachInTurns(clock, rows, (row) => {
     const text = getFields(row).join('\n').toLowerCase();
     if (text.includes(filter)) matches.push(row);
   });
   return { total: matches.length, listed: matches.slice(0, MAX_ROWS) };
 }
 
+/** Like `Object.keys`, but keeps the type of the keys, which is safe for constant tables. */
 function listKeys<Key extends string>(table: Record<Key, unknown>): Key[] {
   return Object.keys(table) as Key[];
 }

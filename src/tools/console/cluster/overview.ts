@@ -1,5 +1,5 @@
 /** The endpoint for the overview of the cluster. It works even if nodes or the quorum are down. */
-import { MAX_TOPIC_LENGTH } from '../../../base/ids';
+import { MAX_TOPIC_LENGTH, type NodeId } from '../../../base/ids';
 import { invariant } from '../../../base/invariant';
 import { ChannelError, withResponseTimeout } from '../../../client/channel';
 import { isTemporary } from '../../admin/cluster-client';
@@ -35,13 +35,15 @@ export interface ClusterNode extends Omit<BrokerHealth, 'state'> {
   /** Null if the node is not a broker, or if no broker responds. */
   readonly replicas: ReplicaCounts | null;
   /** The brokers that replicate partitions from this one. */
-  readonly followers: readonly number[];
+  readonly followers: readonly NodeId[];
 }
 
 export type QuorumState =
-  | { readonly state: 'active'; readonly leaderId: number; readonly epoch: number }
-  /** No active controller responds, or the cluster does not use KRaft. */
-  | { readonly state: 'unresponsive' | 'absent' }
+  | { readonly state: 'active'; readonly leaderId: NodeId; readonly epoch: number }
+  /** No active controller responds. */
+  | { readonly state: 'unresponsive' }
+  /** The cluster does not use KRaft. */
+  | { readonly state: 'absent' }
   | ({ readonly state: 'failed' } & Failure);
 
 export interface ClusterOverview {
@@ -51,8 +53,9 @@ export interface ClusterOverview {
   /** Null if no broker responds. */
   readonly partitions: {
     readonly counts: PartitionHealth['counts'];
-    /** How many partitions match the query. `listed` has the worst of them. */
-    readonly wanted: number;
+    /** How many partitions match the query. */
+    readonly matchCount: number;
+    /** The least healthy of the matching partitions. */
     readonly listed: PartitionHealth['listed'];
   } | null;
 }
@@ -74,7 +77,10 @@ interface NodeSources {
 }
 
 const MAX_LISTED_PARTITIONS = 200;
-/** Only the active controller reports the voters, and they matter most when there is none. */
+/**
+ * The voters that each console saw last. Only an active controller reports them, but the page needs
+ * them most when no controller is active.
+ */
 const lastVoters = new WeakMap<ConsoleContext, readonly VoterHealth[]>();
 
 /**
@@ -85,9 +91,9 @@ export const overview = defineRead(
   '/cluster',
   async (context, { query }): Promise<ClusterOverview> => {
     const partitionQuery = readPartitionQuery(query);
-    const [report, quorum, status] = await Promise.all([
+    const [report, quorum, controlStatus] = await Promise.all([
       fetchBrokerReport(context, partitionQuery),
-      fetchQuorumState(context),
+      refreshQuorumState(context),
       context.controls && fetchControlStatus(context),
     ]);
 
@@ -97,14 +103,14 @@ export const overview = defineRead(
       health,
       voters: lastVoters.get(context),
       isQuorumActive: quorum.state === 'active',
-      controlledNodes: status?.nodes ?? [],
+      controlledNodes: controlStatus?.nodes ?? [],
     };
     return {
       clusterId: report?.clusterId ?? null,
       quorum,
       nodes: listNodeIds(sources).map((id) => describeNode(id, sources)),
       partitions: health
-        ? { counts: health.counts, wanted: health.wanted, listed: health.listed }
+        ? { counts: health.counts, matchCount: health.wanted, listed: health.listed }
         : null,
     };
   },
@@ -130,14 +136,14 @@ function readPartitionQuery(query: URLSearchParams): PartitionQuery {
   };
 }
 
-function listNodeIds({ brokers, health, voters = [], controlledNodes }: NodeSources): number[] {
+function listNodeIds({ brokers, health, voters = [], controlledNodes }: NodeSources): NodeId[] {
   const ids = new Set(health?.byBroker.keys());
   for (const { id } of [...brokers, ...voters]) ids.add(id);
   for (const { nodeId } of controlledNodes) ids.add(nodeId);
   return [...ids].sort((a, b) => a - b);
 }
 
-function describeNode(id: number, sources: NodeSources): ClusterNode {
+function describeNode(id: NodeId, sources: NodeSources): ClusterNode {
   const { brokers, health, voters, isQuorumActive, controlledNodes } = sources;
   const broker = brokers.find((node) => node.id === id);
   const voter = voters?.find((node) => node.id === id);
@@ -169,6 +175,7 @@ function describeNode(id: number, sources: NodeSources): ClusterNode {
   };
 }
 
+/** Resolves with undefined if no broker responds and the test controls are on. */
 async function fetchBrokerReport(
   { client, controls }: ConsoleContext,
   query: PartitionQuery,
@@ -186,9 +193,9 @@ async function fetchBrokerReport(
 }
 
 /** Asks the active controller for the state of the quorum, and updates `lastVoters`. */
-async function fetchQuorumState(context: ConsoleContext): Promise<QuorumState> {
-  // Without an active controller, this request blocks its connection to the broker.
-  const client = context.newClient();
+async function refreshQuorumState(context: ConsoleContext): Promise<QuorumState> {
+  // Without an active controller, this request would block the connection of the shared client.
+  const client = context.createClient();
   try {
     const { clock } = context.platform;
     const quorum = await withResponseTimeout(

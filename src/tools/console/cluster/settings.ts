@@ -21,6 +21,7 @@ export const brokerSettings = defineRead('/cluster/settings', async ({ client },
   });
 });
 
+/** Hides the logins and the query values of all URLs in the value of a setting. */
 function redactUrls(value: string): string {
   if (!value.includes('://')) return value;
   return value.replace(LOGIN_IN_URL, '…@').replace(QUERY_PARAMETER, '$1…');

@@ -1,9 +1,12 @@
 /** The endpoints that list transactions and abort one. */
+
+import { sumBy } from '../../admin/sum-by';
 import {
   abortTransaction,
   describeTransaction,
   OPEN_STATES,
   type Transaction,
+  type TransactionPage,
   transactionsOn,
 } from '../../admin/transactions';
 import { HttpError } from '../../http/types';
@@ -12,7 +15,7 @@ import { defineAction, defineRead } from '../endpoint';
 import { type NodeFailure, toFailure } from '../failures';
 
 const MAX_ROWS = 200;
-const MAX_PARTITIONS = 20;
+const MAX_PARTITIONS_PER_ROW = 20;
 
 /**
  * Lists the transactions whose id contains `filter`. Open transactions come first, oldest first.
@@ -22,20 +25,21 @@ export const transactions = defineRead('/cluster/transactions', async ({ client 
   const filter = readOptional(query, 'filter', readString) ?? '';
   const { brokers } = await client.metadata([]);
 
+  const pages: TransactionPage[] = [];
   const failures: NodeFailure[] = [];
-  const results = await Promise.all(
-    brokers.map(({ nodeId }) =>
-      transactionsOn(client, nodeId, filter, MAX_ROWS).catch((error: unknown) => {
+  await Promise.all(
+    brokers.map(async ({ nodeId }) => {
+      try {
+        pages.push(await transactionsOn(client, nodeId, filter, MAX_ROWS));
+      } catch (error) {
         failures.push({ nodeId, ...toFailure(error) });
-        return undefined;
-      }),
-    ),
+      }
+    }),
   );
 
-  const pages = results.filter((page) => page !== undefined);
   const matches = pages.flatMap((page) => page.described).sort(compareTransactions);
   return {
-    total: pages.reduce((sum, { total }) => sum + total, 0),
+    total: sumBy(pages, ({ total }) => total),
     listed: matches.slice(0, MAX_ROWS).map(toTransactionRow),
     failures,
   };
@@ -56,7 +60,7 @@ function toTransactionRow(transaction: Transaction) {
     ...transaction,
     isOpen: isOpen(transaction),
     partitionCount: transaction.partitions.length,
-    partitions: transaction.partitions.slice(0, MAX_PARTITIONS),
+    partitions: transaction.partitions.slice(0, MAX_PARTITIONS_PER_ROW),
   };
 }
 

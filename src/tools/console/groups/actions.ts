@@ -44,7 +44,7 @@ const MAX_RESET_BODY_BYTES = 4 * 1024 * 1024;
 const TOPICS_PER_REQUEST = 200;
 const PARTITIONS_PER_TURN = 200;
 /** The length of the longest int64 in decimal, with its sign. */
-const MAX_OFFSET_LENGTH = 20;
+const MAX_OFFSET_TEXT_LENGTH = 20;
 
 export interface ResetPreview {
   /** The number of members. A reset fails unless it is 0. */
@@ -52,6 +52,7 @@ export interface ResetPreview {
   readonly moves: readonly OffsetMove<bigint>[];
 }
 
+/** A change of one partition's offset that the user has seen in the preview. */
 interface ConfirmedMove extends NewOffset {
   /** The committed offset that the preview showed, in decimal. Undefined if there was none. */
   readonly committed: string | undefined;
@@ -76,13 +77,7 @@ export const resetPreview = defineRead(
 
     const offsets = await offsetsOfGroup(client, description);
     checkMoveCount(selection?.length ?? offsets.size);
-    const unmovablePartition = selection?.find(
-      (partition) => !canMove(partition, position, offsets),
-    );
-    if (unmovablePartition !== undefined) {
-      const name = partitionName(unmovablePartition);
-      throw new HttpError(409, `A shift needs a committed offset, but ${name} has none.`);
-    }
+    if (selection !== undefined) checkAllCanMove(selection, position, offsets);
 
     const partitions =
       selection ?? (await listMovablePartitions(client, description, position, offsets));
@@ -107,17 +102,29 @@ function readPartitionNumbers(query: Source): Set<number> {
 async function selectPartitions(
   client: ClusterClient,
   topic: string,
-  numbers: ReadonlySet<number>,
+  partitionNumbers: ReadonlySet<number>,
 ): Promise<PartitionState[]> {
   const partitions = await partitionsOf(client, topic);
-  if (numbers.size === 0) return partitions;
-  if ([...numbers].some((partition) => partition >= partitions.length)) {
+  if (partitionNumbers.size === 0) return partitions;
+  if ([...partitionNumbers].some((partition) => partition >= partitions.length)) {
     throw new NotFoundError(`the topic ${topic} has the partitions 0 to ${partitions.length - 1}`);
   }
-  return partitions.filter(({ partition }) => numbers.has(partition));
+  return partitions.filter(({ partition }) => partitionNumbers.has(partition));
 }
 
-/** A shift is relative to the committed offset, so it cannot move a partition without one. */
+function checkAllCanMove(
+  partitions: readonly TopicPartition[],
+  position: Position,
+  offsets: OffsetsByPartition,
+): void {
+  for (const partition of partitions) {
+    if (canMove(partition, position, offsets)) continue;
+    const name = partitionName(partition);
+    throw new HttpError(409, `A shift needs a committed offset, but ${name} has none.`);
+  }
+}
+
+/** A relative position shifts the committed offset, so it cannot move a partition without one. */
 function canMove(
   partition: TopicPartition,
   position: Position,
@@ -126,7 +133,7 @@ function canMove(
   return position.kind !== 'relative' || offsets.has(partitionName(partition));
 }
 
-/** Lists the partitions of all topics of the group that can move, sorted by topic. */
+/** Lists the movable partitions of all the group's topics, sorted by topic. */
 async function listMovablePartitions(
   client: ClusterClient,
   description: GroupDescription,
@@ -148,6 +155,7 @@ async function listMovablePartitions(
   return partitions;
 }
 
+/** Yields to the event loop between chunks, because a broker can share it with the console. */
 async function planMovesInTurns(
   client: ClusterClient,
   partitions: readonly PartitionState[],
@@ -156,7 +164,7 @@ async function planMovesInTurns(
 ): Promise<OffsetMove<bigint>[]> {
   const getCommitted = (partition: TopicPartition) =>
     offsets.get(partitionName(partition))?.committed ?? null;
-  const moves = [];
+  const moves: OffsetMove<bigint>[] = [];
   for (const chunk of chunksOf(partitions, PARTITIONS_PER_TURN)) {
     await nextTurn(client.platform.clock);
     moves.push(...(await planMoves(client, chunk, position, getCommitted)));
@@ -190,7 +198,7 @@ function readMove(move: Source): ConfirmedMove {
   return {
     topic: readString(move, 'topic', MAX_TOPIC_LENGTH),
     partition: readInteger(move, 'partition'),
-    committed: readOptional(move, 'committed', readString, MAX_OFFSET_LENGTH),
+    committed: readOptional(move, 'committed', readString, MAX_OFFSET_TEXT_LENGTH),
     newOffset: readInteger(move, 'newOffset', 0, Number.MAX_SAFE_INTEGER),
   };
 }
@@ -208,7 +216,8 @@ async function checkPreviewIsCurrent(
   for (const move of moves) {
     const name = partitionName(move);
     if (!existingNames.has(name)) throw new NotFoundError(`the partition ${name} does not exist`);
-    if (offsets.get(name)?.committed.toString() === move.committed) continue;
+    const currentOffset = offsets.get(name)?.committed.toString();
+    if (currentOffset === move.committed) continue;
     const remedy = 'Nothing was reset. Check the new preview, and try again.';
     throw new HttpError(409, `The offset of ${name} has changed since the preview. ${remedy}`);
   }

@@ -3,7 +3,7 @@
  * rebalances. Clients decide how large a group is, so the lists in the response have limits.
  */
 import { addTo, groupBy } from '../../../base/group-by';
-import type { TopicPartition } from '../../../base/ids';
+import type { NodeId, TopicPartition } from '../../../base/ids';
 import { sortInTurns } from '../../../base/steps';
 import {
   type ClusterClient,
@@ -26,7 +26,7 @@ import { readString } from '../arguments';
 import type { ConsoleContext } from '../context';
 import { defineRead } from '../endpoint';
 import { toFailure } from '../failures';
-import type { Point } from './lag-history';
+import type { LagPoint } from './lag-history';
 import { compareUnread, isHeldBack, summarizeGroup } from './summary';
 
 const MAX_PARTITIONS = 1_000;
@@ -57,6 +57,7 @@ export const groupDetail = defineRead('/groups/detail', async (context, { query 
 
 async function fetchDetail(context: ConsoleContext, description: GroupDescription) {
   const { client, now } = context;
+  // The response omits `lastRebalance`, because `timeline` describes the rebalances.
   const { members, lastRebalance: _lastRebalance, topology, ...fields } = description;
   const { id: coordinator } = await client.coordinatorOf('group', description.group);
   const timeline = await fetchTimeline(client, coordinator, description.group);
@@ -90,12 +91,15 @@ async function fetchDetail(context: ConsoleContext, description: GroupDescriptio
     topology: topology && (await describeTopology(client, topology)),
     partitionCount: progress.partitions.length,
     partitions: partitionRows,
-    /** The recent rebalances. Null if the coordinator is not ottla. */
+    /**
+     * The recent rebalances. A `Failure` if the request failed, and null if the coordinator is not
+     * ottla.
+     */
     timeline,
   };
 }
 
-async function fetchTimeline(client: ClusterClient, coordinator: number, groupId: string) {
+async function fetchTimeline(client: ClusterClient, coordinator: NodeId, groupId: string) {
   const timeline = await orError(() =>
     inspect(client, coordinator, { kind: 'rebalances', groupId }),
   );
@@ -105,13 +109,14 @@ async function fetchTimeline(client: ClusterClient, coordinator: number, groupId
 
 function buildHistory({ lagHistory, now }: ConsoleContext, group: string, unread: Count | null) {
   const { points, isExact } = lagHistory.get(group);
-  const currentPoint: Point = [now(), unread?.count ?? null];
+  const currentPoint: LagPoint = [now(), unread?.count ?? null];
   return { points: [...points, currentPoint], isExact: isExact && unread?.isExact !== false };
 }
 
 function findOldestUnreadMs(partitions: readonly PartitionLag[]): number | null {
   let oldestMs = Infinity;
   for (const { unread, ahead } of partitions) {
+    // `ahead.open` covers records of open transactions, which the group has yet to read.
     const isCaughtUp = unread?.count === 0 && !ahead?.open;
     if (isCaughtUp) continue;
     const timestampMs = ahead?.oldestMs ?? null;
@@ -129,7 +134,7 @@ async function toPartitionRows(
   lockReport: LockReport | undefined,
 ) {
   const locksByPartition = groupBy(lockReport?.locks ?? [], partitionName);
-  // A client can assign any name and number, so the key must be unambiguous for all of them.
+  // Clients can assign negative partitions, for which names such as `a--1` would be ambiguous.
   const toOwnerKey = ({ topic, partition }: TopicPartition) => `${partition} ${topic}`;
   const owners = new Map<string, number[]>();
   for (const [index, { assignment }] of members.entries()) {
@@ -144,8 +149,9 @@ async function toPartitionRows(
     return {
       ...partition,
       isHeldBack: isHeldBack(partition, now()),
+      /** The number of locked offsets. Null unless all locks are known. */
       locked: lockReport?.isComplete ? countLockedOffsets(locks) : null,
-      /** Indexes into `members`. */
+      /** The members to which the partition is assigned, as indexes into `members`. */
       owners: owners.get(toOwnerKey(partition)) ?? [],
     };
   });
@@ -196,7 +202,7 @@ async function describeSubtopology(client: ClusterClient, { id, ...topicsByRole 
   const describeTopics = (topics: readonly string[]) => ({
     topics: topics.slice(0, MAX_TOPICS).map((topic) => ({
       topic,
-      /** Null if the topic does not exist. */
+      /** Null if the topic does not exist, in which case the metadata has no partitions. */
       partitions: partitionCounts.get(topic) || null,
     })),
     topicCount: topics.length,
@@ -209,6 +215,7 @@ async function describeSubtopology(client: ClusterClient, { id, ...topicsByRole 
   };
 }
 
+/** Converts the first members, as many as fit into the limits of the response. */
 function toMemberRows(members: readonly Member[]) {
   const rows = [];
   let characters = 0;

@@ -8,19 +8,21 @@ import { listAllGroups, readProgressInBatches } from './progress';
 import { sumUnread } from './summary';
 
 /** A time in milliseconds since 1970, and the number of unread records then, if it is known. */
-export type Point = readonly [ms: number, count: number | null];
+export type LagPoint = readonly [timeMs: number, count: number | null];
 
 const WINDOW_MS = 15 * 60_000;
-const STEP_MS = 5_000;
+/** The pause between two rounds. A round takes one sample of each group. */
+const MIN_PAUSE_MS = 5_000;
 /**
- * Each partition is one unit of work, and each group ten. A round with more work than this is
- * followed by a longer pause. That limits the CPU time, and the points to 72,000 plus a round.
+ * A round with more work than this is followed by a proportionally longer pause. That limits the
+ * CPU time, and the memory to 72,000 samples plus those of one round.
  */
-const MAX_WORK_PER_STEP = 4_000;
-const GROUP_WORK = 10;
+const MAX_WORK_PER_MIN_PAUSE = 4_000;
+/** The cost of sampling a group, where each partition costs 1. */
+const WORK_PER_GROUP = 10;
 /** Sampling also runs while no page is open, so it reads less than a page does. */
-const BUDGET = { ...POLLING_BUDGET, bytes: POLLING_BUDGET.rangeBytes, requests: 32 };
-/** A sample that is this much later than planned follows a gap, because a line would be a guess. */
+const SAMPLING_BUDGET = { ...POLLING_BUDGET, bytes: POLLING_BUDGET.rangeBytes, requests: 32 };
+/** If a sample is this much later than planned, the chart shows a gap before it. */
 const MAX_DELAY_MS = 60_000;
 
 /** A group's samples, oldest first. Two arrays of numbers take less memory than many objects. */
@@ -28,7 +30,7 @@ interface GroupHistory {
   readonly timesMs: number[];
   /** The unread records at each time. NaN means unknown, and leaves a gap in the chart. */
   readonly counts: number[];
-  /** When a count was last only an upper bound. -Infinity if all were exact. */
+  /** The time of the latest count that was only an upper bound. -Infinity if all were exact. */
   lastInexactMs: number;
 }
 
@@ -37,7 +39,7 @@ export class LagHistory {
   readonly #groups = new Map<string, GroupHistory>();
   /** Aborting it discards the results of the round of sampling that is in progress. */
   #round = new AbortController();
-  #pauseMs = STEP_MS;
+  #pauseMs = MIN_PAUSE_MS;
   #timer: Timer | undefined;
 
   constructor(
@@ -57,7 +59,8 @@ export class LagHistory {
       } catch (error) {
         this.platform.log.error('the console could not sample the lag', { error });
       }
-      if (this.#timer !== undefined) this.start(getClient);
+      const wasStopped = this.#timer === undefined;
+      if (!wasStopped) this.start(getClient);
     });
   }
 
@@ -84,14 +87,14 @@ export class LagHistory {
    * Returns the history of a group, oldest first, thinned out to at most `maxPoints`. `isExact` is
    * false if some counts are upper bounds.
    */
-  get(group: string, maxPoints = Infinity): { points: Point[]; isExact: boolean } {
+  get(group: string, maxPoints = Infinity): { points: LagPoint[]; isExact: boolean } {
     const history = this.#groups.get(group);
     if (history === undefined) return { points: [], isExact: true };
 
     const { timesMs, counts, lastInexactMs } = history;
     const windowStartMs = this.now() - WINDOW_MS;
     const stride = Math.max(1, Math.ceil(timesMs.length / maxPoints));
-    const points: Point[] = [];
+    const points: LagPoint[] = [];
     // Going backwards ensures that the newest sample is among the points.
     for (let index = timesMs.length - 1; index >= 0; index -= stride) {
       const timeMs = timesMs[index];
@@ -113,14 +116,14 @@ export class LagHistory {
     // A failed request only ends the round early. The remaining groups then count as missed.
     await orError(async () => {
       const { listings, failures } = await listAllGroups(client);
-      work = GROUP_WORK * listings.length;
-      for await (const batch of readProgressInBatches(client, listings, signal, BUDGET)) {
+      work = WORK_PER_GROUP * listings.length;
+      for await (const batch of readProgressInBatches(client, listings, signal, SAMPLING_BUDGET)) {
         if (signal.aborted) return;
         for (const { group, progress } of batch) {
           const partitions = progress && !isRequestError(progress) ? progress.partitions : [];
           work += partitions.length;
           missedGroups.delete(group);
-          this.#add(group, sumUnread(partitions));
+          this.#addSample(group, sumUnread(partitions));
         }
       }
       isListComplete = failures.length === 0;
@@ -129,18 +132,18 @@ export class LagHistory {
     if (!signal.aborted) {
       for (const group of missedGroups) {
         // If the list is incomplete, a missed group may still exist.
-        if (!isListComplete && this.#hasKnownCounts(group)) this.#add(group, null);
+        if (!isListComplete && this.#hasKnownCounts(group)) this.#addSample(group, null);
         else this.forget(group);
       }
     }
-    this.#pauseMs = STEP_MS * Math.max(1, work / MAX_WORK_PER_STEP);
+    this.#pauseMs = MIN_PAUSE_MS * Math.max(1, work / MAX_WORK_PER_MIN_PAUSE);
   }
 
   #hasKnownCounts(group: string): boolean {
     return this.#groups.get(group)?.counts.some((count) => !Number.isNaN(count)) ?? false;
   }
 
-  #add(group: string, unread: Count | null): void {
+  #addSample(group: string, unread: Count | null): void {
     const nowMs = this.now();
     const history = this.#groups.get(group) ?? {
       timesMs: [],

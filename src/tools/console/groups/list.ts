@@ -7,7 +7,7 @@ import type { ConsoleContext } from '../context';
 import { defineRead } from '../endpoint';
 import { findProblemLabel } from '../explain';
 import { type Failure, type NodeFailure, toFailure } from '../failures';
-import type { Point } from './lag-history';
+import type { LagPoint } from './lag-history';
 import { type GroupResult, listAllGroups, readProgressInBatches } from './progress';
 import { compareUnread, type Summary, summarizeGroup } from './summary';
 
@@ -19,17 +19,19 @@ export interface GroupRow {
   readonly state: string;
   /** Missing if there is a failure, or if the type is unknown. */
   readonly summary?: Summary;
+  /** Why the group's progress could not be read. */
   readonly failure?: Failure;
-  /** A few points from the history of its unread records. */
-  readonly trend?: readonly Point[];
+  /** A few points from the history of the group's unread records. */
+  readonly trend?: readonly LagPoint[];
 }
 
 export interface GroupList {
   readonly groups: readonly GroupRow[];
   /** How many groups match the search. */
   readonly total: number;
-  /** How many of those were checked for problems, which is fewer in a very large cluster. */
+  /** How many matching groups were checked for problems, which is fewer in a very large cluster. */
   readonly checked: number;
+  /** How many of the checked groups have a problem. */
   readonly withProblems: number;
   /** The groups of these brokers are missing. */
   readonly failures: readonly NodeFailure[];

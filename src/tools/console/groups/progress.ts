@@ -4,6 +4,7 @@
  */
 import { chunksOf } from '../../../base/chunks-of';
 import { groupBy } from '../../../base/group-by';
+import type { NodeId } from '../../../base/ids';
 import { invariant } from '../../../base/invariant';
 import { nextTurn } from '../../../base/next-turn';
 import { eachInTurns } from '../../../base/steps';
@@ -18,10 +19,10 @@ import { type GroupProgress, ProgressReader } from '../../admin/group-progress';
 import { DESCRIBE, type GroupListing, type GroupType, groupsIn } from '../../admin/groups';
 import { POLLING_BUDGET, RecordCounter } from '../../admin/record-counter';
 import { type NodeFailure, toFailure } from '../failures';
-import { MAX_MARKERS } from './summary';
+import { MAX_LIKELY_MARKERS } from './summary';
 
 interface CoordinatedGroup extends GroupListing {
-  readonly coordinator: number;
+  readonly coordinator: NodeId;
 }
 
 export interface GroupResult extends GroupListing {
@@ -43,7 +44,7 @@ export async function listAllGroups(
   const listingsByGroup = new Map<string, CoordinatedGroup>();
   const failures: NodeFailure[] = [];
 
-  async function collectGroups(nodeId: number): Promise<void> {
+  async function collectGroups(nodeId: NodeId): Promise<void> {
     const result = await orError(async () =>
       groupsIn(await client.toBroker(nodeId, ListGroups, {})),
     );
@@ -72,14 +73,16 @@ export async function* readProgressInBatches(
   signal: AbortSignal,
   budget = POLLING_BUDGET,
 ): AsyncGenerator<GroupResult[]> {
-  const maxOffsets = listings.length <= MAX_GROUPS_FOR_EXACT_COUNTS ? Infinity : MAX_MARKERS;
-  const reader = new ProgressReader(client, new RecordCounter(client, budget), maxOffsets);
+  const maxOffsetsToRead =
+    listings.length <= MAX_GROUPS_FOR_EXACT_COUNTS ? Infinity : MAX_LIKELY_MARKERS;
+  const reader = new ProgressReader(client, new RecordCounter(client, budget), maxOffsetsToRead);
 
   for (const batch of splitIntoBatches(listings.slice(0, MAX_CHECKED_GROUPS))) {
     if (signal.aborted) return;
     invariant(batch[0] !== undefined, 'A batch has at least one group.');
     const { coordinator, type } = batch[0];
     const groupIds = batch.map(({ group }) => group);
+    // Groups of an unknown type get no results, so their `progress` is undefined.
     const results = isKnownType(type) ? await reader.ofGroups(coordinator, type, groupIds) : [];
     yield batch.map(({ coordinator: _coordinator, ...listing }, index) => ({
       ...listing,
@@ -89,7 +92,7 @@ export async function* readProgressInBatches(
 }
 
 /** One request can describe only groups that have the same coordinator and the same type. */
-function splitIntoBatches(listings: readonly CoordinatedGroup[]) {
+function splitIntoBatches(listings: readonly CoordinatedGroup[]): CoordinatedGroup[][] {
   const buckets = groupBy(listings, ({ coordinator, type }) => `${coordinator} ${type}`);
   return [...buckets.values()].flatMap((bucket) => chunksOf(bucket, GROUPS_PER_REQUEST));
 }

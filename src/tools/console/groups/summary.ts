@@ -6,17 +6,18 @@ import { type Count, lagOfAll, sumOf } from '../../admin/lag';
 
 /** The list shows at most this many topics per group. */
 const MAX_TOPICS = 10;
-/** A consumer that keeps up with a transactional producer often waits for a brief transaction. */
+/** Shorter transactions are no problem, because a consumer that keeps up often waits for one. */
 const LONG_TRANSACTION_MS = 5_000;
 
 /** More unread offsets than this almost certainly include records, not only transaction markers. */
-export const MAX_MARKERS = 20;
+export const MAX_LIKELY_MARKERS = 20;
 
 export interface Summary {
+  /** The number of members. */
   readonly members: number;
   /** The unread records. Null if they are unknown for a partition, or there are no partitions. */
   readonly unread: Count | null;
-  /** The lag as Kafka defines it. */
+  /** The lag as Kafka defines it, in offsets instead of records. Null if it is unknown. */
   readonly lag: number | null;
   /** The topics with the most unread records, in descending order. */
   readonly topics: readonly { readonly topic: string; readonly unread: Count | null }[];
@@ -41,7 +42,7 @@ export function summarizeGroup(progress: GroupProgress, nowMs: number): Summary 
     lag: lagOfAll(partitions),
     topics: topics.slice(0, MAX_TOPICS),
     topicCount: topics.length,
-    problems: findProblems(progress, nowMs),
+    problems: listProblemLabels(progress, nowMs),
   };
 }
 
@@ -57,12 +58,11 @@ export function compareUnread(a: Count | null | undefined, b: Count | null | und
 
 /** Whether an open transaction has blocked the group in this partition for unusually long. */
 export function isHeldBack({ ahead }: PartitionLag, nowMs: number): boolean {
-  if (!ahead?.isHeldBack) return false;
-  const waitedMs = nowMs - (ahead.oldestMs ?? nowMs);
-  return waitedMs > LONG_TRANSACTION_MS;
+  if (!ahead?.isHeldBack || ahead.oldestMs === null) return false;
+  return nowMs - ahead.oldestMs > LONG_TRANSACTION_MS;
 }
 
-function findProblems(
+function listProblemLabels(
   { description, partitions, missingTopics }: GroupProgress,
   nowMs: number,
 ): string[] {
@@ -96,9 +96,10 @@ function isUnavailable({ unread, end }: PartitionLag): boolean {
 }
 
 function hasUnread({ unread, ahead }: PartitionLag): boolean {
+  // `ahead` describes the records that were found in the log after the group's position.
   if (ahead !== null) return ahead.records > 0;
   // The log was not read, so a small count could consist of transaction markers alone.
-  return unread !== null && unread.count > MAX_MARKERS;
+  return unread !== null && unread.count > MAX_LIKELY_MARKERS;
 }
 
 function isBeyondEnd({ committed, end }: PartitionLag): boolean {

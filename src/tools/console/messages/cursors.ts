@@ -2,6 +2,8 @@
  * The text form of a cursor, the position where a page of records starts. The Messages view keeps
  * it in its URL. It needs no escaping, because topic names contain neither `:` nor `,`.
  */
+
+import type { Offset } from '../../../base/ids';
 import type { Cursor } from '../../admin/browse/page';
 import { createArgumentError, readString, type Source } from '../arguments';
 
@@ -25,7 +27,7 @@ export function formatCursor(cursor: Cursor): string {
     case 'row':
       return `row:${cursor.topic}:${cursor.partition}:${cursor.offset}:${cursor.timestamp}`;
     case 'offsets': {
-      const entries = Array.from(cursor.values, ([partition, offset]) => `${partition}:${offset}`);
+      const entries = Array.from(cursor.values, ([name, offset]) => `${name}:${offset}`);
       return OFFSETS_PREFIX + entries.join(',');
     }
   }
@@ -51,6 +53,7 @@ function parseNumberCursor(text: string): Cursor | undefined {
 function parseRowCursor(text: string): Cursor | undefined {
   const [, topic, partition, offset, time] = ROW_CURSOR.exec(text) ?? [];
   if (topic === undefined || time === undefined) return undefined;
+  // 19 digits can exceed an int64, which the protocol could not encode.
   const timestamp = BigInt.asIntN(64, BigInt(time));
   return { kind: 'row', topic, partition: Number(partition), offset: Number(offset), timestamp };
 }
@@ -58,12 +61,12 @@ function parseRowCursor(text: string): Cursor | undefined {
 function parseOffsetsCursor(text: string): Cursor | undefined {
   if (!text.startsWith(OFFSETS_PREFIX)) return undefined;
 
-  const values = new Map<string, number>();
+  const values = new Map<string, Offset>();
   for (const entry of text.slice(OFFSETS_PREFIX.length).split(',')) {
     if (entry === '') continue;
-    const [, partition, offset] = OFFSET_ENTRY.exec(entry) ?? [];
-    if (partition === undefined) return undefined;
-    values.set(partition, Number(offset));
+    const [, partitionName, offset] = OFFSET_ENTRY.exec(entry) ?? [];
+    if (partitionName === undefined) return undefined;
+    values.set(partitionName, Number(offset));
   }
   return { kind: 'offsets', values };
 }

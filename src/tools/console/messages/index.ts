@@ -1,5 +1,6 @@
 /** The endpoints of the Messages view. `tools/admin/browse/` does the reading. */
 import { MAX_TOPIC_LENGTH } from '../../../base/ids';
+import { invariant } from '../../../base/invariant';
 import { nextTurn } from '../../../base/next-turn';
 import {
   MAX_COLUMNS,
@@ -19,8 +20,9 @@ import { type ClusterClient, NotFoundError, partitionName } from '../../admin/cl
 import { listGroupsUnsorted } from '../../admin/groups';
 import { parseLinesTask } from '../../admin/message-json';
 import { committedOffsets } from '../../admin/offsets';
-import { NO_LEADER, partitionsOf } from '../../admin/partitions';
+import { partitionsOf } from '../../admin/partitions';
 import { Producer } from '../../admin/producer';
+import { sumBy } from '../../admin/sum-by';
 import { createTopics } from '../../admin/topics';
 import { HttpError } from '../../http/types';
 import {
@@ -40,8 +42,8 @@ import { formatCursor, readCursor } from './cursors';
 
 const MAX_SEARCH_LENGTH = 200;
 const MAX_FORMATS = 50;
-const MAX_GROUPS = 1000;
-const MAX_LINES = 1000;
+const MAX_CHECKED_GROUPS = 1000;
+const MAX_PRODUCE_LINES = 1000;
 /** Each export keeps its last chunk in memory until the client has read it. */
 const MAX_EXPORTS = 2;
 /** A response with a large record also stays in memory, and can take 20 MB. */
@@ -58,6 +60,7 @@ let unsentLargeRecords = 0;
 
 function readSelection(query: Source): Selection {
   return {
+    // A final `*` selects all topics with that prefix.
     topic: readOptional(query, 'topic', readString, MAX_TOPIC_LENGTH + '*'.length),
     partition: readOptional(query, 'partition', readInteger),
     hasInternal: readFlag(query, 'internal'),
@@ -71,6 +74,7 @@ function readLines(query: Source, name: string, maxCount: number): string[] {
   return lines;
 }
 
+/** Loads the code for schemas only if there is a registry. */
 function createSchemaLookup(context: ConsoleContext): Reader['schemas'] {
   const registry = createRegistryClient(context);
   if (registry === undefined) return undefined;
@@ -102,7 +106,7 @@ export const messages = defineStream('/messages', async function* (context, { qu
   const cursor = fromCursor ?? readOptional(query, 'before', readCursor);
   const direction = fromCursor === undefined ? 'older' : 'newer';
 
-  const client = context.newClient();
+  const client = context.createClient();
   try {
     const reader = createReader(context, client, query);
     const { sources } = await sourcesOf(client, selection);
@@ -110,7 +114,7 @@ export const messages = defineStream('/messages', async function* (context, { qu
     yield { kind: 'start' as const };
     await findRanges(client, sources);
 
-    const rows = [];
+    const rows: Row[] = [];
     const page = readPage(reader, sources, {
       cursor: cursor ?? { kind: 'latest' },
       direction,
@@ -162,7 +166,7 @@ export const exportMessages = defineStream('/messages/export', async function* (
   if (runningExports === MAX_EXPORTS) {
     throw new HttpError(429, `${MAX_EXPORTS} exports are running. Wait until one has finished.`);
   }
-  const client = context.newClient();
+  const client = context.createClient();
   runningExports += 1;
   try {
     const reader = createReader(context, client, request.query);
@@ -196,7 +200,7 @@ function isLargeRecord({ detail }: Row): boolean {
 }
 
 function countCharacters(texts: readonly (string | undefined)[]): number {
-  return texts.reduce((sum, text) => sum + (text?.length ?? 0), 0);
+  return sumBy(texts, (text) => text?.length ?? 0);
 }
 
 /** Counts a large record until `signal` ends its response. Throws status 429 at the limit. */
@@ -214,10 +218,12 @@ export const record = defineRead('/messages/record', async (context, { query, si
   const { client } = context;
   const topic = readString(query, 'topic', MAX_TOPIC_LENGTH);
   const partition = readInteger(query, 'partition');
+  // The end of the fetched range, `offset + 1`, must also be a safe integer.
   const offset = readInteger(query, 'offset', 0, Number.MAX_SAFE_INTEGER - 1);
 
   const [state] = await partitionsOf(client, topic, partition);
-  const target = { topic, partition, leader: state?.leader ?? NO_LEADER };
+  invariant(state !== undefined, 'Fetching a partition fails if it does not exist.');
+  const target = { topic, partition, leader: state.leader };
   const reader = createReader(context, client, query);
   const options = { hasDetail: true };
   const row = await readRow(reader, target, offset, options).catch((error: unknown) => {
@@ -236,8 +242,8 @@ export const record = defineRead('/messages/record', async (context, { query, si
 });
 
 /**
- * Lists the groups that have committed an offset in a partition. `unknown` counts the groups that
- * were not checked, because their request failed or there are too many.
+ * Lists the groups that have committed an offset in a partition. `uncheckedCount` counts the groups
+ * that were skipped, because their request failed or there are too many.
  */
 export const commits = defineRead('/messages/commits', async ({ client }, { query, signal }) => {
   const target = {
@@ -250,18 +256,18 @@ export const commits = defineRead('/messages/commits', async ({ client }, { quer
 
   const groups = [];
   let checkedCount = 0;
-  for (const { group } of candidates.slice(0, MAX_GROUPS)) {
+  for (const { group } of candidates.slice(0, MAX_CHECKED_GROUPS)) {
     await nextTurn(client.platform.clock);
     if (signal.aborted) break;
     const offsets = await committedOffsets(client, group, target).catch(problemOf);
-    const hasFailed = typeof offsets === 'string';
-    if (hasFailed) continue;
+    // A failed request yields its description in place of the offsets.
+    if (typeof offsets === 'string') continue;
 
     checkedCount += 1;
     const committed = offsets.get(partitionName(target))?.offset;
     if (committed !== undefined) groups.push({ group, committed });
   }
-  return { groups, unknown: candidates.length - checkedCount };
+  return { groups, uncheckedCount: candidates.length - checkedCount };
 });
 
 /**
@@ -274,13 +280,14 @@ export const produce = defineAction(
     const { client, platform } = context;
     const topic = readString(body, 'topic', MAX_TOPIC_LENGTH);
     const readLine = (source: Source, name: string) => readString(source, name, MAX_PRODUCE_BYTES);
-    const lines = readList(body, 'lines', readLine, MAX_LINES);
+    const lines = readList(body, 'lines', readLine, MAX_PRODUCE_LINES);
     const keepsPartitions = readFlag(body, 'keepsPartitions');
     if (readFlag(body, 'createsTopic')) await createTopics(client, [{ topic, ifNotExists: true }]);
 
     const leaders = await partitionsOf(client, topic);
-    const partitions = keepsPartitions ? leaders.length : undefined;
-    const input = { lines, partitions, timestamp: context.now() };
+    // Without a count, the parser ignores the partitions that the lines name.
+    const partitionCount = keepsPartitions ? leaders.length : undefined;
+    const input = { lines, partitions: partitionCount, timestamp: context.now() };
     const isSmall = countCharacters(lines) <= MAX_INLINE_CHARACTERS;
     const { messages, invalid } = isSmall
       ? parseLinesTask.work(input)
@@ -288,7 +295,8 @@ export const produce = defineAction(
 
     // Messages without a key all go to one partition, so they keep their order, also across the
     // requests of an import.
-    const producer = new Producer(client, topic, leaders, () => 0);
+    const chooseKeylessIndex = () => 0;
+    const producer = new Producer(client, topic, leaders, chooseKeylessIndex);
     let failure: Failure | undefined;
     try {
       await producer.send(messages);

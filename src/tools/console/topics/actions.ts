@@ -10,10 +10,10 @@ import {
   readObject,
   readOptional,
   readString,
+  readTopic,
   SAFE_STRING_LENGTH,
 } from '../arguments';
 import { defineAction } from '../endpoint';
-import { readTopic } from './detail';
 
 const MAX_SETTINGS = 200;
 /** The protocol has an int16 for this field. */

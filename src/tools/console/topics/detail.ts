@@ -4,19 +4,12 @@ import { TOPIC_SETTINGS } from '../../../settings/topic-settings';
 import { type ConfigEntry, describeConfigs } from '../../admin/configs';
 import { ContentsReader, type PartitionContents, totalsOf } from '../../admin/partition-contents';
 import { partitionsOf } from '../../admin/partitions';
-import { readString, type Source } from '../arguments';
+import { readTopic } from '../arguments';
 import type { ConsoleContext } from '../context';
 import { defineRead } from '../endpoint';
 import { summarizeTopic } from './summary';
 
 const MAX_PARTITIONS = 2_000;
-/** This exceeds Kafka's 249 characters, so that the broker gets to explain its own limit. */
-const MAX_TOPIC_ARGUMENT_LENGTH = 1_000;
-
-/** Reads the argument `topic`, and leaves it to the broker to validate the name. */
-export function readTopic(source: Source): string {
-  return readString(source, 'topic', MAX_TOPIC_ARGUMENT_LENGTH);
-}
 
 /** Lists the partitions of `topic`. The `summary` covers all, even if the list is truncated. */
 export const topicDetail = defineRead('/topics/detail', async ({ client }, { query }) => {
@@ -29,6 +22,7 @@ export const topicDetail = defineRead('/topics/detail', async ({ client }, { que
 });
 
 function toPartitionRow(contents: PartitionContents) {
+  // The page knows the topic, and gets the totals in place of the raw counts.
   const { topic: _topic, counted: _counted, ...fields } = contents;
   return { ...fields, ...totalsOf([contents]) };
 }

@@ -1,6 +1,6 @@
 /** The endpoint for the list in the Topics view: all topics with their sizes and their traffic. */
 import { groupBy } from '../../../base/group-by';
-import { SCHEMAS_TOPIC } from '../../../base/ids';
+import { type NodeId, SCHEMAS_TOPIC } from '../../../base/ids';
 import { nextTurn } from '../../../base/next-turn';
 import { eachInTurns } from '../../../base/steps';
 import type { ClusterClient, ClusterMetadata } from '../../admin/cluster-client';
@@ -16,12 +16,12 @@ import { toFailure } from '../failures';
 import { summarizeTopic } from './summary';
 
 /** The traffic counters of a topic since its nodes started. */
-type Traffic = Record<'messagesIn' | 'bytesIn' | 'bytesOut', number>;
+type Traffic = Readonly<Record<'messagesIn' | 'bytesIn' | 'bytesOut', number>>;
 const NO_TRAFFIC: Traffic = { messagesIn: 0, bytesIn: 0, bytesOut: 0 };
 
 interface ClusterTraffic {
   /** The nodes that reported their counters. */
-  readonly nodeIds: readonly number[];
+  readonly nodeIds: readonly NodeId[];
   readonly byTopic: ReadonlyMap<string, Traffic>;
   /** False if a node failed or truncated its report, so that the sums may be too low. */
   readonly isComplete: boolean;
@@ -48,9 +48,12 @@ export const topicList = defineStream('/topics', async function* (context, { sig
     const contents = await reader.of(topics.flatMap(partitionsInTopic));
     const contentsByTopic = groupBy(contents, ({ topic }) => topic);
     yield {
-      /** The nodes whose counters are in the rows. Null if the brokers are not ottla. */
-      countedBy: traffic?.nodeIds.join() ?? null,
-      /** The monotonic time at which the counters were read or, without them, the end offsets. */
+      /** The ids of the nodes that reported traffic, as in `1,2`. Null if none did. */
+      countedBy: traffic?.nodeIds.join(',') ?? null,
+      /**
+       * The monotonic time of the traffic counters. If there are none, the page derives rates from
+       * the end offsets, and this is the time of those.
+       */
       atMs: traffic === undefined ? platform.clock.monotonicMs() : trafficReadAtMs,
       topics: topics.map((topic) => toTopicRow(topic, contentsByTopic, traffic)),
       failures: Array.from(reader.failures, ([nodeId, error]) => ({ nodeId, ...toFailure(error) })),
@@ -63,6 +66,7 @@ function toTopicRow(
   contentsByTopic: ReadonlyMap<string, PartitionContents[]>,
   traffic: ClusterTraffic | undefined,
 ) {
+  // The protocol allows a null name only for a topic that was requested by its id.
   const topic = name ?? '';
   // Nodes do not count what coordinators write to internal topics.
   const isTrafficKnown = !isInternal && traffic?.isComplete === true;

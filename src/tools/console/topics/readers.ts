@@ -29,16 +29,16 @@ export const topicReaders = defineStream('/topics/readers', async function* (con
   const topicFilter = readOptional(request.query, 'topic', readString);
   const { listings, failures } = await listAllGroups(client);
 
-  let checkedGroups = 0;
-  let characters = 0;
+  let checkedGroupCount = 0;
+  let responseCharacters = 0;
   for await (const batch of readProgressInBatches(client, listings, request.signal)) {
     const readers: ReaderRow[] = [];
     for (const { progress } of batch) {
       if (progress === undefined || isRequestError(progress)) continue;
-      checkedGroups++;
+      checkedGroupCount++;
       for (const row of generateRows(progress, topicFilter)) {
-        characters += row.group.length + row.topic.length + ROW_OVERHEAD_CHARACTERS;
-        if (characters > MAX_RESPONSE_CHARACTERS) {
+        responseCharacters += row.group.length + row.topic.length + ROW_OVERHEAD_CHARACTERS;
+        if (responseCharacters > MAX_RESPONSE_CHARACTERS) {
           yield { readers, isComplete: false };
           return;
         }
@@ -48,7 +48,7 @@ export const topicReaders = defineStream('/topics/readers', async function* (con
     yield { readers, isComplete: true };
   }
 
-  yield { readers: [], isComplete: failures.length === 0 && checkedGroups === listings.length };
+  yield { readers: [], isComplete: failures.length === 0 && checkedGroupCount === listings.length };
 });
 
 function* generateRows(

@@ -5,12 +5,14 @@ import { hasLeader } from '../../admin/partitions';
 /** Adds up the partitions of one topic. An offline partition does not count as under-replicated. */
 export function summarizeTopic(partitions: readonly PartitionContents[]) {
   const onlinePartitions = partitions.filter(hasLeader);
+  const underReplicated = onlinePartitions.filter(
+    ({ isr, replicas }) => isr.length < replicas.length,
+  );
   return {
     partitions: partitions.length,
     replicas: partitions[0]?.replicas.length ?? 0,
     offline: partitions.length - onlinePartitions.length,
-    underReplicated: onlinePartitions.filter(({ isr, replicas }) => isr.length < replicas.length)
-      .length,
+    underReplicated: underReplicated.length,
     ...totalsOf(partitions),
   };
 }

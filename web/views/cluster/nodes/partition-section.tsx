@@ -58,7 +58,7 @@ const MOVE_LEADER_COLUMN: Column<Partition> = {
 
 /** Lists partitions, unhealthy ones first. Its filters change the URL; the server applies them. */
 export function PartitionSection({ partitions }: { partitions: PartitionSummary }) {
-  const { listed: rows, wanted: matchCount } = partitions;
+  const { listed: rows, matchCount } = partitions;
   const search = param('topic') ?? '';
   const canMoveLeaders = info().hasControls && !info().isReadOnly;
 

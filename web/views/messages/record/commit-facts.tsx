@@ -20,7 +20,7 @@ export function useCommitFacts({
   offset,
 }: Row): Record<string, ComponentChildren> {
   const read = useRead<Commits>('/messages/commits', { topic, partition }, POLL_INTERVAL_MS);
-  const uncheckedCount = read.data?.unknown ?? 0;
+  const uncheckedCount = read.data?.uncheckedCount ?? 0;
   // After an error, the earlier offsets may be out of date.
   const groups = read.data && !read.error ? read.data.groups : [];
   // A committed offset is that of the next record to read.
@@ -51,6 +51,6 @@ function GroupLinks({ groups }: Pick<Commits, 'groups'>) {
 function NoCommitsLabel({ read }: { read: Read<Commits> }) {
   if (read.error) return <Unknown why={read.error.message} />;
   if (read.data === undefined) return <span class="muted">…</span>;
-  if (read.data.unknown > 0) return <Unknown />;
+  if (read.data.uncheckedCount > 0) return <Unknown />;
   return <span class="muted">no group</span>;
 }
