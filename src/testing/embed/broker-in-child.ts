@@ -71,7 +71,7 @@ class BrokerProcess {
   );
   readonly #exited = this.#child.ended.then((reason) => this.#onExit(reason));
   /** The child's last message. A child that exits without it has crashed or was killed. */
-  #ending: EndingMessage | undefined;
+  #endingMessage: EndingMessage | undefined;
   #stopping: Promise<void> | undefined;
 
   constructor(private readonly onLog: StartBrokerOptions['onLog']) {}
@@ -86,35 +86,49 @@ class BrokerProcess {
     return this.#startup.promise;
   }
 
-  /** Resolves when the child has exited. If it has died before, only `failed` reports that. */
+  /** Resolves when the child has exited. Rejects if the shutdown fails, but not after a crash. */
   stop(): Promise<void> {
     this.#stopping ??= keepProcessAlive(async () => {
       this.#child.send({ type: 'stop' });
       await this.#exited;
-      if (this.#ending?.error !== undefined) throw deserializeError(this.#ending.error);
+      if (this.#endingMessage?.error !== undefined)
+        throw deserializeError(this.#endingMessage.error);
     });
     return this.#stopping;
   }
 
   #onMessage(message: ChildMessage): void {
-    if (message.type === 'started') this.#startup.resolve(message.fields);
-    else if (message.type === 'log') this.onLog?.(message.line);
-    else if (message.type === 'failed') this.#failure.reject(deserializeError(message.error));
-    else this.#ending = message;
+    switch (message.type) {
+      case 'started':
+        this.#startup.resolve(message.fields);
+        break;
+      case 'log':
+        this.onLog?.(message.line);
+        break;
+      case 'failed':
+        this.#failure.reject(deserializeError(message.error));
+        break;
+      case 'ending':
+        this.#endingMessage = message;
+        break;
+      default:
+        message satisfies never;
+    }
   }
 
-  /** Fails a start that is still pending. After a successful start, that rejection is ignored. */
+  /** Reports a crash or a failed start. Rejecting `#startup` has no effect once it has resolved. */
   #onExit(reason: string): void {
-    if (this.#ending === undefined) {
+    if (this.#endingMessage === undefined) {
       const error = new Error(`The broker process ${reason}.`);
       this.#failure.reject(error);
       this.#startup.reject(error);
-    } else if (this.#ending.error !== undefined) {
-      this.#startup.reject(deserializeError(this.#ending.error));
+    } else if (this.#endingMessage.error !== undefined) {
+      this.#startup.reject(deserializeError(this.#endingMessage.error));
     }
   }
 }
 
+/** Restores the class TypeError, by which users recognize an invalid option. */
 function deserializeError(fields: SerializedError): Error {
   const error = fields.name === 'TypeError' ? new TypeError() : new Error();
   return Object.assign(error, fields);

@@ -1,10 +1,11 @@
 /** The IPC messages between `broker-in-child.ts` and its child, `runners/broker-process.ts`. */
 import type { Envelope } from '../../platform/process/child-isolation';
+import type { StartBrokerOptions } from '../options/types';
 
 /** What the parent sends. */
 export type ParentMessage =
   /** Starts the broker. With `forwardsLog`, the child sends each log line to the parent. */
-  | { readonly type: 'start'; readonly options: object; readonly forwardsLog: boolean }
+  | { readonly type: 'start'; readonly options: StartBrokerOptions; readonly forwardsLog: boolean }
   /** Stops the broker cleanly, after which the child exits. */
   | { readonly type: 'stop' };
 

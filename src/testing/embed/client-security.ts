@@ -34,7 +34,8 @@ export function createClientAccess(
   for (const [user, password] of parseUsers(users)) {
     unresolvedPasswords.set(user, password ?? randomPassword(random));
   }
-  const passwords = resolvePasswords([...unresolvedPasswords], settings, platform);
+  // A password can be a placeholder for a config provider.
+  const passwords = resolvePasswords(unresolvedPasswords, settings, platform);
   const grants = parseGrants(acls, passwords);
   if (passwords.size === 0 && !tls) return undefined;
 

@@ -4,6 +4,7 @@
  * up. This file measures how much they still need.
  */
 import type { NodeId } from '../../base/ids';
+import { sum } from '../../base/sum';
 import { MemoryAccount } from '../../platform/disk/memory-account';
 import { MemoryDisk } from '../../platform/disk/memory-disk';
 import type { Disk } from '../../platform/platform';
@@ -29,11 +30,16 @@ export class ClusterMemory {
   ) {
     this.account = new MemoryAccount({
       warn,
-      measureUnreplicated: () => this.#measureUnreplicatedBytes(),
+      measureUnreplicated: () => {
+        // A single node has no followers.
+        if (this.#disks.size === 1) return 0;
+        this.#refreshImage();
+        return this.#measureUnreplicatedBytes();
+      },
     });
   }
 
-  /** Creates the disk of a node, which keeps it across restarts. */
+  /** Creates the disk that a node uses across all of its restarts. */
   createDisk(nodeId: NodeId): Disk {
     const disk = new MemoryDisk({ account: this.account });
     this.#disks.set(nodeId, disk);
@@ -47,8 +53,6 @@ export class ClusterMemory {
   }
 
   #measureUnreplicatedBytes(): number {
-    if (this.#disks.size === 1) return 0;
-    this.#refreshImage();
     if (this.#image === undefined) return 0;
 
     const dirSizes = new Map<NodeId, ReadonlyMap<string, number>>();
@@ -59,7 +63,7 @@ export class ClusterMemory {
       for (let index = 0; index < partitions.length; index++) {
         const partition = partitions.get(index);
         if (partition === undefined) continue;
-        missingBytes += measureReplicaLag(partition, `${name}-${index}`, dirSizes);
+        missingBytes += measureLagBytes(partition, `${name}-${index}`, dirSizes);
       }
     }
     return missingBytes;
@@ -76,7 +80,7 @@ export class ClusterMemory {
  * Sums up the bytes by which the replicas of a partition are smaller than its leader, or than the
  * largest replica while there is no leader. `dirSizes` has the bytes by node and directory name.
  */
-function measureReplicaLag(
+function measureLagBytes(
   { leader, replicas }: { readonly leader: NodeId; readonly replicas: readonly NodeId[] },
   dirName: string,
   dirSizes: ReadonlyMap<NodeId, ReadonlyMap<string, number>>,
@@ -84,5 +88,5 @@ function measureReplicaLag(
   const getSize = (nodeId: NodeId): number => dirSizes.get(nodeId)?.get(dirName) ?? 0;
   const replicaSizes = replicas.filter((nodeId) => dirSizes.has(nodeId)).map(getSize);
   const fullSize = dirSizes.has(leader) ? getSize(leader) : Math.max(...replicaSizes);
-  return replicaSizes.reduce((sum, size) => sum + Math.max(fullSize - size, 0), 0);
+  return sum(replicaSizes.map((size) => Math.max(fullSize - size, 0)));
 }

@@ -8,7 +8,10 @@ export class ControlledShutdowns {
   /** `hasMajority` returns whether a majority of the controllers is running. */
   constructor(private readonly hasMajority: () => boolean) {}
 
-  /** Runs the controlled shutdown of a node. Resolves when the node can be closed. */
+  /**
+   * Runs `handOver`, the controlled shutdown of one node, and then waits for those of the other
+   * nodes. Resolves when the node can be closed.
+   */
   async join(handOver: () => Promise<void>): Promise<void> {
     // Without a majority, no controller could choose new leaders.
     if (!this.hasMajority()) return;

@@ -4,7 +4,7 @@
  */
 import { ArgumentError } from '../../base/argument-error';
 import { deferred } from '../../base/deferred';
-import { isSystemTopic } from '../../base/ids';
+import { isSystemTopic, type NodeId } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
 import type { KafkaNode } from '../../broker/node';
@@ -66,13 +66,13 @@ export class EmbeddedCluster implements TestCluster {
   #initialMetadata: SavedMetadata | undefined;
   #clusterId = '';
   #consoleToken: string | undefined;
-  #externalRegistry: Send | undefined;
+  #sendToExternalRegistry: Send | undefined;
   #stopping: Promise<void> | undefined;
 
   /** Creates a node for each setup, without starting it. */
   constructor(
     readonly platform: Platform,
-    setups: readonly Omit<EmbeddedSetup, 'disk'>[],
+    setups: readonly EmbeddedSetup[],
     options: ClusterOptions = {},
   ) {
     const { hasHelpers = true, isInMemory, access } = options;
@@ -85,12 +85,12 @@ export class EmbeddedCluster implements TestCluster {
 
     const initialAccess = loadInitialAccess(access, platform);
     const context: ClusterContext = {
-      // A node takes a clock that can jump as the sign of a test, and changes its default
+      // A node whose clock can be shifted assumes that it runs in a test, and changes its default
       // retention. So only clusters with helpers get that clock.
       platform: hasHelpers ? { ...platform, clock: this.time.clock } : platform,
       nodeIds: setups.map(({ plan }) => Number(idOf(plan))),
       networkPartitions: this.#networkPartitions,
-      shutdowns: new ControlledShutdowns(() => this.#hasMajority),
+      shutdowns: new ControlledShutdowns(() => this.#hasControllerMajority),
       traffic: this.traffic,
       beforeOutage: (nodeId) => this.clients.beforeOutage(nodeId),
       beforeClients: async (node) => {
@@ -105,7 +105,7 @@ export class EmbeddedCluster implements TestCluster {
     this.#memory = isInMemory ? this.#createMemory(options) : undefined;
     this.nodes = setups.map((setup) => {
       const disk = this.#memory?.createDisk(Number(idOf(setup.plan))) ?? platform.disk;
-      return new EmbeddedNode({ ...setup, disk }, context);
+      return new EmbeddedNode(setup, disk, context);
     });
   }
 
@@ -122,7 +122,10 @@ export class EmbeddedCluster implements TestCluster {
     return this.#memory?.account;
   }
 
-  /** Starts all nodes and creates the topics. If it rejects, nothing stays open. */
+  /**
+   * Starts all nodes and creates the topics. `needsHttpPort` decides from a node's settings whether
+   * it gets an HTTP port. If the start fails, nothing stays open.
+   */
   async start(topics: TopicList, needsHttpPort = enablesHttpPort): Promise<void> {
     try {
       await this.openHttpPorts(needsHttpPort);
@@ -152,14 +155,19 @@ export class EmbeddedCluster implements TestCluster {
     }
   }
 
-  #buildPortOptions(node: EmbeddedNode): PortOptions {
+  /** All nodes share one token, which is generated when the first port needs it. */
+  #ensureConsoleToken(): string {
     this.#consoleToken ??= this.platform.random.bytes(CONSOLE_TOKEN_BYTES).toString('hex');
+    return this.#consoleToken;
+  }
+
+  #buildPortOptions(node: EmbeddedNode): PortOptions {
     return {
       platform: this.platform,
       properties: node.properties,
       registry: () => this.registry(),
       embedded: {
-        token: this.#consoleToken,
+        token: this.#ensureConsoleToken(),
         running: () => this.running,
         outage: () => node.outageMessage,
         bootstrapServers: () => this.#advertisedAddresses.join(','),
@@ -192,8 +200,8 @@ export class EmbeddedCluster implements TestCluster {
 
     // Few brokers need the client, so loading it here keeps startup fast.
     const { httpSend }: SchemaClientModule = require('../../tools/schemas/client');
-    this.#externalRegistry ??= httpSend(this.platform.network, registryUrl);
-    return this.#externalRegistry;
+    this.#sendToExternalRegistry ??= httpSend(this.platform.network, registryUrl);
+    return this.#sendToExternalRegistry;
   }
 
   get consoleUrl(): string | undefined {
@@ -218,7 +226,7 @@ export class EmbeddedCluster implements TestCluster {
     return !this.#networkPartitions.isEmpty || this.nodes.some(({ state }) => state !== 'running');
   }
 
-  node(nodeId: number): EmbeddedNode {
+  node(nodeId: NodeId): EmbeddedNode {
     const node = this.nodes.find((candidate) => candidate.nodeId === nodeId);
     if (node === undefined) throw new ArgumentError(`The cluster has no node ${nodeId}.`);
     return node;
@@ -273,10 +281,11 @@ export class EmbeddedCluster implements TestCluster {
   }
 
   /**
-   * Captures the newest metadata of any node, to which `reset()` returns. It restores only
+   * Captures the newest metadata of any node, to which `reset()` returns. A reset restores only
    * `initialTopics`, and not the topics that were in the data directory before.
    */
   #captureMetadata(initialTopics: TopicList): SavedMetadata {
+    // The active controller can be ahead of the metadata that its own node has applied.
     const image = this.runningQuorums
       .map((quorum) => quorum.controller?.machine?.state.image ?? quorum.metadata.image)
       .reduce((newest, candidate) => (candidate.offset > newest.offset ? candidate : newest));
@@ -287,7 +296,7 @@ export class EmbeddedCluster implements TestCluster {
     return { image, topics };
   }
 
-  get #hasMajority(): boolean {
+  get #hasControllerMajority(): boolean {
     const controllers = this.nodes.filter(({ isController }) => isController);
     const voters = controllers.filter(({ isVoting }) => isVoting);
     return voters.length > controllers.length / 2;

@@ -30,7 +30,6 @@ export interface EmbeddedSetup {
   readonly plan: NodePlan;
   /** Returns the host to advertise for a listener that is bound to all interfaces. */
   readonly localHost: () => string;
-  readonly disk: Disk;
   /** Formats the log directories, if the node cannot do that itself. Runs before each start. */
   readonly format?: (platform: Platform) => Promise<void>;
 }
@@ -57,12 +56,13 @@ export interface ClusterContext {
 
 /** A node across all of its restarts. `ClusterNode` documents the members that tests use. */
 export class EmbeddedNode implements ClusterNode {
-  readonly nodeId: number;
+  readonly nodeId: NodeId;
   /** Owns the HTTP ports. They stay open while the node is stopped, so that links keep working. */
   readonly nodeHost = new NodeHost();
   readonly isController: boolean;
   readonly properties: Properties;
   readonly #setup: EmbeddedSetup;
+  readonly #disk: Disk;
   readonly #cluster: ClusterContext;
   #listeners: readonly BoundListener[] = [];
   /** Set from the beginning of a start until a stop or a kill. */
@@ -75,23 +75,27 @@ export class EmbeddedNode implements ClusterNode {
   #isHandingOver = false;
   #stopping: Promise<void> | undefined;
   /** Resolves when all starts so far have ended, including the cancelled ones. */
-  #allStartsSettled: Promise<void> | undefined;
+  #allStartsSettled = Promise.resolve();
   /** The startup in progress, unless a stop or a kill has cancelled it. */
   #starting: Promise<void> | undefined;
   /** Counts stops and kills, so that a start can tell whether one happened while it waited. */
   #stopCount = 0;
 
-  constructor(setup: EmbeddedSetup, cluster: ClusterContext) {
+  constructor(setup: EmbeddedSetup, disk: Disk, cluster: ClusterContext) {
     const { plan } = setup;
     this.nodeId = Number(idOf(plan));
     this.isController = isController(plan);
     this.properties = toSettings(plan);
     for (const { port } of plan.listeners) cluster.networkPartitions.addPort(this.nodeId, port);
     this.#setup = setup;
+    this.#disk = disk;
     this.#cluster = cluster;
   }
 
-  /** The listeners for clients, from the first start on. */
+  /**
+   * The listeners for clients. Until the first start has bound them, the list is empty, and `host`
+   * and `port` are placeholders.
+   */
   get listeners(): readonly BoundListener[] {
     return this.#listeners;
   }
@@ -101,7 +105,7 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   get port(): number {
-    return this.#listeners[0]?.port ?? 0;
+    return this.#listeners[0]?.port ?? ANY_FREE_PORT;
   }
 
   get httpUrl(): string | undefined {
@@ -168,6 +172,7 @@ export class EmbeddedNode implements ClusterNode {
     if (broker !== undefined && nodeProcess !== undefined) {
       await this.#shutDown(broker, nodeProcess);
     }
+    // This aborts an unfinished start, and releases whatever a clean shutdown has left open.
     nodeProcess?.kill();
   }
 
@@ -181,7 +186,7 @@ export class EmbeddedNode implements ClusterNode {
     if (!nodeProcess.isKilled) await Promise.race([killed, broker.close()]);
   }
 
-  /** Creates topics through this node. Fails with an OperatorError if it is or gets stopped. */
+  /** Creates topics through this node. Fails with an OperatorError if the node stops first. */
   createTopics(topics: TopicList, leftovers: LeftoverTopics): Promise<void> {
     const broker = this.#broker;
     const nodeProcess = this.#process;
@@ -190,7 +195,7 @@ export class EmbeddedNode implements ClusterNode {
     }
     const message = `Node ${this.nodeId} was stopped before it had created the topics.`;
     return keepProcessAlive(() =>
-      nodeProcess.runUnlessKilled(() => createTopics(broker, topics, leftovers), message),
+      nodeProcess.runUntilKilled(() => createTopics(broker, topics, leftovers), message),
     );
   }
 
@@ -209,6 +214,7 @@ export class EmbeddedNode implements ClusterNode {
       if (this.#starting === starting) this.#starting = undefined;
     });
     this.#starting = starting;
+    // Dropping the results keeps each restart from retaining those of all earlier ones.
     this.#allStartsSettled = Promise.allSettled([this.#allStartsSettled, starting]).then(
       () => undefined,
     );
@@ -223,7 +229,9 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   async #stopAndStart(): Promise<void> {
+    // Without a process there is nothing to stop, but an earlier stop may still be in progress.
     const stopping = this.#process === undefined ? this.#stopping : this.stop();
+    // The count is read after our own stop, so that only a later one cancels this start.
     const stopCount = this.#stopCount;
     if (stopping !== undefined) await stopping;
 
@@ -241,11 +249,11 @@ export class EmbeddedNode implements ClusterNode {
   async #startProcess(): Promise<void> {
     const nodeProcess = new VirtualProcess(this.#cluster.platform.clock);
     // The new node keeps the variables of this scope alive, so none may refer to the old process.
-    const portsReleased = this.#previousProcess?.waitForCleanups();
+    const portsReleased = this.#previousProcess?.waitForPendingListens();
     this.#process = nodeProcess;
 
     try {
-      const broker = await nodeProcess.runUnlessKilled(async () => {
+      const broker = await nodeProcess.runUntilKilled(async () => {
         await portsReleased;
         return this.#startBroker(nodeProcess);
       }, this.#cancelledStartMessage);
@@ -262,6 +270,7 @@ export class EmbeddedNode implements ClusterNode {
   #onStarted(broker: KafkaNode, nodeProcess: VirtualProcess): void {
     this.#broker = broker;
     this.#listeners = broker.listeners.filter(({ isForControllers }) => !isForControllers);
+    // The reference would keep the whole previous node in memory.
     if (this.#previousProcess?.isKilled) this.#previousProcess = undefined;
 
     const { settings } = broker.services;
@@ -271,14 +280,14 @@ export class EmbeddedNode implements ClusterNode {
 
   async #startBroker(nodeProcess: VirtualProcess): Promise<KafkaNode> {
     const { networkPartitions, traffic, beforeClients } = this.#cluster;
-    const { disk, format, plan, localHost } = this.#setup;
+    const { format, plan, localHost } = this.#setup;
     // A listener keeps the free port that it had before, so that clients find the node.
     const listeners = plan.listeners.map((listener) => {
       if (listener.port !== ANY_FREE_PORT) return listener;
       return { ...listener, port: named(this.#listeners, listener.name)?.port ?? ANY_FREE_PORT };
     });
     const platform = createProcessPlatform(
-      { ...this.#cluster.platform, disk },
+      { ...this.#cluster.platform, disk: this.#disk },
       nodeProcess,
       this.nodeId,
       networkPartitions,
@@ -303,7 +312,7 @@ export class EmbeddedNode implements ClusterNode {
     this.#process?.resume();
   }
 
-  partition(...from: readonly number[]): void {
+  partition(...from: readonly NodeId[]): void {
     const { nodeIds, networkPartitions } = this.#cluster;
     for (const peerId of from) {
       if (nodeIds.includes(peerId)) continue;

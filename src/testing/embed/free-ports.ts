@@ -11,7 +11,7 @@ const MAX_ATTEMPTS = 200;
 
 /**
  * Returns `count` different ports that are free at the moment. Rejects with the error of `listen`
- * if it still fails after MAX_ATTEMPTS.
+ * if an attempt after the first MAX_ATTEMPTS fails.
  */
 export async function freePorts(
   network: Pick<Network, 'listen'>,
@@ -36,6 +36,7 @@ export async function freePorts(
   }
 }
 
+/** `listen` requires a handler, although no client knows the port yet. */
 function rejectConnection(): never {
   throw new Error('this port is only reserved');
 }

@@ -17,13 +17,13 @@ export interface Reachability {
 export class NetworkPartitions {
   readonly #nodesByPort = new Map<number, NodeId>();
   readonly #separatedPairs = new Set<string>();
-  readonly #listeners = new Set<() => void>();
+  readonly #changeListeners = new Set<() => void>();
 
   get isEmpty(): boolean {
     return this.#separatedPairs.size === 0;
   }
 
-  /** Registers a listener. All nodes are on one machine, so its port identifies the node. */
+  /** Records that a node listens on `port`. All nodes are on one machine, so ports are unique. */
   addPort(nodeId: NodeId, port: number): void {
     this.#nodesByPort.set(port, nodeId);
   }
@@ -34,8 +34,8 @@ export class NetworkPartitions {
       findNodeByPort: (port) => this.#nodesByPort.get(port),
       isCutOffFrom: (peerId) => this.#separatedPairs.has(toPairKey(nodeId, peerId)),
       onChange: (listener) => {
-        this.#listeners.add(listener);
-        return () => void this.#listeners.delete(listener);
+        this.#changeListeners.add(listener);
+        return () => void this.#changeListeners.delete(listener);
       },
     };
   }
@@ -53,7 +53,7 @@ export class NetworkPartitions {
   }
 
   #notify(): void {
-    for (const listener of [...this.#listeners]) listener();
+    for (const listener of [...this.#changeListeners]) listener();
   }
 }
 

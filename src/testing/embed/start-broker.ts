@@ -74,6 +74,7 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
 
   // Loading this only when it is needed keeps the usual startup fast.
   const { startBrokerInChild }: typeof import('./broker-in-child') = require('./broker-in-child');
+  // The child sends the fields of its own RunningBroker as JSON, so the compiler cannot see them.
   return (await startBrokerInChild(options)) as RunningBroker;
 }
 
@@ -86,7 +87,7 @@ async function startInThisProcess(options: StartBrokerOptions): Promise<RunningB
 
   const useCase = dataDir === undefined ? 'tests with one broker in memory' : 'tests';
   const settings = withFastDefaults(new Map([...defaults, ...userSettings]), useCase);
-  const unsecuredPlan = completeSingleNode(planListener(settings, options));
+  const unsecuredPlan = completeSingleNode(planNode(settings, options));
   const setup = { plan: withClientAccess(unsecuredPlan, access), localHost: () => 'localhost' };
 
   const cluster = new EmbeddedCluster(platform, [setup], { ...toClusterOptions(options), access });
@@ -104,9 +105,9 @@ function buildDefaultSettings(disk: Disk, dataDir: string | undefined): Properti
 
 /**
  * Plans a node that listens where the options say. Throws an ArgumentError if the setting
- * `listeners` competes with them.
+ * `listeners` is combined with an option for the address.
  */
-function planListener(settings: Properties, options: StartBrokerOptions): NodePlan {
+function planNode(settings: Properties, options: StartBrokerOptions): NodePlan {
   const { host = 'localhost', advertisedHost } = options;
   const hasAddressOption = (options.port ?? options.host ?? advertisedHost) !== undefined;
   if (hasAddressOption && settings.has('listeners')) {

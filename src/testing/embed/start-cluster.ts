@@ -4,6 +4,7 @@
  */
 
 import { resolve } from 'node:path';
+import type { NodeId } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
 import { type LocalCluster, membersOf, newLocalCluster } from '../../broker/local-cluster';
@@ -29,7 +30,7 @@ import { freePorts } from './free-ports';
 import { createPlatform, IN_MEMORY_DATA_DIR, type Running, toClusterOptions } from './start-common';
 import { planTopics } from './topics';
 
-/** The options that `startNodes` reads itself. The others reach it as settings or as access. */
+/** The options that `startNodes` reads. The others reach it in `settings` or `access`. */
 type StartNodesOptions = HelperOptions &
   Pick<StartClusterOptions, 'nodes' | 'controllers' | 'port' | 'dataDir' | 'topics' | 'logLevel'>;
 
@@ -66,6 +67,7 @@ async function start(options: StartClusterOptions): Promise<RunningCluster> {
 
   const platform = createPlatform(options);
   const settings = resolvePlaceholders(collectSettings(options), platform);
+  // A cluster has no option `host`, so its certificate needs only the loopback addresses.
   const access = createClientAccess(options, [], settings, platform);
   return startNodes(platform, options, withFastDefaults(settings, 'tests'), access);
 }
@@ -99,7 +101,7 @@ function planNodes(
   layout: LocalCluster,
   settings: Properties,
   access: ClientAccess | undefined,
-): Omit<EmbeddedSetup, 'disk'>[] {
+): EmbeddedSetup[] {
   const sharedSettings = new Map(settings);
   sharedSettings.delete('node.id');
   sharedSettings.delete('broker.id');
@@ -117,11 +119,14 @@ function planNodes(
 }
 
 /** In memory, each node has its own disk, so all can use the same path. */
-function resolveNodeDir(dataDir: string | undefined, nodeId: number): string {
+function resolveNodeDir(dataDir: string | undefined, nodeId: NodeId): string {
   return dataDir === undefined ? IN_MEMORY_DATA_DIR : `${resolve(dataDir)}/node-${nodeId}`;
 }
 
-/** Creates the directory at once, so that clusters which start together notice each other. */
+/**
+ * Creates the directory, or throws an OperatorError if it exists. This is synchronous, so that two
+ * clusters which this process starts together cannot both get the directory.
+ */
 function claimDir({ disk }: Platform, nodeDir: string): void {
   if (disk.exists(nodeDir)) {
     throw new OperatorError(
@@ -134,7 +139,7 @@ function claimDir({ disk }: Platform, nodeDir: string): void {
   disk.makeDir(nodeDir);
 }
 
-function parseFirstNodeId(settings: Properties, nodeCount: number): number {
+function parseFirstNodeId(settings: Properties, nodeCount: number): NodeId {
   const text = withNodeId(settings).get('node.id')?.trim() ?? '1';
   // The other nodes count up from this id, and the last one needs a valid id too.
   const maxId = NODE_ID_RANGE.max + 1 - nodeCount;

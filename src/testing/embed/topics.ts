@@ -28,7 +28,7 @@ const EXISTING_TOPIC_ADVICE: Text = (language) =>
   `Set the option ${language.formatName('ifNotExists')}, or call reset() with the option ` +
   `${language.formatName('deleteTopics')} between tests.`;
 
-const TOPICS = rule("an array like ['orders:6', { topic: 'invoices' }]", Array.isArray);
+const TOPIC_LIST = rule("an array like ['orders:6', { topic: 'invoices' }]", Array.isArray);
 /** Accepts a name, optionally followed by a colon and a positive number of partitions. */
 const TOPIC_STRING = rule("a string like 'orders' or 'orders:6'", (value) =>
   /^[^:]+(:0*[1-9]\d*)?$/.test(String(value)),
@@ -39,6 +39,7 @@ const POSITIVE_INTEGER = integer(1);
 const TOPIC_RULES: OptionNames<TopicOptions> = {
   topic: NAME,
   partitions: int32(1),
+  // A rule returns undefined for a valid value, so this applies both rules in turn.
   replicationFactor: (value) => POSITIVE_INTEGER(value) ?? FITS_INT16(value),
   settings: rule("an object like { 'retention.ms': 1000 }", isObject),
   ifNotExists: BOOLEAN,
@@ -49,7 +50,7 @@ const TOPIC_RULES: OptionNames<TopicOptions> = {
  * `orders:6,invoices`. Throws an ArgumentError if one is invalid.
  */
 export function parseTopics(entries: TopicList): TopicOptions[] {
-  check('topics', 'topics', entries, TOPICS);
+  check('topics', 'topics', entries, TOPIC_LIST);
   const topics: TopicOptions[] = [];
   for (const entry of entries) {
     if (typeof entry === 'string') {
@@ -116,6 +117,7 @@ export async function createTopics(
   await admin.createTopics(client, newTopics).catch((error: unknown) => {
     if (!isClusterFailure(error)) throw error;
     const { message } = error;
+    // Only the message tells which of the topics has failed.
     const duplicate = newTopics.find(({ topic }) => message.includes(`'${topic}' already exists`));
     if (duplicate === undefined) throw new OperatorError(message, { cause: error });
 

@@ -1,5 +1,6 @@
 /** Validates the options of a test broker, in the same way at each entry point. */
 import { ArgumentError } from '../../base/argument-error';
+import { invariant } from '../../base/invariant';
 import { formatText, type Text } from '../../base/language';
 import {
   BOOLEAN,
@@ -67,9 +68,10 @@ const RULES_BY_TYPE: Readonly<Record<OptionType, Rule>> = {
 export function checkOptions(entryPoint: EntryPoint, options: unknown): void {
   const caller = chooseErrorPrefix(entryPoint);
   check(caller, 'options', options, OBJECT);
+  invariant(isObject(options), 'the rule OBJECT accepts only objects');
 
   for (const { name, entryPoints } of OPTIONS) {
-    const isSet = Object.hasOwn(options as object, name);
+    const isSet = Object.hasOwn(options, name);
     if (isSet && !entryPoints.includes(entryPoint)) {
       const places = entryPoints.map((entry) => ENTRY_POINT_NAMES[entry]).join(', ');
       throw new ArgumentError(`${caller}: the option '${name}' is only for ${places}.`);
@@ -85,8 +87,8 @@ export function checkOptions(entryPoint: EntryPoint, options: unknown): void {
  * would keep another from taking effect.
  */
 export function checkCombination(entryPoint: EntryPoint, options: BrokerOptions): void {
-  const defaultNodes = entryPoint === 'startCluster' ? DEFAULT_CLUSTER_NODES : undefined;
-  const conflict = findConflict(options, options.nodes ?? defaultNodes);
+  const defaultNodeCount = entryPoint === 'startCluster' ? DEFAULT_CLUSTER_NODES : undefined;
+  const conflict = findConflict(options, options.nodes ?? defaultNodeCount);
   if (conflict !== undefined) {
     throw new ArgumentError(
       (language) => `${chooseErrorPrefix(entryPoint)}: ${formatText(conflict, language)}`,

@@ -10,8 +10,9 @@ import type { BrokerOptions } from './types';
 export interface ExecContext {
   /** The options of `ottla exec`, with absolute paths. */
   readonly options: BrokerOptions;
-  /** The control port of the broker that `ottla exec` has started. */
+  /** The URL of the control port of the broker that `ottla exec` has started. */
   readonly controlUrl: string;
+  /** The secret that requests to `controlUrl` must carry. */
   readonly controlToken: string;
   /** The id of the `ottla exec` process. */
   readonly pid: number;
@@ -19,9 +20,9 @@ export interface ExecContext {
   readonly waitTimeout: number;
   /** The file in which all brokers count the records of the option `duplicate`. */
   readonly duplicatesFile: string;
-  /** This file exists once a test runner has used the broker of `exec`. */
+  /** The path of a file that exists once a test runner has used the broker of `exec`. */
   readonly usedFile: string;
-  /** This file exists once a test runner has started its own broker instead. */
+  /** The path of a file that exists once a test runner has started its own broker instead. */
   readonly bypassedFile: string;
 }
 

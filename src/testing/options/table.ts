@@ -40,7 +40,7 @@ export interface OptionDefinition {
   /** The name in JavaScript, from which the flag is derived. */
   readonly name: string;
   readonly type: OptionType;
-  /** Describes the default in prose. It is no value, because most depend on other options. */
+  /** Describes the default in prose, because most defaults depend on other options. */
   readonly default: string;
   /** The text for the reference and for the option's docstring. */
   readonly description: string;
@@ -57,14 +57,15 @@ export interface OptionDefinition {
 }
 
 const LIBRARY: readonly EntryPoint[] = ['startBroker', 'startCluster'];
+/** Test runners belong here because they start their broker with `ottla start --test`. */
 const COMMANDS: readonly EntryPoint[] = ['command', 'runner'];
-const EVERYWHERE = [...LIBRARY, ...COMMANDS];
+const EVERYWHERE: readonly EntryPoint[] = [...LIBRARY, ...COMMANDS];
 
 /** The valid TCP ports, and 0 for any free port. */
 export const PORT_RANGE: IntegerRange = { min: 0, max: 65_535 };
 /** Kafka keeps node ids in signed 32-bit integers. */
 export const NODE_ID_RANGE: IntegerRange = { min: 0, max: 2 ** 31 - 1 };
-const NODES_RANGE: IntegerRange = { min: 1, max: 100 };
+const NODE_COUNT_RANGE: IntegerRange = { min: 1, max: 100 };
 
 /** All options, in the order in which the reference lists them. */
 export const OPTIONS: readonly OptionDefinition[] = [
@@ -108,7 +109,7 @@ export const OPTIONS: readonly OptionDefinition[] = [
     default: '1, or 3 in `startCluster()`',
     description: 'The number of brokers.',
     entryPoints: ['startCluster', ...COMMANDS],
-    range: NODES_RANGE,
+    range: NODE_COUNT_RANGE,
   },
   {
     name: 'controllers',
@@ -116,7 +117,7 @@ export const OPTIONS: readonly OptionDefinition[] = [
     default: '3, or 1 if there are fewer nodes',
     description: 'How many of the `nodes` are also controllers.',
     entryPoints: ['startCluster', ...COMMANDS],
-    range: NODES_RANGE,
+    range: NODE_COUNT_RANGE,
   },
   {
     name: 'nodeId',

@@ -23,7 +23,10 @@ const SETTING_VALUE = rule('a string, a number, true or false', (value) =>
  * Converts the values of broker or topic settings to strings. For a value such as `undefined`,
  * whose string would be nonsense, throws an ArgumentError that starts with `caller`.
  */
-export function stringifySettings(caller: string, settings: object = {}): Map<string, string> {
+export function stringifySettings(
+  caller: string,
+  settings: Readonly<Record<string, unknown>> = {},
+): Map<string, string> {
   const strings = new Map<string, string>();
   for (const [name, value] of Object.entries(settings)) {
     // An array becomes a list with commas, as Kafka expects.
@@ -35,8 +38,8 @@ export function stringifySettings(caller: string, settings: object = {}): Map<st
 
 /**
  * Returns the option `settings`, together with the settings that other options stand for. Throws
- * if a setting does not exist. In a properties file, that causes only a warning, because the file
- * can contain settings of plug-ins.
+ * an OperatorError for an unknown setting. This is stricter than for a properties file, which can
+ * contain the settings of plug-ins.
  */
 export function collectSettings(options: BrokerOptions): Properties {
   const explicitSettings = stringifySettings('settings', options.settings);
@@ -74,7 +77,7 @@ export function listPorts({ port }: BrokerOptions): number[] {
 }
 
 /**
- * Returns the password of each user, or undefined if one has to be generated. If a name occurs
+ * Maps each user to a password, or to undefined if one has to be generated. If a name occurs
  * twice, its last password counts. Throws an ArgumentError for `=password` and `name=`.
  */
 export function parseUsers(users: BrokerOptions['users'] = []): Map<string, string | undefined> {

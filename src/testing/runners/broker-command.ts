@@ -21,7 +21,6 @@ const JSON_TYPE_TAGS = new Set(
 
 /** One invocation of a test runner, with all of its workers. */
 export interface TestRun {
-  /** The name of the test runner. */
   readonly runner: 'jest' | 'vitest' | 'node:test';
   /** All workers of a run have the same id, by which they find a shared broker. */
   readonly id: string;
@@ -38,10 +37,19 @@ export interface BrokerCommand {
   readonly isShared: boolean;
 }
 
+/** What a command prints instead of its `ReadyLine` if it cannot start. */
+interface FailureLine {
+  readonly ready: false;
+  readonly error: string;
+}
+
 /** The commands of this thread, by their options as JSON. */
 const commands = new Map<string, BrokerCommand>();
 
-/** Starts a command, unless an earlier test file has left one with these options. */
+/**
+ * Reuses the command that an earlier test file has started with these options. If there is none,
+ * stops all commands that are not shared, and starts a new one.
+ */
 export async function ensureCommand(
   options: RunnerOptions,
   run: TestRun,
@@ -85,13 +93,14 @@ export async function startCommand(options: RunnerOptions, run: TestRun): Promis
 
   // Neither the child nor its pipes may keep this process alive.
   child.stdout.destroy();
+  // Node.js implements a pipe as a Socket, but declares it as a Writable.
   (child.stdin as Socket).unref?.();
   child.unref();
 
   if (line === undefined) throw new Error('ottla: the broker exited as it started.');
-  const readyLine = JSON.parse(line);
-  if (!readyLine.ready) throw new Error(readyLine.error);
-  return { child, readyLine, isShared: options.shared === true };
+  const status: ReadyLine | FailureLine = JSON.parse(line);
+  if (!status.ready) throw new Error(status.error);
+  return { child, readyLine: status, isShared: options.shared === true };
 }
 
 function buildArguments(options: RunnerOptions, run: TestRun): string[] {
@@ -102,7 +111,7 @@ function buildArguments(options: RunnerOptions, run: TestRun): string[] {
 }
 
 function buildEnvironment(options: RunnerOptions): NodeJS.ProcessEnv {
-  // These runners do not capture the log, and many tests cause warnings on purpose.
+  // The log goes straight to the terminal, and many tests cause warnings on purpose.
   const defaults = options.logFile === undefined ? { logLevel: 'error' } : {};
   return {
     ...childEnvironment(),
@@ -124,6 +133,7 @@ async function readFirstLine(input: Readable): Promise<string | undefined> {
  */
 function stringifyOptions(options: RunnerOptions): string {
   return JSON.stringify(options, function (this: unknown, _key, value: unknown) {
+    // In a replacer, `this` is the object that contains the value.
     const isPasswordOrSetting = this === options.users || this === options.settings;
     if (value === undefined && isPasswordOrSetting) return null;
     if (typeof value === 'bigint') return String(value);
@@ -139,6 +149,7 @@ function isRunning({ child }: BrokerCommand): boolean {
 async function stopCommand(command: BrokerCommand): Promise<void> {
   if (!isRunning(command)) return;
   const { child } = command;
+  // Otherwise this process could exit during the wait below.
   child.ref();
   // Writing fails only if the child is exiting already.
   child.stdin?.on('error', () => undefined);

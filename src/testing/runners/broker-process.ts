@@ -28,6 +28,7 @@ async function handleMessage(message: ParentMessage): Promise<void> {
     const { options, forwardsLog } = message;
     await start(forwardsLog ? { ...options, onLog: forwardLogLine } : options);
   } else {
+    message.type satisfies 'stop';
     await broker?.stop();
     sendAndExit({ type: 'ending' });
   }
@@ -37,6 +38,7 @@ async function start(options: StartBrokerOptions): Promise<void> {
   // The parent calls the helpers through the control port.
   broker = await startBroker({ ...options, control: true, process: false });
   broker.failed.catch((error: Error) => send({ type: 'failed', error: serializeError(error) }));
+  // The message travels as JSON, which leaves out the broker's methods.
   send({ type: 'started', fields: broker });
 }
 

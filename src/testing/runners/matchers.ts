@@ -143,21 +143,26 @@ export const matchers = {
   },
 };
 
+/** What a runner knows about a test that has just ended. */
+interface EndedTest extends Pick<MatcherState, 'currentConcurrentTestName'> {
+  readonly hasFailed?: boolean;
+}
+
 /**
- * Throws if a matcher is still running, because it could no longer fail its test. Call it after
- * each test with that test's `state`, and after the whole file without one.
+ * Throws if a matcher of `test` is still running, because it could no longer fail that test. Each
+ * call is reported only once. At the end of a file, omit `test` to check the calls of all tests.
  */
-export function checkAllAwaited(state?: MatcherState, { hasTestFailed = false } = {}): void {
-  const testName = state?.currentConcurrentTestName?.();
+export function checkAllAwaited(test?: EndedTest): void {
+  const testName = test?.currentConcurrentTestName?.();
   const abandonedCalls = [...pendingCalls].filter(
-    (call) => state === undefined || call.concurrentTestName === testName,
+    (call) => test === undefined || call.concurrentTestName === testName,
   );
   if (abandonedCalls.length === 0) return;
   for (const call of abandonedCalls) pendingCalls.delete(call);
 
   const callList = abandonedCalls.map(({ callText }) => callText).join(' and ');
   // A failed test may have timed out while it correctly awaited the matcher.
-  const advice = hasTestFailed
+  const advice = test?.hasFailed
     ? 'To see why it failed, give the test a longer timeout than the matcher.'
     : "Is an 'await' missing?";
   throw new Error(`The test ended before ${callList}. ${advice}`);
@@ -177,7 +182,7 @@ async function runMatcher(
     await callHelper();
   } catch (error) {
     // If the call is gone, its test has already failed. A second failure would hit the next test.
-    if (pendingCalls.has(call)) failure = describeFailure(callText, error as Error);
+    if (pendingCalls.has(call)) failure = describeOrRethrow(callText, error as Error);
   } finally {
     pendingCalls.delete(call);
   }
@@ -192,10 +197,12 @@ async function runMatcher(
  * Returns the message for a failed assertion, and throws any other error, such as that for an
  * invalid option. Neither names the helper, because the user has called a matcher.
  */
-function describeFailure(callText: string, error: Error): string {
+function describeOrRethrow(callText: string, error: Error): string {
   const { name, message } = error;
+  // The helpers are bundled separately, so their error classes are recognized by name.
   if (name === 'WrongCountError') return message;
   if (name === 'TimeoutError') {
+    // Without the prefix, "timed out" begins the sentence.
     return message.replace(HELPER_PREFIX, '').replace(/^ timed/, 'Timed');
   }
   if (!HELPER_PREFIX.test(message)) throw error;

@@ -2,7 +2,7 @@
 import { after, afterEach, beforeEach } from 'node:test';
 import type { RemoteBroker, RunnerOptions } from '../../index';
 import { startCommand, type TestRun } from './broker-command';
-import { connectToCommand, prepareTest, RESET_TIMEOUT_MS, setCurrentBroker } from './test-broker';
+import { connectToCommand, installBroker, prepareTest, RESET_TIMEOUT_MS } from './test-broker';
 import { installTestChecks } from './test-checks';
 
 /** A file can call `useBroker` several times, but needs the checks only once. */
@@ -34,7 +34,7 @@ async function startBrokerForFile(options: RunnerOptions): Promise<RemoteBroker>
   const runnerPid = process.env.NODE_TEST_CONTEXT ? process.ppid : process.pid;
   const run: TestRun = { runner: 'node:test', id: String(runnerPid), hasSeveralWorkers: false };
   const { readyLine } = await startCommand(options, run);
-  return setCurrentBroker(await connectToCommand(readyLine));
+  return installBroker(await connectToCommand(readyLine));
 }
 
 function addCheckHooks(): void {

@@ -17,8 +17,8 @@ export const RESET_TIMEOUT_MS = 120_000;
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
- * How many waits of the helpers fit into a test's timeout. An assertion waits for its messages and
- * then for idle, and the test must outlast both to fail with our explanation.
+ * How many waits of the helpers fit into a test's timeout. An assertion waits twice: for its
+ * messages, and until the consumers are idle. The test must outlast both to show our explanation.
  */
 const WAITS_PER_TEST = 3;
 
@@ -43,7 +43,7 @@ export function connectToCommand(readyLine: ReadyLine): Promise<RemoteBroker> {
   return connectBroker(controlUrl, { token: controlToken, waitTimeout });
 }
 
-/** Returns the broker of this test file, or undefined before `setCurrentBroker`. */
+/** Returns the broker of this test file, or undefined before `installBroker`. */
 export function getCurrentBroker(): RemoteBroker | undefined {
   return globals[CURRENT_BROKER];
 }
@@ -52,7 +52,7 @@ export function getCurrentBroker(): RemoteBroker | undefined {
  * Exposes the broker to the tests, and through `process.env` to the application. Returns the same
  * broker, whose helpers now fail a test that misuses them.
  */
-export function setCurrentBroker(broker: RemoteBroker): RemoteBroker {
+export function installBroker(broker: RemoteBroker): RemoteBroker {
   addChecksToHelpers(broker);
   globals[CURRENT_BROKER] = broker;
   Object.assign(process.env, broker.env);

@@ -5,7 +5,7 @@ import { PLUMBING } from '../plumbing';
 /** Throws or rejects if the test has made a mistake. */
 type Check = () => unknown;
 
-/** The functions that a runner must call from its hooks. The last two reject if a check fails. */
+/** The functions that a runner must call from its hooks. The promises reject if a check fails. */
 interface CheckHooks {
   beforeEach(): void;
   afterEach(): Promise<void>;
@@ -56,7 +56,7 @@ async function drainChecks(queue: Check[]): Promise<void> {
   for (const outcome of outcomes) {
     if (outcome.status === 'fulfilled') continue;
     const error: Error = outcome.reason;
-    // The test has stopped a broker in another process, which has then printed its unused faults.
+    // A broker that the test has stopped cannot answer. It printed its unused faults as it stopped.
     if (error.name === 'NoResponseError') continue;
     messages.push(error.message);
   }
@@ -89,8 +89,8 @@ export function requireAwait<Result>(callText: string, promise: Promise<Result>)
 }
 
 /**
- * Returns a `redeliver` that fails the test if nothing was redelivered to the group by its end.
- * `checkFaults()` knows that too, but would also check the faults of `beforeAll` and other workers.
+ * Returns a `redeliver` that fails the test if the group has received nothing again when the test
+ * ends. It avoids `checkFaults()`, which also checks the faults of `beforeAll` and other workers.
  */
 export function requireRedelivery(broker: RemoteBroker): RemoteBroker['redeliver'] {
   const { redeliver } = broker;

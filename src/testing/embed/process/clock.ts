@@ -102,6 +102,7 @@ export class ProcessClock implements Clock {
   }
 
   #resume(): void {
+    // This clock has not seen the pause if it was created while the process was already paused.
     if (this.#pausedAtMs === undefined) return;
     const pausedMs = this.base.monotonicMs() - this.#pausedAtMs;
     this.#pausedAtMs = undefined;

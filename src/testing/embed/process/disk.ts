@@ -6,16 +6,19 @@
 import type { Disk, DiskFile, DiskLock } from '../../../platform/platform';
 import type { VirtualProcess } from './virtual-process';
 
-/** What a process holds, and the operating system would release if a real one were killed. */
-interface Resources {
-  readonly files: Set<DiskFile>;
-  readonly locks: Set<DiskLock>;
-  readonly unsubscribeCallbacks: Set<() => void>;
-}
-
 /** Wraps `disk` for one process. A kill closes its files and releases its locks. */
 export function createProcessDisk(disk: Disk, nodeProcess: VirtualProcess): Disk {
-  const { files, locks, unsubscribeCallbacks } = trackResources(nodeProcess);
+  const files = new Set<DiskFile>();
+  const locks = new Set<DiskLock>();
+  const unsubscribeCallbacks = new Set<() => void>();
+  nodeProcess.addListener({
+    onKill: () => {
+      for (const file of files) file.close();
+      for (const lock of locks) lock.unlock();
+      for (const unsubscribe of unsubscribeCallbacks) unsubscribe();
+    },
+  });
+
   return {
     descriptorLimit: disk.descriptorLimit,
     hasPageCache: disk.hasPageCache,
@@ -27,48 +30,33 @@ export function createProcessDisk(disk: Disk, nodeProcess: VirtualProcess): Disk
       unsubscribeCallbacks.add(unsubscribe);
       return unsubscribe;
     },
-    assertCanOpen: (count) => runIfAlive(nodeProcess, () => disk.assertCanOpen(count)),
+    assertCanOpen: (count) => runSync(nodeProcess, () => disk.assertCanOpen(count)),
     open: (path, mode) => {
-      const file = runIfAlive(nodeProcess, () => disk.open(path, mode));
+      const file = runSync(nodeProcess, () => disk.open(path, mode));
       files.add(file);
       return createProcessFile(file, nodeProcess, () => files.delete(file));
     },
-    exists: (path) => runIfAlive(nodeProcess, () => disk.exists(path)),
-    readFile: (path) => runIfAlive(nodeProcess, () => disk.readFile(path)),
-    list: (path) => runIfAlive(nodeProcess, () => disk.list(path)),
-    makeDir: (path) => runIfAlive(nodeProcess, () => disk.makeDir(path)),
-    makePrivate: (path) => runIfAlive(nodeProcess, () => disk.makePrivate?.(path) ?? true),
-    rename: (from, to) => runIfAlive(nodeProcess, () => disk.rename(from, to)),
-    remove: (path) => runIfAlive(nodeProcess, () => disk.remove(path)),
-    removeDir: (path) => runIfAlive(nodeProcess, () => disk.removeDir(path)),
+    exists: (path) => runSync(nodeProcess, () => disk.exists(path)),
+    readFile: (path) => runSync(nodeProcess, () => disk.readFile(path)),
+    list: (path) => runSync(nodeProcess, () => disk.list(path)),
+    makeDir: (path) => runSync(nodeProcess, () => disk.makeDir(path)),
+    // A disk without this method has no permissions to restrict, which counts as success.
+    makePrivate: (path) => runSync(nodeProcess, () => disk.makePrivate?.(path) ?? true),
+    rename: (from, to) => runSync(nodeProcess, () => disk.rename(from, to)),
+    remove: (path) => runSync(nodeProcess, () => disk.remove(path)),
+    removeDir: (path) => runSync(nodeProcess, () => disk.removeDir(path)),
     syncDir: (path) => runAsync(nodeProcess, () => disk.syncDir(path)),
+    // False means that the disk cannot sync a whole file system.
     syncFileSystem: (path) =>
       runAsync(nodeProcess, async () => disk.syncFileSystem?.(path) ?? false),
     replace: (path, bytes) => runAsync(nodeProcess, () => disk.replace(path, bytes)),
-    space: (path) => runIfAlive(nodeProcess, () => disk.space(path)),
+    space: (path) => runSync(nodeProcess, () => disk.space(path)),
     lock: (path) => {
-      const lock = runIfAlive(nodeProcess, () => disk.lock(path));
+      const lock = runSync(nodeProcess, () => disk.lock(path));
       if (lock !== undefined) locks.add(lock);
       return lock;
     },
   };
-}
-
-/** Returns empty sets, whose contents are released when the process is killed. */
-function trackResources(nodeProcess: VirtualProcess): Resources {
-  const resources: Resources = {
-    files: new Set(),
-    locks: new Set(),
-    unsubscribeCallbacks: new Set(),
-  };
-  nodeProcess.addListener({
-    onKill: () => {
-      for (const file of resources.files) file.close();
-      for (const lock of resources.locks) lock.unlock();
-      for (const unsubscribe of resources.unsubscribeCallbacks) unsubscribe();
-    },
-  });
-  return resources;
 }
 
 /** The wrapper omits `writeInBackground`, because such a write could outlive a kill. */
@@ -80,11 +68,11 @@ function createProcessFile(
   return {
     path: file.path,
     read: (into, offset, length, position) =>
-      runIfAlive(nodeProcess, () => file.read(into, offset, length, position)),
+      runSync(nodeProcess, () => file.read(into, offset, length, position)),
     load: (position, length) => runAsync(nodeProcess, async () => file.load?.(position, length)),
-    write: (parts, position) => runIfAlive(nodeProcess, () => file.write(parts, position)),
-    truncate: (length) => runIfAlive(nodeProcess, () => file.truncate(length)),
-    length: () => runIfAlive(nodeProcess, () => file.length()),
+    write: (parts, position) => runSync(nodeProcess, () => file.write(parts, position)),
+    truncate: (length) => runSync(nodeProcess, () => file.truncate(length)),
+    length: () => runSync(nodeProcess, () => file.length()),
     sync: () => runAsync(nodeProcess, () => file.sync()),
     close: () => {
       onClose();
@@ -93,7 +81,7 @@ function createProcessFile(
   };
 }
 
-function runIfAlive<Value>(nodeProcess: VirtualProcess, operation: () => Value): Value {
+function runSync<Value>(nodeProcess: VirtualProcess, operation: () => Value): Value {
   if (nodeProcess.isKilled) throw new Error('the node was killed');
   return operation();
 }

@@ -11,20 +11,20 @@ export class ProcessLink implements Link, LinkOwner {
   #base: Link | undefined;
   /** The node's handler. Undefined before it has accepted the link, and after the close. */
   #owner: LinkOwner | undefined;
-  /** The destination of an outgoing link, for the time before `#base` exists. */
+  /** The destination of an outgoing link until `#base` exists. Incoming links never read it. */
   #remote = { address: '', port: 0 };
   /** The calls and events that were queued while the link was blocked. */
   #queuedActions: (() => void)[] = [];
   /**
    * The socket requests the buffer for its first read immediately. If there is no owner to ask yet,
-   * it gets this one, and `received` copies the byte to the owner.
+   * it gets this buffer of one byte, and `received` copies the byte to the owner.
    */
-  #firstByte: Uint8Array | undefined;
+  #standInBuffer: Uint8Array | undefined;
   #isPausedByOwner = false;
   #isDestroyed = false;
   #isKilled = false;
 
-  /** The link calls `onRelease` when it has ended and needs no more calls of `update`. */
+  /** The link calls `onRelease` when it has ended and no longer needs `onBlockChange`. */
   constructor(
     private readonly nodeProcess: VirtualProcess,
     private readonly isBlocked: () => boolean,
@@ -56,7 +56,7 @@ export class ProcessLink implements Link, LinkOwner {
   }
 
   /** Stops reading, or runs the queued actions. Call it whenever `isBlocked` may have changed. */
-  update(): void {
+  onBlockChange(): void {
     if (this.isBlocked()) {
       this.#base?.pause();
       return;
@@ -64,6 +64,7 @@ export class ProcessLink implements Link, LinkOwner {
 
     const actions = this.#queuedActions;
     this.#queuedActions = [];
+    // An action can block the link again, and the remaining ones then go back into the queue.
     for (const action of actions) this.#runWhenUnblocked(action);
     if (!this.#isPausedByOwner && !this.isBlocked()) this.#base?.resume();
   }
@@ -133,7 +134,7 @@ export class ProcessLink implements Link, LinkOwner {
     // The owner sees the close in the next turn, but the other side only once the block has ended.
     this.#queuedActions = [];
     if (base !== undefined) this.#queuedActions.push(() => base.destroy());
-    this.nodeProcess.runLater(() => this.#reportClosed(undefined));
+    this.nodeProcess.runLater(() => this.#reportClosed());
   }
 
   // The real connection calls the following members of `LinkOwner`.
@@ -143,15 +144,15 @@ export class ProcessLink implements Link, LinkOwner {
   }
 
   buffer(): Uint8Array {
-    this.#firstByte = undefined;
+    this.#standInBuffer = undefined;
     if (this.#owner !== undefined) return this.#owner.buffer();
-    this.#firstByte = new Uint8Array(1);
-    return this.#firstByte;
+    this.#standInBuffer = new Uint8Array(1);
+    return this.#standInBuffer;
   }
 
   received(length: number): void {
     if (this.#isKilled) return;
-    if (this.#firstByte !== undefined) this.#owner?.buffer().set(this.#firstByte);
+    if (this.#standInBuffer !== undefined) this.#owner?.buffer().set(this.#standInBuffer);
     this.#owner?.received(length);
   }
 
@@ -164,10 +165,10 @@ export class ProcessLink implements Link, LinkOwner {
   }
 
   /** Tells the owner only once, although both `destroy` and the real connection can call this. */
-  #reportClosed(error: Error | undefined): void {
+  #reportClosed(error?: Error): void {
     const owner = this.#owner;
     this.#owner = undefined;
-    // A queued `destroy` still needs a call of `update`.
+    // A queued `destroy` still needs a call of `onBlockChange`.
     if (this.#queuedActions.length === 0) this.onRelease();
     if (!this.#isKilled) owner?.closed(error);
   }

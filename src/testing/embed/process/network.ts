@@ -25,9 +25,9 @@ export class ProcessNetwork implements Network {
     private readonly nodeProcess: VirtualProcess,
     private readonly reachability: Reachability,
   ) {
-    const unsubscribe = reachability.onChange(() => this.#updateLinks());
+    const unsubscribe = reachability.onChange(() => this.#notifyLinks());
     nodeProcess.addListener({
-      onPauseChange: () => this.#updateLinks(),
+      onPauseChange: () => this.#notifyLinks(),
       onKill: () => {
         unsubscribe();
         this.#closeAll();
@@ -40,7 +40,7 @@ export class ProcessNetwork implements Network {
   }
 
   listen(options: ListenOptions, accept: (link: Link) => LinkOwner): Promise<ListeningSocket> {
-    return this.nodeProcess.trackCleanup(this.#listen(options, accept));
+    return this.nodeProcess.trackListen(this.#listen(options, accept));
   }
 
   connect(options: ConnectOptions, owner: LinkOwner): Link {
@@ -51,6 +51,7 @@ export class ProcessNetwork implements Network {
     return link;
   }
 
+  /** Downloads are not tracked, so a pause or a kill does not affect them. */
   download(url: string, options: DownloadOptions): Promise<Buffer> {
     return this.base.download(url, options);
   }
@@ -83,8 +84,8 @@ export class ProcessNetwork implements Network {
     return link;
   }
 
-  #updateLinks(): void {
-    for (const link of [...this.#links]) link.update();
+  #notifyLinks(): void {
+    for (const link of [...this.#links]) link.onBlockChange();
   }
 
   #closeAll(): void {

@@ -1,6 +1,6 @@
 /**
  * A node reaches timers, files, sockets and worker threads only through its `Platform`. Wrapping
- * those is therefore enough to pause or kill it, and the broker's code needs to know nothing of it.
+ * those is therefore enough to pause or kill it, and the broker's code needs no support for that.
  */
 import type { NodeId } from '../../../base/ids';
 import { createLogger } from '../../../platform/logging/logger';

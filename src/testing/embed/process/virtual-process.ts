@@ -3,13 +3,11 @@
  * paused node runs no callbacks.
  */
 import { OperatorError } from '../../../base/operator-error';
-import type { Clock } from '../../../platform/platform';
+import type { Clock, ListeningSocket } from '../../../platform/platform';
 
 /** Lets the clock, disk and network of a process follow its state. */
 export interface ProcessListener {
-  /** The process was paused or resumed. */
   onPauseChange?(isPaused: boolean): void;
-  /** The process was killed. */
   onKill?(): void;
 }
 
@@ -17,8 +15,7 @@ export interface ProcessListener {
 export class VirtualProcess {
   readonly #clock: Pick<Clock, 'nextTurn'>;
   readonly #listeners = new Set<ProcessListener>();
-  /** Work that continues after the process was killed, such as closing a port. */
-  readonly #cleanups = new Set<Promise<unknown>>();
+  readonly #pendingListens = new Set<Promise<ListeningSocket>>();
   /** The callbacks that became due during the current pause. */
   #queuedActions: (() => void)[] = [];
   #isKilled = false;
@@ -46,7 +43,7 @@ export class VirtualProcess {
    * Runs `work` and returns its result. The work of a killed process may never finish, so a kill
    * rejects the result with an OperatorError that has this `message`.
    */
-  runUnlessKilled<T>(work: () => Promise<T>, message: string): Promise<T> {
+  runUntilKilled<T>(work: () => Promise<T>, message: string): Promise<T> {
     return new Promise((resolve, reject) => {
       const listener = { onKill: () => reject(new OperatorError(message)) };
       if (this.#isKilled) listener.onKill();
@@ -56,19 +53,22 @@ export class VirtualProcess {
     });
   }
 
-  /** Returns the result of `work`, which outlasts a kill. `waitForCleanups` waits for it too. */
-  async trackCleanup<T>(work: Promise<T>): Promise<T> {
-    this.#cleanups.add(work);
+  /**
+   * Tracks a call of `Network.listen`. A kill cannot abort that call, so its port may stay in use
+   * until the call has settled.
+   */
+  async trackListen(listening: Promise<ListeningSocket>): Promise<ListeningSocket> {
+    this.#pendingListens.add(listening);
     try {
-      return await work;
+      return await listening;
     } finally {
-      this.#cleanups.delete(work);
+      this.#pendingListens.delete(listening);
     }
   }
 
-  /** Resolves when the tracked work has ended. After a kill, the ports are then free again. */
-  async waitForCleanups(): Promise<void> {
-    await Promise.allSettled(this.#cleanups);
+  /** Resolves when all tracked calls have settled. After a kill, their ports are then free. */
+  async waitForPendingListens(): Promise<void> {
+    await Promise.allSettled(this.#pendingListens);
   }
 
   /** Runs `action` now. A paused process queues it until `resume`, and a killed one drops it. */
@@ -88,14 +88,14 @@ export class VirtualProcess {
     if (this.#isKilled) return;
     this.#isKilled = true;
     this.#queuedActions = [];
-    for (const { onKill } of [...this.#listeners]) onKill?.();
+    for (const listener of [...this.#listeners]) listener.onKill?.();
   }
 
   /** Stops running callbacks until `resume`, like SIGSTOP. */
   pause(): void {
     if (this.#isKilled || this.#isPaused) return;
     this.#isPaused = true;
-    for (const { onPauseChange } of this.#listeners) onPauseChange?.(true);
+    for (const listener of this.#listeners) listener.onPauseChange?.(true);
   }
 
   /** Ends a pause, like SIGCONT. */
@@ -104,7 +104,7 @@ export class VirtualProcess {
     this.#isPaused = false;
     const actions = this.#queuedActions;
     this.#queuedActions = [];
-    for (const { onPauseChange } of this.#listeners) onPauseChange?.(false);
+    for (const listener of this.#listeners) listener.onPauseChange?.(false);
     // `Clock` requires that data from connections is handled before timers, so these wait a turn.
     for (const action of actions) this.runLater(action);
   }

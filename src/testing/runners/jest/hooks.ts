@@ -5,7 +5,7 @@
 import { chooseRunnerTimeout, prepareTest, RESET_TIMEOUT_MS } from '../test-broker';
 import { installTestChecks } from '../test-checks';
 import { broker } from './index';
-import { hasDefaultTimeout, JEST_TIMEOUT_MS, readPresetOptions } from './state';
+import { hasDefaultTimeout, JEST_DEFAULT_TIMEOUT_MS, readPresetOptions } from './state';
 
 // Jest itself provides this module. Unlike the globals, it also exists with `injectGlobals: false`.
 const { afterAll, afterEach, beforeEach, jest: jestObject } = require('@jest/globals');
@@ -14,7 +14,7 @@ const options = readPresetOptions();
 const checks = installTestChecks();
 
 if (hasDefaultTimeout()) {
-  jestObject.setTimeout(chooseRunnerTimeout(JEST_TIMEOUT_MS, broker.waitTimeout));
+  jestObject.setTimeout(chooseRunnerTimeout(JEST_DEFAULT_TIMEOUT_MS, broker.waitTimeout));
 }
 
 beforeEach(checks.beforeEach);

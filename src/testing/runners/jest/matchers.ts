@@ -21,6 +21,6 @@ declare module 'expect' {
 const { afterAll, afterEach, expect } = require('@jest/globals');
 
 expect.extend(matchers);
-afterEach(() => checkAllAwaited(expect.getState(), { hasTestFailed: hasTestFailed() }));
+afterEach(() => checkAllAwaited({ ...expect.getState(), hasFailed: hasTestFailed() }));
 // Jest runs no `afterEach` for concurrent tests.
 afterAll(() => checkAllAwaited());

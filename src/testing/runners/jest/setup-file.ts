@@ -1,14 +1,14 @@
 /** Gives a test file the broker of its worker and project, before Jest loads the application. */
 import { threadId } from 'node:worker_threads';
 import type { TestRun } from '../broker-command';
-import { setCurrentBroker } from '../test-broker';
+import { installBroker } from '../test-broker';
 import { provideBroker } from '../worker-brokers';
 import { type JestRun, readPresetOptions } from './state';
 
 // Jest waits for a setup file only if the whole module is a function.
 module.exports = async (): Promise<void> => {
   const broker = await provideBroker(readPresetOptions(), readTestRun());
-  setCurrentBroker(broker);
+  installBroker(broker);
 };
 
 /** Reads what `preset.ts` has put into the environment in Jest's main process. */

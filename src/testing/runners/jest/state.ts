@@ -5,7 +5,7 @@
 import type { RunnerOptions } from '../../../index';
 
 /** Jest's default timeout for tests and hooks. */
-export const JEST_TIMEOUT_MS = 5000;
+export const JEST_DEFAULT_TIMEOUT_MS = 5000;
 
 /** The global in which `jest.setTimeout` stores its argument. */
 const TIMEOUT_OVERRIDE = Symbol.for('TEST_TIMEOUT_SYMBOL');
@@ -14,8 +14,9 @@ const TIMEOUT_OVERRIDE = Symbol.for('TEST_TIMEOUT_SYMBOL');
 export interface JestRun {
   /** Identifies the run, so that its workers find the same shared broker. */
   readonly id: string;
-  /** Jest's main process and thread. A test file that runs anywhere else is in a worker. */
+  /** The id of Jest's main process. */
   readonly pid: number;
+  /** The id of Jest's main thread. With `workerThreads`, the workers have the same `pid`. */
   readonly threadId: number;
 }
 
@@ -39,7 +40,7 @@ export function hasTestFailed(): boolean {
 
 /** False if the configuration, the command line or `jest.setTimeout` has changed the timeout. */
 export function hasDefaultTimeout(): boolean {
-  return readState().testTimeout === JEST_TIMEOUT_MS && !(TIMEOUT_OVERRIDE in globalThis);
+  return readState().testTimeout === JEST_DEFAULT_TIMEOUT_MS && !(TIMEOUT_OVERRIDE in globalThis);
 }
 
 /** Returns an empty state if this Jest does not keep it in the expected place. */

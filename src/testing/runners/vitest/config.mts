@@ -8,9 +8,9 @@ import { readExecContext } from '../../options/exec-context.js';
 import { STRICT_WAIT_TIMEOUT_MS, WAIT_TIMEOUT_MS } from '../../wait-timeout.js';
 import { chooseRunnerTimeout } from '../test-broker.js';
 
-/** Vitest's defaults. */
-const TEST_TIMEOUT_MS = 5000;
-const HOOK_TIMEOUT_MS = 10_000;
+// Vitest uses these timeouts unless the configuration has others.
+const DEFAULT_TEST_TIMEOUT_MS = 5000;
+const DEFAULT_HOOK_TIMEOUT_MS = 10_000;
 
 /** What the plugin reads of the user's configuration. */
 interface UserConfig {
@@ -52,14 +52,14 @@ function buildTestConfig(options: RunnerOptions, { test = {} }: UserConfig): obj
     globalSetup: [resolveSibling('global-setup.mjs')],
     setupFiles: [resolveSibling('setup-file.mjs')],
     // Timeouts on the command line still win, because Vitest applies them afterwards.
-    testTimeout: test.testTimeout ?? chooseRunnerTimeout(TEST_TIMEOUT_MS, waitTimeoutMs),
-    hookTimeout: test.hookTimeout ?? chooseRunnerTimeout(HOOK_TIMEOUT_MS, waitTimeoutMs),
+    testTimeout: test.testTimeout ?? chooseRunnerTimeout(DEFAULT_TEST_TIMEOUT_MS, waitTimeoutMs),
+    hookTimeout: test.hookTimeout ?? chooseRunnerTimeout(DEFAULT_HOOK_TIMEOUT_MS, waitTimeoutMs),
   };
 }
 
 /**
- * Returns the longest `waitTimeout` that the brokers can have, in milliseconds. None exists yet
- * that could be asked. They reject an invalid value when they start, so this does not.
+ * Returns the longest `waitTimeout` that the brokers can have, in milliseconds. Vitest needs it
+ * before any broker runs. The value is not validated here, because a broker does that as it starts.
  */
 function predictWaitTimeout(options: RunnerOptions, env: NodeJS.ProcessEnv): number {
   const defaultMs = options.strict ? STRICT_WAIT_TIMEOUT_MS : WAIT_TIMEOUT_MS;

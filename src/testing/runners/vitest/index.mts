@@ -2,7 +2,7 @@
 import { test as baseTest, inject, type TestAPI } from 'vitest';
 import type { RemoteBroker, RunnerOptions } from '../../../index.js';
 import type { TestRun } from '../broker-command.js';
-import { getCurrentBroker, setCurrentBroker } from '../test-broker.js';
+import { getCurrentBroker, installBroker } from '../test-broker.js';
 import { provideBroker } from '../worker-brokers.js';
 
 // Loading this file adds the matchers, also without the plugin.
@@ -51,5 +51,5 @@ async function startWithoutPlugin(): Promise<RemoteBroker> {
   }
 
   const run: TestRun = { runner: 'vitest', id: String(process.pid), hasSeveralWorkers: false };
-  return setCurrentBroker(await provideBroker({}, run));
+  return installBroker(await provideBroker({}, run));
 }

@@ -18,7 +18,7 @@ export function addMatchers(): void {
   afterEach(({ task }) => {
     // Vitest does not tell a matcher which of several concurrent tests has called it.
     if (task.concurrent) return;
-    checkAllAwaited({}, { hasTestFailed: task.result?.state === 'fail' });
+    checkAllAwaited({ hasFailed: task.result?.state === 'fail' });
   });
   // This catches a missing `await` in concurrent tests at the end of a file, and fails the file.
   afterAll(() => checkAllAwaited());

@@ -4,21 +4,23 @@
  */
 import { afterAll, afterEach, beforeEach, inject } from 'vitest';
 import { connectBroker, type RemoteBroker } from '../../../index.js';
-import { prepareTest, RESET_TIMEOUT_MS, setCurrentBroker } from '../test-broker.js';
+import { installBroker, prepareTest, RESET_TIMEOUT_MS } from '../test-broker.js';
 import { installTestChecks } from '../test-checks.js';
 import { provideBroker } from '../worker-brokers.js';
 import { addMatchers } from './matchers.mjs';
 
+// With `isolate: false`, the import alone would add the hooks only to the first test file.
 addMatchers();
 
 const options = inject('ottlaOptions');
-const broker = setCurrentBroker(await connectOrStartBroker());
+const broker = installBroker(await connectOrStartBroker());
 const checks = installTestChecks();
 
 // Vitest does not say which of several concurrent tests has made a call. So their mistakes are
 // checked in `afterAll`, and fail the whole file.
 beforeEach(async ({ task }) => {
   if (!task.concurrent) checks.beforeEach();
+  // Preparing the broker affects all running tests, so concurrent ones do it only on request.
   if (!task.concurrent || options.resetBeforeEach) await prepareTest(broker, options);
 }, RESET_TIMEOUT_MS);
 afterEach(async ({ task }) => {
