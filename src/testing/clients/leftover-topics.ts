@@ -25,26 +25,28 @@ const MAX_TOPICS = 1000;
 export class LeftoverTopics implements Stage {
   readonly type = 'clients';
   /** The key is the id, because the readers say nothing about a later topic with the same name. */
-  readonly #readersByTopicId = new BoundedMap<Uuid, string>(MAX_TOPICS);
-  readonly #printedTopics = new BoundedMap<string, true>(MAX_TOPICS);
+  readonly #readerNamesByTopicId = new BoundedMap<Uuid, string>(MAX_TOPICS);
+  readonly #warnedTopics = new BoundedMap<string, true>(MAX_TOPICS);
 
   constructor(private readonly listRunningNodes: () => readonly TestableNode[]) {}
 
   /** Records that a reset or a restore has kept the topic only because of these readers. */
   onKept(topicId: Uuid, readers: readonly string[]): void {
-    this.#readersByTopicId.setNewest(topicId, formatClients(readers));
+    this.#readerNamesByTopicId.setNewest(topicId, formatClients(readers));
   }
 
   /** Whether a reset or a restore could not delete the topic, because a consumer was open. */
   wasKept(topicId: Uuid): boolean {
-    return this.#readersByTopicId.has(topicId);
+    return this.#readerNamesByTopicId.has(topicId);
   }
 
-  /** Says which client made the topic exist, and what to do. Returns undefined if none is known. */
+  /**
+   * Says which client made the topic exist, and what to do. Returns undefined for an unknown cause.
+   */
   explain(name: string): string | undefined {
     for (const { services } of this.listRunningNodes()) {
       const topic = services.image().topicByName(name);
-      const readers = topic && this.#readersByTopicId.get(topic.id);
+      const readers = topic && this.#readerNamesByTopicId.get(topic.id);
       if (readers !== undefined) {
         return (
           `It was not deleted between tests, because a consumer was still open (${readers}). ` +
@@ -76,21 +78,30 @@ export class LeftoverTopics implements Stage {
     const response = decodeResponse(call, result);
     if (response === undefined) return result;
 
-    const topics = response.topics.map((topic) => this.#explainError(topic));
+    const topics: TopicResult[] = [];
+    for (const topic of response.topics) {
+      const errorMessage = this.#buildErrorMessage(topic);
+      if (errorMessage === undefined) {
+        topics.push(topic);
+      } else {
+        this.#warnOnce(topic.name, errorMessage);
+        topics.push({ ...topic, errorMessage });
+      }
+    }
     // A strict broker prints the reasons too, but responds with Kafka's messages.
     return call.services.settings.get('ottla.strict') ? result : { ...response, topics };
   }
 
-  /** Adds the reason to the message, and prints it once, because KafkaJS and others hide it. */
-  #explainError(topic: TopicResult): TopicResult {
-    if (topic.errorCode !== Errors.TOPIC_ALREADY_EXISTS) return topic;
-    const reason = this.explain(topic.name);
-    if (reason === undefined) return topic;
+  #buildErrorMessage({ name, errorCode }: TopicResult): string | undefined {
+    if (errorCode !== Errors.TOPIC_ALREADY_EXISTS) return undefined;
+    const reason = this.explain(name);
+    return reason && `Topic '${name}' already exists. ${reason}`;
+  }
 
-    const errorMessage = `Topic '${topic.name}' already exists. ${reason}`;
-    if (!this.#printedTopics.has(topic.name)) printWarning(`ottla: ${errorMessage}`);
-    this.#printedTopics.set(topic.name, true);
-    return { ...topic, errorMessage };
+  /** The response alone is not enough, because KafkaJS and other clients hide its message. */
+  #warnOnce(topic: string, message: string): void {
+    if (!this.#warnedTopics.has(topic)) printWarning(`ottla: ${message}`);
+    this.#warnedTopics.set(topic, true);
   }
 }
 

@@ -5,7 +5,7 @@
 import { types } from 'node:util';
 import { BoundedMap } from '../../base/bounded-map';
 import { deferred } from '../../base/deferred';
-import type { Offset } from '../../base/ids';
+import type { NodeId, Offset } from '../../base/ids';
 import { whenReady } from '../../base/when-ready';
 import type { Clock, LogId } from '../../platform/platform';
 import type { ResponseDraft } from '../../protocol/api';
@@ -25,6 +25,8 @@ export interface MembershipRequest extends MemberIds {
   readonly memberEpoch?: number;
 }
 
+/** The `memberEpoch` of a heartbeat that joins a group. */
+export const JOIN_EPOCH = 0;
 /** Beyond this number, the transactional id that was used first is forgotten. */
 const MAX_PRODUCERS = 10_000;
 /** How long a ShareFetch may delay an injected fault. Clients let it wait for 500 ms. */
@@ -33,8 +35,6 @@ const MAX_SHARE_FETCH_MS = 5000;
 /** The stage of `Traffic` that hides the effects of `reset()` and `advanceTime()` from clients. */
 export class LiveClients implements Stage {
   readonly type = 'clients';
-  /** By `toPartitionKey`, the offset up to which the last reset has removed the records. */
-  readonly removedUpTo = new Map<string, Offset>();
   /**
    * By group id, the topics of the members that were reconnecting when the last reset began. They
    * are kept here because such a member may rejoin with a new id.
@@ -45,6 +45,7 @@ export class LiveClients implements Stage {
   /** The latest connection of each transactional id to its coordinator. */
   readonly #producerConnections = new BoundedMap<string, Readonly<ConnectionStatus>>(MAX_PRODUCERS);
   readonly #shareFetches = new Set<Promise<unknown>>();
+  #startOffsetsAtReset: ReadonlyMap<string, Offset> = new Map();
 
   constructor(
     private readonly clock: Clock,
@@ -58,13 +59,21 @@ export class LiveClients implements Stage {
     return connection.isOpen || connection.wasDropped;
   }
 
-  /** Lists the transactional ids of the running producers. It forgets the others to stay cheap. */
+  /** Lists the transactional ids of the running producers. */
   listRunningProducers(): string[] {
-    for (const transactionalId of this.#producerConnections.keys()) {
-      if (!this.isProducerRunning(transactionalId))
-        this.#producerConnections.delete(transactionalId);
+    return [...this.#producerConnections.keys()].filter((id) => this.isProducerRunning(id));
+  }
+
+  /** Keeps the cost of a reset from growing with the producers of all earlier tests. */
+  forgetStoppedProducers(): void {
+    for (const id of this.#producerConnections.keys()) {
+      if (!this.isProducerRunning(id)) this.#producerConnections.delete(id);
     }
-    return [...this.#producerConnections.keys()];
+  }
+
+  /** Lets each Fetch skip the records that a reset has removed. The key is `toPartitionKey`. */
+  skipRecordsBefore(startOffsets: ReadonlyMap<string, Offset>): void {
+    this.#startOffsetsAtReset = startOffsets;
   }
 
   /** Waits for the pending ShareFetch requests, which a fault that is injected now cannot hit. */
@@ -76,7 +85,7 @@ export class LiveClients implements Stage {
   }
 
   /** Marks the connections of a node that is about to stop, so their clients count as running. */
-  beforeOutage(nodeId: number): void {
+  beforeOutage(nodeId: NodeId): void {
     for (const connection of this.traffic.connections.values()) {
       if (connection.nodeId === nodeId) this.traffic.consumers.onDropped(connection);
     }
@@ -86,7 +95,7 @@ export class LiveClients implements Stage {
     switch (call.entry.api) {
       case 'Fetch':
         // A consumer with a backlog then skips the removed records without OFFSET_OUT_OF_RANGE.
-        call.request.session.removedUpTo = this.#getRemovedUpTo;
+        call.request.session.removedUpTo = this.#getStartOffsetAtReset;
         return next();
       case 'ShareFetch':
         return this.#trackShareFetch(next());
@@ -118,10 +127,10 @@ export class LiveClients implements Stage {
     }
   }
 
-  readonly #getRemovedUpTo = (log: LogId): Offset => {
+  readonly #getStartOffsetAtReset = (log: LogId): Offset => {
     // This runs for each fetched partition, so it builds a key only if there can be an entry.
-    if (this.removedUpTo.size === 0) return 0;
-    return this.removedUpTo.get(toPartitionKey(log)) ?? 0;
+    if (this.#startOffsetsAtReset.size === 0) return 0;
+    return this.#startOffsetsAtReset.get(toPartitionKey(log)) ?? 0;
   };
 
   #trackShareFetch(result: unknown): Promise<unknown> {
@@ -142,9 +151,9 @@ export class LiveClients implements Stage {
     const { groupId, memberEpoch } = body;
     const connection = call.connection.status;
     this.traffic.lastMemberRequests.set(groupId, { timeMs: this.clock.monotonicMs(), connection });
-    if (entry.api === 'JoinGroup' || memberEpoch === 0) this.onJoin?.(groupId);
+    if (entry.api === 'JoinGroup' || memberEpoch === JOIN_EPOCH) this.onJoin?.(groupId);
 
-    const hasJoined = memberEpoch !== undefined && memberEpoch > 0;
+    const hasJoined = memberEpoch !== undefined && memberEpoch > JOIN_EPOCH;
     return whenReady(next() as { errorCode?: number }, (response) => {
       if (!hasJoined || response.errorCode !== Errors.GROUP_ID_NOT_FOUND) return response;
       if (!services.settings.isLenient('hidden-unknown-group')) return response;
@@ -163,6 +172,7 @@ export class LiveClients implements Stage {
 
   #trackProducer({ request, connection }: ClientRequest): void {
     const body = request.body as Names;
+    // AddPartitionsToTxn has another name for the field.
     const transactionalId = body.transactionalId ?? body.v3AndBelowTransactionalId;
     if (transactionalId) this.#producerConnections.set(transactionalId, connection.status);
   }

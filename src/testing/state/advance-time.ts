@@ -20,7 +20,7 @@ export async function advanceTime(
   durationMs: number,
   mode: AdvanceMode,
 ): Promise<void> {
-  // Work that is already due must happen before the clock moves.
+  // A step of 0 ms does the work that is already due, which must happen before the clock moves.
   await advanceToNextDeadline(nodes, parts, 0, mode);
   await nodes.runWhenReady(
     () => findBlocker(parts),
@@ -61,7 +61,7 @@ async function advanceToNextDeadline(
 ): Promise<number> {
   const findPartBlocker = () => findBlocker(parts);
   const elapsedMs = await nodes.runWhenReady(findPartBlocker, async () => {
-    const stepMs = Math.min(maxStepMs, findNextDeadlineMs(parts, mode));
+    const stepMs = Math.min(maxStepMs, findMsUntilNextDeadline(parts, mode));
     await changeAll(parts, (part) => part.advance?.(stepMs, mode));
     return stepMs;
   });
@@ -69,8 +69,8 @@ async function advanceToNextDeadline(
   return elapsedMs;
 }
 
-/** Returns the time until the earliest deadline, or Infinity if no part has one. */
-function findNextDeadlineMs(parts: readonly StatePart[], mode: AdvanceMode): number {
+/** Returns at least `MIN_STEP_MS`, and Infinity if no part has a deadline. */
+function findMsUntilNextDeadline(parts: readonly StatePart[], mode: AdvanceMode): number {
   let earliestMs = Infinity;
   for (const part of parts) {
     for (const dueInMs of part.listDeadlines?.(mode) ?? []) {
@@ -80,6 +80,7 @@ function findNextDeadlineMs(parts: readonly StatePart[], mode: AdvanceMode): num
   return Math.max(earliestMs, MIN_STEP_MS);
 }
 
+/** Treats every connection as idle for `idleMs`. Listeners of controllers are exempt. */
 function closeIdleConnections(nodes: RunningNodes, idleMs: number): void {
   for (const { connections, services } of nodes.brokers) {
     const maxIdleMs = services.settings.get('connections.max.idle.ms');

@@ -23,10 +23,10 @@ export interface TimeState {
   /** How far the brokers are ahead of the real time now. */
   readonly aheadMs: number;
   /** The periods of each partition, oldest first, by `toPartitionKey`. */
-  readonly periods: ReadonlyMap<string, readonly Period[]>;
+  readonly periodsByPartition: ReadonlyMap<string, readonly Period[]>;
 }
 
-export const REAL_TIME: TimeState = { aheadMs: 0, periods: new Map() };
+export const REAL_TIME: TimeState = { aheadMs: 0, periodsByPartition: new Map() };
 
 type OffsetRange = LogId & { readonly startOffset: Offset; readonly endOffset: Offset };
 
@@ -34,6 +34,7 @@ type OffsetRange = LogId & { readonly startOffset: Offset; readonly endOffset: O
 export class BrokerTime implements TimeShift {
   /** The clock for the nodes. Its timers and its monotonic time are the real ones. */
   readonly clock: Clock;
+  /** A reset or a restore replaces the state as a whole. */
   state = REAL_TIME;
 
   constructor(realClock: Clock) {
@@ -49,7 +50,7 @@ export class BrokerTime implements TimeShift {
   }
 
   listPeriods(partition: LogId): readonly Period[] {
-    return this.state.periods.get(toPartitionKey(partition)) ?? [];
+    return this.state.periodsByPartition.get(toPartitionKey(partition)) ?? [];
   }
 
   /** Converts the timestamp of the record at `offset` to the time of the brokers. */
@@ -73,7 +74,10 @@ export class BrokerTime implements TimeShift {
     return this.listPeriods(partition).find(({ endOffset }) => offset < endOffset);
   }
 
-  /** Moves the clock forward, and ends the current period. It needs the logs of all partitions. */
+  /**
+   * Moves the clock forward, and ends the current period. A partition that is missing from
+   * `leaderLogs` loses its periods.
+   */
   jump(durationMs: number, leaderLogs: Iterable<OffsetRange>): void {
     const { aheadMs } = this;
     const endedAtMs = this.clock.wallMs();
@@ -85,7 +89,7 @@ export class BrokerTime implements TimeShift {
       if (hasNewRecords) periods.push({ endOffset, aheadMs, endedAtMs });
       periodsByPartition.set(toPartitionKey(log), periods);
     }
-    this.state = { aheadMs: aheadMs + durationMs, periods: periodsByPartition };
+    this.state = { aheadMs: aheadMs + durationMs, periodsByPartition };
   }
 }
 

@@ -4,8 +4,10 @@
  */
 import { ArgumentError } from '../../base/argument-error';
 import { isSystemTopic, SCHEMAS_TOPIC } from '../../base/ids';
+import { Mutex } from '../../base/mutex';
 import { nextTurn } from '../../base/next-turn';
 import { OperatorError } from '../../base/operator-error';
+import { sum } from '../../base/sum';
 import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import { printWarning } from '../../platform/process/host-process';
 import type { TestCluster } from '../cluster';
@@ -49,9 +51,9 @@ const RESET_OPTIONS = {
 
 interface SavedState {
   readonly byPart: ReadonlyMap<StatePart, unknown>;
-  /** The size of the records. */
+  /** The size of the records on the leaders. */
   readonly sizeInBytes: number;
-  /** Their size on all replicas together. */
+  /** The size of the records on all replicas together. */
   readonly replicatedBytes: number;
 }
 
@@ -70,9 +72,9 @@ export class ClusterState implements StateHelpers {
   /** The least recently used snapshot comes first. */
   readonly #snapshots = new Map<string, SavedState>();
   readonly #maxSnapshotBytes: number;
-  #snapshotBytes = 0;
+  #totalSnapshotBytes = 0;
   #hasWarnedOfAcls = false;
-  #lastOperation: Promise<unknown> = Promise.resolve();
+  readonly #mutex = new Mutex();
 
   constructor(
     private readonly cluster: TestCluster,
@@ -157,10 +159,10 @@ export class ClusterState implements StateHelpers {
   /** A client that the test has just disconnected must not count as running. */
   async #waitForPendingCloses(): Promise<void> {
     const { traffic, platform } = this.cluster;
-    const readSockets = async () => {
+    const letBrokersReadSockets = async () => {
       for (let turn = 0; turn < TURNS_TO_CLOSE; turn++) await nextTurn(platform.clock);
     };
-    await readSockets();
+    await letBrokersReadSockets();
 
     // The broker does not read these sockets until their waiting Fetch has ended.
     let connections = traffic.consumers.possiblyClosedConnections;
@@ -172,7 +174,7 @@ export class ClusterState implements StateHelpers {
       const unreadConnections = new Set(traffic.consumers.possiblyClosedConnections);
       connections = connections.filter((connection) => unreadConnections.has(connection));
     }
-    await readSockets();
+    await letBrokersReadSockets();
   }
 
   async #replaceStateDuringRejoin(plan: RestorePlan): Promise<void> {
@@ -219,7 +221,7 @@ export class ClusterState implements StateHelpers {
   readonly #findBlocker = (): Blocker => findBlocker(this.#parts);
 
   #save(): SavedState {
-    const sizeInBytes = this.#nodes.usedTopicLogs.reduce((sum, log) => sum + log.sizeInBytes, 0);
+    const sizeInBytes = sum(this.#nodes.usedTopicLogs.map((log) => log.sizeInBytes));
     if (sizeInBytes > this.#maxSnapshotBytes) {
       const problem =
         `The topics have ${sizeInBytes} bytes. ` +
@@ -231,7 +233,7 @@ export class ClusterState implements StateHelpers {
     }
 
     // Beyond the maximum, older snapshots make room.
-    const remainingBytes = this.#maxSnapshotBytes - this.#snapshotBytes;
+    const remainingBytes = this.#maxSnapshotBytes - this.#totalSnapshotBytes;
     this.#checkMemory('snapshot', Math.min(sizeInBytes, remainingBytes));
 
     const byPart = new Map(this.#parts.map((part) => [part, part.save()]));
@@ -247,7 +249,7 @@ export class ClusterState implements StateHelpers {
     return bytes;
   }
 
-  #checkMemory(helper: string, addedBytes: number): void {
+  #checkMemory(helper: 'snapshot' | 'restore', addedBytes: number): void {
     const { memory } = this.cluster;
     if (memory === undefined || addedBytes <= 0 || memory.hasRoomFor(addedBytes)) return;
     throw new OperatorError(`${helper}: the records do not fit. ${memory.limitMessage}`);
@@ -259,21 +261,19 @@ export class ClusterState implements StateHelpers {
     snapshots.delete(id);
     snapshots.set(id, state);
 
-    let bytes = [...snapshots.values()].reduce((sum, { sizeInBytes }) => sum + sizeInBytes, 0);
+    let bytes = sum(Array.from(snapshots.values(), ({ sizeInBytes }) => sizeInBytes));
     for (const [oldestId, { sizeInBytes }] of snapshots) {
       if (snapshots.size <= MAX_SNAPSHOTS && bytes <= this.#maxSnapshotBytes) break;
       snapshots.delete(oldestId);
       bytes -= sizeInBytes;
     }
-    this.cluster.memory?.add(bytes - this.#snapshotBytes);
-    this.#snapshotBytes = bytes;
+    this.cluster.memory?.add(bytes - this.#totalSnapshotBytes);
+    this.#totalSnapshotBytes = bytes;
   }
 
   /** Starts `operation` when the calls before it have ended, whether they failed or not. */
   #enqueue<T>(operation: () => Promise<T>): Promise<T> {
-    const result = keepProcessAlive(() => this.#lastOperation.then(operation, operation));
-    this.#lastOperation = result;
-    return result;
+    return keepProcessAlive(() => this.#mutex.run(operation));
   }
 }
 

@@ -36,11 +36,11 @@ export class CoordinatedGroup {
   readonly isKafkaStreams: boolean;
   readonly isKafkaJs: boolean;
 
-  /** `runningKeys` has the `memberKey` of each member whose client is running. */
+  /** `runningMemberKeys` has the `memberKey` of each member whose client is running. */
   constructor(
     readonly coordinator: GroupCoordinator,
     readonly groupId: string,
-    runningKeys: ReadonlySet<string>,
+    runningMemberKeys: ReadonlySet<string>,
   ) {
     // The classic protocol has generations. All newer ones have epochs (KIP-848).
     const classicGroup = coordinator.decider.live.classicGroup(groupId);
@@ -50,7 +50,7 @@ export class CoordinatedGroup {
     const isRunning = (memberId: string): boolean => {
       // A client may learn its id only from the response to its first join.
       const isNew = classicGroup?.members.get(memberId)?.isNew === true;
-      return isNew || runningKeys.has(memberKey({ groupId, memberId }));
+      return isNew || runningMemberKeys.has(memberKey({ groupId, memberId }));
     };
     const members = (classicGroup ?? epochGroup)?.members;
     const pendingIds = classicGroup?.pendingMembers.keys() ?? [];
@@ -65,6 +65,7 @@ export class CoordinatedGroup {
     } else if (epochGroup !== undefined && this.hasRunningMembers) {
       this.subscribed = [...epochGroup.subscribedTopics.keys()];
     }
+    // `instanceof` would load the code of streams groups, which must wait until its first use.
     const runsTopology = this.type === 'streams' && this.hasRunningMembers;
     this.topics = runsTopology ? (epochGroup as StreamsGroup).topology.topics : this.subscribed;
     this.patterns = this.type === 'consumer' ? (epochGroup as ConsumerGroup).regexes.keys() : [];
@@ -83,7 +84,7 @@ export class CoordinatedGroup {
     return Array.from(offsets.ofGroup(this.groupId), ([topic]) => topic);
   }
 
-  /** Returns the current committed offset, if any. One in an open transaction does not count. */
+  /** Returns undefined if the group has no offset. An open transaction does not count. */
   committedOffset(topic: string, partition: number): bigint | undefined {
     return this.coordinator.decider.state.offsets.get(this.groupId, topic, partition)?.offset;
   }
@@ -96,11 +97,14 @@ export function groupsOf(
   groupIds?: readonly string[],
 ): CoordinatedGroup[] {
   const { connected, reconnecting } = traffic.consumers.members;
-  const runningKeys = new Set([...connected, ...reconnecting]);
+  const runningMemberKeys = new Set([...connected, ...reconnecting]);
   return nodes.groupCoordinators.flatMap((coordinator) => {
     const { state } = coordinator.decider;
     const existingIds = groupIds?.filter((groupId) => state.has(groupId)) ?? state.groupIds();
-    return Array.from(existingIds, (id) => new CoordinatedGroup(coordinator, id, runningKeys));
+    return Array.from(
+      existingIds,
+      (id) => new CoordinatedGroup(coordinator, id, runningMemberKeys),
+    );
   });
 }
 
@@ -168,23 +172,26 @@ export function removeReconnectingOnJoin(
     for (const memberId of group.running) {
       const key = memberKey({ groupId, memberId });
       if (reconnecting.has(key) && !connected.has(key)) {
-        removeMember(group.coordinator, { groupId, memberId });
+        void removeMember(group.coordinator, { groupId, memberId });
       }
     }
   };
 }
 
-/** Ends the member's session now, if the group still has it. The result may be a promise. */
+/** Ends the member's session now, if the group still has it. The removal begins synchronously. */
 export function removeMember(
   { decider, runner }: GroupCoordinator,
   { groupId, memberId }: MemberIds,
-): unknown {
+): Promise<unknown> {
   if (decider.live.classicGroup(groupId) === undefined) {
-    return runner.timers.expireNow(sessionTimer(groupId, memberId));
+    runner.timers.expireNow(sessionTimer(groupId, memberId));
+    return Promise.resolve();
   }
   // A classic session does not expire while its JoinGroup is pending, so the member leaves instead.
   const members = [{ memberId, groupInstanceId: null, reason: 'a test expired its session' }];
-  return runner.request((ticket, time) => decider.classic.leave(groupId, members, ticket, time));
+  return Promise.resolve(
+    runner.request((ticket, time) => decider.classic.leave(groupId, members, ticket, time)),
+  );
 }
 
 function hasMembers(group: Group): boolean {

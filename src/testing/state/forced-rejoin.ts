@@ -8,7 +8,7 @@ import { printWarning } from '../../platform/process/host-process';
 import { Errors } from '../../protocol/errors';
 import { type MemberIds, memberKey } from '../../tools/observer/consumer-connection';
 import type { GroupReads } from '../../tools/observer/group-reads';
-import type { MembershipRequest } from '../clients/live-clients';
+import { JOIN_EPOCH, type MembershipRequest } from '../clients/live-clients';
 import type { ClientRequest, Stage } from '../traffic/traffic';
 import { type CoordinatedGroup, removeMember } from './coordinated-groups';
 
@@ -43,7 +43,7 @@ interface Member extends MemberIds {
 export class ForcedRejoin implements Stage {
   readonly type = 'rejoin';
   /** The members that have not rejoined yet, by `memberKey`. */
-  readonly #members = new Map<string, Member>();
+  readonly #pendingMembers = new Map<string, Member>();
   /** The held joins continue when this resolves. */
   readonly #joinsReleased = deferred();
 
@@ -58,7 +58,7 @@ export class ForcedRejoin implements Stage {
       for (const memberId of group.running) {
         const isJoining = classicMembers?.get(memberId)?.awaitingJoin !== undefined;
         const member = { groupId, memberId, group, isJoining, isFenced: false };
-        this.#members.set(memberKey(member), member);
+        this.#pendingMembers.set(memberKey(member), member);
       }
     }
   }
@@ -67,7 +67,7 @@ export class ForcedRejoin implements Stage {
   async run(replaceState: () => Promise<void>): Promise<void> {
     try {
       await this.#pollUntil(JOIN_TIMEOUT_MS, () =>
-        this.#awaitedMembers.every(({ isJoining }) => isJoining),
+        this.#pendingMembersInGroups.every(({ isJoining }) => isJoining),
       );
       await replaceState();
       await this.#removeStuckMembers();
@@ -88,16 +88,17 @@ export class ForcedRejoin implements Stage {
   ): Promise<unknown> {
     const body = request.body as MembershipRequest;
     const { memberEpoch } = body;
-    const member = this.#members.get(memberKey(body));
+    const member = this.#pendingMembers.get(memberKey(body));
     const isClassic = memberEpoch === undefined;
     const isLeaving = !isClassic && memberEpoch < 0;
     if (member === undefined || isLeaving) return next();
 
-    const startsJoin = entry.api === 'JoinGroup' || memberEpoch === 0;
+    const startsJoin = entry.api === 'JoinGroup' || memberEpoch === JOIN_EPOCH;
     if (startsJoin) {
       member.isJoining = true;
       await this.#joinsReleased.promise;
     } else if (!member.isFenced || !member.isJoining) {
+      // Other requests pass only after the member has both got this error and begun its join.
       member.isFenced = true;
       // After REBALANCE_IN_PROGRESS, a cooperative member would keep its partitions.
       const errorCode = isClassic ? Errors.ILLEGAL_GENERATION : Errors.FENCED_MEMBER_EPOCH;
@@ -105,21 +106,21 @@ export class ForcedRejoin implements Stage {
     }
 
     const response = await next();
-    const completesJoin = entry.api === 'SyncGroup' || memberEpoch === 0;
-    if (completesJoin) this.#members.delete(memberKey(member));
+    const completesJoin = entry.api === 'SyncGroup' || memberEpoch === JOIN_EPOCH;
+    if (completesJoin) this.#pendingMembers.delete(memberKey(member));
     return response;
   }
 
-  /** The members that still have to rejoin. One that has left its group does not come back. */
-  get #awaitedMembers(): Member[] {
-    return [...this.#members.values()].filter(({ group, groupId, memberId }) =>
+  /** Leaves out the members that have left their groups, because those will not rejoin. */
+  get #pendingMembersInGroups(): Member[] {
+    return [...this.#pendingMembers.values()].filter(({ group, groupId, memberId }) =>
       group.coordinator.decider.live.find(groupId)?.members.has(memberId),
     );
   }
 
   /** A stuck member would block the others, and its next commit would undo the restored one. */
   async #removeStuckMembers(): Promise<void> {
-    const stuckMembers = this.#awaitedMembers.filter(({ isJoining }) => !isJoining);
+    const stuckMembers = this.#pendingMembersInGroups.filter(({ isJoining }) => !isJoining);
     for (const member of stuckMembers) {
       printWarning(
         `ottla: the reset continued without ${member.memberId} of group ${member.groupId}, ` +
@@ -141,7 +142,7 @@ export class ForcedRejoin implements Stage {
   }
 
   #waitForFirstFetches(): Promise<void> {
-    // A Fetch names no group. Here, one that could also be from another group is good enough.
+    // A Fetch names no group. Counting that of another group only ends this wait early.
     return this.#pollUntil(FIRST_FETCH_TIMEOUT_MS, () =>
       this.groups.every(({ groupId }) =>
         this.reads.haveAllFetched(groupId, { acceptsAmbiguousFetch: true }),
@@ -150,7 +151,7 @@ export class ForcedRejoin implements Stage {
   }
 
   #isSettled({ groupId, coordinator }: CoordinatedGroup): boolean {
-    if (this.#awaitedMembers.some((member) => member.groupId === groupId)) return false;
+    if (this.#pendingMembersInGroups.some((member) => member.groupId === groupId)) return false;
     const group = coordinator.decider.live.find(groupId);
     return group === undefined || SETTLED_STATES.includes(group.state);
   }

@@ -65,9 +65,9 @@ export function findRestoreBlocker(parts: readonly StatePart[]): Blocker {
 }
 
 /** Calls `change` for all parts in this turn, even if one throws. Resolves when all are done. */
-export function changeAll(
+export async function changeAll(
   parts: readonly StatePart[],
-  change: (part: StatePart) => unknown,
-): Promise<unknown> {
-  return Promise.all(parts.map(async (part) => change(part)));
+  change: (part: StatePart) => void | Promise<void>,
+): Promise<void> {
+  await Promise.all(parts.map(async (part) => change(part)));
 }

@@ -31,13 +31,13 @@ type MapValue<Entries> = Entries extends ReadonlyMap<number, infer Value> ? Valu
  * rules, and its `runner` writes the decisions and runs the timers.
  */
 export type GroupCoordinator = MapValue<BrokerRole['groups']['terms']>;
-/** The coordinator of one partition of `__transaction_state`, with the same two fields. */
+/** The coordinator of one partition of `__transaction_state`, also a `decider` and a `runner`. */
 export type TransactionCoordinator = MapValue<BrokerRole['transactions']['coordinator']['terms']>;
 
 /** A coordinator with the current time of its node. Each node has its own monotonic time. */
 type WithTime<Coordinator> = Coordinator & { readonly nowMs: MonotonicMs };
 
-/** The brokers that are neither stopped nor paused. Without one, each getter throws. */
+/** The brokers that are neither stopped nor paused. Each getter throws if there are none. */
 export class RunningNodes {
   constructor(
     private readonly listRunningNodes: () => readonly TestableNode[],
@@ -77,12 +77,12 @@ export class RunningNodes {
   }
 
   get groupCoordinators(): WithTime<GroupCoordinator>[] {
-    return this.brokers.flatMap((node) => addTime(node, node.brokerRole.groups.terms));
+    return this.brokers.flatMap((node) => listWithTime(node, node.brokerRole.groups.terms));
   }
 
   get transactionCoordinators(): WithTime<TransactionCoordinator>[] {
     return this.brokers.flatMap((node) =>
-      addTime(node, node.brokerRole.transactions.coordinator.terms),
+      listWithTime(node, node.brokerRole.transactions.coordinator.terms),
     );
   }
 
@@ -149,7 +149,7 @@ export class RunningNodes {
   }
 }
 
-function addTime<Coordinator>(
+function listWithTime<Coordinator>(
   { services }: TestableNode,
   coordinators: ReadonlyMap<number, Coordinator>,
 ): WithTime<Coordinator>[] {
@@ -159,7 +159,8 @@ function addTime<Coordinator>(
 
 /**
  * Completes a coordinator's scan for expired entries, which covers only some of them each time its
- * timer fires. It stops when the scan has no position any more, or makes no progress.
+ * timer fires. `getPosition` returns where the scan continues, or undefined when it is complete.
+ * A scan that makes no progress is abandoned.
  */
 export function finishExpiry(
   timers: NamedTimers,

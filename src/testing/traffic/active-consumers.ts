@@ -9,7 +9,7 @@ import type { GroupReads } from '../../tools/observer/group-reads';
 import type { PartitionProgress } from '../../tools/observer/partition-progress';
 import type { ClientConnection } from './client-connection';
 
-/** The clients need a limit, because one that exits during an outage never reconnects. */
+/** Without a limit, clients that exit during an outage would be remembered forever. */
 const MAX_RECONNECTING_CLIENTS = 10_000;
 
 /** What a client used on its dropped connections, and has not used again since. */
@@ -21,7 +21,7 @@ interface ReconnectingClient {
 /** The running members, each as its `memberKey`. A member can be in both sets. */
 interface RunningMembers {
   readonly connected: ReadonlySet<string>;
-  /** The members that are expected to reconnect if they have no connection. */
+  /** The members whose connection a test has dropped, or whose partitions are still fetched. */
   readonly reconnecting: ReadonlySet<string>;
 }
 
@@ -119,6 +119,7 @@ function isEmpty({ topics, memberKeys }: ReconnectingClient): boolean {
   return topics.size === 0 && memberKeys.size === 0;
 }
 
+/** A dropped connection has no members, because `onDropped` has moved them to its client. */
 function listMemberKeys({ consumer, status }: ClientConnection): readonly string[] {
   if (consumer === undefined || status.wasDropped) return [];
   return consumer.membership.recentMembers;

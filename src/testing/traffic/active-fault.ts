@@ -28,7 +28,12 @@ export const EFFECTS = [
   'hold',
   'duplicate',
 ] as const satisfies readonly (keyof FaultEffects)[];
-const FAILING_EFFECTS = ['error', 'loseResponse', 'resetConnection', 'truncateResponse'];
+const FAILING_EFFECTS: readonly (keyof FaultEffects)[] = [
+  'error',
+  'loseResponse',
+  'resetConnection',
+  'truncateResponse',
+];
 
 const MAX_HELD_ENTRIES = 10_000;
 const UINT32_RANGE = 2 ** 32;
@@ -62,7 +67,7 @@ export class ActiveFault {
   #inFlightCount = 0;
   #isRemoved = false;
   /** Each function ends a pending delay early. */
-  readonly #delays = new Set<() => void>();
+  readonly #pendingDelays = new Set<() => void>();
 
   constructor(
     readonly id: number,
@@ -81,7 +86,7 @@ export class ActiveFault {
   /** Whether the fault was removed, or has finished with the last request that it may hit. */
   get isOver(): boolean {
     if (this.#isRemoved) return true;
-    return this.#remainingHits === 0 && this.#inFlightCount === 0 && this.#delays.size === 0;
+    return this.#remainingHits === 0 && this.#inFlightCount === 0 && this.#pendingDelays.size === 0;
   }
 
   /** Whether the fault has failed a request, and will fail each retry too. */
@@ -94,7 +99,7 @@ export class ActiveFault {
   /** Ends the fault, and releases the requests that it delays or holds. */
   remove(): void {
     this.#isRemoved = true;
-    for (const endDelay of this.#delays) endDelay();
+    for (const endDelay of this.#pendingDelays) endDelay();
   }
 
   /** Counts the request if it matches, and returns whether the fault hits it. */
@@ -130,15 +135,18 @@ export class ActiveFault {
 
   #applyEffect(call: ClientRequest, next: Next): Promise<unknown> {
     invariant(this.effect !== 'duplicate', 'the effect duplicate hits no request');
-    const { error = 'NONE', throttle = 0, latency = 0 } = this.fault;
+    const { error, throttle, latency } = this.fault;
     switch (this.effect) {
       case 'staleMetadata':
         return this.#useStaleMetadata(call, next);
       case 'error':
+        invariant(error !== undefined, 'the effect error has an error name');
         return this.#fail(call, next, Errors[error]);
       case 'throttle':
+        invariant(throttle !== undefined, 'the effect throttle has a duration');
         return this.#throttle(call, next, throttle);
       case 'latency':
+        invariant(latency !== undefined, 'the effect latency has a duration');
         return this.#delayResponse(call, next, latency);
       case 'hold':
         return this.#hold(call, next);
@@ -154,12 +162,13 @@ export class ActiveFault {
   async #useStaleMetadata({ services }: ClientRequest, next: Next): Promise<unknown> {
     const { staleImage } = this.context;
     invariant(staleImage !== undefined, 'the effect staleMetadata comes with an image');
+    // Inheritance replaces one method without copying, which would evaluate the getters.
     const staleServices: Services = Object.create(services, { image: { value: () => staleImage } });
     return next(staleServices);
   }
 
   async #fail(call: ClientRequest, next: Next, errorCode: number): Promise<unknown> {
-    const run = () => getResponse(call, next);
+    const run = () => runToResponse(call, next);
     const response = await failedResponse(call, run, errorCode, this.fault.topic);
     // As in Kafka, a producer with acks=0 sees an error only as a closed connection.
     if (!expectsResponse(call)) return this.#dropConnection(call);
@@ -168,7 +177,7 @@ export class ActiveFault {
 
   async #throttle(call: ClientRequest, next: Next, throttleMs: number): Promise<unknown> {
     const { request } = call;
-    const response = await getResponse(call, next);
+    const response = await runToResponse(call, next);
     request.throttle(throttleMs);
     // The removal of the fault ends the throttling early.
     void this.#delay(call, throttleMs).then(() => {
@@ -178,7 +187,7 @@ export class ActiveFault {
   }
 
   async #delayResponse(call: ClientRequest, next: Next, latencyMs: number): Promise<unknown> {
-    const response = await getResponse(call, next);
+    const response = await runToResponse(call, next);
     await this.#delay(call, latencyMs);
     return response;
   }
@@ -190,18 +199,18 @@ export class ActiveFault {
     await this.#delay(call, Infinity);
 
     const isConnected = traffic.connections.has(request.session);
-    if (isConnected && !this.dropsHeld) return getResponse(call, next);
-    if (runsBeforeFaults(call)) discard(call, await getResponse(call, next));
+    if (isConnected && !this.dropsHeld) return runToResponse(call, next);
+    if (runsBeforeFaults(call)) discard(call, await runToResponse(call, next));
     return this.#dropConnection(call);
   }
 
   async #loseResponse(call: ClientRequest, next: Next): Promise<never> {
-    discard(call, await getResponse(call, next));
+    discard(call, await runToResponse(call, next));
     return this.#dropConnection(call);
   }
 
   async #resetConnection(call: ClientRequest, next: Next): Promise<never> {
-    if (runsBeforeFaults(call)) discard(call, await getResponse(call, next));
+    if (runsBeforeFaults(call)) discard(call, await runToResponse(call, next));
     // The drop is recorded first, so that the reset does not look like a close by the client.
     call.traffic.consumers.onDropped(call.connection);
     call.request.resetConnection();
@@ -213,7 +222,7 @@ export class ActiveFault {
     // Close now, so that no response to a later request follows the truncated one.
     call.traffic.consumers.onDropped(call.connection);
     call.request.closeAfterResponse();
-    return truncateResponse(call, await getResponse(call, next));
+    return truncateResponse(call, await runToResponse(call, next));
   }
 
   #dropConnection({ traffic, connection }: ClientRequest): never {
@@ -227,9 +236,9 @@ export class ActiveFault {
     const { promise, resolve: endDelay } = deferred();
     const timer = delayMs < Infinity ? services.clock.setTimer(delayMs, endDelay) : undefined;
     const stopWatching = request.onClosed(endDelay);
-    this.#delays.add(endDelay);
+    this.#pendingDelays.add(endDelay);
     await promise;
-    this.#delays.delete(endDelay);
+    this.#pendingDelays.delete(endDelay);
     timer?.cancel();
     stopWatching();
   }
@@ -245,9 +254,9 @@ export function runsBeforeFaults({ entry }: ClientRequest): boolean {
 
 /**
  * Runs `next`, and turns what it throws into an error response. It calls `next` synchronously,
- * because the records of a request are only valid now.
+ * because the records of a request are in the connection's read buffer, which is reused.
  */
-export async function getResponse(
+export async function runToResponse(
   { request, services }: ClientRequest,
   next: Next,
 ): Promise<unknown> {
@@ -258,6 +267,7 @@ export async function getResponse(
   }
 }
 
+/** Only a Produce with acks=0 gets no response. */
 function expectsResponse({ request }: ClientRequest): boolean {
   return (request.body as { readonly acks?: number }).acks !== 0;
 }

@@ -3,7 +3,7 @@
  * offsets it uses outside of a group, and which partitions are in its share session (KIP-932).
  */
 import { BoundedMap } from '../../base/bounded-map';
-import type { Uuid } from '../../base/ids';
+import type { NodeId, Uuid } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { RequestOf } from '../../protocol/api';
 import type { ShareFetch } from '../../protocol/apis/share-fetch';
@@ -48,18 +48,20 @@ export interface ConnectionStatus {
 
 /** A connection on which a client has sent a request. */
 export class ClientConnection {
-  /** By group id, the partitions whose offsets it has read or committed without being a member. */
+  /**
+   * By group id, the partitions, such as `orders-0`, whose offsets the client has read or committed
+   * without being a member.
+   */
   readonly usedOffsets = new BoundedMap<string, Set<string>>(MAX_GROUPS);
   readonly status: ConnectionStatus = { isOpen: true, wasDropped: false };
-  /** A fault has removed partitions from the broker's copy of the share session. */
-  isShareSessionTrimmed = false;
+  #isShareSessionTrimmed = false;
   /** The partitions that the client believes to be in its share session, by `toPartitionKey`. */
   readonly #shareSession = new Map<string, SharePartition>();
 
   constructor(
     readonly session: Session,
     readonly clientId: string,
-    readonly nodeId: number,
+    readonly nodeId: NodeId,
     readonly consumerTracker: ConsumerTracker,
   ) {}
 
@@ -100,8 +102,17 @@ export class ClientConnection {
       }
     }
 
-    if (!this.isShareSessionTrimmed) return;
-    this.isShareSessionTrimmed = false;
+    if (this.#isShareSessionTrimmed) this.#addMissingPartitions(request, image);
+    this.#isShareSessionTrimmed = false;
+  }
+
+  /** Records that a fault has removed partitions from the broker's copy of the share session. */
+  onShareSessionTrimmed(): void {
+    this.#isShareSessionTrimmed = true;
+  }
+
+  #addMissingPartitions(request: ShareFetchRequest, image: MetadataImage): void {
+    const requestedPartitions = findExistingPartitions(request, image);
     const missingTopics = this.listSharePartitions(image)
       .filter((partition) => !requestedPartitions.has(toPartitionKey(partition)))
       .map(({ topicId, partition }) => ({

@@ -2,7 +2,7 @@
  * The fault `duplicate`, which appends each record twice, as if its sender had written it again.
  * Unlike other faults, it intercepts the append and not the request, so it also hits `produce()`.
  */
-import { isSystemTopic } from '../../base/ids';
+import { isSystemTopic, type Offset } from '../../base/ids';
 import * as batch from '../../protocol/records/batch';
 import { buildBatch } from '../../protocol/records/builder';
 import { readAllRecords } from '../../protocol/records/record';
@@ -16,7 +16,7 @@ const COPIES_PER_RECORD = 2;
 
 export interface DuplicateOptions extends Pick<BrokerOptions, 'duplicate'> {
   /** Reports how many records of a batch were duplicated, so that a command can count them. */
-  readonly onDuplicated?: ((topic: string, count: number) => void) | undefined;
+  readonly onDuplicated?: ((topic: string, recordCount: number) => void) | undefined;
 }
 
 /** Appends the batches of topics that an injected fault or the option `duplicate` names. */
@@ -24,7 +24,7 @@ export class Duplicates {
   constructor(
     private readonly faults: Faults,
     private readonly options: DuplicateOptions,
-    private readonly wallMs: () => number,
+    private readonly getWallMs: () => number,
   ) {}
 
   appliesTo(topic: string): boolean {
@@ -42,6 +42,7 @@ export class Duplicates {
   append(partition: Partition, bytes: Buffer, isAllAcks: boolean): AppendOutcome | undefined {
     const { topic } = partition;
     if (this.countCopies(topic, bytes) === 1) return undefined;
+    // The usual append must recognize a retry, and reject an invalid or oversized batch.
     if (!isNextInSequence(partition, bytes)) return undefined;
     if (bytes.length > partition.settings.log.segmentBytes) return undefined;
 
@@ -51,9 +52,9 @@ export class Duplicates {
     const outcome = partition.appendAsLeader(copies, isAllAcks, { maxBytes: copies.length });
     if (outcome.kind === 'rejected') return outcome;
 
-    const count = batch.recordCount(bytes, 0);
-    this.faults.onDuplicated(topic, count, this.wallMs());
-    this.options.onDuplicated?.(topic, count);
+    const recordCount = batch.recordCount(bytes, 0);
+    this.faults.onDuplicated(topic, recordCount, this.getWallMs());
+    this.options.onDuplicated?.(topic, recordCount);
     return outcome;
   }
 }
@@ -63,10 +64,10 @@ export class Duplicates {
  * record. A producer assumes that the offsets of a batch are consecutive.
  */
 export function firstCopyPositions(positions: readonly MessagePosition[]): MessagePosition[] {
-  const nextOffsets = new Map<number, number>();
+  const nextOffsetByPartition = new Map<number, Offset>();
   return positions.map(({ partition, offset: assumedOffset }) => {
-    const offset = Math.max(assumedOffset, nextOffsets.get(partition) ?? 0);
-    nextOffsets.set(partition, offset + COPIES_PER_RECORD);
+    const offset = Math.max(assumedOffset, nextOffsetByPartition.get(partition) ?? 0);
+    nextOffsetByPartition.set(partition, offset + COPIES_PER_RECORD);
     return { partition, offset };
   });
 }
@@ -79,8 +80,8 @@ function isNextInSequence({ log }: Partition, bytes: Buffer): boolean {
 }
 
 /**
- * Turns the batch `abc` into `aab` and `bcc`. Only the second one has the producer's id, so the log
- * has exactly the sequence numbers that the producer has sent. If the first one had it, a new
+ * Turns the batch `abc` into `aab` and `bcc`. Only `bcc` has the producer's id, so the log
+ * has exactly the sequence numbers that the producer has sent. If `aab` had the id, a new
  * leader with only that half would ignore the producer's retry, and `c` would be lost.
  */
 function duplicateRecords(bytes: Buffer): Buffer {

@@ -1,6 +1,7 @@
 /**
  * The list of injected faults and holds, and the history of their hits. It also reports faults that
  * never hit a request, because such a test proves nothing. `active-fault.ts` has the effects.
+ * A hold is a fault that delays requests until the test releases them.
  */
 import type { Language } from '../../base/language';
 import { OperatorError } from '../../base/operator-error';
@@ -12,9 +13,9 @@ import {
   ActiveFault,
   EFFECTS,
   type FaultContext,
-  getResponse,
   type Next,
   runsBeforeFaults,
+  runToResponse,
 } from './active-fault';
 import type { ClientRequest, Stage, Traffic } from './traffic';
 
@@ -26,16 +27,15 @@ const MAX_NAMES_PER_EVENT = 10;
 /** Applies the faults to requests. It is a stage of `Traffic` only while it has faults. */
 export class Faults implements Stage {
   readonly type = 'fault';
-  /** The latest events, oldest first. */
-  readonly events: FaultEvent[] = [];
+  readonly #events: FaultEvent[] = [];
   /** The faults in the order of `EFFECTS`. One that is over stays until the list next changes. */
   #faults: ActiveFault[] = [];
-  /** The latest faults that tests have injected. Handles query their hits even after they end. */
+  /** The latest faults that tests have injected. A test can query the hits of an ended one. */
   readonly #testFaultsById = new Map<number, ActiveFault>();
   /** Ids are never reused, so that the handle of an earlier test removes nothing. */
   #lastId = 0;
   #lastIdBeforeReset = 0;
-  #lastPrintedId = 0;
+  #lastWarnedId = 0;
 
   constructor(
     private readonly traffic: Traffic,
@@ -48,6 +48,11 @@ export class Faults implements Stage {
         hits: hitCount,
         isOver,
       }));
+  }
+
+  /** The latest events, oldest first. */
+  get events(): readonly FaultEvent[] {
+    return this.#events;
   }
 
   /** Whether a fault or a hold of the test can still hit a request. */
@@ -98,7 +103,7 @@ export class Faults implements Stage {
   /** Removes all faults, and clears the history. */
   reset(): void {
     this.remove();
-    this.events.length = 0;
+    this.#events.length = 0;
     this.#lastIdBeforeReset = this.#lastId;
   }
 
@@ -145,21 +150,21 @@ export class Faults implements Stage {
   /** Warns once of each fault that has hit no request, for tests that never call `check`. */
   printUnused(): void {
     for (const fault of this.#listUnusedFaults()) {
-      if (fault.id <= this.#lastPrintedId) continue;
+      if (fault.id <= this.#lastWarnedId) continue;
       printWarning((language) => `ottla: ${describeUnused(fault, language)}`);
     }
-    this.#lastPrintedId = this.#lastId;
+    this.#lastWarnedId = this.#lastId;
   }
 
   /** Adds an event to the history. */
   record(event: FaultEvent): void {
-    this.events.push(event);
-    if (this.events.length > MAX_EVENTS) this.events.shift();
+    this.#events.push(event);
+    if (this.#events.length > MAX_EVENTS) this.#events.shift();
   }
 
   handle(call: ClientRequest, next: Next): unknown {
     if (!runsBeforeFaults(call)) return this.#applyFaults(call, next);
-    return getResponse(call, next).then((response) => this.#applyFaults(call, () => response));
+    return runToResponse(call, next).then((response) => this.#applyFaults(call, () => response));
   }
 
   #activate(options: Fault, context: FaultContext): ActiveFault {

@@ -5,6 +5,7 @@
 import { types } from 'node:util';
 import { addTo } from '../../base/group-by';
 import { ZERO_UUID } from '../../base/ids';
+import { invariant } from '../../base/invariant';
 import type { ResponseDraft } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
 import type { Metadata } from '../../protocol/apis/metadata';
@@ -16,11 +17,11 @@ import { EncodedResponse } from '../../server/forwarding/encoded-response';
 import { type FileSlice, takeBytes } from '../../storage/segment/data-file';
 import { type NamedTopic, topicName } from '../../tools/observer/request-names';
 import type * as ShareMessages from './share-messages';
+import type { TopicFailure } from './share-messages';
 import type { ClientRequest } from './traffic';
 
 type FetchResponse = ResponseDraft<typeof Fetch>;
 type MetadataResponse = ResponseDraft<typeof Metadata>;
-type TopicPredicate = (topic: NamedTopic) => boolean;
 /** A request or a response of any API, of which only the list of topics is used. */
 type TopicLists = Record<string, readonly NamedTopic[]>;
 
@@ -52,55 +53,64 @@ const SESSION_ERRORS: readonly number[] = [
 
 /**
  * Returns a response in which `failingTopic` has the error. Without a topic, or if the API cannot
- * fail a single one, everything has the error. `run` calls the real handler for what succeeds.
+ * fail a single one, everything has the error. `runHandler` answers the part that succeeds.
  */
 export async function failedResponse(
   call: ClientRequest,
-  run: () => unknown,
+  runHandler: () => unknown,
   errorCode: number,
   failingTopic?: string,
 ): Promise<unknown> {
   const { handler, body, apiVersion } = call.request;
   const { api } = handler;
-  const isHit: TopicPredicate = (topic) =>
+  const isHit = (topic: NamedTopic) =>
     failingTopic === undefined || topicName(topic, call.services.image()) === failingTopic;
+  const failure = { errorCode, isHit };
 
   if (api.name === 'Fetch') {
-    return failFetch(call, (await run()) as FetchResponse, errorCode, isHit);
+    return failFetch(call, (await runHandler()) as FetchResponse, failure);
   }
   if (api.name === 'ShareFetch' || api.name === 'ShareAcknowledge') {
     const { failShareRequest }: typeof ShareMessages = require('./share-messages');
-    return failShareRequest(call, run, errorCode, isHit);
+    return failShareRequest(call, runHandler, failure);
   }
+  // REBOOTSTRAP_REQUIRED is an error of the whole response, not of a topic (KIP-1102).
   if (api.name === 'Metadata' && errorCode !== Errors.REBOOTSTRAP_REQUIRED) {
-    return failMetadata((await run()) as MetadataResponse, errorCode, isHit);
+    return failMetadata((await runHandler()) as MetadataResponse, failure);
   }
   const fields = TOPIC_FIELDS[api.name];
   if (fields === undefined || call.entry.topics.every(isHit)) {
     return api.errorResponse(body, errorCode, apiVersion, ERROR_MESSAGE);
   }
-  return failSomeTopics(call, run, errorCode, isHit, fields);
+  return failSomeTopics(call, runHandler, failure, fields);
 }
 
 /** Hides the failing topics from the handler, and adds their errors to its response. */
 async function failSomeTopics(
   { request }: ClientRequest,
-  run: () => unknown,
-  errorCode: number,
-  isHit: TopicPredicate,
+  runHandler: () => unknown,
+  { errorCode, isHit }: TopicFailure,
   { requestField, responseField }: TopicFields,
 ): Promise<TopicLists> {
   const { handler, apiVersion } = request;
   const body = request.body as TopicLists;
-  const topics = body[requestField] ?? [];
+  const topics = body[requestField];
+  invariant(topics !== undefined, 'TOPIC_FIELDS names a field of the request');
   const failingBody = { ...body, [requestField]: topics.filter(isHit) };
-  const failure = handler.api.errorResponse(failingBody, errorCode, apiVersion, ERROR_MESSAGE);
-  const failedTopics = (failure as TopicLists)[responseField] ?? [];
+  const errorResponse = handler.api.errorResponse(
+    failingBody,
+    errorCode,
+    apiVersion,
+    ERROR_MESSAGE,
+  );
+  const failedTopics = (errorResponse as TopicLists)[responseField];
+  invariant(failedTopics !== undefined, 'TOPIC_FIELDS names a field of the response');
 
+  // The handler reads this same object, so it has to change in place.
   body[requestField] = topics.filter((topic) => !isHit(topic));
   try {
     // A Produce with acks=0 has no response.
-    const response = (await run()) as TopicLists | undefined;
+    const response = (await runHandler()) as TopicLists | undefined;
     const otherTopics = response?.[responseField] ?? [];
     return { ...response, [responseField]: [...failedTopics, ...otherTopics] };
   } finally {
@@ -111,8 +121,7 @@ async function failSomeTopics(
 /** Keeps the list of brokers, or clients would have no broker for their retry. */
 function failMetadata(
   response: MetadataResponse,
-  errorCode: number,
-  isHit: TopicPredicate,
+  { errorCode, isHit }: TopicFailure,
 ): MetadataResponse {
   const topics = response.topics.map((topic) =>
     isHit(topic) ? { ...topic, errorCode, partitions: [] } : topic,
@@ -124,8 +133,7 @@ function failMetadata(
 function failFetch(
   call: ClientRequest,
   response: FetchResponse,
-  errorCode: number,
-  isHit: TopicPredicate,
+  { errorCode, isHit }: TopicFailure,
 ): FetchResponse {
   if (SESSION_ERRORS.includes(errorCode)) {
     discard(call, response);

@@ -9,6 +9,9 @@ import type { ShareFetch } from '../../protocol/apis/share-fetch';
 import type { InFlightRequest } from '../../server/connection/in-flight-request';
 import type { Session } from '../../server/session';
 
+type FetchResponse = ResponseDraft<typeof Fetch>;
+type ShareFetchRequest = RequestOf<typeof ShareFetch>;
+
 /** Detects heartbeats, empty fetches and repeated commits. */
 export class IdleRequests {
   /**
@@ -21,9 +24,11 @@ export class IdleRequests {
   isIdle({ handler, body, session }: InFlightRequest, response: unknown): boolean {
     switch (handler.api.name) {
       case 'Fetch':
-        return !hasRecords(response);
+        return !hasRecords(response as FetchResponse);
       case 'ShareFetch':
-        return !hasRecords(response) && !hasAcknowledgements(body);
+        return (
+          !hasRecords(response as FetchResponse) && !hasAcknowledgements(body as ShareFetchRequest)
+        );
       case 'OffsetCommit':
         return isDeepStrictEqual(body, this.#lastCommits.get(session));
       default:
@@ -43,15 +48,13 @@ export class IdleRequests {
 }
 
 /** Also accepts the response of a ShareFetch, which has its records in the same fields. */
-function hasRecords(response: unknown): boolean {
-  const { responses } = response as ResponseDraft<typeof Fetch>;
+function hasRecords({ responses }: FetchResponse): boolean {
   return responses.some(({ partitions }) =>
     partitions.some(({ records }) => (records?.length ?? 0) > 0),
   );
 }
 
-function hasAcknowledgements(body: unknown): boolean {
-  const { topics } = body as RequestOf<typeof ShareFetch>;
+function hasAcknowledgements({ topics }: ShareFetchRequest): boolean {
   return topics.some(({ partitions }) =>
     partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0),
   );

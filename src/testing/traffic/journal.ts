@@ -14,7 +14,7 @@ import {
 } from '../../tools/observer/request-names';
 import type { JournalEntry, RequestFilter } from '../helpers/types';
 
-/** An entry weighs 1, plus the length of its names divided by this. So long names count more. */
+/** The weight of an entry estimates its memory: 1, plus 1 for this many characters of names. */
 const CHARACTERS_PER_WEIGHT = 500;
 
 /** Limits the memory for the names of dropped entries. */
@@ -36,7 +36,7 @@ export class Journal {
   /** The entries before `#startIndex` have been dropped. */
   #entries: JournalEntry[] = [];
   #startIndex = 0;
-  #weight = 0;
+  #totalWeight = 0;
   /** One dropped entry for each combination of names. Clients repeat only a few of them. */
   readonly #droppedByKey = new Map<string, JournalEntry>();
   #droppedWeight = 0;
@@ -48,8 +48,8 @@ export class Journal {
   /** Appends an entry, and drops the oldest ones beyond the limit. */
   add(entry: JournalEntry): void {
     this.#entries.push(entry);
-    this.#weight += weighEntry(entry);
-    while (this.#weight > this.limit) this.#dropOldest();
+    this.#totalWeight += weighEntry(entry);
+    while (this.#totalWeight > this.limit) this.#dropOldest();
 
     if (this.#startIndex >= this.#entries.length * MAX_DROPPED_SHARE) {
       this.#entries = this.#entries.slice(this.#startIndex);
@@ -62,11 +62,14 @@ export class Journal {
     // The entry may have been dropped or cleared while its request waited.
     if (this.#entries.lastIndexOf(entry) < this.#startIndex) return;
     const key = toFilterKey(entry);
-    const previous = this.#idleByKey.get(key);
+    const previousEntry = this.#idleByKey.get(key);
     this.#idleByKey.set(key, entry);
-    if (previous === undefined) return;
-    this.#entries.splice(this.#entries.lastIndexOf(previous), 1);
-    this.#weight -= weighEntry(previous);
+    if (previousEntry === undefined) return;
+
+    const previousIndex = this.#entries.lastIndexOf(previousEntry);
+    invariant(previousIndex >= this.#startIndex, 'a dropped entry is not in #idleByKey');
+    this.#entries.splice(previousIndex, 1);
+    this.#totalWeight -= weighEntry(previousEntry);
   }
 
   /** Returns copies of the matching entries, oldest first. */
@@ -89,7 +92,7 @@ export class Journal {
     const entry = this.#entries[this.#startIndex];
     invariant(entry !== undefined, 'a journal that exceeds its limit has an entry');
     this.#startIndex += 1;
-    this.#weight -= weighEntry(entry);
+    this.#totalWeight -= weighEntry(entry);
     this.#recordDropped(entry);
   }
 
@@ -110,7 +113,7 @@ export class Journal {
     this.#droppedApis.clear();
     this.#entries = [];
     this.#startIndex = 0;
-    this.#weight = 0;
+    this.#totalWeight = 0;
   }
 }
 

@@ -11,9 +11,15 @@ import type { NamedTopic } from '../../tools/observer/request-names';
 import type { SharePartition } from './client-connection';
 import type { ClientRequest } from './traffic';
 
-/** The messages of ShareAcknowledge have some of the same fields, and ignore the others. */
+/** Also stands for ShareAcknowledge, whose topics and acknowledgements have the same fields. */
 type ShareRequest = RequestOf<typeof ShareFetch>;
 type ShareResponse = ResponseDraft<typeof ShareFetch>;
+
+/** An injected error, and the topics that get it. */
+export interface TopicFailure {
+  readonly errorCode: number;
+  readonly isHit: (topic: NamedTopic) => boolean;
+}
 
 interface FailedPartition extends SharePartition {
   readonly acknowledgeErrorCode: number;
@@ -36,9 +42,8 @@ const REQUEST_ERRORS: readonly number[] = [
  */
 export async function failShareRequest(
   { request, connection, entry, services }: ClientRequest,
-  run: () => unknown,
-  errorCode: number,
-  isHit: (topic: NamedTopic) => boolean,
+  runHandler: () => unknown,
+  { errorCode, isHit }: TopicFailure,
 ): Promise<unknown> {
   const body = request.body as ShareRequest;
   if (REQUEST_ERRORS.includes(errorCode)) {
@@ -53,11 +58,11 @@ export async function failShareRequest(
   Object.assign(body, { topics: body.topics.filter((topic) => !isHit(topic)) });
   if (fetchedPartitions.length > 0) {
     // A ShareFetch reads all partitions of its session. The next one adds these again.
-    connection.isShareSessionTrimmed = true;
+    connection.onShareSessionTrimmed();
     removeFromSession(body, fetchedPartitions);
   }
 
-  const response = (await run()) as ShareResponse;
+  const response = (await runHandler()) as ShareResponse;
   if (response.errorCode) return response;
 
   const failedPartitions = [

@@ -18,7 +18,10 @@ const EAGER_TURNS = 10;
 const POLL_INTERVAL_MS = 1;
 const CONSUMER_APIS = ['Fetch', 'Heartbeat', 'JoinGroup', 'SyncGroup', 'OffsetCommit'];
 
-/** Returns a warning that lists the connected clients, or undefined if there are none. */
+/**
+ * Waits briefly for connections to close. Then returns a warning that lists the connected clients,
+ * or undefined if there are none.
+ */
 export async function describeConnectedClients(
   traffic: Traffic,
   clock: Clock,
@@ -35,14 +38,14 @@ export async function describeConnectedClients(
 }
 
 function describeClient(clientId: string, connections: readonly ClientConnection[]): string {
-  const groupNames = new Set<string>();
+  const quotedGroupIds = new Set<string>();
   for (const { consumer } of connections) {
     if (consumer === undefined) continue;
     const { memberId, groupId } = consumer.membership;
-    if (memberId !== null && groupId !== null) groupNames.add(JSON.stringify(groupId));
+    if (memberId !== null && groupId !== null) quotedGroupIds.add(JSON.stringify(groupId));
   }
   const name = JSON.stringify(clientId);
-  return groupNames.size === 0 ? name : `${name} (group ${[...groupNames].join(', ')})`;
+  return quotedGroupIds.size === 0 ? name : `${name} (group ${[...quotedGroupIds].join(', ')})`;
 }
 
 /**
@@ -52,10 +55,10 @@ function describeClient(clientId: string, connections: readonly ClientConnection
 export async function stopKafkaJsConsumers(traffic: Traffic, clock: Clock): Promise<void> {
   // KafkaJS is the only current client for Node.js that does not report its name (KIP-511).
   // Others may report it on only one of their connections.
-  const otherClientIds = [...traffic.connections.values()]
+  const nonKafkaJsClientIds = [...traffic.connections.values()]
     .filter(({ session }) => session.clientSoftwareName !== 'unknown')
     .map(({ clientId }) => clientId);
-  const mayBeKafkaJs = ({ clientId }: ClientConnection) => !otherClientIds.includes(clientId);
+  const mayBeKafkaJs = ({ clientId }: ClientConnection) => !nonKafkaJsClientIds.includes(clientId);
 
   traffic.addStage({
     type: 'fault',

@@ -4,6 +4,7 @@
  */
 import { types } from 'node:util';
 import { BoundedMap } from '../../base/bounded-map';
+import type { NodeId, Offset } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import type { RequestOf } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
@@ -18,6 +19,7 @@ import type { Session } from '../../server/session';
 import { type Coordinators, GroupReads } from '../../tools/observer/group-reads';
 import { observerOf } from '../../tools/observer/observer';
 import { topicName } from '../../tools/observer/request-names';
+import type { Fault } from '../helpers/types';
 import { ActiveConsumers } from './active-consumers';
 import { ClientConnection, type ConnectionStatus } from './client-connection';
 import { IdleRequests } from './idle-requests';
@@ -45,8 +47,15 @@ interface MemberRequest {
 
 interface PendingWrite {
   readonly topics: readonly string[];
-  /** The id of the node that handles the Produce request. */
-  readonly node?: number;
+  /** The node that handles the Produce request. A call of `produce()` has none. */
+  readonly node?: NodeId;
+}
+
+interface FaultStatus {
+  readonly id: number;
+  readonly fault: Fault;
+  readonly hits: number;
+  readonly isOver: boolean;
 }
 
 /** The order in which a request passes through the stages. */
@@ -56,8 +65,8 @@ const STAGE_ORDER = ['fault', 'check', 'redelivery', 'clients', 'rejoin', 'handl
 export interface Stage {
   readonly type: (typeof STAGE_ORDER)[number];
   /**
-   * Returns the response, or a promise of it. `next` runs the remaining stages. Its argument, if
-   * any, replaces the services that they see.
+   * Returns the response, or a promise of it. `next` runs the remaining stages. They see the
+   * `services` that are passed to `next`, or else those of `call`.
    */
   handle(call: ClientRequest, next: (services?: Services) => unknown): unknown;
 }
@@ -84,13 +93,14 @@ export class Traffic implements RequestInterceptor {
    */
   topicsBeforeTest: ReadonlySet<string> = new Set();
   /** By `partitionName`, where the partitions ended at the last `startTest()`. */
-  endsBeforeTest: ReadonlyMap<string, number> = new Map();
+  endsBeforeTest: ReadonlyMap<string, Offset> = new Map();
 
   // The helpers load on first use, so they connect to this class by replacing these hooks.
   /** Lists the injected faults for the web console. */
-  currentFaults: () => readonly object[] = () => [];
+  currentFaults: () => readonly FaultStatus[] = () => [];
   /** Lets the fault `duplicate` take over the append of a batch. */
   append: AppendInterceptor['append'] = () => undefined;
+  /** Returns how often `append` will write each record of a batch. */
   countCopies: AppendInterceptor['countCopies'] = () => 1;
   /** Resets the helpers, which removes their faults and holds. */
   onReset: (() => void) | undefined;
@@ -122,8 +132,9 @@ export class Traffic implements RequestInterceptor {
   handle(request: InFlightRequest, services: Services): unknown {
     let connection = this.connections.get(request.session);
     if (connection === undefined) {
-      if (isFromNode(request))
+      if (isFromNode(request)) {
         return handleRequest(request.handler, request.body, request, services);
+      }
       connection = this.#addConnection(request, services);
     }
 
@@ -147,18 +158,18 @@ export class Traffic implements RequestInterceptor {
     this.writtenTopics.clear();
     this.producedTopics.clear();
 
-    const consumers = new Map(
+    const consumersByStatus = new Map(
       Array.from(this.connections.values(), ({ status, consumer }) => [status, consumer]),
     );
     // Many tests have their own consumers. The next test must not wait for those to come back.
     for (const [groupId, { connection }] of this.lastMemberRequests) {
-      const memberId = consumers.get(connection)?.membership.memberId;
+      const memberId = consumersByStatus.get(connection)?.membership.memberId;
       const isMember = memberId && this.coordinators.mayHaveMember(groupId, memberId);
       if (!isMember) this.lastMemberRequests.delete(groupId);
     }
   }
 
-  /** Clears the journal and the faults. */
+  /** Removes the faults, and forgets the requests and writes of earlier tests. */
   reset(): void {
     this.onReset?.();
     this.onNextTest();
@@ -168,7 +179,7 @@ export class Traffic implements RequestInterceptor {
   }
 
   /** Forgets the writes and connections of a node, because a killed node reports no closes. */
-  onNodeEnded(nodeId: number): void {
+  onNodeEnded(nodeId: NodeId): void {
     for (const write of this.pendingWrites) {
       if (write.node === nodeId) this.pendingWrites.delete(write);
     }

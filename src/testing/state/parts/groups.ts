@@ -168,7 +168,7 @@ function abortOffsetTransactions(nodes: RunningNodes): Promise<unknown>[] {
 function clearGroup(group: CoordinatedGroup): Promise<void>[] {
   const { coordinator, groupId } = group;
   const { decider } = coordinator;
-  for (const memberId of group.gone) removeMember(coordinator, { groupId, memberId });
+  for (const memberId of group.gone) void removeMember(coordinator, { groupId, memberId });
 
   const writes = writeRecords(coordinator, removeAllOffsets(decider.state.offsets, groupId));
   if (!group.hasRunningMembers) {
@@ -185,13 +185,14 @@ function writeRecords(
   coordinator: GroupCoordinator,
   records: readonly GroupRecord[],
 ): Promise<void>[] {
-  return Array.from(chunksOf(records, MAX_RECORDS_PER_WRITE), (chunk) =>
+  return chunksOf(records, MAX_RECORDS_PER_WRITE).map((chunk) =>
     applyDecision(coordinator, { ...emptyDecision, records: chunk }),
   );
 }
 
 /** Changes the state immediately, and resolves when the records are committed. */
 async function applyDecision({ runner }: GroupCoordinator, decision: GroupDecision): Promise<void> {
+  // The runner holds a response until the records are committed, so an empty one signals that.
   const result = await runner.request((ticket) => combine([decision, respond(ticket, undefined)]));
   if (result.kind === 'response') return;
   throw new OperatorError(`A group coordinator cannot write: ${result.rejection}.`);
@@ -216,7 +217,7 @@ function* saveGroup(state: GroupState, groupId: string): Iterable<GroupRecord> {
 
   const group = state.epochGroup(groupId);
   if (group?.type !== 'share') return;
-  // Without these, the group would replace the restored states of its records with new ones.
+  // Without its epoch and topics, the group would initialize its restored partitions again.
   const { epoch, metadataHash, topics } = group as ShareGroup;
   // The code of share groups loads only when one exists.
   const { topicsRecord }: typeof ShareRecords = require('../../../group/share/record');

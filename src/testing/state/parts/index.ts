@@ -71,6 +71,7 @@ function resetActivity({ services, quorum }: TestableNode): void {
 /**
  * Declares which part restores each service of a node and each field of the metadata. Only the
  * compiler reads this table: a new service, such as a coordinator, is an error until it has a row.
+ * `'stays'` means that no part restores it.
  */
 // biome-ignore format: a table
 ({
@@ -87,6 +88,5 @@ function resetActivity({ services, quorum }: TestableNode): void {
   nodeId: 'stays', clusterId: 'stays', logger: 'stays', offload: 'stays', disk: 'stays',
   controller: 'stays', forwardedRequests: 'stays', heartbeats: 'stays', quorum: 'stays',
   apiVersionManager: 'stays', provenance: 'stays', brokers: 'stays', controllers: 'stays',
-  unsentBytes: 'stays',
-  interceptor: 'stays',
+  unsentBytes: 'stays', interceptor: 'stays',
 }) satisfies Record<keyof Services | keyof ImageParts, keyof typeof PARTS | 'stays'>;

@@ -31,6 +31,7 @@ const GAP_PRODUCER = { producerId: PRODUCER_ID_SHIFT - 1, producerEpoch: 0, coor
 const NO_TRANSACTION = -1;
 /** Older formats of batches have no producer id. */
 const MIN_MAGIC_WITH_PRODUCER = 2;
+/** At this time, every producer of a log has expired. */
 const END_OF_TIME = wallMs(Number.MAX_SAFE_INTEGER);
 
 export interface SavedLog {
@@ -128,11 +129,13 @@ export class LogsPart implements StatePart<SavedLogs> {
   #restoreReplicas(savedLogs: SavedLogs): void {
     const { clients, memory, time } = this.cluster;
     const endOffsets = this.#findEndOffsetsToKeep();
-    const producers = this.#findRunningProducers();
-    clients.removedUpTo.clear();
+    clients.forgetStoppedProducers();
+    const producersByLog = this.#findRunningProducers();
+    const startOffsets = new Map<string, Offset>();
     for (const [key, endOffset] of endOffsets) {
-      clients.removedUpTo.set(key, savedLogs.get(key)?.startOffset ?? endOffset);
+      startOffsets.set(key, savedLogs.get(key)?.startOffset ?? endOffset);
     }
+    clients.skipRecordsBefore(startOffsets);
 
     if (memory !== undefined && savedLogs.size > 0) freeRecords(this.nodes);
     const needsNewLog = (replica: Partition) =>
@@ -144,7 +147,7 @@ export class LogsPart implements StatePart<SavedLogs> {
       const key = toReplicaKey(replica);
       const endOffset = endOffsets.get(key);
       if (endOffset !== undefined) continueLog(replica, endOffset, savedLogs.get(key), nowMs);
-      restoreSequences(replica, producers.get(key) ?? []);
+      restoreSequences(replica, producersByLog.get(key) ?? []);
     }
   }
 
@@ -186,7 +189,7 @@ function restoreSequences({ log }: Partition, producers: readonly ProducerStateE
   }
 }
 
-/** The memory may not suffice for the old and the restored records at the same time. */
+/** Empties the users' logs, because the old and the restored records may not both fit in memory. */
 function freeRecords({ replicas }: RunningNodes): void {
   for (const { topic, log } of replicas) {
     if (log === undefined || isSystemTopic(topic) || log.sizeInBytes === 0) continue;
@@ -198,7 +201,7 @@ function toReplicaKey({ topicId, index }: Partition): string {
   return toPartitionKey({ topicId, partition: index });
 }
 
-/** Whether the producer has an open transaction in the log that has listed it. */
+/** Whether the producer has an open transaction in the log that this entry comes from. */
 export function isInTransaction({ currentTxnFirstOffset }: ActiveProducer): boolean {
   return currentTxnFirstOffset >= 0;
 }
@@ -207,7 +210,7 @@ export function isInTransaction({ currentTxnFirstOffset }: ActiveProducer): bool
 export function replaceLogs(
   nodes: RunningNodes,
   isSelected: (replica: Partition) => boolean,
-  logs: SavedLogs,
+  savedLogs: SavedLogs,
 ): void {
   // Only the leader can tell whether a partition is empty. A follower may be behind.
   const usedLogs = nodes.leaderLogs.filter(({ endOffset }) => endOffset > 0);
@@ -215,7 +218,7 @@ export function replaceLogs(
   for (const { replicas } of nodes.brokers) {
     for (const replica of [...replicas.all()].filter(isSelected)) {
       const key = toReplicaKey(replica);
-      const savedLog = logs.get(key);
+      const savedLog = savedLogs.get(key);
       if (savedLog === undefined && !usedKeys.has(key)) continue;
       replicas.recreate(replica, (log) => {
         if (savedLog !== undefined) fillLog(log, savedLog);

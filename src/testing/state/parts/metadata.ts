@@ -2,8 +2,9 @@
  * The part of the state that is in the metadata: topics, settings, features, quotas, ACLs, users
  * and tokens. The registrations of brokers and the leaders of partitions are not restored.
  */
-import { isSystemTopic } from '../../../base/ids';
+import { isSystemTopic, type Offset, type Uuid } from '../../../base/ids';
 import { invariant } from '../../../base/invariant';
+import type { QuorumController } from '../../../controller/controller';
 import { removeExpiredTokens } from '../../../controller/requests/delegation-tokens';
 import { METADATA_VERSION } from '../../../metadata/features';
 import { RESOURCE_TYPES, resourceOfKey } from '../../../metadata/image/config-resources';
@@ -32,6 +33,15 @@ interface Difference<Value> {
   readonly savedValue: Value | undefined;
 }
 
+interface TopicChoice {
+  /** The topics that must exist after the restore. */
+  readonly topics: readonly Topic[];
+  /** By topic id, the readers of the topics that would be deleted if nobody read them. */
+  readonly leftoverReaders: ReadonlyMap<Uuid, ReadonlySet<string>>;
+}
+
+type BuildRecords = (image: MetadataImage) => readonly MetadataRecord[];
+
 /** The schema version of the metadata records that this file builds itself. */
 const RECORD_VERSION = 0;
 const DISABLED_FEATURE_LEVEL = 0;
@@ -59,7 +69,11 @@ export class MetadataPart implements StatePart<SavedMetadata> {
   }
 
   async prepare(saved: SavedMetadata, shouldKeepTopic: TopicFilter): Promise<void> {
-    const topics = this.#chooseTopics(saved, shouldKeepTopic);
+    const { topics, leftoverReaders } = this.#chooseTopics(saved, shouldKeepTopic);
+    for (const [topicId, readers] of leftoverReaders) {
+      this.cluster.leftoverTopics.onKept(topicId, [...readers]);
+    }
+
     const topicIds = new Set(topics.map(({ id }) => id));
     for (const { topic, topicId, log } of this.nodes.replicas) {
       if (topicIds.has(topicId) || isSystemTopic(topic)) continue;
@@ -88,14 +102,12 @@ export class MetadataPart implements StatePart<SavedMetadata> {
     await this.#write((image) => removeExpiredTokens(image, clock.wallMs()).records);
   }
 
-  /**
-   * Returns the topics that must exist afterwards. A topic that has readers stays as it is, because
-   * clients take minutes to notice a re-created one. `leftoverTopics` learns of the unwanted ones.
-   */
-  #chooseTopics(saved: SavedMetadata, shouldKeepTopic: TopicFilter): Topic[] {
+  /** A topic with readers stays as it is, as clients take minutes to notice a re-created one. */
+  #chooseTopics(saved: SavedMetadata, shouldKeepTopic: TopicFilter): TopicChoice {
     const isReset = saved === this.initial;
     const readersByTopic = findReadersByTopic(this.nodes, this.cluster);
     const topicsByName = new Map(saved.topics.map((topic) => [topic.name, topic]));
+    const leftoverReaders = new Map<Uuid, ReadonlySet<string>>();
     for (const topic of this.nodes.image.topics()) {
       const readers = readersByTopic.get(topic.name);
       const savedTopic = topicsByName.get(topic.name);
@@ -111,40 +123,60 @@ export class MetadataPart implements StatePart<SavedMetadata> {
         topicsByName.set(topic.name, topic);
       } else if (readers !== undefined) {
         topicsByName.set(topic.name, topic);
-        this.cluster.leftoverTopics.onKept(topic.id, [...readers]);
+        leftoverReaders.set(topic.id, readers);
       }
     }
-    return [...topicsByName.values()];
+    return { topics: [...topicsByName.values()], leftoverReaders };
   }
 
   /** Lets the active controller write the records, and waits until all nodes have applied them. */
-  #write(buildRecords: (image: MetadataImage) => readonly MetadataRecord[]): Promise<void> {
-    let lastWrite: { readonly machine: object; readonly offset: number } | undefined;
-    return this.nodes.waitUntilReady(() => {
+  #write(buildRecords: BuildRecords): Promise<void> {
+    // A controller gets a new state machine in each election. The records may be lost by then, so
+    // each state machine writes what is still missing.
+    const lastOffsetByMachine = new Map<QuorumController['machine'], Offset>();
+    const tryToFinishWrite = (): Blocker => {
       const { brokers } = this.nodes;
-      const activeQuorums = this.cluster.runningQuorums.filter(
-        (quorum) => quorum.controller?.isActive,
-      );
-      // If there are two, one of them has not noticed yet that it was replaced.
-      const controller = activeQuorums.length === 1 ? activeQuorums[0]?.controller : undefined;
+      const controller = this.#findActiveController();
       if (controller?.machine === undefined) return 'there is no active controller';
       const { machine } = controller;
 
-      // After an election the records may be lost, so the new controller writes what is missing.
-      if (lastWrite?.machine !== machine) {
-        const oldImage = machine.state.image;
-        const records = buildRecords(oldImage);
-        if (records.length > 0) controller.write(records);
-        const { offset } = machine.state.image;
-        if (offset < oldImage.offset + records.length) return 'the metadata log rejects records';
-        lastWrite = { machine, offset };
+      let lastOffset = lastOffsetByMachine.get(machine);
+      if (lastOffset === undefined) {
+        lastOffset = appendRecords(controller, buildRecords);
+        if (lastOffset === undefined) return 'the metadata log rejects records';
+        lastOffsetByMachine.set(machine, lastOffset);
       }
-
-      const { offset } = lastWrite;
-      const node = brokers.find(({ quorum }) => quorum.metadata.appliedOffset < offset);
-      return node && `node ${node.nodeId} does not have the newest metadata`;
-    });
+      return describeLaggingNode(brokers, lastOffset);
+    };
+    return this.nodes.waitUntilReady(tryToFinishWrite);
   }
+
+  #findActiveController(): QuorumController | undefined {
+    const controllers = this.cluster.runningQuorums
+      .map(({ controller }) => controller)
+      .filter((controller) => controller?.isActive);
+    // If there are two, one of them has not noticed yet that it was replaced.
+    return controllers.length === 1 ? controllers[0] : undefined;
+  }
+}
+
+/** Returns the new offset of the metadata, or undefined if the log has rejected the records. */
+function appendRecords(
+  controller: QuorumController,
+  buildRecords: BuildRecords,
+): Offset | undefined {
+  const { machine } = controller;
+  invariant(machine !== undefined, 'only a controller with a state machine writes records');
+  const oldImage = machine.state.image;
+  const records = buildRecords(oldImage);
+  if (records.length > 0) controller.write(records);
+  const { offset } = machine.state.image;
+  return offset >= oldImage.offset + records.length ? offset : undefined;
+}
+
+function describeLaggingNode(brokers: RunningNodes['brokers'], offset: Offset): Blocker {
+  const node = brokers.find(({ quorum }) => quorum.metadata.appliedOffset < offset);
+  return node && `node ${node.nodeId} does not have the newest metadata`;
 }
 
 function listUserTopics(image: MetadataImage): Topic[] {
@@ -223,6 +255,7 @@ function* buildConfigRecords(
         resourceType: RESOURCE_TYPES[type],
         resourceName,
         name: key,
+        // Null removes the setting.
         value: savedValue ?? null,
       });
     }
@@ -242,6 +275,7 @@ function* buildQuotaRecords(
       yield metadataRecord('ClientQuotaRecord', RECORD_VERSION, {
         entity,
         key: limit.key,
+        // A removal ignores the value.
         value: limit.savedValue ?? 0,
         remove: limit.savedValue === undefined,
       });

@@ -30,8 +30,11 @@ interface ShareNode {
   readonly share: ShareService;
 }
 
-/** The start offset of a share partition whose leader has not chosen one yet. */
-const UNINITIALIZED_OFFSET = -1;
+/** Which records of a partition a group has delivered or acknowledged. */
+type Progress = Pick<ShareState['value'], 'startOffset' | 'stateBatches' | 'deliveryCompleteCount'>;
+
+/** The start offset -1 lets the leader of the partition choose one. */
+const NO_PROGRESS: Progress = { startOffset: -1, stateBatches: [], deliveryCompleteCount: 0 };
 
 /** Restores the states by replacing the logs of `__share_group_state`, and lets locks expire. */
 export class ShareStatePart implements StatePart<readonly ShareState[]> {
@@ -73,9 +76,10 @@ export class ShareStatePart implements StatePart<readonly ShareState[]> {
       .map((state) => {
         const emptyLog = emptyLogs.get(toPartitionKey(state.key));
         if (emptyLog !== undefined) {
-          return replaceProgress(state, { startOffset: emptyLog.startOffset });
+          return replaceProgress(state, { ...NO_PROGRESS, startOffset: emptyLog.startOffset });
         }
-        return replaceProgress(state, savedByKey.get(toCoordinatorKey(state))?.value);
+        const savedState = savedByKey.get(toCoordinatorKey(state));
+        return replaceProgress(state, savedState?.value ?? NO_PROGRESS);
       });
     const otherStates = savedStates.filter(({ key }) => !runningGroupIds.has(key.groupId));
 
@@ -146,13 +150,8 @@ export class ShareStatePart implements StatePart<readonly ShareState[]> {
 /** Keeps the epochs of a running group, because the leaders and its coordinator know them. */
 function replaceProgress(
   { key, value }: ShareState,
-  progress: Partial<ShareState['value']> = {},
+  { startOffset, stateBatches, deliveryCompleteCount }: Progress,
 ): ShareState {
-  const {
-    startOffset = UNINITIALIZED_OFFSET,
-    stateBatches = [],
-    deliveryCompleteCount = 0,
-  } = progress;
   return { key, value: { ...value, startOffset, stateBatches, deliveryCompleteCount } };
 }
 

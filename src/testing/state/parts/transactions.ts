@@ -16,11 +16,15 @@ import {
   type TransactionCoordinator,
 } from '../running-nodes';
 
-/** The `readsAt` of a decision whose response depends on no earlier record. */
-const NO_OFFSET = -1;
+/** Tells the runner that a response need not wait for any earlier record to be committed. */
+const NO_READ_OFFSET = -1;
 
 /** The reset removes the records of the transaction, so it needs no abort markers. */
-const ABORTED = { status: 'CompleteAbort', partitions: NO_PARTITIONS, clientVersion: 0 } as const;
+const ABORTED_FIELDS = {
+  status: 'CompleteAbort',
+  partitions: NO_PARTITIONS,
+  clientVersion: 0,
+} as const;
 
 /** Aborts the transactions of disconnected producers in a reset, and lets transactions age. */
 export class TransactionsPart implements StatePart<undefined> {
@@ -48,7 +52,7 @@ export class TransactionsPart implements StatePart<undefined> {
     const updatedAtMs = this.cluster.time.clock.wallMs();
     return this.#updateAll('a test reset the broker', (transaction) => {
       if (transaction.status === 'Ongoing' && !this.#hasRunningProducer(transaction)) {
-        return { ...transaction, ...ABORTED, updatedAtMs };
+        return { ...transaction, ...ABORTED_FIELDS, updatedAtMs };
       }
       // A reset undoes `advanceTime`. An id that was last used in the future would expire late.
       return transaction.updatedAtMs > updatedAtMs ? { ...transaction, updatedAtMs } : transaction;
@@ -95,7 +99,7 @@ export class TransactionsPart implements StatePart<undefined> {
 
   /**
    * Removes the ids that have expired, and begins to abort the transactions that have timed out.
-   * Returns a blocker if such a transaction remains.
+   * Returns a blocker if a transaction is still open after its deadline.
    */
   #expireTransactions(): Blocker {
     for (const { decider, runner, nowMs } of this.nodes.transactionCoordinators) {
@@ -136,7 +140,7 @@ async function writeTransition(
     const update = new TransactionUpdate(decider.context, time);
     update.transition(oldState, newState, reason);
     update.respond(ticket, undefined);
-    return update.decision(NO_OFFSET);
+    return update.decision(NO_READ_OFFSET);
   });
   if (result.kind === 'response') return;
   throw new OperatorError(
