@@ -38,11 +38,11 @@ export function nodeTransport(node: HostNode): Transport {
   const remoteClients = new Map<NodeId, { clientId: string; client: InterBrokerClient }>();
   let isClosed = false;
 
-  function getRemoteClient(id: NodeId): InterBrokerClient {
+  function getOrCreateRemoteClient(id: NodeId): InterBrokerClient {
     const broker = services.image().broker(id);
     if (broker === undefined) throw new ChannelError('unreachable', 'no such broker is registered');
 
-    // The client id depends on the broker's registration, so a new one can need a new client.
+    // The client id depends on the broker's registration, which changes when it registers again.
     const clientId = consoleClientId(broker);
     const cacheEntry = remoteClients.get(id);
     if (cacheEntry?.clientId === clientId) return cacheEntry.client;
@@ -67,7 +67,7 @@ export function nodeTransport(node: HostNode): Transport {
       const { id } = address;
       if (isBroker && (id < 0 || id === services.nodeId)) return localTransport.connect(address);
       if (id < 0) throw createNotRunningError(id);
-      return extendTimeouts(await getRemoteClient(id).channelTo(id));
+      return extendTimeouts(await getOrCreateRemoteClient(id).channelTo(id));
     },
     close() {
       isClosed = true;
@@ -86,14 +86,14 @@ export function inProcessTransport(
   clock: Clock,
   listRunningBrokers: () => readonly Services[],
 ): Transport {
-  const pendingRequests = new Set<() => void>();
+  const cancelCallbacks = new Set<() => void>();
   const options: LocalOptions = {
     clock,
     clientId: CONSOLE_CLIENT_ID,
     isConsole: true,
     timeoutMs: () => RESPONSE_TIMEOUT_MS,
     isRunning: (node) => listRunningBrokers().includes(node),
-    pending: pendingRequests,
+    pending: cancelCallbacks,
   };
   let isClosed = false;
 
@@ -110,7 +110,7 @@ export function inProcessTransport(
     },
     close() {
       isClosed = true;
-      for (const cancel of pendingRequests) cancel();
+      for (const cancel of cancelCallbacks) cancel();
     },
   };
 }
@@ -145,6 +145,7 @@ function extendTimeouts(connection: Connection): Connection {
 function getAllowedWaitMs(api: AnyApi, body: unknown): number {
   // The timeout of ListOffsets is for remote storage, which ottla does not have.
   if (api.name === 'ListOffsets') return 0;
+  // Requests have no common type, but those that may wait have one of these fields.
   const { maxWaitMs, timeoutMs } = body as { maxWaitMs?: number; timeoutMs?: number };
   return maxWaitMs ?? timeoutMs ?? 0;
 }

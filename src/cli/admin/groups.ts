@@ -18,7 +18,7 @@ import {
 } from '../../tools/admin/groups';
 import { inspect } from '../../tools/admin/inspect';
 import { type Count, lagOfAll, sumOf } from '../../tools/admin/lag';
-import { type OffsetMove, planOffsets } from '../../tools/admin/offsets';
+import { type OffsetMove, planGroupReset } from '../../tools/admin/offsets';
 import {
   byPartition,
   type PartitionState,
@@ -344,7 +344,7 @@ async function planReset(
     partitions = await partitionsOfAll(client, topics);
   }
 
-  const moves = await planOffsets(client, group, position, partitions, oldOffsets);
+  const moves = await planGroupReset(client, { position, partitions, currentOffsets: oldOffsets });
   if (moves.length === 0) {
     throw new NotFoundError(`the group ${group} has no offsets: choose topics with --topic`);
   }

@@ -44,7 +44,9 @@ export class MessageWriter {
       timestamp: message.timestamp ?? brokerTimeMs,
       headers: toHeaderList(message.headers),
     }));
-    const producer = new Producer(client, topic, partitions, () => this.#advanceRoundRobin(topic));
+    const producer = new Producer(client, topic, partitions, {
+      chooseKeylessIndex: () => this.#advanceRoundRobin(topic),
+    });
     try {
       return await producer.send(records);
     } catch (error) {

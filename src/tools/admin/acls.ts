@@ -25,7 +25,10 @@ export interface Acl {
   readonly permission: keyof typeof PERMISSIONS;
 }
 
-/** A missing field matches everything. `match` finds all patterns that apply to the name. */
+/**
+ * A missing field matches everything. The pattern type `match` finds all ACLs that apply to `name`,
+ * including prefixes and wildcards.
+ */
 export type AclFilter = {
   readonly [Field in Exclude<keyof Acl, 'patternType'>]?: Acl[Field] | undefined;
 } & { readonly patternType?: keyof typeof PATTERN_TYPES | undefined };
@@ -37,6 +40,9 @@ export const ROLES: Readonly<
   producer: { topic: ['write', 'describe', 'create'], transactionalId: ['write', 'describe'] },
   consumer: { topic: ['read', 'describe'], group: ['read'] },
 };
+
+/** The other pattern types occur only in filters. */
+const STORED_PATTERN_TYPES = { literal: PATTERN_TYPES.literal, prefixed: PATTERN_TYPES.prefixed };
 
 /** An ACL as responses carry it, with codes instead of names. */
 interface EncodedAcl {
@@ -116,8 +122,7 @@ const encodeFilter = (filter: AclFilter) => ({
 const decodeAcl = (acl: EncodedAcl): Acl => ({
   resourceType: decodeName(RESOURCES, acl.resourceType),
   name: acl.resourceName,
-  // The other pattern types occur only in filters.
-  patternType: decodeName(PATTERN_TYPES, acl.patternType) as Acl['patternType'],
+  patternType: decodeName(STORED_PATTERN_TYPES, acl.patternType),
   principal: acl.principal,
   host: acl.host,
   operation: decodeName(OPERATIONS, acl.operation),

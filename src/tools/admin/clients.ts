@@ -5,6 +5,7 @@
 
 import { groupBy } from '../../base/group-by';
 import type { NodeId } from '../../base/ids';
+import { sumBy } from '../../base/sum';
 import { DescribeCluster } from '../../protocol/apis/describe-cluster';
 import type {
   ConnectionSummary,
@@ -16,12 +17,13 @@ import type {
 import type { ClusterClient } from './cluster-client';
 import { createDescribeBrokersRequest } from './cluster-health';
 import { type BrokerFailure, inspectAll } from './inspect';
-import { sumBy } from './sum-by';
 
-/** All connections with the same client id. */
+/**
+ * All connections with the same client id. The lists of software, principals and hosts have at most
+ * `MAX_DISTINCT_VALUES` entries each.
+ */
 export interface Client {
   readonly clientId: string;
-  /** This list and the next two have at most `MAX_DISTINCT_VALUES` entries each. */
   readonly software: readonly string[];
   readonly principals: readonly string[];
   readonly hosts: readonly string[];
@@ -38,8 +40,9 @@ export interface Client {
 export interface Clients {
   /** Sorted by client id. */
   readonly clients: readonly Client[];
-  /** Sorted by first occurrence, newest first. */
+  /** The operations that ACLs denied, sorted by first occurrence, newest first. */
   readonly denials: readonly Denial[];
+  /** In the same order as `denials`. */
   readonly rejections: readonly Rejection[];
   /** All brokers that responded have logged requests since then. Null if none responded. */
   readonly sinceMs: number | null;

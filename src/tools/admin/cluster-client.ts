@@ -1,7 +1,7 @@
 /**
  * A client for any Kafka cluster, on which the other files of this directory build. It routes
- * requests to brokers and coordinators, chooses their versions, and retries on request. The
- * functions below it help to build requests and to check responses.
+ * requests to brokers and coordinators, chooses their versions, and offers retries. The
+ * functions after the class help to build requests and to check responses.
  */
 import { groupBy } from '../../base/group-by';
 import type { NodeId, TopicPartition } from '../../base/ids';
@@ -30,7 +30,7 @@ export class ResponseError extends ApiError {
   constructor(
     code: number,
     subject: string,
-    /** The broker's own error message, if any. */
+    /** Undefined if the broker sent only the code. */
     readonly brokerMessage?: string | undefined,
   ) {
     const name = errorName(code);
@@ -51,7 +51,11 @@ const MAX_VERSIONS: Readonly<Record<string, number>> = {
 const RETRY_BACKOFF_MS = 100;
 const COORDINATOR_KEY_TYPES = { group: 0, transaction: 1 } as const;
 type CoordinatorType = keyof typeof COORDINATOR_KEY_TYPES;
-const RETRIABLE_CHANNEL_FAILURES = ['unreachable', 'closed', 'timed-out'];
+const RETRIABLE_CHANNEL_FAILURES: readonly ChannelError['failure'][] = [
+  'unreachable',
+  'closed',
+  'timed-out',
+];
 
 /**
  * Sends requests to the nodes of one cluster. All methods reject with a ChannelError or an
@@ -199,6 +203,7 @@ export class ClusterClient {
       throw new ChannelError('unsupported', message);
     }
     const version = Math.min(latestVersion, maxVersion ?? latestVersion);
+    // TypeScript cannot tell that a generic request is never a function.
     const request = typeof body === 'function' ? (body as CreateBody<A>)(version) : body;
     return channel.request(api, version, request);
   }
@@ -242,6 +247,16 @@ export function checked<T extends { errorCode: number; errorMessage?: string | n
   const { errorCode, errorMessage } = part;
   if (errorCode === Errors.NONE) return part;
   throw new ResponseError(errorCode, subject, errorMessage || undefined);
+}
+
+/** Throws a ResponseError for the first of a topic's partitions that has an error code. */
+export function checkPartitionResults(
+  topic: string,
+  results: readonly { readonly partitionIndex: number; readonly errorCode: number }[],
+): void {
+  for (const result of results) {
+    checked(result, `partition ${partitionName({ topic, partition: result.partitionIndex })}`);
+  }
 }
 
 /** Returns the partition name, such as `orders-0`. Maps of partitions use it as their key. */

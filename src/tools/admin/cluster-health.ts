@@ -41,7 +41,7 @@ export interface ReplicaCounts {
   leading: number;
   following: number;
   outOfSync: number;
-  /** How many partitions that it leads have no other in-sync replica that could take over. */
+  /** How many partitions that the broker leads have no running in-sync replica to take over. */
   irreplaceable: number;
 }
 
@@ -54,25 +54,25 @@ export const NO_REPLICAS: Readonly<ReplicaCounts> = {
 
 /** Selects the partitions to list. It does not affect the counts by condition or broker. */
 export interface PartitionQuery {
-  readonly isWanted: (
-    partition: PartitionState,
-    isInternal: boolean,
-    condition: Condition,
-  ) => boolean;
+  readonly isWanted: (partition: {
+    readonly topic: string;
+    readonly isInternal: boolean;
+    readonly condition: Condition;
+  }) => boolean;
   readonly limit: number;
 }
 
-type PartitionRow = PartitionState & { condition: Condition };
+type PartitionRow = PartitionState & { readonly condition: Condition };
 
 export interface PartitionHealth {
-  readonly counts: Record<Condition, number>;
-  readonly byBroker: Map<NodeId, ReplicaCounts>;
+  readonly counts: Readonly<Record<Condition, number>>;
+  readonly byBroker: ReadonlyMap<NodeId, Readonly<ReplicaCounts>>;
   /** For each leader, the brokers that follow it. */
-  readonly followers: Map<NodeId, Set<NodeId>>;
+  readonly followers: ReadonlyMap<NodeId, ReadonlySet<NodeId>>;
   /** How many partitions match the query, regardless of its limit. */
   readonly wanted: number;
   /** The matches up to the limit: the worst first, and then by name. */
-  readonly listed: PartitionRow[];
+  readonly listed: readonly PartitionRow[];
 }
 
 /** The first version of DescribeCluster that can list fenced brokers (KIP-1073). */
@@ -189,10 +189,10 @@ function* countPartitions(
       yield;
       const condition = classifyPartition(partition, runningBrokers);
       counts[condition] += 1;
-      countReplicas(partition, runningBrokers, byBroker);
+      addReplicaCounts(partition, runningBrokers, byBroker);
       if (hasLeader(partition)) addFollowers(partition, followers);
 
-      if (!isWanted(partition, topic.isInternal, condition)) continue;
+      if (!isWanted({ topic: partition.topic, isInternal: topic.isInternal, condition })) continue;
       matchCount += 1;
       if (rows[condition].length < limit) rows[condition].push({ ...partition, condition });
     }
@@ -211,7 +211,7 @@ function classifyPartition(
   return partition.isr.length < partition.replicas.length ? 'under-replicated' : 'healthy';
 }
 
-function countReplicas(
+function addReplicaCounts(
   partition: PartitionState,
   runningBrokers: ReadonlySet<NodeId>,
   countsByBroker: Map<NodeId, ReplicaCounts>,

@@ -20,7 +20,7 @@ export const RESOURCE_TYPES = {
   'broker-logger': 8,
   'client-metrics': 16,
   group: 32,
-};
+} as const;
 
 /** Where a value comes from. The index is the protocol's code. */
 const SOURCES = [
@@ -49,8 +49,8 @@ export interface ConfigValue {
 export interface ConfigEntry extends ConfigValue {
   readonly isSensitive: boolean;
   /** The values from all sources, in order of precedence (KIP-226). */
-  readonly synonyms: ConfigValue[];
-  /** Present only if the caller asked for it. */
+  readonly synonyms: readonly ConfigValue[];
+  /** Present only with `withDocumentation`. Null if the broker has no text for the setting. */
   readonly documentation?: string | null;
 }
 

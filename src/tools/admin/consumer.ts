@@ -34,6 +34,7 @@ export async function* consume(
   options: ConsumeOptions,
 ): AsyncGenerator<Message[]> {
   const fetcher = createFetcher(client, options);
+  // Leaders wait only after an empty fetch, so that an idle one does not hold up the others.
   let isIdle = false;
   do {
     const results: FetchResult[] = await client.retry(() => fetcher.fetch({ mayWait: isIdle }));

@@ -3,7 +3,13 @@ import { groupBy } from '../../base/group-by';
 import { errorMessage } from '../../base/system-error';
 import { DeleteRecords } from '../../protocol/apis/delete-records';
 import { ApiError, Errors } from '../../protocol/errors';
-import { byTopic, type ClusterClient, checked, isTemporary, orError } from './cluster-client';
+import {
+  byTopic,
+  type ClusterClient,
+  checkPartitionResults,
+  isTemporary,
+  orError,
+} from './cluster-client';
 import { alterConfigs, type ConfigEntry, describeConfigs } from './configs';
 import { partitionsOf } from './partitions';
 
@@ -29,7 +35,7 @@ const HIGH_WATERMARK = -1n;
 export async function emptyTopic(
   client: ClusterClient,
   topic: string,
-  partition?: number,
+  partition: number | undefined,
   onBeforeChange?: (undoCommand: string) => void,
 ): Promise<void> {
   const tryDelete = () => deleteRecords(client, topic, partition);
@@ -78,9 +84,7 @@ async function deleteRecords(
     }));
     const request = { topics, timeoutMs: client.timeoutMs };
     const response = await client.toBroker(leader, DeleteRecords, request);
-    for (const result of response.topics.flatMap(({ partitions }) => partitions)) {
-      checked(result, `partition ${topic}-${result.partitionIndex}`);
-    }
+    for (const { partitions } of response.topics) checkPartitionResults(topic, partitions);
   }
 }
 

@@ -14,14 +14,15 @@ export interface Feature {
   readonly feature: string;
   /** The level that the cluster uses. 0 means that the feature is disabled. */
   readonly level: number;
-  /** The range of levels that the broker supports. */
+  /** The lowest level that the broker supports. */
   readonly minLevel: number;
+  /** The highest level that the broker supports. */
   readonly maxLevel: number;
 }
 
 export interface FeatureLevels {
   /** Sorted by name. */
-  readonly features: Feature[];
+  readonly features: readonly Feature[];
   /** The epoch of the levels, or -1 if the broker does not have them yet. */
   readonly epoch: number;
 }

@@ -4,6 +4,7 @@
  */
 import { groupBy } from '../../base/group-by';
 import type { NodeId, Offset, TopicPartition } from '../../base/ids';
+import { invariant } from '../../base/invariant';
 import type { ResponseOf } from '../../protocol/api';
 import { Fetch } from '../../protocol/apis/fetch';
 import { ApiError, Errors } from '../../protocol/errors';
@@ -24,7 +25,9 @@ export interface Cursor extends TopicPartition {
 export interface FetcherOptions {
   /** Lists the partitions to read. The fetcher calls it periodically, and after each failure. */
   listPartitions(): Promise<PartitionState[]>;
-  /** Decides where to start in partitions that are new, or whose offset was out of range. */
+  /**
+   * Returns a cursor for each of these partitions, which are new, or whose offset was out of range.
+   */
   createCursors(partitions: readonly PartitionState[]): Promise<readonly Cursor[]>;
   /** Called if the next offset no longer exists. */
   onOffsetOutOfRange(partition: TopicPartition, offset: Offset): void;
@@ -84,7 +87,7 @@ export class Fetcher {
 
   /** Yields the new records in a result of `fetch`, and then moves the cursor past them. */
   *advance(result: FetchResult, maxRecords = Infinity): Generator<BatchRecord> {
-    const cursor = this.#getCursor(result);
+    const cursor = this.#findCursor(result);
     if (cursor === undefined) return;
     if (result.errorCode === Errors.OFFSET_OUT_OF_RANGE) {
       this.options.onOffsetOutOfRange(result, cursor.offset);
@@ -117,7 +120,7 @@ export class Fetcher {
    */
   async skipFinalGaps(): Promise<void> {
     for (const result of await this.#fetchAll({ maxWaitMs: 0, isReadCommitted: false })) {
-      const cursor = this.#getCursor(result);
+      const cursor = this.#findCursor(result);
       const bytes = result.records ?? NO_BYTES;
       if (cursor === undefined || batchPositions(bytes).length === 0) continue;
       if (baseOffset(bytes, 0) >= cursor.end) cursor.offset = cursor.end;
@@ -126,13 +129,19 @@ export class Fetcher {
 
   get #unfinishedPartitions(): PartitionState[] {
     return this.#partitions.filter((partition) => {
-      const cursor = this.#getCursor(partition);
+      const cursor = this.#findCursor(partition);
       return cursor === undefined || cursor.offset < cursor.end;
     });
   }
 
-  #getCursor(partition: TopicPartition): Cursor | undefined {
+  #findCursor(partition: TopicPartition): Cursor | undefined {
     return this.#cursors.get(partitionName(partition));
+  }
+
+  #getCursor(partition: PartitionState): Cursor {
+    const cursor = this.#findCursor(partition);
+    invariant(cursor !== undefined, 'a refresh gives each partition a cursor before it is fetched');
+    return cursor;
   }
 
   async #fetchAll(parameters: FetchParameters): Promise<FetchResult[]> {
@@ -159,7 +168,7 @@ export class Fetcher {
   async #refresh(): Promise<void> {
     const { options } = this;
     this.#partitions = await options.listPartitions();
-    const newPartitions = this.#partitions.filter((state) => this.#getCursor(state) === undefined);
+    const newPartitions = this.#partitions.filter((state) => this.#findCursor(state) === undefined);
     for (const cursor of await options.createCursors(newPartitions)) {
       const end = options.stopsAtEnd ? cursor.end : Infinity;
       this.#cursors.set(partitionName(cursor), { ...cursor, end });
@@ -174,7 +183,7 @@ export class Fetcher {
   ): Promise<FetchResult[]> {
     const topics = byTopic(states, (state) => ({
       partition: state.partition,
-      fetchOffset: BigInt(this.#getCursor(state)?.offset ?? 0),
+      fetchOffset: BigInt(this.#getCursor(state).offset),
       partitionMaxBytes: MAX_PARTITION_BYTES,
     }));
     const response = await this.client.toBroker(leader, Fetch, {
@@ -200,8 +209,8 @@ export class Fetcher {
 
   /** Keeps the reader from waiting forever for an end that no longer exists. */
   #checkNotTruncated(partition: TopicPartition, readableEnd: Offset): void {
-    const expectedEnd = this.#getCursor(partition)?.end ?? 0;
-    if (readableEnd < expectedEnd) {
+    const cursor = this.#findCursor(partition);
+    if (cursor !== undefined && readableEnd < cursor.end) {
       const message = `partition ${partitionName(partition)} was truncated`;
       throw new ApiError(Errors.OFFSET_NOT_AVAILABLE, message);
     }

@@ -1,6 +1,6 @@
 /** A member of a consumer group, with the classic protocol and the assignor `range`. */
 import { groupBy } from '../../base/group-by';
-import type { Offset, TopicPartition } from '../../base/ids';
+import type { TopicPartition } from '../../base/ids';
 import type { RequestDraft, ResponseOf } from '../../protocol/api';
 import { Heartbeat } from '../../protocol/apis/heartbeat';
 import { JoinGroup } from '../../protocol/apis/join-group';
@@ -15,7 +15,7 @@ import {
 import { ApiError, Errors } from '../../protocol/errors';
 import { type ClusterClient, checked, sortedBy } from './cluster-client';
 import { decodeAssignedPartitions } from './groups';
-import { commitOffsets } from './offsets';
+import { commitOffsets, type PartitionOffset } from './offsets';
 import { partitionsOfAll } from './partitions';
 
 export interface Membership {
@@ -56,7 +56,7 @@ export class GroupMember {
   #subscribedTopics: readonly string[] = [];
   /** The topics that this member has assigned as the leader. Empty for other members. */
   #groupTopics: readonly string[] = [];
-  /** How many partitions those topics had at that time. */
+  /** How many partitions `#groupTopics` had when this member assigned them. */
   #groupPartitionCount = 0;
 
   constructor(
@@ -95,9 +95,7 @@ export class GroupMember {
   }
 
   /** Commits offsets. Returns false if this member is no longer in the current generation. */
-  async commit(
-    positions: Iterable<TopicPartition & { readonly offset: Offset }>,
-  ): Promise<boolean> {
+  async commit(positions: Iterable<PartitionOffset>): Promise<boolean> {
     const offsets = [...positions].map((position) => ({ ...position, newOffset: position.offset }));
     if (offsets.length === 0) return true;
 
@@ -167,7 +165,10 @@ export class GroupMember {
     return partitions.length !== this.#groupPartitionCount;
   }
 
-  /** Computes the group's assignment. `members` is empty unless this member is the leader. */
+  /**
+   * Computes the group's assignment, and records its topics for `#haveTopicsChanged`. `members` is
+   * empty unless this member is the leader.
+   */
   async #assignPartitions(
     members: ResponseOf<typeof JoinGroup>['members'],
   ): Promise<RequestDraft<typeof SyncGroup>['assignments']> {

@@ -10,7 +10,13 @@ import { DeleteShareGroupOffsets } from '../../protocol/apis/delete-share-group-
 import { DescribeShareGroupOffsets } from '../../protocol/apis/describe-share-group-offsets';
 import { OffsetFetch } from '../../protocol/apis/offset-fetch';
 import { Errors } from '../../protocol/errors';
-import { byTopic, type ClusterClient, checked, partitionName } from './cluster-client';
+import {
+  byTopic,
+  type ClusterClient,
+  checked,
+  checkPartitionResults,
+  partitionName,
+} from './cluster-client';
 import {
   checkEnabled,
   collectSubscribedTopics,
@@ -21,11 +27,11 @@ import { commitOffsets, committedOffsets, type NewOffset, type PartitionOffset }
 
 export interface GroupOffset extends TopicPartition {
   /**
-   * It keeps all 64 bits, because a client can commit any number. For a share group, it is the
-   * first offset that is not finished.
+   * A bigint, because a client can commit any 64-bit number. For a share group, this is the first
+   * offset that is not finished.
    */
   readonly committed: bigint;
-  /** Only share groups have it, because they finish records in any order. Null if it is unknown. */
+  /** Brokers report the lag only for share groups. Null if the broker does not know it. */
   readonly lag?: number | null;
 }
 
@@ -53,7 +59,9 @@ interface OffsetFetchResult extends Pick<ResponseOf<typeof OffsetFetch>, 'errorC
 }
 
 /** The first version of OffsetFetch that takes several groups. */
-const BATCH_VERSION = 8;
+const MULTI_GROUP_VERSION = 8;
+/** In place of a list of topics, this requests all offsets of a group. */
+const ALL_TOPICS = null;
 
 /** Fetches the offsets of groups of one type and coordinator, with one request if possible. */
 export function offsetsOfGroups(
@@ -71,7 +79,7 @@ async function fetchShareOffsets(
   coordinator: NodeId,
   groupIds: readonly string[],
 ): Promise<GroupOffsets[]> {
-  const groups = groupIds.map((groupId) => ({ groupId, topics: null }));
+  const groups = groupIds.map((groupId) => ({ groupId, topics: ALL_TOPICS }));
   const response = await client.toBroker(coordinator, DescribeShareGroupOffsets, { groups });
   return response.groups.map((group) => {
     const results = group.topics.flatMap(({ topicName, partitions }) =>
@@ -92,12 +100,18 @@ async function fetchConsumerOffsets(
   coordinator: NodeId,
   groupIds: readonly string[],
 ): Promise<GroupOffsets[]> {
-  const groups = groupIds.map((groupId) => ({ groupId, topics: null }));
+  const groups = groupIds.map((groupId) => ({ groupId, topics: ALL_TOPICS }));
   const offsets: GroupOffsets[] = [];
-  // A broker with `BATCH_VERSION` answers for all groups at once. Others need a request for each.
+  // A recent broker answers for all groups in the first pass. Older ones need a request for each.
   for (const group of groups) {
-    const createRequest = (version: number) => (version >= BATCH_VERSION ? { groups } : group);
-    const response = await client.toBroker(coordinator, OffsetFetch, createRequest, BATCH_VERSION);
+    const createRequest = (version: number) =>
+      version >= MULTI_GROUP_VERSION ? { groups } : group;
+    const response = await client.toBroker(
+      coordinator,
+      OffsetFetch,
+      createRequest,
+      MULTI_GROUP_VERSION,
+    );
     const results = response.groups.length > 0 ? response.groups : [{ ...group, ...response }];
     const newOffsets = await inTurns(client.platform.clock, convertOffsetFetchResults(results));
     offsets.push(...newOffsets);
@@ -171,7 +185,7 @@ export async function findPendingCommits(
     };
   });
   const request = { groups, requireStable: true };
-  const response = await client.toBroker(coordinator, OffsetFetch, request, BATCH_VERSION);
+  const response = await client.toBroker(coordinator, OffsetFetch, request, MULTI_GROUP_VERSION);
 
   const namesByGroup = new Map<string, Set<string>>();
   for (const group of response.groups) {
@@ -240,9 +254,7 @@ export async function setOffsets(
   });
   checked(response, `group ${group}`);
   for (const { topicName, partitions } of response.responses) {
-    for (const result of partitions) {
-      checked(result, `partition ${topicName}-${result.partitionIndex}`);
-    }
+    checkPartitionResults(topicName, partitions);
   }
 }
 
@@ -251,7 +263,7 @@ export async function sharePartitions(
   client: ClusterClient,
   group: string,
 ): Promise<SharePartition[]> {
-  const request = { groups: [{ groupId: group, topics: null }] };
+  const request = { groups: [{ groupId: group, topics: ALL_TOPICS }] };
   const { groups } = await client.toCoordinator('group', group, DescribeShareGroupOffsets, request);
   checkEnabled('share', groups[0]?.errorCode);
   const { topics } = checked(groups[0], `group ${group}`);

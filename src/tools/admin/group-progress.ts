@@ -38,7 +38,7 @@ import { type CountResult, type LogRange, POLLING_BUDGET, RecordCounter } from '
 /** How far a group is behind in one partition. */
 export interface PartitionLag extends TopicPartition, GroupPosition {
   readonly committed: bigint | null;
-  /** -1 if there is none. Null if the partition does not exist. */
+  /** `NO_LEADER` if the partition is offline. Null if the partition does not exist. */
   readonly leader: NodeId | null;
   /** The lag as Kafka defines it. */
   readonly lag: number | null;
@@ -70,7 +70,7 @@ interface IndexedGroup {
   /** All topics whose partitions the result lists. */
   readonly topics: readonly string[];
   /** Keyed by partition name. */
-  readonly commits: Map<string, GroupOffset>;
+  readonly commits: ReadonlyMap<string, GroupOffset>;
 }
 
 /** This much work fits into one turn of the event loop, here and on the broker. */
@@ -96,8 +96,7 @@ export async function progressOf(
 
 /** Reads the progress of many groups. Create one per poll: it caches metadata and start offsets. */
 export class ProgressReader {
-  /** The last error from a request for log offsets. */
-  failure: RequestError | undefined;
+  #failure: RequestError | undefined;
   /** The value is null if the topic does not exist. */
   readonly #partitionsByTopic = new Map<string, readonly PartitionState[] | null>();
   readonly #startOffsets = new Map<PartitionState, Offset>();
@@ -105,14 +104,19 @@ export class ProgressReader {
   readonly #unresponsiveBrokers = new Map<NodeId, ChannelError>();
 
   /**
-   * `counter` counts the records in partitions with at most `maxOffsets` unread offsets. In other
-   * partitions, and without a counter, each offset counts as a record.
+   * `counter` counts the records in partitions with at most `maxCountedOffsets` unread offsets. In
+   * other partitions, and without a counter, each offset counts as a record.
    */
   constructor(
     private readonly client: ClusterClient,
     private readonly counter?: RecordCounter,
-    private readonly maxOffsets = Infinity,
+    private readonly maxCountedOffsets = Infinity,
   ) {}
+
+  /** The last error from a request for log offsets. */
+  get failure(): RequestError | undefined {
+    return this.#failure;
+  }
 
   /** Returns the progress or error of a few groups of one type and coordinator, in their order. */
   async ofGroups(
@@ -198,7 +202,7 @@ export class ProgressReader {
         if (result.errorCode === Errors.NONE) {
           offsets.set(partition, result.offset);
         } else {
-          this.failure = new ResponseError(
+          this.#failure = new ResponseError(
             result.errorCode,
             `partition ${partitionName(partition)}`,
           );
@@ -211,28 +215,29 @@ export class ProgressReader {
       Array.from(partitionsByLeader, async ([leader, leaderPartitions]) => {
         for (const chunk of chunksOf(leaderPartitions, PARTITIONS_PER_TURN)) {
           const outcome = await this.#tryRequest(leader, () => loadChunk(leader, chunk));
-          if (isRequestError(outcome)) this.failure = outcome;
+          if (isRequestError(outcome)) this.#failure = outcome;
         }
       }),
     );
   }
 
-  /** Computes the progress from offsets alone. Removes the entries of `commits` that it matches. */
+  /** Computes the progress from offsets alone. */
   async #estimateProgress(
     { description, subscribedTopics, topics, commits }: IndexedGroup,
     endOffsets: ReadonlyMap<PartitionState, Offset>,
   ): Promise<GroupProgress> {
+    const unmatchedCommits = new Map(commits);
     const partitions = await eachInTurns(this.#clock, this.#getPartitions(topics), (state) => {
       const name = partitionName(state);
       const commit = commits.get(name);
-      commits.delete(name);
+      unmatchedCommits.delete(name);
       const start = this.#startOffsets.get(state) ?? null;
       const end = endOffsets.get(state) ?? null;
       return toPartitionLag({ ...state, start, end }, description.type, commit);
     });
 
     // The remaining commits belong to deleted partitions, in which nothing is left to read.
-    for (const commit of commits.values()) {
+    for (const commit of unmatchedCommits.values()) {
       const deletedLog = { ...commit, leader: null, start: null, end: null };
       const partitionLag = toPartitionLag(deletedLog, description.type, commit);
       partitions.push({ ...partitionLag, unread: { count: 0, isExact: true } });
@@ -272,7 +277,7 @@ export class ProgressReader {
       const range = getUnreadRange(partitionLag);
       if (range === null || leader === null) continue;
       const offsetCount = range.to - range.from;
-      if (offsetCount === 0 || offsetCount > this.maxOffsets) continue;
+      if (offsetCount === 0 || offsetCount > this.maxCountedOffsets) continue;
       ranges.push({ topic, partition, leader, ...range, partitionLag });
     }
     return ranges;

@@ -37,8 +37,9 @@ export interface GroupDescription {
   readonly members: readonly Member[];
   /** Classic groups do not report their generation. */
   readonly epoch?: number;
+  /** The group epoch for which the target assignment was computed. Classic groups have none. */
   readonly assignmentEpoch?: number;
-  /** Only ottla reports it, and only since the current coordinator took over. */
+  /** Only ottla reports rebalances, and only since the current coordinator took over. */
   readonly lastRebalance: ClassicGroup['lastRebalance'];
   /** Only streams groups have one. */
   readonly topology?: { readonly epoch: number; readonly subtopologies: readonly Subtopology[] };
@@ -60,17 +61,17 @@ export interface Tasks {
   readonly warmup: readonly string[];
 }
 
+/** A member of a group. Classic groups report none of the optional fields. */
 export interface Member {
   readonly memberId: string;
   readonly instanceId: string | null;
   readonly clientId: string;
   readonly host: string;
   readonly assignment: readonly TopicPartition[];
-  /** A classic group reports them only while it is stable. */
+  /** A classic group reports subscriptions only while it is stable. */
   readonly subscribedTopics: readonly string[];
   /** In RE2 syntax (KIP-848). Members of classic groups resolve their patterns themselves. */
   readonly subscribedPattern: string | null;
-  /** Classic groups do not report this and the following fields. */
   readonly epoch?: number;
   /** The partitions that the member will have after the rebalance. */
   readonly targetAssignment?: readonly TopicPartition[];
@@ -80,7 +81,9 @@ export interface Member {
   readonly processId?: string;
   /** `host:port` for interactive queries, if the application has `application.server`. */
   readonly endpoint?: string | null;
+  /** The current tasks of a member of a streams group. */
   readonly tasks?: Tasks;
+  /** The tasks that the member will have after the rebalance. */
   readonly targetTasks?: Tasks;
 }
 
@@ -111,7 +114,7 @@ type StreamsGroup = ResponseOf<typeof StreamsGroupDescribe>['groups'][number];
 type TaskAssignment = StreamsGroup['members'][number]['assignment'];
 
 /** In all other states, a group is rebalancing or not ready. */
-export const SETTLED_STATES = ['Stable', 'Empty'];
+export const SETTLED_STATES: readonly string[] = ['Stable', 'Empty'];
 
 /** Each function describes groups of one type and one coordinator, with one request. */
 export const DESCRIBE: Readonly<Record<GroupType, Describer>> = {
@@ -193,7 +196,8 @@ export async function describeAnyGroup(
   const description = await describeGroup(client, group);
   if (description !== undefined) return description;
 
-  // Look up the type first. Describing either type would make an ottla broker load its code.
+  // Look up the type first. A request to describe a share group or streams group would make an
+  // ottla broker load the code for that type, even if it has no such group.
   const response = await client.toCoordinator('group', group, ListGroups, (version) =>
     version >= GROUP_TYPES_VERSION ? { typesFilter: ['share', 'streams'] } : {},
   );

@@ -3,6 +3,7 @@
  * helpers all use them. They send no request: `group-progress.ts` collects what they need.
  */
 import type { Offset } from '../../base/ids';
+import { sum } from '../../base/sum';
 
 /** A number of records. One that is not exact is an upper bound, never too small. */
 export interface Count {
@@ -32,8 +33,9 @@ export interface Contents {
 export interface GroupPosition {
   /** Null if the group has not committed. For a share group, its start offset. */
   readonly committed: Offset | bigint | null;
-  /** The log start offset and the high watermark. Null if no leader has reported them. */
+  /** The log start offset. Null if no leader has reported it. */
   readonly start: Offset | null;
+  /** The high watermark. Null if no leader has reported it. */
   readonly end: Offset | null;
   /**
    * The lag that the broker reports for a share group, which finishes records in any order. Null if
@@ -111,17 +113,17 @@ function limitToShareLag(unread: Count, shareLag: number, offsetCount: number): 
 
 /** Adds up counts. Returns null if one is unknown, because a partial sum would be misleading. */
 export function sumOf(parts: Iterable<Count | null>): Count | null {
-  const sum = { count: 0, isExact: true };
+  const total = { count: 0, isExact: true };
   for (const part of parts) {
     if (part === null) return null;
-    sum.count += part.count;
-    sum.isExact &&= part.isExact;
+    total.count += part.count;
+    total.isExact &&= part.isExact;
   }
-  return sum;
+  return total;
 }
 
 /** Computes Kafka's lag for a whole group: the sum of the known lags, or null if there is none. */
 export function lagOfAll(partitions: readonly { readonly lag: number | null }[]): number | null {
   const knownLags = partitions.map(({ lag }) => lag).filter((lag) => lag !== null);
-  return knownLags.length === 0 ? null : knownLags.reduce((sum, lag) => sum + lag);
+  return knownLags.length === 0 ? null : sum(knownLags);
 }

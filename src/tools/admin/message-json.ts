@@ -34,7 +34,11 @@ const MAX_IMPORTED_HEADERS = 1000;
 
 /** Returns whether the bytes are UTF-8 without control characters other than tabs and line ends. */
 export function isText(bytes: Buffer): boolean {
-  return isUtf8(bytes) && !searchInChunks(bytes, 0, (chunk) => CONTROL_CHARACTER.test(chunk));
+  // A match is a single byte, so it cannot span two chunks.
+  const overlapBytes = 0;
+  return (
+    isUtf8(bytes) && !searchInChunks(bytes, overlapBytes, (chunk) => CONTROL_CHARACTER.test(chunk))
+  );
 }
 
 /** Converts headers to an object. A name that occurs several times gets a list of values. */
@@ -81,7 +85,7 @@ export function exactJsonOf(
 }
 
 /** Returns the JSON of an object without the surrounding braces. */
-function stringifyFields(fields: object): string {
+function stringifyFields(fields: Record<string, unknown>): string {
   return JSON.stringify(fields).slice(1, -1);
 }
 
@@ -95,6 +99,7 @@ function encodeContent({ key, value, headers }: BatchRecord, encoding: Encoding)
   const toPair = (header: Header) => [header.key, formatBytes(header.value)];
 
   const headerObject = headersByName(headers, formatBytes);
+  // An object moves numeric names to the front, and brings repeated names together.
   const keepsOrder = parseHeaders(headerObject).every(
     ({ name }, index) => name === headers[index]?.key,
   );
@@ -170,7 +175,7 @@ function parseHeaders(headers: unknown): JsonHeader[] {
   });
 }
 
-function isHeaderPair(entry: unknown): boolean {
+function isHeaderPair(entry: unknown): entry is [name: string, value: unknown] {
   return Array.isArray(entry) && entry.length === 2 && typeof entry[0] === 'string';
 }
 

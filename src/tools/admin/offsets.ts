@@ -6,7 +6,13 @@ import type { Offset, TopicPartition } from '../../base/ids';
 import { OffsetCommit } from '../../protocol/apis/offset-commit';
 import { OffsetDelete } from '../../protocol/apis/offset-delete';
 import { OffsetFetch } from '../../protocol/apis/offset-fetch';
-import { byTopic, type ClusterClient, checked, partitionName } from './cluster-client';
+import {
+  byTopic,
+  type ClusterClient,
+  checked,
+  checkPartitionResults,
+  partitionName,
+} from './cluster-client';
 import { type PartitionState, type Position, partitionsOfAll, resolvePosition } from './partitions';
 
 export interface PartitionOffset extends TopicPartition {
@@ -30,12 +36,21 @@ export interface OffsetMove<Committed = Offset> extends NewOffset {
   readonly newLag: number;
 }
 
+interface GroupReset {
+  readonly position: Position;
+  /** Undefined selects all existing partitions in which the group has an offset. */
+  readonly partitions: readonly PartitionState[] | undefined;
+  /** The group's offsets before the reset, keyed by partition name. */
+  readonly currentOffsets: ReadonlyMap<string, PartitionOffset>;
+}
+
 /** Fetches all offsets of a group, or that of `onlyPartition`, keyed by partition name. */
 export async function committedOffsets(
   client: ClusterClient,
   group: string,
   onlyPartition?: TopicPartition,
 ): Promise<Map<string, CommittedOffset>> {
+  // In the request, null stands for all topics.
   const topics = onlyPartition
     ? [{ name: onlyPartition.topic, partitionIndexes: [onlyPartition.partition] }]
     : null;
@@ -60,23 +75,16 @@ export async function committedOffsets(
   return offsets;
 }
 
-/**
- * Computes the offsets that would move a group to `position` in `partitions`, by default in all in
- * which it has committed. Fetches the group's offsets unless the caller passes `knownOffsets`.
- */
-export async function planOffsets(
+/** Selects the partitions that a reset affects, and computes their moves. Commits nothing. */
+export async function planGroupReset(
   client: ClusterClient,
-  group: string,
-  position: Position,
-  partitions?: readonly PartitionState[],
-  knownOffsets?: ReadonlyMap<string, PartitionOffset>,
+  { position, partitions, currentOffsets }: GroupReset,
 ): Promise<OffsetMove[]> {
-  const offsets = knownOffsets ?? (await committedOffsets(client, group));
   const getCommitted = (partition: TopicPartition) =>
-    offsets.get(partitionName(partition))?.offset ?? null;
+    currentOffsets.get(partitionName(partition))?.offset ?? null;
   if (partitions !== undefined) return planMoves(client, partitions, position, getCommitted);
 
-  const topics = [...offsets.values()].map(({ topic }) => topic);
+  const topics = [...currentOffsets.values()].map(({ topic }) => topic);
   const allPartitions = await partitionsOfAll(client, topics);
   const committedPartitions = allPartitions.filter((state) => getCommitted(state) !== null);
   return planMoves(client, committedPartitions, position, getCommitted);
@@ -121,7 +129,7 @@ export async function commitOffsets(
     })),
   });
   for (const { name, partitions } of topics) {
-    for (const result of partitions) checked(result, `partition ${name}-${result.partitionIndex}`);
+    checkPartitionResults(name, partitions);
   }
 }
 

@@ -46,7 +46,7 @@ export interface ContentTotals {
   readonly bytes: number | null;
 }
 
-/** Counts by partition name. An entry is valid while the log has the same fingerprint. */
+/** Counts by partition name. An entry is valid while the log has the same offsets and size. */
 type CountCache = Map<string, { readonly fingerprint: string; readonly counts: Contents }>;
 
 /** This many partitions fit into one turn of the event loop, here and on the broker. */
@@ -65,12 +65,16 @@ const countCaches = new WeakMap<ClusterClient, CountCache>();
 
 /** Reads the contents of partitions. Create one per poll, because it has the budget for one. */
 export class ContentsReader {
-  /** The last error of each broker whose request failed as a whole. */
-  readonly failures = new Map<NodeId, RequestError>();
+  readonly #failures = new Map<NodeId, RequestError>();
   readonly #counter: RecordCounter;
 
   constructor(private readonly client: ClusterClient) {
     this.#counter = new RecordCounter(client, POLLING_BUDGET);
+  }
+
+  /** The last error of each broker whose request failed as a whole. */
+  get failures(): ReadonlyMap<NodeId, RequestError> {
+    return this.#failures;
   }
 
   /** Returns the contents of the partitions, in their order. */
@@ -97,9 +101,9 @@ export class ContentsReader {
 
   async #tryRequest(nodeId: NodeId, send: () => Promise<void>): Promise<void> {
     // Each further request to an unresponsive broker would time out again.
-    if (this.failures.get(nodeId) instanceof ChannelError) return;
+    if (this.#failures.get(nodeId) instanceof ChannelError) return;
     const result = await orError(send);
-    if (isRequestError(result)) this.failures.set(nodeId, result);
+    if (isRequestError(result)) this.#failures.set(nodeId, result);
     await nextTurn(this.client.platform.clock);
   }
 
@@ -133,7 +137,9 @@ export class ContentsReader {
 
   /** Takes the counts of unchanged logs from the cache, and reads the other logs if small. */
   async #fillCounts(rows: readonly PartitionContents[]): Promise<void> {
-    const cache = getCountCache(this.client);
+    const cache = getOrCreateCountCache(this.client);
+    if (cache.size > MAX_CACHED_COUNTS) cache.clear();
+
     const ranges: (LogRange & { row: PartitionContents })[] = [];
     for (const row of rows) {
       row.counted = findCachedCounts(cache, row);
@@ -187,10 +193,9 @@ function getCountableRange(row: PartitionContents): LogRange | undefined {
   return { topic, partition, leader, from: start, to: end, isSmall };
 }
 
-function getCountCache(client: ClusterClient): CountCache {
+function getOrCreateCountCache(client: ClusterClient): CountCache {
   const cache: CountCache = countCaches.get(client) ?? new Map();
   countCaches.set(client, cache);
-  if (cache.size > MAX_CACHED_COUNTS) cache.clear();
   return cache;
 }
 

@@ -50,11 +50,12 @@ interface ResolveOptions {
 }
 
 export const NO_LEADER: NodeId = -1;
-/** The timestamps that stand for the ends of a log in ListOffsets. */
+/** In ListOffsets, this timestamp stands for the end of a log. */
 export const LATEST = -1;
+/** In ListOffsets, this timestamp stands for the start of a log. */
 export const EARLIEST = -2;
 /** The protocol's codes for `read_uncommitted` and `read_committed`. */
-export const ISOLATION_LEVELS = { uncommitted: 0, committed: 1 };
+export const ISOLATION_LEVELS = { uncommitted: 0, committed: 1 } as const;
 
 const CONSUMER_REPLICA_ID = -1;
 /** With this replica id, a leader also reports the records that are not replicated yet. */
@@ -136,7 +137,7 @@ export async function electLeader(
   { topic, partition, replicas }: Omit<PartitionState, 'leader' | 'isr'>,
   leader: NodeId,
 ): Promise<void> {
-  const subject = `partition ${topic}-${partition}`;
+  const subject = `partition ${partitionName({ topic, partition })}`;
 
   // Kafka cannot elect a named replica, only the first in the list. So the list is rotated.
   const leaderIndex = replicas.indexOf(leader);
@@ -171,6 +172,7 @@ export async function offsetRanges(
   const ranges = new Map<string, OffsetRange>();
   for (const { topic, partition } of partitions) {
     const name = partitionName({ topic, partition });
+    // A partition for which the leader reports no offsets counts as empty.
     ranges.set(name, { topic, partition, start: starts.get(name) ?? 0, end: ends.get(name) ?? 0 });
   }
   return ranges;

@@ -4,6 +4,7 @@
  */
 import { groupBy } from '../../base/group-by';
 import type { Offset } from '../../base/ids';
+import { invariant } from '../../base/invariant';
 import { ChannelError } from '../../client/channel';
 import type { ResponseOf } from '../../protocol/api';
 import { InitProducerId } from '../../protocol/apis/init-producer-id';
@@ -12,7 +13,13 @@ import { ApiError, Errors, errorName } from '../../protocol/errors';
 import { type CompressionType, incrementSequence } from '../../protocol/records/batch';
 import { type BatchOptions, buildBatch } from '../../protocol/records/builder';
 import { partitionOfKey } from '../../protocol/records/partitioner';
-import { type ClusterClient, checked, NotFoundError, ResponseError } from './cluster-client';
+import {
+  type ClusterClient,
+  checked,
+  NotFoundError,
+  partitionName,
+  ResponseError,
+} from './cluster-client';
 import type { MessagePosition, NewMessage } from './messages';
 import { NO_LEADER, type PartitionState, partitionsOf } from './partitions';
 
@@ -22,6 +29,17 @@ export interface WriteSummary {
   readonly messages: number;
   readonly firstOffset: Offset;
   readonly lastOffset: Offset;
+}
+
+type ProducerIdentity = Required<Pick<BatchOptions, 'producerId' | 'producerEpoch'>>;
+
+interface ProducerOptions {
+  /** Chooses the partition of a message without a key, modulo the number of partitions. */
+  readonly chooseKeylessIndex: () => number;
+  /** Without an identity, the producer is not idempotent. */
+  readonly identity?: ProducerIdentity | undefined;
+  /** The default is `none`. */
+  readonly compression?: CompressionType | undefined;
 }
 
 interface OpenOptions {
@@ -71,18 +89,18 @@ export class Producer {
     const leaders = await waitForTopic(client, topic, options);
     const keylessIndex = client.platform.random.below(leaders.length);
     const identity = await client.retry(() => requestProducerId(client));
-    return new Producer(client, topic, leaders, () => keylessIndex, identity, options.compression);
+    return new Producer(client, topic, leaders, {
+      chooseKeylessIndex: () => keylessIndex,
+      identity,
+      compression: options.compression,
+    });
   }
 
   constructor(
     private readonly client: ClusterClient,
     private readonly topic: string,
     private leaders: readonly PartitionState[],
-    /** Chooses the partition of a message without a key, modulo the number of partitions. */
-    private readonly chooseKeylessIndex: () => number,
-    /** The producer id and epoch. Without them, the producer is not idempotent. */
-    private readonly identity?: BatchOptions,
-    private readonly compression: CompressionType = 'none',
+    private readonly options: ProducerOptions,
   ) {
     this.#partitions = leaders.map(({ partition }) => partition);
   }
@@ -114,8 +132,11 @@ export class Producer {
   #choosePartition({ key, partition }: NewMessage): number {
     const count = this.#partitions.length;
     if (partition === undefined) {
-      const index = key === null ? this.chooseKeylessIndex() % count : partitionOfKey(key, count);
-      return this.#partitions[index] ?? 0;
+      const index =
+        key === null ? this.options.chooseKeylessIndex() % count : partitionOfKey(key, count);
+      const chosenPartition = this.#partitions[index];
+      invariant(chosenPartition !== undefined, 'a producer has at least one partition');
+      return chosenPartition;
     }
     if (this.#partitions.includes(partition)) return partition;
 
@@ -148,8 +169,9 @@ export class Producer {
     const summary = this.#summariesByPartition.get(partition);
     const previousCount = summary?.messages ?? 0;
     const baseSequence = incrementSequence(0, previousCount);
-    const identity = this.identity && { ...this.identity, baseSequence };
-    const batch = buildBatch(messages, { ...identity, compression: this.compression });
+    const { identity, compression = 'none' } = this.options;
+    const idempotenceFields = identity && { ...identity, baseSequence };
+    const batch = buildBatch(messages, { ...idempotenceFields, compression });
     const canSplit = messages.length > 1;
     if (batch.length > MAX_BATCH_BYTES && canSplit) return 'too large';
 
@@ -197,7 +219,7 @@ export class Producer {
 
   /** Returns the offset at which the leader has appended the batch, or throws its error. */
   #readBaseOffset(partition: number, response: ResponseOf<typeof Produce>): Offset {
-    const subject = `partition ${this.topic}-${partition}`;
+    const subject = `partition ${partitionName({ topic: this.topic, partition })}`;
     const result = response.responses[0]?.partitionResponses[0];
     if (result !== undefined && result.errorCode !== Errors.NONE) {
       const mayBeAppended = result.baseOffset >= 0 || UNCERTAIN_ERRORS.includes(result.errorCode);
@@ -212,10 +234,11 @@ export class Producer {
 
   /** Throws an error that is not retriable, because a retry could write the batch twice. */
   #failUnlessIdempotent(partition: number, reason: string): void {
-    if (this.identity !== undefined) return;
+    if (this.options.identity !== undefined) return;
+    const name = partitionName({ topic: this.topic, partition });
     throw new ApiError(
       Errors.UNKNOWN_SERVER_ERROR,
-      `the replicas of ${this.topic}-${partition} have not all confirmed the messages (${reason})`,
+      `the replicas of ${name} have not all confirmed the messages (${reason})`,
     );
   }
 }
@@ -241,7 +264,7 @@ function waitForTopic(
 }
 
 /** Returns undefined if the user lacks the ACL that idempotent writes needed before Kafka 2.8. */
-async function requestProducerId(client: ClusterClient): Promise<BatchOptions | undefined> {
+async function requestProducerId(client: ClusterClient): Promise<ProducerIdentity | undefined> {
   const request = { transactionalId: null, transactionTimeoutMs: client.timeoutMs };
   const response = await client.toAny(InitProducerId, request);
   if (response.errorCode === Errors.CLUSTER_AUTHORIZATION_FAILED) return undefined;

@@ -57,6 +57,7 @@ export async function alterQuotas(
 ): Promise<void> {
   const entry = {
     entity: Object.entries(entity).map(([entityType, entityName]) => ({ entityType, entityName })),
+    // The request needs a value even for a removal, where the broker ignores it.
     ops: [...changes].map(([key, value]) => ({ key, value: value ?? 0, remove: value === null })),
   };
   const response = await client.toAny(AlterClientQuotas, { entries: [entry], validateOnly: false });

@@ -36,7 +36,7 @@ export interface CountResult extends Contents {
    * compressed. Null if there is none, or if it is unknown.
    */
   readonly oldestMs: number | null;
-  /** Whether an open transaction hides that record from consumers with `read_committed`. */
+  /** Whether an open transaction hides the oldest record from consumers with `read_committed`. */
   readonly isHeldBack: boolean;
 }
 
@@ -48,19 +48,21 @@ interface Tally {
   readonly firstTimestampMs: number;
 }
 
-const NO_TIMESTAMP = -1;
 const NO_COMPRESSION = 0;
-const EMPTY_TALLY: Tally = { count: 0, firstOffset: Infinity, firstTimestampMs: NO_TIMESTAMP };
+const EMPTY_TALLY: Tally = {
+  count: 0,
+  firstOffset: Infinity,
+  firstTimestampMs: batch.NO_TIMESTAMP,
+};
 
 /** Accumulates the results of consecutive fetches, and says what to fetch next. */
 export class RangeCounter {
-  /** The offset of the next fetch. */
-  nextOffset: Offset;
-  bytesRead = 0;
-
+  #nextOffset: Offset;
+  #bytesRead = 0;
   #isStopped = false;
-  /** These two offsets are infinite until the first response. */
+  /** Where the second phase begins. Infinite until the first response. */
   #lastStableOffset = Infinity;
+  /** Infinite until the first response. */
   #highWatermark = Infinity;
   /** The records without a transaction, and those of committed transactions. */
   #committed = EMPTY_TALLY;
@@ -71,7 +73,16 @@ export class RangeCounter {
   #unreadableOffsets = 0;
 
   constructor(readonly range: LogRange) {
-    this.nextOffset = range.from;
+    this.#nextOffset = range.from;
+  }
+
+  /** The offset of the next fetch. */
+  get nextOffset(): Offset {
+    return this.#nextOffset;
+  }
+
+  get bytesRead(): number {
+    return this.#bytesRead;
   }
 
   /** The isolation level of the next fetch. */
@@ -85,11 +96,11 @@ export class RangeCounter {
    */
   needsFetch(maxRangeBytes: number): boolean {
     const { from, to, isSmall } = this.range;
-    const isComplete = this.nextOffset >= to && !this.#needsMarkers;
+    const isComplete = this.#nextOffset >= to && !this.#needsMarkers;
     if (this.#isStopped || isComplete) return false;
     if (this.#committed.count === 0 || isSmall) return true;
 
-    const bytesPerOffset = this.bytesRead / (this.nextOffset - from);
+    const bytesPerOffset = this.#bytesRead / (this.#nextOffset - from);
     return bytesPerOffset * (to - from) <= maxRangeBytes;
   }
 
@@ -101,7 +112,7 @@ export class RangeCounter {
   /** Counts the batches of a fetch. Returns whether the next fetch would differ from this one. */
   add(result: FetchResult): boolean {
     const wasStable = this.#isStable;
-    const fetchOffset = this.nextOffset;
+    const fetchOffset = this.#nextOffset;
     const bytes = result.records ?? NO_BYTES;
     const { positions } = deliveredBatches(bytes, fetchOffset, result.abortedTransactions ?? []);
     const deliveredPositions = new Set(positions);
@@ -116,14 +127,14 @@ export class RangeCounter {
       } else {
         this.#committed = this.#addBatch(this.#committed, bytes, position);
       }
-      this.bytesRead += batch.sizeInBytes(bytes, position);
-      this.nextOffset = batch.lastOffset(bytes, position) + 1;
+      this.#bytesRead += batch.sizeInBytes(bytes, position);
+      this.#nextOffset = batch.lastOffset(bytes, position) + 1;
     }
 
     // The second phase keeps the old offset, so that the counter never returns to the first.
     if (wasStable) this.#lastStableOffset = result.lastStableOffset;
     this.#highWatermark = result.highWatermark;
-    return this.nextOffset > fetchOffset || this.#isStable !== wasStable;
+    return this.#nextOffset > fetchOffset || this.#isStable !== wasStable;
   }
 
   /** Returns what has been counted so far. */
@@ -132,9 +143,9 @@ export class RangeCounter {
     const { firstOffset, firstTimestampMs } = mergeTallies(this.#committed, undecided);
 
     // A transaction is certainly open only if its marker cannot be in the unread part of the log.
-    const mayHaveEnded = this.#needsMarkers && this.nextOffset < this.#highWatermark;
+    const mayHaveEnded = this.#needsMarkers && this.#nextOffset < this.#highWatermark;
     const uncertainCount = mayHaveEnded ? undecided.count : 0;
-    const remainingOffsets = Math.max(0, this.range.to - this.nextOffset);
+    const remainingOffsets = Math.max(0, this.range.to - this.#nextOffset);
     return {
       records: this.#committed.count,
       aborted: this.#aborted.count,
@@ -146,13 +157,13 @@ export class RangeCounter {
   }
 
   get #isStable(): boolean {
-    return this.nextOffset < this.#lastStableOffset;
+    return this.#nextOffset < this.#lastStableOffset;
   }
 
   /** Whether a marker that has not been read may end a transaction of the range. */
   get #needsMarkers(): boolean {
     const logEnd = this.range.logEnd ?? this.range.to;
-    return this.#undecidedByProducer.size > 0 && this.nextOffset < logEnd;
+    return this.#undecidedByProducer.size > 0 && this.#nextOffset < logEnd;
   }
 
   #addUndecidedBatch(bytes: Uint8Array, position: number): void {
@@ -234,13 +245,13 @@ function findTimestampMs(bytes: Uint8Array, position: number, minOffset: Offset)
   if (batch.compressionId(bytes, position) !== NO_COMPRESSION) {
     // Decompressing a batch for each partition would cost too much, so use the time of its first
     // record. Compaction can overwrite that field with the delete horizon (KIP-534).
-    if (batch.hasDeleteHorizon(bytes, position)) return NO_TIMESTAMP;
+    if (batch.hasDeleteHorizon(bytes, position)) return batch.NO_TIMESTAMP;
     return batch.baseTimestamp(bytes, position);
   }
   for (const { offset, timestamp } of readRecords(bytes, position)) {
     if (offset >= minOffset) return timestamp;
   }
-  return NO_TIMESTAMP;
+  return batch.NO_TIMESTAMP;
 }
 
 function mergeTallies(left: Tally, right: Tally): Tally {

@@ -26,7 +26,9 @@ export type { CountResult, LogRange };
 
 /** How much a counter may read. */
 export interface Budget {
+  /** The total size of the fetched batches. */
   readonly bytes: number;
+  /** The number of Fetch requests. */
   readonly requests: number;
   /** A range that seems to be larger than this is read only up to its first committed record. */
   readonly rangeBytes: number;
@@ -48,8 +50,7 @@ const RANGES_PER_REQUEST = 25;
  * that exceed the budget, stay `unseen`.
  */
 export class RecordCounter {
-  /** The last error of a request or of a partition. */
-  failure: RequestError | undefined;
+  #failure: RequestError | undefined;
   readonly #countersByRange = new Map<string, RangeCounter>();
   /** The counter skips these brokers, because each request would time out again. */
   readonly #unresponsiveBrokers = new Set<NodeId>();
@@ -60,6 +61,11 @@ export class RecordCounter {
     private readonly client: ClusterClient,
     private readonly budget: Budget,
   ) {}
+
+  /** The last error of a request or of a partition. */
+  get failure(): RequestError | undefined {
+    return this.#failure;
+  }
 
   /** Whether the budget is spent, so that `count` would send no more requests. */
   get isExhausted(): boolean {
@@ -126,7 +132,7 @@ export class RecordCounter {
       const name = partitionName(result);
       this.#fetchedBytes += result.records?.length ?? 0;
       if (result.errorCode !== Errors.NONE) {
-        this.failure = new ResponseError(result.errorCode, `partition ${name}`);
+        this.#failure = new ResponseError(result.errorCode, `partition ${name}`);
         continue;
       }
       answeredNames.add(name);
@@ -146,7 +152,7 @@ export class RecordCounter {
     const response = await orError(() => this.client.toBroker(leader, Fetch, request));
     if (!isRequestError(response)) return toFetchResults(response);
 
-    this.failure = response;
+    this.#failure = response;
     if (response instanceof ChannelError) this.#unresponsiveBrokers.add(leader);
     return [];
   }

@@ -62,6 +62,7 @@ function readTlsSettings(properties: Properties, files: Platform['files']): TlsS
   // Clients and brokers have the same `ssl.*` settings, so the broker's code reads the stores.
   const sslProperties = toJavaSslProperties(properties, files);
   const settings = new Settings(new Map([...sslProperties, ...PLACEHOLDER_BROKER_PROPERTIES]));
+  // A client has no listener, so the empty name selects the settings without a listener prefix.
   const context = { settings: settings.ofListener(''), files };
   const keyEntry = readKeyStore(context);
   const trustedCertificates = readTrustStore(context);

@@ -57,7 +57,7 @@ const INITIAL_EPOCH = 0;
 /** This epoch leaves a group, or closes a session. */
 const FINAL_EPOCH = -1;
 /** After this epoch, a session continues with 1. */
-const MAX_EPOCH = 2 ** 31 - 1;
+const MAX_SESSION_EPOCH = 2 ** 31 - 1;
 const REJOIN_ERRORS: readonly number[] = [
   Errors.UNKNOWN_MEMBER_ID,
   Errors.FENCED_MEMBER_EPOCH,
@@ -210,12 +210,16 @@ export class ShareConsumer {
   ): Promise<FetchOutcome> {
     const { responses } = await this.#sendShareFetch(leader, partitions, maxRecords);
 
-    const partitionsByKey = new Map(partitions.map((partition) => [toKey(partition), partition]));
+    const partitionsByKey = new Map(
+      partitions.map((partition) => [toPartitionKey(partition), partition]),
+    );
     const acquisitions: Acquisition[] = [];
     const errors: RequestError[] = [];
     for (const { topicId, partitions: results } of responses) {
       for (const result of results) {
-        const partition = partitionsByKey.get(toKey({ topicId, partition: result.partitionIndex }));
+        const partition = partitionsByKey.get(
+          toPartitionKey({ topicId, partition: result.partitionIndex }),
+        );
         if (partition === undefined) continue;
         const acquisition = await orError(() => readAcquisition(result, partition));
         if (isRequestError(acquisition)) errors.push(acquisition);
@@ -230,15 +234,17 @@ export class ShareConsumer {
     return { deliveries: acquisitions.flatMap(({ deliveries }) => deliveries), errors };
   }
 
-  /** Opens a session if necessary, and removes the partitions from it that it no longer reads. */
+  /** Opens a session if necessary, and removes the partitions that the consumer no longer reads. */
   #sendShareFetch(
     leader: NodeId,
     partitions: readonly AssignedPartition[],
     maxRecords: number,
   ): Promise<ResponseOf<typeof ShareFetch>> {
     const session = this.#sessions.get(leader) ?? { epoch: INITIAL_EPOCH, partitions: [] };
-    const keys = new Set(partitions.map(toKey));
-    const removedPartitions = session.partitions.filter((partition) => !keys.has(toKey(partition)));
+    const keys = new Set(partitions.map(toPartitionKey));
+    const removedPartitions = session.partitions.filter(
+      (partition) => !keys.has(toPartitionKey(partition)),
+    );
     this.#sessions.set(leader, { ...session, partitions });
 
     return this.#sendInSession(leader, (shareSessionEpoch) =>
@@ -254,6 +260,7 @@ export class ShareConsumer {
         shareAcquireMode: RECORD_LIMIT_MODE,
         topics: nestByTopicId(partitions, (partitionIndex) => ({
           partitionIndex,
+          // Only version 0 of the request has this field.
           partitionMaxBytes: 0,
           acknowledgementBatches: [],
         })),
@@ -309,7 +316,7 @@ export class ShareConsumer {
     // After a failure, the leader's epoch is unknown, so the next fetch must open a new session.
     this.#sessions.delete(leader);
     const response = checked(await send(session.epoch), `group ${this.group}`);
-    this.#sessions.set(leader, { ...session, epoch: (session.epoch % MAX_EPOCH) + 1 });
+    this.#sessions.set(leader, { ...session, epoch: (session.epoch % MAX_SESSION_EPOCH) + 1 });
     return response;
   }
 
@@ -320,7 +327,7 @@ export class ShareConsumer {
   }
 }
 
-function toKey({ topicId, partition }: { topicId: Uuid; partition: number }): string {
+function toPartitionKey({ topicId, partition }: { topicId: Uuid; partition: number }): string {
   return `${topicId}:${partition}`;
 }
 

@@ -33,9 +33,9 @@ export interface AcquiredRange extends AssignedPartition {
 
 /** What a fetch has locked in one partition. */
 export interface Acquisition {
-  readonly deliveries: Delivery[];
+  readonly deliveries: readonly Delivery[];
   /** The offsets without a message: transaction markers, and what compaction has removed. */
-  readonly gaps: AcquiredRange[];
+  readonly gaps: readonly AcquiredRange[];
 }
 
 type ShareFetchResult = ResponseOf<typeof ShareFetch>['responses'][number]['partitions'][number];
@@ -46,6 +46,7 @@ type ShareFetchResult = ResponseOf<typeof ShareFetch>['responses'][number]['part
  */
 export function readAcquisition(result: ShareFetchResult, source: AssignedPartition): Acquisition {
   checked(result, `partition ${partitionName(source)}`);
+  // The acquired ranges select the records, so decode them from offset 0 with none aborted.
   const { records } = fetchedRecords(result.records ?? NO_BYTES, 0, []);
   const deliveries: Delivery[] = [];
   const gaps: AcquiredRange[] = [];

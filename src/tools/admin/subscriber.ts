@@ -22,7 +22,7 @@ export interface SubscriberOptions {
   readonly mayCreate: boolean;
   /** The group to join, or one partition to read without a group. */
   readonly source: GroupSource | PartitionSource;
-  /** Where to start without a valid offset. With `none`, that is a NotFoundError. */
+  /** Where to start without a valid offset. With `none`, `poll` rejects with a NotFoundError. */
   readonly reset: 'earliest' | 'latest' | 'none';
   /** Whether to leave out the records of open and aborted transactions. */
   readonly isReadCommitted: boolean;
@@ -97,7 +97,7 @@ export class Subscriber {
     this.#interruptPoll?.();
   }
 
-  /** Leaves the group. If it does not commit, the records since the last commit are read again. */
+  /** Leaves the group. Without `commits`, the records since the last commit are read again. */
   async close(options: { readonly commits: boolean }): Promise<void> {
     this.stop();
     if (options.commits) await this.client.retry(() => this.#commit());
@@ -178,7 +178,10 @@ export class Subscriber {
     return names.sort();
   }
 
-  /** Joins the group, if any. Returns the partitions to read, and stores their start offsets. */
+  /**
+   * Returns the partitions to read, and stores their start offsets. A subscriber with a group joins
+   * it to get them.
+   */
   async #acquirePartitions(): Promise<TopicPartition[]> {
     const { source } = this.options;
     if ('partition' in source) {

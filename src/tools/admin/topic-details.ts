@@ -14,12 +14,13 @@ import {
 /** The replicas of a partition, with the protocol's field names. */
 export interface PartitionDetails {
   readonly partitionIndex: number;
-  /** -1 if there is none. */
+  /** -1 if the partition is offline. */
   readonly leaderId: NodeId;
   readonly replicaNodes: readonly NodeId[];
   readonly isrNodes: readonly NodeId[];
-  /** Brokers before Kafka 3.8 do not report these two (KIP-966). */
+  /** The replicas outside the ISR that can safely lead (KIP-966). Absent before Kafka 3.8. */
   readonly eligibleLeaderReplicas?: readonly NodeId[] | null;
+  /** The replicas that were eligible until an unclean shutdown. Absent before Kafka 3.8. */
   readonly lastKnownElr?: readonly NodeId[] | null;
 }
 

@@ -43,6 +43,7 @@ export interface PartitionDescription {
   readonly leader: NodeId | null;
   readonly replicas: readonly NodeId[];
   readonly isr: readonly NodeId[];
+  /** The log start offset. */
   readonly start: Offset | null;
   /** The high watermark. */
   readonly end: Offset | null;
@@ -127,20 +128,20 @@ function encodeNewTopic(newTopic: NewTopic) {
 }
 
 /**
- * Extends a topic to `count` partitions. `replicas` lists the brokers of all partitions, including
- * the existing ones. Rejects with a NotFoundError if the topic does not exist.
+ * Extends a topic to `totalCount` partitions. `replicas` lists the brokers of all partitions,
+ * including the existing ones. Rejects with a NotFoundError if the topic does not exist.
  */
 export async function addPartitions(
   client: ClusterClient,
   topic: string,
-  count: number,
+  totalCount: number,
   replicas?: NewTopic['replicas'],
 ): Promise<void> {
   const existingPartitions = await partitionsOf(client, topic);
   const newReplicas = replicas?.slice(existingPartitions.length);
   const assignments = newReplicas?.map((brokerIds) => ({ brokerIds })) ?? null;
   const { results } = await client.toController(CreatePartitions, {
-    topics: [{ name: topic, count, assignments }],
+    topics: [{ name: topic, count: totalCount, assignments }],
     timeoutMs: client.timeoutMs,
     validateOnly: false,
   });

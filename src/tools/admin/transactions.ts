@@ -22,10 +22,13 @@ export interface Transaction extends TransactionListing {
   /** In milliseconds since 1970, or -1 if no transaction has started. */
   readonly startMs: number;
   readonly timeoutMs: number;
-  readonly partitions: TopicPartition[];
+  readonly partitions: readonly TopicPartition[];
 }
 
-/** It has only a producer id if no coordinator knows it, or if the user may not describe it. */
+/**
+ * A transaction that is open in a partition. The optional fields are missing if no coordinator
+ * knows the producer, or if the user may not describe the transaction.
+ */
 export interface OpenTransaction {
   readonly producerId: ProducerId;
   readonly transactionalId?: string;
@@ -40,10 +43,10 @@ export interface TransactionPage {
 
 type DescribeResult = ResponseOf<typeof DescribeTransactions>['transactionStates'][number];
 
-/** The outcome is decided and the producer may know it, but some markers are not written yet. */
-export const ENDING_STATES = ['PrepareCommit', 'PrepareAbort'];
+/** In these states, the producer may know the outcome, but some markers are not written yet. */
+export const ENDING_STATES: readonly string[] = ['PrepareCommit', 'PrepareAbort'];
 /** In these states, a transaction can hold back consumers with `read_committed`. */
-export const OPEN_STATES = ['Ongoing', ...ENDING_STATES, 'PrepareEpochFence'];
+export const OPEN_STATES: readonly string[] = ['Ongoing', ...ENDING_STATES, 'PrepareEpochFence'];
 
 const NO_FILTERS: RequestDraft<typeof ListTransactions> = {
   stateFilters: [],

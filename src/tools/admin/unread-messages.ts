@@ -12,6 +12,7 @@ import type { NodeId, Offset, TopicPartition } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import { nextTurn } from '../../base/next-turn';
 import { eachInTurns } from '../../base/steps';
+import { sumBy } from '../../base/sum';
 import { compilePattern } from '../../protocol/patterns';
 import { type ClusterClient, partitionName } from './cluster-client';
 import { findPendingCommits, type GroupOffset } from './group-offsets';
@@ -34,7 +35,6 @@ import {
 import { countRange, countRanges } from './overlapping-ranges';
 import { byPartition, type LeaderPartitionState, logEndOffsets, partitionsOf } from './partitions';
 import type { LogRange } from './record-counter';
-import { sumBy } from './sum-by';
 import { listTopics } from './topics';
 
 /** How far a group has read one partition. */
@@ -52,7 +52,7 @@ export interface PartitionProgress extends TopicPartition {
 
 /** What only an observer of the group's fetches can know about a partition. */
 export interface ReadStart extends TopicPartition {
-  /** Where the group began to read. This offset counts until the group commits one. */
+  /** Where the group began to read, if known. It stands in for a missing committed offset. */
   readonly offset: Offset | undefined;
   /** The offsets that the group has passed without fetching them. */
   readonly skipped: readonly Range[];
@@ -261,7 +261,8 @@ async function planGroups(
         ? undefined
         : await findPendingCommits(client, batch.coordinator, batch.groups);
     for (const group of batch.groups) {
-      plans.push(planGroup(group, logEnds, pendingCommits?.get(group.groupId)));
+      const pendingNames = pendingCommits?.get(group.groupId) ?? new Set();
+      plans.push(planGroup(group, logEnds, pendingNames));
     }
     await nextTurn(client.platform.clock);
   }
@@ -287,7 +288,7 @@ async function addLogEnds(
 function planGroup(
   group: GroupWithPartitions,
   logEnds: ReadonlyMap<string, Offset>,
-  pendingCommits: ReadonlySet<string> = new Set(),
+  pendingCommits: ReadonlySet<string>,
 ): GroupPlan {
   const { type, members } = group.description;
   const startsByName = new Map(group.starts.map((start) => [partitionName(start), start]));
@@ -307,14 +308,14 @@ function planGroup(
     };
     return {
       state,
-      unread: planUnread(state, context),
-      skippedRanges: planSkipped(state, context),
+      unread: planUnreadCount(state, context),
+      skippedRanges: planSkippedRanges(state, context),
     };
   });
   return { group, partitions };
 }
 
-function planUnread(state: ExistingPartition, context: PartitionContext): UnreadPlan {
+function planUnreadCount(state: ExistingPartition, context: PartitionContext): UnreadPlan {
   const { topic, partition, leader, committed, start, end, lag } = state;
   const { logEnd, readStart, isShareGroup, isAssigned, hasPendingCommit } = context;
   if (hasPendingCommit) return { kind: 'unknown', reason: 'its offset is in an open transaction' };
@@ -334,7 +335,7 @@ function planUnread(state: ExistingPartition, context: PartitionContext): Unread
 }
 
 /** Clips the skipped ranges to the offsets that still exist and that the group will never get. */
-function planSkipped(
+function planSkippedRanges(
   { topic, partition, leader, committed, start }: ExistingPartition,
   { logEnd, readStart, isShareGroup }: PartitionContext,
 ): LogRange[] {
@@ -400,5 +401,6 @@ function toMessageCount(
   contents: Contents | undefined,
   options: CountOptions,
 ): number {
+  // Clipping can leave `from` after `to`. Such a range has no count, and is empty.
   return unreadIn({ committed: from, start: from, end: to }, contents, options)?.count ?? 0;
 }

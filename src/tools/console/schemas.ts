@@ -5,7 +5,7 @@
 import { invariant } from '../../base/invariant';
 import { nextTurn } from '../../base/next-turn';
 import { OperatorError } from '../../base/operator-error';
-import { sumBy } from '../admin/sum-by';
+import { sumBy } from '../../base/sum';
 import { HttpError } from '../http/types';
 import type * as Client from '../schemas/client';
 import type * as Formats from '../schemas/formats/format';

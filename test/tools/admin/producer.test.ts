@@ -37,7 +37,10 @@ async function send(failure: Failure, identity?: { producerId: number; producerE
   };
   const clock = { ...nodeClock(), sleep: async () => undefined };
   const client = new ClusterClient({ clock, random: nodeRandom }, transport, 60_000);
-  const producer = new Producer(client, 't', await partitionsOf(client, 't'), () => 0, identity);
+  const producer = new Producer(client, 't', await partitionsOf(client, 't'), {
+    chooseKeylessIndex: () => 0,
+    identity,
+  });
   const result = await producer.send([MESSAGE]).catch((error: Error) => error.message);
   return { requests, result };
 }

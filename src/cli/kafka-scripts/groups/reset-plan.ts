@@ -10,7 +10,7 @@ import {
   partitionName,
 } from '../../../tools/admin/cluster-client';
 import { sharePartitions } from '../../../tools/admin/group-offsets';
-import { committedOffsets, type OffsetMove, planOffsets } from '../../../tools/admin/offsets';
+import { committedOffsets, type OffsetMove, planGroupReset } from '../../../tools/admin/offsets';
 import { type PartitionState, type Position, partitionsOf } from '../../../tools/admin/partitions';
 import { type TopicSelection, topicSelections } from '../../shared/values';
 import { type Arguments, UsageError } from '../arguments';
@@ -43,17 +43,13 @@ function createFilePlanner(rows: readonly ResetRow[], print: Print): Planner {
 
     const topicPlans: Plan[] = [];
     for (const topicRows of groupBy(groupRows, ({ topic }) => topic).values()) {
-      topicPlans.push(await client.retry(() => planTopicFromFile(client, group, topicRows)));
+      topicPlans.push(await client.retry(() => planTopicFromFile(client, topicRows)));
     }
     return topicPlans.flat();
   };
 }
 
-async function planTopicFromFile(
-  client: ClusterClient,
-  group: string,
-  rows: readonly ResetRow[],
-): Promise<Plan> {
+async function planTopicFromFile(client: ClusterClient, rows: readonly ResetRow[]): Promise<Plan> {
   const selections = rows.map(
     ({ topic, partition }): TopicSelection => ({ topic, only: partition }),
   );
@@ -61,7 +57,11 @@ async function planTopicFromFile(
   const values = Object.fromEntries(rows.map(({ partition, newOffset }) => [partition, newOffset]));
   // The offsets in a file are absolute, so the current ones need not be fetched.
   const currentOffsets: OffsetsByPartition = new Map();
-  return planOffsets(client, group, { kind: 'offsets', values }, partitions, currentOffsets);
+  return planGroupReset(client, {
+    position: { kind: 'offsets', values },
+    partitions,
+    currentOffsets,
+  });
 }
 
 function createPositionPlanner(kind: GroupKind, args: Arguments, print: Print): Planner {
@@ -78,7 +78,7 @@ function createPositionPlanner(kind: GroupKind, args: Arguments, print: Print): 
     const plan = await client.retry(async () => {
       const partitions = selections && (await fetchSelectedPartitions(client, selections));
       const currentOffsets = await fetchCurrentOffsets(client, kind, group, args);
-      return planOffsets(client, group, position, partitions, currentOffsets);
+      return planGroupReset(client, { position, partitions, currentOffsets });
     });
 
     if (kind === 'streams' && plan.some(({ committed }) => committed === null)) {

@@ -5,7 +5,7 @@
 import type { Offset } from '../../../base/ids';
 import { invariant } from '../../../base/invariant';
 import { eachInTurns } from '../../../base/steps';
-import { sumBy } from '../sum-by';
+import { sumBy } from '../../../base/sum';
 import { MAX_SCAN_BYTES } from './find-records';
 import { MAX_FETCH_BYTES, type Reader, type ReadResult, readRows } from './read';
 import type { Row } from './rows';

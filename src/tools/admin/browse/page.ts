@@ -7,8 +7,8 @@ import { MAX_INT64 } from '../../../base/int64';
 import { unreachable } from '../../../base/invariant';
 import { OperatorError } from '../../../base/operator-error';
 import { eachInTurns } from '../../../base/steps';
+import { sumBy } from '../../../base/sum';
 import { type ClusterClient, partitionName } from '../cluster-client';
-import { sumBy } from '../sum-by';
 import {
   type Direction,
   mergePartitions,

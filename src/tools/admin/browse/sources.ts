@@ -13,6 +13,7 @@ import {
 } from '../../../base/ids';
 import { nextTurn } from '../../../base/next-turn';
 import { inTurns, type Steps } from '../../../base/steps';
+import { sumBy } from '../../../base/sum';
 import { ChannelError } from '../../../client/channel';
 import { ApiError, Errors, errorName } from '../../../protocol/errors';
 import {
@@ -23,7 +24,6 @@ import {
   partitionName,
 } from '../cluster-client';
 import { EARLIEST, LATEST, offsetsOnLeader } from '../partitions';
-import { sumBy } from '../sum-by';
 
 /** The topics and partitions that the user has chosen. */
 export interface Selection {

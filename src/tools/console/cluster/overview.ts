@@ -129,7 +129,7 @@ function readPartitionQuery(query: URLSearchParams): PartitionQuery {
   const withInternal = readFlag(query, 'internal');
   return {
     limit: MAX_LISTED_PARTITIONS,
-    isWanted({ topic }, isInternal, condition) {
+    isWanted({ topic, isInternal, condition }) {
       const isHidden = isInternal && !withInternal && condition === 'healthy';
       return !isHidden && topic.includes(topicFilter);
     },

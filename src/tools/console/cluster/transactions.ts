@@ -1,6 +1,6 @@
 /** The endpoints that list transactions and abort one. */
 
-import { sumBy } from '../../admin/sum-by';
+import { sumBy } from '../../../base/sum';
 import {
   abortTransaction,
   describeTransaction,

@@ -8,6 +8,7 @@ import {
   parseCondition,
   parseField,
 } from '../../../base/record-filter';
+import { sumBy } from '../../../base/sum';
 import type { Clock } from '../../../platform/platform';
 import { FORMAT_TITLES, parseFormatChoice } from '../../admin/browse/formats/formats';
 import { type LiveChanges, LiveTail, ROUND_MS } from '../../admin/browse/live';
@@ -22,7 +23,6 @@ import { parseLinesTask } from '../../admin/message-json';
 import { committedOffsets } from '../../admin/offsets';
 import { partitionsOf } from '../../admin/partitions';
 import { Producer } from '../../admin/producer';
-import { sumBy } from '../../admin/sum-by';
 import { createTopics } from '../../admin/topics';
 import { HttpError } from '../../http/types';
 import {
@@ -296,7 +296,7 @@ export const produce = defineAction(
     // Messages without a key all go to one partition, so they keep their order, also across the
     // requests of an import.
     const chooseKeylessIndex = () => 0;
-    const producer = new Producer(client, topic, leaders, chooseKeylessIndex);
+    const producer = new Producer(client, topic, leaders, { chooseKeylessIndex });
     let failure: Failure | undefined;
     try {
       await producer.send(messages);
