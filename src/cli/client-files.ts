@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { invariant } from '../base/invariant';
 import { errorMessage } from '../base/system-error';
-import { wallMs } from '../base/times';
+import { UNITS_MS, wallMs } from '../base/times';
 import { logDirs } from '../broker/format/log-dirs';
 import {
   type ClientAccess,
@@ -28,10 +28,11 @@ import { isWildcardAddress } from '../settings/listeners';
 import { type Properties, Settings } from '../settings/settings';
 import type { StartOptions } from './commands/start-options';
 import { ExitError, USAGE } from './shared/output';
-import { readProperties, writePrivate, writeProperties } from './shared/properties-file';
+import { readProperties, writePrivateFile, writeProperties } from './shared/properties-file';
 
-type Certificates = typeof import('../platform/crypto/generate-certificate');
+type CertificateModule = typeof import('../platform/crypto/generate-certificate');
 
+/** The paths that `writeClientFiles` has written. `--json` prints these fields. */
 export interface ClientFiles {
   /** The path of each user's properties file, by user name. */
   readonly clientProperties: Readonly<Record<string, string>>;
@@ -45,10 +46,12 @@ export interface StoredAccess extends ClientAccess {
 }
 
 /** A certificate is replaced this long before it expires. */
-const MIN_VALID_MS = 90 * 24 * 60 * 60 * 1000;
+const RENEWAL_MARGIN_MS = 90 * UNITS_MS.d;
 /** Contains the broker's private key, followed by its certificate. */
 const SERVER_FILE = 'server.pem';
 const CA_FILE = 'ca.pem';
+/** Matches the settings of key stores and trust stores, also with the prefix of a listener. */
+const STORE_SETTING = /\bssl\.(key|trust)store\./;
 
 /**
  * Chooses the passwords, ACLs and certificate that the options ask for, or returns undefined if
@@ -81,8 +84,11 @@ export function prepareClientAccess(
     isWildcardAddress(host) ? getLocalHost() : host,
   );
   const hosts = [...new Set([...listenerHosts, 'localhost', '127.0.0.1', '::1'])];
-  const { generateCertificate }: Certificates = require('../platform/crypto/generate-certificate');
-  const certificate = readCertificate(dir, hosts) ?? generateCertificate(hosts, wallMs(Date.now()));
+  const {
+    generateCertificate,
+  }: CertificateModule = require('../platform/crypto/generate-certificate');
+  const certificate =
+    readReusableCertificate(dir, hosts) ?? generateCertificate(hosts, wallMs(Date.now()));
   return { ...access, certificate };
 }
 
@@ -98,7 +104,7 @@ export function writeClientFiles(
   const { certificate, dir } = access;
   const caCertificate = join(dir, CA_FILE);
   if (certificate !== undefined) {
-    writePrivate(join(dir, SERVER_FILE), certificate.key + certificate.certificate);
+    writePrivateFile(join(dir, SERVER_FILE), certificate.key + certificate.certificate);
     writeFileSync(caCertificate, certificate.authority);
   }
 
@@ -117,7 +123,7 @@ export function shortenPath(path: string): string {
 }
 
 function checkNoKeyStore(properties: Properties): void {
-  const setting = [...properties.keys()].find((name) => /\bssl\.(key|trust)store\./.test(name));
+  const setting = [...properties.keys()].find((name) => STORE_SETTING.test(name));
   if (setting === undefined) return;
   throw new ExitError(
     USAGE,
@@ -189,7 +195,10 @@ function choosePasswords(
 const getUserFile = (dir: string, user: string): string => join(dir, `client-${user}.properties`);
 
 /** Returns the certificate of an earlier start, unless it expires soon or lacks one of `hosts`. */
-function readCertificate(dir: string, hosts: readonly string[]): GeneratedCertificate | undefined {
+function readReusableCertificate(
+  dir: string,
+  hosts: readonly string[],
+): GeneratedCertificate | undefined {
   const serverFile = join(dir, SERVER_FILE);
   const caFile = join(dir, CA_FILE);
   if (!existsSync(serverFile) || !existsSync(caFile)) return undefined;
@@ -201,7 +210,7 @@ function readCertificate(dir: string, hosts: readonly string[]): GeneratedCertif
   try {
     const x509 = new X509Certificate(certificate);
     const isUsable =
-      Date.parse(x509.validTo) > Date.now() + MIN_VALID_MS &&
+      Date.parse(x509.validTo) > Date.now() + RENEWAL_MARGIN_MS &&
       hosts.every((host) => (isIP(host) ? x509.checkIP(host) : x509.checkHost(host))) &&
       x509.checkIssued(new X509Certificate(authority));
     return isUsable ? { key: serverPem.slice(0, keyEnd), certificate, authority } : undefined;

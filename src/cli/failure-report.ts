@@ -27,30 +27,35 @@ interface FailedRun {
 /** The report must not push the command's own failures off the screen. `exec` adds two lines. */
 const MAX_LINES = 18;
 const MAX_ROWS_PER_SECTION = 3;
-const QUERY_TIMEOUT_SECONDS = '3';
+const QUERY_TIMEOUT_SECONDS = 3;
+const LAG_COLUMNS = [
+  'group',
+  'state',
+  'topic',
+  'partition',
+  'committedOffset',
+  'endOffset',
+  'lag',
+  'unread',
+] as const;
 
 /**
  * Queries the broker and returns the report. The command may have left the broker in any state, so
- * a query that fails only marks its section as unknown.
+ * a query that fails only marks its section as unknown. This removes all injected faults.
  */
 export async function buildFailureReport(run: FailedRun): Promise<string> {
   const { broker, logLines, logFile, security } = run;
   const sections = await keepProcessAlive(() =>
     Promise.all([
-      formatSection('Injected faults', listFaults(run), (faults) => faults.join('\n')),
-      formatSection('Lagging groups', findLaggingPartitions(broker), (rows) =>
-        table(rows, [
-          'group',
-          'state',
-          'topic',
-          'partition',
-          'committedOffset',
-          'endOffset',
-          'lag',
-          'unread',
-        ]),
+      buildSection('Injected faults', listFaults(run), (faults) => faults.join('\n')),
+      buildSection('Lagging groups', findLaggingPartitions(broker), (rows) =>
+        table(rows, LAG_COLUMNS),
       ),
-      formatSection('Open transactions', findOpenTransactions(broker, security), transactionTable),
+      buildSection(
+        'Open transactions',
+        removeFaultsAndListTransactions(broker, security),
+        transactionTable,
+      ),
     ]),
   );
 
@@ -63,7 +68,7 @@ export async function buildFailureReport(run: FailedRun): Promise<string> {
 }
 
 /** Returns the lines of a title and of the last rows, or nothing if there are no rows. */
-async function formatSection<Row>(
+async function buildSection<Row>(
   title: string,
   query: Promise<readonly Row[]>,
   formatRows: (rows: Row[]) => string,
@@ -86,7 +91,7 @@ function formatLog(logLines: readonly string[], maxLines: number): string[] {
 
   const linesBelowTitle = Math.max(maxLines - 1, 1);
   const lines = logLines.slice(-linesBelowTitle).map((line) => {
-    const { time, level, event, ...fields } = JSON.parse(line) as Record<string, unknown>;
+    const { time, level, event, ...fields }: Record<string, unknown> = JSON.parse(line);
     return `  ${time} ${String(level).toUpperCase()} ${event} ${JSON.stringify(fields)}`;
   });
   return ["The broker's last warnings and errors:", ...lines];
@@ -107,10 +112,10 @@ async function findLaggingPartitions(broker: Broker) {
   );
 }
 
-async function findOpenTransactions(broker: Broker, security: Properties = new Map()) {
+async function removeFaultsAndListTransactions(broker: Broker, security: Properties = new Map()) {
   // The query uses an ordinary client, which the faults of the tests would hit too.
   await broker.removeFaults();
-  const args = { bootstrapServer: broker.bootstrapServers, timeout: QUERY_TIMEOUT_SECONDS };
+  const args = { bootstrapServer: broker.bootstrapServers, timeout: String(QUERY_TIMEOUT_SECONDS) };
   const client = clientOf(args, security);
   try {
     return await openTransactions(client);

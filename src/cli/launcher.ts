@@ -5,7 +5,7 @@
  */
 import { loadWithCache } from '../platform/process/cached-code';
 
-type Command = typeof import('./main');
+type MainModule = typeof import('./main');
 
 /** By then V8 has compiled all functions that startup needs. */
 const SAVE_AFTER_MS = 1000;
@@ -20,12 +20,14 @@ const args = process.argv.slice(2);
 // Cached code cannot call import(), so this file does it.
 void loadCommand().main(args, () => import('yargs'));
 
-function loadCommand(): Command {
+function loadCommand(): MainModule {
   const name = chooseCacheName();
   if (name === undefined) return require('./command.js');
 
   const options = { dir: __dirname, name, onOutdated: saveLater, require };
-  return (loadWithCache('./command.js', options) as Command | undefined) ?? require('./command.js');
+  return (
+    (loadWithCache('./command.js', options) as MainModule | undefined) ?? require('./command.js')
+  );
 }
 
 /** Commands that run the same code share a cache. Returns undefined if this run uses none. */
@@ -34,6 +36,7 @@ function chooseCacheName(): string | undefined {
   // What follows `--` belongs to another program.
   const ownArgs = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
   if (ownArgs.some((arg) => HELP_OR_VERSION.test(arg))) return undefined;
+  // `start --test` runs the broker of `exec`.
   if (command === 'start' && ownArgs.includes('--test')) return 'exec';
   if (['start', 'exec', 'container'].includes(command)) return command;
   return TOOL_NAME.test(command) ? 'tools' : undefined;

@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
+import type { NodeId } from '../base/ids';
 import { invariant } from '../base/invariant';
 import type { HttpUrls } from './shared/http-port';
 import { ExitError, printError, USAGE } from './shared/output';
@@ -10,7 +11,7 @@ import { onStop } from './shared/signals';
 const RESTART_DELAY_MS = 1_000;
 
 interface SupervisedNode {
-  readonly nodeId: number;
+  readonly nodeId: NodeId;
   readonly propertiesFile: string;
   child: ChildProcess;
   /** Only a node that has accepted clients at least once is worth restarting. */
@@ -26,7 +27,7 @@ export interface ReadyNode extends HttpUrls {
 export class Supervisor {
   readonly #logLevel: string;
   readonly #env: NodeJS.ProcessEnv;
-  readonly #nodes = new Map<number, SupervisedNode>();
+  readonly #nodes = new Map<NodeId, SupervisedNode>();
   #isStopping = false;
 
   /** Listens to signals from now on. `env` is the environment of the nodes. */
@@ -43,7 +44,7 @@ export class Supervisor {
    * Starts a node and resolves when it accepts clients. If the node cannot start, kills all nodes
    * and rejects with ExitError.
    */
-  start(nodeId: number, propertiesFile: string): Promise<ReadyNode> {
+  start(nodeId: NodeId, propertiesFile: string): Promise<ReadyNode> {
     return new Promise((resolve, reject) => {
       const child = this.#spawn(propertiesFile);
       const node: SupervisedNode = { nodeId, propertiesFile, child, hasBeenReady: false };
@@ -75,6 +76,7 @@ export class Supervisor {
     });
   }
 
+  /** Forwards the log of the node's current process, and reacts when it is ready or exits. */
   #watch(
     node: SupervisedNode,
     onReady: (readyNode: ReadyNode) => void,
@@ -132,12 +134,13 @@ export class Supervisor {
     for (const { child } of this.#nodes.values()) child.kill('SIGKILL');
   }
 
-  #onNodeStopped(nodeId: number): void {
+  #onNodeStopped(nodeId: NodeId): void {
     this.#nodes.delete(nodeId);
     if (this.#nodes.size === 0) process.exit();
   }
 }
 
+/** A child has no streams if it could not be spawned, which its `error` event reports. */
 function forEachLine(stream: Readable | null, onLine: (line: string) => void): void {
   if (stream !== null) createInterface({ input: stream }).on('line', onLine);
 }

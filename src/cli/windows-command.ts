@@ -44,7 +44,8 @@ function findProgram(program: string, env: NodeJS.ProcessEnv): string | null {
   // Windows ignores the case of a variable's name, but a copy of the environment does not.
   const pathVariables = Object.keys(env).filter((name) => name.toUpperCase() === 'PATH');
   const options: WhichOptions = { path: env[pathVariables.at(-1) ?? 'PATH'], nothrow: true };
-  // A script with a shebang needs none of the extensions in PATHEXT.
+  // A script with a shebang needs none of the extensions in PATHEXT. A lone delimiter stands for
+  // the empty extension, whereas an empty string would select the default.
   return which.sync(program, options) ?? which.sync(program, { ...options, pathExt: delimiter });
 }
 

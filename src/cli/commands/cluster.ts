@@ -5,6 +5,8 @@
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { MAX_PORT } from '../../base/addresses';
+import type { NodeId } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import { type LocalCluster, membersOf, newLocalCluster } from '../../broker/local-cluster';
 import { defaultControllerCount } from '../../broker/plan/complete-plans';
@@ -31,7 +33,7 @@ import {
 import { ExitError, printLine, USAGE } from '../shared/output';
 import { readProperties, writeProperties } from '../shared/properties-file';
 import { stopAtEof } from '../shared/signals';
-import { DEFAULT_PORT, MAX_PORT, parseInteger, settingsOf } from '../shared/values';
+import { DEFAULT_PORT, parseInteger, settingsOf } from '../shared/values';
 import { type ReadyNode, Supervisor } from '../supervisor';
 import { type OptionValues, START_OPTIONS, toHttpSettings } from './start-options';
 
@@ -131,13 +133,17 @@ function readCluster(dir: string, options: ClusterOptions): LocalCluster | undef
   if (!existsSync(file)) return undefined;
 
   const cluster: LocalCluster = JSON.parse(readFileSync(file, 'utf8'));
-  rejectChangedLayout(dir, cluster, options);
+  checkLayoutIsUnchanged(dir, cluster, options);
   const nodes = cluster.nodes.map((node) => ({ ...node, dataDir: getDataDir(dir, node.nodeId) }));
   return { ...cluster, nodes };
 }
 
 /** An existing cluster keeps its nodes and ports. */
-function rejectChangedLayout(dir: string, { nodes }: LocalCluster, options: ClusterOptions): void {
+function checkLayoutIsUnchanged(
+  dir: string,
+  { nodes }: LocalCluster,
+  options: ClusterOptions,
+): void {
   const layout = {
     nodes: nodes.length,
     controllers: nodes.filter(({ isController }) => isController).length,
@@ -178,6 +184,10 @@ async function createCluster(
   return cluster;
 }
 
+/**
+ * Chooses a range of ports for each enabled service. `--http-port` names the port of the first
+ * node, so its relay comes last. `--registry-port` names the port of the relay itself.
+ */
 async function chooseServicePorts(
   { nodes }: LocalCluster,
   settings: Properties,
@@ -242,7 +252,10 @@ function createSupervisor(options: ClusterOptions, { random }: Platform): Superv
   return new Supervisor(options['log-level'] ?? 'warn', env);
 }
 
-/** Returns the URL of the console, if it is on. Without the relay's port, the first node serves. */
+/**
+ * Opens the relay to the nodes' consoles and returns its URL, or the first node's URL if the
+ * relay's port is unavailable. Returns undefined if the console is off.
+ */
 async function openConsoleRelay(
   cluster: LocalCluster,
   nodes: readonly ReadyNode[],
@@ -253,7 +266,12 @@ async function openConsoleRelay(
   if (firstUrl === undefined) return undefined;
 
   const urls = nodes.map((node) => node.consoleUrl).filter((url) => url !== undefined);
-  const pendingRelay = loadRelay().openRelay(platform, settings, urls, formatServers(cluster));
+  const pendingRelay = loadRelay().openRelay(
+    platform,
+    settings,
+    urls,
+    formatBootstrapServers(cluster),
+  );
   const relay = await warnIfUnavailable(pendingRelay, platform.log);
   return relay?.consoleUrl ?? firstUrl;
 }
@@ -264,7 +282,7 @@ function formatReadyMessage(
   urls: HttpUrls,
   options: ClusterOptions,
 ): string {
-  const bootstrapServers = formatServers(cluster);
+  const bootstrapServers = formatBootstrapServers(cluster);
   const nodes = cluster.nodes.map((node, index) => {
     const readyNode = readyNodes[index];
     invariant(readyNode !== undefined, 'every node of the cluster is ready');
@@ -289,10 +307,10 @@ function formatReadyMessage(
   return [`ottla cluster ready on ${bootstrapServers}`, ...nodeLines, ...serviceLines].join('\n');
 }
 
-const formatServers = ({ nodes }: LocalCluster): string =>
+const formatBootstrapServers = ({ nodes }: LocalCluster): string =>
   nodes.map(({ host, port }) => `${host}:${port}`).join(',');
 
-const getDataDir = (dir: string, nodeId: number): string => join(dir, `node-${nodeId}`);
+const getDataDir = (dir: string, nodeId: NodeId): string => join(dir, `node-${nodeId}`);
 
-const getPropertiesFile = (dir: string, nodeId: number): string =>
+const getPropertiesFile = (dir: string, nodeId: NodeId): string =>
   join(dir, `node-${nodeId}.properties`);

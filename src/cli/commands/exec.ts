@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { parseArgs } from 'node:util';
+import { invariant } from '../../base/invariant';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { nodeClientProperties } from '../../broker/plan/client-access';
 import { workerFile } from '../../broker/worker-file';
@@ -39,15 +40,15 @@ interface ExecBroker extends StartedBroker {
   readonly options: BrokerOptions;
 }
 
-/** No command has such a name, so it is recognized without `--file`. */
+/** No program has these extensions, so such an argument is a file even without `--file`. */
 const SETTINGS_FILE = /\.(ya?ml|properties)$/i;
 /** How many warnings, and how many errors, are kept for the report of a failure. */
 const MAX_LOG_LINES = 20;
 /** Forwarded to the command, in addition to the stop signals. Windows does not have them. */
 const FORWARDED_SIGNALS = ['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
 /** A shell uses these exit codes if it cannot run a command. */
-const NOT_EXECUTABLE = 126;
-const NOT_FOUND = 127;
+const EXIT_NOT_EXECUTABLE = 126;
+const EXIT_NOT_FOUND = 127;
 const STDIN_FD = 0;
 const HELP_AND_VERSION_FLAGS = ['-h', '-v', '--help', '--version'];
 const EXAMPLE = 'Example: ottla exec --topics orders:6 -- npm test';
@@ -85,6 +86,7 @@ async function startBroker(flagOptions: BrokerOptions): Promise<ExecBroker> {
   // In `ottla exec --strict -- npm test`, the script of the suite can be an `ottla exec` too.
   const outerExec = readExecContext();
   const options = outerExec ? inheritOptions(flagOptions, outerExec.options) : flagOptions;
+  // This marker file tells the outer `exec` that the tests do not use its broker.
   if (outerExec !== undefined) writeFileSync(outerExec.bypassedFile, '');
   if (options.duplicate?.length === 0) {
     throw new ExitError(USAGE, 'ottla: --duplicate needs topics, like orders,payments.');
@@ -103,7 +105,8 @@ async function startBroker(flagOptions: BrokerOptions): Promise<ExecBroker> {
     : reserveTemporaryFile();
   const startedBroker = await startForTests(options, platform, duplicatesFile);
 
-  const { controlUrl = '', controlToken = '', waitTimeout } = startedBroker.broker;
+  const { controlUrl, controlToken, waitTimeout } = startedBroker.broker;
+  invariant(controlUrl && controlToken, 'a test broker of the command has a control port');
   const context: ExecContext = {
     options: resolvePaths(options),
     controlUrl,
@@ -123,8 +126,9 @@ async function reportResult(
   exitCode: number,
   { broker, access, files, log, context, options }: ExecBroker,
 ): Promise<void> {
+  // The broker was bypassed if all test runners started brokers of their own.
   const isBypassed = existsSync(context.bypassedFile) && !existsSync(context.usedFile);
-  if (isBypassed) await warnOfClients(broker);
+  if (isBypassed) await warnOfStrayClients(broker);
   const unusedFaults = await describeUnusedFaults(broker);
   if (exitCode === 0) {
     if (unusedFaults === undefined) return;
@@ -142,6 +146,7 @@ async function reportResult(
 
   const { buildFailureReport }: typeof import('../failure-report') = require('../failure-report');
   printError(`\nottla: ${program} failed with exit code ${exitCode}.`);
+  // Without TLS there is no certificate, and the path is not used.
   const caFile = files?.caCertificate ?? '';
   const report = await buildFailureReport({
     broker,
@@ -154,7 +159,7 @@ async function reportResult(
 }
 
 /** If a service and its tests use different brokers, a test that expects no message passes. */
-async function warnOfClients(broker: TestBroker): Promise<void> {
+async function warnOfStrayClients(broker: TestBroker): Promise<void> {
   const address = broker.bootstrapServers;
   const request = (await broker.requests()).at(-1);
   if (request === undefined) return;
@@ -309,12 +314,12 @@ async function runCommand(command: Command, env: NodeJS.ProcessEnv): Promise<num
 
 function explainSpawnError(error: Error, { program, args }: Command): ExitError {
   if (systemErrorCode(error) !== 'ENOENT') {
-    return new ExitError(NOT_EXECUTABLE, `ottla: cannot run ${program}: ${error.message}.`);
+    return new ExitError(EXIT_NOT_EXECUTABLE, `ottla: cannot run ${program}: ${error.message}.`);
   }
   const sentences = [`ottla: cannot run ${program}: command not found.`];
   // `ottla exec kafka.conf -- npm test` treats the argument before `--` as the command.
   if ([program, ...args].includes('--')) {
     sentences.push('If it is a configuration file, add --file.');
   }
-  return new ExitError(NOT_FOUND, sentences.join(' '));
+  return new ExitError(EXIT_NOT_FOUND, sentences.join(' '));
 }

@@ -30,12 +30,15 @@ interface Command {
   readonly description: string;
   /** Declares the options or subcommands. `args` is the whole command line. */
   readonly configure: (yargs: Argv, args: readonly string[]) => Argv;
-  /** Receives the options that `configure` has declared. */
+  /**
+   * Receives the options that `configure` has declared. yargs has parsed them by that declaration,
+   * so a handler can cast them. Missing if a subcommand or `main.ts` runs the command.
+   */
   readonly run?: (argv: unknown) => Promise<void>;
 }
 
 /** The type declarations of yargs lack this method. `key` has a field for each declared option. */
-type InspectableParser = Argv & { getOptions(): { key: object } };
+type InspectableParser = Argv & { getOptions(): { key: Record<string, unknown> } };
 
 const MAX_HELP_COLUMNS = 100;
 

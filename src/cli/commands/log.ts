@@ -14,8 +14,8 @@ export function addLogCommands(yargs: Argv): Argv {
     .command(
       'dump <files..>',
       'show segments, indexes, snapshots and checkpoints',
-      (flags) =>
-        flags.positional('files', { type: 'string', array: true, demandOption: true }).options({
+      (subparser) =>
+        subparser.positional('files', { type: 'string', array: true, demandOption: true }).options({
           batches: { type: 'boolean', describe: 'show the headers of batches instead of records' },
           topic: { type: 'string', describe: 'decode records as those of this internal topic' },
         }),
@@ -24,7 +24,7 @@ export function addLogCommands(yargs: Argv): Argv {
     .command(
       'verify <dir>',
       "check a log directory or a partition's directory for corruption",
-      (flags) => flags.positional('dir', { type: 'string', demandOption: true }),
+      (subparser) => subparser.positional('dir', { type: 'string', demandOption: true }),
       (argv) => runVerify(argv.dir, argv),
     )
     .demandCommand(1, 'ottla: the log command is missing, for example `ottla log verify DIR`.');

@@ -57,6 +57,7 @@ export async function runReady(options: ReadyOptions): Promise<void> {
   const addresses = servers.map((name) => ({ name, ...parseAddress(name) }));
 
   const deadlineMs = performance.now() + 1000 * timeoutSeconds;
+  // Failed attempts are expected here, so only the last one is reported.
   const ignoreWarning = () => undefined;
   const isNotReady = (error: unknown) => error instanceof ExitError;
   for (const address of addresses) {

@@ -23,6 +23,7 @@ export type OptionValues<Table> = { readonly [Name in keyof Table]?: Value<Table
 export type StartOptions = OptionValues<typeof START_OPTIONS> & {
   /** The path of a properties file or a compose file. */
   readonly file?: string;
+  /** The option `acls` of a test broker. */
   readonly acls?: readonly string[];
   /** Replaces `--topics`, which cannot express the settings of a topic. */
   readonly plannedTopics?: readonly PlannedTopic[];
@@ -87,7 +88,9 @@ export function parseStartArgs(args: readonly string[]): StartOptions | undefine
   }
 }
 
-export const isComposeFile = (file = ''): boolean => /\.ya?ml$/i.test(file);
+/** Whether the file argument names a docker-compose file, judging by its extension. */
+export const isComposeFile = (file: string | undefined): boolean =>
+  file !== undefined && /\.ya?ml$/i.test(file);
 
 /**
  * Converts `--http-port`, `--no-http`, `--console` and `--registry-port` to settings. Throws

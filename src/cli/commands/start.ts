@@ -44,7 +44,7 @@ export async function runStart(options: StartOptions): Promise<void> {
   exitOnFailure(deployment);
 
   if (setups.flat().length === 1) {
-    await announceNode(deployment, options, platform);
+    await finishSingleNodeStart(deployment, options, platform);
   } else {
     if (isInteractive(options)) await openDefaultHttpPorts(deployment, platform.log);
     const { formatClustersJson, formatClusters } = loadBanner();
@@ -69,8 +69,11 @@ async function planClusters(options: StartOptions, platform: Platform): Promise<
   return planner.planComposeNodes(compose, options, platform);
 }
 
-/** Writes the files for the clients of a single node, and prints how to reach it. */
-async function announceNode(
+/**
+ * Writes the files for the clients of a single node, and prints how to reach it. In a terminal, it
+ * also opens the HTTP port.
+ */
+async function finishSingleNodeStart(
   deployment: Deployment,
   options: StartOptions,
   { disk, log }: Platform,
@@ -93,6 +96,7 @@ async function announceNode(
   } else if (!options.json) {
     for (const line of formatHttpLines(node)) printLine(line);
   }
+  // Looking up host names can be slow, and must not delay the start.
   void warnOfUnknownHosts(node.listeners, log);
 }
 
@@ -101,7 +105,11 @@ function openDefaultHttpPorts(deployment: Deployment, log: Logger): Promise<void
   return warnIfUnavailable(deployment.openHttpPorts(canOpen), log);
 }
 
-function formatReadyText(node: RunningNode, files?: ClientFiles, helpers?: TestBroker): string {
+function formatReadyText(
+  node: RunningNode,
+  files: ClientFiles | undefined,
+  helpers: TestBroker | undefined,
+): string {
   const listeners = getClientListeners(node);
   const servers = formatAddresses(listeners);
   // A node that is only a controller has no listener for clients.
@@ -118,7 +126,11 @@ function formatReadyText(node: RunningNode, files?: ClientFiles, helpers?: TestB
   return `${text}\nOTTLA_URL=${helpers.controlUrl}\nOTTLA_TOKEN=${helpers.controlToken}`;
 }
 
-function formatReadyJson(node: RunningNode, files?: ClientFiles, helpers?: TestBroker): string {
+function formatReadyJson(
+  node: RunningNode,
+  files: ClientFiles | undefined,
+  helpers: TestBroker | undefined,
+): string {
   const listeners = getClientListeners(node);
   return JSON.stringify({
     ready: true,

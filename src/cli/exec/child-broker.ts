@@ -1,4 +1,6 @@
 /** The broker that `ottla start --test` runs for its parent process. */
+
+import { invariant } from '../../base/invariant';
 import { workerFile } from '../../broker/worker-file';
 import { openLogFile } from '../../platform/logging/log-file';
 import { nodePlatform } from '../../platform/node';
@@ -10,6 +12,7 @@ import { exitOnFailure } from '../shared/signals';
 import { describeUnusedFaults, reserveTemporaryFile, startForTests } from './broker';
 import { printDuplicates } from './duplicate';
 
+/** A running broker. This process may own it, or only pass on the addresses of another's. */
 export interface ChildBroker {
   /** What the parent needs to connect. The command prints it as JSON. */
   readonly readyLine: ReadyLine;
@@ -40,7 +43,8 @@ export async function startChildBroker(
   const { broker, failed } = await startForTests(options, platform, duplicatesFile);
   exitOnFailure({ failed });
 
-  const { controlUrl = '', controlToken = '' } = broker;
+  const { controlUrl, controlToken } = broker;
+  invariant(controlUrl && controlToken, 'a test broker of the command has a control port');
   return {
     readyLine: { ready: true, ...infoOf(broker), controlUrl, controlToken, pid: process.pid },
     async end({ stopsCleanly }) {

@@ -3,6 +3,8 @@
  * append lines of `topic count` to one file. They do so immediately, because they may be killed.
  */
 import { readFileSync } from 'node:fs';
+import { invariant } from '../../base/invariant';
+import { sum } from '../../base/sum';
 import { openLogFile } from '../../platform/logging/log-file';
 import { printError } from '../shared/output';
 
@@ -15,7 +17,7 @@ export function createDuplicateCounter(file: string): (topic: string, count: num
 /** Prints how many records of each topic were duplicated, and returns the total. */
 export function printDuplicates(file: string, topics: readonly string[]): number {
   const counts = readCounts(file, topics);
-  const total = [...counts.values()].reduce((sum, count) => sum + count, 0);
+  const total = sum(counts.values());
   const records = total === 1 ? '1 record' : `${total} records`;
   const details = [...counts].map(([topic, count]) => `${count} in ${topic}`).join(', ');
 
@@ -28,7 +30,8 @@ export function printDuplicates(file: string, topics: readonly string[]): number
 function readCounts(file: string, topics: readonly string[]): Map<string, number> {
   const counts = new Map(topics.map((topic) => [topic, 0]));
   const text = readFileSync(file, 'utf8');
-  for (const [, topic = '', count] of text.matchAll(/^(.+) (\d+)$/gm)) {
+  for (const [, topic, count] of text.matchAll(/^(.+) (\d+)$/gm)) {
+    invariant(topic !== undefined, 'the pattern always captures a topic');
     const earlierCount = counts.get(topic);
     if (earlierCount !== undefined) counts.set(topic, earlierCount + Number(count));
   }

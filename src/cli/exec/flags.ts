@@ -3,6 +3,7 @@
  * options, and converts their values back to options. `dataDir` becomes `--data-dir`, for example.
  */
 import { resolve } from 'node:path';
+import { InvariantError, invariant } from '../../base/invariant';
 import { toKebabCase } from '../../base/kebab-case';
 import { splitList } from '../../base/split-list';
 import { listOptions, type OptionDefinition, type OptionType } from '../../testing/options/table';
@@ -70,9 +71,10 @@ export function parseFlags(values: FlagValues): BrokerOptions {
 }
 
 /** `texts` has a value for each use of the flag. Unless it is repeatable, the last one counts. */
-function parseValue(option: OptionDefinition, flag: string, texts: string[]): unknown {
+function parseValue(option: OptionDefinition, flag: string, texts: readonly string[]): unknown {
   const { type, range, choices } = option;
-  const text = texts.at(-1) ?? '';
+  const text = texts.at(-1);
+  invariant(text !== undefined, 'a flag that was used has a value');
   if (choices !== undefined && !choices.includes(text)) {
     throw new ExitError(USAGE, `ottla: ${flag} must be one of ${choices.join(', ')}.`);
   }
@@ -94,8 +96,12 @@ function parseValue(option: OptionDefinition, flag: string, texts: string[]): un
       return topicsOf(texts);
     case 'settings':
       return Object.fromEntries(settingsOf(texts, flag));
-    default:
+    case 'string':
+    case 'path':
       return text;
+    case 'reset':
+    case 'callback':
+      throw new InvariantError(`an option of the type ${type} has no flag`);
   }
 }
 

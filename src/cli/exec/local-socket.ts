@@ -14,7 +14,7 @@ import { systemErrorCode } from '../../base/system-error';
 /** The longest path of a Unix socket on macOS. The limit of Linux is slightly higher. */
 const MAX_PATH_BYTES = 103;
 const HASH_DIGITS = 24;
-const RETRY_MS = 50;
+const RETRY_DELAY_MS = 50;
 /** A socket also refuses connections between `bind` and `listen`, but never this often. */
 const MAX_REFUSALS = 40;
 
@@ -42,11 +42,11 @@ export async function listenOrConnect(name: string): Promise<Server | Socket> {
 
     // A server that was killed leaves its file behind.
     if (refusals >= MAX_REFUSALS) rmSync(path, { force: true });
-    else await sleep(RETRY_MS);
+    else await sleep(RETRY_DELAY_MS);
   }
 }
 
-/** Takes the lock with this name until the process exits. Returns false if another one has it. */
+/** Takes the lock with this name until the process exits. Returns false if it is already taken. */
 export async function lockUntilExit(name: string): Promise<boolean> {
   const endpoint = await listenOrConnect(name);
   if (endpoint instanceof Server) {

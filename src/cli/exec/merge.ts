@@ -24,12 +24,13 @@ export function inheritOptions(
   // The suite's broker opens the same services, by default on free ports.
   const settings = { ...execOptions.settings };
   const execSettings = collectSettings(execOptions);
-  const freePorts: Record<string, number> = {};
+  const freePortSettings: Record<string, number> = {};
   for (const name of [HTTP_PORT, REGISTRY_PORT]) {
+    // A port that is off is either negative or not set, which gives NaN.
     const isOpen = Number(execSettings.get(name)) >= 0;
     if (!isOpen) continue;
     delete settings[name];
-    freePorts[name] = 0;
+    freePortSettings[name] = 0;
   }
 
   // Inherited listeners would have the same port as the broker of `exec`.
@@ -37,7 +38,9 @@ export function inheritOptions(
     execOptions.file !== undefined ||
     'listeners' in settings ||
     (execOptions.env && suiteOptions.file === undefined);
-  const defaults = hasListeners ? { settings: freePorts, port: 0 } : { settings: freePorts };
+  const defaults = hasListeners
+    ? { settings: freePortSettings, port: 0 }
+    : { settings: freePortSettings };
   return mergeOptions(mergeOptions(defaults, suiteOptions), { ...inheritedOptions, settings });
 }
 
@@ -59,7 +62,8 @@ export function mergeOptions(base: BrokerOptions, overrides: BrokerOptions): Bro
     if (base[name] && overrides[name]) options[name] = [base[name], overrides[name]].flat();
   }
   if (base.users && overrides.users) {
-    // The application logs in as the first user, so that one comes from `overrides` too.
+    // `overrides` comes first because the application logs in as the first user, and again last
+    // so that its passwords win.
     options.users = [overrides.users, base.users, overrides.users].flatMap(listUsers);
   }
   if (base.settings && overrides.settings) {

@@ -19,6 +19,7 @@ import { type ChildBroker, startChildBroker } from './child-broker';
 import { listenOrConnect, lockUntilExit } from './local-socket';
 import { inheritOptions, mergeOptions } from './merge';
 
+/** The worker of a test runner that has started this process. */
 export interface Worker {
   /** The name of the test runner, such as `jest`. */
   readonly runner: string;
@@ -54,7 +55,7 @@ export async function chooseBroker(worker: Worker): Promise<ChildBroker> {
 
   const exec = readExecContext();
   if (exec !== undefined && Object.keys(suiteOptions).length === 0) {
-    const broker = await useExecBroker(exec, worker);
+    const broker = await claimExecBroker(exec, worker);
     if (broker !== undefined) return broker;
   }
 
@@ -80,8 +81,14 @@ async function startOwnBroker(
   return broker;
 }
 
-/** Connects to the broker of `ottla exec`. Returns undefined if this worker needs its own. */
-async function useExecBroker(exec: ExecContext, worker: Worker): Promise<ChildBroker | undefined> {
+/**
+ * Marks the broker of `ottla exec` as used. Unless workers share it, this also locks it, and resets
+ * it after an earlier worker. Returns undefined if this worker needs its own.
+ */
+async function claimExecBroker(
+  exec: ExecContext,
+  worker: Worker,
+): Promise<ChildBroker | undefined> {
   const { controlUrl, controlToken, waitTimeout, usedFile } = exec;
   const isShared = worker.sharedRunId !== undefined;
   if (!isShared) {
@@ -97,7 +104,7 @@ async function useExecBroker(exec: ExecContext, worker: Worker): Promise<ChildBr
     await broker.reset({ deleteTopics: true, deleteSubjects: 'own' });
   }
   writeFileSync(usedFile, '');
-  return useOtherProcess({
+  return toRemoteBroker({
     ready: true,
     ...infoOf(broker),
     controlUrl,
@@ -106,8 +113,8 @@ async function useExecBroker(exec: ExecContext, worker: Worker): Promise<ChildBr
   });
 }
 
-/** The process that runs the broker also ends it, and reports its problems. */
-const useOtherProcess = (readyLine: ReadyLine): ChildBroker => ({ readyLine, end: async () => 0 });
+/** Wraps the broker of another process. That process ends it, so `end` just returns exit code 0. */
+const toRemoteBroker = (readyLine: ReadyLine): ChildBroker => ({ readyLine, end: async () => 0 });
 
 /** The first process with this name starts the broker. The others stay connected to it. */
 async function shareBroker(name: string, start: () => Promise<ChildBroker>): Promise<ChildBroker> {
@@ -116,7 +123,7 @@ async function shareBroker(name: string, start: () => Promise<ChildBroker>): Pro
     if (endpoint instanceof Server) return serveBroker(endpoint, start());
     const line = await readLine(endpoint);
     // Without a line, the first process has ended, or could not start the broker.
-    if (line !== undefined) return useOtherProcess(JSON.parse(line));
+    if (line !== undefined) return toRemoteBroker(JSON.parse(line));
   }
 }
 

@@ -15,6 +15,7 @@ interface Export {
 
 const PLACEHOLDER = /\{(\w+)\}/g;
 const VARIABLE_NAME = /^[\w.-]+$/;
+/** Captures the first `host:port` of a comma-separated list. An IPv6 host contains colons. */
 const FIRST_SERVER = /^(?<host>.*?):(?<port>\d+)(?:,|$)/;
 
 /**

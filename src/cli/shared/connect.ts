@@ -1,4 +1,6 @@
 /** Connects a command to a cluster, and explains what went wrong. */
+
+import { MAX_PORT } from '../../base/addresses';
 import { splitList } from '../../base/split-list';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { ChannelError } from '../../client/channel';
@@ -13,16 +15,16 @@ import { securityOf } from '../../tools/admin/security';
 import { networkTransport, type Transport } from '../../tools/admin/transport';
 import { ExitError, USAGE } from './output';
 import { readProperties } from './properties-file';
-import { DEFAULT_PORT, MAX_PORT, parseInteger } from './values';
+import { DEFAULT_PORT, parseInteger } from './values';
 
 /** The options that all commands for a cluster have, as the user typed them. */
 export interface CommonArgs {
-  bootstrapServer?: string;
+  readonly bootstrapServer?: string;
   /** The path of a properties file with the settings of the client. */
-  commandConfig?: string | undefined;
+  readonly commandConfig?: string | undefined;
   /** In seconds. */
-  timeout?: string;
-  json?: boolean;
+  readonly timeout?: string;
+  readonly json?: boolean;
 }
 
 export const DEFAULT_TIMEOUT_SECONDS = '15';
@@ -41,6 +43,7 @@ export function clientOf(
   wrapTransport = (transport: Transport): Transport => transport,
 ): ClusterClient {
   const platform = nodePlatform({ keepsProcessAlive: false });
+  // By default, only the settings of brokers would be resolved.
   const properties = new ConfigProviders(settings, platform).resolveAll(settings, () => true);
   const servers = splitBootstrapServers(bootstrapServersOf(args, properties));
   const transport = networkTransport(platform, {
@@ -109,6 +112,7 @@ export function explain(
   if (hasConnected) {
     return `${problem}: check that this broker is running, and its advertised.listeners`;
   }
+  // A failed TLS handshake or a reset shows that something listens on the port.
   const isPortOpen = failure !== 'unreachable' || /SSL|ECONNRESET/.test(code);
   if (!isPortOpen) {
     return `${problem}: start a broker, or specify its address with --bootstrap-server`;

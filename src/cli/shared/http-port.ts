@@ -24,6 +24,7 @@ export async function warnIfUnavailable<Port>(
   try {
     return await pendingPort;
   } catch (error) {
+    // A failure to listen has the system's error as its cause, unlike an invalid setting.
     const isListenError = error instanceof OperatorError && error.cause !== undefined;
     if (!isListenError) throw error;
     log.warn('cannot open the HTTP port', { reason: error.message });

@@ -1,4 +1,6 @@
 /** Reads the standard input of a command. */
+
+import { sum } from '../../base/sum';
 import { ExitError, USAGE } from './output';
 
 const NEWLINE = 0x0a;
@@ -25,7 +27,7 @@ export async function* linesOf(input: AsyncIterable<Buffer>): AsyncGenerator<Buf
     if (start < chunk.length) pendingParts.push(chunk.subarray(start));
     yield lines;
 
-    const pendingBytes = pendingParts.reduce((sum, part) => sum + part.length, 0);
+    const pendingBytes = sum(pendingParts.map((part) => part.length));
     if (pendingBytes > MAX_LINE_BYTES) {
       throw new ExitError(USAGE, 'ottla: a line of the input is longer than 100 MiB.');
     }

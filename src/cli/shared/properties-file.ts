@@ -60,12 +60,13 @@ const hasSingleBackslash = (rawValue: string): boolean =>
 
 /** Writes a properties file. It is private, because settings can contain passwords. */
 export function writeProperties(file: string, properties: Properties): void {
+  // Without `lineWidth: null`, the package would fold long lines.
   const text = loadDotProperties().stringify(Object.fromEntries(properties), { lineWidth: null });
-  writePrivate(file, `${text}\n`);
+  writePrivateFile(file, `${text}\n`);
 }
 
 /** Writes a file that only the current user can read. */
-export function writePrivate(file: string, text: string): void {
+export function writePrivateFile(file: string, text: string): void {
   // An existing file would keep its permissions, so a new one replaces it.
   const temporaryFile = `${file}.tmp`;
   rmSync(temporaryFile, { force: true });

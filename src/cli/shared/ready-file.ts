@@ -8,7 +8,7 @@ const TOUCH_INTERVAL_MS = 2_000;
  * modification time shows that the event loop is still running.
  */
 export function writeReadyFile(path: string): void {
-  const file = openSync(path, 'w');
-  writeSync(file, `${process.pid}\n`);
-  setInterval(() => futimesSync(file, new Date(), new Date()), TOUCH_INTERVAL_MS).unref();
+  const fd = openSync(path, 'w');
+  writeSync(fd, `${process.pid}\n`);
+  setInterval(() => futimesSync(fd, new Date(), new Date()), TOUCH_INTERVAL_MS).unref();
 }

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeConnectError, isRetriableConnectError } from '../../tools/admin/connect-errors';
 
-const PAUSE_MS = 100;
+const RETRY_DELAY_MS = 100;
 
 /**
  * Calls `attempt` until it succeeds, and warns once of each distinct reason why it fails. Rejects
@@ -25,6 +25,6 @@ export async function retryUntilTimeout<T>(
       if (!reportedReasons.has(reason)) warn(`Retrying: ${reason}`);
       reportedReasons.add(reason);
     }
-    await sleep(PAUSE_MS);
+    await sleep(RETRY_DELAY_MS);
   }
 }

@@ -7,30 +7,30 @@ import { systemErrorCode } from '../../base/system-error';
 import type { KafkaNode } from '../../broker/node';
 import { printError, reportCrash } from './output';
 
-/** Stopping this many partitions is quick, so no progress is printed. */
-const QUIET_STOP_PARTITIONS = 100;
+/** Closing this many logs is quick, so no progress is printed. */
+const MAX_LOGS_WITHOUT_PROGRESS = 100;
 /** How often the progress of a slow shutdown is printed. */
-const PROGRESS_MS = 1_000;
+const PROGRESS_INTERVAL_MS = 1_000;
 /** How long a signal during startup waits for startup to finish. */
-const START_MS = 1_000;
+const STARTUP_GRACE_MS = 1_000;
 /** Under npm, ottla receives Ctrl-C from the terminal, and within this time again from npm. */
-const DUPLICATE_MS = 500;
-const PARENT_CHECK_MS = 200;
+const DUPLICATE_WINDOW_MS = 500;
+const PARENT_CHECK_INTERVAL_MS = 200;
 
 /** On Windows they come only from the console: Ctrl-C, Ctrl-Break, and closing its window. */
 const STOP_SIGNALS: readonly NodeJS.Signals[] =
   process.platform === 'win32' ? ['SIGINT', 'SIGBREAK', 'SIGHUP'] : ['SIGTERM', 'SIGINT'];
 
-type Listener = (signal: NodeJS.Signals, isFirst: boolean) => void;
+type SignalListener = (signal: NodeJS.Signals, isFirst: boolean) => void;
 type StoppableNode = Pick<KafkaNode, 'stop'>;
 
-let currentListener: Listener | undefined;
+let currentListener: SignalListener | undefined;
 let hasReceivedSignal = false;
 /** The first signal, for as long as npm may forward a duplicate. */
 let recentSignal: NodeJS.Signals | undefined;
 
 /** Passes each stop signal except duplicates to `listener`, which replaces any earlier one. */
-export function onStopSignal(listener: Listener): void {
+export function onStopSignal(listener: SignalListener): void {
   if (currentListener === undefined) {
     for (const signal of STOP_SIGNALS) process.on(signal, () => handleSignal(signal));
   }
@@ -49,7 +49,7 @@ function handleSignal(signal: NodeJS.Signals): void {
     };
     // If shutdown blocks the event loop, timers run before a duplicate that arrived meanwhile.
     // An immediate runs after it.
-    setTimeout(() => setImmediate(clearRecentSignal), DUPLICATE_MS).unref();
+    setTimeout(() => setImmediate(clearRecentSignal), DUPLICATE_WINDOW_MS).unref();
   }
   currentListener?.(signal, isFirst);
 }
@@ -69,7 +69,7 @@ export function onStop(stop: (exitCode: number) => void, kill?: () => void): voi
 export interface Signals {
   /** Stops the node, like the first signal. */
   stop(): void;
-  /** Call this when the node has started. It stops immediately if a signal came before. */
+  /** Call this when the node has started. If a signal came earlier, the node stops at once. */
   onNodeStarted(node: StoppableNode): void;
 }
 
@@ -83,7 +83,7 @@ export function stopOnSignals(): Signals {
     isStopping = true;
     if (startedNode === undefined) {
       // The node has not accepted any data, so a crash loses nothing.
-      exitTimer = setTimeout(() => process.exit(exitCode), START_MS).unref();
+      exitTimer = setTimeout(() => process.exit(exitCode), STARTUP_GRACE_MS).unref();
     } else {
       void stopAndExit(startedNode);
     }
@@ -126,7 +126,7 @@ export function onParentExit(listener: () => void): void {
   const parentPid = process.ppid;
   setInterval(() => {
     if (hasParentExited(parentPid)) listener();
-  }, PARENT_CHECK_MS);
+  }, PARENT_CHECK_INTERVAL_MS);
 }
 
 function hasParentExited(parentPid: number): boolean {
@@ -145,7 +145,11 @@ async function stopAndExit(node: StoppableNode): Promise<void> {
   let lastReportMs = Date.now();
   try {
     await node.stop((closedLogs, totalLogs) => {
-      if (totalLogs <= QUIET_STOP_PARTITIONS || Date.now() - lastReportMs < PROGRESS_MS) return;
+      if (
+        totalLogs <= MAX_LOGS_WITHOUT_PROGRESS ||
+        Date.now() - lastReportMs < PROGRESS_INTERVAL_MS
+      )
+        return;
       lastReportMs = Date.now();
       printError(`ottla: stopping, ${closedLogs} of ${totalLogs} logs closed`);
     });

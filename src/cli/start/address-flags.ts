@@ -25,9 +25,11 @@ interface AddressFlags {
 }
 
 /**
- * Changes the address of the listener that applications use. Other listeners of a single node move
- * to free ports if the port is 0 or is theirs, and to the host if it is a loopback address. Throws
- * ExitError if there is no listener for clients, and OperatorError for invalid settings.
+ * Changes the address of the listener that applications use. On a single node, the other listeners
+ * adapt: they move to free ports if `--port` is 0 or collides with them, and they follow a `--host`
+ * that is a loopback address.
+ *
+ * Throws ExitError if there is no listener for clients, and OperatorError for invalid settings.
  */
 export function applyAddressFlags(plan: NodePlan, flags: AddressFlags): NodePlan {
   const { port, host } = flags;
@@ -36,9 +38,9 @@ export function applyAddressFlags(plan: NodePlan, flags: AddressFlags): NodePlan
 
   const needsFreePort = (listener: Endpoint): boolean =>
     isSingleNode && listener !== target && (port === 0 || port === listener.port);
-  const movedNames = plan.listeners.filter(needsFreePort).map(({ name }) => name);
+  const movedListenerNames = plan.listeners.filter(needsFreePort).map(({ name }) => name);
   const movePortIfNeeded = (endpoint: Endpoint): Endpoint =>
-    movedNames.includes(endpoint.name) ? { ...endpoint, port: 0 } : endpoint;
+    movedListenerNames.includes(endpoint.name) ? { ...endpoint, port: 0 } : endpoint;
 
   // A user who chooses a loopback address does not expect an open listener for controllers.
   const isLoopbackOnly = isSingleNode && host !== undefined && isLoopback(host);
@@ -50,7 +52,7 @@ export function applyAddressFlags(plan: NodePlan, flags: AddressFlags): NodePlan
     return movePortIfNeeded({ ...listener, host: newHost });
   });
 
-  const advertised = listAdvertised(plan, flags).map((endpoint) => {
+  const advertised = listAdvertisedEndpoints(plan, flags).map((endpoint) => {
     if (endpoint.name !== target.name) return movePortIfNeeded(endpoint);
     const followsListener = flags.advertisesPort || endpoint.port === target.port;
     return {
@@ -61,7 +63,7 @@ export function applyAddressFlags(plan: NodePlan, flags: AddressFlags): NodePlan
   });
 
   // The bootstrap servers have this node's former address, which would now look like another node.
-  const bootstrapServers = movedNames.length > 0 ? [] : plan.bootstrapServers;
+  const bootstrapServers = movedListenerNames.length > 0 ? [] : plan.bootstrapServers;
   return { ...plan, listeners, advertised, bootstrapServers };
 }
 
@@ -79,7 +81,10 @@ function findTargetListener(plan: NodePlan, flags: AddressFlags): Endpoint {
 }
 
 /** Returns the entries of `advertised.listeners` before the flags change them. */
-function listAdvertised(plan: NodePlan, { advertisedHost }: AddressFlags): readonly Endpoint[] {
+function listAdvertisedEndpoints(
+  plan: NodePlan,
+  { advertisedHost }: AddressFlags,
+): readonly Endpoint[] {
   if (plan.advertised.length > 0 || advertisedHost === undefined) return plan.advertised;
   // Once the setting exists, clients learn only the listeners in it, so it must have them all.
   // Kafka reads an empty host as the name of this machine.

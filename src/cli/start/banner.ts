@@ -3,6 +3,7 @@
  * overview of a compose file with several nodes.
  */
 import { isLoopback } from '../../base/addresses';
+import { invariant } from '../../base/invariant';
 import { isController } from '../../broker/plan/node-plan';
 import { hostAndPort, type ListenerConfig } from '../../settings/listeners';
 import { type ClientFiles, shortenPath } from '../client-files';
@@ -78,11 +79,12 @@ export function formatClusters({ clusters, helpers }: Deployment): string {
 
 /** Returns the line for `--json`. `nodes` covers all clusters, the other fields only the first. */
 export function formatClustersJson({ clusters, helpers }: Deployment): string {
-  const [firstCluster = []] = clusters;
+  const [firstCluster] = clusters;
+  invariant(firstCluster?.[0] !== undefined, 'a deployment has at least one node');
   const { consoleUrl, registryUrl } = findUrls(firstCluster);
   return JSON.stringify({
     ready: true,
-    clusterId: firstCluster[0]?.clusterId,
+    clusterId: firstCluster[0].clusterId,
     bootstrapServers: formatBootstrapServers(firstCluster),
     nodes: clusters.flat().map(({ setup, nodeId, address, host }) => ({
       service: setup.service,

@@ -4,6 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { MAX_PORT } from '../../base/addresses';
 import { invariant } from '../../base/invariant';
 import { randomPassword } from '../../broker/plan/client-access';
 import {
@@ -31,7 +32,7 @@ import { type Compose, inFile, readCompose, serviceNotes } from '../compose/read
 import { checkNode, explainStartupError } from '../compose/validation';
 import { adaptToHost } from '../container/adapt-to-host';
 import { ExitError, printError, USAGE } from '../shared/output';
-import { MAX_PORT, parseInteger, settingsOf } from '../shared/values';
+import { parseInteger, settingsOf } from '../shared/values';
 import {
   DEFAULT_DIR,
   MEMORY_DIR,
@@ -99,7 +100,7 @@ export async function planComposeNodes(
       variables,
       service: service.name,
       mainListener,
-      explain: (error) => explainStartupError(service, error),
+      explainError: (error) => explainStartupError(service, error),
     };
   };
   const setups = await inFile(compose.file, () =>
@@ -109,7 +110,10 @@ export async function planComposeNodes(
   return setups;
 }
 
-/** Returns the sources for `--nodes`, which gives all brokers the settings of the file's first. */
+/**
+ * Returns the settings of the file's first broker, which `--nodes` gives to all brokers. Prints
+ * notes about what differs from the file.
+ */
 export function readFirstBroker(
   compose: Compose,
   options: StartOptions,
@@ -153,7 +157,8 @@ async function planSingleNode(
   // The bootstrap server is the container, which would now look like another node.
   let plan = planNode(options, { ...sources, basePlan: { ...node.plan, bootstrapServers: [] } });
   const hasExplicitHosts =
-    (options.host ?? options['advertised-host']) !== undefined ||
+    options.host !== undefined ||
+    options['advertised-host'] !== undefined ||
     sources.overrides.has('listeners') ||
     sources.overrides.has('advertised.listeners');
   if (!hasExplicitHosts) plan = restrictToLoopback(plan);
@@ -174,6 +179,7 @@ async function planSeveralNodes(
   const candidates = await freePorts(network, random, FREE_PORTS_PER_LISTENER * listeners.length);
   const sparePorts = candidates.filter((port) => !usedPorts.has(port));
   const resources = {
+    // If the spare ports run out, 0 lets the operating system choose.
     freePort: () => sparePorts.pop() ?? 0,
     secret: randomPassword(random) + randomPassword(random),
   };
@@ -225,11 +231,15 @@ function applyPortFlag(node: PlacedNode, nodeIndex: number, options: StartOption
   if (options.port === undefined) return plan;
 
   const firstPort = parseInteger('--port', options.port, MAX_PORT - nodeIndex);
-  const move = (endpoint: Endpoint): Endpoint => ({
+  const assignPort = (endpoint: Endpoint): Endpoint => ({
     ...endpoint,
     port: endpoint.name === mainListener && firstPort > 0 ? firstPort + nodeIndex : 0,
   });
-  return { ...plan, listeners: plan.listeners.map(move), advertised: plan.advertised.map(move) };
+  return {
+    ...plan,
+    listeners: plan.listeners.map(assignPort),
+    advertised: plan.advertised.map(assignPort),
+  };
 }
 
 /** A compose file means the same as `--env` with the variables of its service. */
@@ -244,8 +254,8 @@ function toSources({ plan, variables, mainListener }: PlacedNode, options: Start
 /** A topic cannot have more replicas than there are brokers. */
 function capReplicas(plan: NodePlan, brokerCount: number): NodePlan {
   const topics = plan.topics.map((topic) => {
-    const hasTooMany = (topic.replicationFactor ?? 0) > brokerCount;
-    return hasTooMany ? { ...topic, replicationFactor: brokerCount } : topic;
+    const hasTooManyReplicas = (topic.replicationFactor ?? 0) > brokerCount;
+    return hasTooManyReplicas ? { ...topic, replicationFactor: brokerCount } : topic;
   });
   return { ...plan, topics };
 }

@@ -24,6 +24,7 @@ import type { StoredAccess } from '../client-files';
 import type { StartOptions } from '../commands/start-options';
 import type { NodeSetup } from './setup';
 
+/** A node that has started, and the setup that it came from. */
 export interface RunningNode extends Pick<KafkaNode, 'nodeId' | 'clusterId' | 'listeners'> {
   readonly setup: NodeSetup;
   /** The `host:port` for applications. Only the brokers of embedded clusters have it. */
@@ -65,15 +66,15 @@ export async function runEmbedded(
   const isForTests = testOptions !== undefined;
   const isSingleNode = setups.flat().length === 1;
   const hasHelpers = isForTests || control;
-  const hasJournal = isSingleNode ? isForTests : hasHelpers;
-  const toMember = ({ plan }: NodeSetup) => ({
-    plan: withDefaults(plan, hasJournal ? [JOURNAL_SIZE] : []),
+  const hasRequestJournal = isSingleNode ? isForTests : hasHelpers;
+  const toNodeOptions = ({ plan }: NodeSetup) => ({
+    plan: withDefaults(plan, hasRequestJournal ? [JOURNAL_SIZE] : []),
     localHost: isSingleNode ? localHost : () => 'localhost',
   });
   const clusterOptions = { hasHelpers, isInMemory: memory, access };
   const clusters = setups.map((nodeSetups) => ({
     nodeSetups,
-    cluster: new EmbeddedCluster(platform, nodeSetups.map(toMember), clusterOptions),
+    cluster: new EmbeddedCluster(platform, nodeSetups.map(toNodeOptions), clusterOptions),
   }));
   const stop = async (): Promise<void> => {
     await Promise.all(clusters.map(({ cluster }) => cluster.stop()));
@@ -118,7 +119,7 @@ async function startCluster(
   // `cluster.start` awaits the same starts, but these reject first and name the settings' source.
   const nodeStarts = members.map(({ node, setup }) =>
     node.start().catch((error: unknown) => {
-      throw setup.explain?.(error) ?? error;
+      throw setup.explainError?.(error) ?? error;
     }),
   );
   const topics = setups.flatMap(({ plan }) => plan.topics);
@@ -131,6 +132,7 @@ function toRunningNode(node: EmbeddedNode, setup: NodeSetup): RunningNode {
   const { nodeId, clusterId, listeners } = node.broker;
   // A client can use only one listener, because listeners may differ in their security.
   const endpoints = node.listeners.map(({ name, advertised }) => ({ ...advertised, name }));
+  // These endpoints are the advertised ones, so they serve as both lists of `mainListener`.
   const endpoint =
     named(endpoints, setup.mainListener) ??
     mainListener(endpoints, endpoints, interBrokerName(setup.plan));

@@ -1,5 +1,7 @@
-/** Runs the plans of `ottla start` and `ottla exec`. Only `exec --nodes` takes another path. */
-
+/**
+ * Starts the nodes that `ottla start` or `ottla exec` has planned. The cluster of `exec --nodes`
+ * starts in `exec/broker.ts` instead.
+ */
 import { invariant } from '../../base/invariant';
 import { isSingleNodeCluster } from '../../broker/format/log-dirs';
 import type { KafkaNode } from '../../broker/node';
@@ -20,6 +22,8 @@ import type { StartOptions } from '../commands/start-options';
 import { ExitError, USAGE } from '../shared/output';
 import type { Deployment } from './run-embedded';
 import type { NodeSetup } from './setup';
+
+const SECRET_FLAGS = ['user', 'users-file', 'tls'] as const;
 
 /** A single node without the test helpers starts faster without loading this code. */
 const loadEmbedded = (): typeof import('./run-embedded') => require('./run-embedded');
@@ -52,7 +56,7 @@ export async function runNodes(
   try {
     return await runStandalone(setup, { ...platform, disk }, access);
   } catch (error) {
-    throw setup.explain?.(error) ?? error;
+    throw setup.explainError?.(error) ?? error;
   }
 }
 
@@ -99,7 +103,7 @@ async function runStandalone(
 /** Throws ExitError if the node belongs to a larger cluster, but a flag needs a single node. */
 function checkSingleNodeFlags(options: StartOptions, plan: NodePlan): void {
   const flag = (['memory', 'control'] as const).find((name) => options[name]);
-  const generatesSecrets = (options.user ?? options['users-file'] ?? options.tls) !== undefined;
+  const generatesSecrets = SECRET_FLAGS.some((name) => options[name] !== undefined);
   if (flag === undefined && !generatesSecrets) return;
   if (isSingleNodeCluster(new Settings(toSettings(plan)))) return;
 

@@ -41,23 +41,23 @@ export interface NodeSetup {
   readonly plan: NodePlan;
   /** The environment of the node. With a docker-compose file, it is that of the service. */
   readonly variables: NodeJS.ProcessEnv;
-  /** The name of that service. */
+  /** The name of the service, if the node comes from a docker-compose file. */
   readonly service?: string;
   /** The listener for applications, if the source says which one that is. */
   readonly mainListener?: string | undefined;
   /** Adds the source of the settings to a startup error. */
-  readonly explain?: (error: unknown) => unknown;
+  readonly explainError?: (error: unknown) => unknown;
 }
 
 /** The settings from all sources except flags and defaults, with their placeholders replaced. */
 export interface Sources extends Pick<NodeSetup, 'variables' | 'mainListener'> {
   /** The settings of the properties file, if there is one. */
   readonly fileSettings?: Properties | undefined;
-  /** What the file says, and with `--env` also the environment. It has all topics. */
+  /** The plan from the file and, with `--env`, the environment. It includes `--topics`. */
   readonly basePlan: NodePlan;
   /** The settings of `--set`. */
   readonly overrides: Properties;
-  /** A complete file, or the variables of an image, imply Kafka's defaults instead of ottla's. */
+  /** Whether Kafka's defaults apply, as for an image's variables or a file with `process.roles`. */
   readonly usesKafkaDefaults: boolean;
 }
 
@@ -80,7 +80,8 @@ export function planNode(
   const { fileSettings, basePlan, overrides } = sources;
   let plan = withSettings(basePlan, merge(overrides, toFlagSettings(options)));
 
-  // A complete file means the same as it does for Kafka, so ottla adds nothing to it.
+  // A configuration is complete if it names the node's roles or other nodes. A complete file means
+  // the same as it does for Kafka, so ottla adds nothing to it.
   const isComplete = fileSettings?.has('process.roles') || hasOtherNodes(basePlan);
   if (!isComplete || fileSettings === undefined) {
     plan = withDefaults(plan, [['log.dirs', resolve(DEFAULT_DIR)]]);
@@ -118,7 +119,7 @@ function addSingleNodeDefaults(
 /** Applies `--port`, `--host` and `--advertised-host` to listeners that the user has configured. */
 function overrideAddresses(plan: NodePlan, options: StartOptions, sources: Sources): NodePlan {
   const { port, host, 'advertised-host': advertisedHost } = options;
-  if ((port ?? host ?? advertisedHost) === undefined) return plan;
+  if (port === undefined && host === undefined && advertisedHost === undefined) return plan;
 
   const { applyAddressFlags }: typeof import('./address-flags') = require('./address-flags');
   return applyAddressFlags(plan, {
@@ -190,7 +191,10 @@ function readEnvironment(variables: NodeJS.ProcessEnv): Properties {
   return variablesAsSettings(variables);
 }
 
-/** The topics of the plan lose their replication factor, and `topics` replace their namesakes. */
+/**
+ * Adds `topics` to the plan, where they replace topics of the same name. The plan's other topics
+ * fall back to the default replication factor.
+ */
 function mergeTopics(plan: NodePlan, topics: readonly PlannedTopic[]): NodePlan {
   const topicsByName = new Map<string, PlannedTopic>();
   for (const { replicationFactor: _, ...topic } of plan.topics) {

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { REMOVED } from '../container/other-versions';
 
 /** Settings that `listeners` and `advertised.listeners` have replaced. */
-const OLD_ADDRESS = /^(advertised\.)?(port|host\.name)$/;
+const LEGACY_ADDRESS_SETTING = /^(advertised\.)?(port|host\.name)$/;
 /** In a properties file, `=`, `:` or white space separates the name from the value. */
 const SETTING_LINE = /^\s*(?<name>[\w.]+)[\s=:]*(?<value>.*)$/;
 
@@ -18,7 +18,7 @@ export function explainConversion(file: string): string {
 
     // In ZooKeeper mode, -1 meant a generated broker id.
     const isGeneratedId = name === 'broker.id' && value?.trim() === '-1';
-    if (OLD_ADDRESS.test(name)) {
+    if (LEGACY_ADDRESS_SETTING.test(name)) {
       obsoleteLines.push(`  line ${index + 1}: ${name} (use --port, --host or --advertised-host)`);
     } else if (isGeneratedId || REMOVED.some((pattern) => pattern.test(name))) {
       obsoleteLines.push(`  line ${index + 1}: ${name}`);

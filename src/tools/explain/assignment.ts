@@ -1,5 +1,6 @@
 /** The checks of what the members of a group subscribe to, and which partitions they get. */
 import type { GroupDescription, Member } from '../admin/groups';
+import { hasLeader } from '../admin/partitions';
 import type { Facts } from './facts';
 import type { Finding } from './finding';
 import { isBehind } from './partition-facts';
@@ -32,19 +33,19 @@ export function checkDifferentSubscriptions({ description }: Facts): Finding | u
 
 /** Returns the first member with each distinct subscription, ordered by their subscriptions. */
 function pickMemberPerSubscription({ members }: GroupDescription): Member[] {
-  const bySubscription = new Map<string, Member>();
+  const membersBySubscription = new Map<string, Member>();
   for (const member of members) {
     const names = listSubscribedNames(member);
     const key = names.join();
-    if (names.length > 0 && !bySubscription.has(key)) bySubscription.set(key, member);
+    if (names.length > 0 && !membersBySubscription.has(key)) membersBySubscription.set(key, member);
   }
-  const sortedEntries = [...bySubscription].sort(([keyA], [keyB]) => (keyA < keyB ? -1 : 1));
+  const sortedEntries = [...membersBySubscription].sort(([keyA], [keyB]) => (keyA < keyB ? -1 : 1));
   return sortedEntries.map(([, member]) => member);
 }
 
 function listSubscribedNames({ subscribedTopics, subscribedPattern }: Member): string[] {
   const names = [...subscribedTopics];
-  if (subscribedPattern != null) names.push(subscribedPattern);
+  if (subscribedPattern !== null) names.push(subscribedPattern);
   return names.sort();
 }
 
@@ -68,7 +69,7 @@ export function checkMissingSubscription({ description, topics }: Facts): Findin
 
 /** Reports a partition of the group that has no leader. */
 export function checkOfflinePartition(facts: Facts): Finding | undefined {
-  const partition = facts.partitionStates.find(({ leader }) => leader < 0);
+  const partition = facts.partitionStates.find((state) => !hasLeader(state));
   if (partition === undefined) return undefined;
 
   const brokers = partition.isr.length > 0 ? partition.isr : partition.replicas;

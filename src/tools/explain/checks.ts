@@ -99,7 +99,7 @@ const CHECKS_WITH_MANUAL_ASSIGNMENT: readonly Check[] = [
 /** Returns the findings about a group, with the most important one first. */
 export async function runChecks(facts: Facts): Promise<Finding[]> {
   const findings = await findCauses(facts);
-  if (!findings.some(isReplacementForBacklog)) {
+  if (!findings.some(suppressesBacklog)) {
     const backlog = await checkBacklogByGroupType(facts);
     if (backlog !== undefined) findings.push(backlog);
   }
@@ -126,8 +126,8 @@ async function collectFindings(checks: readonly Check[], facts: Facts): Promise<
 }
 
 /**
- * Combines checks of which a later one can see the symptom of an earlier one. The result is the
- * first problem that they find, or else their first finding.
+ * Combines checks into one that returns their first problem, or else their first finding. It stops
+ * at a problem, because the later checks would only report its symptoms.
  */
 function chain<Input>(...checks: Check<Input>[]): Check<Input> {
   return async (facts) => {
@@ -188,10 +188,11 @@ function checkBacklogByGroupType(facts: Facts): Promise<Finding | undefined> {
 }
 
 /**
- * The backlog names the oldest uncommitted record. `no-members` already does that, and an injected
- * fault could delay the Fetch that reads the record's key.
+ * Whether the backlog must not be checked after this finding. The backlog names the oldest
+ * uncommitted record, which `no-members` already does. An injected fault could delay the Fetch that
+ * reads the record's key.
  */
-function isReplacementForBacklog({ cause, isProblem }: Finding): boolean {
+function suppressesBacklog({ cause, isProblem }: Finding): boolean {
   return isProblem && (cause === 'no-members' || cause === 'injected-fault');
 }
 

@@ -16,9 +16,10 @@ import { formatClient, formatCode, formatDetail, msg, type Phrase } from './sent
 /** The APIs that need the ACL to write a topic. */
 export const WRITE_APIS = ['Produce', 'AddPartitionsToTxn'];
 
-// Every client fails now and then while it connects. Beyond these limits, that is not normal.
-const MIN_ATTEMPTS = 3;
-const MIN_DURATION_MS = 2000;
+/** Every client fails now and then while it connects, so fewer failed attempts are normal. */
+const MIN_FAILED_ATTEMPTS = 3;
+/** Failures that last for less than this are normal too. */
+const MIN_FAILURE_DURATION_MS = 2000;
 /** A client that has not repeated a failed request within this time is no longer retrying. */
 const MAX_BACKOFF_MS = 10_000;
 
@@ -35,7 +36,7 @@ const TRANSIENT_ERRORS: readonly number[] = [
 
 const FENCING_REMEDY = 'give each producer its own transactional.id, and end transactions in time';
 /** What to do about an error, by its name. */
-const REMEDIES: Readonly<Record<string, string>> = {
+const REMEDIES: Readonly<Partial<Record<string, string>>> = {
   MESSAGE_TOO_LARGE: 'send smaller records, or raise max.message.bytes of the topic',
   INVALID_RECORD: 'correct the records or the settings of the topic',
   CORRUPT_MESSAGE: 'correct the records or the settings of the topic',
@@ -74,10 +75,11 @@ function isTransient({ api, code }: Failure): boolean {
 }
 
 function isRecurring({ count, recurrences, firstAgoMs, lastAgoMs }: Failure): boolean {
+  // `count` spans all outages, and each outage may cost a few attempts.
   const outageCount = recurrences + 1;
   return (
-    count >= MIN_ATTEMPTS * outageCount &&
-    firstAgoMs - lastAgoMs >= MIN_DURATION_MS &&
+    count >= MIN_FAILED_ATTEMPTS * outageCount &&
+    firstAgoMs - lastAgoMs >= MIN_FAILURE_DURATION_MS &&
     lastAgoMs < MAX_BACKOFF_MS
   );
 }
@@ -91,6 +93,7 @@ export function describeFailure({ api, code, detail, topic, principal }: Failure
     return msg`It receives ${formatCode(name)} for ${api}${reason}: ${remedy}.`;
   }
 
+  // A failure does not say whether a deny ACL caused it, so the advice covers both cases.
   const operation = WRITE_APIS.includes(api) ? 'write' : 'read';
   const { command } = remedyOf({
     resourceType: 'topic',
@@ -131,11 +134,11 @@ export function explainUnreachableAddress(
   if (unreachableAddress === undefined) return undefined;
 
   const { clientId, host, nodeId, address, localAddress, listener, group } = unreachableAddress;
-  const bootstrap =
+  const bootstrapClause =
     localAddress === null ? '' : msg` reached the broker at ${formatCode(localAddress)} and`;
   const caveat = group === null ? 'unless it is a tool that only looks up brokers, ' : '';
-  const parts = msg`The client ${formatClient(clientId)} at ${host}${bootstrap} was told to connect
-    to broker ${nodeId} at ${formatCode(address)}, but no request from its host followed:
+  const parts = msg`The client ${formatClient(clientId)} at ${host}${bootstrapClause} was told to
+    connect to broker ${nodeId} at ${formatCode(address)}, but no request from its host followed:
     ${caveat}set ${formatCode('advertised.listeners')} for ${formatCode(listener)} to an address
     that the client can reach.`;
   return { cause: 'unreachable-address', isProblem: true, parts };
@@ -147,8 +150,8 @@ function isUnreachable({ activeOrigins }: ClientFacts, address: AdvertisedAddres
   const origins = activeOrigins.get(nodeId);
   if (origins === undefined || origins.includes(`${listener} ${host}`)) return false;
 
-  const isRepeated = count >= MIN_ATTEMPTS;
-  const isOverdue = firstAgoMs >= MIN_DURATION_MS;
+  const isRepeated = count >= MIN_FAILED_ATTEMPTS;
+  const isOverdue = firstAgoMs >= MIN_FAILURE_DURATION_MS;
   // The address that the client has used is known only if a broker has advertised itself. Without
   // it, more evidence is needed.
   return localAddress === null ? isRepeated && isOverdue : isRepeated || isOverdue;
@@ -156,7 +159,7 @@ function isUnreachable({ activeOrigins }: ClientFacts, address: AdvertisedAddres
 
 /** Whether the client keeps waiting for a topic. A tool disconnects after it has looked one up. */
 export function isAwaitingTopic({ topic, count, isOpen }: AdvertisedAddress): boolean {
-  return topic !== null && (isOpen || count >= MIN_ATTEMPTS);
+  return topic !== null && (isOpen || count >= MIN_FAILED_ATTEMPTS);
 }
 
 /** Lists the groups whose clients fail. They need not have members, or exist. */

@@ -19,9 +19,10 @@ export interface ClientFacts extends Omit<Evidence, 'nowMs' | 'activeOrigins' | 
   readonly connections: Connections;
   /**
    * `connections` comes from an earlier request, so its ages are too low by this many milliseconds.
-   * Add it to such an age before you compare it with the age of a failure, a write or a commit.
+   * Add this to the age of a trace before comparing that with the age of a failure, a write or a
+   * commit.
    */
-  readonly sinceConnectionsMs: number;
+  readonly traceSnapshotAgeMs: number;
   /** For each broker, the origins (`LISTENER host`) of the clients that got past bootstrapping. */
   readonly activeOrigins: ReadonlyMap<NodeId, readonly string[]>;
   /** The latest write to each topic. */
@@ -42,7 +43,7 @@ export async function collectClientFacts(
   return {
     client,
     connections,
-    sinceConnectionsMs: Math.max(0, evidenceTimeMs - connections.nowMs),
+    traceSnapshotAgeMs: Math.max(0, evidenceTimeMs - connections.nowMs),
     failures: mergeLatestFirst(evidence.map((report) => report.failures)),
     departures: mergeLatestFirst(evidence.map((report) => report.departures)),
     rejections: mergeLatestFirst(evidence.map((report) => report.rejections)),
@@ -59,7 +60,9 @@ export function getLastWriteAgoMs({ writes }: ClientFacts, topics: readonly stri
   return Math.min(...topics.map((topic) => writes.get(topic)?.lastAgoMs ?? Infinity));
 }
 
-function mergeLatestFirst<Item extends { lastAgoMs: number }>(lists: (readonly Item[])[]): Item[] {
+function mergeLatestFirst<Item extends { lastAgoMs: number }>(
+  lists: readonly (readonly Item[])[],
+): Item[] {
   return lists.flat().sort((a, b) => a.lastAgoMs - b.lastAgoMs);
 }
 

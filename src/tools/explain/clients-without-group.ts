@@ -23,8 +23,10 @@ import {
 } from './sentence';
 
 /** After this time, a failed client is unlikely to be the one that somebody is waiting for. */
-const MAX_AGE_MS = 2 * 60_000;
-/** Explaining a missing ACL or topic takes requests, so only a few connections get that. */
+const MAX_FAILURE_AGE_MS = 2 * 60_000;
+/**
+ * Explaining a missing ACL or topic takes requests, so only this many connections are explained.
+ */
 const MAX_REJECTED_TRACES = 5;
 const MAX_HINTS = 2;
 
@@ -42,10 +44,10 @@ export async function explainClientsWithoutGroup(
   facts: ClientFacts,
   { includeBrokerLookups = false, maxAgeMs = Infinity }: FailureFilter = {},
 ): Promise<Finding[]> {
-  const isNew = (agoMs: number) => agoMs < Math.min(maxAgeMs, MAX_AGE_MS);
+  const isRecentEnough = (agoMs: number) => agoMs < Math.min(maxAgeMs, MAX_FAILURE_AGE_MS);
 
   const rejectedTraces = facts.connections.traces
-    .filter((trace) => trace.consumerGroup === null && isNew(getLastSeenAgoMs(trace)))
+    .filter((trace) => trace.consumerGroup === null && isRecentEnough(getLastSeenAgoMs(trace)))
     .filter(isMissingAccess)
     .slice(0, MAX_REJECTED_TRACES);
   const accessFindings = await Promise.all(
@@ -55,12 +57,15 @@ export async function explainClientsWithoutGroup(
     facts,
     (address) =>
       address.group === null &&
-      isNew(address.lastAgoMs) &&
+      isRecentEnough(address.lastAgoMs) &&
       (includeBrokerLookups || isAwaitingTopic(address)),
   );
-  const rejections = facts.rejections.filter(({ lastAgoMs }) => isNew(lastAgoMs));
+  const rejections = facts.rejections.filter(({ lastAgoMs }) => isRecentEnough(lastAgoMs));
   const failures = facts.failures
-    .filter(({ group, topic, lastAgoMs }) => group === null && topic === null && isNew(lastAgoMs))
+    .filter(
+      ({ group, topic, lastAgoMs }) =>
+        group === null && topic === null && isRecentEnough(lastAgoMs),
+    )
     .filter(isPersistent);
 
   const findings = [
@@ -73,8 +78,9 @@ export async function explainClientsWithoutGroup(
 }
 
 /**
- * Turns such findings into sentences that can follow the state of a group, with one finding for
- * each of the first few causes. They are only hints, because nothing links them to the group.
+ * Turns the result of `explainClientsWithoutGroup` into sentences that can follow the state of a
+ * group, with one finding for each of the first few causes. They are only hints, because nothing
+ * links them to the group. Returns undefined if there are no findings.
  */
 export function formatHints(findings: readonly Finding[]): Phrase | undefined {
   if (findings.length === 0) return undefined;

@@ -8,6 +8,7 @@ import { type ClusterClient, partitionName } from '../admin/cluster-client';
 import type { Member } from '../admin/groups';
 import { inspectAll } from '../admin/inspect';
 import {
+  type FetchTrace,
   MAX_TRACED_ID_LENGTH,
   type PartitionTrace,
   RECENT_MS,
@@ -17,7 +18,7 @@ import {
 import type { ClientName } from '../observer/reports/evidence';
 import { removeFinalPeriod } from './sentence';
 
-/** This limit keeps one query cheap. */
+/** A query names at most this many clients, which keeps it cheap for the brokers. */
 const MAX_CLIENT_IDS = 200;
 /** The default client ids of ottla's and Kafka's tools, which also look up groups and topics. */
 const TOOL_CLIENT_IDS = /^(ottla-(cli|console)$|adminclient-\d)/;
@@ -25,8 +26,10 @@ const TOOL_CLIENT_IDS = /^(ottla-(cli|console)$|adminclient-\d)/;
 /** A client that uses a group id without joining, as a consumer with `assign()` does. */
 interface ManualConsumer {
   readonly coordinatorTrace: Trace;
-  readonly fetchedPartitions: readonly PartitionTrace[];
+  readonly fetchedPartitions: readonly FetchedPartition[];
 }
+
+type FetchedPartition = PartitionTrace & { readonly fetch: FetchTrace };
 
 /** A snapshot of the open and recently closed connections that match a query. */
 export class Connections {
@@ -126,11 +129,12 @@ export class Connections {
   }
 
   /** Lists the partitions that a client fetches, unless it may do so as the member of a group. */
-  #listManualFetches(coordinatorTrace: Trace, group: string): PartitionTrace[] {
+  #listManualFetches(coordinatorTrace: Trace, group: string): FetchedPartition[] {
     const clientTraces = this.traces.filter((trace) => isSameClient(trace, coordinatorTrace));
     const openTraces = clientTraces.filter(isOpen);
     // The fetches can be those of a member of another group, unless this client commits too.
-    if (!coordinatorTrace.hasCommitted && openTraces.some(({ memberId }) => memberId)) return [];
+    const isMember = openTraces.some(({ memberId }) => memberId !== null && memberId !== '');
+    if (isMember && !coordinatorTrace.hasCommitted) return [];
 
     // A member that has left keeps its other connections until it joins again. So only connections
     // that were opened afterwards count.
@@ -140,7 +144,7 @@ export class Connections {
     return openTraces
       .filter(({ ageMs }) => formerMembers.every((member) => getLastSeenAgoMs(member) > ageMs))
       .flatMap(({ partitions }) => partitions)
-      .filter(({ fetch }) => fetch !== null);
+      .filter((partition): partition is FetchedPartition => partition.fetch !== null);
   }
 }
 
@@ -159,7 +163,9 @@ export function isRecent(trace: Trace): boolean {
   return getLastSeenAgoMs(trace) < RECENT_MS;
 }
 
-/** Whether two clients look the same. Programs on one host can, as with a default client id. */
+/**
+ * Whether two clients look the same. Different programs on one host do if they share a client id.
+ */
 export function isSameClient(a: ClientName, b: ClientName): boolean {
   return a.clientId === b.clientId && a.host === b.host && a.principal === b.principal;
 }

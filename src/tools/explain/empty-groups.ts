@@ -1,6 +1,5 @@
 /** The checks for a group that has no members, or does not exist. */
 import { isTypo } from '../../base/closest';
-import { invariant } from '../../base/invariant';
 import { listGroupsUnsorted } from '../admin/groups';
 import type { Trace } from '../observer/reports/consumer-traces';
 import { explainInjectedFault, explainUnreachableAddress, isAwaitingTopic } from './client-errors';
@@ -34,10 +33,10 @@ export function checkManualAssignment(facts: Facts): Finding | undefined {
   if (consumer === undefined) return undefined;
 
   const client = formatClient(consumer.coordinatorTrace.clientId);
-  const positions = formatList(consumer.fetchedPartitions, (partition) => {
-    invariant(partition.fetch !== null, 'a fetched partition has a fetch position');
-    return msg`${formatPartition(partition)} at offset ${partition.fetch.offset}`;
-  });
+  const positions = formatList(
+    consumer.fetchedPartitions,
+    (partition) => msg`${formatPartition(partition)} at offset ${partition.fetch.offset}`,
+  );
   const parts = msg`${describeEmptyGroup(facts)}. The client ${client} uses this group id without
     joining, as a consumer with ${formatCode('assign()')} does. It fetches ${positions}, and gets no
     records from other partitions.`;
@@ -58,7 +57,7 @@ export function checkMissingPartition({ connections, description }: Facts): Find
 
 /** Reports an ACL, a topic, a fault or an address that keeps the group's clients from joining. */
 export async function checkJoinFailures(facts: Facts): Promise<Finding | undefined> {
-  for (const attempt of listLatestAttempts(facts)) {
+  for (const attempt of listLatestJoinAttempts(facts)) {
     const finding = await explainFailedAttempt(facts, attempt);
     if (finding !== undefined) return finding;
   }
@@ -69,7 +68,7 @@ export async function checkJoinFailures(facts: Facts): Promise<Finding | undefin
  * Lists the group's newest connection and those that were open at the same time. Earlier ones do
  * not count, because somebody may have corrected the client since.
  */
-function listLatestAttempts({ connections, description }: Facts): Trace[] {
+function listLatestJoinAttempts({ connections, description }: Facts): Trace[] {
   const traces = connections.listGroupTraces(description.group).filter(isRecent);
   const newestAgeMs = Math.min(...traces.map(({ ageMs }) => ageMs));
   return traces.filter((trace) => getLastSeenAgoMs(trace) <= newestAgeMs);
@@ -108,9 +107,10 @@ export async function checkLeftWithoutCommit(facts: Facts): Promise<Finding | un
   const { partition, offset, trace, fetch } = uncommittedFetch;
 
   // A Fetch that is still waiting when its member leaves can return a record that nobody reads.
-  const leftAgoMs = (facts.departures[0]?.lastAgoMs ?? 0) - facts.sinceConnectionsMs;
+  const leftAgoMs = (facts.departures[0]?.lastAgoMs ?? 0) - facts.traceSnapshotAgeMs;
   const hasOutlivedMember = fetch.idleMs < leftAgoMs && leftAgoMs <= fetch.firstFetchAgoMs;
-  if (hasOutlivedMember && fetch.offset === offset && fetch.redelivery === null) return undefined;
+  const isOnlyInLastFetch = fetch.offset === offset && fetch.redelivery === null;
+  if (hasOutlivedMember && isOnlyInLastFetch) return undefined;
 
   // A tool may have rewound the group to records that the member had committed.
   const externalCommit = findExternalCommit(facts);
@@ -130,7 +130,7 @@ export async function checkLeftWithoutCommit(facts: Facts): Promise<Finding | un
 
 /** Says as much as is known about a group in which no other check has found a problem. */
 export async function explainMissingMembers(facts: Facts): Promise<Finding> {
-  const attempts = listLatestAttempts(facts);
+  const attempts = listLatestJoinAttempts(facts);
   const finding =
     checkNewlyAllowedClient(facts, attempts) ??
     checkClientThatNeverJoined(facts, attempts) ??
@@ -149,7 +149,7 @@ function checkNewlyAllowedClient(facts: Facts, attempts: readonly Trace[]): Find
 
   const parts = msg`${describeEmptyGroup(facts)}, but the ACLs now allow the client
     ${formatClient(attempt.clientId)} to join: restart it.`;
-  return { cause: getCause(facts), isProblem: true, parts };
+  return { cause: getEmptyGroupCause(facts), isProblem: true, parts };
 }
 
 function checkClientThatNeverJoined(facts: Facts, attempts: readonly Trace[]): Finding | undefined {
@@ -162,7 +162,7 @@ function checkClientThatNeverJoined(facts: Facts, attempts: readonly Trace[]): F
     looked up its coordinator, but has not joined: if it is a consumer, check that it subscribes to
     a name or pattern that matches a topic, and that it polls.`;
   // A tool, and a consumer that is about to use `assign()`, look the same.
-  return { cause: getCause(facts), isProblem: false, parts };
+  return { cause: getEmptyGroupCause(facts), isProblem: false, parts };
 }
 
 async function checkMistypedGroup(facts: Facts): Promise<Finding | undefined> {
@@ -208,7 +208,7 @@ function adviseToStartConsumer(facts: Facts, clientFindings: readonly Finding[])
     lastActivity,
     formatHints(clientFindings),
   );
-  return { cause: getCause(facts), isProblem: isGroupMissing(facts), parts };
+  return { cause: getEmptyGroupCause(facts), isProblem: isGroupMissing(facts), parts };
 }
 
 function describeLastDeparture({ departures }: Facts): Phrase | undefined {
@@ -226,7 +226,9 @@ function describeLastDeparture({ departures }: Facts): Phrase | undefined {
   return msg`The client ${client} left the group ${time}${formatDetail(detail)}.`;
 }
 
-/** Returns the group's last commit if it came from a client that was no member, such as a tool. */
+/**
+ * Returns the group's last commit if it came from a client that was not a member, such as a tool.
+ */
 function findExternalCommit({ commits }: Facts): { clientId: string; agoMs: number } | undefined {
   if (commits === null || commits.lastAgoMs === null || commits.isByMember) return undefined;
   return { clientId: commits.lastClientId, agoMs: commits.lastAgoMs };
@@ -236,7 +238,7 @@ function isGroupMissing({ description }: Facts): boolean {
   return description.state === 'Dead';
 }
 
-function getCause(facts: Facts): Cause {
+function getEmptyGroupCause(facts: Facts): Cause {
   return isGroupMissing(facts) ? 'no-group' : 'no-members';
 }
 

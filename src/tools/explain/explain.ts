@@ -15,7 +15,7 @@ import { collectClientFacts } from './client-facts';
 import { explainClientsWithoutGroup } from './clients-without-group';
 import { collectFacts, hasGroupChanged } from './facts';
 import type { Finding } from './finding';
-import { describeIdleGroup } from './idle-groups';
+import { explainIdleGroup } from './idle-groups';
 import { listObservations } from './observations';
 import { explainRejectedBatches } from './producers';
 import { formatCode, formatGroup, formatTopic, msg, render } from './sentence';
@@ -25,7 +25,10 @@ interface Diagnosis extends Omit<Finding, 'parts'> {
   readonly sentence: string;
 }
 
-/** Its own fields describe the most important finding, or else the state of the group. */
+/**
+ * The answer about one group or client. The inherited fields hold the most important finding, or
+ * the state of the group if there is no finding.
+ */
 export interface PlainExplanation extends Diagnosis {
   /** Null for a client that has failed before it named a group. */
   readonly group: string | null;
@@ -46,9 +49,10 @@ interface ClusterExplanation {
   readonly unchecked: number;
 }
 
-/** How many groups, and how many clients without one, `explainAll` checks. */
+/** How many groups `explainAll` checks. */
 const MAX_GROUPS = 50;
-const MAX_CLIENTS = 5;
+/** How many findings about clients without a group `explainAll` reports. */
+const MAX_CLIENT_FINDINGS = 5;
 /** Retries are limited, because a group whose members keep changing still needs an explanation. */
 const MAX_RETRIES = 3;
 
@@ -85,6 +89,7 @@ async function explainWithRetries(
   const [mainFinding, ...otherFindings] = await runChecks(facts);
   const hasProblem = mainFinding?.isProblem === true;
   if (hasProblem && retriesLeft > 0) {
+    // If this request fails, the finding stands.
     const hasChanged = await orError(() => hasGroupChanged(facts));
     if (hasChanged === true) return explainWithRetries(client, group, retriesLeft - 1);
   }
@@ -93,7 +98,7 @@ async function explainWithRetries(
 
   return {
     group,
-    ...addSentence(mainFinding ?? (await describeIdleGroup(facts))),
+    ...addSentence(mainFinding ?? (await explainIdleGroup(facts))),
     others: otherFindings.map(addSentence),
     facts: listObservations(facts).map(render),
   };
@@ -135,8 +140,8 @@ export async function explainAll(
   const clientFacts = await collectClientFacts(client, { group: null, topics: [] });
   const activeGroups = await listActiveGroups(client);
   const failingGroups = listGroupsWithFailures(clientFacts);
-  const alwaysReported = new Set([...expectedGroups, ...failingGroups, ...activeGroups]);
-  const groups = [...new Set([...alwaysReported, ...clientFacts.usedGroups])];
+  const requiredGroups = new Set([...expectedGroups, ...failingGroups, ...activeGroups]);
+  const groups = [...new Set([...requiredGroups, ...clientFacts.usedGroups])];
 
   const explanations: Explanation[] = [];
   let checkedCount = 0;
@@ -145,15 +150,15 @@ export async function explainAll(
     const explanation = await orError(() => explainGroup(client, group));
     if (isRequestError(explanation)) continue;
     checkedCount += 1;
-    if (alwaysReported.has(group) || !hasEndedNormally(explanation)) explanations.push(explanation);
+    if (requiredGroups.has(group) || !hasEndedNormally(explanation)) explanations.push(explanation);
   }
 
   const clientFindings = [
     ...(await explainClientsWithoutGroup(clientFacts)),
     ...explainRejectedBatches(clientFacts).filter(({ isProblem }) => isProblem),
   ];
-  for (const finding of clientFindings.slice(0, MAX_CLIENTS)) {
-    if (!isCovered(finding, explanations)) explanations.push(toExplanation(null, finding));
+  for (const finding of clientFindings.slice(0, MAX_CLIENT_FINDINGS)) {
+    if (!isAlreadyReported(finding, explanations)) explanations.push(toExplanation(null, finding));
   }
   return { explanations, unchecked: groups.length - checkedCount };
 }
@@ -166,12 +171,13 @@ async function listActiveGroups(client: ClusterClient): Promise<string[]> {
     .sort();
 }
 
+/** Whether a group that was once in use is now deleted or empty, without a sign of failure. */
 function hasEndedNormally({ cause, isProblem }: Finding): boolean {
   return cause === 'no-group' || (cause === 'no-members' && !isProblem);
 }
 
 /** Whether a sentence about a group, or about another connection, has the same cause and names. */
-function isCovered(finding: Finding, explanations: readonly Explanation[]): boolean {
+function isAlreadyReported(finding: Finding, explanations: readonly Explanation[]): boolean {
   const names = listNamesExceptClients(finding);
   return explanations
     .flatMap((explanation) => [explanation, ...explanation.others])

@@ -12,15 +12,17 @@ import { describeConfigs } from '../admin/configs';
 import { currentOffsets } from '../admin/group-offsets';
 import { findGroup, type GroupDescription } from '../admin/groups';
 import { inspect } from '../admin/inspect';
-import { type PartitionState, partitionsIn } from '../admin/partitions';
+import { hasLeader, type PartitionState, partitionsIn } from '../admin/partitions';
 import { type ClientFacts, collectClientFacts } from './client-facts';
 import { Connections, isOpen } from './connections';
 import { collectPartitionFacts, type GroupOffsets, type PartitionFacts } from './partition-facts';
 
-// These limits keep one explanation cheap. `Facts.isPartial` says whether the first two applied.
+/** Only this many topics of a group are checked, which keeps an explanation cheap. */
 export const MAX_TOPICS = 200;
+/** Only this many partitions of those topics are checked. */
 const MAX_PARTITIONS = 1000;
-const MAX_CHANGELOGS = 20;
+/** Recognizing a changelog takes a request, so only this many topics are examined. */
+const MAX_CHANGELOG_CANDIDATES = 20;
 
 const MISSING_TOPIC_ERRORS = [Errors.UNKNOWN_TOPIC_OR_PARTITION, Errors.INVALID_TOPIC_EXCEPTION];
 
@@ -62,14 +64,14 @@ export async function collectFacts(
   const { group } = description;
   const exists = description.state !== 'Dead';
   const offsets: GroupOffsets = exists ? await currentOffsets(client, description) : new Map();
-  const usage = await findUsage(client, description, offsets);
+  const usage = await findGroupUsage(client, description, offsets);
   const topics = [...usage.topics].slice(0, MAX_TOPICS);
   const clientFacts = await collectClientFacts(client, { group, topics }, [...usage.clientIds]);
 
   const metadata = await client.metadata(topics);
   const existingPartitions = partitionsIn(metadata);
   const partitionStates = existingPartitions.slice(0, MAX_PARTITIONS);
-  const onlinePartitions = partitionStates.filter(({ leader }) => leader >= 0);
+  const onlinePartitions = partitionStates.filter(hasLeader);
   const partitionsOrError = await orError(() =>
     collectPartitionFacts(clientFacts, description, onlinePartitions, offsets),
   );
@@ -98,7 +100,7 @@ export async function collectFacts(
 }
 
 /** Finds the topics and client ids that a group uses. */
-async function findUsage(
+async function findGroupUsage(
   client: ClusterClient,
   { group, members, state }: GroupDescription,
   offsets: GroupOffsets,
@@ -124,6 +126,7 @@ async function findUsage(
 
   const mayAssignManually = groupTraces.some((trace) => trace.memberId === null && isOpen(trace));
   if (mayAssignManually) {
+    // Fetching connections name no group, so this second query asks for them by client id.
     const query = { group, clientIds: [...clientIds], topics: [] };
     const consumer = (await Connections.query(client, query)).findManualConsumer(group);
     for (const { topic } of consumer?.fetchedPartitions ?? []) topics.add(topic);
@@ -140,7 +143,10 @@ export function listTopicsWithError(metadata: ClusterMetadata, codes: readonly n
   return names;
 }
 
-/** Quix Streams and Faust subscribe to their changelogs, but read them only to restore state. */
+/**
+ * Finds the compacted topics that the group does not read, whose lag means nothing. Quix Streams
+ * and Faust subscribe to their changelogs, but read them only to restore state.
+ */
 async function findChangelogs(
   { client, connections }: ClientFacts,
   partitions: readonly PartitionFacts[],
@@ -152,13 +158,15 @@ async function findChangelogs(
   const committedPartitions = partitions.filter(
     ({ committedOffset, startOffset }) => (committedOffset ?? startOffset) > startOffset,
   );
-  const inputs = new Set([...fetchedPartitions, ...committedPartitions].map(({ topic }) => topic));
-  if (inputs.size === 0 || !connections.isComplete) return [];
+  const inputTopics = new Set(
+    [...fetchedPartitions, ...committedPartitions].map(({ topic }) => topic),
+  );
+  if (inputTopics.size === 0 || !connections.isComplete) return [];
 
   const topics = new Set(partitions.map(({ topic }) => topic));
-  const unreadTopics = [...topics].filter((topic) => !inputs.has(topic));
+  const unreadTopics = [...topics].filter((topic) => !inputTopics.has(topic));
   const changelogs: string[] = [];
-  for (const topic of unreadTopics.slice(0, MAX_CHANGELOGS)) {
+  for (const topic of unreadTopics.slice(0, MAX_CHANGELOG_CANDIDATES)) {
     const settings = await fetchSettings(client, 'topic', topic);
     if (settings.get('cleanup.policy')?.includes('compact')) changelogs.push(topic);
   }

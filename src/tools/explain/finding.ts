@@ -1,7 +1,7 @@
 /** The result of a check: a cause, whether it is a problem, and the sentence that explains it. */
 import type { Phrase } from './sentence';
 
-/** docs/reference/diagnoses.md has the evidence for each. */
+/** Identifies a diagnosis. docs/reference/diagnoses.md lists the evidence that each one needs. */
 export type Cause =
   | 'unreachable-address'
   | 'failed-login'

@@ -1,6 +1,6 @@
 /**
  * Describes a group that has members, but neither a finding nor a backlog. Somebody who asks about
- * it still misses a record, so the description says where else to look.
+ * it is still waiting for a record, so the description says where else to look.
  */
 import { getLastWriteAgoMs } from './client-facts';
 import { explainClientsWithoutGroup, formatHints } from './clients-without-group';
@@ -21,7 +21,7 @@ import {
 const PRODUCER_ADVICE = 'check that the producer runs, flushes, and uses the same topic and broker';
 
 /** Returns the state of the group as a finding, which is never a problem. */
-export async function describeIdleGroup(facts: Facts): Promise<Finding> {
+export async function explainIdleGroup(facts: Facts): Promise<Finding> {
   const { description, partitions } = facts;
   if (facts.isPartial || partitions.length === 0) {
     const state = msg`${describeGroup(description)} has partitions that could not be checked: check

@@ -7,7 +7,7 @@ import { isOpen, isSameClient, mayBelongToMember } from './connections';
 import type { Facts } from './facts';
 import type { Finding } from './finding';
 import { explainMissingAccess, isMissingAccess, suggestTopicRemedy } from './missing-access';
-import { getUnfinishedOffset, hasReceivedRecords, isBehind } from './partition-facts';
+import { getFirstUnfinishedOffset, hasReceivedRecords, isBehind } from './partition-facts';
 import { formatClient, formatCode, formatGroup, msg } from './sentence';
 
 /** In a group that has members, the failure of a disconnected client counts for this long. */
@@ -24,8 +24,10 @@ const INSTANCE_ID_ERRORS: readonly number[] = [
 /** Reports a member that lacks an ACL, or that subscribes to a topic that does not exist. */
 export async function checkRejectedMember(facts: Facts): Promise<Finding | undefined> {
   const { client, description } = facts;
-  const finding = await explainMissingAccess(client, listMemberTraces(facts), (topic, trace) =>
-    isSubscribedTopic(facts, topic, trace),
+  const finding = await explainMissingAccess(
+    client,
+    listGroupAndSiblingTraces(facts),
+    (topic, trace) => isSubscribedTopic(facts, topic, trace),
   );
   if (finding?.cause === 'missing-acl') return finding;
 
@@ -41,7 +43,10 @@ export async function checkRejectedMember(facts: Facts): Promise<Finding | undef
 }
 
 /** Lists the group's connections, and then other rejected connections of the same clients. */
-function listMemberTraces({ description: { group, members }, connections }: Facts): Trace[] {
+function listGroupAndSiblingTraces({
+  description: { group, members },
+  connections,
+}: Facts): Trace[] {
   // kcat exits without leaving when it is rejected, so the closed connections of members count.
   const memberTraces = new Set(members.map((member) => connections.findCoordinatorTrace(member)));
   const groupTraces = connections
@@ -58,6 +63,7 @@ function listMemberTraces({ description: { group, members }, connections }: Fact
 
 /** Whether a connection has requested the topic in order to consume it for this group. */
 function isSubscribedTopic({ description, topics }: Facts, topic: string, trace: Trace): boolean {
+  // The member id is empty until the coordinator assigns one.
   const isJoining = trace.consumerGroup !== null && trace.memberId === '';
   if (isJoining || topics.includes(topic)) return true;
 
@@ -73,7 +79,7 @@ function isSubscribedTopic({ description, topics }: Facts, topic: string, trace:
 export function checkInjectedFault(facts: Facts): Finding | undefined {
   const { description, connections, partitions } = facts;
   const hasFinished = partitions.every(
-    (partition) => getUnfinishedOffset(partition) >= partition.highWatermark,
+    (partition) => getFirstUnfinishedOffset(partition) >= partition.highWatermark,
   );
   if (description.state === 'Stable' && hasFinished) return undefined;
 
@@ -118,7 +124,10 @@ export function checkFailedRequests(facts: Facts): Finding | undefined {
   const failure = facts.failures
     .filter(({ code }) => !INSTANCE_ID_ERRORS.includes(code) && code !== Errors.OFFSET_OUT_OF_RANGE)
     .filter(isPersistent)
-    .filter((candidate) => candidate.group === description.group || isGroupFetch(facts, candidate))
+    .filter(
+      (candidate) =>
+        candidate.group === description.group || isFetchFailureOfGroup(facts, candidate),
+    )
     .find((candidate) => !isSuperseded(facts, candidate));
   if (failure === undefined) return undefined;
 
@@ -134,7 +143,10 @@ export function checkFailedRequests(facts: Facts): Finding | undefined {
 }
 
 /** A Fetch names no group, so its error counts only in a topic where the group is stalled. */
-function isGroupFetch({ description, connections, partitions }: Facts, failure: Failure): boolean {
+function isFetchFailureOfGroup(
+  { description, connections, partitions }: Facts,
+  failure: Failure,
+): boolean {
   if (failure.group !== null || !failure.api.endsWith('Fetch')) return false;
   const groupTraces = connections.listGroupTraces(description.group);
   if (!groupTraces.some((trace) => isSameClient(trace, failure))) return false;
@@ -144,14 +156,17 @@ function isGroupFetch({ description, connections, partitions }: Facts, failure: 
     .some((partition) => isBehind(partition) && !hasReceivedRecords(partition));
 }
 
-/** Whether the failed client is gone, and either has a successor or is no longer missed. */
+/**
+ * Whether a failure is obsolete: its connection is closed, and either the client has connected
+ * again since, or the failure is old and the group has members.
+ */
 function isSuperseded(facts: Facts, failure: Failure): boolean {
-  const { connections, description, sinceConnectionsMs } = facts;
+  const { connections, description, traceSnapshotAgeMs } = facts;
   if (failure.isOpen) return false;
   if (description.members.length > 0 && failure.lastAgoMs > RECENT_FAILURE_MS) return true;
 
   return connections
     .listGroupTraces(description.group)
     .filter(({ clientId }) => clientId === failure.clientId)
-    .some(({ ageMs }) => ageMs + sinceConnectionsMs < failure.lastAgoMs);
+    .some(({ ageMs }) => ageMs + traceSnapshotAgeMs < failure.lastAgoMs);
 }

@@ -2,7 +2,8 @@
  * Finds the connection on which a member fetches a partition. A Fetch names no group, so each
  * connection of the same client is a candidate, and consumers of several groups can look like one
  * client. `fetch-senders.ts` has the rules that tell them apart, and this file applies them to
- * traces.
+ * traces, the brokers' records of what each connection has done. An "owner" is the member that has
+ * the partition in one group, and a "sender" is a connection that fetches the partition.
  */
 import type { Offset, TopicPartition } from '../../base/ids';
 import type { FetchTrace, PartitionTrace, Trace } from '../observer/reports/consumer-traces';
@@ -15,7 +16,7 @@ import {
 import { type Connections, isOpen, isSameClient } from './connections';
 
 /** The reports of two brokers are not from the same moment, so their ages can differ this much. */
-const SKEW_MS = 50;
+const MAX_REPORT_SKEW_MS = 50;
 
 interface ConnectionFetch extends FetchTrace {
   /** The connection that fetches. */
@@ -24,9 +25,9 @@ interface ConnectionFetch extends FetchTrace {
 
 /** How a member reads one partition. */
 export interface MemberFetch extends ConnectionFetch {
-  /** Whether it started at the offset that its request for the latest offset returned. */
+  /** Whether the member started at the offset that its request for the latest offset returned. */
   readonly hasStartedAtLatest: boolean;
-  /** Whether the coordinator had told it that the group has no committed offset. */
+  /** Whether the coordinator had told the member that the group has no committed offset. */
   readonly hadNoOffset: boolean;
   /** Whether the connection may belong to another consumer with the same client id. */
   readonly isAmbiguous: boolean;
@@ -50,27 +51,28 @@ interface TracedSender extends Sender {
 
 /** The fetches of one member, or of one consumer that uses `assign()`. */
 export class MemberFetches {
-  readonly #clientTraces: readonly Trace[];
+  private readonly clientTraces: readonly Trace[];
 
   constructor(
     private readonly connections: Connections,
     private readonly coordinatorTrace: Trace,
   ) {
-    this.#clientTraces = connections.listClientTraces(coordinatorTrace);
+    this.clientTraces = connections.listClientTraces(coordinatorTrace);
   }
 
   /**
-   * Finds how the member fetches a partition, if any open connection may do so for it. If there are
-   * several, it prefers one that has received records exactly if the group `hasCommitted` there.
+   * Finds how the member fetches a partition. Returns undefined if no open connection can be the
+   * member's. If several can, `hasCommitted` breaks the tie: a group that has committed in the
+   * partition has probably received records from it, and any other group probably has not.
    */
   find(
     partition: TopicPartition,
     { hasCommitted }: { readonly hasCommitted: boolean },
   ): MemberFetch | undefined {
-    const uses = this.#listUses(partition);
+    const uses = this.listUses(partition);
     const coordinatorUse = uses.find(({ trace }) => trace === this.coordinatorTrace);
     const owner = createOwner(this.coordinatorTrace, coordinatorUse);
-    const owners = [owner, ...this.#listOtherOwners(partition)];
+    const owners = [owner, ...this.listOtherOwners(partition)];
     const senders = attributeFetches(listOpenFetches(uses), owners);
 
     const candidates = selectCandidates(senders, owner).map((sender) => sender.fetch);
@@ -82,14 +84,14 @@ export class MemberFetches {
     return {
       ...fetch,
       hasStartedAtLatest: uses.some((use) => use.listedEndOffset === fetch.firstOffset),
-      hadNoOffset: coordinatorUse?.hadNoOffset || hadPredecessorNoOffset(uses, fetch.firstOffset),
+      hadNoOffset: coordinatorUse?.hadNoOffset || didEarlierRunLackOffset(uses, fetch.firstOffset),
       isAmbiguous: !hasSender(owner, owners) || !areCandidatesAlike,
     };
   }
 
-  #listUses(partition: TopicPartition): PartitionUse[] {
+  private listUses(partition: TopicPartition): PartitionUse[] {
     const uses: PartitionUse[] = [];
-    for (const trace of this.#clientTraces) {
+    for (const trace of this.clientTraces) {
       const use = this.connections.findPartitionTrace(trace, partition);
       if (use !== undefined) uses.push({ ...use, trace });
     }
@@ -97,7 +99,7 @@ export class MemberFetches {
   }
 
   /** Lists, for each other group, the newest member of this client that looked up the partition. */
-  #listOtherOwners(partition: TopicPartition): Iterable<TracedOwner> {
+  private listOtherOwners(partition: TopicPartition): Iterable<TracedOwner> {
     const { connections, coordinatorTrace } = this;
     const ownersByGroup = new Map<string | null, TracedOwner>();
     for (const trace of connections.memberTraces) {
@@ -115,9 +117,11 @@ export class MemberFetches {
 
 function createOwner({ consumerGroup }: Trace, use: PartitionTrace | undefined): TracedOwner {
   return {
+    // A consumer that uses `assign()` need not have a `consumerGroup`.
     group: consumerGroup ?? '',
     offsetRequestedAgoMs: use?.offsetRequestedAgoMs ?? Infinity,
     lookedUp: use?.lookedUpOffset ?? null,
+    // Traces do not show what a group has committed.
     committed: null,
     senders: [],
   };
@@ -141,7 +145,8 @@ function attributeFetches(
   for (const fetch of fetches) {
     // A member requests its offset before it fetches.
     const earlierOwners = owners.filter(
-      ({ offsetRequestedAgoMs }) => fetch.firstFetchAgoMs <= offsetRequestedAgoMs + SKEW_MS,
+      ({ offsetRequestedAgoMs }) =>
+        fetch.firstFetchAgoMs <= offsetRequestedAgoMs + MAX_REPORT_SKEW_MS,
     );
     const sender = { fetch, groups: groupsOfSender(fetch.firstOffset, earlierOwners) };
     senders.push(sender);
@@ -171,7 +176,7 @@ function isEquivalent(a: ConnectionFetch, b: ConnectionFetch): boolean {
  * Whether an earlier run of the client found no committed offset, and started at `firstOffset` too.
  * It may have committed that offset without reading anything.
  */
-function hadPredecessorNoOffset(uses: readonly PartitionUse[], firstOffset: Offset): boolean {
+function didEarlierRunLackOffset(uses: readonly PartitionUse[], firstOffset: Offset): boolean {
   const hasStartedThere = uses.some(
     ({ trace, fetch }) => !isOpen(trace) && fetch?.firstOffset === firstOffset,
   );

@@ -6,7 +6,7 @@ import type { Departure } from '../observer/reports/evidence';
 import { isOpen } from './connections';
 import type { Facts } from './facts';
 import type { Finding } from './finding';
-import { findUncommittedFetch, hasUnfinishedMessages } from './records';
+import { findUncommittedFetch, mayHaveUnfinishedMessages } from './records';
 import {
   describeGroup,
   describeMember,
@@ -20,8 +20,9 @@ import {
   msg,
 } from './sentence';
 
-// A problem that has not recurred within these times counts as resolved.
+/** A late poll is reported for at least this long, even if the member has rejoined. */
 const RECENT_DEPARTURE_MS = 60_000;
+/** The removal of a member that timed out is reported for this long. */
 const RECENT_TIMEOUT_MS = 2 * 60_000;
 
 /** What a rebalance can be waiting for a member to do. */
@@ -56,10 +57,15 @@ export async function checkDisconnectedMember(facts: Facts): Promise<Finding | u
   return undefined;
 }
 
-/** A client that looks up the coordinator is that member, unless members share its client id. */
+/**
+ * Whether the client of a closed connection has asked for its group on another, open connection.
+ * That proves nothing if several members have the same client id.
+ */
 function isReconnecting({ description, connections }: Facts, closedTrace: Trace): boolean {
-  const namesakes = description.members.filter(({ clientId }) => clientId === closedTrace.clientId);
-  if (namesakes.length !== 1) return false;
+  const membersWithClientId = description.members.filter(
+    ({ clientId }) => clientId === closedTrace.clientId,
+  );
+  if (membersWithClientId.length !== 1) return false;
   return connections
     .listClientTraces(closedTrace)
     .some((trace) => isOpen(trace) && trace.requestedGroup === closedTrace.consumerGroup);
@@ -73,7 +79,7 @@ export async function checkPollInterval(facts: Facts): Promise<Finding | undefin
   if (departure === undefined) return undefined;
 
   const { clientId, hasRecovered, detail, pollIntervalMs, count } = departure;
-  if (hasRecovered && !(await hasUnfinishedMessages(facts))) return undefined;
+  if (hasRecovered && !(await mayHaveUnfinishedMessages(facts))) return undefined;
   // A scheduled job can also leave and rejoin on one connection, but it commits first.
   if (detail === null && (await findUncommittedFetch(facts)) === undefined) return undefined;
 
@@ -112,11 +118,11 @@ export async function checkSessionTimeout(facts: Facts): Promise<Finding | undef
   if (!lastTimeout?.causedBy) return undefined;
 
   const { causedBy: member, startMs, reason } = lastTimeout;
-  const removedAgoMs = connections.nowMs + facts.sinceConnectionsMs - startMs;
+  const removedAgoMs = connections.nowMs + facts.traceSnapshotAgeMs - startMs;
   if (!wasRunningAfterRemoval(facts, member, removedAgoMs)) return undefined;
   const hasCommittedSince = (commits?.lastAgoMs ?? Infinity) < removedAgoMs;
   if (timeouts.length === 1 && hasCommittedSince) return undefined;
-  if (description.members.length > 0 && !(await hasUnfinishedMessages(facts))) return undefined;
+  if (description.members.length > 0 && !(await mayHaveUnfinishedMessages(facts))) return undefined;
 
   // The other timeout is that of a rebalance, which clients set to their poll interval.
   const isSessionTimeout = reason.includes('session');

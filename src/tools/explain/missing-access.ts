@@ -4,7 +4,7 @@ import { nextTurn } from '../../base/next-turn';
 import { listAcls } from '../admin/acls';
 import type { ClusterClient } from '../admin/cluster-client';
 import { remedyOf } from '../admin/denials';
-import { offsetRanges, partitionsOfAll } from '../admin/partitions';
+import { hasLeader, offsetRanges, partitionsOfAll } from '../admin/partitions';
 import type { ConsumerDenial, Trace } from '../observer/reports/consumer-traces';
 import type { Finding } from './finding';
 import {
@@ -103,7 +103,7 @@ async function suggestAclRemedy(
   return appendCommand(advice, command);
 }
 
-/** Extends a piece of advice by the shell command that carries it out, if there is one. */
+/** Extends a piece of advice by the shell command that carries it out, unless that is null. */
 export function appendCommand(advice: string, command: string | null): Phrase {
   if (command === null) return [advice];
   return msg`${advice} with ${{ kind: 'command', name: command }}`;
@@ -125,7 +125,7 @@ async function findIntendedTopic(
   client: ClusterClient,
   topic: string,
 ): Promise<string | undefined> {
-  const names = await listTopicNames(client);
+  const names = await fetchCachedTopicNames(client);
   const similarNames: string[] = [];
   for (const [index, name] of names.entries()) {
     if (index % NAMES_PER_TURN === 0) await nextTurn(client.platform.clock);
@@ -135,16 +135,17 @@ async function findIntendedTopic(
 
   // Other typos may have created empty topics, so a topic with records is the better match.
   const partitions = await partitionsOfAll(client, similarNames.slice(0, MAX_SIMILAR_TOPICS));
-  const onlinePartitions = partitions.filter(({ leader }) => leader >= 0);
+  const onlinePartitions = partitions.filter(hasLeader);
   const ranges = await offsetRanges(client, onlinePartitions);
   return [...ranges.values()].find(({ start, end }) => start < end)?.topic ?? similarNames[0];
 }
 
-async function listTopicNames(client: ClusterClient): Promise<string[]> {
+async function fetchCachedTopicNames(client: ClusterClient): Promise<string[]> {
   const { clock } = client.platform;
   const cache = topicCaches.get(client);
   if (cache !== undefined && clock.monotonicMs() < cache.expiryMs) return cache.names;
 
+  // Null requests all topics.
   const { topics } = await client.metadata(null);
   const names = topics.map(({ name }) => name).filter((name) => name !== null);
   topicCaches.set(client, { names, expiryMs: clock.monotonicMs() + TOPIC_CACHE_MS });

@@ -30,6 +30,7 @@ const MAX_SENTENCES_PER_LIST = 5;
 export function listObservations(facts: Facts): Phrase[] {
   const { description, writes, topics, rejections } = facts;
   const partitionsByLag = [...facts.partitions].sort((a, b) => getLag(b) - getLag(a));
+  // A failure that names no group can concern this one only through its topics.
   const failures = facts.failures.filter(({ group }) => group !== null || topics.length > 0);
 
   const sentences = [
@@ -39,7 +40,7 @@ export function listObservations(facts: Facts): Phrase[] {
     ...describeFirstFew(partitionsByLag, 'partition', describePartition),
     describeLastCommit(facts),
     ...describeFirstFew([...writes.values()], 'topic', (write) => describeWrite(write, topics)),
-    ...describeFirstFew(failures, 'error', describeError),
+    ...describeFirstFew(failures, 'error', describeFailedRequest),
     ...describeFirstFew(
       rejections,
       'rejection',
@@ -132,13 +133,13 @@ function describeLastCommit({ commits }: Facts): Phrase | undefined {
 
 function describeWrite(write: TopicWrite, groupTopics: readonly string[]): Phrase {
   const name = formatTopic(write.topic);
-  const isRead = groupTopics.includes(write.topic);
-  const topic = isRead ? name : msg`${name}, which the group does not read,`;
+  const isGroupTopic = groupTopics.includes(write.topic);
+  const topic = isGroupTopic ? name : msg`${name}, which the group does not read,`;
   return msg`The topic ${topic} got its last record ${formatAgo(write.lastAgoMs)} from the client
     ${formatClient(write.lastClientId)}.`;
 }
 
-function describeError(failure: Failure): Phrase {
+function describeFailedRequest(failure: Failure): Phrase {
   const { clientId, api, code, topic, count, lastAgoMs, hasRecovered } = failure;
   const request = topic === null ? api : msg`${api} in ${formatTopic(topic)}`;
   const error = msg`The client ${formatClient(clientId)} got ${errorName(code)} for ${request}

@@ -37,24 +37,24 @@ export interface PartitionFacts extends PartitionState {
   readonly fetch: MemberFetch | undefined;
   /** Whether a missing `fetch` proves that the member does not fetch. */
   readonly areFetchesKnown: boolean;
-  /** For a share group, this is its start offset. */
+  /** Undefined if the group has not committed. For a share group, this is its start offset. */
   readonly committedOffset: Offset | undefined;
   /** How many offsets a share group has not finished. Null for other groups, or if unknown. */
   readonly shareLag: number | null;
+  /** The latest commit that the coordinator has observed. Only ottla reports it. */
   readonly lastCommit: PartitionCommit | undefined;
   readonly startOffset: Offset;
   /** The last stable offset, at which the first open transaction starts. */
   readonly stableOffset: Offset;
   readonly highWatermark: Offset;
-  /** Where the leader's log ended before the two offsets above were read. Undefined if unknown. */
+  /**
+   * The end of the leader's log, or undefined if unknown. It is read first, so a concurrent write
+   * can leave it below `highWatermark`.
+   */
   readonly logEndOffset: Offset | undefined;
 }
 
-interface Reader {
-  readonly member: Member | undefined;
-  readonly coordinatorTrace: Trace | undefined;
-  readonly fetch: MemberFetch | undefined;
-}
+type Reader = Pick<PartitionFacts, 'member' | 'coordinatorTrace' | 'fetch'>;
 
 /**
  * Returns the facts about those of the partitions whose leaders report offsets. Rejects with an
@@ -140,7 +140,7 @@ async function findReaders(
 }
 
 /** Returns the first offset that the group has not finished, as far as the broker can tell. */
-export function getUnfinishedOffset(partition: PartitionFacts): Offset {
+export function getFirstUnfinishedOffset(partition: PartitionFacts): Offset {
   const { startOffset, committedOffset, fetch } = partition;
   const resumeOffset = committedOffset ?? fetch?.firstOffset ?? startOffset;
   const seekOffset = fetch?.seekOffset ?? startOffset;
@@ -165,7 +165,7 @@ export function getOffsetAtAssignment(partition: PartitionFacts): Offset | null 
 /** Returns an upper bound for the number of unfinished records, because it counts offsets. */
 export function getLag(partition: PartitionFacts): number {
   const { shareLag, highWatermark } = partition;
-  return shareLag ?? Math.max(0, highWatermark - getUnfinishedOffset(partition));
+  return shareLag ?? Math.max(0, highWatermark - getFirstUnfinishedOffset(partition));
 }
 
 /** Whether offsets that the member's isolation level lets it read are left after its position. */

@@ -12,7 +12,7 @@ import {
   NO_COMMITTED_OFFSET,
   type PartitionFacts,
 } from './partition-facts';
-import { findPartitionWithMessages, hasMessages, MAX_READ_PARTITIONS } from './records';
+import { findPartitionWithMessages, MAX_READ_PARTITIONS, mayHaveMessages } from './records';
 import {
   describeGroup,
   describeMember,
@@ -33,7 +33,7 @@ export function checkOutOfRange(facts: Facts): Finding | undefined {
   for (const partition of facts.partitions) {
     const { fetch, committedOffset } = partition;
     const offset = fetch === undefined ? committedOffset : fetch.outOfRangeOffset;
-    if (offset == null || isInRange(partition, offset)) continue;
+    if (typeof offset !== 'number' || isInRange(partition, offset)) continue;
     const finding = explainInvalidOffset(facts, partition, offset);
     if (finding !== undefined) return finding;
   }
@@ -110,7 +110,7 @@ async function mayWaitAtStableOffset(facts: Facts, partition: PartitionFacts): P
   const position = getPosition(partition);
   if (areFetchesKnown) return fetch?.trace.isReadCommitted === true && position >= stableOffset;
   // The committed offset can stay before markers and aborted records that the consumer has passed.
-  return position <= stableOffset && !(await hasMessages(facts, partition, position));
+  return position <= stableOffset && !(await mayHaveMessages(facts, partition, position));
 }
 
 /**
@@ -187,6 +187,7 @@ export function checkFetchMinBytes({ description, partitions }: Facts): Finding 
     const isInWaitingFetch = fetch?.idleMs === 0;
     if (member === undefined || !isInWaitingFetch || fetch.trace.waitingFetch === null) continue;
     const { minBytes, maxWaitMs } = fetch.trace.waitingFetch;
+    // With the default of one byte, any record ends the wait.
     if (minBytes <= 1) continue;
 
     const parts = msg`${describeMember(member, description)} has records waiting in
@@ -198,7 +199,7 @@ export function checkFetchMinBytes({ description, partitions }: Facts): Finding 
   return undefined;
 }
 
-/** Reports a group with `read_committed` that has met only aborted records since it started. */
+/** Reports a group with `read_committed` that has found only aborted records since it started. */
 export async function checkOnlyAbortedRecords(facts: Facts): Promise<Finding | undefined> {
   const { description, partitions } = facts;
   // A single offset is the marker of a transaction that the group has read before.
@@ -218,7 +219,10 @@ export async function checkOnlyAbortedRecords(facts: Facts): Promise<Finding | u
   return { cause: 'only-aborted', isProblem: true, parts };
 }
 
-/** Returns the end of a partition that is not fetched, so that none of its records count. */
+/**
+ * Returns where the member started to fetch. For a partition that is not fetched, returns its end,
+ * so that none of its records count.
+ */
 function getFirstFetchOffset({ fetch, highWatermark }: PartitionFacts): Offset {
   return fetch?.firstOffset ?? highWatermark;
 }

@@ -22,7 +22,7 @@ import {
   isEmpty,
   type PartitionFacts,
 } from './partition-facts';
-import { hasUnfinishedMessages } from './records';
+import { mayHaveUnfinishedMessages } from './records';
 import {
   describeGroup,
   formatClient,
@@ -36,9 +36,9 @@ import {
 } from './sentence';
 
 /** An invalid batch is reported for this long, even if later batches were accepted. */
-const LOST_BATCH_MS = 60_000;
+const INVALID_BATCH_MAX_AGE_MS = 60_000;
 /** An error that has not recurred within this time counts as resolved. */
-const RECURRENCE_MS = 10_000;
+const RESOLVED_AFTER_MS = 10_000;
 const MIN_ISR_SETTING = 'min.insync.replicas';
 
 /** With these errors, the batch itself is invalid, so a retry does not help. */
@@ -90,20 +90,20 @@ export function checkRejectedRecords(facts: Facts): Finding | undefined {
   const failures = facts.failures
     .filter(({ topic }) => topic !== null && facts.topics.includes(topic))
     .filter((failure) => !isResolvedReplicaShortage(facts, failure));
-  return explainRejectedBatches(facts, failures)[0];
+  return explainRejectedBatches({ ...facts, failures })[0];
 }
 
 function isResolvedReplicaShortage({ partitionStates }: Facts, failure: Failure): boolean {
   const { code, lastAgoMs } = failure;
-  if (code !== Errors.NOT_ENOUGH_REPLICAS || lastAgoMs <= RECURRENCE_MS) return false;
+  if (code !== Errors.NOT_ENOUGH_REPLICAS || lastAgoMs <= RESOLVED_AFTER_MS) return false;
   return partitionStates
     .filter(({ topic }) => topic === failure.topic)
     .every(({ isr, replicas }) => isr.length === replicas.length);
 }
 
 /** Explains the failed writes that no later success has made irrelevant. Problems come first. */
-export function explainRejectedBatches(facts: ClientFacts, failures = facts.failures): Finding[] {
-  return failures
+export function explainRejectedBatches(facts: ClientFacts): Finding[] {
+  return facts.failures
     .map((failure) => explainRejectedBatch(facts, failure))
     .filter((finding) => finding !== undefined)
     .sort((a, b) => Number(b.isProblem) - Number(a.isProblem));
@@ -124,14 +124,14 @@ function explainRejectedBatch(facts: ClientFacts, failure: Failure): Finding | u
   }
 
   // A retry may have delivered other batches, but an invalid one is lost.
-  if (!isInvalidBatch || lastAgoMs > LOST_BATCH_MS) return undefined;
-  const isRecurring = recurrences > 0 && lastAgoMs < RECURRENCE_MS;
+  if (!isInvalidBatch || lastAgoMs > INVALID_BATCH_MAX_AGE_MS) return undefined;
+  const isRecurring = recurrences > 0 && lastAgoMs < RESOLVED_AFTER_MS;
   const parts = msg`The broker rejected records from the client ${formatClient(clientId)} for
     ${formatTopic(topic)}, but has accepted others since. ${describeFailure(failure)}`;
   return { cause: 'rejected-records', isProblem: isRecurring, parts };
 }
 
-/** Reports a group that has received nothing, because all records were deleted before it came. */
+/** Reports a group that has received nothing, because all records were deleted before it joined. */
 export function checkDeletedRecords(facts: Facts): Finding | undefined {
   const { description, partitions, writes } = facts;
   if (!partitions.every(isEmpty) || partitions.some(hasReceivedRecords)) return undefined;
@@ -148,6 +148,7 @@ export function checkDeletedRecords(facts: Facts): Finding | undefined {
 
 function hadUnreadRecords(partition: PartitionFacts): boolean {
   const offset = getOffsetAtAssignment(partition);
+  // Without a commit the offset is -1, which is below even the end of a log that was never written.
   return offset !== null && offset < partition.highWatermark && partition.highWatermark > 0;
 }
 
@@ -165,7 +166,7 @@ export async function checkFailingProducer(facts: Facts): Promise<Finding | unde
     explainUnreachableAddress(facts, isRelevantAddress);
   if (finding === undefined) return undefined;
   // This comes last because it fetches, and an injected fault can delay our own Fetch too.
-  if (await hasUnfinishedMessages(facts)) return undefined;
+  if (await mayHaveUnfinishedMessages(facts)) return undefined;
 
   const parts = msg`${describeGroup(description)} is waiting for records in
     ${formatTopics(partitions)}. ${finding.parts}`;
@@ -177,7 +178,7 @@ function listPossibleProducers(facts: Facts): Trace[] {
   const lastWriteAgoMs = getLastWriteAgoMs(facts, facts.topics);
   return facts.connections.traces.filter((trace) => {
     const isConsumer = trace.consumerGroup !== null || trace.partitions.length > 0;
-    const changedAgoMs = (trace.closedAgoMs ?? trace.ageMs) + facts.sinceConnectionsMs;
+    const changedAgoMs = (trace.closedAgoMs ?? trace.ageMs) + facts.traceSnapshotAgeMs;
     return !isConsumer && isRecent(trace) && changedAgoMs < lastWriteAgoMs;
   });
 }

@@ -1,17 +1,18 @@
 /** The checks for a group that has uncommitted records: it is stuck, or it has a backlog. */
 import type { Offset } from '../../base/ids';
+import { sum } from '../../base/sum';
 import { isOpen } from './connections';
 import type { Facts } from './facts';
 import type { Finding } from './finding';
-import { getLag, getUnfinishedOffset, type PartitionFacts } from './partition-facts';
+import { getFirstUnfinishedOffset, getLag, type PartitionFacts } from './partition-facts';
 import {
   describeRecord,
   describeRecordAge,
   fetchRecordAgesMs,
   findPartitionWithMessages,
-  hasMessages,
   listUncommittedFetches,
-  selectUnfinished,
+  mayHaveMessages,
+  selectUnfinishedPartitions,
 } from './records';
 import {
   describeGroup,
@@ -26,13 +27,13 @@ import {
 } from './sentence';
 
 /** A group is stuck once it has fetched the same uncommitted record this often. */
-const MIN_REPEATS = 3;
+const STUCK_FETCH_COUNT = 3;
 
 /** Reports a record that a member keeps rewinding to, or at which member after member starts. */
 export async function checkRepeatedRecord(facts: Facts): Promise<Finding | undefined> {
-  for (const partition of selectUnfinished(facts.partitions)) {
+  for (const partition of selectUnfinishedPartitions(facts.partitions)) {
     const offset = findRepeatedOffset(facts, partition);
-    if (offset === undefined || !(await hasMessages(facts, partition, offset))) continue;
+    if (offset === undefined || !(await mayHaveMessages(facts, partition, offset))) continue;
 
     const record = await describeRecord(facts, partition, offset);
     const parts = msg`${describeGroup(facts.description)} has fetched ${record} repeatedly, and has
@@ -44,9 +45,9 @@ export async function checkRepeatedRecord(facts: Facts): Promise<Finding | undef
 }
 
 function findRepeatedOffset(facts: Facts, partition: PartitionFacts): Offset | undefined {
-  const offset = getUnfinishedOffset(partition);
+  const offset = getFirstUnfinishedOffset(partition);
   const rewind = partition.fetch?.redelivery;
-  if (rewind && rewind.offset >= offset && rewind.count >= MIN_REPEATS) return rewind.offset;
+  if (rewind && rewind.offset >= offset && rewind.count >= STUCK_FETCH_COUNT) return rewind.offset;
 
   // A consumer that crashes at the record leaves a closed connection for each attempt.
   let attempts = 0;
@@ -55,7 +56,7 @@ function findRepeatedOffset(facts: Facts, partition: PartitionFacts): Offset | u
     if (fetch.redelivery?.offset === offset) attempts += fetch.redelivery.count;
     else if (fetch.firstOffset === offset) attempts += 1;
   }
-  return attempts >= MIN_REPEATS ? offset : undefined;
+  return attempts >= STUCK_FETCH_COUNT ? offset : undefined;
 }
 
 /**
@@ -70,17 +71,24 @@ export async function checkBacklog(
   const { description } = facts;
   const laggingPartitions = facts.partitions.filter((partition) => getLag(partition) > 0);
   const agesMs = await fetchRecordAgesMs(facts, laggingPartitions);
-  const oldest = await findPartitionWithMessages(facts, sortOldestFirst(laggingPartitions, agesMs));
-  if (oldest === undefined) return undefined;
+  const oldestPartition = await findPartitionWithMessages(
+    facts,
+    sortOldestFirst(laggingPartitions, agesMs),
+  );
+  if (oldestPartition === undefined) return undefined;
 
   const verb = description.type === 'share' ? 'acknowledged' : 'committed';
-  const record = await describeRecord(facts, oldest, getUnfinishedOffset(oldest));
-  const totalLag = laggingPartitions.reduce((sum, partition) => sum + getLag(partition), 0);
+  const record = await describeRecord(
+    facts,
+    oldestPartition,
+    getFirstUnfinishedOffset(oldestPartition),
+  );
+  const totalLag = sum(laggingPartitions.map(getLag));
   const lag = facts.isPartial ? 'unknown' : `up to ${pluralize(totalLag, 'record')}`;
   const parts = joinSentences(
     msg`${describeGroup(description)} has not ${verb} ${record}, and its lag is ${lag}.`,
-    describeRecordAge(agesMs.get(oldest)),
-    describeReader(oldest),
+    describeRecordAge(agesMs.get(oldestPartition)),
+    describeReader(oldestPartition),
   );
   return { cause: 'backlog', isProblem: false, parts };
 }

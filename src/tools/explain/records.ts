@@ -17,7 +17,7 @@ import { countMessages } from '../admin/unread-messages';
 import type { FetchTrace, Trace } from '../observer/reports/consumer-traces';
 import { getLastSeenAgoMs, isOpen, isSameClient } from './connections';
 import type { Facts } from './facts';
-import { getUnfinishedOffset, type PartitionFacts } from './partition-facts';
+import { getFirstUnfinishedOffset, type PartitionFacts } from './partition-facts';
 import {
   formatCode,
   formatDuration,
@@ -32,7 +32,7 @@ export const MAX_READ_PARTITIONS = 50;
 /** A longer range is assumed to have a message, and is not read. */
 const MAX_READ_OFFSETS = 1000;
 /** Only the first batch is needed, which a broker returns even if it exceeds this size. */
-const FETCH_BYTES = 1024;
+const MAX_FETCH_BYTES = 1024;
 const MAX_KEY_BYTES = 60;
 /** A control character, or the replacement for bytes that are not UTF-8. */
 const BINARY_CHARACTER = /[\p{Cc}\uFFFD]/u;
@@ -52,7 +52,7 @@ interface RecordSummary {
 }
 
 /** Whether there is a message from offset `from` to before `to`. True also if that is unknown. */
-export async function hasMessages(
+export async function mayHaveMessages(
   { client }: Facts,
   partition: PartitionFacts,
   from: Offset,
@@ -61,34 +61,36 @@ export async function hasMessages(
   if (from >= to) return false;
   if (to - from > MAX_READ_OFFSETS) return true;
   const count = await orError(() => countMessages(client, partition, { from, to }, to));
-  return count !== 0;
+  return isRequestError(count) || count > 0;
 }
 
 /** Finds the first partition that has, or may have, a message from `getOffset(partition)` on. */
 export async function findPartitionWithMessages(
   facts: Facts,
   partitions: readonly PartitionFacts[],
-  getOffset = getUnfinishedOffset,
+  getOffset = getFirstUnfinishedOffset,
 ): Promise<PartitionFacts | undefined> {
   const candidates = partitions.filter(
     (partition) => getOffset(partition) < partition.stableOffset,
   );
   for (const partition of candidates.slice(0, MAX_READ_PARTITIONS)) {
-    if (await hasMessages(facts, partition, getOffset(partition))) return partition;
+    if (await mayHaveMessages(facts, partition, getOffset(partition))) return partition;
   }
   // A partition beyond the limit is not read, so it may have messages.
   return candidates[MAX_READ_PARTITIONS];
 }
 
 /** Whether the group has, or may have, a message left to process. */
-export async function hasUnfinishedMessages(facts: Facts): Promise<boolean> {
+export async function mayHaveUnfinishedMessages(facts: Facts): Promise<boolean> {
   return (await findPartitionWithMessages(facts, facts.partitions)) !== undefined;
 }
 
 /** Selects the partitions with unfinished offsets, but no more than one check may read. */
-export function selectUnfinished(partitions: readonly PartitionFacts[]): PartitionFacts[] {
+export function selectUnfinishedPartitions(
+  partitions: readonly PartitionFacts[],
+): PartitionFacts[] {
   return partitions
-    .filter((partition) => getUnfinishedOffset(partition) < partition.stableOffset)
+    .filter((partition) => getFirstUnfinishedOffset(partition) < partition.stableOffset)
     .slice(0, MAX_READ_PARTITIONS);
 }
 
@@ -97,11 +99,11 @@ export async function findUncommittedFetch(
   facts: Facts,
   partitions = facts.partitions,
 ): Promise<UncommittedFetch | undefined> {
-  for (const partition of selectUnfinished(partitions)) {
-    const [newest] = listUncommittedFetches(facts, partition);
-    if (newest === undefined) continue;
-    const endOffset = Math.min(newest.fetch.receivedUpTo, partition.stableOffset);
-    if (await hasMessages(facts, partition, newest.offset, endOffset)) return newest;
+  for (const partition of selectUnfinishedPartitions(partitions)) {
+    const [newestFetch] = listUncommittedFetches(facts, partition);
+    if (newestFetch === undefined) continue;
+    const endOffset = Math.min(newestFetch.fetch.receivedUpTo, partition.stableOffset);
+    if (await mayHaveMessages(facts, partition, newestFetch.offset, endOffset)) return newestFetch;
   }
   return undefined;
 }
@@ -163,7 +165,9 @@ async function fetchBatches(
   { topic, partition, leader }: PartitionFacts,
   offset: Offset,
 ): Promise<Uint8Array> {
-  const partitions = [{ partition, fetchOffset: BigInt(offset), partitionMaxBytes: FETCH_BYTES }];
+  const partitions = [
+    { partition, fetchOffset: BigInt(offset), partitionMaxBytes: MAX_FETCH_BYTES },
+  ];
   const request = { maxWaitMs: 0, minBytes: 1, topics: [{ topic, partitions }] };
   const response = await orError(() => client.toBroker(leader, Fetch, request));
   if (isRequestError(response)) return NO_BYTES;
@@ -206,7 +210,7 @@ function formatKey(key: Buffer): Named {
 export async function fetchRecordAgesMs(
   { client }: Facts,
   partitions: readonly PartitionFacts[],
-  getOffset = getUnfinishedOffset,
+  getOffset = getFirstUnfinishedOffset,
 ): Promise<Map<PartitionFacts, number>> {
   const agesMs = new Map<PartitionFacts, number>();
   const byLeader = groupBy(partitions.slice(0, MAX_READ_PARTITIONS), ({ leader }) => leader);
@@ -221,7 +225,7 @@ export async function fetchRecordAgesMs(
 
     for (const [index, partition] of leaderPartitions.entries()) {
       const ageMs = report.agesMs[index];
-      if (ageMs != null) agesMs.set(partition, ageMs);
+      if (typeof ageMs === 'number') agesMs.set(partition, ageMs);
     }
   }
   return agesMs;

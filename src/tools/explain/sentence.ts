@@ -13,7 +13,10 @@ export interface Named {
   /** The text that the sentence shows. */
   readonly name: string;
 }
+
+/** Plain text, or a name. */
 export type Part = string | Named;
+
 /** Any length of text, from a few words to several sentences. */
 export type Phrase = readonly Part[];
 
@@ -31,6 +34,7 @@ export function msg(texts: TemplateStringsArray, ...values: (Part | Phrase | num
   const parts: (Part | Phrase)[] = [];
   for (const [index, text] of texts.entries()) {
     parts.push(text.replace(LINE_BREAK_AND_INDENT, ' '));
+    // No value follows the last text of a template.
     const value = values[index] ?? '';
     parts.push(typeof value === 'number' ? String(value) : value);
   }
@@ -115,8 +119,8 @@ export function formatMember(
   { clientId, memberId }: Pick<Member, 'clientId' | 'memberId'>,
   { members }: GroupDescription,
 ): Phrase {
-  const isShared = members.filter((member) => member.clientId === clientId).length > 1;
-  if (!isShared) return [formatClient(clientId)];
+  const isClientIdShared = members.filter((member) => member.clientId === clientId).length > 1;
+  if (!isClientIdShared) return [formatClient(clientId)];
   return msg`${formatClient(clientId)} (member ${formatCode(memberId)})`;
 }
 

@@ -4,6 +4,7 @@
  */
 import { groupBy } from '../../base/group-by';
 import { SHARE_STATE_TOPIC } from '../../base/ids';
+import { sum } from '../../base/sum';
 import { partitionName } from '../admin/cluster-client';
 import { inspectAll } from '../admin/inspect';
 import {
@@ -13,7 +14,7 @@ import {
 } from '../observer/reports/inspection';
 import { type Facts, fetchSettings } from './facts';
 import type { Finding } from './finding';
-import { getLag, getUnfinishedOffset, type PartitionFacts } from './partition-facts';
+import { getFirstUnfinishedOffset, getLag, type PartitionFacts } from './partition-facts';
 import { explainOpenTransaction, formatResetCommand } from './positions';
 import { checkBacklog } from './progress';
 import {
@@ -29,9 +30,9 @@ import {
 } from './sentence';
 
 interface ShareFacts extends Facts {
-  /** By the name of the partition. Only ottla reports locks and archived records. */
+  /** The record locks, by the name of their partition. Only ottla reports them. */
   readonly locks: ReadonlyMap<string, readonly ShareLock[]>;
-  /** The records that the group has given up on. */
+  /** The records that the group has given up on. Only ottla reports them. */
   readonly archived: readonly ArchivedRecords[];
   /** The settings of the group. Empty if the user may not see them. */
   readonly settings: ReadonlyMap<string, string | null>;
@@ -69,7 +70,7 @@ export async function collectShareFacts(facts: Facts): Promise<ShareFacts> {
 export async function checkShareBacklog(groupFacts: Facts): Promise<Finding | undefined> {
   const facts = await collectShareFacts(groupFacts);
   return checkBacklog(facts, (partition) => {
-    const offset = getUnfinishedOffset(partition);
+    const offset = getFirstUnfinishedOffset(partition);
     const lock = listLocks(facts, partition).find(({ firstOffset }) => firstOffset <= offset);
     if (lock === undefined) return msg`No member is known to hold it.`;
     return msg`It has been held by ${formatHolder(facts, lock)} for ${formatDuration(lock.heldMs)},
@@ -77,7 +78,10 @@ export async function checkShareBacklog(groupFacts: Facts): Promise<Finding | un
   });
 }
 
-/** The limit on locks counts from the first unfinished record, so one can block all others. */
+/**
+ * Reports a record that blocks its partition. A share group may lock only a window of offsets that
+ * starts at its first unacknowledged record, so that record can hold back all later ones.
+ */
 function checkFullWindow(facts: ShareFacts): Finding | undefined {
   for (const partition of facts.partitions) {
     const locks = listLocks(facts, partition);
@@ -109,7 +113,7 @@ async function checkOpenTransaction(facts: ShareFacts): Promise<Finding | undefi
 function checkStartAtLatest(facts: ShareFacts): Finding | undefined {
   const { description, settings, partitions } = facts;
   if (settings.get('share.auto.offset.reset') !== 'latest') return undefined;
-  const hasLag = partitions.some(({ shareLag }) => shareLag);
+  const hasLag = partitions.some(({ shareLag }) => shareLag !== null && shareLag > 0);
   if (hasLag || !hasNeverReceivedRecords(facts)) return undefined;
 
   const skippedPartitions = partitions.filter(
@@ -153,7 +157,7 @@ function checkArchivedRecords(facts: ShareFacts): Finding | undefined {
   const hasLag = partitions.some((partition) => getLag(partition) > 0);
   if (example === undefined || hasLag) return undefined;
 
-  const archivedCount = archived.reduce((sum, { count }) => sum + count, 0);
+  const archivedCount = sum(archived.map(({ count }) => count));
   const parts = msg`${describeGroup(description)} is at the end of ${formatTopics(partitions)}, but
     it gave up on ${pluralize(archivedCount, 'record')}, including offset ${example.lastOffset} in
     ${formatPartition(example)}: check why its members reject records, or why records reach the

@@ -11,8 +11,13 @@ const MISSING_INTERNAL_TOPICS = 3;
 const SHUTDOWN_APPLICATION = 4;
 const ASSIGNMENT_DELAYED = 5;
 
+interface StatusAdvice {
+  readonly isProblem: boolean;
+  readonly remedy: string;
+}
+
 /** The statuses that block tasks, except missing source topics, which have their own check. */
-const BLOCKING_STATUSES: Readonly<Record<number, { isProblem: boolean; remedy: string }>> = {
+const BLOCKING_STATUSES: Readonly<Partial<Record<number, StatusAdvice>>> = {
   [INCORRECTLY_PARTITIONED_TOPICS]: {
     isProblem: true,
     remedy:
@@ -61,11 +66,13 @@ function checkStatuses({ connections, description }: Facts): Finding | undefined
   if (state === 'Stable') return undefined;
 
   // Only the newest member counts, because a status of an earlier run may be outdated.
-  const newestMember = connections.listGroupTraces(group).find(({ memberId }) => memberId !== null);
+  const newestTrace = connections.listGroupTraces(group).find(({ memberId }) => memberId !== null);
   const hasExited = state === 'Empty';
-  for (const { code, detail } of newestMember?.streamsStatuses ?? []) {
+  for (const { code, detail } of newestTrace?.streamsStatuses ?? []) {
     const status = BLOCKING_STATUSES[code];
-    if (status === undefined || (hasExited && code !== INCORRECTLY_PARTITIONED_TOPICS)) continue;
+    if (status === undefined) continue;
+    // Only wrong partition counts are sure to block the next run too.
+    if (hasExited && code !== INCORRECTLY_PARTITIONED_TOPICS) continue;
 
     const { isProblem, remedy } = status;
     const reason = removeFinalPeriod(detail);

@@ -18,12 +18,13 @@ export function summarize(
   explanations: readonly PlainExplanation[],
   maxExplanations: number,
 ): string[] {
-  const byImportance = new Set([
+  // The set keeps each explanation at the position of its first match.
+  const rankedExplanations = new Set([
     ...explanations.filter(({ isProblem }) => isProblem),
     ...explanations.filter(hasBacklog),
     ...explanations.filter(({ cause }) => !UNREMARKABLE_CAUSES.includes(cause)),
   ]);
-  const findings = [...byImportance].slice(0, maxExplanations).flatMap(listFindings);
+  const findings = [...rankedExplanations].slice(0, maxExplanations).flatMap(listFindings);
   return findings.map(({ sentence }) => sentence);
 }
 

@@ -331,7 +331,11 @@ test('a member whose client still looks up the coordinator is not reported as go
 
 test('a partition without a member is not blamed on old metadata if subscriptions differ', () => {
   const withMembers = (...topics: string[]) => {
-    const members = topics.map((topic) => ({ clientId: topic, subscribedTopics: [topic] }));
+    const members = topics.map((topic) => ({
+      clientId: topic,
+      subscribedTopics: [topic],
+      subscribedPattern: null,
+    }));
     const partitions = [{ topic: 'orders', partition: 0, startOffset: 0, highWatermark: 1 }];
     return checkUnassignedPartition({
       description: { group: 'billing', members },
