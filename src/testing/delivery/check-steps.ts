@@ -3,6 +3,7 @@
  * another process, and returns a step whenever it needs one of the user's functions.
  */
 import { deferred } from '../../base/deferred';
+import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
 import { nodeClock } from '../../platform/clock/node-clock';
@@ -17,6 +18,7 @@ import type {
   DeliveryCalls,
   GuaranteeCheck,
   GuaranteeReport,
+  Sink,
   Undo,
 } from './types';
 
@@ -71,40 +73,55 @@ export async function checkGuarantee(
 
 /** Calls the user's functions, and undoes each fault of the sink exactly once. */
 class UserFunctions {
-  /** The latest call of `block`, `fail` or their undo, which a clean-up must not interrupt. */
-  latestSinkChange = Promise.resolve();
+  #latestSinkChange = Promise.resolve();
   /** Defined while the sink is blocked or failing. */
   #undo: Undo | undefined;
 
   constructor(private readonly options: GuaranteeCheck) {}
 
-  async perform({ action, input = 0 }: CheckStep): Promise<CheckReply> {
-    if (action === 'count') return { count: await this.#count(input) };
+  /** The latest call of `block`, `fail` or their undo, which a clean-up must not interrupt. */
+  get latestSinkChange(): Promise<void> {
+    return this.#latestSinkChange;
+  }
 
-    if (action === 'produce') {
-      await this.#produce(input);
-    } else {
-      const startsFault = action === 'block' || action === 'fail';
-      this.latestSinkChange = startsFault ? this.#startFault(action) : this.#undoFault();
-      await this.latestSinkChange;
+  async perform({ action, input }: CheckStep): Promise<CheckReply> {
+    invariant(action !== undefined, 'a step without a report has an action');
+    switch (action) {
+      case 'count':
+        invariant(input !== undefined, 'the action count has an input');
+        return { count: await this.#count(input) };
+      case 'produce':
+        invariant(input !== undefined, 'the action produce has an input');
+        await this.#produce(input);
+        return {};
+      case 'block':
+      case 'fail':
+      case 'undo':
+        this.#latestSinkChange = action === 'undo' ? this.#undoFault() : this.#startFault(action);
+        await this.#latestSinkChange;
+        return {};
     }
-    return {};
   }
 
   /** Undoes a fault that is active or still starting. Never rejects. */
   cleanUp(): Promise<void> {
     const undoFault = () => this.#undoFault();
     // `perform` reports an error of the previous change.
-    this.latestSinkChange = this.latestSinkChange.then(undoFault, undoFault).catch((error) => {
+    this.#latestSinkChange = this.#latestSinkChange.then(undoFault, undoFault).catch((error) => {
       printWarning(
         `ottla: checkGuarantee could not undo sink.block() or sink.fail(): ${errorMessage(error)}`,
       );
     });
-    return this.latestSinkChange;
+    return this.#latestSinkChange;
+  }
+
+  get #sink(): Sink {
+    invariant(this.options.sink !== undefined, 'a check uses a sink only if its request has one');
+    return this.options.sink;
   }
 
   async #count(input: number): Promise<number> {
-    const count = await this.options.sink?.count(input);
+    const count = await this.#sink.count(input);
     check('checkGuarantee', `the result of sink.count(${input})`, count, COUNT);
     return Number(count);
   }
@@ -117,7 +134,7 @@ class UserFunctions {
   }
 
   async #startFault(action: 'block' | 'fail'): Promise<void> {
-    const undo = await this.options.sink?.[action]?.();
+    const undo = await this.#sink[action]?.();
     check('checkGuarantee', `the result of sink.${action}()`, undo, UNDO);
     this.#undo = undo;
   }

@@ -184,7 +184,7 @@ export class Delivery implements DeliveryCalls {
     return await this.#runToNextStep(id, runningCheck, options);
   }
 
-  /** A report or any error ends the check. */
+  /** Resumes a check with `reply`, which its first step lacks. A report or any error ends it. */
   async #runToNextStep(
     id: number,
     { callbacks, report }: Check,
@@ -237,24 +237,27 @@ export class Delivery implements DeliveryCalls {
   async #waitForFirstFetches(groupId: string, wait: Wait): Promise<void> {
     const { reads } = this.cluster.traffic;
     const timeout = Math.min(wait.timeout, FIRST_FETCH_TIMEOUT_MS);
-    const acceptsAmbiguousFetch = true;
     await waitFor({ ...wait, timeout }, (isLastAttempt) => {
-      if (isLastAttempt || reads.haveAllFetched(groupId, { acceptsAmbiguousFetch })) return;
+      if (isLastAttempt || reads.haveAllFetched(groupId, { acceptsAmbiguousFetch: true })) return;
       throw new NotReadyError();
     });
   }
 
   /** Waits for a running member, and removes all members. Returns how many were running. */
   async #removeMembers(groupId: string, wait: Wait): Promise<number> {
-    const { coordinator, running, gone } = await waitFor(wait, () => {
+    const {
+      coordinator,
+      running: runningIds,
+      gone: goneIds,
+    } = await waitFor(wait, () => {
       const group = findGroup(this.cluster, groupId);
       if (group !== undefined && group.running.length > 0) return group;
       throw new NotReadyError(`group ${groupId} has no running member`);
     });
-    const memberIds = [...running, ...gone];
+    const memberIds = [...runningIds, ...goneIds];
     await Promise.all(
       memberIds.map((memberId) => removeMember(coordinator, { groupId, memberId })),
     );
-    return running.length;
+    return runningIds.length;
   }
 }

@@ -16,7 +16,7 @@ export interface Position extends TopicPartition {
   readonly offset: Offset;
 }
 
-export interface FetchedPartition extends Position {
+interface FetchedPartition extends Position {
   /** The groups that may have sent the Fetch. The request itself names no group. */
   readonly groupIds: readonly string[];
 }
@@ -51,7 +51,7 @@ export function listFetchedPartitions({ connection, traffic }: ClientRequest): F
   }));
 }
 
-/** Whether a Fetch with these possible senders certainly comes from the group. */
+/** Whether a Fetch certainly comes from the group, given the groups that may have sent it. */
 export function isOnlyGroup(groupIds: readonly string[], groupId: string): boolean {
   return groupIds.length === 1 && groupIds[0] === groupId;
 }

@@ -1,4 +1,6 @@
-/** What the errors and warnings of the waits for idle say about pending work, and their advice. */
+/** Describes pending work and suggests remedies, for the errors and warnings of waits for idle. */
+
+import { invariant } from '../../base/invariant';
 import { type IdleHelper, type Language, type Text, toLiteral } from '../../base/language';
 import { partitionName } from '../../tools/admin/cluster-client';
 import type { IdleOptions } from '../helpers/types';
@@ -33,12 +35,13 @@ export function describeSlowCommit(records: PendingRecords): Text | undefined {
   return `ottla: waiting for the commits of ${groupId} took more than a second. ${advice}`;
 }
 
-/** Returns sentences that tell the user what to do about a call that this work made time out. */
+/** Returns advice, as sentences, for a call that has timed out with this work still pending. */
 export function suggestRemedies(
   work: readonly PendingWork[],
   groups: readonly WatchedGroup[],
   call: FailedCall,
 ): string[] {
+  invariant(work.length > 0, 'only pending work needs a remedy');
   const remedies = work.map((item) => suggestItemRemedy(item, call.language));
   remedies.push('If this is your service, look for an error in its log.');
 

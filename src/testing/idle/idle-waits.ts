@@ -52,7 +52,7 @@ export class IdleWaits {
     private readonly helpers: Helpers,
   ) {}
 
-  /** The groups that a wait without options requires. */
+  /** The broker's option `groups` without the ignored ones. Empty if the option is not set. */
   get namedGroups(): readonly string[] {
     return resolveScope(this.defaults).groups ?? [];
   }
@@ -71,7 +71,7 @@ export class IdleWaits {
       await this.helpers.afterRedeliveries(() => progress.update());
       const inputProblem = wait.allowNoInput ? undefined : describeMissingInput(progress);
       // A service may still join or pass the test's messages on, and then needs all rounds.
-      if (inputProblem !== undefined) progress.completedRounds = 0;
+      if (inputProblem !== undefined) progress.resetRoundCount();
       progress.throwIfBusy();
       if (inputProblem !== undefined) throw new NotReadyError(inputProblem);
     });
@@ -111,7 +111,7 @@ export class IdleWaits {
       const pollStartMs = clock.monotonicMs();
       try {
         await progress.update();
-        if (progress.groups.length > 0) progress.throwIfBusy();
+        if (progress.state.groups.length > 0) progress.throwIfBusy();
       } catch (error) {
         if (!(error instanceof NotReadyError)) throw error;
         stallTimer.observe(this.#fingerprintActivity(progress));
@@ -129,21 +129,21 @@ export class IdleWaits {
   }
 
   /** Returns a string that changes with each commit that makes progress, and with each write. */
-  #fingerprintActivity({ work, scope }: Progress): string {
+  #fingerprintActivity({ state, scope }: Progress): string {
     const { running, platform } = this.cluster;
     const endOffsets = new RunningNodes(() => running, platform.clock).usedTopicLogs
       .filter(({ topic }) => !scope.ignoresTopic(topic))
       .map(({ endOffset }) => endOffset);
-    const positions = work.filter((item) => 'from' in item).map(({ from }) => from);
+    const positions = state.work.filter((item) => 'from' in item).map(({ from }) => from);
     return JSON.stringify({ positions, endOffsets });
   }
 
   async #explainTimeout(
     helper: IdleHelper,
     options: IdleOptions,
-    progress: Progress,
+    { state, scope }: Progress,
   ): Promise<Text[]> {
-    const { work, completedRounds, groups, scope } = progress;
+    const { work, completedRounds, groups } = state;
     const facts: Text[] = [];
     if (work.length > 0) {
       // One round for each stage of a pipeline is normal.
@@ -162,7 +162,8 @@ export class IdleWaits {
 
   #warnAboutSlowCommit(records: PendingRecords, scope: Scope): void {
     const { groupId, isConnected } = records.group;
-    // The warning about a disconnected group announces this time limit.
+    // The warning about a disconnected group states its time to rejoin. Named groups and resets
+    // have no such time limit.
     const hasRejoinTimeout = scope.groups === undefined && !scope.isReset;
     if (!isConnected && !hasRejoinTimeout) return;
 
@@ -183,8 +184,8 @@ export class IdleWaits {
     );
   }
 
-  #warnIfOutOfRounds({ completedRounds }: Progress): void {
-    if (completedRounds < MAX_ROUNDS) return;
+  #warnIfOutOfRounds({ state }: Progress): void {
+    if (state.completedRounds < MAX_ROUNDS) return;
     this.#warnOnce(
       'rounds',
       (language) =>

@@ -10,9 +10,9 @@ import type { Progress } from './progress';
 import type { WatchedGroup } from './watched-groups';
 
 /** Describes the problem if the test has produced messages, but no group has had any input. */
-export function describeMissingInput(progress: Progress): Text | undefined {
-  const { groups, scope, producedTopics, writtenTopics } = progress;
-  const inputTopics = listTopicsInUse(groups);
+export function describeMissingInput({ state, scope }: Progress): Text | undefined {
+  const { groups, producedTopics, writtenTopics } = state;
+  const inputTopics = listActiveInputTopics(groups);
   if (inputTopics.some((topic) => producedTopics.has(topic) || writtenTopics.has(topic))) {
     return undefined;
   }
@@ -38,8 +38,9 @@ export function describeMissingInput(progress: Progress): Text | undefined {
  * Warns about each topic of the test that resembles an input topic. This is no error, because the
  * groups had other input, so the similar name may well be intended.
  */
-export function warnAboutSimilarTopics({ groups, scope, producedTopics }: Progress): void {
-  const inputTopics = listTopicsInUse(groups);
+export function warnAboutSimilarTopics({ state, scope }: Progress): void {
+  const { groups, producedTopics } = state;
+  const inputTopics = listActiveInputTopics(groups);
   const groupIds = groups.map(({ groupId }) => groupId);
   for (const topic of producedTopics) {
     if (scope.ignoresTopic(topic) || !looksMistyped(topic, inputTopics)) continue;
@@ -50,7 +51,7 @@ export function warnAboutSimilarTopics({ groups, scope, producedTopics }: Progre
   }
 }
 
-function listTopicsInUse(groups: readonly WatchedGroup[]): string[] {
+function listActiveInputTopics(groups: readonly WatchedGroup[]): string[] {
   const activeGroups = groups.filter(({ hasStopped }) => !hasStopped);
   return [...new Set(activeGroups.flatMap(({ topics }) => topics))];
 }

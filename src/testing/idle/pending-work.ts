@@ -3,10 +3,11 @@
  * joining member, write or transaction. docs/decisions/idle.md has the reasons.
  */
 import { isSystemTopic, OFFSETS_TOPIC, type Offset } from '../../base/ids';
-import { type ClusterClient, partitionName } from '../../tools/admin/cluster-client';
+import { partitionName } from '../../tools/admin/cluster-client';
 import { unreadIn } from '../../tools/admin/lag';
 import { EXACT_ZERO_BUDGET, type LogRange, RecordCounter } from '../../tools/admin/record-counter';
 import { ENDING_STATES } from '../../tools/admin/transactions';
+import type { PartitionReads } from '../../tools/observer/group-reads';
 import type { TestCluster } from '../cluster';
 import { readsAborted } from '../helpers/groups';
 import { Nodes } from '../helpers/nodes';
@@ -42,21 +43,13 @@ interface PendingTransaction {
 interface PendingWrite {
   readonly kind: 'write';
   /** A write has no name, so its entry in `Traffic.pendingWrites` identifies it. */
-  readonly id: object;
+  readonly id: { readonly topics: readonly string[] };
   readonly topic: string;
 }
 
 interface PollResult {
   readonly groups: readonly WatchedGroup[];
   readonly work: readonly PendingWork[];
-}
-
-/** What the broker has seen of a group's fetches from one partition. */
-interface PartitionReads {
-  /** Where the group began to read, if that is known. */
-  readonly offset?: Offset | undefined;
-  readonly receivedUpTo?: Offset;
-  readonly skipped?: readonly { readonly from: Offset; readonly to: Offset }[];
 }
 
 /**
@@ -71,17 +64,18 @@ export function findPendingWork(
 ): Promise<PollResult> {
   const nodes = new Nodes(cluster);
   return nodes.attempt(async (client) => {
-    const context = { cluster, client, scope, coordinators: requireCoordinators(cluster, nodes) };
+    const coordinators = requireCoordinators(cluster, nodes);
+    const context = { cluster, nodes, client, scope, coordinators };
     const groups = await findWatchedGroups(context, previousGroups);
 
     // There must be no `await` between these lines. Otherwise a record could move from a stage of
     // a pipeline that has not been checked yet to one that has.
-    const ranges = groups.flatMap((group) => findGroupRanges(context, nodes, group));
+    const ranges = groups.flatMap((group) => findGroupRanges(context, group));
     const joins = findJoins(groups);
     const writes = findWrites(context);
     const transactions = findTransactions(context);
 
-    const records = await dropEmptyRanges(client, nodes, ranges);
+    const records = await dropEmptyRanges(context, ranges);
     return { groups, work: [...records, ...joins, ...writes, ...transactions] };
   });
 }
@@ -91,7 +85,10 @@ export function listBusyGroups(work: readonly PendingWork[]): string[] {
   return work.filter((item) => 'group' in item).map(({ group }) => group.groupId);
 }
 
-/** A group without a loaded coordinator would be missing, and so would look idle. */
+/**
+ * Returns the unfenced nodes. Throws NotReadyError while a coordinator is unavailable, because its
+ * groups would be missing, and so would look idle.
+ */
 function requireCoordinators(cluster: TestCluster, nodes: Nodes): RunningNodes {
   const { image } = nodes;
   // This throws NotReadyError unless each partition of the topic has a running leader.
@@ -111,12 +108,8 @@ function requireCoordinators(cluster: TestCluster, nodes: Nodes): RunningNodes {
 }
 
 /** Finds a group's unfinished ranges. They may hold only markers and aborted records. */
-function findGroupRanges(
-  context: PollContext,
-  nodes: Nodes,
-  group: WatchedGroup,
-): PendingRecords[] {
-  const { cluster, scope } = context;
+function findGroupRanges(context: PollContext, group: WatchedGroup): PendingRecords[] {
+  const { cluster, nodes, scope } = context;
   const { image } = nodes;
   const groupReads = cluster.traffic.reads.of(group.groupId, image);
   const readsByPartition = new Map(groupReads.map((reads) => [partitionName(reads), reads]));
@@ -125,17 +118,17 @@ function findGroupRanges(
     .filter(({ topic }) => !scope.ignoresTopic(topic))
     .filter(({ topic, partition }) => image.topicByName(topic)?.partitions.get(partition))
     .flatMap((input) =>
-      findPartitionRanges(context, nodes, group, input, readsByPartition.get(partitionName(input))),
+      findPartitionRanges(context, group, input, readsByPartition.get(partitionName(input))),
     );
 }
 
 function findPartitionRanges(
-  { cluster: { traffic }, scope }: PollContext,
-  nodes: Nodes,
+  { cluster: { traffic }, nodes, scope }: PollContext,
   group: WatchedGroup,
   input: InputPartition,
-  { offset: firstReadOffset, receivedUpTo = 0, skipped = [] }: PartitionReads = {},
+  reads: PartitionReads | undefined,
 ): PendingRecords[] {
+  const { offset: firstReadOffset, receivedUpTo = 0, skipped = [] } = reads ?? {};
   const { topic, partition } = input;
   const { log, registration } = nodes.readable(topic, partition);
   if (log === undefined || registration === undefined) return [];
@@ -179,11 +172,10 @@ function findCommittedOffset(group: WatchedGroup, input: InputPartition): Offset
 
 /** Keeps the ranges that may have a record which their group would receive. */
 async function dropEmptyRanges(
-  client: ClusterClient,
-  nodes: Nodes,
+  { client, nodes }: PollContext,
   ranges: PendingRecords[],
 ): Promise<PendingRecords[]> {
-  // A new client does not know the brokers yet.
+  // A new client learns the brokers' addresses from a Metadata request, which needs no topics.
   if (ranges.length > 0) await client.metadata([]);
   const counter = new RecordCounter(client, { ...EXACT_ZERO_BUDGET, rangeBytes: 0 });
   const contents = await counter.count(ranges);

@@ -16,16 +16,27 @@ export const MAX_ROUNDS = 20;
 /** After this time, a round reports the records that it is still waiting for. */
 const SLOW_ROUND_MS = 1000;
 
-/** The state of one wait, as of its latest `update`. */
-export class Progress {
-  groups: readonly WatchedGroup[] = [];
+/** What a wait knows after its latest poll. */
+interface WaitState {
+  readonly groups: readonly WatchedGroup[];
   /** What was pending at the start of this round, and still is. */
-  work: readonly PendingWork[] = [];
-  completedRounds = 0;
+  readonly work: readonly PendingWork[];
+  readonly completedRounds: number;
   /** The topics to which the helper `produce()` has written in this test. */
-  producedTopics: ReadonlySet<string> = new Set();
+  readonly producedTopics: ReadonlySet<string>;
   /** The topics to which clients have written in this test. */
-  writtenTopics: ReadonlySet<string> = new Set();
+  readonly writtenTopics: ReadonlySet<string>;
+}
+
+/** Polls for one wait, and counts its rounds. */
+export class Progress {
+  #state: WaitState = {
+    groups: [],
+    work: [],
+    completedRounds: 0,
+    producedTopics: new Set(),
+    writtenTopics: new Set(),
+  };
   #roundStartMs = 0;
 
   constructor(
@@ -34,36 +45,41 @@ export class Progress {
     private readonly onSlowCommit: (records: PendingRecords) => void,
   ) {}
 
+  get state(): WaitState {
+    return this.#state;
+  }
+
   /** Polls the cluster once. Throws NotReadyError if a leader or a group is unavailable. */
   async update(): Promise<void> {
     const { traffic, platform } = this.cluster;
     // The copies come first, so that they have no topic whose write this poll may have missed.
-    this.producedTopics = new Set(traffic.producedTopics);
-    this.writtenTopics = new Set(traffic.writtenTopics);
-    const { groups, work: currentWork } = await findPendingWork(
-      this.cluster,
-      this.scope,
-      this.groups,
-    );
-    const hadWork = this.work.length > 0;
-    this.groups = groups;
-    this.work = findRemainingWork(this.work, currentWork);
+    const producedTopics = new Set(traffic.producedTopics);
+    const writtenTopics = new Set(traffic.writtenTopics);
+    const poll = await findPendingWork(this.cluster, this.scope, this.#state.groups);
 
     const nowMs = platform.clock.monotonicMs();
-    if (this.work.length === 0) {
-      if (hadWork) this.completedRounds += 1;
-      if (this.completedRounds < MAX_ROUNDS) this.work = currentWork;
+    let { completedRounds } = this.#state;
+    let work = findRemainingWork(this.#state.work, poll.work);
+    if (work.length === 0) {
+      if (this.#state.work.length > 0) completedRounds += 1;
+      if (completedRounds < MAX_ROUNDS) work = poll.work;
       this.#roundStartMs = nowMs;
     } else if (nowMs - this.#roundStartMs >= SLOW_ROUND_MS) {
-      for (const item of this.work) {
+      for (const item of work) {
         if (item.kind === 'uncommitted') this.onSlowCommit(item);
       }
     }
+    this.#state = { groups: poll.groups, work, completedRounds, producedTopics, writtenTopics };
+  }
+
+  resetRoundCount(): void {
+    this.#state = { ...this.#state, completedRounds: 0 };
   }
 
   /** Throws a NotReadyError that describes the pending work, if there is any. */
   throwIfBusy(): void {
-    if (this.work.length > 0) throw new NotReadyError(describeWork(this.work));
+    const { work } = this.#state;
+    if (work.length > 0) throw new NotReadyError(describeWork(work));
   }
 }
 
@@ -71,7 +87,7 @@ export class Progress {
 function findRemainingWork(
   earlierWork: readonly PendingWork[],
   currentWork: readonly PendingWork[],
-): PendingWork[] {
+): readonly PendingWork[] {
   const earlierItems = new Map(earlierWork.map((item) => [item.id, item]));
   const remainingWork: PendingWork[] = [];
   for (const item of currentWork) {

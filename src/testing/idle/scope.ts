@@ -1,4 +1,4 @@
-/** Which groups and topics a wait for idle covers, by the options of the call and of the broker. */
+/** Decides which groups and topics a wait for idle covers. */
 import type { IdleOptions } from '../helpers/types';
 
 /** The characters with a meaning in a regular expression, except `*`. */
@@ -24,7 +24,7 @@ export interface ScopeDefaults {
 }
 
 /**
- * Combines the options of a call with those of the broker. The ignored names of both add up, but
+ * Combines the options of a call with those of the broker. Both lists of ignored names apply, but
  * the `groups` of a call replace both `groups` and `ignoreGroups` of the broker.
  */
 export function resolveScope(defaults: ScopeDefaults, options: IdleOptions = {}): Scope {

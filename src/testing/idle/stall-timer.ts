@@ -1,4 +1,4 @@
-/** For waits whose timeout restarts whenever a service makes progress. */
+/** Supports waits whose timeout restarts whenever a service makes progress. */
 import type { Clock } from '../../platform/platform';
 
 /** Remembers when a polled state last changed. */

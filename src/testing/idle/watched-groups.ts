@@ -7,6 +7,7 @@ import type { ClusterClient } from '../../tools/admin/cluster-client';
 import { type GroupOffset, offsetsOfGroup } from '../../tools/admin/group-offsets';
 import { matchingTopics } from '../../tools/admin/unread-messages';
 import type { TestCluster } from '../cluster';
+import type { Nodes } from '../helpers/nodes';
 import { formatList, NotReadyError } from '../helpers/wait';
 import { type CoordinatedGroup, groupsOf, groupsWithMembers } from '../state/coordinated-groups';
 import type { RunningNodes } from '../state/running-nodes';
@@ -24,19 +25,20 @@ export interface WatchedGroup {
   /** Undefined for a group that only uses `assign()`, which does not exist until it commits. */
   readonly state: CoordinatedGroup | undefined;
   readonly isConnected: boolean;
-  /** Its time to rejoin has ended during the wait. It only has to commit what it has received. */
+  /** Whether its time to rejoin has ended. The group then only owes the records it has received. */
   readonly hasStopped: boolean;
   /** The topics that it reads, which need not exist. */
   readonly topics: readonly string[];
   /** Undefined unless it uses `assign()`. */
   readonly manualAssignment: readonly InputPartition[] | undefined;
-  /** The start offsets of a share group, by `partitionName`. */
+  /** The start offsets of a share group, by `partitionName`. Undefined for other groups. */
   readonly shareOffsets: ReadonlyMap<string, GroupOffset> | undefined;
 }
 
 /** What one poll of a wait looks at. */
 export interface PollContext {
   readonly cluster: TestCluster;
+  readonly nodes: Nodes;
   readonly client: ClusterClient;
   /** The nodes whose coordinators are loaded and up to date. */
   readonly coordinators: RunningNodes;
@@ -77,7 +79,7 @@ export async function findWatchedGroups(
     const manualAssignment = hasMembers ? undefined : manualAssignments.get(groupId);
     const isConnected = hasMembers || manualAssignment !== undefined;
     const hasStopped = !isConnected && !rejoiningIds.has(groupId);
-    // Only a wait that has seen the group fails for it, so that one crash does not fail every test.
+    // Skip a group that had stopped before this wait, so that one crash does not fail every test.
     if (hasStopped && (scope.isReset || !previousIds.has(groupId))) continue;
 
     groups.push(
@@ -134,7 +136,10 @@ async function addInputs(
   return { ...group, topics, shareOffsets };
 }
 
-/** A mistyped name must not turn a wait off. But a reset often runs before the service starts. */
+/**
+ * Whether the named groups must exist, so that a mistyped name cannot turn a wait off. A reset is
+ * exempt, because it often runs before the service starts.
+ */
 function requiresGroups({ groups, isReset }: Scope): boolean {
   return groups !== undefined && !isReset;
 }

@@ -41,7 +41,7 @@ export interface Coordinators {
 /** What a snapshot of the cluster keeps: the offsets that each group has skipped. */
 export type SavedReads = readonly (PartitionId & Pick<GroupPartition, 'groupId' | 'skipped'>)[];
 
-interface PartitionReads extends TopicPartition {
+export interface PartitionReads extends TopicPartition {
   /** Where the group started to read. Undefined if it has not started. */
   readonly offset: Offset | undefined;
   readonly skipped: OffsetRanges;

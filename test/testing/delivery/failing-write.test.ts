@@ -16,7 +16,7 @@ function errorsFor(write: FailingWrite, pauses: readonly number[]): string[] {
   let nowMs = 0;
   return pauses.map((pauseMs) => {
     nowMs += pauseMs;
-    return errorName(write.chooseError(FIRST, nowMs));
+    return errorName(write.onAttempt(FIRST, nowMs));
   });
 }
 
@@ -47,8 +47,8 @@ test.each([
   ['an idempotent write to another partition succeeds', true, { partition: 1 }, 'NONE'],
 ])('%s', (_, isIdempotent, second, expected) => {
   const write = new FailingWrite(CLIENT_TRAITS.other, 'one write');
-  write.chooseError({ ...FIRST, isIdempotent }, 0);
-  expect(errorName(write.chooseError({ ...FIRST, isIdempotent, ...second }, 1))).toBe(expected);
+  write.onAttempt({ ...FIRST, isIdempotent }, 0);
+  expect(errorName(write.onAttempt({ ...FIRST, isIdempotent, ...second }, 1))).toBe(expected);
 });
 
 test('a retry is recognized despite a new timestamp and compression', () => {

@@ -12,7 +12,10 @@ import type { CheckedSink } from './sink';
 /** Measures the number of effects of one input in each sink. */
 export async function measureOneInput(driver: CheckDriver): Promise<void> {
   const { sinks, baseline, summary } = driver;
-  invariant(driver.lastInput === 0, 'the baseline is measured with input 1, as the verdicts say');
+  invariant(
+    driver.lastInputNumber === 0,
+    'the baseline is measured with input 1, as the verdicts say',
+  );
   const phase = await driver.startPhase();
   await driver.produceInput();
   // No sink can judge this commit, because the number of effects is still unknown.
@@ -45,7 +48,7 @@ export async function measureBatch(driver: CheckDriver): Promise<void> {
   baseline.msPerInput = (clock.monotonicMs() - phase.startMs) / phase.inputs.length;
   await finishMeasurement(driver);
 
-  for (const sink of sinks) await compareWithFirstInput(driver, sink);
+  for (const sink of sinks) await detectMergedInputs(driver, sink);
   if (baseline.mergesInputs) {
     summary.addWarning(
       'Several inputs at once had fewer effects than one by one, which is only right if it ' +
@@ -69,7 +72,7 @@ async function finishMeasurement(driver: CheckDriver): Promise<void> {
   const isQuiet = await driver.waitUntilQuiet();
   if (!isQuiet) throw driver.createInconclusiveError('messages kept arriving in its output topics');
 
-  baseline.addUsualTopics(phase.findUnnamedTopics(phase.writes));
+  baseline.addUsualTopics(phase.findUndeclaredTopics(phase.writes));
   const [firstCommit] = phase.commits;
   if (firstCommit !== undefined) {
     const latencyMs = firstCommit.arrivalMs - phase.startMs;
@@ -79,16 +82,16 @@ async function finishMeasurement(driver: CheckDriver): Promise<void> {
 
 /** Mentions the likely mistakes: a wrong option `clientId`, or a wrong name in `outputs`. */
 function describeMissingEffect(driver: CheckDriver, sink: CheckedSink): string {
-  const { phase, settings, lastInput } = driver;
-  const unnamedTopics = phase.findUnnamedTopics(phase.writes);
-  let reason = `it committed input ${lastInput} without an effect in ${sink.name}`;
+  const { phase, settings, lastInputNumber } = driver;
+  const undeclaredTopics = phase.findUndeclaredTopics(phase.writes);
+  let reason = `it committed input ${lastInputNumber} without an effect in ${sink.name}`;
   if (settings.clientId !== undefined) reason += ` from the client ${settings.clientId}`;
-  if (unnamedTopics.length > 0) reason += `. Clients wrote to ${formatList(unnamedTopics)}`;
+  if (undeclaredTopics.length > 0) reason += `. Clients wrote to ${formatList(undeclaredTopics)}`;
   return reason;
 }
 
 /** Notes whether the service merges inputs. Any other deviation makes the check inconclusive. */
-async function compareWithFirstInput(driver: CheckDriver, sink: CheckedSink): Promise<void> {
+async function detectMergedInputs(driver: CheckDriver, sink: CheckedSink): Promise<void> {
   const { phase, baseline } = driver;
   const expectedCount = phase.inputs.length * sink.effectsPerInput;
   const hasAllEffects = async () => (await sink.countEffects(phase)) >= expectedCount;

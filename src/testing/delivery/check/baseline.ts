@@ -19,8 +19,8 @@ export class Baseline {
   commitLatencyMs = 0;
   /** Whether several inputs together have fewer effects than one by one, as in an aggregation. */
   mergesInputs = false;
-  /** The topics that the user has not named, and that get writes although nothing fails. */
-  readonly usualTopics = new Set<string>();
+  /** The topics besides inputs, outputs and dead letters that get writes when nothing fails. */
+  readonly #usualTopics = new Set<string>();
 
   constructor(private readonly outputTopics: readonly string[]) {}
 
@@ -41,12 +41,16 @@ export class Baseline {
     );
   }
 
-  /** Whether each of those was in a transaction with the offsets. True without output topics. */
+  /** Whether all `outputWrites` were in a transaction with the offsets. True if there are none. */
   get areOutputsAtomic(): boolean {
     return this.outputWrites.every(({ isAtomic }) => isAtomic);
   }
 
+  isUsualTopic(topic: string): boolean {
+    return this.#usualTopics.has(topic);
+  }
+
   addUsualTopics(topics: readonly string[]): void {
-    for (const topic of topics) this.usualTopics.add(topic);
+    for (const topic of topics) this.#usualTopics.add(topic);
   }
 }

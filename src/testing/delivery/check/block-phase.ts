@@ -14,7 +14,7 @@ export async function testBlockedWrites(driver: CheckDriver, sink: CheckedSink):
   const { sinks, baseline, summary } = driver;
   const { holdMs } = baseline;
   const phase = await driver.startPhase();
-  phase.faults.deadLetterFault = 'hold';
+  phase.faults.startDeadLetterFault('hold');
   await sink.block(phase);
 
   // One input waits from the start of the block, and more arrive halfway through.
@@ -28,8 +28,9 @@ export async function testBlockedWrites(driver: CheckDriver, sink: CheckedSink):
   await driver.verdicts.checkPartialInput(sinks);
   await driver.verdicts.checkNothingRepeated(sinks, `${sink.name} was blocked`);
 
-  // The relay of an outbox may not have run during the short phases before this one.
-  baseline.addUsualTopics(phase.findUnnamedTopics(phase.writes));
+  // A periodic writer, such as the relay of an outbox table, may have missed the short phases
+  // before this one. Its topics must not look like a reaction to a later fault.
+  baseline.addUsualTopics(phase.findUndeclaredTopics(phase.writes));
   summary.addResult(
     `It lost nothing while ${sink.name} was blocked for up to ${formatSeconds(holdMs)}.`,
   );

@@ -8,15 +8,13 @@ import { invariant } from '../../../base/invariant';
 import { check, integer } from '../../helpers/arguments';
 import type { CheckAction } from '../types';
 
-interface Call {
-  readonly action: CheckAction;
-  /** The argument of `produce` and `count`. */
-  readonly input?: number;
-}
+type Call =
+  | { readonly action: 'produce' | 'count'; readonly input: number }
+  | { readonly action: 'block' | 'fail' | 'undo' };
 
 interface PendingCall {
   readonly action: CheckAction;
-  resolve(count: number): void;
+  resolve(count: number | undefined): void;
 }
 
 /** Passes one call at a time from the check (`call`) to the client (`nextCall`, `complete`). */
@@ -29,15 +27,19 @@ export class Callbacks {
     return this.#nextCall.promise;
   }
 
-  /**
-   * Asks the client to call a function. Resolves with the result of `count`, or with 0 for the
-   * other actions. Never resolves if the client cancels the check.
-   */
-  call(action: CheckAction, input?: number): Promise<number> {
+  /** Asks the client how many effects an input has had in the user's sink. */
+  async count(input: number): Promise<number> {
+    const count = await this.call({ action: 'count', input });
+    invariant(count !== undefined, 'the result of sink.count() has been validated');
+    return count;
+  }
+
+  /** Asks the client to call a function. Never resolves if the client cancels the check. */
+  call(call: Call): Promise<number | undefined> {
     invariant(this.#pendingCall === undefined, 'a check calls one function of the user at a time');
-    const { promise, resolve } = deferred<number>();
-    this.#pendingCall = { action, resolve };
-    this.#nextCall.resolve(input === undefined ? { action } : { action, input });
+    const { promise, resolve } = deferred<number | undefined>();
+    this.#pendingCall = { action: call.action, resolve };
+    this.#nextCall.resolve(call);
     return promise;
   }
 
@@ -56,6 +58,6 @@ export class Callbacks {
 
     this.#pendingCall = undefined;
     this.#nextCall = deferred<Call>();
-    call.resolve(count ?? 0);
+    call.resolve(count);
   }
 }

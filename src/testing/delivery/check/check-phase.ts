@@ -36,10 +36,10 @@ const READ_UNCOMMITTED = 0;
 
 /** An accepted commit that advanced the group's offsets. */
 export interface Commit {
-  /** The offsets that it advanced. */
+  /** The new offsets of only those partitions that this commit advanced. */
   readonly positions: readonly Position[];
   /** The highest offsets that the group has committed, including this commit. */
-  readonly offsets: Offsets;
+  readonly groupOffsets: Offsets;
   /** The writes as they were when the commit arrived. */
   readonly writes: readonly Write[];
   readonly arrivalMs: number;
@@ -60,24 +60,19 @@ export class CheckPhase implements Stage {
   readonly startMs: number;
   readonly timeline: Timeline;
   readonly faults: WriteFaults;
-  /** The numbers of the inputs that the test has produced in this phase. */
-  readonly inputs: number[] = [];
-  /** The writes to all topics, because a service may keep a message outside its outputs. */
-  readonly writes: Write[] = [];
-  readonly commits: Commit[] = [];
-  /** The highest committed offsets, which are not the latest if a parallel handler goes back. */
-  readonly committedOffsets: Map<string, Offset>;
-  /** Whether the group has fetched with isolation.level=read_uncommitted. */
-  readsUncommitted = false;
-  /** Whether a TxnOffsetCommit of the group has failed. */
-  hasRejectedOffsets = false;
 
+  readonly #inputs: number[] = [];
+  readonly #writes: Write[] = [];
+  readonly #commits: Commit[] = [];
+  readonly #committedOffsets: Map<string, Offset>;
   /** By transactional id, the group's offsets in the open transaction. */
   readonly #transactionOffsets = new Map<string, Position[]>();
   readonly #faultsStopped = deferred();
   #lastActivityMs: number;
   #delaysCommits = false;
   #hasHeldEndTxn = false;
+  #readsUncommitted = false;
+  #hasRejectedOffsets = false;
 
   /** The phase treats everything before `startOffsets` as committed. */
   constructor(
@@ -89,12 +84,46 @@ export class CheckPhase implements Stage {
     this.#lastActivityMs = this.startMs;
     this.timeline = new Timeline(clock, this.startMs);
     this.faults = new WriteFaults(options.deadLetters, options.clientTraits);
-    this.committedOffsets = new Map(startOffsets);
+    this.#committedOffsets = new Map(startOffsets);
+  }
+
+  /** The numbers of the inputs that the test has produced in this phase. */
+  get inputs(): readonly number[] {
+    return this.#inputs;
+  }
+
+  /** The writes to all topics, because a service may keep a message outside its outputs. */
+  get writes(): readonly Write[] {
+    return this.#writes;
+  }
+
+  get commits(): readonly Commit[] {
+    return this.#commits;
+  }
+
+  /** The highest committed offsets, which are not the latest if a parallel handler goes back. */
+  get committedOffsets(): Offsets {
+    return this.#committedOffsets;
+  }
+
+  /** Whether the group has fetched with isolation.level=read_uncommitted. */
+  get readsUncommitted(): boolean {
+    return this.#readsUncommitted;
+  }
+
+  /** Whether a TxnOffsetCommit of the group has failed. */
+  get hasRejectedOffsets(): boolean {
+    return this.#hasRejectedOffsets;
+  }
+
+  addInput(input: number): void {
+    this.#inputs.push(input);
+    this.timeline.add(`the test produced input ${input}`);
   }
 
   /** Whether no write is in flight, and there was no output, join or new offset for this long. */
   isQuiet(durationMs: number): boolean {
-    const isSending = this.writes.some(({ state }) => state === 'sent');
+    const isSending = this.#writes.some(({ state }) => state === 'sent');
     return !isSending && this.clock.monotonicMs() - this.#lastActivityMs >= durationMs;
   }
 
@@ -104,7 +133,7 @@ export class CheckPhase implements Stage {
   }
 
   /** Returns the topics of the successful writes, except inputs, outputs and dead letters. */
-  findUnnamedTopics(writes: readonly Write[]): string[] {
+  findUndeclaredTopics(writes: readonly Write[]): string[] {
     const topics = writes.filter(({ state }) => state === 'done').map(({ topic }) => topic);
     return [...new Set(topics)].filter(
       (topic) => !this.#isOutputOrDeadLetter(topic) && !this.options.inputTopics.includes(topic),
@@ -121,7 +150,7 @@ export class CheckPhase implements Stage {
 
   stopDelayingCommits(): void {
     this.#delaysCommits = false;
-    for (const commit of this.commits) commit.release();
+    for (const commit of this.#commits) commit.release();
   }
 
   /** Releases held requests and stops injecting faults. The phase keeps recording. */
@@ -143,7 +172,7 @@ export class CheckPhase implements Stage {
       case 'EndTxn':
         return this.#onEndTxn(call, next);
       case 'Fetch':
-        this.readsUncommitted ||= isUncommittedRead(call, this.options.group);
+        this.#readsUncommitted ||= isUncommittedRead(call, this.options.group);
         return next();
       case 'InitProducerId':
         // A producer that starts again aborts the transaction of its predecessor.
@@ -169,8 +198,8 @@ export class CheckPhase implements Stage {
       ({ write }) => isFromService || !this.#isOutputOrDeadLetter(write.topic),
     );
     const writes = batches.map(({ write }) => write);
-    this.writes.push(...writes);
-    const decision = this.faults.decide(batches, this.clock.monotonicMs());
+    this.#writes.push(...writes);
+    const decision = this.faults.onProduce(batches, this.clock.monotonicMs());
     this.#noteOutputs(writes, decision);
 
     const { error, isHeld } = decision;
@@ -240,7 +269,7 @@ export class CheckPhase implements Stage {
       const earlierPositions = this.#transactionOffsets.get(transactionalId) ?? [];
       this.#transactionOffsets.set(transactionalId, [...earlierPositions, ...positions]);
     } else {
-      this.hasRejectedOffsets = true;
+      this.#hasRejectedOffsets = true;
       this.timeline.add('ottla rejected the offsets of a transaction');
     }
     return response;
@@ -264,7 +293,7 @@ export class CheckPhase implements Stage {
       this.timeline.add(`${group} asked to commit a transaction with its offsets`);
     } else if (hasOutput) {
       // The service commits its offsets separately. A hold shows whether it waits for this request.
-      const isHeld = this.faults.holdsOutput && !this.#hasHeldEndTxn;
+      const isHeld = this.faults.isHoldingOutput && !this.#hasHeldEndTxn;
       const event = `${group} asked to commit a transaction without its offsets`;
       this.timeline.add(isHeld ? `${event}; ottla held the request` : event);
       if (isHeld) {
@@ -301,7 +330,7 @@ export class CheckPhase implements Stage {
     const positions = requestedPositions.filter((position) => this.#isAhead(position));
     if (positions.length === 0) return await next();
 
-    const writes = this.writes.map((write) => ({ ...write }));
+    const writes = this.#writes.map((write) => ({ ...write }));
     const arrivalMs = this.clock.monotonicMs();
     this.markActive();
     this.timeline.add(`${this.options.group} committed ${formatPositions(positions)}`);
@@ -314,23 +343,24 @@ export class CheckPhase implements Stage {
     // The coordinator completes the commits of a group in the order of their arrival, so an
     // earlier commit may have advanced the offsets while this one was waiting.
     const advances = positions.filter((position) => this.#isAhead(position));
-    for (const position of advances)
-      this.committedOffsets.set(partitionName(position), position.offset);
-    const offsets = new Map(this.committedOffsets);
+    for (const position of advances) {
+      this.#committedOffsets.set(partitionName(position), position.offset);
+    }
+    const groupOffsets = new Map(this.#committedOffsets);
     const release = deferred();
-    this.commits.push({ positions, offsets, writes, arrivalMs, release: release.resolve });
+    this.#commits.push({ positions, groupOffsets, writes, arrivalMs, release: release.resolve });
     if (this.#delaysCommits) await release.promise;
     return response;
   }
 
   #findOpenWrites(transactionalId: string): Write[] {
-    return this.writes.filter(
+    return this.#writes.filter(
       (write) => write.transactionalId === transactionalId && write.state === 'open',
     );
   }
 
   #isAhead(position: Position): boolean {
-    return position.offset > (this.committedOffsets.get(partitionName(position)) ?? 0);
+    return position.offset > (this.#committedOffsets.get(partitionName(position)) ?? 0);
   }
 
   #isOutputOrDeadLetter(topic: string): boolean {

@@ -32,9 +32,11 @@ export interface ClientTraits {
   readonly outageErrorCode: number;
   /** How many retriable errors a single failing write gets before a fatal one. */
   readonly retriableErrors: number;
-  /** A higher number, which applies while the client's backoff is below `maxBackoffMs`. */
+  /** Replaces `retriableErrors` while the client's backoff is below `maxBackoffMs`. */
   readonly fastRetries?: { readonly retriableErrors: number; readonly maxBackoffMs: number };
-  /** Whether its next idempotent write takes the sequence number of one that has failed. */
+  /**
+   * Whether the client's next idempotent write takes the sequence number of one that has failed.
+   */
   readonly reusesFailedSequence: boolean;
 }
 
@@ -86,7 +88,8 @@ export function detectClient(cluster: TestCluster, groupId: string): Client {
   }
 
   const software = memberConnections.map(({ session }) => session.clientSoftwareName).join();
-  // It is built on librdkafka, but has other methods, and refuses enable.auto.offset.store.
+  // Confluent's JavaScript client is built on librdkafka, but needs other advice: it has other
+  // methods, and refuses enable.auto.offset.store.
   if (software.includes('confluent-kafka-javascript')) return 'confluentJs';
   if (software.includes('rdkafka') || software.includes('confluent-kafka')) return 'librdkafka';
   return software.includes('apache-kafka-java') ? 'java' : 'other';

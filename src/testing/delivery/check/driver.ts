@@ -53,7 +53,7 @@ export class CheckDriver {
   #phase: CheckPhase;
   #verdicts: Verdicts;
   #group: Group | undefined;
-  #lastInput = 0;
+  #lastInputNumber = 0;
   #isEnded = false;
 
   constructor(
@@ -92,8 +92,8 @@ export class CheckDriver {
   }
 
   /** The number of the latest input. Inputs are numbered from 1 across all phases. */
-  get lastInput(): number {
-    return this.#lastInput;
+  get lastInputNumber(): number {
+    return this.#lastInputNumber;
   }
 
   get isServiceRunning(): boolean {
@@ -129,11 +129,10 @@ export class CheckDriver {
   async produceInput(): Promise<void> {
     const { phase, inputTopics } = this;
     const startOffsets = await inputTopics.readEndOffsets();
-    this.#lastInput += 1;
-    const input = this.#lastInput;
-    phase.inputs.push(input);
-    phase.timeline.add(`the test produced input ${input}`);
-    await this.callbacks.call('produce', input);
+    this.#lastInputNumber += 1;
+    const input = this.#lastInputNumber;
+    phase.addInput(input);
+    await this.callbacks.call({ action: 'produce', input });
     phase.markActive();
 
     const hasArrived = await this.waitUntil(() => inputTopics.hasMessagesAfter(startOffsets));
@@ -235,8 +234,8 @@ export class CheckDriver {
 
     const earlierGroup = this.group;
     const group = await this.refreshGroup();
-    let reason = `it did not commit input ${this.#lastInput}: ${groupSummary(group)}`;
-    if (this.#lastInput === 1 && hasCommittedOffByOne(earlierGroup, group)) {
+    let reason = `it did not commit input ${this.#lastInputNumber}: ${groupSummary(group)}`;
+    if (this.#lastInputNumber === 1 && hasCommittedOffByOne(earlierGroup, group)) {
       reason += '. A commit must contain the offset after the last processed record';
     }
     throw this.createInconclusiveError(reason);

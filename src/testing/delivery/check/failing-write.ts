@@ -52,8 +52,8 @@ export class FailingWrite {
     return this.#failedContents.size;
   }
 
-  /** Returns the error code for an attempt, or NONE. The first attempt is the write that fails. */
-  chooseError(attempt: Attempt, nowMs: number): number {
+  /** Records an attempt, and returns its error code or NONE. The first is the write that fails. */
+  onAttempt(attempt: Attempt, nowMs: number): number {
     if (this.scope === 'all writes') {
       this.#measureBackoff(nowMs);
       return this.clientTraits.outageErrorCode;

@@ -56,7 +56,7 @@ async function testFailure(
   deadLetterFault: DeadLetterFault,
 ): Promise<void> {
   const phase = await driver.startPhase();
-  phase.faults.deadLetterFault = deadLetterFault;
+  phase.faults.startDeadLetterFault(deadLetterFault);
   await failure.start(phase);
 
   let outageMs: number | undefined;
@@ -126,11 +126,12 @@ async function testCommitOrder(driver: CheckDriver, sink: CheckedSink): Promise<
   await watchRetries(driver);
 
   const firstWriteSize = phase.writes.find(({ topic }) => topic === sink.name)?.recordCount ?? 0;
-  const failedRecords = Math.max(firstWriteSize, phase.faults.countFailedRecords(sink.name));
+  const failedRecordCount = Math.max(firstWriteSize, phase.faults.countFailedRecords(sink.name));
   const effectsPerMessage = sink.effectsPerInput / baseline.messagesPerInput;
+  // Nothing can overtake a message that is alone in its partition.
   if (messagesPerPartition.includes(1)) {
     summary.addUntested('the order of commits, because produce wrote to different partitions');
-  } else if (failedRecords > effectsPerMessage) {
+  } else if (failedRecordCount > effectsPerMessage) {
     summary.addUntested(
       'the order of commits, because the writes of several inputs failed together',
     );
@@ -165,15 +166,15 @@ async function provokeCommit(driver: CheckDriver): Promise<void> {
   const { phase } = driver;
   const maxInputs = phase.inputs.length + MAX_PRODUCE_ATTEMPTS;
   while (!(await driver.isInputCommitted()) && driver.isServiceRunning) {
-    const earlierFailures = countFailedWrites(phase);
+    const earlierFailureCount = countFailedWrites(phase);
     await produceBehindFailedMessage(driver, maxInputs);
     await watchRetries(driver);
     // After an error, librdkafka's next write can fail too, because it skips a sequence number.
-    if (countFailedWrites(phase) === earlierFailures) return;
+    if (countFailedWrites(phase) === earlierFailureCount) return;
   }
 }
 
-/** Produces until an input reaches a partition with uncommitted messages, or none are left. */
+/** Produces until an input reaches a partition with uncommitted messages, or all are committed. */
 async function produceBehindFailedMessage(driver: CheckDriver, maxInputs: number): Promise<void> {
   const { phase, inputTopics } = driver;
   const uncommittedCounts = await inputTopics.countMessagesAfter(phase.committedOffsets);

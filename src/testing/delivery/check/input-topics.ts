@@ -35,8 +35,8 @@ export class InputTopics implements Stage {
   readonly type = 'check';
   readonly #nodes: Nodes;
   #names: readonly string[] = [];
-  /** On the monotonic clock. 0 if fetches are not paused. */
-  #pausedUntilMs = 0;
+  /** On the monotonic clock. Undefined if fetches are not paused. */
+  #pausedUntilMs: number | undefined;
 
   constructor(
     private readonly cluster: TestCluster,
@@ -45,13 +45,13 @@ export class InputTopics implements Stage {
     this.#nodes = new Nodes(cluster);
   }
 
-  /** Empty until `detect` has run. */
+  /** Empty until `updateFromGroup` has run. */
   get names(): readonly string[] {
     return this.#names;
   }
 
   /** Sets `names` to the topics of the group, except changelogs. Returns their partitions. */
-  detect(group: Group): Promise<Group['partitions']> {
+  updateFromGroup(group: Group): Promise<Group['partitions']> {
     return this.#retry(() => {
       const partitions = group.partitions.filter(({ topic, partition, committedOffset }) => {
         const { log } = this.#nodes.readable(topic, partition);
@@ -95,7 +95,7 @@ export class InputTopics implements Stage {
     try {
       return await produce();
     } finally {
-      this.#pausedUntilMs = 0;
+      this.#pausedUntilMs = undefined;
     }
   }
 
@@ -107,7 +107,8 @@ export class InputTopics implements Stage {
   async #onFetch(call: ClientRequest, next: () => unknown): Promise<unknown> {
     const { clock } = this.#nodes;
     const response = (await next()) as ResponseDraft<typeof Fetch>;
-    if (clock.monotonicMs() >= this.#pausedUntilMs) return response;
+    const isPaused = this.#pausedUntilMs !== undefined && clock.monotonicMs() < this.#pausedUntilMs;
+    if (!isPaused) return response;
 
     await clock.sleep(EMPTY_FETCH_DELAY_MS);
     const responses = response.responses?.map((topic) => {
@@ -125,9 +126,9 @@ export class InputTopics implements Stage {
   async #countMessages(log: LogBounds, offset: Offset): Promise<number> {
     const range = { from: Math.max(offset, log.startOffset), to: log.endOffset };
     // A committed transaction looks open until its markers are written, but its records must count.
-    const countsUncommitted = log.hasOpenTransaction;
+    const countsAborted = log.hasOpenTransaction;
     const storedCount = await this.#nodes.attempt((client) =>
-      countMessagesIn(client, log, range, log.endOffset, { countsAborted: countsUncommitted }),
+      countMessagesIn(client, log, range, log.endOffset, { countsAborted }),
     );
     // Kafka Streams deletes records of its own topics, possibly since the offset was recorded.
     const deletedCount = range.from - offset;

@@ -45,7 +45,7 @@ export async function checkPreconditions(
 async function waitForEarlierInput(driver: CheckDriver): Promise<void> {
   const hasCaughtUp = await driver.waitUntil(async () => {
     const group = await driver.refreshGroup();
-    const partitions = await driver.inputTopics.detect(group);
+    const partitions = await driver.inputTopics.updateFromGroup(group);
     return partitions.length > 0 && partitions.every(({ unread }) => unread === 0);
   });
   if (hasCaughtUp) return;
@@ -67,7 +67,7 @@ async function requireQuietOutputs(driver: CheckDriver): Promise<void> {
 
 async function requireEmptyUserSink(driver: CheckDriver): Promise<void> {
   if (driver.settings.sink === undefined) return;
-  const effectsOfFirstInput = await driver.callbacks.call('count', 1);
+  const effectsOfFirstInput = await driver.callbacks.count(1);
   if (effectsOfFirstInput === 0) return;
   throw driver.createInconclusiveError(
     'sink.count(1) finds an effect before input 1 exists. Empty the sink before the check, ' +

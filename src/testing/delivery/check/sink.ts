@@ -14,12 +14,12 @@ export interface CheckedSink {
   readonly name: string;
   /** The usual cause of a repeated effect. */
   readonly repeatDefect: Defect;
-  /** 0 until the first phase has measured it. */
+  /** How many effects one input has. It is 0 until `measureOneInput` sets it. */
   effectsPerInput: number;
 
   /** Counts the effects that the inputs of this phase have had so far. */
   countEffects(phase: CheckPhase): Promise<number>;
-  /** Counts how many of those effects exceed `effectsPerInput`. */
+  /** Counts the effects of this phase beyond the expected `effectsPerInput` for each input. */
   countRepeats(phase: CheckPhase): Promise<number>;
   /** Returns an upper bound of the effects that existed when the commit arrived. */
   countEffectsBefore(commit: Commit, phase: CheckPhase): Promise<number>;
@@ -31,8 +31,11 @@ export interface CheckedSink {
   /** Ends a block or a failure that does not end by itself. Does nothing if there is none. */
   restore(phase: CheckPhase): Promise<void>;
 
-  /** Explains why a commit lacked effects. Returns undefined as long as there is no evidence. */
-  explainMissingEffects(
+  /**
+   * Finds out why a commit lacked effects, and may end the sink's fault to do so. Returns undefined
+   * as long as there is no evidence.
+   */
+  investigateMissingEffects(
     commit: Commit,
     phase: CheckPhase,
     requiredEffects: number,

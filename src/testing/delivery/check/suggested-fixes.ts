@@ -132,4 +132,5 @@ const FIXES = {
   },
 } satisfies Record<string, FixByClient>;
 
+/** All defects, so that a test can check the fix of each for each client. */
 export const DEFECTS = Object.keys(FIXES) as Defect[];

@@ -8,12 +8,12 @@ import type { Baseline } from './baseline';
 import type { CheckPhase, Commit } from './check-phase';
 import type { CheckedSink, Explanation, Failure, FailurePlan } from './sink';
 import type { Defect } from './suggested-fixes';
-import { countWritten, isUnfinished } from './writes';
+import { countSuccessfulRecords, isUnfinished } from './writes';
 
 /** Each failure takes a phase, so only this many writes of an input fail, and then its last one. */
 const MAX_FAILED_WRITES = 5;
 /** A phase numbers the records that the service sends to the topic. */
-const FIRST_RECORD = 1;
+const FIRST_RECORD_NUMBER = 1;
 
 const OUTBOX_NOTE =
   'If the service saves its output in an outbox table, count the rows with the option sink, and ' +
@@ -28,21 +28,24 @@ export class TopicSink implements CheckedSink {
   constructor(readonly name: string) {}
 
   async countEffects({ writes }: CheckPhase): Promise<number> {
-    return countWritten(writes, this.name);
+    return countSuccessfulRecords(writes, this.name);
   }
 
   async countRepeats({ writes, inputs }: CheckPhase): Promise<number> {
-    return Math.max(0, countWritten(writes, this.name) - inputs.length * this.effectsPerInput);
+    return Math.max(
+      0,
+      countSuccessfulRecords(writes, this.name) - inputs.length * this.effectsPerInput,
+    );
   }
 
   async countEffectsBefore({ writes }: Commit): Promise<number> {
-    return countWritten(writes, this.name);
+    return countSuccessfulRecords(writes, this.name);
   }
 
   /** Holds the first and the last write of the next input. */
   async block(phase: CheckPhase): Promise<void> {
     invariant(phase.inputs.length === 0, 'a block starts before the first input of its phase');
-    const recordNumbers = [FIRST_RECORD, this.effectsPerInput];
+    const recordNumbers = [FIRST_RECORD_NUMBER, this.effectsPerInput];
     phase.faults.startOutputFault({ type: 'hold', topic: this.name, recordNumbers });
   }
 
@@ -50,20 +53,24 @@ export class TopicSink implements CheckedSink {
   planFailures(baseline: Baseline): FailurePlan {
     const topic = this.name;
     const writeStarts = this.#findWriteStarts(baseline);
-    const laterRecords = new Set([
+    const laterRecordNumbers = new Set([
       ...writeStarts.slice(0, MAX_FAILED_WRITES),
       this.effectsPerInput,
     ]);
-    laterRecords.delete(FIRST_RECORD);
+    laterRecordNumbers.delete(FIRST_RECORD_NUMBER);
 
-    const failures = [this.#createFailure('first write', `a write to ${topic}`, FIRST_RECORD)];
-    for (const recordNumber of laterRecords) {
+    const failures = [
+      this.#createFailure('first write', `a write to ${topic}`, FIRST_RECORD_NUMBER),
+    ];
+    for (const recordNumber of laterRecordNumbers) {
       const name = `the write of message ${recordNumber} to ${topic}`;
       failures.push(this.#createFailure('later write', name, recordNumber));
     }
-    failures.push(this.#createFailure('outage', `all writes to ${topic}`, FIRST_RECORD));
+    failures.push(this.#createFailure('outage', `all writes to ${topic}`, FIRST_RECORD_NUMBER));
 
-    const isComplete = writeStarts.slice(1).every((recordNumber) => laterRecords.has(recordNumber));
+    const isComplete = writeStarts
+      .slice(1)
+      .every((recordNumber) => laterRecordNumbers.has(recordNumber));
     return { failures, untested: isComplete ? [] : [`a failure of the other writes to ${topic}`] };
   }
 
@@ -71,7 +78,10 @@ export class TopicSink implements CheckedSink {
     phase.faults.stopFailingOutput();
   }
 
-  async explainMissingEffects(commit: Commit, phase: CheckPhase): Promise<Explanation | undefined> {
+  async investigateMissingEffects(
+    commit: Commit,
+    phase: CheckPhase,
+  ): Promise<Explanation | undefined> {
     const topic = this.name;
     const offsets = formatPositions(commit.positions);
     const writesAtCommit = commit.writes.filter((write) => write.topic === topic);
@@ -100,7 +110,7 @@ export class TopicSink implements CheckedSink {
     }
 
     // Kafka Streams can keep a message as state in a changelog, and write the output later.
-    const [otherTopic] = phase.findUnnamedTopics(commit.writes);
+    const [otherTopic] = phase.findUndeclaredTopics(commit.writes);
     if (otherTopic !== undefined) {
       return {
         observation:
@@ -116,11 +126,11 @@ export class TopicSink implements CheckedSink {
     );
   }
 
-  /** Returns the number of the first record of each write that one input message causes. */
+  /** Returns the record number at the start of each write that one input message causes. */
   #findWriteStarts({ outputWrites, messagesPerInput }: Baseline): number[] {
     const effectsPerMessage = Math.ceil(this.effectsPerInput / messagesPerInput);
     const starts: number[] = [];
-    let recordNumber = FIRST_RECORD;
+    let recordNumber = FIRST_RECORD_NUMBER;
     for (const { topic, recordCount } of outputWrites) {
       if (topic !== this.name) continue;
       if (recordNumber <= effectsPerMessage) starts.push(recordNumber);

@@ -73,6 +73,7 @@ export class UserSink implements CheckedSink {
       type: 'outage',
       name: 'all writes to the sink',
       start: (phase) => this.#startFault(phase, 'fail'),
+      // The broker does not see these writes, so it can never rule a failure out.
       mayHaveOccurred: () => true,
     };
     return { failures: canFail ? [outage] : [], untested };
@@ -83,11 +84,10 @@ export class UserSink implements CheckedSink {
     if (fault === undefined) return;
     fault.endMs = this.clock.monotonicMs();
     phase.timeline.add(`the test undid sink.${fault.action}()`);
-    await this.callbacks.call('undo');
+    await this.callbacks.call({ action: 'undo' });
   }
 
-  /** Ends an active fault if it has to count the effects. */
-  async explainMissingEffects(
+  async investigateMissingEffects(
     commit: Commit,
     phase: CheckPhase,
     requiredEffects: number,
@@ -100,6 +100,7 @@ export class UserSink implements CheckedSink {
       return { observation, defect: 'commitBeforeEffect', note: BLOCK_NOTE };
     }
 
+    // The sink cannot be counted during a fault.
     await this.restore(phase);
     const effectCount = await this.#countWithoutRepeats(phase);
     if (effectCount < requiredEffects) {
@@ -126,7 +127,7 @@ export class UserSink implements CheckedSink {
   async #startFault(phase: CheckPhase, action: FaultAction): Promise<void> {
     invariant(this.#activeFault === undefined, 'a fault is undone before the next one starts');
     invariant(phase.inputs.length === 0, 'a fault starts before the first input of its phase');
-    await this.callbacks.call(action);
+    await this.callbacks.call({ action });
     this.#latestFault = { phase, action };
     phase.timeline.add(`the test called sink.${action}()`);
   }
@@ -146,7 +147,7 @@ export class UserSink implements CheckedSink {
   async #countByInput({ inputs }: CheckPhase): Promise<number[]> {
     invariant(this.#activeFault === undefined, 'sink.count() is never called during a fault');
     const counts: number[] = [];
-    for (const input of inputs) counts.push(await this.callbacks.call('count', input));
+    for (const input of inputs) counts.push(await this.callbacks.count(input));
     return counts;
   }
 }

@@ -14,7 +14,7 @@ import type { InputTopics } from './input-topics';
 import type { CheckSettings } from './settings';
 import type { CheckedSink, Explanation } from './sink';
 import { type Defect, suggestFix } from './suggested-fixes';
-import { countWritten, isUnfinished, type Write } from './writes';
+import { countSuccessfulRecords, isUnfinished, type Write } from './writes';
 
 const BATCH_NOTE =
   'A commit covers all earlier messages, also those that are handled in parallel. In most ' +
@@ -36,7 +36,7 @@ interface CheckContext {
 /** Judges one phase. The `check…` methods throw their verdict as a GuaranteeError. */
 export class Verdicts {
   /** The number of commits that `checkNewCommits` has compared with each sink. */
-  readonly #checkedCommits = new Map<CheckedSink, number>();
+  readonly #checkedCommitCounts = new Map<CheckedSink, number>();
 
   constructor(
     private readonly phase: CheckPhase,
@@ -56,9 +56,9 @@ export class Verdicts {
     // Commits that arrive during the counts are left for the next call.
     const commits = [...this.phase.commits];
     for (const sink of sinks) {
-      const newCommits = commits.slice(this.#checkedCommits.get(sink) ?? 0);
+      const newCommits = commits.slice(this.#checkedCommitCounts.get(sink) ?? 0);
       for (const commit of newCommits) await this.#checkCommit(commit, sink);
-      this.#checkedCommits.set(sink, commits.length);
+      this.#checkedCommitCounts.set(sink, commits.length);
     }
     for (const commit of commits) commit.release();
   }
@@ -74,8 +74,8 @@ export class Verdicts {
     const commit = phase.commits.at(-1);
     if (commit === undefined || messagesPerInput === 1) return;
 
-    const exemptMessages = await this.#countExemptMessages(commit);
-    const finishedInputs = phase.inputs.length - exemptMessages / messagesPerInput;
+    const exemptMessageCount = await this.#countExemptMessages(commit);
+    const finishedInputs = phase.inputs.length - exemptMessageCount / messagesPerInput;
     for (const sink of sinks) {
       const effectCount = await sink.countEffectsBefore(commit, phase);
       if (effectCount >= Math.floor(finishedInputs * sink.effectsPerInput)) continue;
@@ -95,11 +95,11 @@ export class Verdicts {
     if (guarantee !== 'exactly-once') return;
 
     for (const sink of sinks) {
-      const repeats = await sink.countRepeats(this.phase);
-      if (repeats === 0) continue;
+      const repeatCount = await sink.countRepeats(this.phase);
+      if (repeatCount === 0) continue;
       throw this.#createError(
         `${group} repeats messages: after ${cause}, it repeated ` +
-          `${pluralize(repeats, 'effect')} in ${sink.name}`,
+          `${pluralize(repeatCount, 'effect')} in ${sink.name}`,
         sink.repeatDefect,
       );
     }
@@ -116,9 +116,9 @@ export class Verdicts {
 
   async #checkCommit(commit: Commit, sink: CheckedSink): Promise<void> {
     const { phase } = this;
-    const exemptMessages = await this.#countExemptMessages(commit);
-    // This is a lower bound, because it assumes that each message belongs to another input.
-    const requiredEffects = (phase.inputs.length - exemptMessages) * sink.effectsPerInput;
+    const exemptMessageCount = await this.#countExemptMessages(commit);
+    // This is a lower bound, because it assumes that no two of these messages share an input.
+    const requiredEffects = (phase.inputs.length - exemptMessageCount) * sink.effectsPerInput;
     if (requiredEffects <= 0) return;
     const effectCount = await sink.countEffectsBefore(commit, phase);
     if (effectCount >= requiredEffects) return;
@@ -147,8 +147,8 @@ export class Verdicts {
    * Counts the messages that need no effect at a commit, because they are unread or dead letters.
    * A message that the group has sent to itself counts as unread.
    */
-  async #countExemptMessages({ offsets, writes }: Commit): Promise<number> {
-    const unreadCounts = await this.context.inputTopics.countMessagesAfter(offsets);
+  async #countExemptMessages({ groupOffsets, writes }: Commit): Promise<number> {
+    const unreadCounts = await this.context.inputTopics.countMessagesAfter(groupOffsets);
     return sum(unreadCounts.values()) + this.#countDeadLetters(writes);
   }
 
@@ -157,8 +157,8 @@ export class Verdicts {
     let count = 0;
     for (const topic of settings.deadLetters) {
       // Such a topic may also get messages when nothing fails.
-      const usualCount = this.phase.inputs.length * countWritten(baseline.writes, topic);
-      count += Math.max(0, countWritten(writes, topic) - usualCount);
+      const usualCount = this.phase.inputs.length * countSuccessfulRecords(baseline.writes, topic);
+      count += Math.max(0, countSuccessfulRecords(writes, topic) - usualCount);
     }
     return count;
   }
@@ -174,8 +174,8 @@ export class Verdicts {
   ): Promise<Error> {
     const { settings, baseline } = this.context;
     const offsets = formatPositions(commit.positions);
-    const unnamedTopics = this.phase.findUnnamedTopics(commit.writes);
-    const unusualTopic = unnamedTopics.find((topic) => !baseline.usualTopics.has(topic));
+    const undeclaredTopics = this.phase.findUndeclaredTopics(commit.writes);
+    const unusualTopic = undeclaredTopics.find((topic) => !baseline.isUsualTopic(topic));
     if (unusualTopic !== undefined) {
       return this.createInconclusiveError(
         (language) =>
@@ -194,7 +194,8 @@ export class Verdicts {
       );
     }
 
-    const explain = () => sink.explainMissingEffects(commit, this.phase, requiredEffects);
+    const explain = () => sink.investigateMissingEffects(commit, this.phase, requiredEffects);
+    // The evidence, such as a late write, may still be on its way.
     let explanation = await explain();
     await this.context.waitUntil(async () => {
       explanation ??= await explain();

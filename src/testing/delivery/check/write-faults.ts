@@ -36,10 +36,10 @@ export interface FaultDecision {
 
 /** The faults of one phase: at most one for an output topic, and one for the dead letters. */
 export class WriteFaults {
-  deadLetterFault: DeadLetterFault | undefined;
+  #deadLetterFault: DeadLetterFault | undefined;
   #outputFault: HoldFault | ErrorFault | undefined;
   /** The number of records that the service has sent to the topic of the output fault. */
-  #sentRecords = 0;
+  #sentRecordCount = 0;
   /** By topic. An entry stays after its fault has ended. */
   readonly #failingWrites = new Map<string, FailingWrite>();
 
@@ -48,7 +48,7 @@ export class WriteFaults {
     private readonly clientTraits: ClientTraits,
   ) {}
 
-  get holdsOutput(): boolean {
+  get isHoldingOutput(): boolean {
     return this.#outputFault?.type === 'hold';
   }
 
@@ -71,6 +71,10 @@ export class WriteFaults {
     this.#outputFault = fault;
   }
 
+  startDeadLetterFault(fault: DeadLetterFault): void {
+    this.#deadLetterFault = fault;
+  }
+
   /** Lets writes to the output succeed again. A hold stays, because it ends by itself. */
   stopFailingOutput(): void {
     if (this.#outputFault?.type === 'fail') this.#outputFault = undefined;
@@ -83,30 +87,31 @@ export class WriteFaults {
 
   stop(): void {
     this.#outputFault = undefined;
-    this.deadLetterFault = undefined;
+    this.#deadLetterFault = undefined;
   }
 
-  /** Decides about a request that arrives now. Call it once for each, because it counts them. */
-  decide(batches: readonly ProducedBatch[], nowMs: number): FaultDecision {
+  /** Counts the records of an arriving request, and decides whether it is held or fails. */
+  onProduce(batches: readonly ProducedBatch[], nowMs: number): FaultDecision {
     const fault = this.#outputFault;
     const writes = batches.map(({ write }) => write);
-    const earlierRecords = this.#sentRecords;
-    this.#sentRecords += countRecords(writes.filter(({ topic }) => topic === fault?.topic));
-    const error = this.#chooseError(batches, nowMs);
+    const earlierRecordCount = this.#sentRecordCount;
+    this.#sentRecordCount += countRecords(writes.filter(({ topic }) => topic === fault?.topic));
+    const error = this.#recordAttempts(batches, nowMs);
 
     const holdsDeadLetter =
       error === undefined &&
-      this.deadLetterFault === 'hold' &&
+      this.#deadLetterFault === 'hold' &&
       writes.some(({ topic }) => this.deadLetterTopics.includes(topic));
-    if (holdsDeadLetter) this.deadLetterFault = undefined;
+    if (holdsDeadLetter) this.#deadLetterFault = undefined;
 
     const isInRequest = (recordNumber: number) =>
-      earlierRecords < recordNumber && recordNumber <= this.#sentRecords;
+      earlierRecordCount < recordNumber && recordNumber <= this.#sentRecordCount;
     const holdsRecord = fault?.type === 'hold' && fault.recordNumbers.some(isInRequest);
     return { error, isHeld: holdsDeadLetter || holdsRecord };
   }
 
-  #chooseError(batches: readonly ProducedBatch[], nowMs: number): TopicError | undefined {
+  /** Passes each batch to the failure of its topic, until one gets an error, and returns that. */
+  #recordAttempts(batches: readonly ProducedBatch[], nowMs: number): TopicError | undefined {
     for (const { write, records } of batches) {
       const { topic, partition } = write;
       const scope = this.#findFailureScope(topic);
@@ -115,7 +120,7 @@ export class WriteFaults {
       const failingWrite =
         this.#failingWrites.get(topic) ?? new FailingWrite(this.clientTraits, scope);
       this.#failingWrites.set(topic, failingWrite);
-      const errorCode = failingWrite.chooseError(readAttempt(partition, records), nowMs);
+      const errorCode = failingWrite.onAttempt(readAttempt(partition, records), nowMs);
       if (errorCode !== Errors.NONE) return { topic, errorCode };
     }
     return undefined;
@@ -124,15 +129,11 @@ export class WriteFaults {
   /** Returns undefined unless a failure of the topic is due. */
   #findFailureScope(topic: string): FailureScope | undefined {
     const fault = this.#outputFault;
-    if (
-      fault?.type === 'fail' &&
-      fault.topic === topic &&
-      this.#sentRecords >= fault.recordNumber
-    ) {
-      return fault.scope;
-    }
+    const failsOutput = fault?.type === 'fail' && fault.topic === topic;
+    if (failsOutput && this.#sentRecordCount >= fault.recordNumber) return fault.scope;
+
     const failsDeadLetter =
-      this.deadLetterFault === 'fail' && this.deadLetterTopics.includes(topic);
+      this.#deadLetterFault === 'fail' && this.deadLetterTopics.includes(topic);
     return failsDeadLetter ? 'one write' : undefined;
   }
 }

@@ -1,5 +1,4 @@
 /** The writes that a check observes: how it reads them from Produce requests, and counts them. */
-
 import { sum } from '../../../base/sum';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import type { Produce } from '../../../protocol/apis/produce';
@@ -13,6 +12,7 @@ export interface Write {
   readonly partition: number;
   readonly recordCount: number;
   readonly acks: number;
+  /** Null outside a transaction, as in the request. */
   readonly transactionalId: string | null;
   /**
    * - `sent`: the broker has not responded yet.
@@ -74,6 +74,6 @@ export function countRecords(writes: readonly Write[]): number {
 }
 
 /** Counts the records of the successful writes to a topic. */
-export function countWritten(writes: readonly Write[], topic: string): number {
+export function countSuccessfulRecords(writes: readonly Write[], topic: string): number {
   return countRecords(writes.filter((write) => write.topic === topic && write.state === 'done'));
 }

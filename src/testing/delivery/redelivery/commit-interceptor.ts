@@ -28,23 +28,24 @@ const MAX_REJECTIONS = 3;
 /** What a commit means for one partition, as of the commit's arrival. */
 interface PartitionCommit extends Position {
   readonly isTransactional: boolean;
+  /** Undefined if no record of the partition is waiting for its second commit. */
   readonly lostRange: LostRange | undefined;
   /** The group has never committed anything from this offset on. */
   readonly firstNewOffset: Offset;
-  /** Whether it covers records that were delivered only once, and must be redelivered. */
+  /** Whether the commit covers records that were delivered only once, and must be redelivered. */
   readonly hasNewRecords: boolean;
   /** Where the lost range began. Another commit can advance the range in the meantime. */
   readonly firstLostOffset: Offset;
-  /** How many records of the lost range it covers. */
+  /** How many records of the lost range the commit covers. */
   readonly lostRecordCount: number;
-  /** Whether it leaves no record of the lost range uncommitted. */
+  /** Whether the commit leaves no record of the lost range uncommitted. */
   readonly coversLostRange: boolean;
 }
 
 /** Updates the lost ranges for each OffsetCommit and TxnOffsetCommit. */
 export class CommitInterceptor {
   /** The commits that have no response yet. */
-  readonly #inFlight = new Map<ClientRequest, Promise<unknown>>();
+  readonly #pendingResponses = new Map<ClientRequest, Promise<unknown>>();
   readonly #nodes: Nodes;
 
   constructor(
@@ -64,28 +65,29 @@ export class CommitInterceptor {
     // A client may send its next commit before it has the response, and each builds on the last.
     copyBuffers(call.request.body);
     const earlierResponses: Promise<unknown>[] = [];
-    for (const [{ connection }, response] of this.#inFlight) {
+    for (const [{ connection }, response] of this.#pendingResponses) {
       if (connection === call.connection) earlierResponses.push(response);
     }
     const response = Promise.allSettled(earlierResponses).then(() => this.#commit(call, next));
-    this.#inFlight.set(call, response);
-    return response.finally(() => this.#inFlight.delete(call));
+    this.#pendingResponses.set(call, response);
+    return response.finally(() => this.#pendingResponses.delete(call));
   }
 
   isCommitting(groupId: string): boolean {
-    return [...this.#inFlight.keys()].some(({ entry }) => entry.groups[0] === groupId);
+    return [...this.#pendingResponses.keys()].some(({ entry }) => entry.groups[0] === groupId);
   }
 
   /** Forgets the commits in flight, because a reset has deleted their records. */
   clear(): void {
-    this.#inFlight.clear();
+    this.#pendingResponses.clear();
   }
 
   async #commit(call: ClientRequest, next: () => unknown): Promise<unknown> {
     const { body, handler, apiVersion } = call.request;
     const committer = body as Committer;
     const commits: PartitionCommit[] = [];
-    for (const position of readPositions(call)) commits.push(await this.#analyze(call, position));
+    for (const position of readPositions(call))
+      commits.push(await this.#analyzeCommit(call, position));
 
     if (commits.some(mustBeRejected)) {
       for (const commit of commits) this.#onRejected(committer, commit);
@@ -93,14 +95,14 @@ export class CommitInterceptor {
     }
 
     const response = await next();
-    const wasReset = !this.#inFlight.has(call);
+    const wasReset = !this.#pendingResponses.has(call);
     if (hasSucceeded(call, response) && !wasReset) {
       for (const commit of commits) this.#onAccepted(committer, commit);
     }
     return response;
   }
 
-  async #analyze(call: ClientRequest, position: Position): Promise<PartitionCommit> {
+  async #analyzeCommit(call: ClientRequest, position: Position): Promise<PartitionCommit> {
     const { groupId } = call.request.body as Committer;
     const { topic, partition, offset } = position;
     const { coordinators, reads } = this.cluster.traffic;
@@ -140,8 +142,8 @@ export class CommitInterceptor {
       return;
     }
     const from = lostRange?.from ?? commit.firstNewOffset;
-    const newRange = this.ranges.add(committer, { topic, partition, from, to });
-    newRange.rejections = (lostRange?.rejections ?? 0) + 1;
+    const rejections = (lostRange?.rejections ?? 0) + 1;
+    this.ranges.add(committer, { topic, partition, from, to }, { rejections });
   }
 
   #onAccepted(committer: Committer, commit: PartitionCommit): void {
@@ -182,7 +184,7 @@ export class CommitInterceptor {
     if (offset < lostRange.from) return true;
 
     // KafkaJS seeks with a commit. A service that keeps its offsets elsewhere does so after a join.
-    // Other clients can send an old commit again with their new epoch.
+    // From other clients, such a commit is no seek: they resend old offsets with their new epoch.
     const isRejoining = lostRange.state === 'sessionEnded' || lostRange.state === 'offsetFetched';
     const hasRejoined = isRejoining && committer.generationIdOrMemberEpoch !== lostRange.generation;
     return hasRejoined && findGroup(this.cluster, committer.groupId)?.isKafkaJs === true;

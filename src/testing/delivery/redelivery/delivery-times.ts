@@ -13,22 +13,22 @@ const COMMIT_TIMEOUT_MS = 10_000;
 const STREAMS_COMMIT_TIMEOUT_MS = 35_000;
 /** A redelivery may take this multiple of the first delivery's time, up to the commit timeout. */
 const SLOWDOWN_FACTOR = 1.5;
-/** The time for a redelivery if the first delivery was not measured. */
-const DEFAULT_REDELIVERY_MS = 1000;
+/** The time for a redelivery if the first delivery came before the call of `redeliver()`. */
+const REWOUND_REDELIVERY_MS = 1000;
 
 /** Times on the monotonic clock. */
 interface GroupTimes {
   /** When the first delivery of the current records began. Undefined if none is being measured. */
-  firstDeliveryStartMs: number | undefined;
-  /** When the group last committed a record, or 0 if it never has. */
-  lastCommitMs: number;
-  /** When all redeliveries so far should be complete, or 0 if there were none. */
-  redeliveryEndMs: number;
+  firstDeliveryStartMs?: number | undefined;
+  /** When the group last committed a record, if it ever has. */
+  lastCommitMs?: number;
+  /** When all redeliveries so far should be complete. Undefined before the first one. */
+  redeliveryEndMs?: number;
 }
 
 /** Measures the deliveries of each group. */
 export class DeliveryTimes {
-  readonly #groups = new Map<string, GroupTimes>();
+  readonly #timesByGroup = new Map<string, GroupTimes>();
 
   constructor(private readonly clock: Clock) {}
 
@@ -45,32 +45,34 @@ export class DeliveryTimes {
   onRedelivery(groupId: string, range: LostRange, limitMs: number): void {
     const times = this.#getOrCreate(groupId);
     const { firstDeliveryStartMs, lastCommitMs } = times;
-    const measuredMs = firstDeliveryStartMs === undefined ? 0 : lastCommitMs - firstDeliveryStartMs;
-    const expectedMs = range.isRewound ? DEFAULT_REDELIVERY_MS : SLOWDOWN_FACTOR * measuredMs;
+    const isMeasured = firstDeliveryStartMs !== undefined && lastCommitMs !== undefined;
+    const measuredMs = isMeasured ? lastCommitMs - firstDeliveryStartMs : 0;
+    const expectedMs = range.isRewound ? REWOUND_REDELIVERY_MS : SLOWDOWN_FACTOR * measuredMs;
     const endMs = this.clock.monotonicMs() + Math.min(expectedMs, limitMs);
 
-    times.redeliveryEndMs = Math.max(times.redeliveryEndMs, endMs);
+    times.redeliveryEndMs = Math.max(times.redeliveryEndMs ?? endMs, endMs);
     times.firstDeliveryStartMs = undefined;
   }
 
-  /** Returns when the group last committed a record, or 0 if it never has. */
-  getLastCommitMs(groupId: string): number {
-    return this.#groups.get(groupId)?.lastCommitMs ?? 0;
+  /** Returns when the group last committed a record, or undefined if it never has. */
+  getLastCommitMs(groupId: string): number | undefined {
+    return this.#timesByGroup.get(groupId)?.lastCommitMs;
   }
 
   isRedeliveryTimeOver(groupId: string): boolean {
-    return this.clock.monotonicMs() >= (this.#groups.get(groupId)?.redeliveryEndMs ?? 0);
+    const endMs = this.#timesByGroup.get(groupId)?.redeliveryEndMs;
+    return endMs === undefined || this.clock.monotonicMs() >= endMs;
   }
 
   clear(): void {
-    this.#groups.clear();
+    this.#timesByGroup.clear();
   }
 
   #getOrCreate(groupId: string): GroupTimes {
-    let times = this.#groups.get(groupId);
+    let times = this.#timesByGroup.get(groupId);
     if (times === undefined) {
-      times = { firstDeliveryStartMs: undefined, lastCommitMs: 0, redeliveryEndMs: 0 };
-      this.#groups.set(groupId, times);
+      times = {};
+      this.#timesByGroup.set(groupId, times);
     }
     return times;
   }

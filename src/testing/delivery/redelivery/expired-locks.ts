@@ -4,6 +4,7 @@
  * (KIP-932).
  */
 
+import type { Offset, Uuid } from '../../../base/ids';
 import { sum } from '../../../base/sum';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import type { ShareFetch } from '../../../protocol/apis/share-fetch';
@@ -12,9 +13,9 @@ import type { ClientRequest, Stage } from '../../traffic/traffic';
 import type { RedeliveryContext } from './context';
 
 /** The values of `acknowledgeTypes` that matter here. */
-const AcknowledgeType = { ACCEPT: 1, RELEASE: 2, REJECT: 3 };
+const AcknowledgeType = { ACCEPT: 1, RELEASE: 2, REJECT: 3 } as const;
 /** A request that names more records passes unchanged, so that it cannot stall the broker. */
-const MAX_RECORDS = 100_000;
+const MAX_ACKNOWLEDGED_RECORDS = 100_000;
 
 // ShareAcknowledge has a subset of the fields of ShareFetch, so these types serve for both.
 type ShareRequest = RequestOf<typeof ShareFetch>;
@@ -26,9 +27,9 @@ type PartitionResult = NonNullable<ShareResponse['responses']>[number]['partitio
 /** An offset in neither set is in its first delivery, possibly from an earlier ShareFetch. */
 interface PartitionState {
   /** This stage has released these records, and no member has acquired them since. */
-  readonly releasedOffsets: Set<number>;
+  readonly releasedOffsets: Set<Offset>;
   /** These records are being redelivered, so their next acknowledgement counts. */
-  readonly redeliveredOffsets: Set<number>;
+  readonly redeliveredOffsets: Set<Offset>;
 }
 
 /** The traffic stage that redelivers the records of share groups. */
@@ -74,7 +75,7 @@ export class ExpiredLocks implements Stage {
     const batches = topics
       .flatMap(({ partitions }) => partitions)
       .flatMap(({ acknowledgementBatches }) => acknowledgementBatches);
-    if (sum(batches.map(countOffsets)) > MAX_RECORDS) return changedKeys;
+    if (sum(batches.map(countOffsets)) > MAX_ACKNOWLEDGED_RECORDS) return changedKeys;
 
     for (const { topicId, partitions } of topics) {
       for (const { partitionIndex, acknowledgementBatches } of partitions) {
@@ -135,6 +136,7 @@ function releaseBatch(batch: AcknowledgementBatch, state: PartitionState): boole
     acknowledgeTypes[index] = AcknowledgeType.RELEASE;
     isChanged = true;
   }
+  // A decoded request is typed as read-only, but the handler must see the changed types.
   if (isChanged) Object.assign(batch, { acknowledgeTypes });
   return isChanged;
 }
@@ -143,6 +145,6 @@ function countOffsets({ firstOffset, lastOffset }: AcknowledgementBatch): number
   return Math.max(0, Number(lastOffset - firstOffset) + 1);
 }
 
-function toPartitionKey(groupId: string, topicId: string, partition: number): string {
+function toPartitionKey(groupId: string, topicId: Uuid, partition: number): string {
   return `${topicId} ${partition} ${groupId}`;
 }

@@ -24,7 +24,13 @@ import { isOnlyGroup, listFetchedPartitions } from '../group-requests';
 import { CommitInterceptor } from './commit-interceptor';
 import type { RedeliveryContext } from './context';
 import { DeliveryTimes, getCommitTimeoutMs } from './delivery-times';
-import { countRecordsInRange, type LostRange, LostRanges, type OffsetRange } from './lost-ranges';
+import {
+  countRecordsInRange,
+  type LostRange,
+  LostRanges,
+  type OffsetRange,
+  wasRejected,
+} from './lost-ranges';
 import { type OffsetFetchResponse, OffsetRewriter } from './offset-rewriter';
 
 /** A group that never catches up loses its session after this many commit timeouts. */
@@ -45,8 +51,8 @@ export class LostCommits implements Stage {
   readonly ranges: LostRanges;
   readonly #nodes: Nodes;
   readonly #times: DeliveryTimes;
-  readonly #commits: CommitInterceptor;
-  readonly #offsets: OffsetRewriter;
+  readonly #commitInterceptor: CommitInterceptor;
+  readonly #offsetRewriter: OffsetRewriter;
 
   constructor(
     private readonly cluster: TestCluster,
@@ -56,22 +62,22 @@ export class LostCommits implements Stage {
     this.ranges = new LostRanges(clock);
     this.#nodes = new Nodes(cluster);
     this.#times = new DeliveryTimes(clock);
-    this.#commits = new CommitInterceptor(cluster, context, this.ranges, this.#times);
-    this.#offsets = new OffsetRewriter(this.#nodes, this.ranges);
+    this.#commitInterceptor = new CommitInterceptor(cluster, context, this.ranges, this.#times);
+    this.#offsetRewriter = new OffsetRewriter(this.#nodes, this.ranges);
   }
 
   handle(call: ClientRequest, next: () => unknown): unknown {
     switch (call.entry.api) {
       case 'OffsetCommit':
       case 'TxnOffsetCommit':
-        return this.#commits.handle(call, next);
+        return this.#commitInterceptor.handle(call, next);
       case 'Heartbeat':
       case 'ConsumerGroupHeartbeat':
       case 'StreamsGroupHeartbeat':
         return this.#onHeartbeat(call, next);
       case 'OffsetFetch':
         return whenReady(next(), (response) =>
-          this.#offsets.rewrite(call, response as OffsetFetchResponse),
+          this.#offsetRewriter.rewrite(call, response as OffsetFetchResponse),
         );
       case 'Fetch':
         return whenReady(this.#onFetch(call, next), (response) => {
@@ -85,7 +91,9 @@ export class LostCommits implements Stage {
 
   /** Whether no commit is in flight, and the group has had enough time for its redeliveries. */
   isSettled(groupId: string): boolean {
-    return !this.#commits.isCommitting(groupId) && this.#times.isRedeliveryTimeOver(groupId);
+    return (
+      !this.#commitInterceptor.isCommitting(groupId) && this.#times.isRedeliveryTimeOver(groupId)
+    );
   }
 
   /**
@@ -110,8 +118,7 @@ export class LostCommits implements Stage {
       const owner = members.find(({ assignment }) =>
         assignment[range.topic]?.includes(range.partition),
       );
-      const lostRange = this.ranges.add({ groupId, memberId: owner?.memberId ?? '' }, range);
-      lostRange.isRewound = true;
+      this.ranges.add({ groupId, memberId: owner?.memberId ?? '' }, range, { isRewound: true });
     }
     return recordCount;
   }
@@ -123,7 +130,7 @@ export class LostCommits implements Stage {
   reinstate(): void {
     for (const groupId of this.ranges.groupIds) {
       for (const range of this.ranges.list(groupId)) {
-        if (range.rejections === 0) this.ranges.remove(groupId, range);
+        if (!wasRejected(range)) this.ranges.remove(groupId, range);
       }
     }
     this.#times.clear();
@@ -131,7 +138,7 @@ export class LostCommits implements Stage {
 
   clear(): void {
     this.ranges.clear();
-    this.#commits.clear();
+    this.#commitInterceptor.clear();
     this.#times.clear();
   }
 
@@ -196,12 +203,13 @@ export class LostCommits implements Stage {
     const ranges = this.#listUnnoticedRanges(groupId);
     const firstLossMs = Math.min(...ranges.map(({ lostAtMs }) => lostAtMs));
     const nowMs = this.#nodes.clock.monotonicMs();
-    if (ranges.some(({ rejections }) => rejections > 0)) {
+    if (ranges.some(wasRejected)) {
       return !group.isKafkaJs && nowMs < firstLossMs + SEEK_BACK_TIMEOUT_MS;
     }
 
     const timeoutMs = getCommitTimeoutMs(group);
-    const lastProgressMs = Math.max(firstLossMs, this.#times.getLastCommitMs(groupId));
+    const lastCommitMs = this.#times.getLastCommitMs(groupId) ?? firstLossMs;
+    const lastProgressMs = Math.max(firstLossMs, lastCommitMs);
     const deadlineMs = Math.min(
       lastProgressMs + timeoutMs,
       firstLossMs + MAX_POSTPONEMENTS * timeoutMs,
@@ -210,7 +218,7 @@ export class LostCommits implements Stage {
     if (await this.#hasUncommittedRecords(groupId)) return true;
 
     const isRedelivering = this.ranges.list(groupId).some(({ state }) => state !== 'lost');
-    return isRedelivering || this.#commits.isCommitting(groupId);
+    return isRedelivering || this.#commitInterceptor.isCommitting(groupId);
   }
 
   async #hasUncommittedRecords(groupId: string): Promise<boolean> {
@@ -218,12 +226,8 @@ export class LostCommits implements Stage {
     for (const { topic, partition, offset } of reads.of(groupId, this.#nodes.image)) {
       const from = coordinators.committedOffset(groupId, topic, partition) ?? offset;
       if (from === undefined) continue;
-      const count = await countRecordsInRange(this.#nodes, {
-        topic,
-        partition,
-        from,
-        to: Infinity,
-      });
+      const range = { topic, partition, from, to: Infinity };
+      const count = await countRecordsInRange(this.#nodes, range);
       if (count > 0) return true;
     }
     return false;
@@ -234,6 +238,7 @@ export class LostCommits implements Stage {
     const { groupIds } = this.ranges;
     if (groupIds.length === 0) return next();
 
+    // This group reads on past a lost range, because its session has not ended yet.
     let readerAhead: GroupTopic | undefined;
     for (const fetch of listFetchedPartitions(call)) {
       for (const groupId of groupIds) {
@@ -256,7 +261,7 @@ export class LostCommits implements Stage {
   #onRefetched(groupId: string, range: LostRange): void {
     range.state = 'refetched';
     // A transaction needs no extra time, because it commits its offsets together with its work.
-    const limitMs = range.rejections > 0 ? 0 : getCommitTimeoutMs(findGroup(this.cluster, groupId));
+    const limitMs = wasRejected(range) ? 0 : getCommitTimeoutMs(findGroup(this.cluster, groupId));
     this.#times.onRedelivery(groupId, range, limitMs);
   }
 
@@ -265,7 +270,7 @@ export class LostCommits implements Stage {
    * keeps its offsets elsewhere, so a lost commit repeats nothing.
    */
   #onSkipped(groupId: string, range: LostRange): void {
-    if (range.rejections > 0) return;
+    if (wasRejected(range)) return;
     const group = findGroup(this.cluster, groupId);
     if (group === undefined || group.running.length === 0) return;
 

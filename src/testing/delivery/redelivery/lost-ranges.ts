@@ -12,13 +12,17 @@ import type { Nodes } from '../../helpers/nodes';
 import { NotReadyError } from '../../helpers/wait';
 
 export interface OffsetRange extends TopicPartition {
-  from: Offset;
+  readonly from: Offset;
   /** The first offset after the range. */
-  to: Offset;
+  readonly to: Offset;
 }
 
 /** The records of a partition that a group has processed once, and that must be redelivered. */
 export interface LostRange extends OffsetRange {
+  /** Advances as the group commits the records a second time. */
+  from: Offset;
+  /** Advances as further commits are lost. */
+  to: Offset;
   /**
    * The states in order. A service that seeks back by itself skips those in the middle.
    * - `lost`, after the commit: the member has not noticed anything.
@@ -29,14 +33,14 @@ export interface LostRange extends OffsetRange {
   state: 'lost' | 'sessionEnded' | 'offsetFetched' | 'refetched';
   /** The member that committed. Empty if it is unknown, as in old versions of TxnOffsetCommit. */
   readonly memberId: string;
-  /** The generation or member epoch of the commit. */
+  /** The generation or member epoch of the commit. Undefined for a rewound range. */
   readonly generation: number | undefined;
   /** When the commit was lost, on the monotonic clock. */
   readonly lostAtMs: number;
   /** How many transactions with these records were rejected. 0 for a plain commit. */
-  rejections: number;
+  readonly rejections: number;
   /** Whether `redeliver()` has rolled back a commit that was made before the call. */
-  isRewound: boolean;
+  readonly isRewound: boolean;
   /** When the group first fetched a later offset than `from` after its session had ended. */
   skippedAtMs: number | undefined;
 }
@@ -70,7 +74,11 @@ export class LostRanges {
   }
 
   /** Marks the commit of these records as lost. Replaces an earlier range of the partition. */
-  add(committer: Committer, { topic, partition, from, to }: OffsetRange): LostRange {
+  add(
+    committer: Committer,
+    { topic, partition, from, to }: OffsetRange,
+    { rejections = 0, isRewound = false } = {},
+  ): void {
     const range: LostRange = {
       topic,
       partition,
@@ -80,14 +88,13 @@ export class LostRanges {
       memberId: committer.memberId,
       generation: committer.generationIdOrMemberEpoch,
       lostAtMs: this.clock.monotonicMs(),
-      rejections: 0,
-      isRewound: false,
+      rejections,
+      isRewound,
       skippedAtMs: undefined,
     };
     const ranges = this.#groups.get(committer.groupId) ?? new Map<string, LostRange>();
     ranges.set(partitionName(range), range);
     this.#groups.set(committer.groupId, ranges);
-    return range;
   }
 
   /** Ends the redelivery of a partition, so that the group's real offset applies again. */
@@ -102,6 +109,11 @@ export class LostRanges {
   clear(): void {
     this.#groups.clear();
   }
+}
+
+/** Whether the range comes from a rejected transaction, whose offsets were never stored. */
+export function wasRejected({ rejections }: LostRange): boolean {
+  return rejections > 0;
 }
 
 /**

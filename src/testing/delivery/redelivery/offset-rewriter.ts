@@ -9,7 +9,7 @@ import { NO_LEADER_EPOCH } from '../../../protocol/records/batch';
 import { topicName } from '../../../tools/observer/request-names';
 import type { Nodes } from '../../helpers/nodes';
 import type { ClientRequest } from '../../traffic/traffic';
-import type { LostRange, LostRanges } from './lost-ranges';
+import { type LostRange, type LostRanges, wasRejected } from './lost-ranges';
 
 export type OffsetFetchResponse = ResponseDraft<typeof OffsetFetch>;
 type GroupResult = NonNullable<OffsetFetchResponse['groups']>[number];
@@ -57,6 +57,7 @@ export class OffsetRewriter {
     });
   }
 
+  /** Also updates the partition's lost range with what the coordinator's result reveals. */
   #rewritePartition(
     call: ClientRequest,
     partition: GroupPartition,
@@ -71,7 +72,7 @@ export class OffsetRewriter {
       return needsStartOffset ? this.#addStartOffset(call, partition, result) : result;
     }
 
-    const isTransactional = range.rejections > 0;
+    const isTransactional = wasRejected(range);
     if (!isTransactional && !hasStoredOffset) {
       // The lost commit was stored, so the topic, the group or the offset has been deleted since.
       this.ranges.remove(groupId, range);

@@ -13,7 +13,7 @@ import type { Redeliveries } from './redeliveries';
 
 /** Runs the calls of `redeliver()`, and remembers those whose input was still to come. */
 export class RedeliverHelper {
-  /** By group id, the number of redelivered records at the time of such a call. */
+  /** By group id, the number of redelivered records when a call came before the input. */
   readonly #countsAtCall = new Map<string, number>();
 
   constructor(
@@ -72,6 +72,7 @@ export class RedeliverHelper {
     for (const [groupId] of calls) this.#countsAtCall.delete(groupId);
 
     try {
+      // Only the wait matters here, so there is nothing to read.
       await this.redeliveries.readWhenSettled(async () => undefined, DELIVERY_TIMEOUT_MS);
     } catch (error) {
       // A test may end with its nodes down. Nothing is delivered then.

@@ -20,11 +20,11 @@ import type { RedeliveryContext } from './context';
 import { getCommitTimeoutMs } from './delivery-times';
 import { ExpiredLocks } from './expired-locks';
 import { LostCommits } from './lost-commits';
-import type { LostRange } from './lost-ranges';
+import { type LostRange, wasRejected } from './lost-ranges';
 
-/** The output of one group can be the input of the next, but endless traffic must not block. */
+/** A read waits this often, because one group can feed the next. Endless traffic needs a limit. */
 const MAX_ROUNDS = 5;
-/** Some services replace their consumer after a rejected transaction. Others exit. */
+/** After a rejected transaction, a service gets this long to replace its consumer. */
 const RESTART_TIMEOUT_MS = 10_000;
 const POLL_INTERVAL_MS = 10;
 
@@ -41,7 +41,7 @@ interface GroupWaitOptions {
 /** How far a group has got with the records that a wait covers. */
 interface GroupProgress {
   readonly isDone: boolean;
-  /** The records that it still has to commit a second time. */
+  /** The records that the group still has to commit a second time. */
   readonly dueRanges: readonly LostRange[];
   /** A string that changes with each step that the group takes. */
   readonly fingerprint: string;
@@ -52,10 +52,11 @@ export class Redeliveries implements RedeliveryContext {
   readonly #lostCommits: LostCommits;
   readonly #expiredLocks = new ExpiredLocks(this);
   readonly #enabledGroups = new Set<string>();
-  /** The groups under a check, which waits for their redelivery itself. */
-  readonly #checkedGroups = new Set<string>();
+  /** A check waits for the redeliveries of its group itself, so the test need not. */
+  readonly #groupsUnderCheck = new Set<string>();
   /** The groups with redeliveries since the test's last wait. */
   readonly #unawaitedGroups = new Set<string>();
+  /** The groups that have had the warning about a missing wait. */
   readonly #warnedGroups = new Set<string>();
   readonly #redeliveredCounts = new Map<string, number>();
   /** By group id, the fingerprint at which a wait gave up. Later waits do not wait for it again. */
@@ -96,7 +97,7 @@ export class Redeliveries implements RedeliveryContext {
 
   onRedelivered(groupId: string, count: number): void {
     if (count === 0) return;
-    if (!this.#checkedGroups.has(groupId)) this.#unawaitedGroups.add(groupId);
+    if (!this.#groupsUnderCheck.has(groupId)) this.#unawaitedGroups.add(groupId);
     this.#redeliveredCounts.set(groupId, this.countRedelivered(groupId) + count);
   }
 
@@ -110,11 +111,11 @@ export class Redeliveries implements RedeliveryContext {
   }
 
   onCheckStarted(groupId: string): void {
-    this.#checkedGroups.add(groupId);
+    this.#groupsUnderCheck.add(groupId);
   }
 
   onCheckEnded(groupId: string): void {
-    this.#checkedGroups.delete(groupId);
+    this.#groupsUnderCheck.delete(groupId);
     this.disable(groupId);
   }
 
@@ -210,7 +211,7 @@ export class Redeliveries implements RedeliveryContext {
     return this.#lostCommits.ranges.hasGroup(groupId) && this.#hasFetchConnection(groupId);
   }
 
-  /** Returns whether it had to wait for any of them. */
+  /** Waits for each group with redelivery turned on. Returns whether any was unfinished. */
   async #waitForEnabledGroups(
     runningGroups: ReadonlySet<string>,
     timeoutMs: number,
@@ -267,8 +268,9 @@ export class Redeliveries implements RedeliveryContext {
     for (const { consumer } of connections.values()) {
       if (consumer === undefined) continue;
       const partitions = [...consumer.topics.values()].flatMap((topic) => [...topic.values()]);
-      if (partitions.some((progress) => isOnlyGroup(reads.groupsOf(progress), groupId)))
+      if (partitions.some((progress) => isOnlyGroup(reads.groupsOf(progress), groupId))) {
         return true;
+      }
     }
     return false;
   }
@@ -290,12 +292,12 @@ function mayRestart(
   if (dueRanges.some(({ state }) => state === 'refetched')) return true;
   // An exit after a rejection only gets a warning, so this limit must be below the timeout.
   const limitMs = Math.min(RESTART_TIMEOUT_MS, timeoutMs / 2);
-  return stalledMs < limitMs && dueRanges.some(({ rejections }) => rejections > 0);
+  return stalledMs < limitMs && dueRanges.some(wasRejected);
 }
 
 function warnAboutStop(groupId: string, dueRanges: readonly LostRange[]): void {
   // Otherwise a wait for its output would time out without mentioning the rejection.
-  if (dueRanges.some(({ rejections, state }) => rejections > 0 && state !== 'refetched')) {
+  if (dueRanges.some((range) => wasRejected(range) && range.state !== 'refetched')) {
     printWarning(
       `ottla: ${groupId} has stopped after ottla rejected the offsets of its transaction to ` +
         'deliver the records twice. A service must abort such a transaction, and try again.',
