@@ -2,6 +2,7 @@
  * What the test helpers need from the nodes that they work on. `embed/` implements these
  * interfaces, so that the helpers do not depend on how nodes are started.
  */
+import type { NodeId } from '../base/ids';
 import type { TestableNode } from '../broker/testable-node';
 import type { MetadataImage } from '../metadata/image/image';
 import type { Topic } from '../metadata/image/topics';
@@ -49,14 +50,14 @@ export interface TestCluster {
   /** Calls a method of the control port, for the console. That port sets it when it opens. */
   controls: ((method: string, args: object) => Promise<unknown>) | undefined;
   /** What a node's `restart()` awaits once it accepts clients. The helpers of a cluster set it. */
-  afterRestart: ((nodeId: number) => Promise<void>) | undefined;
+  afterRestart: ((nodeId: NodeId) => Promise<void>) | undefined;
   /**
    * Returns a function that sends requests to the cluster's own schema registry, or else to that of
    * `ottla.registry.url`. Returns undefined if there is neither.
    */
   registry(): Send | undefined;
   /** Returns the node with this id, and throws if there is none. */
-  node(nodeId: number): TestNode;
+  node(nodeId: NodeId): TestNode;
   /** Restarts, resumes and reconnects all nodes that need it. */
   repair(): Promise<void>;
   /** Stops all nodes for good. */

@@ -33,6 +33,7 @@ export function createMethods<Name extends keyof Declarations>(
   dispatch: Dispatch,
 ): Declarations[Name] {
   const names = METHOD_NAMES.filter((name) => METHODS[name].declaredIn === interfaceName);
+  // The table is generated from the interface, so it has exactly the methods that the cast claims.
   return Object.fromEntries(
     names.map((name) => [name, (...args: unknown[]) => dispatch(name, args)]),
   ) as unknown as Declarations[Name];

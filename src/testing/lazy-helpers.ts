@@ -14,28 +14,28 @@ import type { StateHelpers } from './state/types';
 
 /** Owns the implementations of a cluster's helpers, and creates each one when it is needed. */
 export class LazyHelpers {
-  #local: LocalHelpers | undefined;
-  #state: StateHelpers | undefined;
+  #localHelpers: LocalHelpers | undefined;
+  #stateHelpers: StateHelpers | undefined;
 
   constructor(
     private readonly cluster: TestCluster,
     readonly settings: HelperSettings,
   ) {}
 
-  /** The main implementation, or undefined if nothing has needed it so far. */
+  /** The result of `load`, or undefined if nothing has called it so far. */
   get loaded(): LocalHelpers | undefined {
-    return this.#local;
+    return this.#localHelpers;
   }
 
-  /** Returns the main implementation, and creates it on the first call. */
+  /** Returns the implementation of `TestHelpers`, and creates it on the first call. */
   load(): LocalHelpers {
-    if (this.#local === undefined) {
+    if (this.#localHelpers === undefined) {
       const {
         LocalHelpers,
       }: typeof import('./helpers/local-helpers') = require('./helpers/local-helpers');
-      this.#local = new LocalHelpers(this.cluster, this.settings);
+      this.#localHelpers = new LocalHelpers(this.cluster, this.settings);
     }
-    return this.#local;
+    return this.#localHelpers;
   }
 
   /** Creates the methods that a test calls on the broker object. */
@@ -52,16 +52,16 @@ export class LazyHelpers {
       ...createMethods('HelperCalls', callLocal),
       ...createMethods('DeliveryCalls', callDelivery),
       // The presets call this after each test. If nothing is loaded, there is no fault to check.
-      checkFaults: async (id) => this.#local?.checkFaults(id),
+      checkFaults: async (id) => this.#localHelpers?.checkFaults(id),
     };
-    const handleMethods = { ...testHelpers, ...plumbing };
+    const allMethods = { ...testHelpers, ...plumbing };
 
     return {
       ...testHelpers,
       ...createMethods('DeliveryHelpers', callDelivery),
       ...createMethods('StateHelpers', callState),
-      inject: (fault) => createFaultHandle(this.load().inject(fault), handleMethods),
-      hold: (filter) => createHoldHandle(this.load().hold(filter), handleMethods),
+      inject: (fault) => createFaultHandle(this.load().inject(fault), allMethods),
+      hold: (filter) => createHoldHandle(this.load().hold(filter), allMethods),
       checkGuarantee(check) {
         const {
           checkGuarantee,
@@ -74,16 +74,16 @@ export class LazyHelpers {
 
   /** Frees the memory of the snapshots, even if the test still refers to the broker object. */
   releaseSnapshots(): void {
-    this.#state = undefined;
+    this.#stateHelpers = undefined;
   }
 
   #loadState(): StateHelpers {
-    if (this.#state === undefined) {
+    if (this.#stateHelpers === undefined) {
       const {
         ClusterState,
       }: typeof import('./state/cluster-state') = require('./state/cluster-state');
-      this.#state = new ClusterState(this.cluster, this.load().idle);
+      this.#stateHelpers = new ClusterState(this.cluster, this.load().idle);
     }
-    return this.#state;
+    return this.#stateHelpers;
   }
 }

@@ -71,7 +71,7 @@ interface ClientAccess {
 interface Resources {
   readonly cluster: TestCluster;
   helpers?: LazyHelpers;
-  port?: ControlPort;
+  controlPort?: ControlPort;
 }
 
 /** Adds the members of `WithHelpers` to `broker`, and returns it. A failure stops the cluster. */
@@ -92,21 +92,21 @@ export async function withHelpers<Broker extends ClientAccess>(
     resources.helpers = attachHelpers(cluster, options);
     if (options.control === true) {
       const { openControlPort }: typeof import('./control/server') = require('./control/server');
-      resources.port = await openControlPort(cluster, broker, controlAddress);
+      resources.controlPort = await openControlPort(cluster, broker, controlAddress);
     }
   } catch (error) {
     await stop();
     throw error;
   }
 
-  const { helpers, port } = resources;
+  const { helpers, controlPort } = resources;
   return Object.assign(broker, helpers.createBrokerMethods(), {
     consoleUrl: cluster.consoleUrl,
     registryUrl: cluster.registryUrl,
-    controlUrl: port?.url,
-    controlToken: port?.token,
+    controlUrl: controlPort?.url,
+    controlToken: controlPort?.token,
     waitTimeout: helpers.settings.waitTimeoutMs,
-    env: listVariables(broker, resources),
+    env: buildEnvironment(broker, resources),
     stop,
     [Symbol.asyncDispose]: stop,
   });
@@ -145,9 +145,9 @@ function readHelperSettings(cluster: TestCluster, options: HelperOptions): Helpe
   };
 }
 
-function listVariables(
+function buildEnvironment(
   { bootstrapServers, security }: ClientAccess,
-  { cluster, port }: Resources,
+  { cluster, controlPort }: Resources,
 ): Record<string, string> {
   const env: Record<string, string> = {
     KAFKA_BOOTSTRAP_SERVERS: bootstrapServers,
@@ -165,27 +165,33 @@ function listVariables(
   }
 
   if (cluster.registryUrl !== undefined) env.SCHEMA_REGISTRY_URL = cluster.registryUrl;
-  if (port !== undefined) {
-    env.OTTLA_URL = port.url;
-    env.OTTLA_TOKEN = port.token;
+  if (controlPort !== undefined) {
+    env.OTTLA_URL = controlPort.url;
+    env.OTTLA_TOKEN = controlPort.token;
   }
   return env;
 }
 
 async function stopAll(
-  { cluster, helpers, port }: Resources,
+  { cluster, helpers, controlPort }: Resources,
   options: HelperOptions,
 ): Promise<void> {
   helpers?.loaded?.onStop();
   if (cluster.traffic.connections.size > 0) {
     await helpers?.loaded?.removeFaults();
-    await disconnectClients(cluster, options);
+    await handleConnectedClients(cluster, options);
   }
-  await Promise.all([cluster.stop(), port?.close()]);
+  await Promise.all([cluster.stop(), controlPort?.close()]);
   helpers?.releaseSnapshots();
 }
 
-async function disconnectClients(cluster: TestCluster, { dataDir }: HelperOptions): Promise<void> {
+/**
+ * Warns of clients that the test has left connected, and stops those that are KafkaJS consumers.
+ */
+async function handleConnectedClients(
+  cluster: TestCluster,
+  { dataDir }: HelperOptions,
+): Promise<void> {
   const { traffic, platform, nodes } = cluster;
   const {
     describeConnectedClients,

@@ -11,9 +11,9 @@ import type { DeliveryHelpers } from '../delivery/types';
 import {
   check,
   checkFields,
+  checkObject,
   MILLISECONDS,
   NAME,
-  OBJECT,
   readTimeoutVariable,
   rule,
   toJson,
@@ -81,7 +81,7 @@ class NoResponseError extends Error {
 }
 
 /** The broker gives these methods a longer default than `waitTimeout`. */
-const LONG_WAITS: readonly MethodName[] = ['rebalance', 'redeliver', 'startCheck'];
+const LONG_WAIT_METHODS: readonly MethodName[] = ['rebalance', 'redeliver', 'startCheck'];
 /** Errors name the helper that the test has called, and not the internal method behind it. */
 const PUBLIC_NAMES: Partial<Record<MethodName, string>> = {
   waitForHeld: 'waitForRequests',
@@ -129,7 +129,7 @@ function createRemoteMethods(
     if (method === 'requests' || method === 'inject' || method === 'hold') {
       checkFilter(method, fields);
     }
-    const usesWaitTimeout = METHODS[method].hasTimeout && !LONG_WAITS.includes(method);
+    const usesWaitTimeout = METHODS[method].hasTimeout && !LONG_WAIT_METHODS.includes(method);
     if (usesWaitTimeout && fields.timeout === undefined) fields.timeout = waitTimeoutMs;
     return await send(endpoint, method, fields);
   };
@@ -144,7 +144,7 @@ function createRemoteMethods(
     ...createMethods('HelperCalls', call),
     ...createMethods('DeliveryCalls', call),
   };
-  const handleMethods = { ...helpers, ...plumbing };
+  const allMethods = { ...helpers, ...plumbing };
 
   return {
     ...helpers,
@@ -153,8 +153,8 @@ function createRemoteMethods(
       await helpers.registerSchema(subject, stringifySchema(schema), options),
     waitForIdle: async (...args: unknown[]) =>
       await helpers.waitForIdle(parseWaitForIdleArguments(args)),
-    inject: (fault) => createFaultHandle(helpers.inject(fault), handleMethods),
-    hold: (filter) => createHoldHandle(helpers.hold(filter), handleMethods),
+    inject: (fault) => createFaultHandle(helpers.inject(fault), allMethods),
+    hold: (filter) => createHoldHandle(helpers.hold(filter), allMethods),
     checkGuarantee: (options) => checkGuarantee(plumbing, options),
     [PLUMBING]: plumbing,
   };
@@ -168,10 +168,12 @@ function toFields(method: MethodName, args: readonly unknown[]): Fields {
   if (!hasOptions || options === undefined) return fields;
 
   const publicName = PUBLIC_NAMES[method] ?? method;
-  check(publicName, 'options', options, OBJECT);
+  checkObject(publicName, 'options', options);
   // In the body, such an option would replace the argument with the same name.
-  const clash = Object.keys(options as object).find((name) => Object.hasOwn(fields, name));
-  if (clash !== undefined) throw new TypeError(`${publicName}: '${clash}' is unknown in options.`);
+  const clashingName = Object.keys(options).find((name) => Object.hasOwn(fields, name));
+  if (clashingName !== undefined) {
+    throw new TypeError(`${publicName}: '${clashingName}' is unknown in options.`);
+  }
   return { ...fields, ...options };
 }
 
@@ -180,7 +182,7 @@ async function send(endpoint: Endpoint, method: MethodName, fields: Fields): Pro
   const publicName = PUBLIC_NAMES[method] ?? method;
   // Messages have been validated already, and can contain null and raw JSON.
   const json = method === 'produce' ? stringifyExactly(fields) : toJson(publicName, fields);
-  const { status, body } = await post(endpoint, method, json);
+  const { status, body } = await postJson(endpoint, method, json);
   switch (status) {
     case 200:
       // A method without a result responds with null.
@@ -196,7 +198,7 @@ async function send(endpoint: Endpoint, method: MethodName, fields: Fields): Pro
   }
 }
 
-async function post({ url, token }: Endpoint, method: MethodName, json: string) {
+async function postJson({ url, token }: Endpoint, method: MethodName, json: string) {
   try {
     const { status, text } = await postLocally(`${url}/${method}`, token, json);
     return { status, body: JSON.parse(text) };

@@ -43,6 +43,7 @@ type ReceivedMessage = Message<'base64'> & {
   readonly decoded?: { [Name in Part]?: CompactDecoded };
 };
 
+/** How the broker's error starts if the single attempt of `read` fails. */
 const TIMEOUT_PREFIX = /^messages\(.*?\) timed out after 0 ms: /;
 
 /** Creates the helpers on top of `call`, which sends one request to the control port. */
@@ -89,7 +90,10 @@ function createMessageSource(call: Dispatch, waitTimeoutMs: number): MessageSour
 
     async messages(topic, options = {}) {
       checkMessagesOptions('messages', topic, options);
-      const messages = await fetchMessages(call, topic, toReadOptions(options), options.timeout);
+      const messages = await fetchMessages(call, topic, {
+        ...toReadOptions(options),
+        timeout: options.timeout,
+      });
       return await inTurns(clock, selectMessages(topic, messages, options));
     },
 
@@ -99,7 +103,7 @@ function createMessageSource(call: Dispatch, waitTimeoutMs: number): MessageSour
 
     async read(topic, options) {
       try {
-        return await fetchMessages(call, topic, options, 0);
+        return await fetchMessages(call, topic, { ...options, timeout: 0 });
       } catch (error) {
         const isTemporary = error instanceof RemoteError || error instanceof TimeoutError;
         if (!isTemporary) throw error;
@@ -113,10 +117,9 @@ function createMessageSource(call: Dispatch, waitTimeoutMs: number): MessageSour
 async function fetchMessages(
   call: Dispatch,
   topic: string,
-  options: ReadOptions,
-  timeoutMs: number | undefined,
+  options: ReadOptions & { readonly timeout: number | undefined },
 ): Promise<ReadMessage[]> {
-  const request = { ...options, timeout: timeoutMs, as: 'base64', decoded: true };
+  const request = { ...options, as: 'base64', decoded: true };
   const response = (await call('messages', [topic, request])) as ReceivedMessage[];
 
   const tables: TypeTable[] = [];

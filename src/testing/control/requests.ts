@@ -9,16 +9,19 @@ import { invariant } from '../../base/invariant';
 import { jsonAt } from '../../base/json-tokens';
 import { errorMessage } from '../../base/system-error';
 import type { MethodName } from '../declarations';
-import { BOOLEAN, check, isObject, OBJECT, oneOf, rule } from '../helpers/arguments';
+import { BOOLEAN, check, checkObject, isObject, oneOf, rule } from '../helpers/arguments';
 import { KEEP_BYTES, mapContents } from '../helpers/contents';
 import { parseExactly, parseWithBigInts, RawJson, stringifyExactly } from '../helpers/exact-json';
 import { mapValues } from '../helpers/map-values';
 import type { Fields } from './methods';
 import type { MessageFormat } from './responses';
 
+/** How the strings in the messages of `produce` become bytes. */
+type StringEncoding = 'utf8' | 'base64';
+
 interface ParsedRequest {
   readonly fields: Fields;
-  /** Only a method that returns messages has it. */
+  /** How to serialize the result. Undefined unless the method returns messages. */
   readonly messageFormat?: MessageFormat;
 }
 
@@ -39,13 +42,13 @@ export function parseRequest(method: MethodName, body: Buffer): ParsedRequest {
     case 'messages':
     case 'waitForMessages':
     case 'expectMessages':
-      return parseRead(method, json);
+      return parseMessagesRequest(method, json);
     default:
       return { fields: parseFields(method, json) };
   }
 }
 
-/** The default parser keeps all 64 bits, which a setting or a number in `where` can need. */
+/** Parses a JSON object. By default it keeps 64-bit integers, which settings and `where` need. */
 function parseFields(method: MethodName, json: string, parse = parseWithBigInts): Fields {
   let body: unknown;
   try {
@@ -53,12 +56,12 @@ function parseFields(method: MethodName, json: string, parse = parseWithBigInts)
   } catch (error) {
     throw new ArgumentError(`${method}: the body is not JSON: ${errorMessage(error)}`);
   }
-  check(method, 'the body', body, OBJECT);
-  return omitNulls(body as Fields);
+  checkObject(method, 'the body', body);
+  return omitNulls(body);
 }
 
 /** Null counts as missing, because many languages write optional arguments that way. */
-function omitNulls(fields: object): Fields {
+function omitNulls(fields: Readonly<Record<string, unknown>>): Fields {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
 }
 
@@ -71,7 +74,7 @@ function parseRegisterSchema(json: string): Fields {
   return { ...fields, schema: source?.text };
 }
 
-function parseRead(method: MethodName, json: string): ParsedRequest {
+function parseMessagesRequest(method: MethodName, json: string): ParsedRequest {
   const { as = 'string', where, decoded = false, ...otherFields } = parseFields(method, json);
   check(method, 'decoded', decoded, BOOLEAN);
   check(method, 'as', as, oneOf(['string', 'json', 'base64']));
@@ -137,7 +140,7 @@ function parseExactMessages(json: string): Fields[] {
 function encodeContents(
   message: Fields,
   { keySchema, schema }: Fields,
-  stringEncoding: 'utf8' | 'base64',
+  stringEncoding: StringEncoding,
 ): Fields {
   const schemaless = { ...message };
   if (keySchema) delete schemaless.key;
@@ -150,7 +153,7 @@ function encodeContents(
   };
 }
 
-function toBytes(content: unknown, stringEncoding: 'utf8' | 'base64'): Buffer {
+function toBytes(content: unknown, stringEncoding: StringEncoding): Buffer {
   if (isWrappedBytes(content)) return decodeBase64('produce', '$base64', content.$base64);
   if (typeof content !== 'string') return Buffer.from(stringifyExactly(content));
   if (stringEncoding === 'utf8') return Buffer.from(content);

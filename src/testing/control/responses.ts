@@ -39,7 +39,7 @@ export function* stringifyMessages(
   const items = yield* mapping(messages, (message) => {
     const fields = toJsonFields(message, format);
     if (format.decoded && message.decoded !== undefined) {
-      fields.decoded = mapValues(message.decoded, (part) => compactDecoded(part, tableIndexes));
+      fields.decoded = mapValues(message.decoded, (part) => internTypeTable(part, tableIndexes));
     }
     return stringifyExactly(fields);
   });
@@ -64,7 +64,8 @@ function encodeBytes(bytes: Buffer, format: MessageFormat): string | { $base64: 
   return isUtf8(bytes) ? bytes.toString() : { $base64: bytes.toString('base64') };
 }
 
-function compactDecoded(part: Decoded, tableIndexes: Map<TypeTable, number>): CompactDecoded {
+/** Replaces a type table that `tableIndexes` has with its index, and registers a new one there. */
+function internTypeTable(part: Decoded, tableIndexes: Map<TypeTable, number>): CompactDecoded {
   if ('problem' in part) return part;
   const { table, row } = part.type;
   const index = tableIndexes.get(table);

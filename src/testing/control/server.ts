@@ -21,8 +21,8 @@ const TOKEN_BYTES = 24;
 const MAX_BODY_BYTES = 64 * 1024 * 1024;
 const NODE_METHODS: readonly MethodName[] = ['kill', 'restart', 'pause', 'resume'];
 
-/** The libraries have this method, so users will try it here too. */
-const CHECK_GUARANTEE_HINT = createRoute('checkGuarantee', () => {
+/** ottla's client libraries have `checkGuarantee`, so users will try it over HTTP too. */
+const CHECK_GUARANTEE_ROUTE = createRoute('checkGuarantee', () => {
   throw new HttpError(404, 'Over HTTP, a check runs in steps. Call /startCheck.');
 });
 
@@ -45,6 +45,7 @@ export interface ControlAddress {
 /**
  * Serves the methods of `broker`, which is what `startBroker` or `startCluster` returns, and offers
  * them to the web console. Without an `address`, it uses a free loopback port and a random token.
+ * `broker` gets its helpers only after the port has opened, so each call looks them up by name.
  */
 export async function openControlPort(
   cluster: TestCluster,
@@ -71,7 +72,7 @@ export async function openControlPort(
     ),
   );
 
-  const mounts = [{ prefix: '', guards, routes: [...routes, CHECK_GUARANTEE_HINT] }];
+  const mounts = [{ prefix: '', guards, routes: [...routes, CHECK_GUARANTEE_ROUTE] }];
   const server = await startHttpServer({ host, port, mounts, log });
   return { url: `http://${LOOPBACK}:${server.port}`, token, close: server.close };
 }
@@ -123,7 +124,8 @@ class ControlHandler {
       throw new HttpError(STATUS.invalidArgument, 'The console cannot call this method.');
     }
 
-    // `1e999` is Infinity by now. As null, it would count as missing instead of being rejected.
+    // The console's server parses `1e999` as Infinity. JSON would turn that into null, which counts
+    // as a missing argument, whereas a string is rejected.
     const json = JSON.stringify(args, (_, value) =>
       value === Infinity || value === -Infinity ? String(value) : value,
     );
@@ -141,12 +143,13 @@ class ControlHandler {
       check(method, 'node', fields.node, integer(0, ' (the id of a node)'));
       return callMethod(cluster.node(Number(fields.node)), method, []);
     }
-    return callMethod(isOnBroker ? broker : Reflect.get(broker, PLUMBING), method, args);
+    const target = isOnBroker ? broker : Reflect.get(broker, PLUMBING);
+    return callMethod(target, method, args);
   }
 }
 
 /** Returns an unexpected error unchanged, so that the server reports a bug with status 500. */
-function toHttpError(error: unknown, language?: Language): unknown {
+function toHttpError(error: unknown, language: Language | undefined): unknown {
   const message = formatText(getErrorText(error), language);
   if (isInvalidArgument(error)) return new HttpError(STATUS.invalidArgument, message);
   if (error instanceof TimeoutError) return new HttpError(STATUS.timedOut, message);

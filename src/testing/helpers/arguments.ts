@@ -61,37 +61,46 @@ export const IDLE_OPTIONS = {
   ...WAIT_OPTIONS,
 };
 
-/** Validates the argument `name` of `method`. Throws an ArgumentError that shows the value. */
-export function check(method: Caller, name: Text, value: unknown, valueRule: Rule): void {
+/** Validates the argument `name` of `caller`. Throws an ArgumentError that shows the value. */
+export function check(caller: Caller, name: Text, value: unknown, valueRule: Rule): void {
   const expected = valueRule(value);
   if (expected === undefined) return;
   const actual = inspect(value, ONE_SHORT_LINE);
   throw new ArgumentError(
     (language) =>
-      `${formatCaller(method, language)}: ${formatText(name, language)} must be ${expected}, ` +
+      `${formatCaller(caller, language)}: ${formatText(name, language)} must be ${expected}, ` +
       `not ${actual}.`,
   );
 }
 
+/** Checks the rule `OBJECT`, and narrows the type of the value. */
+export function checkObject(
+  caller: Caller,
+  name: string,
+  value: unknown,
+): asserts value is Readonly<Record<string, unknown>> {
+  check(caller, name, value, OBJECT);
+}
+
 /** Validates each field of an object that is not undefined, and rejects fields without a rule. */
 export function checkFields(
-  method: Caller,
+  caller: Caller,
   name: string,
   fields: unknown,
   rules: Readonly<Record<string, Rule | true>>,
 ): void {
-  check(method, name, fields, OBJECT);
-  for (const [field, value] of Object.entries(fields as object)) {
+  checkObject(caller, name, fields);
+  for (const [field, value] of Object.entries(fields)) {
     const fieldRule = Object.hasOwn(rules, field) ? rules[field] : undefined;
     if (fieldRule === undefined) {
       const advice = describeValidFields(field, Object.keys(rules));
       throw new ArgumentError(
         (language) =>
-          `${formatCaller(method, language)}: '${field}' is unknown in ${name}. ${advice}`,
+          `${formatCaller(caller, language)}: '${field}' is unknown in ${name}. ${advice}`,
       );
     }
     if (value !== undefined && fieldRule !== true) {
-      check(method, (language) => language.formatField(name, field), value, fieldRule);
+      check(caller, (language) => language.formatField(name, field), value, fieldRule);
     }
   }
 }
@@ -136,7 +145,6 @@ export function oneOf(names: readonly string[], expected = `one of ${names.join(
   };
 }
 
-/** Whether the value follows the rule. */
 export function isValid(value: unknown, valueRule: Rule): boolean {
   return valueRule(value) === undefined;
 }
@@ -162,7 +170,7 @@ export function readTimeoutVariable(): number | undefined {
 
 /**
  * Serializes arguments for another process, and throws ArgumentError for those that JSON would
- * lose. It drops a function, and turns NaN into null, which counts as missing. The other process
+ * lose. JSON drops a function, and turns NaN into null, which counts as missing. The other process
  * would then accept a filter that matches everything.
  */
 export function toJson(method: string, fields: object): string {

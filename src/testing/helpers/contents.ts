@@ -24,7 +24,7 @@ export type EncodedMessage = Contents<Buffer> & Pick<NewMessage, 'partition' | '
  */
 export const KEEP_BYTES = Symbol('keep bytes');
 
-/** The lowest control character that is usual in text. */
+/** Text rarely contains the control characters below this one. */
 const TAB = 0x09;
 
 /** Converts the key, the value and each header. Those that are missing or null become null. */

@@ -3,14 +3,14 @@
  * which times and decimals are strings (docs/guides/schema-registry.md).
  */
 import { compareNumbers } from '../../base/json-tokens';
-import { isLogical, numberOf } from '../../base/value-types';
+import { type Form, isLogical, numberOf } from '../../base/value-types';
 import type { DecodedParts } from '../../tools/schemas/messages';
 import { isObject } from './arguments';
 import { parseWithBigInts } from './exact-json';
 import { mapValues } from './map-values';
 import type { Message } from './types';
 
-/** A message before the option `as` is applied. Only one with a schema id has `decoded`. */
+/** A message before the option `as` is applied. It has `decoded` if it contains a schema id. */
 export type ReadMessage = Message & { readonly decoded?: DecodedParts };
 
 /** A `number` holds every integer with fewer digits, so most records can skip the slow parser. */
@@ -37,7 +37,7 @@ function reviveBytes(value: unknown): unknown {
 
 /** Whether `kind` is a logical type, such as a decimal, in which both values are equal. */
 export function isSameLogicalValue(
-  kind: string | undefined,
+  kind: Form['kind'] | undefined,
   actual: unknown,
   expected: unknown,
 ): boolean {

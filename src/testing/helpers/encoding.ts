@@ -83,7 +83,7 @@ export function encodeMessages(
 export function stringifySchema(schema: unknown): string {
   if (typeof schema === 'string' || Buffer.isBuffer(schema)) return String(schema);
   check('registerSchema', 'schema', schema, SCHEMA);
-  return stringifyExactly(toRegistryValue('registerSchema', 'schema', schema));
+  return stringifyExactly(toSchemaJson('registerSchema', 'schema', schema));
 }
 
 function encodeMessage(path: string, message: NewMessage, choices: SchemaChoices): EncodedMessage {
@@ -92,7 +92,7 @@ function encodeMessage(path: string, message: NewMessage, choices: SchemaChoices
   for (const part of PARTS) {
     const payload = message[part];
     if (choices[part] === undefined || payload === undefined || payload === null) continue;
-    fields[part] = stringifyExactly(toRegistryValue('produce', `${path}.${part}`, payload));
+    fields[part] = stringifyExactly(toSchemaJson('produce', `${path}.${part}`, payload));
   }
 
   checkFields('produce', path, fields, MESSAGE_FIELDS);
@@ -110,10 +110,12 @@ function encodePayload(path: string, payload: Payload): Buffer {
   return Buffer.from(stringifyPayload(path, payload));
 }
 
+/** Serializes like `JSON.stringify`, and validates each nested value on the way. */
 function stringifyPayload(path: string, payload: Payload): string {
   return JSON.stringify(payload, function (this: Record<string, unknown>, key, value: unknown) {
     const isRoot = key === '';
     const isProperty = !isRoot && !Array.isArray(this);
+    // As usual in JSON, such a property is left out. In an array, it would silently become null.
     if (isProperty && (value === undefined || typeof value === 'function')) return undefined;
 
     // `value` is the result of `toJSON`, which is null for an invalid Date.
@@ -124,8 +126,8 @@ function stringifyPayload(path: string, payload: Payload): string {
   });
 }
 
-/** Prepares a value for `stringifyExactly`, with bytes and times as the registry takes them. */
-function toRegistryValue(
+/** Prepares a value for `stringifyExactly`, with bytes and times as schema encoders take them. */
+function toSchemaJson(
   method: 'produce' | 'registerSchema',
   path: string,
   input: unknown,
@@ -137,18 +139,18 @@ function toRegistryValue(
   check(method, path, input, JSON_VALUE);
 
   const value = applyToJson(input);
-  // JSON has 2^60 as 1152921504606847000, which is a different 64-bit number.
+  // `JSON.stringify` writes 2^60 as 1152921504606847000, which is a different 64-bit number.
   if (method === 'produce' && typeof value === 'number' && isUnsafeInt64(value)) {
     return BigInt(value);
   }
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) {
     return Array.from(value, (item, index) =>
-      toRegistryValue(method, `${path}[${index}]`, item, depth + 1),
+      toSchemaJson(method, `${path}[${index}]`, item, depth + 1),
     );
   }
   return mapValues({ ...value }, (field, name) =>
-    field === undefined ? undefined : toRegistryValue(method, `${path}.${name}`, field, depth + 1),
+    field === undefined ? undefined : toSchemaJson(method, `${path}.${name}`, field, depth + 1),
   );
 }
 

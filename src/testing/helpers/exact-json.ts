@@ -2,6 +2,8 @@
  * Reads and writes JSON without changing its numbers. `JSON.parse` turns 9223372036854775807 into
  * 9223372036854776000, and Node.js 20 has no way to see the original text.
  */
+
+import { invariant } from '../../base/invariant';
 import { isObject } from './arguments';
 import { mapValues } from './map-values';
 
@@ -17,8 +19,8 @@ export class RawJson {
 /** Parses like `JSON.parse`, but an integer that a `number` cannot hold becomes a `bigint`. */
 export function parseWithBigInts(json: string): unknown {
   return parseExactly(json, (text) => {
-    const number = Number(text);
-    return LONG_INTEGER.test(text) && !Number.isSafeInteger(number) ? BigInt(text) : number;
+    const rounded = Number(text);
+    return LONG_INTEGER.test(text) && !Number.isSafeInteger(rounded) ? BigInt(text) : rounded;
   });
 }
 
@@ -27,14 +29,18 @@ export function parseExactly(json: string, parseNumber: (text: string) => unknow
   // The text is parsed twice. `quoted` has the shape of `value`, with each number as a string.
   function merge(value: unknown, quoted: unknown): unknown {
     if (typeof value === 'number') return parseNumber(String(quoted));
+    if (typeof value !== 'object' || value === null) return value;
+
+    invariant(typeof quoted === 'object' && quoted !== null, 'quoting keeps the structure');
     const mergeChild = (child: unknown, key: string | number) =>
-      merge(child, Reflect.get(quoted as object, key));
+      merge(child, Reflect.get(quoted, key));
     if (Array.isArray(value)) return value.map(mergeChild);
-    return isObject(value) ? mapValues(value, mergeChild) : value;
+    return mapValues({ ...value }, mergeChild);
   }
   return merge(JSON.parse(json), JSON.parse(quoteNumbers(json)));
 }
 
+/** Turns each number into a string. Escapes are tokens too, so that `\"` does not end a string. */
 function quoteNumbers(json: string): string {
   let isInString = false;
   return json.replace(ESCAPE_QUOTE_OR_NUMBER, (token) => {

@@ -53,14 +53,20 @@ export async function expectMessages(
 ): Promise<Matches> {
   check(METHOD, 'count', count, integer(0));
   checkFields(METHOD, 'options', options, EXPECT_OPTIONS);
-  const { during = DEFAULT_DURING_MS, groups, ignoreGroups, ignoreTopics, ...filter } = options;
+  const {
+    during: durationMs = DEFAULT_DURING_MS,
+    groups,
+    ignoreGroups,
+    ignoreTopics,
+    ...filter
+  } = options;
   const { timeout = source.waitTimeout } = options;
   const expectation = { source, topic, count, filter, call: describeCall(METHOD, topic, count) };
 
   if (count > 0) {
     await waitForMessages(source, topic, count, filter, { method: METHOD, namedGroups: groups });
   }
-  let matches = await watchForExcess(expectation, during);
+  let matches = await watchForExcess(expectation, durationMs);
   matches ??= await readWhenIdle(expectation, { groups, ignoreGroups, ignoreTopics, timeout });
   if (matches.length === count) return matches;
 
@@ -77,15 +83,16 @@ async function watchForExcess(
   durationMs: number,
 ): Promise<Matches | undefined> {
   const options = { ...filter, timeout: durationMs };
-  const errorOptions = { method: METHOD, explainsTimeout: false };
+  const reporting = { method: METHOD, explainsTimeout: false };
   try {
-    return await waitForMessages(source, topic, count + 1, options, errorOptions);
+    return await waitForMessages(source, topic, count + 1, options, reporting);
   } catch (error) {
     if (error instanceof TimeoutError) return undefined;
     throw error;
   }
 }
 
+/** Returns the matches once the services are idle, or at the timeout if there are too many. */
 async function readWhenIdle(expectation: Expectation, idleOptions: IdleOptions): Promise<Matches> {
   try {
     await expectation.source.waitBeforeAssertion(expectation.call, idleOptions);
@@ -105,7 +112,8 @@ async function readMatches({ source, topic, filter, call }: Expectation): Promis
     return await source.messages(topic, filter);
   } catch (error) {
     if (!(error instanceof TimeoutError)) throw error;
-    // The error must name the helper that the test has called.
+    // The error must name the helper that the test has called. The replacement is a function,
+    // because `$` has a special meaning in a replacement string.
     throw new TimeoutError((language) =>
       formatText(error.text, language).replace(`messages('${topic}')`, () =>
         formatText(call, language),

@@ -7,6 +7,7 @@ import type { Plumbing } from '../plumbing';
 import type { FaultHandle, FaultId, TestHelpers } from './types';
 
 type Helpers = Plumbing & Pick<TestHelpers, 'removeFaults'>;
+type AfterTestHook = (callback: () => unknown) => void;
 
 /** The presets for test runners set this global, so that they can check faults on any broker. */
 const AFTER_TEST_HOOK = Symbol.for('ottla.checkAfterTest');
@@ -51,8 +52,8 @@ export async function createHoldHandle(
   };
 }
 
-/** Runs `callback` when the current test ends. Does nothing without a preset. */
+/** Runs `callback` when the current test ends. Does nothing unless a preset has set the hook. */
 export function afterTest(callback: () => unknown): void {
-  const register = Reflect.get(globalThis, AFTER_TEST_HOOK);
+  const register: AfterTestHook | undefined = Reflect.get(globalThis, AFTER_TEST_HOOK);
   register?.(callback);
 }

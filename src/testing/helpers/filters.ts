@@ -78,7 +78,7 @@ const GROUPS = rule(
 export function checkFilter(method: keyof typeof FIELDS_BY_METHOD, filter: RequestFilter): void {
   const argumentName = method === 'inject' ? 'fault' : 'filter';
   checkFields(method, argumentName, filter, FIELDS_BY_METHOD[method]);
-  // `{ topic: TOPICS.mistyped }` would match the requests of all topics.
+  // A field that is undefined by mistake, like `{ topic: TOPICS.typo }`, would match everything.
   for (const [name, value] of Object.entries(filter)) {
     if (name in FILTER_FIELDS) check(method, name, value, DEFINED);
   }
@@ -92,7 +92,8 @@ function checkCanMatch(method: string, filter: RequestFilter): void {
 
   for (const name of ['topic', 'group', 'transactionalId'] as const) {
     if (filter[name] === undefined) continue;
-    if (NAME_FIELDS[name].some((field) => field in api.request.shape)) continue;
+    const isInRequest = NAME_FIELDS[name].some((field) => field in api.request.shape);
+    if (isInRequest) continue;
     throw new ArgumentError(
       (language) =>
         `${language.formatName(method)}: ${api.name} requests contain no ` +
@@ -103,13 +104,10 @@ function checkCanMatch(method: string, filter: RequestFilter): void {
 
 /** Validates the fault `duplicate`. It hits the records of a topic, and takes no other filter. */
 export function checkDuplicate(fault: Fault): void {
-  checkFields('inject with duplicate', 'fault', fault, DUPLICATE_FIELDS);
-  check(
-    'inject with duplicate',
-    (language) => language.formatField('fault', 'topic'),
-    fault.topic,
-    NAME,
-  );
+  const caller = 'inject with duplicate';
+  checkFields(caller, 'fault', fault, DUPLICATE_FIELDS);
+  // `checkFields` accepts a missing field, but the topic is required.
+  check(caller, (language) => language.formatField('fault', 'topic'), fault.topic, NAME);
 }
 
 /** Turns both `waitForIdle(options?)` and `waitForIdle(groups, options?)` into valid options. */

@@ -24,11 +24,11 @@ export function findRequests(cluster: TestCluster, filter: RequestFilter): Journ
   }
 
   const matches = journal.find(filter);
-  if (matches.length === 0) checkNames(cluster, filter);
+  if (matches.length === 0) checkForMistypedNames(cluster, filter);
   return matches;
 }
 
-function checkNames(cluster: TestCluster, filter: RequestFilter): void {
+function checkForMistypedNames(cluster: TestCluster, filter: RequestFilter): void {
   const entries = cluster.traffic.journal.find({});
   const groups = entries.flatMap((entry) => entry.groups);
   const clientIds = entries.map((entry) => entry.clientId);
@@ -41,7 +41,7 @@ function checkNames(cluster: TestCluster, filter: RequestFilter): void {
 
   // The lookup throws if there is no such node.
   if (filter.node !== undefined) cluster.node(filter.node);
-  if (filter.topic !== undefined) checkTopic(cluster, filter.topic);
+  if (filter.topic !== undefined) checkTopicIsKnown(cluster, filter.topic);
 }
 
 function checkSpelling(
@@ -57,7 +57,7 @@ function checkSpelling(
   );
 }
 
-function checkTopic(cluster: TestCluster, topic: string): void {
+function checkTopicIsKnown(cluster: TestCluster, topic: string): void {
   if (cluster.traffic.journal.find({ topic }).length > 0) return;
   // During an outage, we cannot tell whether the topic exists.
   if (!cluster.nodes.some(({ state }) => state === 'running')) return;

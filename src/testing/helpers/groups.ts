@@ -2,6 +2,7 @@
 import { type NodeId, OFFSETS_TOPIC } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { eachInTurns } from '../../base/steps';
+import { sum } from '../../base/sum';
 import type { MetadataImage } from '../../metadata/image/image';
 import { ApiError, Errors } from '../../protocol/errors';
 import { byTopic, type ClusterClient, sortedBy } from '../../tools/admin/cluster-client';
@@ -14,7 +15,7 @@ import {
   type Member,
 } from '../../tools/admin/groups';
 import { inspectAll } from '../../tools/admin/inspect';
-import { byPartition } from '../../tools/admin/partitions';
+import { byPartition, NO_LEADER } from '../../tools/admin/partitions';
 import { batchesOf, type ReadingGroup, unreadOfGroups } from '../../tools/admin/unread-messages';
 import type { GroupReads } from '../../tools/observer/group-reads';
 import type { Nodes } from './nodes';
@@ -24,9 +25,6 @@ import type { Group, GroupMember } from './types';
 /** What the coordinator knows about a group. */
 type StoredGroup = Pick<ReadingGroup, 'description' | 'coordinator' | 'offsets'>;
 
-/** Kafka's id for a node that is not known. */
-const UNKNOWN_NODE = -1;
-
 /** Reads groups from their coordinators, and adds their progress from the partitions' leaders. */
 export class GroupReader {
   constructor(
@@ -35,10 +33,10 @@ export class GroupReader {
   ) {}
 
   /**
-   * Describes all groups, sorted by id, or only the one with `onlyId` if it exists. Throws
+   * Describes all groups, sorted by id, or just the group `onlyGroupId` if it exists. Throws
    * NotReadyError while a coordinator or a leader is not available.
    */
-  describe(onlyId?: string): Promise<Group[]> {
+  describe(onlyGroupId?: string): Promise<Group[]> {
     const { nodes } = this;
     return nodes.attempt(async (client) => {
       // Without this topic there is no group, and a search for a coordinator would create it.
@@ -46,7 +44,9 @@ export class GroupReader {
 
       await waitForMarkers(nodes, client);
       const storedGroups =
-        onlyId === undefined ? await this.#readAll(client) : await readGroup(client, onlyId);
+        onlyGroupId === undefined
+          ? await this.#readAllGroups(client)
+          : await readGroup(client, onlyGroupId);
       // A transaction may just have committed these offsets. Its messages must be visible too.
       await waitForMarkers(nodes, client);
 
@@ -55,20 +55,21 @@ export class GroupReader {
     });
   }
 
-  async #readAll(client: ClusterClient): Promise<StoredGroup[]> {
+  async #readAllGroups(client: ClusterClient): Promise<StoredGroup[]> {
     const { nodes } = this;
     // This throws if a coordinator is missing, whose groups the list would silently omit.
     const leaders = nodes.leaders(OFFSETS_TOPIC);
     const groupService = nodes.newest.groups;
     const findCoordinator = (groupId: string): NodeId => {
       const partition = groupService.partitionFor(groupId);
-      if (partition === undefined) return UNKNOWN_NODE;
-      return leaders[partition]?.registration?.leader ?? UNKNOWN_NODE;
+      if (partition === undefined) return NO_LEADER;
+      return leaders[partition]?.leaderId ?? NO_LEADER;
     };
 
     const listings = await listGroupsUnsorted(client);
     const locatedGroups = listings.map(({ group, type }) => ({
       groupId: group,
+      // The nodes in this process list only the types that ottla knows.
       type: type as GroupType,
       coordinator: findCoordinator(group),
     }));
@@ -76,7 +77,7 @@ export class GroupReader {
     const storedGroups: StoredGroup[] = [];
     for (const { coordinator, type, groups } of batchesOf(locatedGroups, (group) => group.type)) {
       const groupIds = groups.map(({ groupId }) => groupId);
-      storedGroups.push(...(await readBatch(client, coordinator, type, groupIds)));
+      storedGroups.push(...(await readGroupBatch(client, coordinator, type, groupIds)));
       await nextTurn(nodes.clock);
     }
     return storedGroups;
@@ -133,7 +134,7 @@ async function readGroup(client: ClusterClient, groupId: string): Promise<Stored
 }
 
 /** Reads groups that have the same coordinator and type, in shared requests. */
-async function readBatch(
+async function readGroupBatch(
   client: ClusterClient,
   coordinator: NodeId,
   type: GroupType,
@@ -172,9 +173,8 @@ function skipDisabledType(error: unknown): StoredGroup[] {
 /** Counts the records that a share group has rejected, or that have reached the delivery limit. */
 async function countArchived(client: ClusterClient, groupId: string): Promise<number> {
   const { reports } = await inspectAll(client, { kind: 'recordLocks', groupId });
-  return reports
-    .flatMap(({ report }) => report.archived)
-    .reduce((sum, { count }) => sum + count, 0);
+  const archived = reports.flatMap(({ report }) => report.archived);
+  return sum(archived.map(({ count }) => count));
 }
 
 function toGroupMember({ memberId, clientId, assignment }: Member): GroupMember {

@@ -3,11 +3,14 @@
  * replica, as an operator would. On a single broker nothing can move, so its clients only get the
  * error that a move causes.
  */
+
+import type { NodeId, TopicPartition } from '../../base/ids';
 import { formatText } from '../../base/language';
 import { OperatorError } from '../../base/operator-error';
 import { withResponseTimeout } from '../../client/channel';
 import { Errors } from '../../protocol/errors';
 import { coordinatorTopic } from '../../server/handlers/topics/auto-topic-creation';
+import { partitionName } from '../../tools/admin/cluster-client';
 import { electLeader } from '../../tools/admin/partitions';
 import type { TestCluster } from '../cluster';
 import type { Faults } from '../traffic/faults';
@@ -32,10 +35,10 @@ const GROUP_APIS = [
 type Move = Wait & MoveOptions;
 type CoordinatorType = 'group' | 'transaction';
 
-interface Replicas {
-  readonly leader: number;
-  readonly replicas: readonly number[];
-  readonly isr: readonly number[];
+interface PartitionState {
+  readonly leader: NodeId;
+  readonly replicas: readonly NodeId[];
+  readonly isr: readonly NodeId[];
 }
 
 /** Moves leaders. Each method resolves with the id of the new one, once it serves the partition. */
@@ -46,17 +49,18 @@ export class LeaderMoves {
     private readonly faults: Faults,
   ) {}
 
-  async moveLeader(topic: string, partition: number, move: Move): Promise<number> {
-    const nodeId = await this.#elect(topic, partition, move);
-    this.#recordEvent(`moved the leader of ${topic}-${partition} to node ${nodeId}`);
+  async moveLeader(topicPartition: TopicPartition, move: Move): Promise<NodeId> {
+    const nodeId = await this.#elect(topicPartition, move);
+    this.#recordEvent(`moved the leader of ${partitionName(topicPartition)} to node ${nodeId}`);
     if (this.nodes.isSingle) {
+      const { topic } = topicPartition;
       this.faults.addForOpenConnections({ topic, error: 'NOT_LEADER_OR_FOLLOWER' }, LEADER_APIS);
       await this.#releaseRecordLocks(topic);
     }
     return nodeId;
   }
 
-  async moveGroupCoordinator(group: string, move: Move): Promise<number> {
+  async moveGroupCoordinator(group: string, move: Move): Promise<NodeId> {
     const nodeId = await this.#moveCoordinator('group', group, move);
     if (this.nodes.isSingle) {
       // If OffsetFetch fails, librdkafka may never read. So only a strict broker fails it.
@@ -67,7 +71,7 @@ export class LeaderMoves {
     return nodeId;
   }
 
-  async moveTransactionCoordinator(transactionalId: string, move: Move): Promise<number> {
+  async moveTransactionCoordinator(transactionalId: string, move: Move): Promise<NodeId> {
     const nodeId = await this.#moveCoordinator('transaction', transactionalId, move);
     if (this.nodes.isSingle) {
       this.faults.addForOpenConnections(
@@ -79,18 +83,15 @@ export class LeaderMoves {
   }
 
   /** A coordinator is the leader of the internal partition to which its key belongs. */
-  async #moveCoordinator(type: CoordinatorType, key: string, move: Move): Promise<number> {
-    const { topic, partition } = await waitFor(move, () => this.#locateCoordinator(type, key));
-    const nodeId = await this.#elect(topic, partition, move);
+  async #moveCoordinator(type: CoordinatorType, key: string, move: Move): Promise<NodeId> {
+    const topicPartition = await waitFor(move, () => this.#ensureCoordinatorPartition(type, key));
+    const nodeId = await this.#elect(topicPartition, move);
     this.#recordEvent(`moved the coordinator of ${key} to node ${nodeId}`);
     return nodeId;
   }
 
   /** Finds the internal partition of a key, and creates its topic if no client has done so. */
-  async #locateCoordinator(
-    type: CoordinatorType,
-    key: string,
-  ): Promise<{ topic: string; partition: number }> {
+  async #ensureCoordinatorPartition(type: CoordinatorType, key: string): Promise<TopicPartition> {
     const { newest: node, clock } = this.nodes;
     const coordinator = type === 'group' ? node.groups : node.transactions.coordinator;
     const topic = coordinator.topic.name;
@@ -104,14 +105,15 @@ export class LeaderMoves {
     return { topic, partition };
   }
 
-  #elect(topic: string, partition: number, move: Move): Promise<number> {
+  #elect(topicPartition: TopicPartition, move: Move): Promise<NodeId> {
     const { nodes } = this;
-    const name = `${topic}-${partition}`;
+    const { topic, partition } = topicPartition;
+    const name = partitionName(topicPartition);
     // The choice must last across attempts, or the next one would move the leader again.
     let chosenId = move.to;
 
     return waitFor(move, async () => {
-      const state = this.#getReplicas(topic, partition, move);
+      const state = this.#getMovableState(topicPartition, move);
       const { leader, replicas } = state;
       chosenId ??= this.#chooseTarget(state);
       const targetId = chosenId;
@@ -140,29 +142,32 @@ export class LeaderMoves {
   }
 
   /** Returns a partition's replicas. Throws OperatorError if its leader can never move. */
-  #getReplicas(topic: string, partition: number, { call }: Move): Replicas {
-    const state = this.nodes.getTopic(topic).partitions.get(partition);
+  #getMovableState(topicPartition: TopicPartition, { call }: Move): PartitionState {
+    const name = partitionName(topicPartition);
+    const state = this.nodes
+      .getTopic(topicPartition.topic)
+      .partitions.get(topicPartition.partition);
     if (state === undefined) {
       throw new OperatorError(
-        (language) => `${formatText(call, language)}: there is no partition ${topic}-${partition}.`,
+        (language) => `${formatText(call, language)}: there is no partition ${name}.`,
       );
     }
     if (!this.nodes.isSingle && state.replicas.length === 1) {
       throw new OperatorError(
         (language) =>
-          `${formatText(call, language)}: ${topic}-${partition} has only one replica. ` +
+          `${formatText(call, language)}: ${name} has only one replica. ` +
           'Use a higher replication factor.',
       );
     }
     return state;
   }
 
-  #chooseTarget(state: Replicas): number | undefined {
+  #chooseTarget(state: PartitionState): NodeId | undefined {
     if (this.nodes.isSingle) return state.replicas[0];
     return state.replicas.find((nodeId) => nodeId !== state.leader && this.#canLead(nodeId, state));
   }
 
-  #canLead(nodeId: number, { isr }: Replicas): boolean {
+  #canLead(nodeId: NodeId, { isr }: PartitionState): boolean {
     return isr.includes(nodeId) && this.nodes.findRunning(nodeId) !== undefined;
   }
 
@@ -176,7 +181,7 @@ export class LeaderMoves {
     }
   }
 
-  /** Adds the move to the history that the helper `faults` returns. */
+  /** Adds the move to the history that the helper `faults` returns. A move has no fault id. */
   #recordEvent(description: string): void {
     this.faults.record({ timestamp: this.nodes.newest.clock.wallMs(), id: null, description });
   }

@@ -3,6 +3,7 @@
  * them. Each method validates its arguments, and leaves longer work to a neighbouring file.
  */
 import { ArgumentError } from '../../base/argument-error';
+import type { NodeId } from '../../base/ids';
 import { describeCall, type Text } from '../../base/language';
 import { OperatorError } from '../../base/operator-error';
 import { inTurns } from '../../base/steps';
@@ -42,7 +43,7 @@ import {
   selectMessages,
   toReadOptions,
 } from './messages';
-import { MissingTopicError, Nodes } from './nodes';
+import { MissingPositionError, Nodes } from './nodes';
 import { readMessages } from './read-messages';
 import type { Schemas } from './schemas';
 import type {
@@ -90,7 +91,7 @@ export interface HelperSettings {
   readonly duplicateOptions: DuplicateOptions;
 }
 
-/** The others have simpler types here: no overloads for `as`, and an id instead of a handle. */
+/** The omitted helpers have simpler types here: no overloads, and a fault id for a handle. */
 type PlainHelpers = Omit<TestHelpers, 'messages' | 'waitForMessages' | 'expectMessages' | 'inject'>;
 
 /** The helpers of one broker or cluster. `withHelpers` creates them on the first call. */
@@ -100,7 +101,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
   readonly idle: IdleWaits;
   readonly #nodes: Nodes;
   readonly #writer: MessageWriter;
-  readonly #groups: GroupReader;
+  readonly #groupReader: GroupReader;
   readonly #faults: Faults;
   readonly #moves: LeaderMoves;
   readonly #duplicates: Duplicates;
@@ -117,10 +118,11 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     this.waitTimeout = settings.waitTimeoutMs;
     this.#nodes = new Nodes(cluster);
     this.#writer = new MessageWriter(this.#nodes);
-    this.#groups = new GroupReader(this.#nodes, traffic.reads);
+    this.#groupReader = new GroupReader(this.#nodes, traffic.reads);
     this.#faults = new Faults(traffic, settings.seed);
     this.#moves = new LeaderMoves(cluster, this.#nodes, this.#faults);
 
+    // A node's clock includes `advanceTime`. The real clock stands in while no node is running.
     const readBrokerTime = () => (cluster.running[0]?.services.clock ?? this.clock).wallMs();
     this.#duplicates = new Duplicates(this.#faults, settings.duplicateOptions, readBrokerTime);
     traffic.append = (...args) => this.#duplicates.append(...args);
@@ -131,7 +133,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
       isServiceBlocked: () =>
         cluster.hasOutage || this.#faults.isHolding || this.#faults.isFailingAll,
       afterRedeliveries: (read) => this.#readAfterRedeliveries(read),
-      diagnose: (groupIds) => this.#diagnose(groupIds),
+      diagnose: (groupIds) => this.#collectTimeoutFacts(groupIds),
     });
     this.#schemas = loadSchemas(cluster, this.waitTimeout);
   }
@@ -139,7 +141,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
   /** The helpers that find lost and repeated messages. Their code is loaded on first use. */
   get delivery(): Delivery {
     const { Delivery }: typeof import('../delivery/delivery') = require('../delivery/delivery');
-    this.#delivery ??= new Delivery(this.cluster, this, this.#groups, this.#faults);
+    this.#delivery ??= new Delivery(this.cluster, this, this.#groupReader, this.#faults);
     return this.#delivery;
   }
 
@@ -173,7 +175,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     const messages = await waitFor(this.#createWait(`messages('${topic}')`, options), () =>
       this.read(topic, toReadOptions(options)).catch((error: unknown) => {
         // This helper waits for leaders, but not for the topic.
-        throw error instanceof MissingTopicError ? new OperatorError(error.message) : error;
+        throw error instanceof MissingPositionError ? new OperatorError(error.message) : error;
       }),
     );
     return await inTurns(this.clock, selectMessages(topic, messages, options));
@@ -194,22 +196,22 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
 
   async groups(options: WaitOptions = {}) {
     checkFields('groups', 'options', options, WAIT_OPTIONS);
-    return await waitFor(this.#createWait('groups()', options), () => this.#groups.describe());
+    return await waitFor(this.#createWait('groups()', options), () => this.#groupReader.describe());
   }
 
   /** Another helper that waits for a group passes `call`, so that a timeout names that helper. */
   async waitForGroup(groupId: string, options: WaitForGroupOptions = {}, call?: Text) {
     check('waitForGroup', 'group', groupId, NAME);
     checkFields('waitForGroup', 'options', options, { members: integer(0), ...WAIT_OPTIONS });
-    return await waitForGroup(this.#groups, this.cluster.traffic.reads, groupId, {
-      ...this.#createWait(call ?? formatWaitForGroup(groupId, options), options),
-      explain: () => this.#diagnose([groupId]),
+    return await waitForGroup(this.#groupReader, this.cluster.traffic.reads, groupId, {
+      ...this.#createWait(call ?? describeWaitForGroupCall(groupId, options), options),
+      explain: () => this.#collectTimeoutFacts([groupId]),
     });
   }
 
   async waitForIdle(...args: unknown[]) {
     const options = parseWaitForIdleArguments(args);
-    await this.idle.waitForIdle(this.#createWait(formatWaitForIdle(options), options));
+    await this.idle.waitForIdle(this.#createWait(describeWaitForIdleCall(options), options));
   }
 
   async prepareAssertion(call: string, options: IdleOptions = {}) {
@@ -288,7 +290,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     check('moveLeader', 'partition', partition, int32(0));
     checkFields('moveLeader', 'options', options, MOVE_OPTIONS);
     const wait = this.#createWait(describeCall('moveLeader', topic, partition), options);
-    return await this.#moves.moveLeader(topic, partition, wait);
+    return await this.#moves.moveLeader({ topic, partition }, wait);
   }
 
   async moveCoordinator(options: MoveCoordinatorOptions) {
@@ -327,7 +329,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
    * Waits until a restarted node is in the ISRs of its partitions. Otherwise, a rolling restart
    * could leave fewer replicas than `min.insync.replicas`.
    */
-  async waitForIsrs(nodeId: number): Promise<void> {
+  async waitForIsrs(nodeId: NodeId): Promise<void> {
     await waitFor(this.#createWait('restart()', {}), () => {
       // In these states, the test itself may keep the node from catching up.
       if (this.cluster.isStopped || this.cluster.hasOutage || this.#faults.isActive) return;
@@ -345,7 +347,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     this.#schemas?.codec.forget();
   }
 
-  /** Ends running checks, and reports the faults that have never hit a request. */
+  /** Ends any running `checkGuarantee`, and reports the faults that have never hit a request. */
   onStop(): void {
     this.#delivery?.onReset();
     this.#faults.printUnused();
@@ -383,8 +385,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     return this.#delivery === undefined ? read() : this.#delivery.afterRedeliveries(read);
   }
 
-  /** Collects the facts about these groups for a timeout error. */
-  async #diagnose(groupIds: readonly string[]): Promise<string[]> {
+  async #collectTimeoutFacts(groupIds: readonly string[]): Promise<string[]> {
     const lines: string[] = [];
     for (const groupId of groupIds) {
       const explanations = await this.explain(groupId, { timeout: 0 }).catch(noneIfUnavailable);
@@ -406,7 +407,7 @@ function loadSchemas(cluster: TestCluster, waitTimeoutMs: number): Schemas | und
   return new Schemas(cluster.platform, send, waitTimeoutMs);
 }
 
-function formatWaitForGroup(groupId: string, { members }: WaitForGroupOptions): Text {
+function describeWaitForGroupCall(groupId: string, { members }: WaitForGroupOptions): Text {
   if (members === undefined) return describeCall('waitForGroup', groupId);
   return (language) => {
     const option = language.formatOptionArgument('members', members);
@@ -414,7 +415,7 @@ function formatWaitForGroup(groupId: string, { members }: WaitForGroupOptions): 
   };
 }
 
-function formatWaitForIdle({ groups = [] }: IdleOptions): Text {
+function describeWaitForIdleCall({ groups = [] }: IdleOptions): Text {
   if (groups.length <= 1) return describeCall('waitForIdle', ...groups);
   const names = groups.map((name) => `'${name}'`).join(', ');
   return (language) => `${language.formatName('waitForIdle')}([${names}])`;

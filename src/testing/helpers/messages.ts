@@ -47,7 +47,8 @@ export interface MessageSource extends Pick<TestHelpers, 'groups' | 'explain' | 
 }
 
 const PARTITION_NUMBER = /^(0|[1-9]\d*)$/;
-const ASYNC_PREDICATE = 'The function in where must return true or false. It cannot be async.';
+const ASYNC_PREDICATE_ERROR =
+  'The function in where must return true or false. It cannot be async.';
 
 /** The rules for the fields of `MessagesOptions`. */
 export const MESSAGES_OPTIONS = {
@@ -81,7 +82,7 @@ export function checkMessagesOptions(
   if (typeof where !== 'function') {
     checkPattern(method, where);
   } else if (types.isAsyncFunction(where) || types.isGeneratorFunction(where)) {
-    throw new ArgumentError(ASYNC_PREDICATE);
+    throw new ArgumentError(ASYNC_PREDICATE_ERROR);
   }
 }
 
@@ -127,7 +128,7 @@ export function* filterMessages(
   options: MessagesOptions,
 ): Steps<Message<Decoding>[]> {
   const { as: decoding, where = {} } = options;
-  const decode = (message: ReadMessage) => {
+  const toResult = (message: ReadMessage) => {
     // A value that is not JSON must fail even if the caller wants the bytes.
     const decodedMessage = decodeMessage(topic, message, decoding);
     return KEEP_BYTES in options ? message : decodedMessage;
@@ -136,12 +137,12 @@ export function* filterMessages(
   const matches: Message<Decoding>[] = [];
   for (const message of messages) {
     if (typeof where === 'function') {
-      const candidate = decode(message);
-      const result = where(candidate);
-      if (hasMethod(result, 'then')) throw new ArgumentError(ASYNC_PREDICATE);
-      if (result) matches.push(candidate);
+      const candidate = toResult(message);
+      const verdict = where(candidate);
+      if (hasMethod(verdict, 'then')) throw new ArgumentError(ASYNC_PREDICATE_ERROR);
+      if (verdict) matches.push(candidate);
     } else if (findDifferences(message, where, decoding).length === 0) {
-      matches.push(decode(message));
+      matches.push(toResult(message));
     }
     yield;
   }

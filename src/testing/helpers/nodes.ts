@@ -2,17 +2,22 @@
  * Gives the helpers access to the running nodes: to their metadata and partitions directly, and to
  * Kafka's APIs through connections within the process. A test can stop any node at any time.
  */
-import { SCHEMAS_TOPIC } from '../../base/ids';
+import { type NodeId, SCHEMAS_TOPIC } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
 import { ChannelError } from '../../client/channel';
 import type { MetadataImage } from '../../metadata/image/image';
-import type { Topic } from '../../metadata/image/topics';
+import { NO_LEADER, type Topic } from '../../metadata/image/topics';
 import type { Clock } from '../../platform/platform';
 import type { Partition } from '../../replication/partition/partition';
 import { type LocalOptions, localConnection } from '../../server/local-connection';
 import type { Services } from '../../server/services';
-import { ClusterClient, isTemporary, NotFoundError } from '../../tools/admin/cluster-client';
+import {
+  ClusterClient,
+  isTemporary,
+  NotFoundError,
+  partitionName,
+} from '../../tools/admin/cluster-client';
 import type { Transport } from '../../tools/admin/transport';
 import type { TestCluster } from '../cluster';
 import { formatList, NotReadyError } from './wait';
@@ -24,9 +29,9 @@ export const RESPONSE_TIMEOUT_MS = 400;
 const BOOTSTRAP_NODE = { id: -1, host: '', port: 0 };
 
 /** A topic, a partition or an offset does not exist. Waits continue, but `messages()` fails. */
-export class MissingTopicError extends NotReadyError {}
+export class MissingPositionError extends NotReadyError {}
 
-/** A live view of a cluster. Its members throw NotReadyError while they lack what they need. */
+/** A live view of a cluster. It throws NotReadyError while a broker or a leader is unavailable. */
 export class Nodes {
   /** The real clock, which `advanceTime` does not move. */
   readonly clock: Clock;
@@ -62,11 +67,11 @@ export class Nodes {
   }
 
   /** Returns the broker with this id, unless it is stopped or paused. */
-  findRunning(nodeId: number | undefined): Services | undefined {
+  findRunning(nodeId: NodeId): Services | undefined {
     return this.running.find((node) => node.nodeId === nodeId);
   }
 
-  /** Returns a topic's metadata, or throws a MissingTopicError that lists the existing topics. */
+  /** Returns a topic's metadata, or throws a MissingPositionError that lists the other topics. */
   getTopic(topicName: string): Topic {
     const { image } = this;
     const topic = image.topicByName(topicName);
@@ -76,18 +81,19 @@ export class Nodes {
       .map(({ name }) => name)
       .filter((name) => !hasInternalPrefix(name) && name !== SCHEMAS_TOPIC);
     const list = formatList(userTopics.sort()) || 'none';
-    throw new MissingTopicError(`topic ${topicName} does not exist (topics: ${list})`);
+    throw new MissingPositionError(`topic ${topicName} does not exist (topics: ${list})`);
   }
 
   /** Returns the leader's replica, once that knows the high watermark (KIP-207). */
   readable(topic: string, index: number): Partition {
-    const leaderId = this.getTopic(topic).partitions.get(index)?.leader;
+    const name = partitionName({ topic, partition: index });
+    const leaderId = this.getTopic(topic).partitions.get(index)?.leader ?? NO_LEADER;
     const partition = this.findRunning(leaderId)?.replicas.get(topic, index);
     if (partition?.isLeader !== true) {
-      throw new NotReadyError(`${topic}-${index} has no running leader`);
+      throw new NotReadyError(`${name} has no running leader`);
     }
     if (partition.highWatermark < (partition.leaderState?.epochStartOffset ?? 0)) {
-      throw new NotReadyError(`the new leader of ${topic}-${index} is waiting for its followers`);
+      throw new NotReadyError(`the new leader of ${name} is waiting for its followers`);
     }
     return partition;
   }
@@ -98,15 +104,15 @@ export class Nodes {
     return Array.from({ length }, (_, index) => this.readable(topic, index));
   }
 
-  /** Lists the names of the node's partitions whose ISR lacks it, in the metadata of any broker. */
-  findOutOfSyncReplicas(nodeId: number): string[] {
+  /** Names the partitions for which any broker sees the node as a replica outside the ISR. */
+  findOutOfSyncReplicas(nodeId: NodeId): string[] {
     const names = new Set<string>();
     const topics = this.running.flatMap((node) => [...node.image().topics()]);
     for (const { name, partitions } of topics) {
       for (let index = 0; index < partitions.length; index++) {
         const partition = partitions.get(index);
         if (partition?.replicas.includes(nodeId) && !partition.isr.includes(nodeId)) {
-          names.add(`${name}-${index}`);
+          names.add(partitionName({ topic: name, partition: index }));
         }
       }
     }
@@ -145,7 +151,7 @@ export class Nodes {
   }
 
   /** Reports an unavailable node with a ChannelError, as a client expects from its transport. */
-  #resolveNode(nodeId: number): Services {
+  #resolveNode(nodeId: NodeId): Services {
     let node: Services | undefined;
     try {
       node = nodeId < 0 ? this.newest : this.findRunning(nodeId);

@@ -4,7 +4,7 @@
  */
 import { TRANSACTIONS_TOPIC } from '../../base/ids';
 import type { Clock } from '../../platform/platform';
-import type { ClusterClient } from '../../tools/admin/cluster-client';
+import { type ClusterClient, partitionName } from '../../tools/admin/cluster-client';
 import { ENDING_STATES, listTransactions } from '../../tools/admin/transactions';
 import type { Nodes } from './nodes';
 import { formatList, NotReadyError } from './wait';
@@ -49,15 +49,16 @@ export async function waitForMarkers(nodes: Nodes, client: ClusterClient): Promi
 /** With `acks=1`, the leader acknowledges a write before the high watermark passes it. */
 async function waitForFollowers(nodes: Nodes, topic: string): Promise<void> {
   const endOffsets = nodes.leaders(topic).map(({ log }) => log?.endOffset ?? 0);
-  const partitions = await pollUntilDone(nodes.clock, () =>
+  // A partition that is added during the wait has no end offset here, and nothing to wait for.
+  const laggingNames = await pollUntilDone(nodes.clock, () =>
     nodes
       .leaders(topic)
       .filter(({ index, highWatermark }) => highWatermark < (endOffsets[index] ?? 0))
-      .map(({ index }) => `${topic}-${index}`),
+      .map(({ index }) => partitionName({ topic, partition: index })),
   );
-  if (partitions.length > 0) {
+  if (laggingNames.length > 0) {
     throw new NotReadyError(
-      `the followers of these partitions lack the latest messages: ${formatList(partitions)}`,
+      `the followers of these partitions lack the latest messages: ${formatList(laggingNames)}`,
     );
   }
 }

@@ -12,7 +12,7 @@ import type { RecordCodec } from '../../tools/schemas/records';
 import { toHeaderObject } from './contents';
 import type { ReadMessage } from './decoded';
 import type { ReadOptions } from './messages';
-import { MissingTopicError, type Nodes } from './nodes';
+import { MissingPositionError, type Nodes } from './nodes';
 import { waitForWrites } from './pending-writes';
 import { NotReadyError, pluralize } from './wait';
 
@@ -23,8 +23,8 @@ const MIB = 2 ** 20;
 
 /**
  * Reads the messages of a topic, sorted by partition and offset, and decodes those with a schema
- * id. Without a registry, `codec` is the sentence that says so. Throws NotReadyError if a later
- * attempt may succeed, and OperatorError if the messages do not fit into memory.
+ * id. Without a registry, `codec` is a sentence that becomes the reason why they cannot be decoded.
+ * Throws NotReadyError if a later attempt may succeed, and OperatorError if memory runs out.
  */
 export async function readMessages(
   nodes: Nodes,
@@ -56,11 +56,13 @@ function checkStartOffsets(nodes: Nodes, topic: string, { from }: ReadOptions): 
   for (const [partition, offset] of Object.entries(from)) {
     const endOffset = leaders[Number(partition)]?.highWatermark;
     if (endOffset === undefined) {
-      const size = pluralize(leaders.length, 'partition');
-      throw new MissingTopicError(`there is no partition ${partition}; topic ${topic} has ${size}`);
+      const partitionCount = pluralize(leaders.length, 'partition');
+      throw new MissingPositionError(
+        `there is no partition ${partition}; topic ${topic} has ${partitionCount}`,
+      );
     }
     if (offset > endOffset) {
-      throw new MissingTopicError(
+      throw new MissingPositionError(
         `'from' is ${offset}, but ${topic}-${partition} ends at offset ${endOffset}`,
       );
     }
@@ -79,7 +81,7 @@ async function fetchRecords(
     from: { kind: 'offsets', values: from },
     follows: false,
     isReadCommitted: isolation === 'read_committed',
-    check: (record) => reservation.add(record),
+    check: (record) => reservation.reserve(record),
     lostPosition: (partition, offset) => {
       throw new NotReadyError(`${topic}-${partition} no longer has the offset ${offset}`);
     },
@@ -90,6 +92,7 @@ async function fetchRecords(
     for (const record of batch) records.push(record);
     await nextTurn(client.platform.clock);
   }
+  // The sort is stable, so the offsets of each partition stay in order.
   return records.sort((left, right) => left.partition - right.partition);
 }
 
@@ -102,7 +105,8 @@ class MemoryReservation {
 
   constructor(private readonly topic: string) {}
 
-  add({ sizeInBytes, headerCount }: BatchRecord): void {
+  /** Throws OperatorError if the record would take all running reads over the limit. */
+  reserve({ sizeInBytes, headerCount }: BatchRecord): void {
     const bytes = sizeInBytes + MESSAGE_OVERHEAD_BYTES + HEADER_OVERHEAD_BYTES * headerCount;
     if (MemoryReservation.#totalBytes + bytes > this.#maxBytes) {
       const maxMib = Math.floor(this.#maxBytes / MIB);

@@ -18,12 +18,12 @@ import type { EncodedMessage } from './contents';
 import { stringifySchema } from './encoding';
 import type { SchemaOptions, SchemaVersion } from './types';
 
-/** A test that sets a shorter timeout means it for missing messages, not for the registry. */
+/** The registry always gets this long. A test's shorter timeout is meant for missing messages. */
 const MIN_TIMEOUT_MS = 3000;
-/** The first schema creates a topic, and `registerSchema` has no timeout option. */
+/** This is generous, because the first schema creates a topic and a test cannot raise it. */
 const REGISTER_TIMEOUT_MS = 30_000;
 /** The `error_code` with which a registry rejects a schema that it cannot parse. */
-const INVALID_SCHEMA = 42201;
+const INVALID_SCHEMA_CODE = 42201;
 
 const SCHEMA_OPTIONS = {
   type: oneOf(SCHEMA_TYPES),
@@ -101,7 +101,7 @@ function checkSchemaOptions(options: SchemaOptions): void {
 function toHelperError(error: RegistryError, subject: string, { type }: SchemaOptions): Error {
   const formatMessage = (language: Language) =>
     `${language.formatName('registerSchema')}('${subject}'): ${error.message}`;
-  if (error.code !== INVALID_SCHEMA) return new OperatorError(formatMessage);
+  if (error.code !== INVALID_SCHEMA_CODE) return new OperatorError(formatMessage);
   if (type !== undefined) return new ArgumentError(formatMessage);
   return new ArgumentError(
     (language) => `${formatMessage(language)} Without the option type, it must be Avro.`,

@@ -6,9 +6,9 @@ import { NotReadyError } from './wait';
 
 /** The result of one poll. */
 export interface TopicUpdate {
-  readonly messages: ReadMessage[];
+  readonly messages: readonly ReadMessage[];
   /** The topic has been rewritten, as by a reset, so `messages` replaces all earlier results. */
-  readonly hasRestarted: boolean;
+  readonly wasRewritten: boolean;
 }
 
 /** Remembers how far it has read a topic. Its methods throw NotReadyError like the source. */
@@ -30,14 +30,14 @@ export class TopicReader {
     let messages = overlappingMessages.filter((message) => !this.#isLastMessage(message));
 
     const unchangedCount = overlappingMessages.length - messages.length;
-    const hasRestarted = unchangedCount < this.#lastMessageByPartition.size;
-    if (hasRestarted) {
+    const wasRewritten = unchangedCount < this.#lastMessageByPartition.size;
+    if (wasRewritten) {
       messages = await this.source.read(this.topic, this.options);
       this.#lastMessageByPartition.clear();
     }
 
     for (const message of messages) this.#lastMessageByPartition.set(message.partition, message);
-    return { messages, hasRestarted };
+    return { messages, wasRewritten };
   }
 
   /** Reads what follows the messages so far, including open and aborted transactions. */

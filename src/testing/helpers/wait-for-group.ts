@@ -7,8 +7,8 @@ import type { GroupReader } from './groups';
 import type { Group, WaitForGroupOptions } from './types';
 import { formatList, groupSummary, NotReadyError, type Wait, waitFor } from './wait';
 
-/** A Fetch names no group, so it may be another group's. We wait this long for a second one. */
-const AMBIGUOUS_FETCH_MS = 1000;
+/** A Fetch names no group. One that could be another group's counts only after this time. */
+const AMBIGUOUS_FETCH_WAIT_MS = 1000;
 
 /**
  * Waits until the group is stable with the expected members, and those have fetched. With
@@ -24,11 +24,11 @@ export function waitForGroup(
   const fetchTimeoutMs = wait.timeout / 2;
   let stableSinceMs: number | undefined;
 
-  return waitFor(wait, async (isLast) => {
+  return waitFor(wait, async (isLastAttempt) => {
     const [group] = await groups.describe(groupId);
     if (group === undefined) {
       // Only the error of the last attempt is shown, so the others skip this work.
-      const existingGroups = isLast ? await groups.describe() : [];
+      const existingGroups = isLastAttempt ? await groups.describe() : [];
       throw new NotReadyError(describeMissingGroup(groupId, existingGroups));
     }
     if (wait.members === 0 && group.members.length === 0) return group;
@@ -40,10 +40,10 @@ export function waitForGroup(
     const nowMs = wait.clock.monotonicMs();
     stableSinceMs ??= nowMs;
     const stableForMs = nowMs - stableSinceMs;
-    const acceptsAmbiguousFetch = stableForMs >= AMBIGUOUS_FETCH_MS;
+    const acceptsAmbiguousFetch = stableForMs >= AMBIGUOUS_FETCH_WAIT_MS;
     const isReading =
       reads.haveAllFetched(groupId, { acceptsAmbiguousFetch }) && group.unread !== null;
-    if (isReading || isLast || stableForMs >= fetchTimeoutMs) return group;
+    if (isReading || isLastAttempt || stableForMs >= fetchTimeoutMs) return group;
     throw new NotReadyError(groupSummary(group));
   });
 }

@@ -30,12 +30,12 @@ import { diagnoseFilter, findUndecodable } from './where/mistakes';
 const MAX_SHOWN_EXPLANATIONS = 5;
 
 /** Lets `expectMessages`, which builds on this wait, adjust the errors. */
-interface ErrorOptions {
+interface ReportingOptions {
   /** The helper that the errors name. */
   readonly method?: string;
   /** False saves the work of explaining a timeout that the caller expects. */
   readonly explainsTimeout?: boolean;
-  /** The option `groups` of the call. `explain()` already covers that of the broker. */
+  /** The groups that the call names. A timeout reports those that do not exist. */
   readonly namedGroups?: readonly string[] | undefined;
 }
 
@@ -45,7 +45,7 @@ export async function waitForMessages(
   topic: string,
   count: number,
   options: MessagesOptions = {},
-  { method = 'waitForMessages', explainsTimeout = true, namedGroups = [] }: ErrorOptions = {},
+  { method = 'waitForMessages', explainsTimeout = true, namedGroups = [] }: ReportingOptions = {},
 ): Promise<Message<Decoding>[]> {
   if (count === 0) {
     throw new ArgumentError(
@@ -84,13 +84,13 @@ class MessageCollector {
 
   /** Reads the new messages, and returns all matches. Throws NotReadyError if they are too few. */
   async poll(): Promise<Message<Decoding>[]> {
-    const { messages, hasRestarted } = await this.#readNew();
-    if (hasRestarted) {
+    const { messages, wasRewritten } = await this.#readNew();
+    if (wasRewritten) {
       this.#messages = [];
       this.#matches = [];
     }
     if (messages.length > 0) {
-      const matches = await this.#run(filterMessages(this.topic, messages, this.options));
+      const matches = await this.#runInTurns(filterMessages(this.topic, messages, this.options));
       this.#messages = this.#messages.concat(messages);
       this.#matches = this.#matches.concat(matches);
     }
@@ -102,22 +102,22 @@ class MessageCollector {
   /** Lists the facts that may explain why messages are missing. */
   async explainTimeout(namedGroups: readonly string[]): Promise<string[]> {
     const { source, topic, options } = this;
-    const [hiddenMessages, groups, explanations] = await Promise.all([
+    const [uncommittedMessages, groups, explanations] = await Promise.all([
       this.#reader.peekUncommitted().catch(noneIfUnavailable),
       source.groups({ timeout: 0 }).catch(noneIfUnavailable),
       source.explain(undefined, { timeout: 0 }).catch(noneIfUnavailable),
     ]);
-    const mismatches = await this.#run(this.#findMismatches());
+    const mismatches = await this.#runInTurns(this.#findMismatches());
 
     const facts = describeGroups(groups, namedGroups);
-    if (hiddenMessages.length > 0) {
-      facts.push(`${hiddenMessages.length} more in or behind an open or aborted transaction`);
+    if (uncommittedMessages.length > 0) {
+      facts.push(`${uncommittedMessages.length} more in or behind an open or aborted transaction`);
     }
-    facts.push(...(await this.#run(this.#describeFilterProblems(mismatches))));
+    facts.push(...(await this.#runInTurns(this.#describeFilterProblems(mismatches))));
     facts.push(...summarize(explanations, MAX_SHOWN_EXPLANATIONS).map(onOwnLine));
     facts.push(...describeFaults(await source.faults()));
     if (mismatches.length > 0) {
-      facts.push(await this.#run(describeClosestMessages(topic, mismatches, options)));
+      facts.push(await this.#runInTurns(describeClosestMessages(topic, mismatches, options)));
     }
     return facts;
   }
@@ -155,7 +155,7 @@ class MessageCollector {
     return problem === undefined ? warnings : [problem, ...warnings];
   }
 
-  #run<Result>(steps: Steps<Result>): Promise<Result> {
+  #runInTurns<Result>(steps: Steps<Result>): Promise<Result> {
     return inTurns(this.source.clock, steps);
   }
 }

@@ -30,26 +30,27 @@ export interface Wait {
 }
 
 /**
- * Calls `attempt` until it does not throw NotReadyError; `isLast` tells it that the timeout has
- * expired. Polls, because that keeps working when leaders move and nodes restart.
+ * Calls `attempt` until it does not throw NotReadyError; `isLastAttempt` is true once the timeout
+ * has expired. Polling keeps working when leaders move and nodes restart.
  */
 export async function waitFor<Result>(
   wait: Wait,
-  attempt: (isLast: boolean) => Result | Promise<Result>,
+  attempt: (isLastAttempt: boolean) => Result | Promise<Result>,
 ): Promise<Result> {
   const { clock, explain, timeout } = wait;
   const startMs = clock.monotonicMs();
   const startWallMs = clock.wallMs();
   for (;;) {
     const attemptStartMs = clock.monotonicMs();
-    // The monotonic clock leaves out times when the process was blocked. Test runners do not.
+    // The monotonic clock leaves out times when the process was blocked. A test runner's timeout
+    // counts them, and this wait should fail first, so it also looks at the wall clock.
     const elapsedMs = Math.max(attemptStartMs - startMs, clock.wallMs() - startWallMs);
-    const isLast = elapsedMs >= timeout;
+    const isLastAttempt = elapsedMs >= timeout;
     try {
-      return await attempt(isLast);
+      return await attempt(isLastAttempt);
     } catch (error) {
       if (!(error instanceof NotReadyError)) throw error;
-      if (isLast) throw createTimeoutError(wait, error.text, await explain?.());
+      if (isLastAttempt) throw createTimeoutError(wait, error.text, await explain?.());
     }
 
     // Sleep longer than the attempt took, so that clients in this process can also work.

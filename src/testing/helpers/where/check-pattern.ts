@@ -4,6 +4,7 @@
  */
 import { types } from 'node:util';
 import { ArgumentError } from '../../../base/argument-error';
+import { invariant } from '../../../base/invariant';
 import {
   check,
   checkFields,
@@ -62,7 +63,7 @@ const COMPARABLE_OBJECT = rule(
     return className === 'Object' || Object.keys(value).length > 0;
   },
 );
-/** A matcher compares by the rules of its test runner. For them, a Date never equals a string. */
+/** A matcher compares by the rules of its test runner. There, a Date never equals a string. */
 const PLAIN_JSON = rule(
   'a plain JSON value inside a matcher (write the fields without the matcher)',
   (value) =>
@@ -102,7 +103,7 @@ function checkValue(value: unknown, location: Location): void {
   if (isInMatcher) check(method, path, value, PLAIN_JSON);
   if (types.isRegExp(value)) return;
   if (types.isDate(value)) check(method, path, value, VALID_DATE);
-  checkJson(applyToJson(value), location);
+  checkLiteral(applyToJson(value), location);
 }
 
 function checkMatcher(matcher: AsymmetricMatcher, location: Location): void {
@@ -116,7 +117,8 @@ function checkMatcher(matcher: AsymmetricMatcher, location: Location): void {
   }
 }
 
-function checkJson(value: unknown, location: Location): void {
+/** Validates a value that is neither a matcher nor a RegExp, and everything inside it. */
+function checkLiteral(value: unknown, location: Location): void {
   const { method, path, depth } = location;
   check(method, path, value, DEFINED);
   if (value === null || typeof value === 'boolean' || typeof value === 'bigint') return;
@@ -130,7 +132,8 @@ function checkJson(value: unknown, location: Location): void {
     }
   } else {
     check(method, path, value, COMPARABLE_OBJECT);
-    for (const [name, field] of Object.entries(value as object)) {
+    invariant(isObject(value), 'the rule accepts only objects');
+    for (const [name, field] of Object.entries(value)) {
       checkValue(field, { ...location, path: `${path}.${name}`, depth: depth + 1 });
     }
   }

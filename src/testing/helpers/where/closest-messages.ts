@@ -1,5 +1,6 @@
 /** Shows the messages that came closest to the option `where`, for the error of a failed wait. */
 import type { Steps } from '../../../base/steps';
+import { sum } from '../../../base/sum';
 import { isBinary } from '../contents';
 import type { ReadMessage } from '../decoded';
 import { formatMessageLine, formatValue } from '../format';
@@ -55,9 +56,7 @@ function* findClosest(
 }
 
 function measureDistance(differences: readonly Difference[]): number {
-  let distance = 0;
-  for (const { path } of differences) distance += path === 'value' ? WHOLE_VALUE_DISTANCE : 1;
-  return distance;
+  return sum(differences.map(({ path }) => (path === 'value' ? WHOLE_VALUE_DISTANCE : 1)));
 }
 
 function formatDifference({ path, expected, actual, isNotJson }: Difference): string {

@@ -4,6 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { types } from 'node:util';
+import { invariant } from '../../../base/invariant';
 import { kindOfStrings, typesAt, type ValueType } from '../../../base/value-types';
 import type { Part } from '../../../tools/schemas/frame';
 import { isObject } from '../arguments';
@@ -31,7 +32,7 @@ export interface Difference {
   /** The pattern is for JSON, but `actual` cannot be parsed. */
   readonly isNotJson?: boolean;
   /** Why `actual` cannot be decoded with its schema. It is then unknown whether it matches. */
-  readonly problem?: string;
+  readonly decodeProblem?: string;
 }
 
 /** A key, a value or a header. It is undefined if the message lacks the header. */
@@ -44,7 +45,7 @@ type Content = Buffer | null | undefined;
 export function findDifferences(
   message: ReadMessage,
   pattern: MessagePattern,
-  decoding?: Decoding,
+  decoding: Decoding | undefined,
 ): Difference[] {
   // `as: 'json'` parses only the value.
   const textDecoding = decoding === 'json' ? 'string' : decoding;
@@ -55,8 +56,10 @@ export function findDifferences(
       case 'value':
         return compareKeyOrValue(name, message, expected, decoding);
       case 'headers':
-        return compareHeaders(message.headers, expected as object, textDecoding);
+        invariant(isObject(expected), 'checkPattern requires an object for the headers');
+        return compareHeaders(message.headers, expected, textDecoding);
       default:
+        // These are the numbers: `partition`, `offset` and `timestamp`.
         return compareValue(name, message[name as keyof Message], expected);
     }
   });
@@ -72,7 +75,7 @@ function compareKeyOrValue(
   part: Part,
   message: ReadMessage,
   pattern: unknown,
-  decoding?: Decoding,
+  decoding: Decoding | undefined,
 ): Difference[] {
   const bytes = message[part];
   const decoded = message.decoded?.[part];
@@ -84,9 +87,9 @@ function compareKeyOrValue(
   const isForBytes = comparison === 'bytes' || (comparison === 'text' && decoding === 'base64');
   if ('problem' in decoded) {
     const differences = compareWithoutSchema();
-    // A binary key may only look as if it had an id, so a RegExp still finds a string in it.
+    // A binary key may only look as if it had a schema id, so a match of its text counts.
     if (isForBytes || (comparison === 'text' && differences.length === 0)) return differences;
-    return [{ path: part, expected, actual: bytes, problem: decoded.problem }];
+    return [{ path: part, expected, actual: bytes, decodeProblem: decoded.problem }];
   }
 
   const fields = parseDecodedJson(decoded.json);
@@ -107,8 +110,8 @@ function isForJsonText(parsedValue: unknown, textPattern: unknown): boolean {
 
 function compareHeaders(
   headers: Message['headers'],
-  pattern: object,
-  decoding?: Decoding,
+  pattern: Readonly<Record<string, unknown>>,
+  decoding: Decoding | undefined,
 ): Difference[] {
   if (isMatcher(pattern)) {
     const decodedHeaders = mapValues(headers, (header) => decodeHeader(header, decoding));
@@ -126,7 +129,7 @@ function compareHeader(
   path: string,
   values: Content[],
   expected: unknown,
-  decoding?: Decoding,
+  decoding: Decoding | undefined,
 ): Difference[] {
   if (isMatcher(expected) && expected.getExpectedType?.() === 'array') {
     return compareValue(path, decodeHeader(values, decoding), expected);
@@ -143,7 +146,7 @@ function compareHeader(
   );
 }
 
-function decodeHeader(header: Content | Content[], decoding?: Decoding): unknown {
+function decodeHeader(header: Content | Content[], decoding: Decoding | undefined): unknown {
   if (Array.isArray(header)) return header.map((value) => decodeHeader(value, decoding));
   if (header === null || header === undefined) return header;
   return decoding === 'base64' ? header.toString('base64') : toStringIfUtf8(header);
@@ -154,7 +157,7 @@ function compareContent(
   path: string,
   bytes: Content,
   pattern: unknown,
-  decoding?: Decoding,
+  decoding: Decoding | undefined,
 ): Difference[] {
   const expected = applyToJson(pattern);
   if (bytes === null || bytes === undefined) return compareValue(path, bytes, expected);

@@ -61,13 +61,15 @@ export function* findUndecodable(
   if (candidates.length === 0) return undefined;
 
   const areKeysPlain = hasTextKeys(messages);
-  const isCertain = ({ path, problem }: Difference) => !problem || (path === 'key' && areKeysPlain);
+  const rulesOutMatch = ({ path, decodeProblem }: Difference) =>
+    !decodeProblem || (path === 'key' && areKeysPlain);
   for (const message of candidates) {
     yield;
     const differences = findDifferences(message, where, decoding);
     const [difference] = differences;
-    if (difference?.problem && !differences.some(isCertain)) {
-      return `the ${describeDecodeFailure(topic, message, difference.path, difference.problem)}`;
+    if (difference?.decodeProblem && !differences.some(rulesOutMatch)) {
+      const { path, decodeProblem } = difference;
+      return `the ${describeDecodeFailure(topic, message, path, decodeProblem)}`;
     }
   }
   return undefined;
@@ -152,5 +154,6 @@ function* findMatchingDecoding(
     tryGuess(() => findDifferences(message, pattern, alternative).length === 0),
   );
   if (match === undefined) return undefined;
-  return suggestDecoding(alternative, decoding === undefined ? 'string' : undefined);
+  const appliedDefault = decoding === undefined ? 'string' : undefined;
+  return suggestDecoding(alternative, appliedDefault);
 }

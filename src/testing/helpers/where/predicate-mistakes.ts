@@ -84,14 +84,14 @@ function findDecodeFailure(
     if (part === 'key' && hasTextKeys(messages)) continue;
 
     const needsFields =
-      decoding === 'json' ? reads.present.has(part) : readsFields(predicate, message, part);
+      decoding === 'json' ? reads.present.has(part) : probeReadsFields(predicate, message, part);
     if (needsFields) return `the ${describeDecodeFailure(topic, message, part, problem)}`;
   }
   return undefined;
 }
 
 /** Whether the predicate reads a property of the part that neither a Buffer nor a string has. */
-function readsFields(predicate: Predicate, message: Message, part: Part): boolean {
+function probeReadsFields(predicate: Predicate, message: Message, part: Part): boolean {
   let hasReadField = false;
   const handler: ProxyHandler<object> = {
     get(_target, key) {
@@ -115,15 +115,15 @@ function* findMatchingDecoding(
   const appliedDefault = decoding === undefined ? 'buffer' : undefined;
   for (const alternative of ['string', 'json'] as const) {
     const match = yield* finding(messages, (message) =>
-      tryGuess(() => predicate(removeToString(decodeMessage(topic, message, alternative)))),
+      tryGuess(() => predicate(forbidToString(decodeMessage(topic, message, alternative)))),
     );
     if (match !== undefined) return suggestDecoding(alternative, appliedDefault);
   }
   return undefined;
 }
 
-/** Makes a predicate throw if it stringifies a parsed value, because it is not meant for JSON. */
-function removeToString(message: Message<Decoding>): Message<Decoding> {
+/** Makes `toString` of a parsed value throw. A predicate that calls it is not meant for JSON. */
+function forbidToString(message: Message<Decoding>): Message<Decoding> {
   const { value } = message;
   if (isObject(value) || Array.isArray(value)) {
     Object.defineProperty(value, 'toString', { value: undefined });

@@ -7,6 +7,7 @@ import { groupBy } from '../../../base/group-by';
 import { finding, flatMapping, mapping, type Steps } from '../../../base/steps';
 import {
   describeTypes,
+  type Form,
   formsOf,
   kindOfStrings,
   typesAt,
@@ -56,7 +57,8 @@ export function* findDecodedMistake(
   const records = yield* collectRecords(messages, part);
   const schemas = [...new Set(records.map(({ type }) => type))];
   const expected = yield* parseIfJsonText(pattern, schemas);
-  if (expected !== pattern && !records.some(({ json }) => json === pattern)) {
+  const isJsonText = expected !== pattern;
+  if (isJsonText && !records.some(({ json }) => json === pattern)) {
     // A string matches only the exact JSON. Show that JSON if a record has the same fields.
     const record = yield* finding(records, ({ json, type }) =>
       isMatch(parseDecodedJson(json), expected, [type]),
@@ -69,12 +71,16 @@ export function* findDecodedMistake(
   if (mistake === undefined) return undefined;
 
   // The pattern may be meant for the topic's messages without a schema.
-  const plainValues = yield* collectPlainValues(messages, part, pattern);
-  const isForSchema = yield* hasSchemaOnlyField(pattern, schemas, plainValues);
-  if (plainValues.length === 0 || isForSchema) return mistake;
-  const plainMistake = yield* findValueMistake(pattern, { path: part, values: plainValues, warn });
-  if (plainMistake === undefined) warn(mistake);
-  return plainMistake;
+  const schemalessValues = yield* collectSchemalessValues(messages, part, pattern);
+  const isForSchema = yield* hasSchemaOnlyField(pattern, schemas, schemalessValues);
+  if (schemalessValues.length === 0 || isForSchema) return mistake;
+  const schemalessMistake = yield* findValueMistake(pattern, {
+    path: part,
+    values: schemalessValues,
+    warn,
+  });
+  if (schemalessMistake === undefined) warn(mistake);
+  return schemalessMistake;
 }
 
 /** A Buffer or a RegExp is also compared with the bytes or the JSON text, whatever the schema. */
@@ -106,7 +112,7 @@ function* parseIfJsonText(pattern: unknown, schemas: readonly ValueType[]): Step
 }
 
 /** Lists the keys or values without a schema id with which the pattern can be compared. */
-function* collectPlainValues(
+function* collectSchemalessValues(
   messages: readonly ReadMessage[],
   part: Part,
   pattern: unknown,
@@ -121,18 +127,18 @@ function* collectPlainValues(
   return values;
 }
 
-/** Whether the pattern names a field that a schema allows, and that no plain value has. */
+/** Whether the pattern names a field that a schema allows, and that no schemaless value has. */
 function* hasSchemaOnlyField(
   pattern: unknown,
   schemas: readonly ValueType[],
-  plainValues: readonly Buffer[],
+  schemalessValues: readonly Buffer[],
 ): Steps<boolean> {
   const expected = unwrapMatcher(pattern);
   if (!isObject(expected)) return false;
-  const parsedValues = yield* mapping(plainValues, tryParseJson);
-  const plainNames = yield* collectFieldNames(parsedValues.filter(isObject));
+  const parsedValues = yield* mapping(schemalessValues, tryParseJson);
+  const schemalessNames = yield* collectFieldNames(parsedValues.filter(isObject));
   return Object.keys(expected).some(
-    (name) => !plainNames.includes(name) && typesAt(schemas, name).length > 0,
+    (name) => !schemalessNames.includes(name) && typesAt(schemas, name).length > 0,
   );
 }
 
@@ -175,13 +181,13 @@ function* findItemMistake(
 }
 
 function* findPropertyMistake(
-  expected: object,
+  expected: Readonly<Record<string, unknown>>,
   { path, schemas, values, warn }: SchemaContext,
 ): MistakeSearch {
   const objects = values.filter(isObject);
   const declaredNames = listDeclaredNames(schemas);
   const presentNames = yield* collectFieldNames(objects);
-  const isUnused = (name: string) => !Object.hasOwn(expected, name);
+  const isNotInPattern = (name: string) => !Object.hasOwn(expected, name);
 
   return yield* findFirstMistake(Object.entries(expected), function* ([name, pattern]) {
     const field: SchemaContext = {
@@ -191,14 +197,14 @@ function* findPropertyMistake(
       warn,
     };
     if (!declaredNames.includes(name) && !presentNames.includes(name)) {
-      const similarName = findSimilarName(name, declaredNames.filter(isUnused));
+      const similarName = findSimilarName(name, declaredNames.filter(isNotInPattern));
       if (similarName !== undefined) {
         return `no message has ${field.path}, and the schema has '${similarName}'`;
       }
       if (field.schemas.length === 0) {
         return `no message has ${field.path}: ${path} is ${describeTypes(schemas)} in the schema`;
       }
-      warnOfTypo(field.path, name, presentNames.filter(isUnused), warn);
+      warnOfTypo(field.path, name, presentNames.filter(isNotInPattern), warn);
     }
     return yield* findSchemaMistake(pattern, field);
   });
@@ -209,7 +215,10 @@ function listDeclaredNames(schemas: readonly ValueType[]): string[] {
   return records.flatMap(({ fields }) => fields.map(([name]) => name));
 }
 
-/** Finds the expected number or time in a notation that the comparison treats as different. */
+/**
+ * Finds the expected number or time in a notation that the comparison treats as different.
+ * `pattern` is what the test wrote, such as a Date, and `expected` is its JSON value.
+ */
 function* findNotationMistake(
   pattern: unknown,
   expected: unknown,
@@ -217,7 +226,7 @@ function* findNotationMistake(
 ): MistakeSearch {
   const { path, schemas, values } = context;
   if (values.includes(expected)) return undefined;
-  const isEqualAs = (kinds: readonly (string | undefined)[], value: unknown) =>
+  const isEqualAs = (kinds: readonly (Form['kind'] | undefined)[], value: unknown) =>
     kinds.some((kind) => isSameLogicalValue(kind, value, expected));
 
   // Each schema version compares by its own type. A union with a string compares as strings.

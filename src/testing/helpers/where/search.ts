@@ -73,6 +73,7 @@ export function warnOfTypo(
 
 /** Returns the first candidate of which `name` looks like a misspelling. */
 export function findSimilarName(name: string, candidates: readonly string[]): string | undefined {
+  // Swapped letters are a typo even in a short name.
   const sortLetters = (word: string) => [...word.toLowerCase()].sort().join();
   const isOtherWord = (candidate: string) =>
     name.length <= MAX_SHORT_NAME_LENGTH &&
@@ -97,7 +98,7 @@ export function describeMismatch(path: string, actual: unknown, expected: unknow
 }
 
 /** Suggests another option `as`. Pass the default that applied if the test did not set one. */
-export function suggestDecoding(decoding: Decoding, appliedDefault?: Decoding): string {
+export function suggestDecoding(decoding: Decoding, appliedDefault: Decoding | undefined): string {
   const suggestion = `one would match with { as: '${decoding}' }`;
   if (appliedDefault === undefined) return suggestion;
   return `${suggestion}. If where is meant for { as: '${appliedDefault}' }, pass that option`;

@@ -19,6 +19,8 @@ import {
   warnOfTypo,
 } from './search';
 
+type Scalar = string | number | boolean;
+
 const TIME_KINDS = ['timestamp', 'local timestamp', 'date'] as const;
 
 /** Searches a pattern, at all levels, for a type or a notation that the messages do not use. */
@@ -98,23 +100,23 @@ function* findItemMistake(
 }
 
 function* findPropertyMistake(
-  expected: object,
+  expected: Readonly<Record<string, unknown>>,
   { path, values, warn }: FieldContext,
 ): MistakeSearch {
   const objects = values.filter(isObject);
   const presentNames = yield* collectFieldNames(objects);
-  const unusedNames = presentNames.filter((name) => !Object.hasOwn(expected, name));
+  const namesNotInPattern = presentNames.filter((name) => !Object.hasOwn(expected, name));
 
   return yield* findFirstMistake(Object.entries(expected), ([name, pattern]) => {
     const fieldPath = `${path}.${name}`;
-    if (!presentNames.includes(name)) warnOfTypo(fieldPath, name, unusedNames, warn);
+    if (!presentNames.includes(name)) warnOfTypo(fieldPath, name, namesNotInPattern, warn);
     const fieldValues = objects.map((object) => object[name]);
     return findValueMistake(pattern, { path: fieldPath, values: fieldValues, warn });
   });
 }
 
 /** Finds a string where the messages have numbers or booleans, and the reverse. */
-function* findTypeMistake(expected: unknown, { path, values }: FieldContext): MistakeSearch {
+function* findTypeMistake(expected: Scalar, { path, values }: FieldContext): MistakeSearch {
   const type = typeof expected;
   if (values.some((value) => typeof value === type)) return undefined;
 
@@ -129,6 +131,6 @@ function* findTypeMistake(expected: unknown, { path, values }: FieldContext): Mi
   return `${path} is ${actual} in a message, not the ${type} ${formatValue(expected)}`;
 }
 
-function isScalar(value: unknown): boolean {
+function isScalar(value: unknown): value is Scalar {
   return typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean';
 }
