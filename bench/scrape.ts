@@ -34,7 +34,7 @@ export async function measureScrape(repetitions: number, printLine: (line: strin
       });
       while (!isDone) {
         const [startMs, startCpu] = [performance.now(), mainThreadSeconds(pid)];
-        await admin.metadata([]);
+        await admin.fetchMetadata([]);
         waitMs = Math.max(waitMs, performance.now() - startMs);
         stallMs = Math.max(stallMs, 1000 * (mainThreadSeconds(pid) - startCpu));
       }

@@ -9,10 +9,10 @@ import { Fetch } from '../../src/protocol/apis/fetch';
 import { InitProducerId } from '../../src/protocol/apis/init-producer-id';
 import { Produce } from '../../src/protocol/apis/produce';
 import { buildBatch } from '../../src/protocol/records/builder';
-import { ClusterClient, checked } from '../../src/tools/admin/cluster-client';
+import { ClusterClient, checkResult } from '../../src/tools/admin/cluster-client';
 import { GroupMember } from '../../src/tools/admin/group-member';
-import { committedOffsets } from '../../src/tools/admin/offsets';
-import { networkTransport } from '../../src/tools/admin/transport';
+import { fetchCommittedOffsets } from '../../src/tools/admin/offsets';
+import { createNetworkTransport } from '../../src/tools/admin/transport';
 
 const TIMEOUT_MS = 30_000;
 /** Later versions are for brokers only. */
@@ -29,12 +29,12 @@ export async function withClient(
 ): Promise<void> {
   const node = { id: NODE_ID, host: '127.0.0.1', port };
   const options = { bootstrapServers: [node], clientId, timeoutMs: TIMEOUT_MS };
-  const network = networkTransport(platform, options);
+  const network = createNetworkTransport(platform, options);
   // With two connections for each client, a run could use up the ephemeral ports.
   const transport = { ...network, connect: () => network.connect(node) };
   const client = new ClusterClient(platform, transport, TIMEOUT_MS);
   try {
-    await client.metadata([]);
+    await client.fetchMetadata([]);
     await work(client);
   } finally {
     client.close();
@@ -51,13 +51,13 @@ export async function join(client: ClusterClient, group: string, topic: string) 
 /** Joins the group, reads and commits the first record of partition 0, and leaves. */
 export async function consume(client: ClusterClient, group: string, topic: string): Promise<void> {
   const member = await join(client, group, topic);
-  await committedOffsets(client, group, { topic, partition: 0 });
-  const { responses } = await client.toAny(Fetch, {
+  await fetchCommittedOffsets(client, group, { topic, partition: 0 });
+  const { responses } = await client.sendToAny(Fetch, {
     maxWaitMs: 0,
     minBytes: 1,
     topics: [{ topic, partitions: [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1 }] }],
   });
-  const { records } = checked(responses[0]?.partitions[0], topic);
+  const { records } = checkResult(responses[0]?.partitions[0], topic);
   if (!records?.length) throw new Error(`${topic} has no record`);
   const hasCommitted = await member.commit([{ topic, partition: 0, offset: 1 }]);
   if (!hasCommitted) throw new Error(`${group} could not commit`);
@@ -71,7 +71,7 @@ export async function produce(client: ClusterClient, topic: string): Promise<voi
 
 /** Writes a record to partition 0 in a transaction, and commits it. */
 export async function transact(client: ClusterClient, transactionalId: string, topic: string) {
-  await client.retry(() => client.coordinatorOf('transaction', transactionalId));
+  await client.retry(() => client.findCoordinator('transaction', transactionalId));
   const producer = await initProducer(client, transactionalId);
   const producerId = BigInt(producer.producerId);
   const { producerEpoch } = producer;
@@ -82,10 +82,10 @@ export async function transact(client: ClusterClient, transactionalId: string, t
     v3AndBelowTopics: [{ name: topic, partitions: [0] }],
   };
   // If this request fails, the write fails too.
-  await client.toBroker(NODE_ID, AddPartitionsToTxn, partitions, ADD_PARTITIONS_VERSION);
+  await client.sendToBroker(NODE_ID, AddPartitionsToTxn, partitions, ADD_PARTITIONS_VERSION);
   await writeRecord(client, topic, producer);
   const commit = { transactionalId, producerId, producerEpoch, committed: true };
-  checked(await client.toAny(EndTxn, commit), transactionalId);
+  checkResult(await client.sendToAny(EndTxn, commit), transactionalId);
 }
 
 interface Producer {
@@ -97,8 +97,8 @@ interface Producer {
 function initProducer(client: ClusterClient, transactionalId: string | null): Promise<Producer> {
   return client.retry(async () => {
     const request = { transactionalId, transactionTimeoutMs: TIMEOUT_MS };
-    const response = await client.toAny(InitProducerId, request);
-    const { producerId, producerEpoch } = checked(response, 'a new producer');
+    const response = await client.sendToAny(InitProducerId, request);
+    const { producerId, producerEpoch } = checkResult(response, 'a new producer');
     return { transactionalId, producerId, producerEpoch };
   });
 }
@@ -111,11 +111,11 @@ async function writeRecord(client: ClusterClient, topic: string, producer: Produ
     baseSequence: 0,
     isTransactional: transactionalId !== null,
   });
-  const { responses } = await client.toAny(Produce, {
+  const { responses } = await client.sendToAny(Produce, {
     transactionalId,
     acks: -1,
     timeoutMs: TIMEOUT_MS,
     topicData: [{ name: topic, partitionData: [{ index: 0, records }] }],
   });
-  checked(responses[0]?.partitionResponses[0], topic);
+  checkResult(responses[0]?.partitionResponses[0], topic);
 }

@@ -6,9 +6,9 @@ import { errorMessage } from '../base/system-error';
 import { keepProcessAlive } from '../platform/clock/keep-alive';
 import type { Properties } from '../settings/settings';
 import type { TestHelpers } from '../testing/helpers/types';
-import { table } from './admin/command';
-import { openTransactions, transactionTable } from './admin/transactions';
-import { clientOf } from './shared/connect';
+import { formatTable } from './admin/command';
+import { describeOpenTransactions, formatTransactionTable } from './admin/transactions';
+import { createClusterClient } from './shared/connect';
 
 type Broker = TestHelpers & { readonly bootstrapServers: string };
 
@@ -49,12 +49,12 @@ export async function buildFailureReport(run: FailedRun): Promise<string> {
     Promise.all([
       buildSection('Injected faults', listFaults(run), (faults) => faults.join('\n')),
       buildSection('Lagging groups', findLaggingPartitions(broker), (rows) =>
-        table(rows, LAG_COLUMNS),
+        formatTable(rows, LAG_COLUMNS),
       ),
       buildSection(
         'Open transactions',
         removeFaultsAndListTransactions(broker, security),
-        transactionTable,
+        formatTransactionTable,
       ),
     ]),
   );
@@ -116,9 +116,9 @@ async function removeFaultsAndListTransactions(broker: Broker, security: Propert
   // The query uses an ordinary client, which the faults of the tests would hit too.
   await broker.removeFaults();
   const args = { bootstrapServer: broker.bootstrapServers, timeout: String(QUERY_TIMEOUT_SECONDS) };
-  const client = clientOf(args, security);
+  const client = createClusterClient(args, security);
   try {
-    return await openTransactions(client);
+    return await describeOpenTransactions(client);
   } finally {
     client.close();
   }

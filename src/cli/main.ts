@@ -47,7 +47,7 @@ async function dispatch(args: readonly string[], importYargs: ImportYargs): Prom
   if (command === 'container') {
     if (commandArgs[0] === '-v' || commandArgs[0] === '--version') return runYargs(['-v']);
     const container: typeof import('./container/command') = require('./container/command');
-    return container.containerCommand(commandArgs);
+    return container.runContainer(commandArgs);
   }
   if (command === 'rpk') {
     const rpk: typeof import('./container/redpanda/start') = require('./container/redpanda/start');
@@ -59,5 +59,5 @@ async function dispatch(args: readonly string[], importYargs: ImportYargs): Prom
   const loadTool = Object.hasOwn(KAFKA_TOOLS, toolName) ? KAFKA_TOOLS[toolName] : undefined;
   if (loadTool === undefined) return runYargs(args);
   const scripts: typeof import('./kafka-scripts/run') = require('./kafka-scripts/run');
-  return scripts.toolCommand(toolName, loadTool(), commandArgs);
+  return scripts.runToolAndExit(toolName, loadTool(), commandArgs);
 }

@@ -65,9 +65,9 @@ export interface Clock {
 export interface TimeShift {
   readonly aheadMs: number;
   /** The timestamp of the record at `offset` in the broker's time, from which its age counts. */
-  brokerTimeOf(partition: LogId, offset: Offset, timestamp: number): number;
+  toBrokerTime(partition: LogId, offset: Offset, timestamp: number): number;
   /** The latest time of the broker at which the record at `offset` can have been appended. */
-  latestAppendTimeOf(partition: LogId, offset: Offset): number;
+  getLatestAppendTime(partition: LogId, offset: Offset): number;
 }
 
 /** The wall time of clients and of the servers that issue their tokens. */

@@ -87,7 +87,7 @@ export class StorageContext {
   brokerTimeIn(log: LogId): BrokerTimeOf {
     const { shift } = this.clock;
     if (shift === undefined) return SAME_TIME;
-    return (offset, timestamp) => shift.brokerTimeOf(log, offset, timestamp);
+    return (offset, timestamp) => shift.toBrokerTime(log, offset, timestamp);
   }
 
   retentionTimeIn(log: LogId, { countsRetentionFromAppend }: LogSettings): RetentionTimeOf {
@@ -96,7 +96,7 @@ export class StorageContext {
     if (shift === undefined || !countsRetentionFromAppend) return brokerTimeOf;
     return (offset, timestamp, modifiedAt) => {
       // A log does not store the time of an append, so this takes the lower of two upper bounds.
-      const appendedAt = Math.min(modifiedAt, shift.latestAppendTimeOf(log, offset));
+      const appendedAt = Math.min(modifiedAt, shift.getLatestAppendTime(log, offset));
       // A record with a future timestamp must be retained as long as it is in Kafka.
       return Math.max(appendedAt, brokerTimeOf(offset, timestamp));
     };

@@ -55,7 +55,7 @@ export interface TestCluster {
    * Returns a function that sends requests to the cluster's own schema registry, or else to that of
    * `ottla.registry.url`. Returns undefined if there is neither.
    */
-  registry(): Send | undefined;
+  getRegistrySender(): Send | undefined;
   /** Returns the node with this id, and throws if there is none. */
   node(nodeId: NodeId): TestNode;
   /** Restarts, resumes and reconnects all nodes that need it. */

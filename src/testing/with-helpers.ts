@@ -20,7 +20,7 @@ import type { ClientSecurity } from './types';
 import { STRICT_WAIT_TIMEOUT_MS, WAIT_TIMEOUT_MS } from './wait-timeout';
 
 /** The entry in the default settings of a test broker that turns on the helper `requests()`. */
-export const JOURNAL_SIZE = ['ottla.request.journal.size', '10000'] as const;
+export const JOURNAL_SIZE_SETTING = ['ottla.request.journal.size', '10000'] as const;
 
 /** The options that the helpers read directly. The others reach them as settings of the broker. */
 export type HelperOptions = Pick<BrokerOptions, 'waitTimeout' | 'control' | 'seed' | 'dataDir'> &

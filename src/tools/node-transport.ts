@@ -31,10 +31,10 @@ interface HostNode {
  * with the node's inter-broker TLS and SASL. Those brokers check the ACLs of the node's user.
  * Closing the transport cancels all requests.
  */
-export function nodeTransport(node: HostNode): Transport {
+export function createNodeTransport(node: HostNode): Transport {
   const { services } = node;
   const isBroker = services.settings.hasRole('broker');
-  const localTransport = inProcessTransport(services.clock, () => [services]);
+  const localTransport = createInProcessTransport(services.clock, () => [services]);
   const remoteClients = new Map<NodeId, { clientId: string; client: InterBrokerClient }>();
   let isClosed = false;
 
@@ -82,7 +82,7 @@ export function nodeTransport(node: HostNode): Transport {
  * `listRunningBrokers` returns those that are neither stopped nor paused. `clock` must keep going
  * when one of them is paused.
  */
-export function inProcessTransport(
+export function createInProcessTransport(
   clock: Clock,
   listRunningBrokers: () => readonly Services[],
 ): Transport {

@@ -10,7 +10,7 @@ import { SLOT_BYTES } from '../../src/storage/cleaner/offset-map';
 import { filterRecordsTask } from '../../src/storage/cleaner/record-filter';
 import { parseFormatChoice } from '../../src/tools/admin/browse/formats/formats';
 import { exportTask, scanTask } from '../../src/tools/admin/browse/scan';
-import { withSchemaId } from '../../src/tools/schemas/frame';
+import { prependSchemaId } from '../../src/tools/schemas/frame';
 
 const MIB = 1024 * 1024;
 
@@ -71,7 +71,7 @@ test('compaction keeps no object for each record of a batch', async () => {
 test('the rows of a page do not keep the whole of what a schema has decoded', async () => {
   const items = { type: 'enum', name: 'E', symbols: ['S'.repeat(1000)] };
   // A block of 1,000 items, and the end of the array.
-  const value = withSchemaId(1, Buffer.concat([Buffer.of(0xd0, 0x0f)], 1003));
+  const value = prependSchemaId(1, Buffer.concat([Buffer.of(0xd0, 0x0f)], 1003));
   const { rows } = await run(scanTask, {
     ...scanOf(Array(80).fill(value)),
     schemas: schemasOf('AVRO', { type: 'array', items }),
@@ -97,7 +97,7 @@ test('MessagePack that would be a huge string is not decoded', async () => {
 });
 
 test('an export keeps no object for each token of a decoded value', async () => {
-  const value = withSchemaId(1, Buffer.from(`[${'1,'.repeat(MIB)}1]`));
+  const value = prependSchemaId(1, Buffer.from(`[${'1,'.repeat(MIB)}1]`));
   const { lines } = await run(exportTask, { ...scanOf([value]), schemas: schemasOf('JSON', {}) });
   expect(JSON.parse(lines).value).toHaveLength(MIB + 1);
 });

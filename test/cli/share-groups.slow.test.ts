@@ -12,7 +12,7 @@ import { runAdmin } from '../../src/cli/admin/run';
 import type { CommonArgs } from '../../src/cli/shared/connect';
 import { UpdateFeatures } from '../../src/protocol/apis';
 import { ShareGroupHeartbeat } from '../../src/protocol/apis/share-group-heartbeat';
-import { checked } from '../../src/tools/admin/cluster-client';
+import { checkResult } from '../../src/tools/admin/cluster-client';
 import { eventually } from '../support/eventually';
 import { skipOnWindows } from '../support/skip';
 import { GroupClient, LONG_SESSIONS } from '../tools/console/groups-support';
@@ -163,13 +163,13 @@ test('a reset moves the partitions that a share group has not read yet', async (
   const heartbeat = (memberEpoch: number) =>
     member.client.retry(async () => {
       const body = { ...request, memberEpoch };
-      const response = await member.client.toCoordinator(
+      const response = await member.client.sendToCoordinator(
         'group',
         'idle',
         ShareGroupHeartbeat,
         body,
       );
-      return checked(response, 'idle');
+      return checkResult(response, 'idle');
     });
   await eventually(async () => (await heartbeat(0)).assignment?.topicPartitions[0]);
   await heartbeat(-1);
@@ -210,7 +210,7 @@ test('if share groups are disabled, each command says how to enable them', async
   try {
     await reset('old');
     const featureUpdates = [{ feature: 'share.version', maxVersionLevel: 0, upgradeType: 2 }];
-    await client.toController(UpdateFeatures, { featureUpdates });
+    await client.sendToController(UpdateFeatures, { featureUpdates });
     const listed = JSON.parse(await run(FEATURES.list, to));
     expect(listed).toContainEqual({ feature: 'share.version', level: 0, maxLevel: 2 });
     const fix = 'run: ottla features upgrade share.version=1';

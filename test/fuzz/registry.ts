@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { Produce } from '../../src/protocol/apis/produce';
-import { type ClusterClient, checked } from '../../src/tools/admin/cluster-client';
+import { type ClusterClient, checkResult } from '../../src/tools/admin/cluster-client';
 import { HttpError } from '../../src/tools/http/types';
 import { Api } from '../../src/tools/registry/api';
 import { startSingleNode } from '../support/single-node';
@@ -39,8 +39,8 @@ export class RegistryTarget {
   /** Writes a record batch to `_schemas`, as any producer could. */
   async append(records: Buffer): Promise<void> {
     const topicData = [{ name: '_schemas', partitionData: [{ index: 0, records }] }];
-    const sent = this.#client.toAny(Produce, { acks: -1, timeoutMs: 10_000, topicData });
-    checked((await this.world.outcome(sent)).responses[0]?.partitionResponses[0], '_schemas');
+    const sent = this.#client.sendToAny(Produce, { acks: -1, timeoutMs: 10_000, topicData });
+    checkResult((await this.world.outcome(sent)).responses[0]?.partitionResponses[0], '_schemas');
   }
 
   /** The next request reads `_schemas` from its start. */

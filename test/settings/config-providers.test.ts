@@ -2,7 +2,7 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { planOf } from '../../src/broker/plan/node-plan';
 import { prepareClientAccess } from '../../src/cli/client-files';
-import { clientOf } from '../../src/cli/shared/connect';
+import { createClusterClient } from '../../src/cli/shared/connect';
 import { planComposeNodes, readComposeFile } from '../../src/cli/start/compose';
 import { startBroker, startCluster } from '../../src/index';
 import { nodeFiles, nodePlatform } from '../../src/platform/node';
@@ -185,7 +185,7 @@ describe('every source of settings', () => {
   test('the admin commands use the providers in --command-config', () => {
     const client = (name: string) => {
       const text = lines({ ...ENV, 'sasl.password': `\${env:${name}}` }).join('\n');
-      return clientOf({ commandConfig: file('client.properties', text) });
+      return createClusterClient({ commandConfig: file('client.properties', text) });
     };
     client('OTTLA_TEST_PASSWORD').close();
     expect(() => client('MISSING')).toThrow('${env:MISSING} in sasl.password has no value');

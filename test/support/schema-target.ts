@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { runOrThrow, type Server } from '../../compat-tests/support/process';
 import { systemErrorCode } from '../../src/base/system-error';
-import { withSchemaId } from '../../src/tools/schemas/frame';
+import { prependSchemaId } from '../../src/tools/schemas/frame';
 import { COMMAND, Sandbox } from '../cli/command';
 import type { HostileSchema } from './hostile-schemas';
 
@@ -68,7 +68,7 @@ export class SchemaTarget {
   /** The console must list a record with this schema, decoded or not. */
   async #browse(id: number, payload: Buffer): Promise<string[]> {
     const topic = `t${id}`;
-    const line = JSON.stringify({ value: withSchemaId(id, payload).toString('hex') });
+    const line = JSON.stringify({ value: prependSchemaId(id, payload).toString('hex') });
     const options = ['--input=json', '--encoding=hex', '-b', this.#ready.bootstrapServers];
     await runOrThrow(process.execPath, [COMMAND, 'produce', topic, ...options], { input: line });
     const url = `${this.#ready.httpUrl}/api/messages?topic=${topic}&from=earliest`;

@@ -1,4 +1,10 @@
-import { formatBytes, formatNumber, formatRounded, timeParts, visible } from '../../web/lib/format';
+import {
+  escapeInvisible,
+  formatBytes,
+  formatNumber,
+  formatRounded,
+  formatTimeParts,
+} from '../../web/lib/format';
 
 test('64-bit numbers stay exact', () => {
   expect(formatNumber('9223372036854775807')).toBe('9,223,372,036,854,775,807');
@@ -13,12 +19,12 @@ test('sizes get the largest unit that fits', () => {
 });
 
 test('a timestamp beyond all dates has no parts', () => {
-  expect(timeParts(2 ** 63)).toBeUndefined();
+  expect(formatTimeParts(2 ** 63)).toBeUndefined();
 });
 
 test('characters that hide or reorder text become escapes, and all others stay', () => {
-  expect(visible('a\u202eb\u200b\0\n\ud800 ä😀')).toBe(
+  expect(escapeInvisible('a\u202eb\u200b\0\n\ud800 ä😀')).toBe(
     'a\\u{202e}b\\u{200b}\\u{0}\\n\\u{d800} ä😀',
   );
-  expect(visible('a\n\tb\r', { keepLines: true })).toBe('a\n\tb\\u{d}');
+  expect(escapeInvisible('a\n\tb\r', { keepLines: true })).toBe('a\n\tb\\u{d}');
 });

@@ -1,6 +1,6 @@
 import type { Page } from 'playwright-core';
 import { type RunningBroker, startBroker } from '../../src';
-import { withSchemaId } from '../../src/tools/schemas/frame';
+import { prependSchemaId } from '../../src/tools/schemas/frame';
 import { eventually } from '../support/eventually';
 import { pageOf, writeBatch } from '../tools/console/messages-support';
 import { recordOf, register } from '../tools/console/schemas-support';
@@ -53,7 +53,7 @@ describeInBrowser('the console with a schema registry', () => {
     const topics = ['orders:1', 'events:1'];
     await using broker = await startBroker({ console: true, registry: true, topics });
     const id = await registerAll(broker);
-    const order = (hex: string) => withSchemaId(id, Buffer.from(hex, 'hex'));
+    const order = (hex: string) => prependSchemaId(id, Buffer.from(hex, 'hex'));
     const values = [order('feffffffffffffffff01' + '02' + 'c413'), order('040002'), order('04')];
     await writeBatch(
       broker,
@@ -253,7 +253,7 @@ describeInBrowser('the console with a schema registry', () => {
 
   test('says how to connect a registry if there is none', async () => {
     await using broker = await startBroker({ console: true, topics: ['orders:1'] });
-    await writeBatch(broker, 'orders', [{ value: withSchemaId(1, Buffer.of(2)), timestamp: 0 }]);
+    await writeBatch(broker, 'orders', [{ value: prependSchemaId(1, Buffer.of(2)), timestamp: 0 }]);
     const page = await openPage(broker.consoleUrl, '#/messages?record=orders:0:0');
     await link(page, 'connect a schema registry').click();
     await page.getByText('--registry-port').waitFor();

@@ -21,7 +21,7 @@ export function formatNumber(value: number | string): string {
 }
 
 /** Formats a count with its noun, for example `1 partition` or `1,204 records`. */
-export function plural(
+export function pluralize(
   count: number,
   singularNoun: string,
   pluralNoun = `${singularNoun}s`,
@@ -53,7 +53,7 @@ export function formatDuration(durationMs: number): string {
 }
 
 /** Formats the offset of the browser's time zone at a given time: `UTC+1` or `UTC+5:30`. */
-export function zoneAt(timestampMs: number): string {
+export function formatTimeZone(timestampMs: number): string {
   const minutesEast = -new Date(timestampMs).getTimezoneOffset();
   if (minutesEast === 0) return 'UTC';
 
@@ -76,7 +76,7 @@ interface TimeParts {
  * Formats a timestamp in the browser's time zone. Returns undefined if it is outside the range of
  * `Date`, which can happen because clients choose the timestamps of their records.
  */
-export function timeParts(timestampMs: number): TimeParts | undefined {
+export function formatTimeParts(timestampMs: number): TimeParts | undefined {
   const date = new Date(timestampMs);
   if (Number.isNaN(date.getTime())) return undefined;
 
@@ -84,7 +84,7 @@ export function timeParts(timestampMs: number): TimeParts | undefined {
   return {
     date: `${date.getFullYear()}-${pad(date.getMonth() + 1)}-${pad(date.getDate())}`,
     time: `${clock}.${pad(date.getMilliseconds(), 3)}`,
-    zone: zoneAt(timestampMs),
+    zone: formatTimeZone(timestampMs),
   };
 }
 
@@ -92,7 +92,7 @@ export function timeParts(timestampMs: number): TimeParts | undefined {
  * Writes invisible characters as escapes, so that two different names cannot look the same because
  * of them. With `keepLines`, line feeds and tabs stay as they are.
  */
-export function visible(text: string, { keepLines = false } = {}): string {
+export function escapeInvisible(text: string, { keepLines = false } = {}): string {
   return text.replace(INVISIBLE, (character) => {
     if (character === '\n') return keepLines ? character : '\\n';
     if (character === '\t') return keepLines ? character : '\\t';

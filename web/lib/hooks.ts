@@ -20,7 +20,7 @@ const READ_TIMEOUT_MS = 45_000;
 type WithUrl<State> = State & { readonly url: string };
 
 /** The result of `useRead`. Both fields are undefined while the first request is pending. */
-export interface Read<T> {
+export interface ReadState<T> {
   /** The last response for this path and query. It survives later failures, except a 404. */
   readonly data: T | undefined;
   /** Why the last request failed. While this is set, `data` is stale. */
@@ -35,9 +35,9 @@ export function useRead<T>(
   path: string | undefined,
   query: Params = {},
   intervalMs = DEFAULT_POLL_INTERVAL_MS,
-): Read<T> {
+): ReadState<T> {
   const url = `${path}${formatQuery(query)}`;
-  const [state, setState] = useState<WithUrl<Read<T>>>();
+  const [state, setState] = useState<WithUrl<ReadState<T>>>();
 
   const reportFailure = (error: Error) =>
     setState((previous) => {
@@ -65,7 +65,7 @@ export function useRead<T>(
 }
 
 /** Tells whether a read has neither succeeded nor failed yet. */
-export function isPending({ data, error }: Read<unknown>): boolean {
+export function isPending({ data, error }: ReadState<unknown>): boolean {
   return data === undefined && error === undefined;
 }
 

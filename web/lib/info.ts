@@ -9,7 +9,7 @@ export type { Info };
 export const latestInfo = signal<Info | undefined>(undefined);
 
 /** Returns the latest response. A component that calls this re-renders after every poll. */
-export function info(): Info {
+export function getServerInfo(): Info {
   invariant(latestInfo.value !== undefined, 'the shell loads /api/info before it shows a view');
   return latestInfo.value;
 }

@@ -3,8 +3,8 @@ import type { Resource } from '../../src/tools/console/schemas';
 import type { Version } from '../../src/tools/schemas/client';
 import type { SchemaType } from '../../src/tools/schemas/formats/format';
 import { get } from './api';
-import { type Read, useRead } from './hooks';
-import { info } from './info';
+import { type ReadState, useRead } from './hooks';
+import { getServerInfo } from './info';
 import type { Params } from './route';
 
 export type { Version };
@@ -20,10 +20,10 @@ interface Responses extends Record<Resource, unknown> {
 const READ_PATH = '/schemas/read';
 
 /** The polling interval. It is long, because a remote registry can have a rate limit. */
-export const REGISTRY_MS = 10_000;
+export const REGISTRY_POLL_INTERVAL_MS = 10_000;
 
 /** The display name of each schema type. */
-export const TYPE_TITLES: Readonly<Record<SchemaType, string>> = {
+export const SCHEMA_TYPE_TITLES: Readonly<Record<SchemaType, string>> = {
   AVRO: 'Avro',
   PROTOBUF: 'Protobuf',
   JSON: 'JSON Schema',
@@ -33,13 +33,17 @@ export const TYPE_TITLES: Readonly<Record<SchemaType, string>> = {
 export function useRegistry<Name extends Resource>(
   resource: Name,
   query: Params | false = {},
-): Read<Responses[Name]> {
-  const isEnabled = query !== false && info().hasRegistry;
-  return useRead(isEnabled ? READ_PATH : undefined, { resource, ...query }, REGISTRY_MS);
+): ReadState<Responses[Name]> {
+  const isEnabled = query !== false && getServerInfo().hasRegistry;
+  return useRead(
+    isEnabled ? READ_PATH : undefined,
+    { resource, ...query },
+    REGISTRY_POLL_INTERVAL_MS,
+  );
 }
 
 /** Fetches a resource once. Rejects with a RequestError if that fails. */
-export function getRegistry<Name extends Resource>(
+export function fetchFromRegistry<Name extends Resource>(
   resource: Name,
   query: Params,
   abortSignal?: AbortSignal,
@@ -48,7 +52,7 @@ export function getRegistry<Name extends Resource>(
 }
 
 /** Returns the type of a schema. Confluent's API may omit it for Avro. */
-export function typeOf({ schemaType }: Version): SchemaType {
+export function getSchemaType({ schemaType }: Version): SchemaType {
   return schemaType ?? 'AVRO';
 }
 
@@ -56,6 +60,6 @@ export function typeOf({ schemaType }: Version): SchemaType {
  * Guesses the topic of a subject, which serializers name `TOPIC-key`, `TOPIC-value` or
  * `TOPIC-full.RecordName`. Returns undefined for any other name.
  */
-export function topicOf(subject: string): string | undefined {
+export function guessSubjectTopic(subject: string): string | undefined {
   return /^(?<topic>.+)-[\w.]+$/.exec(subject)?.groups?.topic;
 }

@@ -26,22 +26,22 @@ export function followLocation(): void {
 }
 
 /** Returns a parameter of the URL. A component that calls this re-renders when the URL changes. */
-export function param(name: string): string | undefined {
+export function getParam(name: string): string | undefined {
   return route.value.params.get(name) ?? undefined;
 }
 
 /** Tells whether a boolean parameter of the URL, such as the state of a checkbox, is true. */
 export function isFlagSet(name: string): boolean {
-  return param(name) === 'true';
+  return getParam(name) === 'true';
 }
 
 /** Changes some parameters of the current view. An undefined value removes its parameter. */
 export function setParams(changes: Params, options?: NavigationOptions): void {
-  go(hrefWith(changes), options);
+  navigate(buildHrefWith(changes), options);
 }
 
 /** Navigates to a fragment such as `#/topics`, unless the page is already there. */
-export function go(link: string, { replace = false }: NavigationOptions = {}): void {
+export function navigate(link: string, { replace = false }: NavigationOptions = {}): void {
   if (link === location.hash) return;
   if (replace) history.replaceState(null, '', link);
   else history.pushState(null, '', link);
@@ -50,14 +50,14 @@ export function go(link: string, { replace = false }: NavigationOptions = {}): v
 }
 
 /** Builds the link to a view. */
-export function href(view: string, params: Params = {}): string {
+export function buildHref(view: string, params: Params = {}): string {
   return `#/${view}${formatQuery(params)}`;
 }
 
 /** Builds the link to the current view with some parameters changed. */
-export function hrefWith(changes: Params): string {
+export function buildHrefWith(changes: Params): string {
   const { view, params } = route.value;
-  return href(view, { ...Object.fromEntries(params), ...changes });
+  return buildHref(view, { ...Object.fromEntries(params), ...changes });
 }
 
 /** Formats a query string such as `?topic=orders`. It is empty if no parameter has a value. */
@@ -75,7 +75,7 @@ function applyLocation(): void {
   if (token !== undefined) {
     setToken(token);
     // Remove the token from the address bar and the history, and stay in the current view.
-    history.replaceState(null, '', hrefWith({}));
+    history.replaceState(null, '', buildHrefWith({}));
   }
 
   const { view, query } = FRAGMENT.exec(location.hash)?.groups ?? {};

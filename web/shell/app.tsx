@@ -5,7 +5,7 @@ import { isOffline } from '../lib/api';
 import { useRead } from '../lib/hooks';
 import { type Info, latestInfo } from '../lib/info';
 import { isEventInside } from '../lib/keyboard';
-import { href, route } from '../lib/route';
+import { buildHref, route } from '../lib/route';
 import { hasUsableToken, token } from '../lib/token';
 import { Announcements, Badge, CopyButton, Empty, ErrorBox, Loading, Name, Time } from '../ui';
 import { LazyView } from './lazy-view';
@@ -80,7 +80,11 @@ function TopBar({ views, currentView, serverInfo }: TopBarProps) {
       </span>
       <nav aria-label="Views">
         {views.map((view) => (
-          <a key={view.name} href={href(view.name)} aria-current={view === currentView && 'page'}>
+          <a
+            key={view.name}
+            href={buildHref(view.name)}
+            aria-current={view === currentView && 'page'}
+          >
             {view.title}
           </a>
         ))}
@@ -111,7 +115,7 @@ function NotFound() {
       <h1 class="unseen">Not found</h1>
       <Empty title="This console has no such view">
         <p>
-          Go to the <a href={href('messages')}>latest messages</a>.
+          Go to the <a href={buildHref('messages')}>latest messages</a>.
         </p>
       </Empty>
     </>

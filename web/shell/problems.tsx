@@ -2,10 +2,10 @@
 import { useState } from 'preact/hooks';
 import type { problems } from '../../src/tools/console/explain';
 import type { ResponseOf } from '../lib/api';
-import { plural } from '../lib/format';
+import { pluralize } from '../lib/format';
 import { useRead } from '../lib/hooks';
-import { info } from '../lib/info';
-import { param, route } from '../lib/route';
+import { getServerInfo } from '../lib/info';
+import { getParam, route } from '../lib/route';
 import { Button, GroupLink, Sentence } from '../ui';
 
 type ProblemReport = ResponseOf<typeof problems>;
@@ -17,7 +17,9 @@ const EXTERNAL_POLL_INTERVAL_MS = 30_000;
 
 /** Polls for problems, and shows those that the user has not dismissed. */
 export function Problems() {
-  const intervalMs = info().isInBroker ? IN_BROKER_POLL_INTERVAL_MS : EXTERNAL_POLL_INTERVAL_MS;
+  const intervalMs = getServerInfo().isInBroker
+    ? IN_BROKER_POLL_INTERVAL_MS
+    : EXTERNAL_POLL_INTERVAL_MS;
   const { data: report, error } = useRead<ProblemReport>('/groups/problems', {}, intervalMs);
   const [isExpanded, setExpanded] = useState(false);
   const [dismissedKeys, setDismissedKeys] = useState<readonly string[]>([]);
@@ -25,7 +27,7 @@ export function Problems() {
   if (report === undefined || error !== undefined) return null;
 
   // The detail pane of a group explains that group's problem itself.
-  const openGroup = route.value.view === 'groups' ? param('group') : undefined;
+  const openGroup = route.value.view === 'groups' ? getParam('group') : undefined;
   const activeProblems = report.problems.filter(
     (problem) => problem.group !== openGroup && !dismissedKeys.includes(getProblemKey(problem)),
   );
@@ -59,7 +61,7 @@ export function Problems() {
             <ProblemItem key={getProblemKey(problem)} problem={problem} />
           ))}
           {isExpanded && report.unchecked > 0 && (
-            <li>Not checked: {plural(report.unchecked, 'group')}. Open a group to check it.</li>
+            <li>Not checked: {pluralize(report.unchecked, 'group')}. Open a group to check it.</li>
           )}
         </ul>
       )}
@@ -92,5 +94,5 @@ function formatHeadline(activeProblems: readonly Problem[], openGroup: string | 
   // A client without a group can also be a producer or a tool.
   const noun = activeProblems.some(({ group }) => group === null) ? 'client' : 'consumer';
   const qualifiedNoun = openGroup === undefined ? noun : `other ${noun}`;
-  return `${plural(activeProblems.length, qualifiedNoun)} may have a problem`;
+  return `${pluralize(activeProblems.length, qualifiedNoun)} may have a problem`;
 }

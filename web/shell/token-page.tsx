@@ -26,7 +26,7 @@ export function TokenPage() {
         ottla prints a link with the token when it starts. In a test, the link is{' '}
         <code>broker.consoleUrl</code>. Open that link, or paste it here.
       </p>
-      <Form submit="Open the console" onSubmit={submitToken}>
+      <Form submitLabel="Open the console" onSubmit={submitToken}>
         <TextField label="Link or token" value={text} onInput={setText} isRequired />
       </Form>
     </main>

@@ -1,6 +1,6 @@
 /** Small line charts of one value over time. Their vertical axis always starts at 0. */
 import { useState } from 'preact/hooks';
-import { formatRounded, timeParts } from '../lib/format';
+import { formatRounded, formatTimeParts } from '../lib/format';
 
 /** A sample, in the compact form in which the server sends it. A null value leaves a gap. */
 export type Point = readonly [timeMs: number, value: number | null];
@@ -155,7 +155,7 @@ function roundUpForAxis(value: number): number {
 }
 
 function formatSampleTime(sample: Sample | undefined): string | undefined {
-  const parts = sample && timeParts(sample.timeMs);
+  const parts = sample && formatTimeParts(sample.timeMs);
   if (parts === undefined) return undefined;
   return `${parts.time.slice(0, 'hh:mm:ss'.length)} ${parts.zone}`;
 }

@@ -1,13 +1,13 @@
 /** Builds the `ottla` command lines that the console offers for copying. */
 import { shellCommand } from '../lib/format';
-import { info } from '../lib/info';
+import { getServerInfo } from '../lib/info';
 
 /** Builds a shell-quoted command for this cluster from the arguments after `ottla`. */
-export function ottlaCommand(args: readonly (string | number)[]): string {
+export function buildOttlaCommand(args: readonly (string | number)[]): string {
   return withBootstrapServers(shellCommand(['ottla', ...args]));
 }
 
 /** Appends the address of this cluster. Without it, the command would act on localhost:9092. */
 export function withBootstrapServers(command: string): string {
-  return `${command} ${shellCommand(['-b', info().bootstrapServers])}`;
+  return `${command} ${shellCommand(['-b', getServerInfo().bootstrapServers])}`;
 }

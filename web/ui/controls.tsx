@@ -1,7 +1,7 @@
 /** The basic controls: icons, buttons, the search box, checkboxes and drop-down lists. */
 import type { ButtonHTMLAttributes, ComponentChildren, InputHTMLAttributes } from 'preact';
 import { useId, useRef } from 'preact/hooks';
-import { info } from '../lib/info';
+import { getServerInfo } from '../lib/info';
 import { useShortcut } from '../lib/keyboard';
 
 /** SVG path data on a grid of 16 by 16 units. */
@@ -50,7 +50,7 @@ export function Button({ kind, icon, children, ...attributes }: ButtonProps) {
 
 /** Shows its children unless the console is read-only. Put every action inside one. */
 export function IfWritable({ children }: { children: ComponentChildren }) {
-  return info().isReadOnly ? null : children;
+  return getServerInfo().isReadOnly ? null : children;
 }
 
 interface SearchProps {

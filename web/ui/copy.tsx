@@ -18,12 +18,12 @@ interface CopyButtonProps {
   /** The tooltip and accessible name, for example `Copy the address`. */
   label: string;
   /** Also shows the label next to the icon. */
-  hasText?: boolean;
+  showsLabel?: boolean;
   icon?: IconName;
 }
 
 /** A button that copies text, and briefly shows whether that has worked. */
-export function CopyButton({ text, label, hasText, icon = 'copy' }: CopyButtonProps) {
+export function CopyButton({ text, label, showsLabel, icon = 'copy' }: CopyButtonProps) {
   const [feedback, setFeedback] = useState<Feedback>();
 
   useEffect(() => {
@@ -46,7 +46,7 @@ export function CopyButton({ text, label, hasText, icon = 'copy' }: CopyButtonPr
       title={label}
       onClick={copy}
     >
-      {hasText && label}
+      {showsLabel && label}
       <span class="unseen" aria-live="polite">
         {feedback?.message}
       </span>
@@ -56,7 +56,7 @@ export function CopyButton({ text, label, hasText, icon = 'copy' }: CopyButtonPr
 
 /** A button that copies the command line equivalent of what the user sees or does. */
 export function CopyCommand({ command }: { command: string }) {
-  return <CopyButton text={command} label="Copy as command" icon="terminal" hasText />;
+  return <CopyButton text={command} label="Copy as command" icon="terminal" showsLabel />;
 }
 
 interface CodeProps {

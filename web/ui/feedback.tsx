@@ -2,8 +2,8 @@
 import { signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { RequestError } from '../lib/api';
-import { visible } from '../lib/format';
-import { isNetworkError, type Read } from '../lib/hooks';
+import { escapeInvisible } from '../lib/format';
+import { isNetworkError, type ReadState } from '../lib/hooks';
 import type { Tone } from './values';
 
 // Messages can quote very long names that a client has chosen.
@@ -38,7 +38,7 @@ export function ErrorBox({ error }: { error: Error | undefined }) {
   return (
     <Notice tone="danger">
       <strong class={nameClass}>{kafkaError ?? 'Error'}</strong>{' '}
-      {visible(message.slice(0, MAX_ERROR_LENGTH))}
+      {escapeInvisible(message.slice(0, MAX_ERROR_LENGTH))}
     </Notice>
   );
 }
@@ -47,7 +47,7 @@ export function ErrorBox({ error }: { error: Error | undefined }) {
 export function StaleNotice({ reason }: { reason: string }) {
   return (
     <Notice tone="warning">
-      <strong>This data is stale.</strong> {visible(reason)}
+      <strong>This data is stale.</strong> {escapeInvisible(reason)}
     </Notice>
   );
 }
@@ -79,7 +79,7 @@ export function Loading() {
 
 interface LoadedProps<T> {
   /** The result of `useRead`. */
-  read: Read<T>;
+  read: ReadState<T>;
   children: (data: T) => ComponentChildren;
 }
 
@@ -101,7 +101,7 @@ let announcementTimer: number | undefined;
 
 /** Confirms for a few seconds that an action has worked. It replaces any earlier announcement. */
 export function announce(sentence: string): void {
-  announcement.value = visible(sentence.slice(0, MAX_ANNOUNCEMENT_LENGTH));
+  announcement.value = escapeInvisible(sentence.slice(0, MAX_ANNOUNCEMENT_LENGTH));
   clearTimeout(announcementTimer);
   announcementTimer = window.setTimeout(() => {
     announcement.value = undefined;

@@ -15,7 +15,7 @@ const INITIAL_FOCUS_SELECTOR = 'input, select, textarea, [name=cancel]';
 
 export interface FormProps {
   /** The text of the submit button, for example `Create topic`. It also names the form. */
-  submit: string;
+  submitLabel: string;
   /** Runs the action. If it throws or rejects, the form shows the error. */
   onSubmit: () => unknown;
   /** Adds a Cancel button. The form then takes the focus when it opens, and Escape cancels it. */
@@ -33,7 +33,7 @@ export interface FormProps {
 
 /** A form for one action. Below the fields, it shows the effect, any error and the buttons. */
 export function Form({
-  submit,
+  submitLabel: submit,
   onSubmit,
   onCancel,
   effect,

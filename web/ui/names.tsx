@@ -2,9 +2,9 @@
  * Shows the names of topics, groups and clients. Clients choose these names, so they can be empty
  * or very long, or contain invisible characters.
  */
-import { visible } from '../lib/format';
-import { info } from '../lib/info';
-import { href } from '../lib/route';
+import { escapeInvisible } from '../lib/format';
+import { getServerInfo } from '../lib/info';
+import { buildHref } from '../lib/route';
 
 /** Group and client ids can be 32,767 characters long, far more than any screen shows. */
 const MAX_DISPLAY_LENGTH = 300;
@@ -48,23 +48,23 @@ export function NameLink({ text, to }: NameLinkProps) {
 
 /** Links to a topic in the Topics view. */
 export function TopicLink({ topic }: { topic: string }) {
-  return <NameLink text={topic} to={href('topics', { topic })} />;
+  return <NameLink text={topic} to={buildHref('topics', { topic })} />;
 }
 
 /** Links to a group in the Groups view. */
 export function GroupLink({ group }: { group: string }) {
-  return <NameLink text={group} to={href('groups', { group })} />;
+  return <NameLink text={group} to={buildHref('groups', { group })} />;
 }
 
 /** Links to a client. A standalone console has no Clients view, and shows only the name. */
 export function ClientLink({ clientId }: { clientId: string }) {
-  if (!info().isInBroker) return <Name text={clientId} />;
-  return <NameLink text={clientId} to={href('clients', { clientId })} />;
+  if (!getServerInfo().isInBroker) return <Name text={clientId} />;
+  return <NameLink text={clientId} to={buildHref('clients', { clientId })} />;
 }
 
 /** Cuts the middle out of an overlong name, and escapes invisible characters. */
 function formatName(text: string): string {
-  if (text.length <= MAX_DISPLAY_LENGTH) return visible(text);
+  if (text.length <= MAX_DISPLAY_LENGTH) return escapeInvisible(text);
   const halfLength = MAX_DISPLAY_LENGTH / 2;
-  return visible(`${text.slice(0, halfLength)}…${text.slice(-halfLength)}`);
+  return escapeInvisible(`${text.slice(0, halfLength)}…${text.slice(-halfLength)}`);
 }

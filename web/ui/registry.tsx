@@ -1,7 +1,7 @@
 /** Components about the schema registry that several views share. */
-import { info } from '../lib/info';
-import { href } from '../lib/route';
-import { ottlaCommand } from './command';
+import { getServerInfo } from '../lib/info';
+import { buildHref } from '../lib/route';
+import { buildOttlaCommand } from './command';
 import { Code } from './copy';
 import { NameLink } from './names';
 
@@ -13,12 +13,12 @@ interface SubjectLinkProps {
 
 /** Links to a subject in the Schemas view. */
 export function SubjectLink({ subject, version }: SubjectLinkProps) {
-  return <NameLink text={subject} to={href('schemas', { subject, version })} />;
+  return <NameLink text={subject} to={buildHref('schemas', { subject, version })} />;
 }
 
 /** Explains how to add a registry, which differs for a broker's console and a standalone one. */
-export function HowToConnect() {
-  if (info().isInBroker) {
+export function RegistrySetupHelp() {
+  if (getServerInfo().isInBroker) {
     return (
       <>
         <p>Start ottla with its own registry:</p>
@@ -31,7 +31,7 @@ export function HowToConnect() {
     );
   }
 
-  const command = ottlaCommand(['console', '--registry-url', 'URL']);
+  const command = buildOttlaCommand(['console', '--registry-url', 'URL']);
   return (
     <>
       <p>Start the console with the address of your registry:</p>

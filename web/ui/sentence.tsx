@@ -4,7 +4,7 @@
  */
 import type { VNode } from 'preact';
 import type { Named, Part } from '../../src/tools/explain/sentence';
-import { visible } from '../lib/format';
+import { escapeInvisible } from '../lib/format';
 import { ClientLink, GroupLink, TopicLink } from './names';
 
 const LEADING_PUNCTUATION = /^[,.:;)]/;
@@ -19,7 +19,7 @@ export function Sentence({ parts }: { parts: readonly Part[] }) {
   const nodes = parts.map((part, index) => {
     if (typeof part === 'string') {
       const followsLink = isLink(parts[index - 1]);
-      return visible(followsLink ? part.replace(LEADING_PUNCTUATION, '') : part);
+      return escapeInvisible(followsLink ? part.replace(LEADING_PUNCTUATION, '') : part);
     }
     if (!isLink(part)) return <NamedPart key={index} part={part} />;
     return (
@@ -43,7 +43,7 @@ function NamedPart({ part }: { part: Named }): VNode {
     case 'transaction':
     case 'command':
     case 'code':
-      return <code class="quoted">{visible(part.name.slice(0, MAX_QUOTED_LENGTH))}</code>;
+      return <code class="quoted">{escapeInvisible(part.name.slice(0, MAX_QUOTED_LENGTH))}</code>;
   }
 }
 

@@ -1,8 +1,8 @@
 /** Shows single values in the same way in all views: numbers, sizes, times and states. */
 import type { ComponentChildren } from 'preact';
 import type { Count } from '../../src/tools/admin/lag';
-import { formatBytes, formatDuration, formatNumber, timeParts } from '../lib/format';
-import { info } from '../lib/info';
+import { formatBytes, formatDuration, formatNumber, formatTimeParts } from '../lib/format';
+import { getServerInfo } from '../lib/info';
 
 /** A number from the server. A string is a 64-bit integer. Null and undefined mean unknown. */
 type NumericValue = number | string | null | undefined;
@@ -17,11 +17,11 @@ const UPPER_BOUND_EXPLANATION =
 
 interface UnknownProps {
   /** A tooltip that explains why the value is unknown. */
-  why?: string | undefined;
+  reason?: string | undefined;
 }
 
 /** Stands for an unknown value, which is not the same as 0. */
-export function Unknown({ why }: UnknownProps) {
+export function Unknown({ reason: why }: UnknownProps) {
   return (
     <span class="muted" title={why}>
       unknown
@@ -49,8 +49,8 @@ interface AmountProps extends UnknownProps {
 }
 
 /** Shows a number of records, with "up to" if the count is only an upper bound. */
-export function Amount({ value, why }: AmountProps) {
-  if (value == null) return <Unknown why={why} />;
+export function Amount({ value, reason: why }: AmountProps) {
+  if (value == null) return <Unknown reason={why} />;
   if (value.isExact) return <Num value={value.count} />;
   return (
     <span title={UPPER_BOUND_EXPLANATION}>
@@ -80,10 +80,10 @@ interface TimeProps {
 /** Shows a local time with milliseconds and the zone, or the raw number if it is out of range. */
 export function Time({ ms, isShort }: TimeProps) {
   if (ms == null) return <Unknown />;
-  const parts = timeParts(Number(ms));
+  const parts = formatTimeParts(Number(ms));
   if (parts === undefined) return <span class="number">{ms} ms</span>;
 
-  const omitsDate = isShort && parts.date === timeParts(info().nowMs)?.date;
+  const omitsDate = isShort && parts.date === formatTimeParts(getServerInfo().nowMs)?.date;
   const localTime = omitsDate ? parts.time : `${parts.date} ${parts.time}`;
   const isoTime = new Date(Number(ms)).toISOString();
   return (
@@ -95,11 +95,11 @@ export function Time({ ms, isShort }: TimeProps) {
 
 /** Shows how long ago the timestamp `ms` was, by the broker's clock. */
 export function Age({ ms }: { ms: number }) {
-  const parts = timeParts(ms);
+  const parts = formatTimeParts(ms);
   const exactTime = parts ? `${parts.date} ${parts.time} ${parts.zone}` : '';
   return (
     <span class="number" title={exactTime}>
-      {formatAge(info().nowMs - ms)}
+      {formatAge(getServerInfo().nowMs - ms)}
     </span>
   );
 }

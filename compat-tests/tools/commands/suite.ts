@@ -1,12 +1,12 @@
 /** ottla's admin commands, from the command line. The same steps run against ottla and Kafka. */
 import assert from 'node:assert/strict';
 import { Kafka, logLevel } from 'kafkajs';
-import { clientOf } from '../../../src/cli/shared/connect';
+import { createClusterClient } from '../../../src/cli/shared/connect';
 import { ConsumerGroupHeartbeat } from '../../../src/protocol/apis';
-import { checked } from '../../../src/tools/admin/cluster-client';
-import { offsetsOfGroup } from '../../../src/tools/admin/group-offsets';
-import { describeGroup } from '../../../src/tools/admin/groups';
-import { unreadOfGroups } from '../../../src/tools/admin/unread-messages';
+import { checkResult } from '../../../src/tools/admin/cluster-client';
+import { fetchGroupOffsets } from '../../../src/tools/admin/group-offsets';
+import { describeConsumerOrClassicGroup } from '../../../src/tools/admin/groups';
+import { countGroupBacklogs } from '../../../src/tools/admin/unread-messages';
 import { missingKafka, withNewKafka } from '../../support/apache-kafka';
 import { COMMAND } from '../../support/ottla';
 import { runOrThrow } from '../../support/process';
@@ -96,14 +96,14 @@ async function steps(address: string, explanation: RegExp): Promise<void> {
 
 /** The helpers' count of unread records must also work with any cluster. */
 async function expectUnread(address: string, groupId: string, expected: object): Promise<void> {
-  const client = clientOf({ bootstrapServer: address, timeout: '60' });
+  const client = createClusterClient({ bootstrapServer: address, timeout: '60' });
   try {
-    const group = await describeGroup(client, groupId);
+    const group = await describeConsumerOrClassicGroup(client, groupId);
     assert(group !== undefined);
-    const offsets = [...(await offsetsOfGroup(client, group)).values()];
-    const { id: coordinator } = await client.coordinatorOf('group', groupId);
+    const offsets = [...(await fetchGroupOffsets(client, group)).values()];
+    const { id: coordinator } = await client.findCoordinator('group', groupId);
     const reading = { description: group, coordinator, offsets, starts: [], readsAborted: false };
-    const [progress] = await unreadOfGroups(client, [reading]);
+    const [progress] = await countGroupBacklogs(client, [reading]);
     assert.deepEqual({ lag: progress?.lag, unread: progress?.unread }, expected);
   } finally {
     client.close();
@@ -112,18 +112,18 @@ async function expectUnread(address: string, groupId: string, expected: object):
 
 /** Joins with the protocol of KIP-848. The member stays until its session ends. */
 async function joinConsumerGroup(address: string, groupId: string, topic: string): Promise<void> {
-  const client = clientOf({ bootstrapServer: address, timeout: '60' });
+  const client = createClusterClient({ bootstrapServer: address, timeout: '60' });
   const join = { subscribedTopicNames: [topic], topicPartitions: [], rebalanceTimeoutMs: 60_000 };
   try {
     for (let memberEpoch = 0; ; ) {
       const request = { ...join, groupId, memberId: 'member', memberEpoch };
-      const response = await client.toCoordinator(
+      const response = await client.sendToCoordinator(
         'group',
         groupId,
         ConsumerGroupHeartbeat,
         request,
       );
-      ({ memberEpoch } = checked(response, 'heartbeat'));
+      ({ memberEpoch } = checkResult(response, 'heartbeat'));
       if (response.assignment?.topicPartitions.length) return;
     }
   } finally {

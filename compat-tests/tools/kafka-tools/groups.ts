@@ -1,8 +1,8 @@
 /** The rows for `kafka-consumer-groups`. */
-import { clientOf } from '../../../src/cli/shared/connect';
+import { createClusterClient } from '../../../src/cli/shared/connect';
 import { ConsumerGroupHeartbeat, JoinGroup, SyncGroup } from '../../../src/protocol/apis';
 import { encodeAssignment, encodeSubscription } from '../../../src/protocol/consumer-protocol';
-import { type ClusterClient, checked } from '../../../src/tools/admin/cluster-client';
+import { type ClusterClient, checkResult } from '../../../src/tools/admin/cluster-client';
 import type { LocalCluster } from '../../support/local-cluster';
 import { exitsLate, fails, given, type Scenario } from './compare';
 
@@ -109,7 +109,7 @@ export const GROUPS: readonly Scenario[] = [
 
 function withClient(work: (client: ClusterClient) => Promise<void>) {
   return async ({ bootstrapServers }: LocalCluster): Promise<void> => {
-    const client = clientOf({ bootstrapServer: bootstrapServers, timeout: '60' });
+    const client = createClusterClient({ bootstrapServer: bootstrapServers, timeout: '60' });
     await work(client).finally(() => client.close());
   };
 }
@@ -122,23 +122,23 @@ async function joinClassic(
   groupInstanceId: string | null,
 ): Promise<void> {
   const join = (memberId: string) =>
-    client.toCoordinator('group', groupId, JoinGroup, {
+    client.sendToCoordinator('group', groupId, JoinGroup, {
       ...{ groupId, memberId, groupInstanceId, protocolType },
       sessionTimeoutMs: SESSION_MS,
       protocols: [{ name: 'range', metadata: encodeSubscription({ topics: ['Events'] }, 0) }],
     });
   const first = await join('');
   const joined = groupInstanceId === null ? await join(first.memberId) : first;
-  const { memberId, generationId } = checked(joined, 'JoinGroup');
+  const { memberId, generationId } = checkResult(joined, 'JoinGroup');
   const assignedPartitions = [{ topic: 'Events', partitions: [0] }];
   const assignments = [{ memberId, assignment: encodeAssignment({ assignedPartitions }, 0) }];
   const request = { groupId, memberId, generationId, groupInstanceId, assignments };
-  const synced = await client.toCoordinator('group', groupId, SyncGroup, {
+  const synced = await client.sendToCoordinator('group', groupId, SyncGroup, {
     ...request,
     protocolType,
     protocolName: 'range',
   });
-  checked(synced, 'SyncGroup');
+  checkResult(synced, 'SyncGroup');
 }
 
 /** Joins with the protocol of KIP-848, and resolves when the member has partitions. */
@@ -151,8 +151,13 @@ async function joinModern(
   const join = { groupId, memberId, subscribedTopicNames, rebalanceTimeoutMs: SESSION_MS };
   for (let memberEpoch = 0; ; ) {
     const request = { ...join, memberEpoch, topicPartitions: [] };
-    const response = await client.toCoordinator('group', groupId, ConsumerGroupHeartbeat, request);
-    ({ memberEpoch } = checked(response, 'ConsumerGroupHeartbeat'));
+    const response = await client.sendToCoordinator(
+      'group',
+      groupId,
+      ConsumerGroupHeartbeat,
+      request,
+    );
+    ({ memberEpoch } = checkResult(response, 'ConsumerGroupHeartbeat'));
     if (response.assignment?.topicPartitions.length) return;
   }
 }

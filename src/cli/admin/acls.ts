@@ -8,14 +8,14 @@ import {
   createAcls,
   deleteAcls,
   listAcls,
+  listSupportedOperations,
   type Operation,
-  operationsOf,
   type ResourceType,
   ROLES,
 } from '../../tools/admin/acls';
 import { NotFoundError } from '../../tools/admin/cluster-client';
 import { ExitError, USAGE } from '../shared/output';
-import { type AdminCommand, defineFlag, defineList, string, table } from './command';
+import { type AdminCommand, defineFlag, defineList, defineOption, formatTable } from './command';
 
 interface ResourceArgs {
   topic?: string[];
@@ -47,7 +47,7 @@ const RESOURCE_OPTIONS = {
 const list: AdminCommand<ResourceArgs & { user?: string }> = {
   usage: 'list',
   describe: 'list the ACLs, or those that apply to a resource',
-  options: { ...RESOURCE_OPTIONS, user: string('only the ACLs that name this user') },
+  options: { ...RESOURCE_OPTIONS, user: defineOption('only the ACLs that name this user') },
   async run(args, { client, print }) {
     const principal = args.user === undefined ? undefined : toPrincipal(args.user);
     const filters = parseResourceFilters(args).map((resource): AclFilter => {
@@ -158,7 +158,9 @@ function parseOperations(names: readonly string[], type: ResourceType | undefine
 
 /** Accepts any common spelling: `alter-configs`, `ALTER_CONFIGS` or `AlterConfigs`. */
 function parseOperation(name: string, type: ResourceType | undefined): Operation {
-  const candidates = type ? operationsOf(type) : (Object.keys(OPERATIONS) as Operation[]);
+  const candidates = type
+    ? listSupportedOperations(type)
+    : (Object.keys(OPERATIONS) as Operation[]);
   const normalizedName = name.replace(/[-_]/g, '').toLowerCase();
   const operation = candidates.find((candidate) => candidate.toLowerCase() === normalizedName);
   if (operation !== undefined) return operation;
@@ -187,7 +189,7 @@ function formatAcls(acls: readonly Acl[]): string {
     pattern: acl.patternType,
     operation: toKebabCase(acl.operation),
   }));
-  return table(rows, [
+  return formatTable(rows, [
     'principal',
     'permission',
     'operation',

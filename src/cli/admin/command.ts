@@ -41,16 +41,22 @@ const CONTROL_CHARACTER = /\p{Cc}/gu;
 const ISO_DATE_PREFIX = /^\d{4}-\d\d-\d\d/;
 
 /** Defines an option with one value. */
-export const string = (describe: string): Options => ({ type: 'string', nargs: 1, describe });
+export const defineOption = (describe: string): Options => ({ type: 'string', nargs: 1, describe });
 
 /** Defines an option that can be repeated, with one value each time. */
-export const defineList = (describe: string): Options => ({ ...string(describe), array: true });
+export const defineList = (describe: string): Options => ({
+  ...defineOption(describe),
+  array: true,
+});
 
 /** Defines an option without a value. */
 export const defineFlag = (describe: string): Options => ({ type: 'boolean', describe });
 
 /** Formats rows as aligned columns. The column `firstOffset` gets the heading FIRST-OFFSET. */
-export function table<Row>(rows: readonly Row[], columns: readonly (keyof Row & string)[]): string {
+export function formatTable<Row>(
+  rows: readonly Row[],
+  columns: readonly (keyof Row & string)[],
+): string {
   const headings = columns.map((column) => toKebabCase(column).toUpperCase());
   const lines = [headings, ...rows.map((row) => columns.map((column) => formatCell(row[column])))];
   const widths = columns.map((_column, index) =>
@@ -78,7 +84,7 @@ export function formatCell(value: unknown): string {
 }
 
 /** Formats a timestamp in ISO 8601. Returns null for Kafka's -1, and for other invalid times. */
-export function timeOf(timestampMs: number): string | null {
+export function formatIsoTime(timestampMs: number): string | null {
   return timestampMs < 0 ? null : new Date(timestampMs).toJSON();
 }
 

@@ -6,8 +6,8 @@ import {
   type Resource,
 } from '../../tools/admin/configs';
 import { ExitError, USAGE } from '../shared/output';
-import { settingsOf } from '../shared/values';
-import { type AdminCommand, type AdminContext, defineFlag, table } from './command';
+import { parseSettingPairs } from '../shared/values';
+import { type AdminCommand, type AdminContext, defineFlag, formatTable } from './command';
 
 type ResourceArgs = Record<keyof Resource, string>;
 
@@ -21,14 +21,15 @@ const describe: AdminCommand<ResourceArgs & { all?: boolean }> = {
     const rows = configs.map((config) =>
       config.isSensitive ? { ...config, value: '(hidden)' } : config,
     );
-    await print(configs, table(rows, ['name', 'source', 'value']));
+    await print(configs, formatTable(rows, ['name', 'source', 'value']));
   },
 };
 
 const set: AdminCommand<ResourceArgs & { settings: string[] }> = {
   usage: 'set <type> <name> <settings..>',
   describe: 'change settings: key=value',
-  run: (args, context) => changeSettings(context, args, settingsOf(args.settings, 'configs set')),
+  run: (args, context) =>
+    changeSettings(context, args, parseSettingPairs(args.settings, 'configs set')),
 };
 
 const remove: AdminCommand<ResourceArgs & { keys: string[] }> = {

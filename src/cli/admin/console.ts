@@ -5,10 +5,15 @@ import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { HTTP_PORT, REGISTRY_URL } from '../../settings/http-port';
 import type { Properties } from '../../settings/settings';
 import type * as StandaloneConsole from '../../tools/endpoints/standalone-console';
-import { bootstrapServersOf, type CommonArgs, clientOf, clientProperties } from '../shared/connect';
+import {
+  type CommonArgs,
+  chooseBootstrapServers,
+  createClusterClient,
+  readCommandConfig,
+} from '../shared/connect';
 import { onStop } from '../shared/signals';
 import { parsePort } from '../shared/values';
-import { type AdminCommand, defineFlag, defineList, string } from './command';
+import { type AdminCommand, defineFlag, defineList, defineOption } from './command';
 
 interface ConsoleArgs extends CommonArgs {
   httpPort?: string;
@@ -25,35 +30,35 @@ export const CONSOLE: AdminCommand<ConsoleArgs> = {
   usage: 'console',
   describe: 'open the web console for any Kafka cluster',
   options: {
-    'http-port': string('port of the console (a free one)'),
-    'http-host': string('address to listen on (127.0.0.1)'),
+    'http-port': defineOption('port of the console (a free one)'),
+    'http-host': defineOption('address to listen on (127.0.0.1)'),
     'allow-host': defineList('a public host name of the console, or the origin of a proxy'),
     'read-only': defineFlag('reject all changes to the cluster'),
-    'registry-url': string('schema registry that decodes records (SCHEMA_REGISTRY_URL)'),
+    'registry-url': defineOption('schema registry that decodes records (SCHEMA_REGISTRY_URL)'),
   },
   async run(args, { client, print }) {
     const properties = toConsoleProperties(args);
     // This request only tests the connection, because a wrong address or password is easier to
     // understand here than in the browser.
-    await client.metadata([]);
+    await client.fetchMetadata([]);
     await prepareZstd();
 
-    const clientSettings = clientProperties(args);
+    const clientSettings = readCommandConfig(args);
     // The other admin commands load this file too, and do not need the console's code.
     const { openStandaloneConsole }: typeof StandaloneConsole =
       require('../../tools/endpoints/standalone-console');
     const platform = nodePlatform({ level: 'warn', keepsProcessAlive: false, workerFile });
     const { consoleUrl, close } = await openStandaloneConsole(platform, properties, {
       client,
-      createClient: () => clientOf(args, clientSettings),
-      getBootstrapServers: () => bootstrapServersOf(args, clientSettings),
+      createClient: () => createClusterClient(args, clientSettings),
+      getBootstrapServers: () => chooseBootstrapServers(args, clientSettings),
     });
 
     // The handler comes first, because a script may send its signal as soon as it sees the URL.
     const stopSignal = new Promise((resolve) => onStop(resolve));
     await print(
       { consoleUrl },
-      `Console for ${bootstrapServersOf(args, clientSettings)}: ${consoleUrl}`,
+      `Console for ${chooseBootstrapServers(args, clientSettings)}: ${consoleUrl}`,
     );
     await stopSignal;
     await close();

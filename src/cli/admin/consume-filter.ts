@@ -23,15 +23,15 @@ import {
   type RecordPart,
   TopicFormats,
 } from '../../tools/admin/browse/formats/formats';
-import { partitionName } from '../../tools/admin/cluster-client';
+import { toPartitionName } from '../../tools/admin/cluster-client';
 import { isText } from '../../tools/admin/message-json';
 import type { Message } from '../../tools/admin/messages';
 import { PARTS, type Part } from '../../tools/schemas/frame';
 import {
   type DecodedParts,
   decodeWithSchemas,
-  jsonIn,
-  problemIn,
+  getDecodedJson,
+  getDecodingProblem,
 } from '../../tools/schemas/messages';
 import type { RecordCodec } from '../../tools/schemas/records';
 import { ExitError, FAILED, printError, USAGE } from '../shared/output';
@@ -162,9 +162,9 @@ export class MessageSelector {
     const { key, decoded, offset, partition } = message;
     this.#hasTextKeys ||= key !== null && decoded?.key === undefined && isText(key);
     for (const part of PARTS) {
-      const reason = problemIn(message, part);
+      const reason = getDecodingProblem(message, part);
       if (reason === undefined || this.#decodingProblems.has(part)) continue;
-      const name = partitionName({ topic: this.args.topic, partition });
+      const name = toPartitionName({ topic: this.args.topic, partition });
       const problem =
         `the ${part} at offset ${offset} of ${name} ` + `cannot be decoded. ${formatCell(reason)}`;
       this.#decodingProblems.set(part, problem);
@@ -225,7 +225,8 @@ class DecodedFormats extends TopicFormats {
     bytes: Buffer,
     record: SearchableRecord,
   ): FormatName | undefined {
-    const isDecoded = isKeyOrValue(part.source) && jsonIn(this.message, part.source) !== undefined;
+    const isDecoded =
+      isKeyOrValue(part.source) && getDecodedJson(this.message, part.source) !== undefined;
     return isDecoded ? 'schema' : super.findFormat(part, bytes, record);
   }
 

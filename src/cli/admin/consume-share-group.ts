@@ -1,8 +1,12 @@
 /** `ottla consume --share-group`: prints the messages of a queue, and then accepts them. */
 import { shellCommand } from '../../base/shell-command';
-import { type ClusterClient, isRequestError, orError } from '../../tools/admin/cluster-client';
-import { currentOffsets } from '../../tools/admin/group-offsets';
-import { partitionsOf } from '../../tools/admin/partitions';
+import {
+  type ClusterClient,
+  catchRequestError,
+  isRequestError,
+} from '../../tools/admin/cluster-client';
+import { fetchGroupPositions } from '../../tools/admin/group-offsets';
+import { fetchPartitionStates } from '../../tools/admin/partitions';
 import { type Delivery, ShareConsumer } from '../../tools/admin/share-consumer';
 import { ExitError, printError, USAGE } from '../shared/output';
 import type { AdminContext } from './command';
@@ -30,7 +34,7 @@ export async function consumeShareGroup(
   { client, onStop }: AdminContext,
   { group, topic, maxMessages, follows, print }: ShareOptions,
 ): Promise<void> {
-  const partitions = await client.retry(() => partitionsOf(client, topic));
+  const partitions = await client.retry(() => fetchPartitionStates(client, topic));
   const consumer = new ShareConsumer(client, group, [topic]);
   let printedCount = 0;
   let isStopped = false;
@@ -98,14 +102,14 @@ async function acceptMessages(
   consumer: ShareConsumer,
   messages: readonly Delivery[],
 ): Promise<void> {
-  const result = await orError(() => consumer.acknowledge(messages, 'accept'));
+  const result = await catchRequestError(() => consumer.acknowledge(messages, 'accept'));
   if (isRequestError(result)) {
     printError(`ottla: some printed messages may be redelivered: ${result.message}.`);
   }
 }
 
 async function leaveGroup(consumer: ShareConsumer): Promise<void> {
-  const result = await orError(() => consumer.close());
+  const result = await catchRequestError(() => consumer.close());
   if (isRequestError(result)) printError(`ottla: could not leave the group: ${result.message}.`);
 }
 
@@ -114,7 +118,7 @@ async function countDrainedPartitions(
   group: string,
   topic: string,
 ): Promise<number> {
-  const offsets = await client.retry(() => currentOffsets(client, { group, type: 'share' }));
+  const offsets = await client.retry(() => fetchGroupPositions(client, { group, type: 'share' }));
   return [...offsets.values()].filter((entry) => entry.topic === topic && entry.lag === 0).length;
 }
 

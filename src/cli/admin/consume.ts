@@ -2,11 +2,11 @@
 
 import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { NO_BYTES } from '../../protocol/schema';
-import { partitionName } from '../../tools/admin/cluster-client';
+import { toPartitionName } from '../../tools/admin/cluster-client';
 import { consume } from '../../tools/admin/consumer';
-import { headersByName } from '../../tools/admin/message-json';
+import { groupHeadersByName } from '../../tools/admin/message-json';
 import type { Part } from '../../tools/schemas/frame';
-import { jsonIn } from '../../tools/schemas/messages';
+import { getDecodedJson } from '../../tools/schemas/messages';
 import { printError } from '../shared/output';
 import { parseOptionalInteger } from '../shared/values';
 import {
@@ -14,11 +14,11 @@ import {
   alignCells,
   defineFlag,
   defineList,
+  defineOption,
   formatCell,
+  formatIsoTime,
   POSITIONS,
   parsePosition,
-  string,
-  timeOf,
 } from './command';
 import { type DecodedMessage, type FilterArgs, MessageSelector } from './consume-filter';
 import type * as ShareGroups from './consume-share-group';
@@ -48,22 +48,22 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
   usage: 'consume <topic>',
   describe: 'print the messages of a topic',
   options: {
-    'share-group': string('consume from this share group (a queue), and accept the messages'),
-    from: string(`${POSITIONS}; earliest by default`),
+    'share-group': defineOption('consume from this share group (a queue), and accept the messages'),
+    from: defineOption(`${POSITIONS}; earliest by default`),
     follow: { ...defineFlag('wait for new messages instead of stopping at the end'), alias: 'f' },
-    partition: { ...string('only this partition'), alias: 'p' },
-    max: { ...string('stop after this many messages'), alias: ['n', 'max-messages'] },
+    partition: { ...defineOption('only this partition'), alias: 'p' },
+    max: { ...defineOption('stop after this many messages'), alias: ['n', 'max-messages'] },
     uncommitted: defineFlag('also print messages of open and aborted transactions'),
     table: { ...defineFlag('also print partition, offset, time and key'), conflicts: 'json' },
     encoding: {
-      ...string('encoding of keys, values and headers (utf8)'),
+      ...defineOption('encoding of keys, values and headers (utf8)'),
       choices: ['utf8', 'base64', 'hex'],
     },
     where: {
       ...defineList("only messages with this field: 'value.total >= 10'"),
       conflicts: 'share-group',
     },
-    search: { ...string('only messages that contain this string'), conflicts: 'share-group' },
+    search: { ...defineOption('only messages that contain this string'), conflicts: 'share-group' },
     ...REGISTRY_OPTIONS,
   },
   async run(args, context) {
@@ -100,8 +100,8 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
       from,
       follows,
       isReadCommitted: !args.uncommitted,
-      lostPosition: (lostPartition, offset) => {
-        const name = partitionName({ topic, partition: lostPartition });
+      onOffsetOutOfRange: (lostPartition, offset) => {
+        const name = toPartitionName({ topic, partition: lostPartition });
         printError(`ottla: ${name} has no offset ${offset}: reading from its start.`);
       },
     });
@@ -118,7 +118,7 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
 /** Without a schema or an encoding, the value's bytes are printed unchanged. */
 function formatValue(message: ConsumedMessage, { encoding }: ConsumeArgs): Uint8Array {
   if (encoding) return Buffer.from(toText(message.value, encoding) ?? '');
-  const json = jsonIn(message, 'value');
+  const json = getDecodedJson(message, 'value');
   if (json !== undefined) return Buffer.from(json);
   return message.value ?? NO_BYTES;
 }
@@ -130,7 +130,7 @@ function formatTableRow(message: ConsumedMessage, { encoding }: ConsumeArgs): st
   return formatColumns([
     partition,
     offset,
-    timeOf(timestamp),
+    formatIsoTime(timestamp),
     formatPart('key'),
     formatPart('value'),
   ]);
@@ -147,7 +147,7 @@ function formatJson(message: ConsumedMessage, { topic, encoding }: ConsumeArgs):
     findDecodedJson(message, part, encoding) ?? JSON.stringify(toText(message[part], encoding));
   const location = formatJsonMembers({ topic, partition, offset, timestamp });
   const details = formatJsonMembers({
-    headers: headersByName(headers, (bytes) => toText(bytes, encoding)),
+    headers: groupHeadersByName(headers, (bytes) => toText(bytes, encoding)),
     deliveryCount,
     // Without these, `produce` would mistake base64 or decoded fields for the raw payload.
     encoding: encoding === 'utf8' ? undefined : encoding,
@@ -167,7 +167,7 @@ function findDecodedJson(
   part: Part,
   encoding: BufferEncoding | undefined,
 ): string | undefined {
-  return encoding ? undefined : jsonIn(message, part);
+  return encoding ? undefined : getDecodedJson(message, part);
 }
 
 function toBase64Parts({ key, value, headers }: ConsumedMessage) {

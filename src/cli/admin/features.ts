@@ -2,10 +2,10 @@
  * `ottla features`: shows and raises the feature levels of a cluster (KIP-584). This enables what
  * an older data directory lacks, for example share groups.
  */
-import { checked } from '../../tools/admin/cluster-client';
+import { checkResult } from '../../tools/admin/cluster-client';
 import { describeFeatures, updateFeatures } from '../../tools/admin/features';
-import { parseInteger, settingsOf } from '../shared/values';
-import { type AdminCommand, table } from './command';
+import { parseInteger, parseSettingPairs } from '../shared/values';
+import { type AdminCommand, formatTable } from './command';
 
 /** A level is an int16 in the protocol. */
 const MAX_LEVEL = 2 ** 15 - 1;
@@ -16,7 +16,7 @@ const list: AdminCommand<unknown> = {
   async run(_args, { client, print }) {
     const { features } = await client.retry(() => describeFeatures(client));
     const rows = features.map(({ feature, level, maxLevel }) => ({ feature, level, maxLevel }));
-    await print(rows, table(rows, ['feature', 'level', 'maxLevel']));
+    await print(rows, formatTable(rows, ['feature', 'level', 'maxLevel']));
   },
 };
 
@@ -25,13 +25,13 @@ const upgrade: AdminCommand<{ levels: string[] }> = {
   describe: 'raise the levels of features: share.version=2',
   async run(args, { client, print }) {
     const levels = new Map<string, number>();
-    for (const [feature, text] of settingsOf(args.levels, 'features upgrade')) {
+    for (const [feature, text] of parseSettingPairs(args.levels, 'features upgrade')) {
       levels.set(feature, parseInteger(feature, text, MAX_LEVEL));
     }
 
     const { features: oldFeatures } = await client.retry(() => describeFeatures(client));
     const results = await client.retry(() => updateFeatures(client, levels));
-    for (const result of results) checked(result, `feature ${result.feature}`);
+    for (const result of results) checkResult(result, `feature ${result.feature}`);
 
     // ottla accepts some requests for a lower level without applying them, so the old level stays.
     for (const { feature, level: oldLevel } of oldFeatures) {

@@ -3,43 +3,51 @@
  * resets their offsets.
  */
 import type { Offset, TopicPartition } from '../../base/ids';
-import { type ClusterClient, NotFoundError, partitionName } from '../../tools/admin/cluster-client';
-import { currentOffsets, setOffsets, topicsToReset } from '../../tools/admin/group-offsets';
-import { progressOf } from '../../tools/admin/group-progress';
 import {
-  addressOf,
+  type ClusterClient,
+  NotFoundError,
+  toPartitionName,
+} from '../../tools/admin/cluster-client';
+import {
+  fetchGroupPositions,
+  listTopicsToReset,
+  setOffsets,
+} from '../../tools/admin/group-offsets';
+import { readGroupProgress } from '../../tools/admin/group-progress';
+import {
   deleteGroup,
   describeAnyGroup,
   type GroupDescription,
   type GroupType,
-  hasGroups,
+  hasOffsetsTopic,
   listGroups,
   type Member,
+  toClientAddress,
 } from '../../tools/admin/groups';
 import { inspect } from '../../tools/admin/inspect';
-import { type Count, lagOfAll, sumOf } from '../../tools/admin/lag';
+import { type Count, sumCounts, sumLags } from '../../tools/admin/lag';
 import { type OffsetMove, planGroupReset } from '../../tools/admin/offsets';
 import {
-  byPartition,
+  compareTopicPartitions,
+  fetchPartitionStates,
+  fetchPartitionsOfTopics,
+  formatPartitionsByTopic,
   type PartitionState,
-  partitionsOf,
-  partitionsOfAll,
-  topicsWithPartitions,
 } from '../../tools/admin/partitions';
-import { explainGroup, formatLines, withoutParts } from '../../tools/explain/explain';
+import { explainGroup, formatExplanation, toPlainExplanation } from '../../tools/explain/explain';
 import { ExitError, FAILED, USAGE } from '../shared/output';
-import { topicSelections } from '../shared/values';
+import { parseTopicSelections } from '../shared/values';
 import {
   type AdminCommand,
   type AdminContext,
   defineFlag,
   defineList,
+  defineOption,
   formatCell,
+  formatIsoTime,
+  formatTable,
   POSITIONS,
   parsePosition,
-  string,
-  table,
-  timeOf,
 } from './command';
 
 /** A partition in the output of `describe`. A field is null if its value is absent or unknown. */
@@ -63,7 +71,7 @@ const list: AdminCommand<unknown> = {
   describe: 'list the groups',
   async run(_args, { client, print }) {
     const rows = await client.retry(() => listGroups(client));
-    await print(rows, table(rows, ['group', 'type', 'protocol', 'state']));
+    await print(rows, formatTable(rows, ['group', 'type', 'protocol', 'state']));
   },
 };
 
@@ -73,8 +81,8 @@ const describe: AdminCommand<{ group: string }> = {
   async run({ group }, { client, print }) {
     const description = await requireGroup(client, group);
     const partitions = await client.retry(() => fetchPartitionRows(client, description));
-    const lag = lagOfAll(partitions);
-    const unread = partitions.length > 0 ? sumOf(partitions.map((row) => row.unread)) : null;
+    const lag = sumLags(partitions);
+    const unread = partitions.length > 0 ? sumCounts(partitions.map((row) => row.unread)) : null;
     const summary = {
       ...description,
       members: description.members.length,
@@ -83,7 +91,7 @@ const describe: AdminCommand<{ group: string }> = {
     };
     await print(
       { ...description, lag, unread, partitions },
-      table([summary], ['group', 'type', 'state', 'assignor', 'members', 'lag', 'unread']),
+      formatTable([summary], ['group', 'type', 'state', 'assignor', 'members', 'lag', 'unread']),
       formatPartitions(partitions, description.type),
       formatMembers(description),
       formatTopology(description),
@@ -106,13 +114,13 @@ const explain: AdminCommand<{ group: string; follow?: boolean }> = {
     const names = parts.filter((part) => typeof part !== 'string');
     // In a cluster without groups, looking for the coordinator would create `__consumer_offsets`.
     const clusterHasGroups =
-      cause !== 'no-coordinator' && (await client.retry(() => hasGroups(client)));
+      cause !== 'no-coordinator' && (await client.retry(() => hasOffsetsTopic(client)));
     const description = clusterHasGroups ? await findGroup(client, group) : undefined;
 
     const { state = null, members = [], lastRebalance = null } = description ?? {};
     await print(
-      { ...withoutParts(explanation), names, state, members: members.length, lastRebalance },
-      ...formatLines(explanation, { includeFacts: true }),
+      { ...toPlainExplanation(explanation), names, state, members: members.length, lastRebalance },
+      ...formatExplanation(explanation, { includeFacts: true }),
       description === undefined ? '' : (formatLastRebalance(description) ?? NO_LAST_REBALANCE),
     );
     if (follow) await watchGroup(context, description ?? (await requireGroup(client, group)));
@@ -131,7 +139,7 @@ const reset: AdminCommand<ResetArgs> = {
   usage: 'reset <group>',
   describe: 'show new offsets for a group, and commit them with --execute',
   options: {
-    to: { ...string(POSITIONS), demandOption: true },
+    to: { ...defineOption(POSITIONS), demandOption: true },
     topic: defineList("name or name:0,1 for some partitions; can be repeated (the group's topics)"),
     execute: defineFlag('commit the offsets'),
     share: defineFlag('if the group does not exist yet, make it a share group'),
@@ -189,8 +197,8 @@ function findGroup(client: ClusterClient, group: string): Promise<GroupDescripti
 
     // These two types have their last rebalance only in the coordinator's timeline.
     // The Metadata request names no topics, because it only refreshes the brokers' addresses.
-    await client.metadata([]);
-    const coordinator = await client.coordinatorOf('group', group);
+    await client.fetchMetadata([]);
+    const coordinator = await client.findCoordinator('group', group);
     const timeline = await inspect(client, coordinator.id, { kind: 'rebalances', groupId: group });
     const rebalance = timeline?.rebalances.at(-1);
     if (rebalance === undefined) return description;
@@ -207,17 +215,17 @@ async function fetchPartitionRows(
   client: ClusterClient,
   group: GroupDescription,
 ): Promise<PartitionRow[]> {
-  const { partitions, failure } = await progressOf(client, group);
+  const { partitions, failure } = await readGroupProgress(client, group);
   if (failure !== undefined) throw failure;
 
   const clientIds = new Map<string, string>();
   for (const { assignment, clientId } of group.members) {
-    for (const partition of assignment) clientIds.set(partitionName(partition), clientId);
+    for (const partition of assignment) clientIds.set(toPartitionName(partition), clientId);
   }
-  return [...partitions].sort(byPartition).map((progress) => {
+  return [...partitions].sort(compareTopicPartitions).map((progress) => {
     const { topic, partition, end, lag, unread } = progress;
     const committed = progress.committed === null ? null : Number(progress.committed);
-    const clientId = clientIds.get(partitionName(progress)) ?? null;
+    const clientId = clientIds.get(toPartitionName(progress)) ?? null;
     return { topic, partition, committed, end, lag, unread, clientId };
   });
 }
@@ -230,8 +238,8 @@ function formatPartitions(partitions: readonly PartitionRow[], type: GroupType):
   }));
   // The members of a share group read the same partitions, so no partition has a single owner.
   return type === 'share'
-    ? table(rows, ['topic', 'partition', 'startOffset', 'end', 'lag', 'unread'])
-    : table(rows, ['topic', 'partition', 'committed', 'end', 'lag', 'unread', 'clientId']);
+    ? formatTable(rows, ['topic', 'partition', 'startOffset', 'end', 'lag', 'unread'])
+    : formatTable(rows, ['topic', 'partition', 'committed', 'end', 'lag', 'unread', 'clientId']);
 }
 
 function formatCount(unread: Count | null): string | null {
@@ -248,8 +256,8 @@ function formatMembers({ members, type }: GroupDescription): string {
     standbyTasks: member.tasks?.standby,
   }));
   return type === 'streams'
-    ? table(rows, ['clientId', 'host', 'memberId', 'activeTasks', 'standbyTasks'])
-    : table(rows, ['clientId', 'host', 'memberId', 'assignment']);
+    ? formatTable(rows, ['clientId', 'host', 'memberId', 'activeTasks', 'standbyTasks'])
+    : formatTable(rows, ['clientId', 'host', 'memberId', 'assignment']);
 }
 
 function formatTopology({ topology }: GroupDescription): string {
@@ -260,12 +268,12 @@ function formatTopology({ topology }: GroupDescription): string {
     repartitionsTo: subtopology.repartitionSinks,
     changelogs: subtopology.changelogs,
   }));
-  return table(rows, ['subtopology', 'reads', 'repartitionsTo', 'changelogs']);
+  return formatTable(rows, ['subtopology', 'reads', 'repartitionsTo', 'changelogs']);
 }
 
 /** Returns text such as `orders:0,1 events:2`. */
 function formatAssignment({ assignment }: Member): string {
-  return topicsWithPartitions(assignment).join(' ');
+  return formatPartitionsByTopic(assignment).join(' ');
 }
 
 function formatMember(member: Pick<Member, 'clientId' | 'host' | 'memberId'>): string {
@@ -275,9 +283,9 @@ function formatMember(member: Pick<Member, 'clientId' | 'host' | 'memberId'>): s
 function formatLastRebalance({ lastRebalance }: GroupDescription): string | undefined {
   if (lastRebalance === null) return undefined;
   const { timestampMs, reason, memberId, clientId, clientHost } = lastRebalance;
-  const sentence = `Last rebalance at ${timeOf(timestampMs)}: ${reason}.`;
+  const sentence = `Last rebalance at ${formatIsoTime(timestampMs)}: ${reason}.`;
   if (memberId === '') return formatCell(sentence);
-  const member = formatMember({ clientId, host: addressOf(clientHost), memberId });
+  const member = formatMember({ clientId, host: toClientAddress(clientHost), memberId });
   return formatCell(`${sentence} Caused by ${member}.`);
 }
 
@@ -290,7 +298,7 @@ async function watchGroup(
   for (;;) {
     await client.platform.clock.sleep(POLL_INTERVAL_MS);
     const newGroup = await requireGroup(client, initialGroup.group);
-    const time = timeOf(Date.now());
+    const time = formatIsoTime(Date.now());
     for (const change of describeChanges(oldGroup, newGroup)) {
       await print({ time, change }, `${time} ${change}`);
     }
@@ -333,15 +341,15 @@ async function planReset(
   const { group, to, topic: topicOptions = [] } = args;
   const position = parsePosition('--to', to);
   const isShift = position.kind === 'relative';
-  const oldOffsets = await currentOffsets(client, { group, type });
+  const oldOffsets = await fetchGroupPositions(client, { group, type });
 
   // Undefined stands for the partitions that have an offset. A shift can move only those.
   let partitions: PartitionState[] | undefined;
   if (topicOptions.length > 0) {
     partitions = await resolveTopicOptions(client, topicOptions);
   } else if (description !== undefined && !isShift) {
-    const topics = await topicsToReset(client, description, oldOffsets.values());
-    partitions = await partitionsOfAll(client, topics);
+    const topics = await listTopicsToReset(client, description, oldOffsets.values());
+    partitions = await fetchPartitionsOfTopics(client, topics);
   }
 
   const moves = await planGroupReset(client, { position, partitions, currentOffsets: oldOffsets });
@@ -350,7 +358,7 @@ async function planReset(
   }
   const moveWithoutOffset = moves.find(({ committed }) => committed === null);
   if (isShift && moveWithoutOffset !== undefined) {
-    const name = partitionName(moveWithoutOffset);
+    const name = toPartitionName(moveWithoutOffset);
     throw new ExitError(USAGE, `ottla: --to ${to} needs a committed offset, but ${name} has none.`);
   }
   return moves;
@@ -361,16 +369,16 @@ async function resolveTopicOptions(
   client: ClusterClient,
   values: readonly string[],
 ): Promise<PartitionState[]> {
-  const lookups = topicSelections(values).map(({ topic, only }) =>
-    partitionsOf(client, topic, only),
+  const lookups = parseTopicSelections(values).map(({ topic, partition: only }) =>
+    fetchPartitionStates(client, topic, only),
   );
   const partitions = (await Promise.all(lookups)).flat();
-  const partitionsByName = new Map(partitions.map((state) => [partitionName(state), state]));
+  const partitionsByName = new Map(partitions.map((state) => [toPartitionName(state), state]));
   return [...partitionsByName.values()];
 }
 
 function formatMoves(moves: readonly OffsetMove[], type: GroupType): string {
   const rows = moves.map((move) => ({ ...move, startOffset: move.committed }));
   const oldOffsetColumn = type === 'share' ? 'startOffset' : 'committed';
-  return table(rows, ['topic', 'partition', oldOffsetColumn, 'newOffset', 'newLag']);
+  return formatTable(rows, ['topic', 'partition', oldOffsetColumn, 'newOffset', 'newLag']);
 }

@@ -3,16 +3,16 @@
 import { ArgumentError } from '../../base/argument-error';
 import { jsonAt } from '../../base/json-tokens';
 import { errorMessage } from '../../base/system-error';
-import { messageFromJson } from '../../tools/admin/message-json';
+import { parseMessageJson } from '../../tools/admin/message-json';
 import type { NewMessage } from '../../tools/admin/messages';
 import { Producer } from '../../tools/admin/producer';
 import { encodeWithSchemas } from '../../tools/schemas/encode-messages';
-import { PARTS, type Part, schemaHeaderOf } from '../../tools/schemas/frame';
+import { getSchemaHeaderName, PARTS, type Part } from '../../tools/schemas/frame';
 import type { SchemaChoices } from '../../tools/schemas/messages';
-import { linesOf } from '../shared/input';
+import { readLineBatches } from '../shared/input';
 import { ExitError, USAGE } from '../shared/output';
-import { parseOptionalInteger, settingsOf } from '../shared/values';
-import { type AdminCommand, defineFlag, defineList, string, table } from './command';
+import { parseOptionalInteger, parseSettingPairs } from '../shared/values';
+import { type AdminCommand, defineFlag, defineList, defineOption, formatTable } from './command';
 import { REGISTRY_OPTIONS, type RegistryArgs, requireRegistry } from './registry';
 
 interface ProduceArgs extends RegistryArgs {
@@ -41,24 +41,24 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
   usage: 'produce <topic> [values..]',
   describe: 'write messages: the arguments, or the lines of standard input',
   options: {
-    key: { ...string('the key of all messages'), alias: 'k' },
-    'key-separator': { ...string('each line is key, separator, value'), conflicts: 'key' },
+    key: { ...defineOption('the key of all messages'), alias: 'k' },
+    'key-separator': { ...defineOption('each line is key, separator, value'), conflicts: 'key' },
     header: { ...defineList('a header, key=value; can be repeated'), alias: 'H' },
-    partition: { ...string('the partition (chosen by the key)'), alias: 'p' },
+    partition: { ...defineOption('the partition (chosen by the key)'), alias: 'p' },
     input: {
-      ...string('json: lines as from `consume --json` (lines)'),
+      ...defineOption('json: lines as from `consume --json` (lines)'),
       choices: ['lines', 'json'],
     },
     encoding: {
-      ...string('encoding of the strings in JSON input (utf8)'),
+      ...defineOption('encoding of the strings in JSON input (utf8)'),
       choices: ['utf8', 'base64', 'hex'],
     },
     schema: defineFlag('encode the values, which are JSON, with the schema of <topic>-value'),
-    subject: string('the same with another schema: subject[:version]'),
-    message: string('the Protobuf message type (the first)'),
+    subject: defineOption('the same with another schema: subject[:version]'),
+    message: defineOption('the Protobuf message type (the first)'),
     'key-schema': defineFlag('encode the keys with the schema of <topic>-key'),
-    'key-subject': string('as --subject, for the keys'),
-    'key-message': string('as --message, for the keys'),
+    'key-subject': defineOption('as --subject, for the keys'),
+    'key-message': defineOption('as --message, for the keys'),
     ...REGISTRY_OPTIONS,
   },
   async run(args, { client, input, print }) {
@@ -70,17 +70,17 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
 
     // Encoding no messages checks the subjects, before opening the producer can create the topic.
     await encode([]);
-    const producer = await Producer.open(client, topic, { only: partition });
+    const producer = await Producer.open(client, topic, { onlyPartition: partition });
     const printSummary = (): Promise<void> => {
       const rows = producer.written.map((row) => ({ topic, ...row }));
       return print(
         rows,
-        table(rows, ['topic', 'partition', 'messages', 'firstOffset', 'lastOffset']),
+        formatTable(rows, ['topic', 'partition', 'messages', 'firstOffset', 'lastOffset']),
       );
     };
 
     const chunks =
-      values.length > 0 ? [values.map((value) => Buffer.from(value))] : linesOf(input());
+      values.length > 0 ? [values.map((value) => Buffer.from(value))] : readLineBatches(input());
     try {
       for await (const lines of chunks) {
         const messages = await encode(lines.map(parse));
@@ -141,7 +141,7 @@ function createEncoder(
 function createParser(args: ProduceArgs, choices: SchemaChoices): (line: Buffer) => NewMessage {
   const { keySeparator, input, encoding = 'utf8' } = args;
   // Each header is parsed on its own, because a name can occur more than once.
-  const pairs = (args.header ?? []).flatMap((pair) => [...settingsOf([pair], '--header')]);
+  const pairs = (args.header ?? []).flatMap((pair) => [...parseSettingPairs([pair], '--header')]);
   const headers = pairs.map(([name, value]) => ({ key: name, value: Buffer.from(value) }));
   const key = args.key === undefined ? null : Buffer.from(args.key);
 
@@ -152,7 +152,7 @@ function createParser(args: ProduceArgs, choices: SchemaChoices): (line: Buffer)
     try {
       if (input === 'json') {
         const jsonLine = line.toString();
-        return prepareForSchemas(messageFromJson(jsonLine, message, encoding), choices, jsonLine);
+        return prepareForSchemas(parseMessageJson(jsonLine, message, encoding), choices, jsonLine);
       }
       if (keySeparator === undefined) return prepareForSchemas(message, choices);
       return prepareForSchemas({ ...message, ...splitLine(line, keySeparator) }, choices);
@@ -182,7 +182,7 @@ function prepareForSchemas(
       throw new Error('it contains raw bytes, which a schema cannot encode');
     }
     // A schema id in a header would override the new id.
-    result.headers = result.headers.filter(({ key }) => key !== schemaHeaderOf(part));
+    result.headers = result.headers.filter(({ key }) => key !== getSchemaHeaderName(part));
     result[part] = toJsonPart(message, part, jsonLine);
   }
   return result;

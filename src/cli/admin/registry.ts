@@ -1,11 +1,11 @@
 /** Connects `ottla schemas`, `produce` and `consume` to the schema registry that the user names. */
 import { workerFile } from '../../broker/worker-file';
 import { nodePlatform } from '../../platform/node';
-import { httpSend, RegistryClient, withSendTimeout } from '../../tools/schemas/client';
+import { createHttpSend, RegistryClient, withSendTimeout } from '../../tools/schemas/client';
 import { RecordCodec } from '../../tools/schemas/records';
 import { type CommonArgs, DEFAULT_TIMEOUT_SECONDS, parseTimeoutSeconds } from '../shared/connect';
 import { ExitError, USAGE } from '../shared/output';
-import { string } from './command';
+import { defineOption } from './command';
 
 export interface RegistryArgs extends CommonArgs {
   registryUrl?: string;
@@ -17,7 +17,7 @@ interface Registry {
 }
 
 export const REGISTRY_OPTIONS = {
-  'registry-url': string(
+  'registry-url': defineOption(
     'schema registry, http://[user:password@]host:port ($SCHEMA_REGISTRY_URL)',
   ),
 };
@@ -34,7 +34,7 @@ export function findRegistry(args: RegistryArgs): Registry | undefined {
   // The patterns of a JSON Schema run only in a worker process, which can be killed.
   const { network, clock, offload } = nodePlatform({ keepsProcessAlive: false, workerFile });
   const timeoutMs = 1000 * parseTimeoutSeconds(args.timeout ?? DEFAULT_TIMEOUT_SECONDS);
-  const send = httpSend(network, addInheritedLogin(url));
+  const send = createHttpSend(network, addInheritedLogin(url));
   const client = new RegistryClient(withSendTimeout(send, clock, timeoutMs));
   return { client, codec: new RecordCodec(client, offload) };
 }

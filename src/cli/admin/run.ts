@@ -2,18 +2,26 @@
 
 import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import type * as Registry from '../../tools/schemas/client';
-import { type CommonArgs, clientOf, explain } from '../shared/connect';
+import { type CommonArgs, createClusterClient, explainClientError } from '../shared/connect';
 import { ExitError, FAILED } from '../shared/output';
-import { type AdminCommand, type AdminContext, defineFlag, formatCell, string } from './command';
+import {
+  type AdminCommand,
+  type AdminContext,
+  defineFlag,
+  defineOption,
+  formatCell,
+} from './command';
 
 /** The options that every admin command has. */
 export const COMMON_OPTIONS = {
   'bootstrap-server': {
-    ...string('host:port,… ($KAFKA_BOOTSTRAP_SERVERS, or else localhost:9092)'),
+    ...defineOption('host:port,… ($KAFKA_BOOTSTRAP_SERVERS, or else localhost:9092)'),
     alias: 'b',
   },
-  'command-config': string('properties file with TLS and SASL settings ($KAFKA_COMMAND_CONFIG)'),
-  timeout: string('seconds to wait for the cluster (15)'),
+  'command-config': defineOption(
+    'properties file with TLS and SASL settings ($KAFKA_COMMAND_CONFIG)',
+  ),
+  timeout: defineOption('seconds to wait for the cluster (15)'),
   json: defineFlag('print JSON'),
 };
 
@@ -28,7 +36,7 @@ export async function runAdmin<Args>(
 ): Promise<void> {
   const commandConfig = userArgs.commandConfig ?? findInheritedConfig(userArgs);
   const args = { ...userArgs, commandConfig };
-  const client = clientOf(args);
+  const client = createClusterClient(args);
   const isJson = args.json === true;
   const print: AdminContext['print'] = (json, ...paragraphs) => {
     const text = isJson ? JSON.stringify(json) : paragraphs.filter(Boolean).join('\n\n');
@@ -43,7 +51,7 @@ export async function runAdmin<Args>(
     if (error instanceof RegistryFailure) {
       throw new ExitError(FAILED, `ottla: ${formatCell(error.message)}`);
     }
-    const sentence = explain(error, client, args);
+    const sentence = explainClientError(error, client, args);
     throw sentence === undefined ? error : new ExitError(FAILED, `ottla: ${sentence}.`);
   } finally {
     client.close();

@@ -5,11 +5,18 @@ import { closest } from '../../base/closest';
 import { reasonsIn } from '../../base/incompatibility-reasons';
 import { errorMessage } from '../../base/system-error';
 import { decodeTextFile } from '../../settings/text-file';
-import { type RegistryClient, RegistryError, subjectPath } from '../../tools/schemas/client';
+import { type RegistryClient, RegistryError, toSubjectPath } from '../../tools/schemas/client';
 import { SCHEMA_TYPES, type SchemaType } from '../../tools/schemas/formats/format';
 import { ExitError, FAILED, USAGE } from '../shared/output';
 import { MAX_INT32, parseInteger, parseOptionalInteger } from '../shared/values';
-import { type AdminCommand, defineFlag, defineList, formatCell, string, table } from './command';
+import {
+  type AdminCommand,
+  defineFlag,
+  defineList,
+  defineOption,
+  formatCell,
+  formatTable,
+} from './command';
 import { REGISTRY_OPTIONS, type RegistryArgs, requireRegistry } from './registry';
 
 interface FileArgs extends RegistryArgs {
@@ -38,7 +45,7 @@ const TYPES_BY_EXTENSION: Readonly<Record<string, SchemaType>> = {
 };
 const FILE_OPTIONS = {
   type: {
-    ...string('the format (from the extension: .avsc, .proto, .json)'),
+    ...defineOption('the format (from the extension: .avsc, .proto, .json)'),
     choices: SCHEMA_TYPES,
   },
   reference: defineList('a schema reference, name=subject[:version]; can be repeated'),
@@ -54,9 +61,12 @@ const list: AdminCommand<RegistryArgs> = {
     const { client } = requireRegistry(args);
     const rows: { subject: string; versions: number[] }[] = [];
     for (const subject of await fetchList<string>(client, '/subjects')) {
-      rows.push({ subject, versions: await fetchList(client, `${subjectPath(subject)}/versions`) });
+      rows.push({
+        subject,
+        versions: await fetchList(client, `${toSubjectPath(subject)}/versions`),
+      });
     }
-    await print(rows, table(rows, ['subject', 'versions']));
+    await print(rows, formatTable(rows, ['subject', 'versions']));
   },
 };
 
@@ -71,16 +81,16 @@ const describe: AdminCommand<RegistryArgs & { subject: string; number?: string }
       versionText === 'latest'
         ? versionText
         : parseInteger('the version', versionText, MAX_INT32, 1);
-    const subjectVersion = await client.version(subject, requestedVersion);
-    const { type } = await client.sourceOf(subjectVersion);
+    const subjectVersion = await client.fetchVersion(subject, requestedVersion);
+    const { type } = await client.fetchSource(subjectVersion);
     const { version, id, schema, references = [], metadata } = subjectVersion;
     const compatibility = await fetchCompatibilityLevel(client, subject);
 
     const row = { subject, version, id, type, compatibility };
     await print(
       { ...row, references, metadata, schema },
-      table([row], ['subject', 'version', 'id', 'type', 'compatibility']),
-      references.length > 0 ? table(references, ['name', 'subject', 'version']) : '',
+      formatTable([row], ['subject', 'version', 'id', 'type', 'compatibility']),
+      references.length > 0 ? formatTable(references, ['name', 'subject', 'version']) : '',
       metadata ? `Metadata: ${formatCell(JSON.stringify(metadata))}` : '',
       schema.trimEnd().replace(NON_EMPTY_LINE, formatCell),
     );
@@ -123,7 +133,7 @@ const check: AdminCommand<FileArgs & { allowNew?: boolean }> = {
     }
 
     const query = `verbose=true&normalize=${normalize}`;
-    const path = `/compatibility${subjectPath(subject)}/versions?${query}`;
+    const path = `/compatibility${toSubjectPath(subject)}/versions?${query}`;
     const response = await client.request<CompatibilityResponse>('POST', path, body);
     const { is_compatible: isCompatible = false, messages = [] } = response;
     const compatibility = await fetchCompatibilityLevel(client, subject);
@@ -146,7 +156,7 @@ export const SCHEMAS = { list, describe, register, check };
 async function buildRequestBody(client: RegistryClient, { file, type, reference = [] }: FileArgs) {
   const schema = readSchemaFile(file);
   const schemaType = type ?? inferSchemaType(file, schema);
-  const references = await client.pinned(reference.map(parseReference));
+  const references = await client.pinReferences(reference.map(parseReference));
   return { schema, schemaType, references };
 }
 
@@ -188,7 +198,7 @@ async function fetchList<Item>(client: RegistryClient, path: string): Promise<It
 
 async function hasSubject(client: RegistryClient, subject: string): Promise<boolean> {
   try {
-    const versions = await fetchList(client, `${subjectPath(subject)}/versions`);
+    const versions = await fetchList(client, `${toSubjectPath(subject)}/versions`);
     return versions.length > 0;
   } catch (error) {
     if (error instanceof RegistryError && error.code === UNKNOWN_SUBJECT) return false;

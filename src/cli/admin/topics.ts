@@ -3,8 +3,8 @@ import { ApiError, Errors } from '../../protocol/errors';
 import type { ClusterClient } from '../../tools/admin/cluster-client';
 import { describeConfigs } from '../../tools/admin/configs';
 import { emptyTopic } from '../../tools/admin/empty-topic';
-import { ContentsReader, totalsOf } from '../../tools/admin/partition-contents';
-import { partitionsOf } from '../../tools/admin/partitions';
+import { ContentsReader, sumContents } from '../../tools/admin/partition-contents';
+import { fetchPartitionStates } from '../../tools/admin/partitions';
 import {
   addPartitions,
   createTopics,
@@ -12,10 +12,10 @@ import {
   describeTopic,
   listTopics,
 } from '../../tools/admin/topics';
-import { topicsOf } from '../commands/start-options';
+import { parseTopicLists } from '../commands/start-options';
 import { ExitError, FAILED, printError } from '../shared/output';
-import { MAX_INT32, parseInteger, parseOptionalInteger, settingsOf } from '../shared/values';
-import { type AdminCommand, defineFlag, defineList, string, table } from './command';
+import { MAX_INT32, parseInteger, parseOptionalInteger, parseSettingPairs } from '../shared/values';
+import { type AdminCommand, defineFlag, defineList, defineOption, formatTable } from './command';
 
 /** The replication factor is an int16 in the protocol. */
 const MAX_REPLICATION_FACTOR = 2 ** 15 - 1;
@@ -31,7 +31,10 @@ const list: AdminCommand<{ internal?: boolean }> = {
   options: { internal: defineFlag('also list internal topics and _schemas') },
   async run({ internal = false }, { client, print }) {
     const rows = await client.retry(() => listTopics(client, { withInternal: internal }));
-    await print(rows, table(rows, ['topic', 'partitions', 'replicationFactor', 'underReplicated']));
+    await print(
+      rows,
+      formatTable(rows, ['topic', 'partitions', 'replicationFactor', 'underReplicated']),
+    );
   },
 };
 
@@ -41,11 +44,11 @@ const describe: AdminCommand<{ topic: string }> = {
   async run({ topic }, { client, print }) {
     const partitions = await client.retry(() => describeTopic(client, topic));
     const settings = await fetchSettings(client, topic);
-    const states = await client.retry(() => partitionsOf(client, topic));
-    const { messages, offsets } = totalsOf(await new ContentsReader(client).of(states));
+    const states = await client.retry(() => fetchPartitionStates(client, topic));
+    const { messages, offsets } = sumContents(await new ContentsReader(client).read(states));
     await print(
       { topic, partitions, messages, offsets, settings },
-      table(partitions, ['partition', 'leader', 'replicas', 'isr', 'start', 'end']),
+      formatTable(partitions, ['partition', 'leader', 'replicas', 'isr', 'start', 'end']),
       messages === null ? `Offsets: ${offsets ?? 'unknown'}` : `Messages: ${messages}`,
       formatSettings(settings),
     );
@@ -64,17 +67,17 @@ const create: AdminCommand<CreateArgs> = {
   usage: 'create <topics..>',
   describe: 'create topics: name or name:partitions',
   options: {
-    partitions: string("number of partitions (the broker's default)"),
-    'replication-factor': string("number of replicas (the broker's default)"),
+    partitions: defineOption("number of partitions (the broker's default)"),
+    'replication-factor': defineOption("number of replicas (the broker's default)"),
     set: { ...defineList('a topic setting, key=value; can be repeated'), alias: 'config' },
     'if-not-exists': defineFlag('do not fail if a topic exists'),
   },
   async run(args, { client, print }) {
-    const topics = topicsOf(args.topics).map(({ topic, partitions }) => ({
+    const topics = parseTopicLists(args.topics).map(({ topic, partitions }) => ({
       topic,
       partitions: partitions ?? parseOptionalInteger('--partitions', args.partitions, 1),
       replicationFactor: parseReplicationFactor(args.replicationFactor),
-      settings: settingsOf(args.set ?? []),
+      settings: parseSettingPairs(args.set ?? []),
       ifNotExists: args.ifNotExists,
     }));
 
@@ -91,7 +94,7 @@ const create: AdminCommand<CreateArgs> = {
 const alter: AdminCommand<{ topic: string; partitions: string }> = {
   usage: 'alter <topic>',
   describe: 'add partitions to a topic',
-  options: { partitions: { ...string('the new number of partitions'), demandOption: true } },
+  options: { partitions: { ...defineOption('the new number of partitions'), demandOption: true } },
   async run({ topic, partitions }, { client, print }) {
     const count = parseInteger('--partitions', partitions, MAX_INT32, 1);
     await client.retry(() => addPartitions(client, topic, count));
@@ -102,7 +105,7 @@ const alter: AdminCommand<{ topic: string; partitions: string }> = {
 const empty: AdminCommand<{ topic: string; partition?: string }> = {
   usage: 'empty <topic>',
   describe: 'delete all messages of a topic, and keep the topic',
-  options: { partition: string('only this partition') },
+  options: { partition: defineOption('only this partition') },
   async run(args, { client, print }) {
     const { topic } = args;
     const partition = parseOptionalInteger('--partition', args.partition);

@@ -1,5 +1,5 @@
 /** `ottla txns`: lists, describes and aborts transactions with the requests of KIP-664. */
-import { type ClusterClient, partitionName } from '../../tools/admin/cluster-client';
+import { type ClusterClient, toPartitionName } from '../../tools/admin/cluster-client';
 import {
   abortTransaction,
   describeTransaction,
@@ -8,7 +8,7 @@ import {
   type Transaction,
 } from '../../tools/admin/transactions';
 import { ExitError, FAILED } from '../shared/output';
-import { type AdminCommand, defineFlag, table, timeOf } from './command';
+import { type AdminCommand, defineFlag, formatIsoTime, formatTable } from './command';
 
 interface TransactionRow extends Omit<Transaction, 'startMs' | 'partitions'> {
   /** The start time in ISO 8601, or null if the coordinator reports none. */
@@ -25,7 +25,7 @@ const list: AdminCommand<{ open?: boolean }> = {
     // An empty filter matches all states.
     const stateFilter = open ? OPEN_STATES : [];
     const rows = await client.retry(() => listTransactions(client, stateFilter));
-    await print(rows, table(rows, ['transactionalId', 'state', 'producerId']));
+    await print(rows, formatTable(rows, ['transactionalId', 'state', 'producerId']));
   },
 };
 
@@ -34,7 +34,7 @@ const describe: AdminCommand<{ id: string }> = {
   describe: 'show the transaction of a transactional id',
   async run({ id }, { client, print }) {
     const transaction = await fetchRow(client, id);
-    await print(transaction, transactionTable([transaction]));
+    await print(transaction, formatTransactionTable([transaction]));
   },
 };
 
@@ -55,14 +55,14 @@ const abort: AdminCommand<{ id: string }> = {
 export const TRANSACTIONS = { list, describe, abort };
 
 /** Describes all open transactions of the cluster. */
-export async function openTransactions(client: ClusterClient): Promise<TransactionRow[]> {
+export async function describeOpenTransactions(client: ClusterClient): Promise<TransactionRow[]> {
   const listings = await client.retry(() => listTransactions(client, OPEN_STATES));
   return Promise.all(listings.map(({ transactionalId }) => fetchRow(client, transactionalId)));
 }
 
 /** Formats transactions as `ottla txns describe` prints them. */
-export const transactionTable = (rows: readonly TransactionRow[]): string =>
-  table(rows, [
+export const formatTransactionTable = (rows: readonly TransactionRow[]): string =>
+  formatTable(rows, [
     'transactionalId',
     'state',
     'producerId',
@@ -76,5 +76,9 @@ async function fetchRow(client: ClusterClient, id: string): Promise<TransactionR
   const { startMs, partitions, ...transaction } = await client.retry(() =>
     describeTransaction(client, id),
   );
-  return { ...transaction, started: timeOf(startMs), partitions: partitions.map(partitionName) };
+  return {
+    ...transaction,
+    started: formatIsoTime(startMs),
+    partitions: partitions.map(toPartitionName),
+  };
 }

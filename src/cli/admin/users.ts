@@ -2,7 +2,7 @@
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { text as readText } from 'node:stream/consumers';
-import { NotFoundError, sortedBy } from '../../tools/admin/cluster-client';
+import { NotFoundError, sortAlphabetically } from '../../tools/admin/cluster-client';
 import {
   deletePassword,
   isMechanism,
@@ -13,9 +13,9 @@ import {
 } from '../../tools/admin/users';
 import { ExitError, printError, USAGE } from '../shared/output';
 import { parseOptionalInteger } from '../shared/values';
-import { type AdminCommand, type AdminContext, string, table } from './command';
+import { type AdminCommand, type AdminContext, defineOption, formatTable } from './command';
 
-const MECHANISM_OPTION = string(`only ${MECHANISMS.join(' or ')} (both)`);
+const MECHANISM_OPTION = defineOption(`only ${MECHANISMS.join(' or ')} (both)`);
 /** As the value of `--password-file`, this means standard input. */
 const STDIN = '-';
 const FINAL_LINE_BREAK = /\r?\n$/;
@@ -24,11 +24,14 @@ const list: AdminCommand<unknown> = {
   usage: 'list',
   describe: 'list the users',
   async run(_args, { client, print }) {
-    const users = sortedBy(await client.retry(() => listUsers(client)), ({ user }) => user);
+    const users = sortAlphabetically(
+      await client.retry(() => listUsers(client)),
+      ({ user }) => user,
+    );
     const rows = users.flatMap(({ user, credentials }) =>
       credentials.map((credential) => ({ user, ...credential })),
     );
-    await print(users, table(rows, ['user', 'mechanism', 'iterations']));
+    await print(users, formatTable(rows, ['user', 'mechanism', 'iterations']));
   },
 };
 
@@ -44,13 +47,13 @@ const set: AdminCommand<SetArgs> = {
   usage: 'set <user>',
   describe: 'create a user or change a password; reads it from standard input by default',
   options: {
-    'password-file': string('file with the password'),
+    'password-file': defineOption('file with the password'),
     password: {
-      ...string('the password; other users of this machine can see it'),
+      ...defineOption('the password; other users of this machine can see it'),
       conflicts: 'password-file',
     },
     mechanism: MECHANISM_OPTION,
-    iterations: string('hash iterations, from 4096 to 16384 (4096)'),
+    iterations: defineOption('hash iterations, from 4096 to 16384 (4096)'),
   },
   async run(args, { client, input, print }) {
     const { user } = args;

@@ -21,7 +21,7 @@ import {
   REGISTRY_PORT,
 } from '../../settings/http-port';
 import type { Properties } from '../../settings/settings';
-import { freePorts } from '../../testing/embed/free-ports';
+import { findFreePorts } from '../../testing/embed/free-ports';
 import type * as Relay from '../../tools/endpoints/relay';
 import {
   appendMetricsUrl,
@@ -33,7 +33,7 @@ import {
 import { ExitError, printLine, USAGE } from '../shared/output';
 import { readProperties, writeProperties } from '../shared/properties-file';
 import { stopAtEof } from '../shared/signals';
-import { DEFAULT_PORT, parseInteger, settingsOf } from '../shared/values';
+import { DEFAULT_PORT, parseInteger, parseSettingPairs } from '../shared/values';
 import { type ReadyNode, Supervisor } from '../supervisor';
 import { type OptionValues, START_OPTIONS, toHttpSettings } from './start-options';
 
@@ -122,7 +122,7 @@ export async function runCluster(options: ClusterOptions): Promise<void> {
 /** Returns the settings for all nodes. Flags override `--set`, which overrides `--profile`. */
 function readSettings(options: ClusterOptions): Properties {
   const profile = options.profile === undefined ? [] : readProperties(options.profile);
-  const settings = new Map([...profile, ...settingsOf(options.set ?? [])]);
+  const settings = new Map([...profile, ...parseSettingPairs(options.set ?? [])]);
   if (options.strict) settings.set('ottla.strict', 'true');
   return new Map([...settings, ...toHttpSettings(options)]);
 }
@@ -222,7 +222,7 @@ async function choosePorts(
   usedPorts: readonly number[] = [],
 ): Promise<number[]> {
   if (firstPort > 0) return Array.from({ length: count }, (_, index) => firstPort + index);
-  const candidates = await freePorts(network, random, count + usedPorts.length);
+  const candidates = await findFreePorts(network, random, count + usedPorts.length);
   return candidates.filter((port) => !usedPorts.includes(port)).slice(0, count);
 }
 

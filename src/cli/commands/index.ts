@@ -7,11 +7,11 @@ import { isTypo } from '../../base/closest';
 import type * as Admin from '../admin';
 import { BROKER_FLAGS } from '../exec/flags';
 import {
+  describeStorage,
   FORMAT_OPTIONS,
   type FormatFlags,
-  newUuid,
-  storageFormat,
-  storageInfoOf,
+  formatStorage,
+  generateUuid,
 } from '../kafka-scripts/log-dirs';
 import { ExitError, FAILED, printLine, USAGE } from '../shared/output';
 import { readProperties } from '../shared/properties-file';
@@ -167,7 +167,7 @@ function addStorageCommands(yargs: Argv): Argv {
       'format the log directories of a node',
       (subparser) => addStorageOptions(subparser, Object.keys(FORMAT_OPTIONS)),
       async (argv: unknown) => {
-        const { lines } = await storageFormat(argv as FormatFlags);
+        const { lines } = await formatStorage(argv as FormatFlags);
         printLine(lines.join('\n'));
       },
     )
@@ -176,13 +176,13 @@ function addStorageCommands(yargs: Argv): Argv {
       'show information about the log directories of a node',
       (subparser) => addStorageOptions(subparser, ['config']),
       (argv) => {
-        const { lines, hasProblems } = storageInfoOf(readProperties(String(argv.config)));
+        const { lines, hasProblems } = describeStorage(readProperties(String(argv.config)));
         printLine(lines.join('\n'));
         if (hasProblems) process.exitCode = FAILED;
       },
     )
     .command('random-uuid', 'print a new random id for a cluster or directory', {}, () =>
-      printLine(newUuid()),
+      printLine(generateUuid()),
     )
     .demandCommand(1, 'ottla: the storage command is missing, for example `ottla storage info`.');
 }
@@ -192,7 +192,7 @@ function addStorageOptions(yargs: Argv, names: readonly string[]): Argv {
   for (const [name, option] of Object.entries(FORMAT_OPTIONS)) {
     if (!names.includes(name)) continue;
     yargs.option(name, {
-      describe: option.describe,
+      describe: option.description,
       alias: option.aliases,
       type: option.takes === 'nothing' ? 'boolean' : 'string',
       array: name === 'feature' || name === 'add-scram',

@@ -6,10 +6,10 @@ import { ApiVersions } from '../../protocol/apis/api-versions';
 import { encodeBytes } from '../../protocol/codec/codec';
 import { writeRequestFrame } from '../../protocol/header';
 import type { Address } from '../../settings/listeners';
-import { string } from '../admin/command';
+import { defineOption } from '../admin/command';
 import { COMMON_OPTIONS } from '../admin/run';
 import {
-  bootstrapServersOf,
+  chooseBootstrapServers,
   parseAddress,
   parseTimeoutSeconds,
   splitBootstrapServers,
@@ -27,7 +27,7 @@ const DEFAULT_TIMEOUT_SECONDS = 60;
 
 export const READY_OPTIONS = {
   'bootstrap-server': COMMON_OPTIONS['bootstrap-server'],
-  timeout: string(`seconds to wait (${DEFAULT_TIMEOUT_SECONDS})`),
+  timeout: defineOption(`seconds to wait (${DEFAULT_TIMEOUT_SECONDS})`),
 };
 
 interface ProbeResult {
@@ -53,7 +53,7 @@ const MIN_RESPONSE_BYTES = 8;
 export async function runReady(options: ReadyOptions): Promise<void> {
   // The values need `String`, because yargs passes an array for an option that is repeated.
   const timeoutSeconds = parseTimeoutSeconds(String(options.timeout ?? DEFAULT_TIMEOUT_SECONDS));
-  const servers = splitBootstrapServers(String(bootstrapServersOf(options)));
+  const servers = splitBootstrapServers(String(chooseBootstrapServers(options)));
   const addresses = servers.map((name) => ({ name, ...parseAddress(name) }));
 
   const deadlineMs = performance.now() + 1000 * timeoutSeconds;

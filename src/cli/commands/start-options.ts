@@ -120,7 +120,7 @@ export function toHttpSettings(options: StartOptions): Map<string, string> {
  * they are, so that the same command works again with the same data. Throws ExitError for an
  * invalid number of partitions.
  */
-export function topicsOf(lists: readonly string[] = []): PlannedTopic[] {
+export function parseTopicLists(lists: readonly string[] = []): PlannedTopic[] {
   return lists.flatMap(splitList).map((item) => {
     const [topic = '', ...rest] = item.split(':');
     if (rest.length === 0) return { topic, ifNotExists: true };

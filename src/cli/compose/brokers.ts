@@ -9,11 +9,11 @@ import { splitList } from '../../base/split-list';
 import { type NodePlan, toSettings, withoutSettings } from '../../broker/plan/node-plan';
 import type { Logger } from '../../platform/platform';
 import { REGISTRY_PORT } from '../../settings/http-port';
-import { redpandaNode, splitRpkArgs, startFlags } from '../container/redpanda/settings';
+import { extractStartFlags, readRedpandaNode, splitRpkArgs } from '../container/redpanda/settings';
 import { isRegistry } from '../container/registry/settings';
 import { translate } from '../container/translate';
 import { readProperties } from '../shared/properties-file';
-import { settingsOf } from '../shared/values';
+import { parseSettingPairs } from '../shared/values';
 import type { Service } from './file';
 import { findHostPath } from './mounts';
 import { type Call, findCalls } from './shell';
@@ -158,14 +158,14 @@ function findRedpandaFlags(service: Service): string[] | undefined {
   return findCalls(service, service.command)
     .map(({ program, args }) => (program === 'entrypoint' ? args : [program, ...args]))
     .filter((words) => hasRedpandaImage || splitRpkArgs(words).includes('redpanda'))
-    .map(startFlags)
+    .map(extractStartFlags)
     .find((flags) => flags !== undefined);
 }
 
 function readRedpandaService(service: Service, flags: string[]): ComposeNode {
   const { variables, mounts } = service;
   const locate = (path: string) => findHostPath(mounts, path);
-  const { plan, seeds, registries, notes } = redpandaNode(flags, { variables, locate });
+  const { plan, seeds, registries, notes } = readRedpandaNode(flags, { variables, locate });
   const peers = seeds.map(({ host }) => host);
   const registryPorts = registries.map(({ port }) => port);
   return { service, variables, plan, peers, registryPorts, notes };
@@ -219,7 +219,7 @@ function findOverrides(
   calls: readonly Call[],
 ): Map<string, string> {
   const assignments = serverFlags.filter((word) => word.includes('='));
-  const overrides = new Map(settingsOf(assignments, '--override'));
+  const overrides = new Map(parseSettingPairs(assignments, '--override'));
   const scramUsers = calls.flatMap(findScramUsers);
   if (scramUsers.length > 0) overrides.set('ottla.format.add.scram', scramUsers.join('\n'));
   return overrides;

@@ -21,7 +21,7 @@ import { withServiceContext } from './validation';
 
 interface ClusterResources {
   /** Returns another free port each time. */
-  freePort(): number;
+  takeFreePort(): number;
   /** Random text for the user name and password of the controllers that ottla adds. */
   readonly secret: string;
 }
@@ -34,16 +34,16 @@ const USER_SUFFIX_LENGTH = 8;
 /** Returns the nodes with complete plans. Throws an OperatorError that names the service. */
 export function formCluster(
   nodes: readonly PlacedNode[],
-  { freePort, secret }: ClusterResources,
+  { takeFreePort, secret }: ClusterResources,
 ): PlacedNode[] {
   const hasControllers = nodes.some(({ plan }) => isController(plan));
   const plans = assignIdentities(nodes)
     .map((plan) => (hasControllers ? plan : clearRoles(plan)))
-    .map((plan) => assignPorts(plan, freePort));
+    .map((plan) => assignPorts(plan, takeFreePort));
 
   const completePlans = complete(plans, {
     firstId: FIRST_GENERATED_ID,
-    controllerPort: freePort,
+    controllerPort: takeFreePort,
     login: hasControllers ? undefined : createControllerLogin(secret),
     // A dynamic quorum would store the ports, which change on every run.
     quorum: 'static',

@@ -19,7 +19,7 @@ export interface ComposeCluster {
   /** The brokers come first. The first one creates the topics of the cluster. */
   readonly nodes: readonly [PlacedNode, ...PlacedNode[]];
   /** The number of nodes with the broker role. */
-  readonly brokers: number;
+  readonly brokerCount: number;
 }
 
 /** What ottla runs in place of a compose file. */
@@ -34,9 +34,9 @@ export interface Compose {
 
 interface ComposeOptions {
   /** The values for `${NAME}`. */
-  readonly shell: Variables;
+  readonly shellVariables: Variables;
   /** Environment variables that override those of each broker. */
-  readonly overriding: Variables;
+  readonly variableOverrides: Variables;
   /** Topics that override those of the file. */
   readonly topics: readonly PlannedTopic[];
 }
@@ -50,10 +50,10 @@ export async function readCompose(
   options: ComposeOptions,
   log: Logger,
 ): Promise<Compose> {
-  const services = readActiveServices(file, options.shell);
-  const { nodes, registryNotes } = await inFile(file, async () => {
+  const services = readActiveServices(file, options.shellVariables);
+  const { nodes, registryNotes } = await withFileContext(file, async () => {
     const containerNodes = findBrokers(services).map((service) =>
-      readNode(service, options.overriding, log),
+      readNode(service, options.variableOverrides, log),
     );
     const placedNodes = await placeNodes(containerNodes, services);
     return placeRegistries(placedNodes, services);
@@ -71,7 +71,7 @@ export async function readCompose(
   }
 
   const reports = [...nodes, ...registryNotes, ...serviceTopics];
-  const notes = reports.flatMap((report) => serviceNotes(report.service, report.notes));
+  const notes = reports.flatMap((report) => formatServiceNotes(report.service, report.notes));
   const clientNames = findContainerClients(serviceTopics, nodes).map(({ name }) => name);
   if (clientNames.length > 0) {
     notes.push(
@@ -88,12 +88,12 @@ export async function readCompose(
 }
 
 /** Prefixes each note with the name of its service. */
-export function serviceNotes({ name }: Service, notes: readonly string[]): string[] {
+export function formatServiceNotes({ name }: Service, notes: readonly string[]): string[] {
   return notes.map((note) => `service ${name}: ${note}`);
 }
 
 /** Runs `work`, and turns an OperatorError into an ExitError that names the file. */
-export async function inFile<T>(file: string, work: () => T | Promise<T>): Promise<T> {
+export async function withFileContext<T>(file: string, work: () => T | Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
@@ -162,7 +162,7 @@ function toCluster(
   invariant(firstNode !== undefined, 'A cluster has at least one node.');
   return {
     nodes: [replaceTopics(firstNode, topics), ...otherNodes.map((node) => replaceTopics(node, []))],
-    brokers: brokers.length,
+    brokerCount: brokers.length,
   };
 }
 

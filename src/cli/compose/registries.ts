@@ -8,7 +8,7 @@ import { OperatorError } from '../../base/operator-error';
 import { splitList } from '../../base/split-list';
 import { isBroker, withoutSettings, withSettings } from '../../broker/plan/node-plan';
 import { REGISTRY_COMPATIBILITY, REGISTRY_HOST, REGISTRY_PORT } from '../../settings/http-port';
-import { registryService } from '../container/registry/settings';
+import { readRegistryService } from '../container/registry/settings';
 import type { PlacedNode } from './addresses';
 import { groupIntoClusters, runsRegistry } from './brokers';
 import type { Service } from './file';
@@ -61,7 +61,7 @@ function planRegistry(
   service: Service,
   nodes: readonly PlacedNode[],
 ): { broker: PlacedNode; settings: RegistrySettings; notes: string[] } {
-  const registry = registryService(service.variables);
+  const registry = readRegistryService(service.variables);
   const { client, listeners, compatibility, topic } = registry;
   const servers = client.get('bootstrap.servers') ?? client.get('connection.url') ?? '';
   const broker = findBroker(service, servers, nodes);

@@ -7,7 +7,7 @@ import { errorMessage } from '../../base/system-error';
 import type { PlannedTopic } from '../../broker/plan/node-plan';
 import { RPK_OPTIONS } from '../container/redpanda/rpk-options';
 import { splitRpkArgs } from '../container/redpanda/settings';
-import { settingsOf } from '../shared/values';
+import { parseSettingPairs } from '../shared/values';
 import { hasKafkaImage, START_PROGRAM } from './brokers';
 import type { Service } from './file';
 import { type Call, type Condition, findCalls, SETTINGS_WRITE } from './shell';
@@ -218,7 +218,7 @@ function parseRpkTopicCreate(args: string[]): CreateCommand {
     partitions: values.partitions,
     replicas: values.replicas,
     settings: values['topic-config'] ?? [],
-    servers: values.brokers ?? settingsOf(values['config-opt'] ?? []).get('brokers'),
+    servers: values.brokers ?? parseSettingPairs(values['config-opt'] ?? []).get('brokers'),
   };
 }
 
@@ -240,7 +240,7 @@ function toTopics(command: CreateCommand): CreatedTopic[] {
     throw new Error('one of its values is known only at run time');
   }
 
-  const kafkaSettings = [...settingsOf(settings, '--config')].filter(
+  const kafkaSettings = [...parseSettingPairs(settings, '--config')].filter(
     ([name]) => !VENDOR_SETTING.test(name),
   );
   return names.map((topic) => {

@@ -12,7 +12,7 @@ import { findBrokerSetting } from '../../settings/broker-synonyms';
 import { isSettingProblem, parseSetting } from '../../settings/definition';
 import { readListeners } from '../../settings/listeners';
 import { type Properties, Settings } from '../../settings/settings';
-import { variablesAsSettings } from '../container/variables';
+import { translateVariables } from '../container/variables';
 import type { Service } from './file';
 
 /** If these are too high, only transactions, share groups or new topics fail. */
@@ -139,6 +139,6 @@ function appendVariableHint(message: string, { variables, unsetReferences }: Ser
 
 function toSettingName(variable: string): string | undefined {
   // Only the translated name matters, so the value is a placeholder.
-  const [setting] = variablesAsSettings({ [variable]: '1' }).keys();
+  const [setting] = translateVariables({ [variable]: '1' }).keys();
   return setting;
 }

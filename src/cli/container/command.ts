@@ -20,7 +20,7 @@ import { ExitError, printLine, USAGE } from '../shared/output';
 import { readProperties, writeProperties } from '../shared/properties-file';
 import { writeReadyFile } from '../shared/ready-file';
 import { exitOnFailure, stopOnSignals } from '../shared/signals';
-import { settingsOf } from '../shared/values';
+import { parseSettingPairs } from '../shared/values';
 import { warnOfBitnamiPort, warnOfClosedPorts } from './closed-ports';
 import { completeNode } from './complete-node';
 import type { Container, Variables } from './container';
@@ -43,9 +43,9 @@ import { resolveCommandVariables, runInitScripts } from './scripts';
 import { dropReplicationFactors, retryPendingTopics, tryCreateTopics } from './topics';
 import { type NodeSetup, type ReadyNode, startInTopology } from './topology';
 import { translate } from './translate';
-import { variablesAsSettings } from './variables';
+import { translateVariables } from './variables';
 import { explainVolume } from './volumes';
-import { substituteCommand } from './zookeeper/command';
+import { runSubstitute } from './zookeeper/command';
 import { isZooKeeper } from './zookeeper/config';
 
 const USAGE_LINE = 'ottla container [FILE.properties] [--override key=value …] [--write FILE]';
@@ -65,7 +65,7 @@ interface ContainerArguments {
  * ZooKeeper. A node also serves a schema registry at each of `registryAddresses`. Resolves when
  * clients can connect. Rejects with an ExitError or OperatorError if the settings are unusable.
  */
-export async function containerCommand(
+export async function runContainer(
   args: readonly string[],
   environment: Variables = process.env,
   registryAddresses: readonly Address[] = [],
@@ -79,7 +79,7 @@ export async function containerCommand(
   }
   const hasFileArgument =
     parsedArgs.propertiesFile !== undefined || parsedArgs.outputFile !== undefined;
-  if (!hasFileArgument && isZooKeeper(environment)) return substituteCommand(environment);
+  if (!hasFileArgument && isZooKeeper(environment)) return runSubstitute(environment);
   return runKafka(parsedArgs, environment, registryAddresses);
 }
 
@@ -241,7 +241,7 @@ async function writeSettings(path: string, container: Container, log: Logger): P
   const { plan, zookeeper } = translate({ ...container, variables }, log);
   const isKraft = zookeeper === undefined && plan.roles.length > 0;
   const finalPlan = isKraft ? await completeNode(plan, log) : plan;
-  writeProperties(path, merge(variablesAsSettings(variables), toSettings(finalPlan)));
+  writeProperties(path, merge(translateVariables(variables), toSettings(finalPlan)));
 }
 
 /** Parses the arguments of `kafka-server-start.sh` and `--write`. Any other is an ExitError. */
@@ -257,7 +257,7 @@ function parseArguments(args: readonly string[]): ContainerArguments {
     else if (option === '--write' && value !== undefined) outputFile = value;
     else throw new ExitError(USAGE, `ottla: cannot use '${option}'. Usage: ${USAGE_LINE}`);
   }
-  return { propertiesFile, overrides: settingsOf(assignments, '--override'), outputFile };
+  return { propertiesFile, overrides: parseSettingPairs(assignments, '--override'), outputFile };
 }
 
 function splitOption(arg: string): string[] {

@@ -15,10 +15,10 @@ import {
 import type { Logger } from '../../platform/platform';
 import { enablesHttpPort, HTTP_PORT, REGISTRY_HOST } from '../../settings/http-port';
 import { type Address, hostAndPort } from '../../settings/listeners';
-import { clientSecurity } from '../../testing/embed/client-security';
+import { toClientSecurity } from '../../testing/embed/client-security';
 import { EmbeddedCluster } from '../../testing/embed/embedded-cluster';
-import { runningBroker } from '../../testing/embed/start-broker';
-import { JOURNAL_SIZE, withHelpers } from '../../testing/with-helpers';
+import { toRunningBroker } from '../../testing/embed/start-broker';
+import { JOURNAL_SIZE_SETTING, withHelpers } from '../../testing/with-helpers';
 import { warnIfUnavailable } from '../shared/http-port';
 import { ExitError, USAGE } from '../shared/output';
 import { parsePort } from '../shared/values';
@@ -54,7 +54,7 @@ export async function startWithControlPort({
   requireSingleNode(completePlan);
 
   const plan = withDefaults(completePlan, [
-    JOURNAL_SIZE,
+    JOURNAL_SIZE_SETTING,
     [REGISTRY_HOST, ALL_INTERFACES],
     ...getHttpDefaults(userPlan),
   ]);
@@ -73,7 +73,7 @@ export async function startWithControlPort({
   const brokers = listBootstrapServers(cluster, plan);
   const broker = {
     // The user configures any TLS or SASL, so there are no generated credentials for clients.
-    ...runningBroker(cluster, clientSecurity(undefined)),
+    ...toRunningBroker(cluster, toClientSecurity(undefined)),
     brokers,
     bootstrapServers: brokers.join(),
   };

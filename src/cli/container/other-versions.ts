@@ -10,7 +10,7 @@ import type { Properties } from '../../settings/settings';
 import { applyDefaults, takeSetting, type Variables } from './container';
 
 /** Settings that Kafka 4 no longer has. */
-export const REMOVED = [
+export const REMOVED_SETTINGS = [
   /^zookeeper\./,
   /^password\.encoder\./,
   /^(broker\.id\.generation\.enable|reserved\.broker\.max\.id|control\.plane\.listener\.name)$/,
@@ -101,7 +101,7 @@ function replaceConfluentAuthorizer(properties: Map<string, string>, variables: 
 
 function dropRemovedSettings(properties: Map<string, string>): void {
   for (const name of properties.keys()) {
-    const isRemoved = REMOVED.some((pattern) => pattern.test(name));
+    const isRemoved = REMOVED_SETTINGS.some((pattern) => pattern.test(name));
     if (isRemoved || name.startsWith('confluent.')) properties.delete(name);
   }
 }

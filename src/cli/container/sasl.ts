@@ -9,7 +9,7 @@ import { SCRAM_MECHANISMS } from '../../security/sasl/scram-credentials';
 import type { ConfigProviders } from '../../settings/config-providers';
 import { listenerPrefix } from '../../settings/listener-settings';
 import type { Properties } from '../../settings/settings';
-import { jaasPathOf, jaasSections } from '../shared/jaas-file';
+import { findJaasPath, parseJaasSections } from '../shared/jaas-file';
 import { ExitError, USAGE } from '../shared/output';
 import {
   applyDefaults,
@@ -114,7 +114,7 @@ export function translateSasl(
 
 /** Reads the sections `KafkaServer` and `<listener>.KafkaServer` of the JAAS file as settings. */
 function readJaasFile(container: Container, saslListeners: readonly string[]): Properties {
-  const configuredPath = jaasPathOf(container.variables) ?? BITNAMI_JAAS_FILE;
+  const configuredPath = findJaasPath(container.variables) ?? BITNAMI_JAAS_FILE;
   const existingPath = findFile(container, configuredPath);
   // Without a listener for SASL, the file was only for the login at ZooKeeper. bitnami/kafka wrote
   // its own file if none was mounted.
@@ -123,7 +123,7 @@ function readJaasFile(container: Container, saslListeners: readonly string[]): P
 
   const text = readVariableFile('KAFKA_OPTS', existingPath ?? configuredPath);
   const settings = new Map<string, string>();
-  for (const { listener, login } of jaasSections(text, 'KafkaServer', container.variables)) {
+  for (const { listener, login } of parseJaasSections(text, 'KafkaServer', container.variables)) {
     const prefix = listener === undefined ? '' : listenerPrefix(listener);
     settings.set(prefix + JAAS_CONFIG, login);
   }

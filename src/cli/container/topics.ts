@@ -79,7 +79,10 @@ export async function tryCreateTopics(
   if (topics.length === 0) return [];
   // Loading the admin code only here keeps other containers' startup fast.
   const admin: typeof import('../../tools/admin/topics') = require('../../tools/admin/topics');
-  const client = { toController: node.sendToController.bind(node), timeoutMs: CREATE_TIMEOUT_MS };
+  const client = {
+    sendToController: node.sendToController.bind(node),
+    timeoutMs: CREATE_TIMEOUT_MS,
+  };
 
   const pendingTopics: PlannedTopic[] = [];
   for (const topic of topics) {

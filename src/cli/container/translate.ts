@@ -30,7 +30,7 @@ import {
   listIgnoredBitnamiVariables,
   listSettingVariables,
   resolveFileVariables,
-  variablesAsSettings,
+  translateVariables,
 } from './variables';
 
 /** What the variables and files of a container say about its node. */
@@ -59,7 +59,7 @@ export function translate(
 ): Translation {
   const variables = resolveFileVariables(rawContainer);
   const container = { ...rawContainer, variables };
-  const variableSettings = variablesAsSettings(variables);
+  const variableSettings = translateVariables(variables);
   const rawProperties = mergeSources(container, variableSettings);
   const providers =
     customProviders ?? new ConfigProviders(rawProperties, { files: nodeFiles, variables });

@@ -64,7 +64,7 @@ interface CoreVariable {
 }
 
 /** Returns the settings in the variables. Backslashes work as in a properties file. */
-export function variablesAsSettings(variables: Variables): Properties {
+export function translateVariables(variables: Variables): Properties {
   const settings = new Map<string, string>();
   for (const { setting, value } of listSettingVariables(variables)) {
     settings.set(setting, unescapeValue(setting, value));

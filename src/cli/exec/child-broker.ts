@@ -5,7 +5,7 @@ import { workerFile } from '../../broker/worker-file';
 import { openLogFile } from '../../platform/logging/log-file';
 import { nodePlatform } from '../../platform/node';
 import type { ReadyLine } from '../../testing/control/api';
-import { infoOf } from '../../testing/control/methods';
+import { buildInfo } from '../../testing/control/methods';
 import type { BrokerOptions } from '../../testing/options/types';
 import { FAILED, printError } from '../shared/output';
 import { exitOnFailure } from '../shared/signals';
@@ -46,7 +46,7 @@ export async function startChildBroker(
   const { controlUrl, controlToken } = broker;
   invariant(controlUrl && controlToken, 'a test broker of the command has a control port');
   return {
-    readyLine: { ready: true, ...infoOf(broker), controlUrl, controlToken, pid: process.pid },
+    readyLine: { ready: true, ...buildInfo(broker), controlUrl, controlToken, pid: process.pid },
     async end({ stopsCleanly }) {
       const unusedFaults = await describeUnusedFaults(broker);
       if (unusedFaults !== undefined) printError(`ottla: ${unusedFaults}`);

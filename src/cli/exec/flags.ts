@@ -8,9 +8,9 @@ import { toKebabCase } from '../../base/kebab-case';
 import { splitList } from '../../base/split-list';
 import { listOptions, type OptionDefinition, type OptionType } from '../../testing/options/table';
 import type { BrokerOptions } from '../../testing/options/types';
-import { topicsOf } from '../commands/start-options';
+import { parseTopicLists } from '../commands/start-options';
 import { ExitError, USAGE } from '../shared/output';
-import { MAX_INT32, parseInteger, parsePort, settingsOf } from '../shared/values';
+import { MAX_INT32, parseInteger, parsePort, parseSettingPairs } from '../shared/values';
 
 /** Both `parseArgs` and yargs, which prints the help, understand this. */
 interface Flag {
@@ -93,9 +93,9 @@ function parseValue(option: OptionDefinition, flag: string, texts: readonly stri
     case 'lines':
       return texts.filter((line) => line !== '');
     case 'topics':
-      return topicsOf(texts);
+      return parseTopicLists(texts);
     case 'settings':
-      return Object.fromEntries(settingsOf(texts, flag));
+      return Object.fromEntries(parseSettingPairs(texts, flag));
     case 'string':
     case 'path':
       return text;

@@ -10,7 +10,7 @@ import { InUseError, OperatorError } from '../../base/operator-error';
 import { asError } from '../../base/system-error';
 import { connectBroker } from '../../testing/connect-broker';
 import type { ReadyLine } from '../../testing/control/api';
-import { infoOf } from '../../testing/control/methods';
+import { buildInfo } from '../../testing/control/methods';
 import { checkCombination } from '../../testing/options/check';
 import { type ExecContext, readExecContext } from '../../testing/options/exec-context';
 import type { BrokerOptions } from '../../testing/options/types';
@@ -106,7 +106,7 @@ async function claimExecBroker(
   writeFileSync(usedFile, '');
   return toRemoteBroker({
     ready: true,
-    ...infoOf(broker),
+    ...buildInfo(broker),
     controlUrl,
     controlToken,
     pid: exec.pid,

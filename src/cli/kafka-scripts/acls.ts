@@ -12,8 +12,8 @@ import {
   createAcls,
   deleteAcls,
   listAcls,
+  listSupportedOperations,
   type Operation,
-  operationsOf,
   type ResourceType,
   ROLES,
 } from '../../tools/admin/acls';
@@ -268,7 +268,7 @@ function parseOperations(args: Arguments, resourceType: ResourceType): Operation
 }
 
 function parseOperation(name: string, resourceType: ResourceType): Operation {
-  const validOperations = operationsOf(resourceType);
+  const validOperations = listSupportedOperations(resourceType);
   const lowerCaseName = name.trim().toLowerCase();
   const operation = validOperations.find((candidate) => candidate.toLowerCase() === lowerCaseName);
   if (operation !== undefined) return operation;

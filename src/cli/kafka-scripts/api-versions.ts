@@ -11,8 +11,8 @@ import { APIS, ApiVersions, apiByKey } from '../../protocol/apis';
 import {
   type ClusterClient,
   type ClusterMetadata,
-  checked,
-  isTemporary,
+  checkResult,
+  isRetriableError,
 } from '../../tools/admin/cluster-client';
 import { CONNECTION_OPTIONS, waitForBrokers } from './connection';
 import { combineHashes, sortLikeHashMap } from './java-order';
@@ -33,10 +33,10 @@ export const API_VERSIONS: Tool = {
   async run(_args, { createClient, print, warn }) {
     const client = createClient();
     // A node that is still starting can respond before it lists any broker.
-    const firstResponse = await client.metadata([]);
+    const firstResponse = await client.fetchMetadata([]);
     if (firstResponse.brokers.length === 0) await waitForBrokers(client, warn);
 
-    const { brokers } = await client.metadata([]);
+    const { brokers } = await client.fetchMetadata([]);
     const descriptions = await Promise.all(
       sortLikeHashMap(brokers, hashBroker).map(async ({ nodeId, host, port, rack }) => {
         const versions = await fetchVersionsText(client, nodeId, warn);
@@ -59,13 +59,13 @@ async function fetchVersionsText(
 ): Promise<string> {
   let response: ApiVersionsResponse;
   try {
-    response = await client.toBroker(nodeId, ApiVersions, SOFTWARE);
+    response = await client.sendToBroker(nodeId, ApiVersions, SOFTWARE);
   } catch (error) {
-    if (!isTemporary(error)) throw error;
+    if (!isRetriableError(error)) throw error;
     warn(`Broker ${nodeId} does not respond at its advertised address: ${errorMessage(error)}`);
     return NO_RESPONSE;
   }
-  return formatApis(checked(response, `broker ${nodeId}`).apiKeys);
+  return formatApis(checkResult(response, `broker ${nodeId}`).apiKeys);
 }
 
 /** Lists the APIs in the order of their keys, including those that this broker lacks. */

@@ -10,7 +10,7 @@ export class UsageError extends Error {
 
 export interface Option {
   /** The text in the help. */
-  readonly describe: string;
+  readonly description: string;
   /** An `optional` value is the next argument, unless that is an option. */
   readonly takes: 'nothing' | 'value' | 'optional';
   /** Short names, and the names that older versions of Kafka have. */
@@ -177,17 +177,17 @@ export class Arguments {
 
 /** Declares an option without a value. */
 export function defineFlag(help: string, ...aliases: string[]): Option {
-  return { describe: help, takes: 'nothing', aliases };
+  return { description: help, takes: 'nothing', aliases };
 }
 
 /** Declares an option that needs a value. */
 export function defineValue(help: string, ...aliases: string[]): Option {
-  return { describe: help, takes: 'value', aliases };
+  return { description: help, takes: 'value', aliases };
 }
 
 /** Declares an option whose value can be left out. */
 export function defineOptionalValue(help: string): Option {
-  return { describe: help, takes: 'optional', aliases: [] };
+  return { description: help, takes: 'optional', aliases: [] };
 }
 
 /** Lists the options of a tool, followed by those that all tools with its kind of syntax have. */

@@ -12,7 +12,7 @@ import {
   alterConfigs,
   type ConfigSource,
   describeConfigs,
-  listConfigured,
+  listConfiguredResources,
   type Resource,
 } from '../../tools/admin/configs';
 import { listGroupsUnsorted } from '../../tools/admin/groups';
@@ -161,14 +161,14 @@ async function listEntityNames(
 ): Promise<readonly string[]> {
   switch (type) {
     case 'client-metrics':
-      return listConfigured(client, type);
+      return listConfiguredResources(client, type);
     case 'topic': {
-      const { topics } = await client.metadata(null);
+      const { topics } = await client.fetchMetadata(null);
       return sortNamesLikeHashMap(topics.map(({ name }) => name ?? ''));
     }
     case 'broker':
     case 'broker-logger': {
-      const { brokers } = await client.metadata([]);
+      const { brokers } = await client.fetchMetadata([]);
       const brokerIds = brokers.map(({ nodeId }) => nodeId).sort((left, right) => left - right);
       return [...brokerIds.map(String), DEFAULT_ENTITY];
     }
@@ -184,7 +184,7 @@ async function listEntityNames(
 /** Lists the groups that have settings, which they can have before they exist. */
 async function listConfiguredGroups(client: ClusterClient): Promise<readonly string[]> {
   try {
-    return await listConfigured(client, 'group');
+    return await listConfiguredResources(client, 'group');
   } catch (error) {
     // Many users may see their groups, but not the settings of the cluster.
     const isDenied =

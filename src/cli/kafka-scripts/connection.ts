@@ -8,8 +8,8 @@ import type { Properties } from '../../settings/settings';
 import type { ClusterClient } from '../../tools/admin/cluster-client';
 import { describeControllers } from '../../tools/admin/quorum';
 import type { Transport } from '../../tools/admin/transport';
-import { clientOf } from '../shared/connect';
-import { withJaasLogin } from '../shared/jaas-file';
+import { createClusterClient } from '../shared/connect';
+import { addJaasLogin } from '../shared/jaas-file';
 import { retryUntilTimeout } from '../shared/retry';
 import { type Arguments, defineValue, UsageError } from './arguments';
 import { getIntegerProperty, readPropertiesOption } from './properties';
@@ -68,13 +68,13 @@ export function createToolClient(
   const timeoutMs = getIntegerProperty(properties, 'default.api.timeout.ms') ?? DEFAULT_TIMEOUT_MS;
   // The first argument holds the options of ottla's own commands, which would override the
   // properties. Kafka's scripts have none of them.
-  return clientOf({}, withJaasLogin(properties, env), timeoutMs, wrapTransport);
+  return createClusterClient({}, addJaasLogin(properties, env), timeoutMs, wrapTransport);
 }
 
 /** Waits until enough brokers run. After the client's timeout, rejects with the last error. */
 export function waitForBrokers(client: ClusterClient, warn: Warn, minBrokers = 1): Promise<void> {
   return retryUntilTimeout(client.timeoutMs, warn, async () => {
-    const { brokers } = await client.metadata([]);
+    const { brokers } = await client.fetchMetadata([]);
     if (brokers.length >= minBrokers) return;
     // No broker sent this code. It is retriable, which makes `retryUntilTimeout` try again.
     throw new ApiError(
@@ -96,7 +96,7 @@ export async function waitForCluster(
   }
 
   const client = await context.connect();
-  const { clusterId } = await client.retry(() => client.metadata([]));
+  const { clusterId } = await client.retry(() => client.fetchMetadata([]));
   return { client, clusterId };
 }
 

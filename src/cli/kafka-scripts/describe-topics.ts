@@ -5,13 +5,13 @@
 import { type NodeId, type Uuid, ZERO_UUID } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import { inHashMapOrder, javaHash } from '../../base/java-hash-map';
-import { type ClusterClient, partitionName } from '../../tools/admin/cluster-client';
+import { type ClusterClient, toPartitionName } from '../../tools/admin/cluster-client';
 import { describeConfigs } from '../../tools/admin/configs';
 import { NO_LEADER } from '../../tools/admin/partitions';
 import {
+  fetchPartitionDetails,
+  listReassignments,
   type PartitionDetails,
-  partitionDetails,
-  reassignments,
 } from '../../tools/admin/topic-details';
 import type { Arguments } from './arguments';
 import { sortLikeHashMap } from './java-order';
@@ -65,15 +65,15 @@ export async function describeTopics(
 ): Promise<string[]> {
   const names = topics.map(({ name }) => name);
   const pageSize = args.getInteger('partition-size-limit-per-response');
-  const detailsByTopic = await partitionDetails(client, names, pageSize);
-  const reassignmentsByPartition = await reassignments(client);
+  const detailsByTopic = await fetchPartitionDetails(client, names, pageSize);
+  const reassignmentsByPartition = await listReassignments(client);
 
   const descriptions: TopicDescription[] = [];
   for (const topic of inHashMapOrder(topics, ({ name }) => javaHash(name))) {
     const details = detailsByTopic.get(topic.name);
     invariant(details !== undefined, 'The details have an entry for every requested topic.');
     const partitions = details.map((partition) => {
-      const key = partitionName({ topic: topic.name, partition: partition.partitionIndex });
+      const key = toPartitionName({ topic: topic.name, partition: partition.partitionIndex });
       return { ...partition, reassignment: reassignmentsByPartition.get(key) };
     });
     const settings = await fetchSettings(client, topic.name);

@@ -10,7 +10,11 @@ import {
   metadataVersionAt,
   parseMetadataVersion,
 } from '../../metadata/features';
-import { isRequestError, orError, type RequestError } from '../../tools/admin/cluster-client';
+import {
+  catchRequestError,
+  isRequestError,
+  type RequestError,
+} from '../../tools/admin/cluster-client';
 import { describeFeatures, updateFeatures } from '../../tools/admin/features';
 import { FAILED } from '../shared/output';
 import { parseInteger } from '../shared/values';
@@ -143,7 +147,7 @@ async function runUpdate(
 
   const levels = parseLevels(command, args);
   const update: Update = { command, levels, isDryRun: args.has('dry-run') };
-  const outcome = await orError(() => sendUpdate(update, args, context));
+  const outcome = await catchRequestError(() => sendUpdate(update, args, context));
 
   let failureCount = 0;
   for (const feature of [...levels.keys()].sort(compareStrings)) {

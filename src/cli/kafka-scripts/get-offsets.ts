@@ -1,13 +1,13 @@
 /** `kafka-get-offsets` prints an offset of each selected partition, as Kafka's script does. */
 import type { TopicPartition } from '../../base/ids';
-import { type ClusterClient, partitionName } from '../../tools/admin/cluster-client';
+import { type ClusterClient, toPartitionName } from '../../tools/admin/cluster-client';
 import {
   EARLIEST,
+  fetchPartitionsOfTopics,
   hasLeader,
   LATEST,
   listOffsets,
   type PartitionState,
-  partitionsOfAll,
 } from '../../tools/admin/partitions';
 import {
   type Arguments,
@@ -56,7 +56,7 @@ export const GET_OFFSETS: Tool = {
     const client = await connect();
     const topics = await fetchTopicNames(client, args);
     const lines = await client.retry(async () => {
-      const allPartitions = await partitionsOfAll(client, topics);
+      const allPartitions = await fetchPartitionsOfTopics(client, topics);
       const partitions = allPartitions.filter(isSelected);
       if (partitions.length === 0) throw new ToolError('no partition matches these options');
       if (!partitions.every(hasLeader)) warn('Partitions without a leader are left out.');
@@ -68,7 +68,7 @@ export const GET_OFFSETS: Tool = {
 
 async function fetchTopicNames(client: ClusterClient, args: Arguments): Promise<string[]> {
   const includesInternal = !args.has('exclude-internal-topics');
-  const { topics } = await client.retry(() => client.metadata(null));
+  const { topics } = await client.retry(() => client.fetchMetadata(null));
   return topics
     .filter(({ isInternal }) => includesInternal || !isInternal)
     .map(({ name }) => name ?? '');
@@ -83,11 +83,11 @@ async function fetchOffsetLines(
 
   // Kafka sorts the names as strings, so partition 10 comes before partition 2.
   const sortedPartitions = [...partitions].sort((left, right) =>
-    compareStrings(partitionName(left), partitionName(right)),
+    compareStrings(toPartitionName(left), toPartitionName(right)),
   );
   const lines: string[] = [];
   for (const { topic, partition } of sortedPartitions) {
-    const offset = offsets.get(partitionName({ topic, partition }));
+    const offset = offsets.get(toPartitionName({ topic, partition }));
     // A partition has no offset for a time after its last record.
     if (offset !== undefined) lines.push(`${topic}:${partition}:${offset}`);
   }

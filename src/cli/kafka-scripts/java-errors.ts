@@ -5,7 +5,7 @@
 import { errorMessage } from '../../base/system-error';
 import { ChannelError } from '../../client/channel';
 import { ApiError, Errors, errorName } from '../../protocol/errors';
-import { isTemporary, ResponseError } from '../../tools/admin/cluster-client';
+import { isRetriableError, ResponseError } from '../../tools/admin/cluster-client';
 
 /** A tool cannot do its work. If the message reaches standard output, it is Kafka's. */
 export class ToolError extends Error {
@@ -50,7 +50,7 @@ export function formatJavaMessage(error: unknown, adminCall = ''): string {
   if (error instanceof ResponseError) {
     return error.brokerMessage ?? DEFAULT_MESSAGES[error.code] ?? error.message;
   }
-  if (isTemporary(error)) return `Timed out waiting for a node assignment. Call: ${adminCall}`;
+  if (isRetriableError(error)) return `Timed out waiting for a node assignment. Call: ${adminCall}`;
 
   const isLoginFailure = error instanceof ChannelError && error.failure === 'unauthenticated';
   return errorMessage(isLoginFailure ? error.cause : error);
@@ -69,7 +69,7 @@ export function formatExecutionException(error: unknown, adminCall: string): str
 function getExceptionClass(error: unknown): string {
   if (!(error instanceof ApiError)) {
     // No broker responded: the client either ran out of time or could not log in.
-    return isTemporary(error) ? 'TimeoutException' : 'SaslAuthenticationException';
+    return isRetriableError(error) ? 'TimeoutException' : 'SaslAuthenticationException';
   }
   if (error.code === Errors.NON_EMPTY_GROUP) return 'GroupNotEmptyException';
 

@@ -67,7 +67,7 @@ interface StorageReport {
  * Formats the log directories of the node that `properties` configure. Rejects with an ExitError
  * if the flags contradict each other or a password file is unreadable.
  */
-export async function storageFormat(
+export async function formatStorage(
   flags: FormatFlags,
   properties = readProperties(flags.config),
 ): Promise<FormatReport> {
@@ -96,7 +96,7 @@ export async function storageFormat(
 }
 
 /** Reports the state of the log directories of the node that `properties` configure. */
-export function storageInfoOf(properties: Properties): StorageReport {
+export function describeStorage(properties: Properties): StorageReport {
   const platform = nodePlatform();
   const settings = resolveWithoutPasswords(properties, new ConfigProviders(properties, platform));
   const dirs = logDirs(platform.disk, settings);
@@ -104,7 +104,7 @@ export function storageInfoOf(properties: Properties): StorageReport {
 }
 
 /** Generates a random id for a cluster or a directory. */
-export function newUuid(): string {
+export function generateUuid(): string {
   return randomUuid(nodePlatform().random);
 }
 

@@ -5,10 +5,10 @@
 import { existsSync } from 'node:fs';
 import { splitList } from '../../base/split-list';
 import type { Properties } from '../../settings/settings';
-import { bootstrapUser, DEFAULT_MECHANISM } from '../container/redpanda/settings';
-import { addressFile } from '../container/redpanda/start';
+import { DEFAULT_MECHANISM, readBootstrapUser } from '../container/redpanda/settings';
+import { getAddressFilePath } from '../container/redpanda/start';
 import { readProperties } from '../shared/properties-file';
-import { settingsOf } from '../shared/values';
+import { parseSettingPairs } from '../shared/values';
 import { UsageError } from './arguments';
 import type { Environment } from './tool';
 
@@ -62,7 +62,7 @@ export function buildClientProperties(
   // Redpanda's admin API needs no login, so a health check names no user. If the broker of this
   // container requires one, the client logs in as the user in RP_BOOTSTRAP_USER.
   const usesBootstrapUser = api === 'admin' && localBroker.get('protocol') === 'SASL_PLAINTEXT';
-  const defaultLogin = usesBootstrapUser ? bootstrapUser(env) : undefined;
+  const defaultLogin = usesBootstrapUser ? readBootstrapUser(env) : undefined;
   const user = flags.user ?? settings.get('user') ?? defaultLogin?.user;
   if (user === undefined) return properties;
 
@@ -84,7 +84,7 @@ function readSettings(flags: ConnectionFlags, env: Environment): Properties {
     const value = env[variable];
     if (value !== undefined) settings.set(name, value);
   }
-  for (const [name, value] of settingsOf(flags['config-opt'] ?? [], '-X')) {
+  for (const [name, value] of parseSettingPairs(flags['config-opt'] ?? [], '-X')) {
     if (!VARIABLES_BY_SETTING.has(name)) throw new UsageError(`ottla does not support -X ${name}`);
     settings.set(name, value);
   }
@@ -101,7 +101,7 @@ function rejectTlsVariables(env: Environment): void {
 
 /** Reads the `address` and `protocol` of this container's broker. Empty if none has started. */
 function readLocalBroker(): Properties {
-  const file = addressFile();
+  const file = getAddressFilePath();
   return existsSync(file) ? readProperties(file) : new Map();
 }
 

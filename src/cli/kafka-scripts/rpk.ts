@@ -16,7 +16,7 @@ import { createTopics, listTopics, type TopicListing } from '../../tools/admin/t
 import { RPK_OPTIONS } from '../container/redpanda/rpk-options';
 import { splitRpkArgs } from '../container/redpanda/settings';
 import { FAILED } from '../shared/output';
-import { settingsOf } from '../shared/values';
+import { parseSettingPairs } from '../shared/values';
 import { parseSignedInteger, UsageError } from './arguments';
 import { buildClientProperties, type ConnectionFlags, type RedpandaApi } from './rpk-connection';
 import { alignCells } from './table';
@@ -114,7 +114,7 @@ function parseCommandLine(args: string[]): { flags: Flags; words: string[] } {
 async function runClusterHealth({ client, print, flags }: CommandContext): Promise<number> {
   let previousReport = '';
   for (;;) {
-    const metadata = await client.retry(() => client.metadata(null));
+    const metadata = await client.retry(() => client.fetchMetadata(null));
     const health = assessHealth(metadata);
     const report = formatHealth(health);
     if (report !== previousReport) await print(report);
@@ -177,7 +177,7 @@ function formatHealth(health: Health): string {
 }
 
 async function runClusterInfo({ client, print }: CommandContext): Promise<number> {
-  const { clusterId, brokers, controllerId } = await client.retry(() => client.metadata([]));
+  const { clusterId, brokers, controllerId } = await client.retry(() => client.fetchMetadata([]));
   const topics = await client.retry(() => listTopics(client));
   const brokerRows = brokers.map(({ nodeId, host, port }) => {
     const controllerMark = nodeId === controllerId ? '*' : '';
@@ -205,7 +205,7 @@ async function runTopicCreate({ client, print, flags, topics }: CommandContext):
   const template = {
     partitions: parseSignedInteger('--partitions', flags.partitions ?? BROKER_DEFAULT),
     replicationFactor: parseSignedInteger('--replicas', flags.replicas ?? BROKER_DEFAULT),
-    settings: settingsOf(flags['topic-config'] ?? [], '--topic-config'),
+    settings: parseSettingPairs(flags['topic-config'] ?? [], '--topic-config'),
     ifNotExists: flags['if-not-exists'],
   };
 

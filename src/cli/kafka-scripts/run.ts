@@ -6,8 +6,8 @@ import { OperatorError } from '../../base/operator-error';
 import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import type { Properties } from '../../settings/settings';
 import type { ClusterClient } from '../../tools/admin/cluster-client';
-import { bootstrapServersBehind, ignoringLoopback } from '../container/zookeeper/find-brokers';
-import { explain } from '../shared/connect';
+import { findBrokersViaZooKeeper, redirectLoopback } from '../container/zookeeper/find-brokers';
+import { explainClientError } from '../shared/connect';
 import { ExitError, FAILED, isSystemError } from '../shared/output';
 import { Arguments, listOptions, type NamedOption, UsageError } from './arguments';
 import {
@@ -27,7 +27,7 @@ const HELP_OPTION_WIDTH = 36;
 const VALUE_PLACEHOLDERS = { nothing: '', value: ' VALUE', optional: ' [VALUE]' };
 
 /** Runs a tool with the streams of this process, and exits when its output has been flushed. */
-export async function toolCommand(
+export async function runToolAndExit(
   name: string,
   tool: Tool,
   argv: readonly string[],
@@ -122,7 +122,7 @@ class Invocation {
     const zookeeperAddress = findZooKeeperAddress(args);
 
     const createClient = (properties: Properties = readClientProperties(args)): ClusterClient => {
-      const wrapTransport = zookeeperAddress ? ignoringLoopback : undefined;
+      const wrapTransport = zookeeperAddress ? redirectLoopback : undefined;
       const client = createToolClient(properties, env, wrapTransport);
       this.#clients.push(client);
       return client;
@@ -131,7 +131,7 @@ class Invocation {
       const isDestructive = args.hasAny('delete', 'remove');
       const servers =
         zookeeperAddress &&
-        (await bootstrapServersBehind(zookeeperAddress, env, warn, { isDestructive }));
+        (await findBrokersViaZooKeeper(zookeeperAddress, env, warn, { isDestructive }));
       const client = createClient(properties ?? readClientProperties(args, servers));
       await waitForBrokers(client, warn);
       return client;
@@ -147,7 +147,7 @@ class Invocation {
 
   #explainRequestError(error: unknown): string | undefined {
     const hasConnected = this.#clients.some((client) => client.hasConnected);
-    return explain(error, { hasConnected }, { commandConfig: this.#commandConfigPath });
+    return explainClientError(error, { hasConnected }, { commandConfig: this.#commandConfigPath });
   }
 
   #print(lines: readonly string[]): Promise<void> {
@@ -171,7 +171,7 @@ function formatHelp(name: string, tool: Tool): string {
 
 function formatOptionHelp(option: NamedOption): string {
   const usage = addDashes(option.name) + VALUE_PLACEHOLDERS[option.takes];
-  const line = `  ${usage.padEnd(HELP_OPTION_WIDTH)} ${option.describe}`;
+  const line = `  ${usage.padEnd(HELP_OPTION_WIDTH)} ${option.description}`;
   if (option.aliases.length === 0) return line;
   return `${line} (also ${option.aliases.map(addDashes).join(', ')})`;
 }

@@ -13,11 +13,11 @@ import { FAILED } from '../shared/output';
 import { readProperties } from '../shared/properties-file';
 import { type Arguments, UsageError } from './arguments';
 import {
+  describeStorage,
   FORMAT_OPTIONS,
   type FormatFlags,
-  newUuid,
-  storageFormat,
-  storageInfoOf,
+  formatStorage,
+  generateUuid,
 } from './log-dirs';
 import type { Environment, Tool, ToolContext } from './tool';
 
@@ -43,7 +43,7 @@ export const STORAGE: Tool = {
         await runFormat(args, context);
         return 0;
       case 'random-uuid':
-        await context.print(newUuid());
+        await context.print(generateUuid());
         return 0;
       default:
         throw new UsageError(`ottla supports format, info and random-uuid, not '${command}'`);
@@ -53,7 +53,7 @@ export const STORAGE: Tool = {
 
 async function runInfo(args: Arguments, { env, print }: ToolContext): Promise<number> {
   const { properties } = await readNodeConfig(args, env);
-  const { lines, hasProblems } = storageInfoOf(properties);
+  const { lines, hasProblems } = describeStorage(properties);
   await print(...lines);
   return hasProblems ? FAILED : 0;
 }
@@ -73,7 +73,7 @@ async function runFormat(args: Arguments, { env, print }: ToolContext): Promise<
     'no-initial-controllers': args.has('no-initial-controllers'),
   };
 
-  const report = await storageFormat(flags, properties).catch((error: unknown) => {
+  const report = await formatStorage(flags, properties).catch((error: unknown) => {
     throw explainVolume(error);
   });
   if (report.formatted.length > 0) await print(formatBootstrapMetadata(report.features));

@@ -230,7 +230,7 @@ async function fetchTopics(
 ): Promise<Topic[]> {
   const pattern = compileTopicPattern(patternText);
   const includesInternal = !args.has('exclude-internal');
-  const { topics } = await client.retry(() => client.metadata(null));
+  const { topics } = await client.retry(() => client.fetchMetadata(null));
   return topics
     .filter(({ isInternal }) => includesInternal || !isInternal)
     .map(({ name, topicId }) => ({ name: name ?? '', topicId }))

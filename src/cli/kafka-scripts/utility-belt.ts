@@ -7,7 +7,7 @@ import { accessSync, constants } from 'node:fs';
 import { connect } from 'node:net';
 import { MAX_PORT } from '../../base/addresses';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
-import { bootstrapServersBehind } from '../container/zookeeper/find-brokers';
+import { findBrokersViaZooKeeper } from '../container/zookeeper/find-brokers';
 import { parseConnect, probe } from '../container/zookeeper/messages';
 import { retryUntilTimeout } from '../shared/retry';
 import {
@@ -116,7 +116,7 @@ async function waitForKafka(
   seconds: string,
 ): Promise<void> {
   const discoveredServers =
-    zookeeperAddress && (await bootstrapServersBehind(zookeeperAddress, env, warn));
+    zookeeperAddress && (await findBrokersViaZooKeeper(zookeeperAddress, env, warn));
   const servers = args.get('bootstrap-server') ?? discoveredServers;
 
   const properties = new Map(readPropertiesOption(args, 'command-config'));

@@ -6,9 +6,9 @@ import { spawn } from 'node:child_process';
 import { text as readText } from 'node:stream/consumers';
 import { invariant } from '../../base/invariant';
 import type { ClusterMetadata } from '../../tools/admin/cluster-client';
-import { substituteCommand } from '../container/zookeeper/command';
+import { runSubstitute } from '../container/zookeeper/command';
 import { hasBrokerVariables, readZooKeeperConfig } from '../container/zookeeper/config';
-import { bootstrapServersBehind, listBrokers } from '../container/zookeeper/find-brokers';
+import { findBrokersViaZooKeeper, listBrokers } from '../container/zookeeper/find-brokers';
 import { exchange, parseConnect, probe } from '../container/zookeeper/messages';
 import { UsageError } from './arguments';
 import { ToolError } from './java-errors';
@@ -73,7 +73,7 @@ export const ZK_CLI: Tool = {
 
 /** Starts the substitute and never resolves. A signal ends the process. */
 async function runInForeground(configFile: string | undefined, env: Environment): Promise<void> {
-  await substituteCommand(env, configFile);
+  await runSubstitute(env, configFile);
   await new Promise(() => undefined);
 }
 
@@ -183,7 +183,7 @@ async function fetchMetadata(
   address: string,
   { connect, env, warn }: ToolContext,
 ): Promise<ClusterMetadata> {
-  const servers = await bootstrapServersBehind(address, env, warn);
+  const servers = await findBrokersViaZooKeeper(address, env, warn);
   const client = await connect(new Map([['bootstrap.servers', servers]]));
-  return client.metadata(null);
+  return client.fetchMetadata(null);
 }

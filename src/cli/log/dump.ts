@@ -12,7 +12,7 @@ import { decodePartitionMetadata } from '../../storage/log/partition-metadata';
 import { readMetaProperties } from '../../storage/log-dir/meta-properties';
 import { decodeOffsets } from '../../storage/log-dir/offset-checkpoints';
 import { hasProducerId, leaderEpoch } from '../../storage/segment/batch-header';
-import { table, timeOf } from '../admin/command';
+import { formatIsoTime, formatTable } from '../admin/command';
 import { ExitError, USAGE } from '../shared/output';
 import {
   describeReadError,
@@ -171,7 +171,7 @@ function readHeader(bytes: Buffer): { readonly lastOffset: Offset } & Record<str
 function toRecordEntry(record: DecodedRecord, batchBytes: Buffer): Entry {
   return {
     offset: record.offset,
-    time: timeOf(record.timestamp),
+    time: formatIsoTime(record.timestamp),
     epoch: leaderEpoch(batchBytes, 0),
     producer: hasProducerId(batchBytes, 0) ? batch.exactProducerId(batchBytes, 0) : undefined,
     type: record.type,
@@ -210,7 +210,7 @@ function formatRows(rows: readonly Row[]): string {
     if (rowColumns.length > columns.length) columns = rowColumns;
   }
   const usedColumns = columns.filter((column) => rows.some((row) => row[column] !== undefined));
-  return table(rows, usedColumns);
+  return formatTable(rows, usedColumns);
 }
 
 /** Returns undefined for a missing value, as `JSON.stringify` does. */

@@ -11,8 +11,8 @@ import { ConfigProviders } from '../../settings/config-providers';
 import type { Address } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';
 import { ClusterClient, NotFoundError } from '../../tools/admin/cluster-client';
-import { securityOf } from '../../tools/admin/security';
-import { networkTransport, type Transport } from '../../tools/admin/transport';
+import { createSecurityOptions } from '../../tools/admin/security';
+import { createNetworkTransport, type Transport } from '../../tools/admin/transport';
 import { ExitError, USAGE } from './output';
 import { readProperties } from './properties-file';
 import { DEFAULT_PORT, parseInteger } from './values';
@@ -36,31 +36,31 @@ const ADDRESS = /^(?:[\w-]+:\/\/)?(?:\[(?<ipv6>.+)\]|(?<host>[^:]+)|(?=:))(?::(?
  * Creates a client for the cluster that the options name. `settings` can contain the placeholders
  * of config providers. Throws ExitError or OperatorError for an invalid option or setting.
  */
-export function clientOf(
+export function createClusterClient(
   args: CommonArgs,
-  settings = clientProperties(args),
+  settings = readCommandConfig(args),
   timeoutMs = 1000 * parseTimeoutSeconds(args.timeout ?? DEFAULT_TIMEOUT_SECONDS),
   wrapTransport = (transport: Transport): Transport => transport,
 ): ClusterClient {
   const platform = nodePlatform({ keepsProcessAlive: false });
   // By default, only the settings of brokers would be resolved.
   const properties = new ConfigProviders(settings, platform).resolveAll(settings, () => true);
-  const servers = splitBootstrapServers(bootstrapServersOf(args, properties));
-  const transport = networkTransport(platform, {
+  const servers = splitBootstrapServers(chooseBootstrapServers(args, properties));
+  const transport = createNetworkTransport(platform, {
     bootstrapServers: servers.map(parseAddress),
     clientId: properties.get('client.id'),
     timeoutMs,
-    ...securityOf(properties, platform, timeoutMs),
+    ...createSecurityOptions(properties, platform, timeoutMs),
   });
   return new ClusterClient(platform, wrapTransport(transport), timeoutMs);
 }
 
 /** Reads the file of `--command-config`. Without that option, a client has no settings. */
-export const clientProperties = ({ commandConfig }: CommonArgs): Properties =>
+export const readCommandConfig = ({ commandConfig }: CommonArgs): Properties =>
   commandConfig ? readProperties(commandConfig) : new Map();
 
 /** Returns the servers from the option, the client's settings or the environment, in that order. */
-export const bootstrapServersOf = (args: CommonArgs, properties?: Properties): string =>
+export const chooseBootstrapServers = (args: CommonArgs, properties?: Properties): string =>
   args.bootstrapServer ??
   properties?.get('bootstrap.servers') ??
   (process.env.KAFKA_BOOTSTRAP_SERVERS || `localhost:${DEFAULT_PORT}`);
@@ -90,7 +90,7 @@ export const parseTimeoutSeconds = (text: string): number =>
  * Describes an error of the client, with the likely fix if a connection failed. Returns undefined
  * if the error is a bug or already has a message for the user.
  */
-export function explain(
+export function explainClientError(
   error: unknown,
   { hasConnected }: Pick<ClusterClient, 'hasConnected'>,
   { commandConfig }: CommonArgs,

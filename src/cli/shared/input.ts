@@ -12,7 +12,7 @@ const MAX_LINE_BYTES = 100 * 1024 * 1024;
  * For each chunk of the input, yields the lines that it completes, without their line breaks. Lines
  * can be binary. Throws ExitError if a line grows beyond what a broker accepts by default.
  */
-export async function* linesOf(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer[]> {
+export async function* readLineBatches(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer[]> {
   // These are the parts of a line whose end has not arrived yet.
   let pendingParts: Buffer[] = [];
   for await (const chunk of input) {

@@ -28,7 +28,7 @@ const SYSTEM_PROPERTY = /(?:^|\s)-D([^\s=]+)=(\S*)/g;
 const PLACEHOLDER = /\$\{([^{}:]+)\}/g;
 
 /** Returns the path of the JAAS file, if the options for Java in these variables name one. */
-export function jaasPathOf(variables: Variables): string | undefined {
+export function findJaasPath(variables: Variables): string | undefined {
   return JAAS_OPTION.exec(joinJavaOptions(variables))?.[1];
 }
 
@@ -36,7 +36,7 @@ export function jaasPathOf(variables: Variables): string | undefined {
  * Returns the sections `name` and `<listener>.name` of a JAAS file. Throws ExitError if one of them
  * uses a system property that the variables do not define.
  */
-export function jaasSections(text: string, name: string, variables: Variables): JaasSection[] {
+export function parseJaasSections(text: string, name: string, variables: Variables): JaasSection[] {
   const sections: JaasSection[] = [];
   const textWithoutComments = text.replace(STRING_OR_COMMENT, '$1');
   for (const { groups } of textWithoutComments.matchAll(SECTION)) {
@@ -49,12 +49,12 @@ export function jaasSections(text: string, name: string, variables: Variables): 
 }
 
 /** Gives a SASL client without `sasl.jaas.config` the section `KafkaClient`, as Java does. */
-export function withJaasLogin(properties: Properties, variables: Variables): Properties {
-  const path = jaasPathOf(variables);
+export function addJaasLogin(properties: Properties, variables: Variables): Properties {
+  const path = findJaasPath(variables);
   const usesSasl = /sasl/i.test(properties.get('security.protocol') ?? '');
   if (path === undefined || !usesSasl || properties.has('sasl.jaas.config')) return properties;
 
-  const [section] = jaasSections(readFileSync(path, 'utf8'), 'KafkaClient', variables);
+  const [section] = parseJaasSections(readFileSync(path, 'utf8'), 'KafkaClient', variables);
   return section ? new Map(properties).set('sasl.jaas.config', section.login) : properties;
 }
 

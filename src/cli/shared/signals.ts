@@ -66,7 +66,7 @@ export function onStop(stop: (exitCode: number) => void, kill?: () => void): voi
   });
 }
 
-export interface Signals {
+export interface StopController {
   /** Stops the node, like the first signal. */
   stop(): void;
   /** Call this when the node has started. If a signal came earlier, the node stops at once. */
@@ -74,7 +74,7 @@ export interface Signals {
 }
 
 /** Makes a signal stop the node that the caller is about to start, and then exit the process. */
-export function stopOnSignals(): Signals {
+export function stopOnSignals(): StopController {
   let startedNode: StoppableNode | undefined;
   let exitTimer: NodeJS.Timeout | undefined;
   let isStopping = false;
@@ -110,7 +110,7 @@ export function exitOnFailure({ failed }: Pick<KafkaNode, 'failed'>): void {
  * Stops `target` when standard input closes, for `--stop-at-eof`. On Windows, a program has no
  * signal that stops another one cleanly.
  */
-export function stopAtEof(target: Pick<Signals, 'stop'>): void {
+export function stopAtEof(target: Pick<StopController, 'stop'>): void {
   const { stdin } = process;
   stdin.on('end', () => target.stop()).resume();
   // An open standard input must not keep the process alive after a failed startup.

@@ -11,7 +11,7 @@ export const MAX_INT32 = 2 ** 31 - 1;
 export const DEFAULT_PORT = 9092;
 
 /** Parses the `key=value` pairs of a repeated flag. Throws ExitError if one has no key. */
-export function settingsOf(pairs: readonly string[], flag = '--set'): Properties {
+export function parseSettingPairs(pairs: readonly string[], flag = '--set'): Properties {
   const settings = new Map<string, string>();
   for (const pair of pairs) {
     const keyEnd = pair.indexOf('=');
@@ -39,20 +39,20 @@ export const parsePort = (flag: string, text: string): number => parseInteger(fl
 export interface TopicSelection {
   readonly topic: string;
   /** The selected partition, or undefined for all partitions of the topic. */
-  readonly only: number | undefined;
+  readonly partition: number | undefined;
 }
 
 /** Parses values such as `orders` and `orders:0,1`. Throws ExitError for an invalid partition. */
-export function topicSelections(values: readonly string[]): TopicSelection[] {
+export function parseTopicSelections(values: readonly string[]): TopicSelection[] {
   return values.flatMap((value): TopicSelection[] => {
     const topicEnd = value.indexOf(':');
-    if (topicEnd < 0) return [{ topic: value, only: undefined }];
+    if (topicEnd < 0) return [{ topic: value, partition: undefined }];
 
     const topic = value.slice(0, topicEnd);
     const partitions = value.slice(topicEnd + 1).split(',');
     return partitions.map((text) => ({
       topic,
-      only: parseInteger(`--topic ${topic}:`, text, MAX_INT32),
+      partition: parseInteger(`--topic ${topic}:`, text, MAX_INT32),
     }));
   });
 }

@@ -23,16 +23,16 @@ import type { Endpoint } from '../../settings/listeners';
 import { merge } from '../../settings/merge';
 import { Settings } from '../../settings/settings';
 import { META_PROPERTIES_FILE } from '../../storage/log-dir/meta-properties';
-import { freePorts } from '../../testing/embed/free-ports';
+import { findFreePorts } from '../../testing/embed/free-ports';
 import type * as Access from '../../tools/endpoints/registry-access';
-import { type StartOptions, topicsOf } from '../commands/start-options';
+import { parseTopicLists, type StartOptions } from '../commands/start-options';
 import { type PlacedNode, restrictToLoopback } from '../compose/addresses';
 import { formCluster } from '../compose/quorum';
-import { type Compose, inFile, readCompose, serviceNotes } from '../compose/read';
+import { type Compose, formatServiceNotes, readCompose, withFileContext } from '../compose/read';
 import { checkNode, explainStartupError } from '../compose/validation';
 import { adaptToHost } from '../container/adapt-to-host';
 import { ExitError, printError, USAGE } from '../shared/output';
-import { parseInteger, settingsOf } from '../shared/values';
+import { parseInteger, parseSettingPairs } from '../shared/values';
 import {
   DEFAULT_DIR,
   MEMORY_DIR,
@@ -72,8 +72,12 @@ export function readComposeFile(
   log: Logger,
 ): Promise<Compose> {
   invariant(options.file !== undefined, 'the options name a compose file');
-  const topics = options.plannedTopics ?? topicsOf(options.topics);
-  return readCompose(options.file, { shell, overriding: options.env ? shell : {}, topics }, log);
+  const topics = options.plannedTopics ?? parseTopicLists(options.topics);
+  return readCompose(
+    options.file,
+    { shellVariables: shell, variableOverrides: options.env ? shell : {}, topics },
+    log,
+  );
 }
 
 /**
@@ -92,9 +96,9 @@ export async function planComposeNodes(
   const notes: string[] = [];
   const createSetup = (node: PlacedNode, brokerCount: number): NodeSetup => {
     const { service, plan, variables, mainListener } = node;
-    notes.push(...serviceNotes(service, checkNode(service, plan, brokerCount)));
+    notes.push(...formatServiceNotes(service, checkNode(service, plan, brokerCount)));
     const registry = planRegistry(plan, options);
-    notes.push(...serviceNotes(service, registry.notes));
+    notes.push(...formatServiceNotes(service, registry.notes));
     return {
       plan: capReplicas(registry.plan, brokerCount),
       variables,
@@ -103,7 +107,7 @@ export async function planComposeNodes(
       explainError: (error) => explainStartupError(service, error),
     };
   };
-  const setups = await inFile(compose.file, () =>
+  const setups = await withFileContext(compose.file, () =>
     clusters.map(({ nodes, brokerCount }) => nodes.map((node) => createSetup(node, brokerCount))),
   );
   printNotes(options, [...notes, ...compose.notes]);
@@ -127,12 +131,13 @@ export function readFirstBroker(
 /** Drops a schema registry of the file that cannot work, because the brokers must still start. */
 function planRegistry(plan: NodePlan, options: StartOptions): { plan: NodePlan; notes: string[] } {
   const isSetByFlag =
-    options['registry-port'] !== undefined || settingsOf(options.set ?? []).has(REGISTRY_PORT);
+    options['registry-port'] !== undefined ||
+    parseSettingPairs(options.set ?? []).has(REGISTRY_PORT);
   if (isSetByFlag || !plan.settings.has(REGISTRY_PORT)) return { plan, notes: [] };
 
-  const { loginsOf }: typeof Access = require('../../tools/endpoints/registry-access');
+  const { listPasswordLogins }: typeof Access = require('../../tools/endpoints/registry-access');
   // The result is undefined if clients need no login, and empty if a password is not enough.
-  const logins = loginsOf({ settings: new Settings(toSettings(plan)), listeners: [] });
+  const logins = listPasswordLogins({ settings: new Settings(toSettings(plan)), listeners: [] });
   if (logins?.length === 0) {
     const note = 'The schema registry is not served: no listener accepts just a password.';
     return { plan: withoutSettings(plan, [REGISTRY_PORT]), notes: [note] };
@@ -176,14 +181,18 @@ async function planSeveralNodes(
 
   const listeners = clusters.flatMap(({ nodes }) => nodes).flatMap(({ plan }) => plan.listeners);
   const usedPorts = new Set(listeners.map(({ port }) => port));
-  const candidates = await freePorts(network, random, FREE_PORTS_PER_LISTENER * listeners.length);
+  const candidates = await findFreePorts(
+    network,
+    random,
+    FREE_PORTS_PER_LISTENER * listeners.length,
+  );
   const sparePorts = candidates.filter((port) => !usedPorts.has(port));
   const resources = {
     // If the spare ports run out, 0 lets the operating system choose.
-    freePort: () => sparePorts.pop() ?? 0,
+    takeFreePort: () => sparePorts.pop() ?? 0,
     secret: randomPassword(random) + randomPassword(random),
   };
-  return inFile(compose.file, () =>
+  return withFileContext(compose.file, () =>
     clusters.map((cluster) => ({ ...cluster, nodes: formCluster(cluster.nodes, resources) })),
   );
 }
@@ -219,7 +228,7 @@ function applyClusterFlags(compose: Compose, options: StartOptions, dir: string)
     const { settings } = isBroker(plan) ? plan : withoutSettings(plan, [REGISTRY_PORT]);
     return { ...node, plan: { ...plan, settings: withOwnHttpPort(settings, usedHttpPorts) } };
   };
-  return compose.clusters.map(({ nodes, brokers }) => ({
+  return compose.clusters.map(({ nodes, brokerCount: brokers }) => ({
     nodes: nodes.map(applyFlags),
     brokerCount: brokers,
   }));
@@ -244,7 +253,7 @@ function applyPortFlag(node: PlacedNode, nodeIndex: number, options: StartOption
 
 /** A compose file means the same as `--env` with the variables of its service. */
 function toSources({ plan, variables, mainListener }: PlacedNode, options: StartOptions): Sources {
-  const rawOverrides = settingsOf(options.set ?? []);
+  const rawOverrides = parseSettingPairs(options.set ?? []);
   const rawSettings = merge(toSettings(plan), rawOverrides);
   const providers = new ConfigProviders(rawSettings, { files: nodeFiles, variables });
   const overrides = providers.resolveAll(rawOverrides);

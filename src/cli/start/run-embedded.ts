@@ -9,13 +9,13 @@ import { localHost } from '../../platform/network/local-host';
 import type { Platform } from '../../platform/platform';
 import { enablesHttpPort } from '../../settings/http-port';
 import { hostAndPort } from '../../settings/listeners';
-import { clientSecurity } from '../../testing/embed/client-security';
+import { toClientSecurity } from '../../testing/embed/client-security';
 import { EmbeddedCluster } from '../../testing/embed/embedded-cluster';
 import type { EmbeddedNode } from '../../testing/embed/embedded-node';
-import { runningBroker } from '../../testing/embed/start-broker';
+import { toRunningBroker } from '../../testing/embed/start-broker';
 import {
   type HelperOptions,
-  JOURNAL_SIZE,
+  JOURNAL_SIZE_SETTING,
   type WithHelpers,
   withHelpers,
 } from '../../testing/with-helpers';
@@ -68,7 +68,7 @@ export async function runEmbedded(
   const hasHelpers = isForTests || control;
   const hasRequestJournal = isSingleNode ? isForTests : hasHelpers;
   const toNodeOptions = ({ plan }: NodeSetup) => ({
-    plan: withDefaults(plan, hasRequestJournal ? [JOURNAL_SIZE] : []),
+    plan: withDefaults(plan, hasRequestJournal ? [JOURNAL_SIZE_SETTING] : []),
     localHost: isSingleNode ? localHost : () => 'localhost',
   });
   const clusterOptions = { hasHelpers, isInMemory: memory, access };
@@ -147,11 +147,11 @@ function addHelpers(
   { testOptions, access, isSingleNode }: EmbeddingOptions & { readonly isSingleNode: boolean },
 ): Promise<TestBroker> {
   const options = { ...testOptions, control: true };
-  const security = clientSecurity(access);
+  const security = toClientSecurity(access);
   const brokers = nodes.map((node) => node.address).filter((address) => address !== undefined);
   const addresses = { brokers, bootstrapServers: brokers.join(',') };
   if (isSingleNode) {
-    const broker = runningBroker(cluster, security);
+    const broker = toRunningBroker(cluster, security);
     // Tests get only the address of the listener for applications.
     return withHelpers(cluster, options, testOptions ? { ...broker, ...addresses } : broker);
   }

@@ -21,13 +21,19 @@ import { ConfigProviders } from '../../settings/config-providers';
 import { type Use, withFastDefaults } from '../../settings/differences';
 import { merge } from '../../settings/merge';
 import { isKnownSetting, type Properties } from '../../settings/settings';
-import { type StartOptions, toHttpSettings, topicsOf } from '../commands/start-options';
+import { parseTopicLists, type StartOptions, toHttpSettings } from '../commands/start-options';
 import type * as AdaptToHost from '../container/adapt-to-host';
 import type * as Translate from '../container/translate';
 import type * as Variables from '../container/variables';
 import { ExitError, USAGE } from '../shared/output';
 import { readProperties } from '../shared/properties-file';
-import { DEFAULT_PORT, MAX_INT32, parseInteger, parsePort, settingsOf } from '../shared/values';
+import {
+  DEFAULT_PORT,
+  MAX_INT32,
+  parseInteger,
+  parsePort,
+  parseSettingPairs,
+} from '../shared/values';
 
 /** The path of the data on the disk in memory. */
 export const MEMORY_DIR = '/ottla';
@@ -156,9 +162,9 @@ export async function readSources(
   log: Logger,
 ): Promise<Sources> {
   const { file, env: readsEnvironment } = options;
-  const topics = options.plannedTopics ?? topicsOf(options.topics);
+  const topics = options.plannedTopics ?? parseTopicLists(options.topics);
   const rawFileSettings = file === undefined ? new Map() : readServerProperties(file);
-  const rawOverrides = settingsOf(options.set ?? []);
+  const rawOverrides = parseSettingPairs(options.set ?? []);
   const rawEnvSettings = readsEnvironment ? readEnvironment(variables) : new Map();
 
   // One source can define a provider that another one uses.
@@ -187,8 +193,8 @@ export async function readSources(
 }
 
 function readEnvironment(variables: NodeJS.ProcessEnv): Properties {
-  const { variablesAsSettings }: typeof Variables = require('../container/variables');
-  return variablesAsSettings(variables);
+  const { translateVariables }: typeof Variables = require('../container/variables');
+  return translateVariables(variables);
 }
 
 /**

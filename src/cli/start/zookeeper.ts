@@ -1,7 +1,7 @@
 /** Explains how to convert a `server.properties` file of a broker that used ZooKeeper. */
 
 import { readFileSync } from 'node:fs';
-import { REMOVED } from '../container/other-versions';
+import { REMOVED_SETTINGS } from '../container/other-versions';
 
 /** Settings that `listeners` and `advertised.listeners` have replaced. */
 const LEGACY_ADDRESS_SETTING = /^(advertised\.)?(port|host\.name)$/;
@@ -20,7 +20,7 @@ export function explainConversion(file: string): string {
     const isGeneratedId = name === 'broker.id' && value?.trim() === '-1';
     if (LEGACY_ADDRESS_SETTING.test(name)) {
       obsoleteLines.push(`  line ${index + 1}: ${name} (use --port, --host or --advertised-host)`);
-    } else if (isGeneratedId || REMOVED.some((pattern) => pattern.test(name))) {
+    } else if (isGeneratedId || REMOVED_SETTINGS.some((pattern) => pattern.test(name))) {
       obsoleteLines.push(`  line ${index + 1}: ${name}`);
     }
   }

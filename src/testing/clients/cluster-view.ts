@@ -37,7 +37,7 @@ export class ClusterView implements Coordinators {
   }
 
   /** Returns the group's offset, or undefined if it has none or its coordinator is not running. */
-  committedOffset(groupId: string, topic: string, partition: number): Offset | undefined {
+  getCommittedOffset(groupId: string, topic: string, partition: number): Offset | undefined {
     const [coordinator] = findCoordinators(this.listRunningNodes(), groupId);
     const commit = coordinator?.decider.state.offsets.get(groupId, topic, partition);
     return commit === undefined ? undefined : Number(commit.offset);

@@ -12,7 +12,7 @@ import type { CreateTopics } from '../../protocol/apis/create-topics';
 import { Errors } from '../../protocol/errors';
 import { EncodedResponse } from '../../server/forwarding/encoded-response';
 import { decodeForwarded } from '../../server/response-errors';
-import { observerOf } from '../../tools/observer/observer';
+import { getObserver } from '../../tools/observer/observer';
 import { formatClients } from '../traffic/client-connection';
 import type { ClientRequest, Stage } from '../traffic/traffic';
 
@@ -54,8 +54,8 @@ export class LeftoverTopics implements Stage {
         );
       }
 
-      const { autoCreated, deleted } = observerOf(services);
-      const clientId = autoCreated.get(name);
+      const { autoCreatedTopics, deletedTopics: deleted } = getObserver(services);
+      const clientId = autoCreatedTopics.get(name);
       if (clientId !== undefined && deleted.has(name)) {
         return (
           `It was deleted, but then the client ${JSON.stringify(clientId)} asked for it, which ` +

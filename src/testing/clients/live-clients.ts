@@ -12,7 +12,7 @@ import type { ResponseDraft } from '../../protocol/api';
 import type { DeleteGroups } from '../../protocol/apis/delete-groups';
 import { Errors } from '../../protocol/errors';
 import type { MemberIds } from '../../tools/observer/consumer-connection';
-import type { Names } from '../../tools/observer/request-names';
+import type { RequestNames } from '../../tools/observer/request-names';
 import { toPartitionKey } from '../state/broker-time';
 import type { ConnectionStatus } from '../traffic/client-connection';
 import type { ClientRequest, Stage, Traffic } from '../traffic/traffic';
@@ -77,7 +77,7 @@ export class LiveClients implements Stage {
   }
 
   /** Waits for the pending ShareFetch requests, which a fault that is injected now cannot hit. */
-  async endShareFetches(): Promise<void> {
+  async waitForShareFetches(): Promise<void> {
     const { promise: timeout, resolve } = deferred();
     const timer = this.clock.setTimer(MAX_SHARE_FETCH_MS, resolve);
     await Promise.race([Promise.allSettled(this.#shareFetches), timeout]);
@@ -103,7 +103,7 @@ export class LiveClients implements Stage {
         return this.#trackWrite(call, next());
       case 'OffsetFetch':
       case 'OffsetCommit':
-        call.connection.onOffsetRequest(call.request.body as Names, call.services.image());
+        call.connection.onOffsetRequest(call.request.body as RequestNames, call.services.image());
         return next();
       case 'JoinGroup':
       case 'LeaveGroup':
@@ -171,7 +171,7 @@ export class LiveClients implements Stage {
   }
 
   #trackProducer({ request, connection }: ClientRequest): void {
-    const body = request.body as Names;
+    const body = request.body as RequestNames;
     // AddPartitionsToTxn has another name for the field.
     const transactionalId = body.transactionalId ?? body.v3AndBelowTransactionalId;
     if (transactionalId) this.#producerConnections.set(transactionalId, connection.status);

@@ -54,7 +54,7 @@ export function toArguments(method: MethodName, fields: Fields): unknown[] {
 }
 
 /** Builds the result of `/info` from what `startBroker` or `startCluster` has returned. */
-export function infoOf(broker: object): Info {
+export function buildInfo(broker: object): Info {
   const { version }: { version: string } = require('../../../package.json');
   const entries = BROKER_INFO_FIELDS.map((field) => [field, Reflect.get(broker, field)]);
   return { apiVersion: API_VERSION, version, ...Object.fromEntries(entries) };

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { mapping, type Steps } from '../../base/steps';
 import type { ValueType } from '../../base/value-types';
 import type { Decoded } from '../../tools/schemas/formats/jobs';
-import { jsonIn } from '../../tools/schemas/messages';
+import { getDecodedJson } from '../../tools/schemas/messages';
 import { mapContents } from '../helpers/contents';
 import type { ReadMessage } from '../helpers/decoded';
 import { RawJson, stringifyExactly } from '../helpers/exact-json';
@@ -52,8 +52,8 @@ function toJsonFields(message: ReadMessage, format: MessageFormat): Record<strin
   const fields: Record<string, unknown> = { ...publicFields, ...contents };
   if (format.as !== 'json') return fields;
 
-  const keyJson = jsonIn(message, 'key');
-  const valueJson = jsonIn(message, 'value') ?? message.value?.toString();
+  const keyJson = getDecodedJson(message, 'key');
+  const valueJson = getDecodedJson(message, 'value') ?? message.value?.toString();
   if (keyJson !== undefined) fields.key = new RawJson(keyJson);
   if (valueJson !== undefined) fields.value = new RawJson(valueJson);
   return fields;

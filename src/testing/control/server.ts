@@ -4,7 +4,12 @@ import { getErrorText } from '../../base/localized-error';
 import { inTurns } from '../../base/steps';
 import { rejectOrigins, rejectWebPages, requireToken } from '../../tools/http/guards';
 import { startHttpServer } from '../../tools/http/server';
-import { HttpError, jsonResponse, type RequestHeaders, type Route } from '../../tools/http/types';
+import {
+  createJsonResponse,
+  HttpError,
+  type RequestHeaders,
+  type Route,
+} from '../../tools/http/types';
 import type { TestCluster } from '../cluster';
 import { callMethod, METHOD_NAMES, type MethodName } from '../declarations';
 import { check, integer } from '../helpers/arguments';
@@ -12,7 +17,7 @@ import type { ReadMessage } from '../helpers/decoded';
 import { isClusterFailure, isInvalidArgument } from '../helpers/failures';
 import { TimeoutError } from '../helpers/wait';
 import { PLUMBING } from '../plumbing';
-import { type Fields, infoOf, LANGUAGE_HEADER, STATUS, toArguments } from './methods';
+import { buildInfo, type Fields, LANGUAGE_HEADER, STATUS, toArguments } from './methods';
 import { parseRequest } from './requests';
 import { stringifyMessages } from './responses';
 
@@ -68,7 +73,7 @@ export async function openControlPort(
   cluster.controls = (method, args) => handler.handleConsoleCall(method, args);
   const routes = METHOD_NAMES.map((method) =>
     createRoute(method, async ({ body, headers }) =>
-      jsonResponse(await handler.handle(method, body, readLanguage(headers))),
+      createJsonResponse(await handler.handle(method, body, readLanguage(headers))),
     ),
   );
 
@@ -117,7 +122,7 @@ class ControlHandler {
   async handleConsoleCall(name: string, args: object): Promise<unknown> {
     if (name === 'status') {
       const nodes = this.cluster.nodes.map(({ nodeId, state }) => ({ nodeId, state }));
-      return { nodes, faults: this.cluster.traffic.currentFaults() };
+      return { nodes, faults: this.cluster.traffic.listFaults() };
     }
     const method = METHOD_NAMES.find((candidate) => candidate === name);
     if (method === undefined || method === 'info') {
@@ -135,7 +140,7 @@ class ControlHandler {
   #call(method: MethodName, fields: Fields): unknown {
     const { cluster, broker } = this;
     const args = toArguments(method, fields);
-    if (method === 'info') return infoOf(broker);
+    if (method === 'info') return buildInfo(broker);
 
     // A single broker has the methods of its node itself. A cluster needs the id of a node.
     const isOnBroker = method in broker;

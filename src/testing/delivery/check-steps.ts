@@ -9,7 +9,7 @@ import { errorMessage } from '../../base/system-error';
 import { nodeClock } from '../../platform/clock/node-clock';
 import { printWarning } from '../../platform/process/host-process';
 import { check, OBJECT, rule } from '../helpers/arguments';
-import { afterTest } from '../helpers/fault-handle';
+import { runAfterTest } from '../helpers/fault-handle';
 import { DELIVERY_TIMEOUT_MS } from '../wait-timeout';
 import type {
   CheckReply,
@@ -55,7 +55,7 @@ export async function checkGuarantee(
   }
 
   // A test runner abandons a test that times out, and may exit before the `catch` below runs.
-  afterTest(() => (isRunning ? cancel() : userFunctions.latestSinkChange));
+  runAfterTest(() => (isRunning ? cancel() : userFunctions.latestSinkChange));
   try {
     while (step.report === undefined) {
       if (!isRunning) throw new OperatorError('The check was cancelled by the end of its test.');

@@ -91,7 +91,7 @@ export class Delivery implements DeliveryCalls {
   async waitForHeld(id: number, count = 1, options: WaitOptions = {}): Promise<JournalEntry[]> {
     check('waitForRequests', 'count', count, integer(1));
     checkFields('waitForRequests', 'options', options, WAIT_OPTIONS);
-    const { fault, held: heldRequests } = this.#getHold('waitForRequests', id);
+    const { fault, heldRequests: heldRequests } = this.#getHold('waitForRequests', id);
     const { timeout = this.helpers.waitTimeout } = options;
 
     const call = describeCall('waitForRequests', count);
@@ -226,7 +226,7 @@ export class Delivery implements DeliveryCalls {
 
   #getHold(method: string, id: number) {
     check(method, 'id', id, integer(1));
-    const hold = this.faults.hold(id);
+    const hold = this.faults.findHold(id);
     if (hold !== undefined) return hold;
     throw new ArgumentError(
       (language) => `${language.formatName(method)}: there is no hold ${id}.`,
@@ -247,11 +247,11 @@ export class Delivery implements DeliveryCalls {
   async #removeMembers(groupId: string, wait: Wait): Promise<number> {
     const {
       coordinator,
-      running: runningIds,
-      gone: goneIds,
+      runningMemberIds: runningIds,
+      disconnectedMemberIds: goneIds,
     } = await waitFor(wait, () => {
       const group = findGroup(this.cluster, groupId);
-      if (group !== undefined && group.running.length > 0) return group;
+      if (group !== undefined && group.runningMemberIds.length > 0) return group;
       throw new NotReadyError(`group ${groupId} has no running member`);
     });
     const memberIds = [...runningIds, ...goneIds];

@@ -6,8 +6,8 @@ import type { Offset, TopicPartition } from '../../base/ids';
 import type { RequestOf } from '../../protocol/api';
 import type { OffsetCommit } from '../../protocol/apis/offset-commit';
 import { findErrors } from '../../server/response-errors';
-import { partitionName } from '../../tools/admin/cluster-client';
-import { topicName } from '../../tools/observer/request-names';
+import { toPartitionName } from '../../tools/admin/cluster-client';
+import { resolveTopicName } from '../../tools/observer/request-names';
 import { formatList } from '../helpers/wait';
 import type { ClientRequest } from '../traffic/traffic';
 
@@ -26,7 +26,7 @@ export function readPositions({ request, services }: ClientRequest): Position[] 
   const { topics } = request.body as RequestOf<typeof OffsetCommit>;
   return topics.flatMap((topic) =>
     topic.partitions.map(({ partitionIndex, committedOffset }) => ({
-      topic: topicName(topic, services.image()),
+      topic: resolveTopicName(topic, services.image()),
       partition: partitionIndex,
       offset: Number(committedOffset),
     })),
@@ -36,19 +36,22 @@ export function readPositions({ request, services }: ClientRequest): Position[] 
 /** Formats positions as in `offset 3 of orders-0, offset 1 of orders-1`. */
 export function formatPositions(positions: readonly Position[]): string {
   return formatList(
-    positions.map((position) => `offset ${position.offset} of ${partitionName(position)}`),
+    positions.map((position) => `offset ${position.offset} of ${toPartitionName(position)}`),
   );
 }
 
 /** Lists the partitions of a Fetch, including those that only its session names (KIP-227). */
 export function listFetchedPartitions({ connection, traffic }: ClientRequest): FetchedPartition[] {
   if (connection.consumer === undefined) return [];
-  return Array.from(connection.consumer.fetching(), ({ topic, partition, progress, position }) => ({
-    topic,
-    partition,
-    offset: position.offset,
-    groupIds: traffic.reads.groupsOf(progress),
-  }));
+  return Array.from(
+    connection.consumer.listFetchedPartitions(),
+    ({ topic, partition, progress, position }) => ({
+      topic,
+      partition,
+      offset: position.offset,
+      groupIds: traffic.reads.getPossibleGroups(progress),
+    }),
+  );
 }
 
 /** Whether a Fetch certainly comes from the group, given the groups that may have sent it. */

@@ -49,7 +49,7 @@ export function createClientAccess(
 }
 
 /** Builds the field `security` of a broker, without the secrets that only the nodes need. */
-export function clientSecurity(access: ClientAccess | undefined): ClientSecurity {
+export function toClientSecurity(access: ClientAccess | undefined): ClientSecurity {
   const passwords = access?.passwords ?? new Map<string, string>();
   const ca = access?.certificate?.authority;
   const [firstUser] = passwords;

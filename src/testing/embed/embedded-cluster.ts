@@ -165,14 +165,14 @@ export class EmbeddedCluster implements TestCluster {
     return {
       platform: this.platform,
       properties: node.properties,
-      registry: () => this.registry(),
+      getRegistry: () => this.getRegistrySender(),
       embedded: {
         token: this.#ensureConsoleToken(),
-        running: () => this.running,
-        outage: () => node.outageMessage,
-        bootstrapServers: () => this.#advertisedAddresses.join(','),
+        listRunningNodes: () => this.running,
+        describeOutage: () => node.outageMessage,
+        getBootstrapServers: () => this.#advertisedAddresses.join(','),
         now: () => this.time.clock.wallMs(),
-        controls: () => this.controls,
+        getControls: () => this.controls,
       },
     };
   }
@@ -193,14 +193,14 @@ export class EmbeddedCluster implements TestCluster {
     return this.ownRegistry?.url ?? externalUrls.find(Boolean);
   }
 
-  registry(): Send | undefined {
+  getRegistrySender(): Send | undefined {
     const { ownRegistry, registryUrl } = this;
     if (ownRegistry !== undefined) return ownRegistry.send;
     if (registryUrl === undefined) return undefined;
 
     // Few brokers need the client, so loading it here keeps startup fast.
-    const { httpSend }: SchemaClientModule = require('../../tools/schemas/client');
-    this.#sendToExternalRegistry ??= httpSend(this.platform.network, registryUrl);
+    const { createHttpSend }: SchemaClientModule = require('../../tools/schemas/client');
+    this.#sendToExternalRegistry ??= createHttpSend(this.platform.network, registryUrl);
     return this.#sendToExternalRegistry;
   }
 

@@ -13,7 +13,7 @@ const MAX_ATTEMPTS = 200;
  * Returns `count` different ports that are free at the moment. Rejects with the error of `listen`
  * if an attempt after the first MAX_ATTEMPTS fails.
  */
-export async function freePorts(
+export async function findFreePorts(
   network: Pick<Network, 'listen'>,
   random: Pick<Random, 'below'>,
   count: number,

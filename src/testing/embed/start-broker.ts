@@ -16,8 +16,8 @@ import { checkCombination, checkOptions } from '../options/check';
 import type { StartBrokerOptions } from '../options/types';
 import { ANY_FREE_PORT, collectSettings, listPorts } from '../options/values';
 import type { ClientSecurity } from '../types';
-import { JOURNAL_SIZE, type WithHelpers, withHelpers } from '../with-helpers';
-import { clientSecurity, createClientAccess } from './client-security';
+import { JOURNAL_SIZE_SETTING, type WithHelpers, withHelpers } from '../with-helpers';
+import { createClientAccess, toClientSecurity } from './client-security';
 import { EmbeddedCluster } from './embedded-cluster';
 import { createPlatform, IN_MEMORY_DATA_DIR, type Running, toClusterOptions } from './start-common';
 import { planTopics } from './topics';
@@ -93,14 +93,14 @@ async function startInThisProcess(options: StartBrokerOptions): Promise<RunningB
   const cluster = new EmbeddedCluster(platform, [setup], { ...toClusterOptions(options), access });
   await cluster.start(planTopics(options.topics));
   if (logLevel !== 'silent') void warnOfUnknownHosts(cluster.runningNode.listeners, platform.log);
-  return withHelpers(cluster, options, runningBroker(cluster, clientSecurity(access)));
+  return withHelpers(cluster, options, toRunningBroker(cluster, toClientSecurity(access)));
 }
 
 /** A data directory from an earlier start decides the node's id. */
 function buildDefaultSettings(disk: Disk, dataDir: string | undefined): Properties {
   const nodeId = dataDir === undefined ? 1 : nodeIdOf(disk, dataDir);
   const logDir = dataDir === undefined ? IN_MEMORY_DATA_DIR : resolve(dataDir);
-  return new Map([JOURNAL_SIZE, ['node.id', String(nodeId)], ['log.dirs', logDir]]);
+  return new Map([JOURNAL_SIZE_SETTING, ['node.id', String(nodeId)], ['log.dirs', logDir]]);
 }
 
 /**
@@ -130,7 +130,7 @@ function planNode(settings: Properties, options: StartBrokerOptions): NodePlan {
 }
 
 /** Builds the public object for a started cluster of one node. `withHelpers` completes it. */
-export function runningBroker(
+export function toRunningBroker(
   cluster: EmbeddedCluster,
   security: ClientSecurity,
 ): Omit<RunningBroker, keyof WithHelpers> {

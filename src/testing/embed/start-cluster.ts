@@ -22,11 +22,16 @@ import { NODE_ID_RANGE } from '../options/table';
 import type { StartClusterOptions } from '../options/types';
 import { ANY_FREE_PORT, collectSettings, listPorts } from '../options/values';
 import type { ClientSecurity, ClusterNode } from '../types';
-import { type HelperOptions, JOURNAL_SIZE, type WithHelpers, withHelpers } from '../with-helpers';
-import { clientSecurity, createClientAccess } from './client-security';
+import {
+  type HelperOptions,
+  JOURNAL_SIZE_SETTING,
+  type WithHelpers,
+  withHelpers,
+} from '../with-helpers';
+import { createClientAccess, toClientSecurity } from './client-security';
 import { EmbeddedCluster } from './embedded-cluster';
 import type { EmbeddedSetup } from './embedded-node';
-import { freePorts } from './free-ports';
+import { findFreePorts } from './free-ports';
 import { createPlatform, IN_MEMORY_DATA_DIR, type Running, toClusterOptions } from './start-common';
 import { planTopics } from './topics';
 
@@ -93,7 +98,7 @@ export async function startNodes(
   const cluster = new EmbeddedCluster(platform, setups, { ...toClusterOptions(options), access });
   if (dataDir !== undefined) claimDir(platform, resolveNodeDir(dataDir, firstId));
   await cluster.start(planTopics(options.topics));
-  return withHelpers(cluster, options, toRunningCluster(cluster, clientSecurity(access)));
+  return withHelpers(cluster, options, toRunningCluster(cluster, toClientSecurity(access)));
 }
 
 /** Applies the user's settings to each node, except that each has its own id and HTTP ports. */
@@ -109,7 +114,7 @@ function planNodes(
   const takenHttpPorts = new Set<number>();
   return membersOf(layout).map(({ plan, format }) => {
     const overrides = withOwnHttpPort(sharedSettings, takenHttpPorts);
-    const nodeSettings = new Map([...toSettings(plan), JOURNAL_SIZE, ...overrides]);
+    const nodeSettings = new Map([...toSettings(plan), JOURNAL_SIZE_SETTING, ...overrides]);
     return {
       plan: withClientAccess(planOf(nodeSettings), access),
       localHost: () => 'localhost',
@@ -154,7 +159,7 @@ async function choosePorts(
   requestedPorts: readonly number[],
 ): Promise<number[]> {
   const clientPorts = expandPorts(requestedPorts, nodeCount);
-  const candidates = await freePorts(network, random, 2 * nodeCount);
+  const candidates = await findFreePorts(network, random, 2 * nodeCount);
   const sparePorts = candidates.filter((port) => !clientPorts.includes(port));
   const takeSparePort = (): number => {
     const port = sparePorts.pop();

@@ -13,7 +13,7 @@ import {
   integer,
   isObject,
   NAME,
-  type OptionNames,
+  type OptionRules,
   rule,
 } from '../helpers/arguments';
 import { isClusterFailure } from '../helpers/failures';
@@ -36,7 +36,7 @@ const TOPIC_STRING = rule("a string like 'orders' or 'orders:6'", (value) =>
 /** Kafka's protocol has a signed 16-bit field for the replication factor. */
 const FITS_INT16 = rule('below 2^15', (value) => Number(value) < 2 ** 15);
 const POSITIVE_INTEGER = integer(1);
-const TOPIC_RULES: OptionNames<TopicOptions> = {
+const TOPIC_RULES: OptionRules<TopicOptions> = {
   topic: NAME,
   partitions: int32(1),
   // A rule returns undefined for a valid value, so this applies both rules in turn.
@@ -113,7 +113,10 @@ export async function createTopics(
   }));
   if (newTopics.length === 0) return;
 
-  const client = { toController: node.sendToController.bind(node), timeoutMs: CREATE_TIMEOUT_MS };
+  const client = {
+    sendToController: node.sendToController.bind(node),
+    timeoutMs: CREATE_TIMEOUT_MS,
+  };
   await admin.createTopics(client, newTopics).catch((error: unknown) => {
     if (!isClusterFailure(error)) throw error;
     const { message } = error;

@@ -14,7 +14,7 @@ import { suggestOption } from './suggest-option';
 export type Rule = (value: unknown) => string | undefined;
 
 /** A rule for each option, and no others. `true` leaves the check to the code that uses it. */
-export type OptionNames<Options> = Readonly<Record<keyof Options, Rule | true>>;
+export type OptionRules<Options> = Readonly<Record<keyof Options, Rule | true>>;
 
 /** What an error starts with: the name of a helper in Node.js, or a call that is shown as it is. */
 type Caller = string | { readonly call: string };

@@ -2,7 +2,7 @@
 import { inspect } from 'node:util';
 import { OperatorError } from '../../base/operator-error';
 import { PARTS } from '../../tools/schemas/frame';
-import { jsonIn } from '../../tools/schemas/messages';
+import { getDecodedJson } from '../../tools/schemas/messages';
 import { isBinary, mapContents, toStringIfUtf8, toText } from './contents';
 import { parseDecodedJson, type ReadMessage } from './decoded';
 import { describeDecodeFailure, formatPosition, formatValue, MAX_VALUE_LENGTH } from './format';
@@ -19,7 +19,7 @@ export function decodeMessage(
 ): Message<Decoding> {
   const { decoded: _decoded, ...publicFields } = message;
   if (decoding === 'buffer') {
-    for (const part of PARTS) addFieldInspector(message[part], jsonIn(message, part));
+    for (const part of PARTS) addFieldInspector(message[part], getDecodedJson(message, part));
     return { ...publicFields, ...mapContents(message, addCompactToJson) };
   }
 
@@ -27,7 +27,7 @@ export function decodeMessage(
   if (decoding !== 'json') return { ...publicFields, ...texts };
 
   // A key that cannot be decoded is no error, because it may have no schema at all.
-  const keyJson = jsonIn(message, 'key');
+  const keyJson = getDecodedJson(message, 'key');
   const key = keyJson === undefined ? texts.key : parseDecodedJson(keyJson);
   return { ...publicFields, ...texts, key, value: parseValue(topic, message) };
 }

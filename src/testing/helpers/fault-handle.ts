@@ -26,7 +26,7 @@ export function createFaultHandle(
   };
   const handle = injection.then(({ id }) => ({ id, ...methods }));
 
-  afterTest(() =>
+  runAfterTest(() =>
     injection.then(
       ({ id }) => helpers.checkFaults(id),
       // The test has received this error through the handle, and there is no fault to check.
@@ -43,7 +43,7 @@ export async function createHoldHandle(
 ): Promise<Hold> {
   const { id } = await createFaultHandle(injection, helpers);
   // If the test fails before its release(), its clients could not even stop.
-  afterTest(() => helpers.removeFaults(id));
+  runAfterTest(() => helpers.removeFaults(id));
   return {
     id,
     waitForRequests: (count, options) => helpers.waitForHeld(id, count, options),
@@ -53,7 +53,7 @@ export async function createHoldHandle(
 }
 
 /** Runs `callback` when the current test ends. Does nothing unless a preset has set the hook. */
-export function afterTest(callback: () => unknown): void {
+export function runAfterTest(callback: () => unknown): void {
   const register: AfterTestHook | undefined = Reflect.get(globalThis, AFTER_TEST_HOOK);
   register?.(callback);
 }

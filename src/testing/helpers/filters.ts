@@ -19,7 +19,7 @@ import {
   MILLISECONDS,
   NAME,
   NAMES,
-  type OptionNames,
+  type OptionRules,
   oneOf,
   rule,
 } from './arguments';
@@ -29,7 +29,7 @@ const API_NAMES = APIS.map(({ name }) => name);
 const ERROR_NAMES = Object.keys(Errors).filter((name) => name !== 'NONE');
 const TRUE = rule('true', (value) => value === true);
 
-const FILTER_FIELDS: OptionNames<RequestFilter> = {
+const FILTER_FIELDS: OptionRules<RequestFilter> = {
   api: oneOf(API_NAMES, 'the name of a Kafka API'),
   topic: NAME,
   group: NAME,
@@ -37,7 +37,7 @@ const FILTER_FIELDS: OptionNames<RequestFilter> = {
   clientId: rule('a string', (value) => typeof value === 'string'),
   node: integer(0),
 };
-const FAULT_FIELDS: OptionNames<Fault> = {
+const FAULT_FIELDS: OptionRules<Fault> = {
   ...FILTER_FIELDS,
   nth: integer(1),
   times: integer(1),

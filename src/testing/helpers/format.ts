@@ -1,7 +1,7 @@
 /** Formats messages, their values and the parts of a `where` pattern for the helpers' errors. */
 import { type InspectOptions, inspect } from 'node:util';
 import type { Part } from '../../tools/schemas/frame';
-import { jsonIn } from '../../tools/schemas/messages';
+import { getDecodedJson } from '../../tools/schemas/messages';
 import { toStringIfUtf8 } from './contents';
 import { parseDecodedJson, type ReadMessage } from './decoded';
 import type { Decoding, Message, MessagePosition } from './types';
@@ -29,7 +29,7 @@ export function formatMessageLine(topic: string, message: AnyMessage): string {
 }
 
 function formatPart(message: AnyMessage, part: Part): string {
-  const json = jsonIn(message, part);
+  const json = getDecodedJson(message, part);
   if (json !== undefined) return formatValue(parseDecodedJson(json));
 
   const content = message[part];

@@ -5,18 +5,26 @@ import { eachInTurns } from '../../base/steps';
 import { sum } from '../../base/sum';
 import type { MetadataImage } from '../../metadata/image/image';
 import { ApiError, Errors } from '../../protocol/errors';
-import { byTopic, type ClusterClient, sortedBy } from '../../tools/admin/cluster-client';
-import { offsetsOfGroup, offsetsOfGroups } from '../../tools/admin/group-offsets';
 import {
-  DESCRIBE,
+  type ClusterClient,
+  nestByTopic,
+  sortAlphabetically,
+} from '../../tools/admin/cluster-client';
+import { fetchGroupOffsets, fetchOffsetsOfGroups } from '../../tools/admin/group-offsets';
+import {
   describeAnyGroup,
+  GROUP_DESCRIBERS,
   type GroupType,
   listGroupsUnsorted,
   type Member,
 } from '../../tools/admin/groups';
 import { inspectAll } from '../../tools/admin/inspect';
-import { byPartition, NO_LEADER } from '../../tools/admin/partitions';
-import { batchesOf, type ReadingGroup, unreadOfGroups } from '../../tools/admin/unread-messages';
+import { compareTopicPartitions, NO_LEADER } from '../../tools/admin/partitions';
+import {
+  batchGroups,
+  countGroupBacklogs,
+  type ReadingGroup,
+} from '../../tools/admin/unread-messages';
 import type { GroupReads } from '../../tools/observer/group-reads';
 import type { Nodes } from './nodes';
 import { waitForMarkers } from './pending-writes';
@@ -51,14 +59,14 @@ export class GroupReader {
       await waitForMarkers(nodes, client);
 
       const groups = await this.#addProgress(client, storedGroups);
-      return sortedBy(groups, ({ groupId }) => groupId);
+      return sortAlphabetically(groups, ({ groupId }) => groupId);
     });
   }
 
   async #readAllGroups(client: ClusterClient): Promise<StoredGroup[]> {
     const { nodes } = this;
     // This throws if a coordinator is missing, whose groups the list would silently omit.
-    const leaders = nodes.leaders(OFFSETS_TOPIC);
+    const leaders = nodes.getLeaders(OFFSETS_TOPIC);
     const groupService = nodes.newest.groups;
     const findCoordinator = (groupId: string): NodeId => {
       const partition = groupService.partitionFor(groupId);
@@ -75,7 +83,7 @@ export class GroupReader {
     }));
 
     const storedGroups: StoredGroup[] = [];
-    for (const { coordinator, type, groups } of batchesOf(locatedGroups, (group) => group.type)) {
+    for (const { coordinator, type, groups } of batchGroups(locatedGroups, (group) => group.type)) {
       const groupIds = groups.map(({ groupId }) => groupId);
       storedGroups.push(...(await readGroupBatch(client, coordinator, type, groupIds)));
       await nextTurn(nodes.clock);
@@ -92,13 +100,13 @@ export class GroupReader {
       const { group: groupId, type } = storedGroup.description;
       return {
         ...storedGroup,
-        starts: this.reads.of(groupId, image),
+        starts: this.reads.listPartitionReads(groupId, image),
         readsAborted: readsAborted(image, groupId, type),
       };
     });
 
     const groups: Group[] = [];
-    for (const { description, ...progress } of await unreadOfGroups(client, readingGroups)) {
+    for (const { description, ...progress } of await countGroupBacklogs(client, readingGroups)) {
       const { group: groupId, type, state } = description;
       const members = description.members.map(toGroupMember);
       const partitions = progress.partitions.map(({ committed, end, ...lag }) => ({
@@ -128,8 +136,8 @@ export function readsAborted(
 async function readGroup(client: ClusterClient, groupId: string): Promise<StoredGroup[]> {
   const description = await describeAnyGroup(client, groupId);
   if (description === undefined) return [];
-  const offsets = await offsetsOfGroup(client, description);
-  const { id: coordinator } = await client.coordinatorOf('group', groupId);
+  const offsets = await fetchGroupOffsets(client, description);
+  const { id: coordinator } = await client.findCoordinator('group', groupId);
   return [{ description, coordinator, offsets: [...offsets.values()] }];
 }
 
@@ -140,11 +148,11 @@ async function readGroupBatch(
   type: GroupType,
   groupIds: string[],
 ): Promise<StoredGroup[]> {
-  const descriptions = await DESCRIBE[type](
-    (api, body) => client.toBroker(coordinator, api, body),
+  const descriptions = await GROUP_DESCRIBERS[type](
+    (api, body) => client.sendToBroker(coordinator, api, body),
     groupIds,
   );
-  const offsets = await offsetsOfGroups(client, coordinator, type, groupIds);
+  const offsets = await fetchOffsetsOfGroups(client, coordinator, type, groupIds);
 
   const storedGroups: StoredGroup[] = [];
   for (const groupId of groupIds) {
@@ -178,7 +186,10 @@ async function countArchived(client: ClusterClient, groupId: string): Promise<nu
 }
 
 function toGroupMember({ memberId, clientId, assignment }: Member): GroupMember {
-  const topics = byTopic([...assignment].sort(byPartition), ({ partition }) => partition);
+  const topics = nestByTopic(
+    [...assignment].sort(compareTopicPartitions),
+    ({ partition }) => partition,
+  );
   const entries = topics.map(({ name, partitions }) => [name, partitions]);
   return { memberId, clientId, assignment: Object.fromEntries(entries) };
 }

@@ -10,7 +10,7 @@ import { OperatorError } from '../../base/operator-error';
 import { withResponseTimeout } from '../../client/channel';
 import { Errors } from '../../protocol/errors';
 import { coordinatorTopic } from '../../server/handlers/topics/auto-topic-creation';
-import { partitionName } from '../../tools/admin/cluster-client';
+import { toPartitionName } from '../../tools/admin/cluster-client';
 import { electLeader } from '../../tools/admin/partitions';
 import type { TestCluster } from '../cluster';
 import type { Faults } from '../traffic/faults';
@@ -51,7 +51,7 @@ export class LeaderMoves {
 
   async moveLeader(topicPartition: TopicPartition, move: Move): Promise<NodeId> {
     const nodeId = await this.#elect(topicPartition, move);
-    this.#recordEvent(`moved the leader of ${partitionName(topicPartition)} to node ${nodeId}`);
+    this.#recordEvent(`moved the leader of ${toPartitionName(topicPartition)} to node ${nodeId}`);
     if (this.nodes.isSingle) {
       const { topic } = topicPartition;
       this.faults.addForOpenConnections({ topic, error: 'NOT_LEADER_OR_FOLLOWER' }, LEADER_APIS);
@@ -108,7 +108,7 @@ export class LeaderMoves {
   #elect(topicPartition: TopicPartition, move: Move): Promise<NodeId> {
     const { nodes } = this;
     const { topic, partition } = topicPartition;
-    const name = partitionName(topicPartition);
+    const name = toPartitionName(topicPartition);
     // The choice must last across attempts, or the next one would move the leader again.
     let chosenId = move.to;
 
@@ -136,14 +136,14 @@ export class LeaderMoves {
           electLeader(client, { topic, partition, replicas }, targetId),
         );
       }
-      if (nodes.readable(topic, partition).leaderId === targetId) return targetId;
+      if (nodes.getLeader(topic, partition).leaderId === targetId) return targetId;
       throw new NotReadyError(`node ${targetId} does not lead ${name} yet`);
     });
   }
 
   /** Returns a partition's replicas. Throws OperatorError if its leader can never move. */
   #getMovableState(topicPartition: TopicPartition, { call }: Move): PartitionState {
-    const name = partitionName(topicPartition);
+    const name = toPartitionName(topicPartition);
     const state = this.nodes
       .getTopic(topicPartition.topic)
       .partitions.get(topicPartition.partition);
@@ -173,7 +173,7 @@ export class LeaderMoves {
 
   /** The simulated error also fails share acknowledgements, whose records would stay locked. */
   async #releaseRecordLocks(topic: string): Promise<void> {
-    await this.cluster.clients.endShareFetches();
+    await this.cluster.clients.waitForShareFetches();
     for (const { brokerRole } of this.cluster.running) {
       for (const sharePartition of brokerRole.loadedShare?.leader.partitions ?? []) {
         if (sharePartition.partition.topic === topic) sharePartition.close(Errors.NONE);

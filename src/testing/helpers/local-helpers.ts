@@ -8,15 +8,20 @@ import { describeCall, type Text } from '../../base/language';
 import { OperatorError } from '../../base/operator-error';
 import { inTurns } from '../../base/steps';
 import type { Clock } from '../../platform/platform';
-import { type ClusterClient, partitionName } from '../../tools/admin/cluster-client';
-import { explainAll, explainGroup, formatLines, withoutParts } from '../../tools/explain/explain';
+import { type ClusterClient, toPartitionName } from '../../tools/admin/cluster-client';
+import {
+  explainAll,
+  explainGroup,
+  formatExplanation,
+  toPlainExplanation,
+} from '../../tools/explain/explain';
 import type { TestCluster } from '../cluster';
 import type { Delivery } from '../delivery/delivery';
 import type { HoldFilter } from '../delivery/types';
 import { type IdleDefaults, IdleWaits } from '../idle/idle-waits';
 import { RunningNodes } from '../state/running-nodes';
 import { EFFECTS } from '../traffic/active-fault';
-import { type DuplicateOptions, Duplicates, firstCopyPositions } from '../traffic/duplicates';
+import { type DuplicateOptions, Duplicates, toFirstCopyPositions } from '../traffic/duplicates';
 import { Faults } from '../traffic/faults';
 import {
   check,
@@ -66,8 +71,8 @@ import type {
 import {
   describeFaults,
   formatList,
+  ignoreUnavailable,
   NotReadyError,
-  noneIfUnavailable,
   onOwnLine,
   type Wait,
   waitFor,
@@ -160,7 +165,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     try {
       if (schemas !== undefined) records = await schemas.encode(choices, records, wait.timeout);
       const positions = await this.#writer.write(topic, records, wait);
-      return this.#duplicates.appliesTo(topic) ? firstCopyPositions(positions) : positions;
+      return this.#duplicates.appliesTo(topic) ? toFirstCopyPositions(positions) : positions;
     } finally {
       pendingWrites.delete(pendingWrite);
     }
@@ -235,7 +240,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     };
     const wait = this.#createWait('explain()', options);
     const explanations = await waitFor(wait, () => this.#nodes.attempt(collectExplanations));
-    return explanations.map(withoutParts);
+    return explanations.map(toPlainExplanation);
   }
 
   async requests(filter: RequestFilter = {}) {
@@ -253,7 +258,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     const id = this.#faults.add({ ...fault });
     // A ShareFetch that already waits would lock the next records in spite of the fault.
     if (fault.api === undefined || fault.api === 'ShareFetch') {
-      await this.cluster.clients.endShareFetches();
+      await this.cluster.clients.waitForShareFetches();
     }
     return { id };
   }
@@ -265,14 +270,14 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
 
   async faultHits(id: number) {
     check('faultHits', 'id', id, FAULT_ID);
-    const hits = this.#faults.hits(id);
+    const hits = this.#faults.getHitCount(id);
     if (hits === undefined) throw new ArgumentError(`hits: there is no fault ${id}.`);
     return hits;
   }
 
   async checkFaults(id?: number) {
     if (id !== undefined) check('checkFaults', 'id', id, FAULT_ID);
-    this.#faults.check(id);
+    this.#faults.checkUsed(id);
     if (id === undefined) await this.#delivery?.checkRedelivered();
   }
 
@@ -322,7 +327,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     const topics = [...this.#nodes.image.topics()].filter(({ id }) => !leftoverTopics.wasKept(id));
     traffic.topicsBeforeTest = new Set(topics.map(({ name }) => name));
     const logs = new RunningNodes(() => running, this.clock).usedTopicLogs;
-    traffic.endsBeforeTest = new Map(logs.map((log) => [partitionName(log), log.endOffset]));
+    traffic.endsBeforeTest = new Map(logs.map((log) => [toPartitionName(log), log.endOffset]));
   }
 
   /**
@@ -344,7 +349,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     this.#delivery?.onReset();
     this.#faults.reset();
     this.#writer.reset();
-    this.#schemas?.codec.forget();
+    this.#schemas?.codec.clearCache();
   }
 
   /** Ends any running `checkGuarantee`, and reports the faults that have never hit a request. */
@@ -388,8 +393,8 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
   async #collectTimeoutFacts(groupIds: readonly string[]): Promise<string[]> {
     const lines: string[] = [];
     for (const groupId of groupIds) {
-      const explanations = await this.explain(groupId, { timeout: 0 }).catch(noneIfUnavailable);
-      for (const explanation of explanations) lines.push(...formatLines(explanation));
+      const explanations = await this.explain(groupId, { timeout: 0 }).catch(ignoreUnavailable);
+      for (const explanation of explanations) lines.push(...formatExplanation(explanation));
     }
     return [...lines.map(onOwnLine), ...describeFaults(await this.faults())];
   }
@@ -401,7 +406,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
 
 /** Only a broker with a schema registry loads the code for it. */
 function loadSchemas(cluster: TestCluster, waitTimeoutMs: number): Schemas | undefined {
-  const send = cluster.registry();
+  const send = cluster.getRegistrySender();
   if (send === undefined) return undefined;
   const { Schemas }: typeof import('./schemas') = require('./schemas');
   return new Schemas(cluster.platform, send, waitTimeoutMs);

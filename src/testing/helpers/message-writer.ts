@@ -1,8 +1,8 @@
 /** Writes the messages of the helper `produce` to the nodes in this process. */
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
-import { isTemporary } from '../../tools/admin/cluster-client';
-import { partitionsOf } from '../../tools/admin/partitions';
+import { isRetriableError } from '../../tools/admin/cluster-client';
+import { fetchPartitionStates } from '../../tools/admin/partitions';
 import { Producer } from '../../tools/admin/producer';
 import { createTopics } from '../../tools/admin/topics';
 import { type EncodedMessage, toHeaderList } from './contents';
@@ -32,10 +32,10 @@ export class MessageWriter {
     const { partitions, brokerTimeMs } = await waitFor(wait, async () => {
       if (nodes.image.topicByName(topic) === undefined) await this.#createTopic(topic);
       // This throws until each partition has a running leader.
-      nodes.leaders(topic);
+      nodes.getLeaders(topic);
       return {
         brokerTimeMs: nodes.newest.clock.wallMs(),
-        partitions: await nodes.attempt(() => partitionsOf(client, topic)),
+        partitions: await nodes.attempt(() => fetchPartitionStates(client, topic)),
       };
     });
 
@@ -50,7 +50,7 @@ export class MessageWriter {
     try {
       return await producer.send(records);
     } catch (error) {
-      if (isTemporary(error)) throw createTimeoutError(wait, errorMessage(error));
+      if (isRetriableError(error)) throw createTimeoutError(wait, errorMessage(error));
       if (!isClusterFailure(error)) throw error;
       throw new OperatorError(`produce: ${error.message}.`, { cause: error });
     }

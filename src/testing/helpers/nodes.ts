@@ -14,9 +14,9 @@ import { type LocalOptions, localConnection } from '../../server/local-connectio
 import type { Services } from '../../server/services';
 import {
   ClusterClient,
-  isTemporary,
+  isRetriableError,
   NotFoundError,
-  partitionName,
+  toPartitionName,
 } from '../../tools/admin/cluster-client';
 import type { Transport } from '../../tools/admin/transport';
 import type { TestCluster } from '../cluster';
@@ -85,8 +85,8 @@ export class Nodes {
   }
 
   /** Returns the leader's replica, once that knows the high watermark (KIP-207). */
-  readable(topic: string, index: number): Partition {
-    const name = partitionName({ topic, partition: index });
+  getLeader(topic: string, index: number): Partition {
+    const name = toPartitionName({ topic, partition: index });
     const leaderId = this.getTopic(topic).partitions.get(index)?.leader ?? NO_LEADER;
     const partition = this.findRunning(leaderId)?.replicas.get(topic, index);
     if (partition?.isLeader !== true) {
@@ -99,9 +99,9 @@ export class Nodes {
   }
 
   /** Returns the leader's replica of each partition of a topic, in order. */
-  leaders(topic: string): Partition[] {
+  getLeaders(topic: string): Partition[] {
     const { length } = this.getTopic(topic).partitions;
-    return Array.from({ length }, (_, index) => this.readable(topic, index));
+    return Array.from({ length }, (_, index) => this.getLeader(topic, index));
   }
 
   /** Names the partitions for which any broker sees the node as a replica outside the ISR. */
@@ -112,7 +112,7 @@ export class Nodes {
       for (let index = 0; index < partitions.length; index++) {
         const partition = partitions.get(index);
         if (partition?.replicas.includes(nodeId) && !partition.isr.includes(nodeId)) {
-          names.add(partitionName({ topic: name, partition: index }));
+          names.add(toPartitionName({ topic: name, partition: index }));
         }
       }
     }
@@ -127,7 +127,7 @@ export class Nodes {
     try {
       return await work(this.createClient(0));
     } catch (error) {
-      const canRecover = isTemporary(error) || error instanceof NotFoundError;
+      const canRecover = isRetriableError(error) || error instanceof NotFoundError;
       throw canRecover ? new NotReadyError(errorMessage(error)) : error;
     }
   }

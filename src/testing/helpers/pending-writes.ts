@@ -4,7 +4,7 @@
  */
 import { TRANSACTIONS_TOPIC } from '../../base/ids';
 import type { Clock } from '../../platform/platform';
-import { type ClusterClient, partitionName } from '../../tools/admin/cluster-client';
+import { type ClusterClient, toPartitionName } from '../../tools/admin/cluster-client';
 import { ENDING_STATES, listTransactions } from '../../tools/admin/transactions';
 import type { Nodes } from './nodes';
 import { formatList, NotReadyError } from './wait';
@@ -21,7 +21,7 @@ export async function waitForWrites(
 ): Promise<void> {
   await waitForFollowers(nodes, topic);
   const hasOpenTransaction = nodes
-    .leaders(topic)
+    .getLeaders(topic)
     .some((leader) => leader.lastStableOffset < leader.highWatermark);
   if (hasOpenTransaction) await waitForMarkers(nodes, client);
 }
@@ -35,7 +35,7 @@ export async function waitForMarkers(nodes: Nodes, client: ClusterClient): Promi
 
   const pendingIds = await pollUntilDone(nodes.clock, async () => {
     // This throws if a coordinator is missing, whose transactions the list would silently omit.
-    nodes.leaders(TRANSACTIONS_TOPIC);
+    nodes.getLeaders(TRANSACTIONS_TOPIC);
     const transactions = await listTransactions(client, ENDING_STATES);
     return transactions.map(({ transactionalId }) => transactionalId);
   });
@@ -48,13 +48,13 @@ export async function waitForMarkers(nodes: Nodes, client: ClusterClient): Promi
 
 /** With `acks=1`, the leader acknowledges a write before the high watermark passes it. */
 async function waitForFollowers(nodes: Nodes, topic: string): Promise<void> {
-  const endOffsets = nodes.leaders(topic).map(({ log }) => log?.endOffset ?? 0);
+  const endOffsets = nodes.getLeaders(topic).map(({ log }) => log?.endOffset ?? 0);
   // A partition that is added during the wait has no end offset here, and nothing to wait for.
   const laggingNames = await pollUntilDone(nodes.clock, () =>
     nodes
-      .leaders(topic)
+      .getLeaders(topic)
       .filter(({ index, highWatermark }) => highWatermark < (endOffsets[index] ?? 0))
-      .map(({ index }) => partitionName({ topic, partition: index })),
+      .map(({ index }) => toPartitionName({ topic, partition: index })),
   );
   if (laggingNames.length > 0) {
     throw new NotReadyError(

@@ -52,7 +52,7 @@ export async function readMessages(
 
 /** A read from a position that does not exist must not look as if nothing was sent. */
 function checkStartOffsets(nodes: Nodes, topic: string, { from }: ReadOptions): void {
-  const leaders = nodes.leaders(topic);
+  const leaders = nodes.getLeaders(topic);
   for (const [partition, offset] of Object.entries(from)) {
     const endOffset = leaders[Number(partition)]?.highWatermark;
     if (endOffset === undefined) {
@@ -81,8 +81,8 @@ async function fetchRecords(
     from: { kind: 'offsets', values: from },
     follows: false,
     isReadCommitted: isolation === 'read_committed',
-    check: (record) => reservation.reserve(record),
-    lostPosition: (partition, offset) => {
+    checkRecord: (record) => reservation.reserve(record),
+    onOffsetOutOfRange: (partition, offset) => {
       throw new NotReadyError(`${topic}-${partition} no longer has the offset ${offset}`);
     },
   });

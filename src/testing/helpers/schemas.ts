@@ -68,7 +68,7 @@ export class Schemas {
 
     const client = this.#createClient(REGISTER_TIMEOUT_MS);
     try {
-      const references = await client.pinned(options.references ?? []);
+      const references = await client.pinReferences(options.references ?? []);
       return await client.register(subject, { schema, schemaType: options.type, references });
     } catch (error) {
       throw error instanceof RegistryError ? toHelperError(error, subject, options) : error;

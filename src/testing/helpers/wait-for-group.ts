@@ -5,7 +5,7 @@
 import type { GroupReads } from '../../tools/observer/group-reads';
 import type { GroupReader } from './groups';
 import type { Group, WaitForGroupOptions } from './types';
-import { formatList, groupSummary, NotReadyError, type Wait, waitFor } from './wait';
+import { formatList, NotReadyError, summarizeGroup, type Wait, waitFor } from './wait';
 
 /** A Fetch names no group. One that could be another group's counts only after this time. */
 const AMBIGUOUS_FETCH_WAIT_MS = 1000;
@@ -34,7 +34,7 @@ export function waitForGroup(
     if (wait.members === 0 && group.members.length === 0) return group;
     if (!isStable(group, wait.members)) {
       stableSinceMs = undefined;
-      throw new NotReadyError(groupSummary(group));
+      throw new NotReadyError(summarizeGroup(group));
     }
 
     const nowMs = wait.clock.monotonicMs();
@@ -44,7 +44,7 @@ export function waitForGroup(
     const isReading =
       reads.haveAllFetched(groupId, { acceptsAmbiguousFetch }) && group.unread !== null;
     if (isReading || isLastAttempt || stableForMs >= fetchTimeoutMs) return group;
-    throw new NotReadyError(groupSummary(group));
+    throw new NotReadyError(summarizeGroup(group));
   });
 }
 

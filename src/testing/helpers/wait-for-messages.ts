@@ -2,7 +2,7 @@
 import { ArgumentError } from '../../base/argument-error';
 import { describeCall } from '../../base/language';
 import { inTurns, mapping, type Steps } from '../../base/steps';
-import { summarize } from '../../tools/explain/summary';
+import { summarizeExplanations } from '../../tools/explain/summary';
 import { check, integer } from './arguments';
 import type { ReadMessage } from './decoded';
 import { formatPosition } from './format';
@@ -17,11 +17,11 @@ import type { Decoding, Group, Message, MessagesOptions } from './types';
 import {
   describeFaults,
   formatList,
-  groupSummary,
+  ignoreUnavailable,
   NotReadyError,
-  noneIfUnavailable,
   onOwnLine,
   pluralize,
+  summarizeGroup,
   waitFor,
 } from './wait';
 import { describeClosestMessages } from './where/closest-messages';
@@ -103,9 +103,9 @@ class MessageCollector {
   async explainTimeout(namedGroups: readonly string[]): Promise<string[]> {
     const { source, topic, options } = this;
     const [uncommittedMessages, groups, explanations] = await Promise.all([
-      this.#reader.peekUncommitted().catch(noneIfUnavailable),
-      source.groups({ timeout: 0 }).catch(noneIfUnavailable),
-      source.explain(undefined, { timeout: 0 }).catch(noneIfUnavailable),
+      this.#reader.peekUncommitted().catch(ignoreUnavailable),
+      source.groups({ timeout: 0 }).catch(ignoreUnavailable),
+      source.explain(undefined, { timeout: 0 }).catch(ignoreUnavailable),
     ]);
     const mismatches = await this.#runInTurns(this.#findMismatches());
 
@@ -114,7 +114,7 @@ class MessageCollector {
       facts.push(`${uncommittedMessages.length} more in or behind an open or aborted transaction`);
     }
     facts.push(...(await this.#runInTurns(this.#describeFilterProblems(mismatches))));
-    facts.push(...summarize(explanations, MAX_SHOWN_EXPLANATIONS).map(onOwnLine));
+    facts.push(...summarizeExplanations(explanations, MAX_SHOWN_EXPLANATIONS).map(onOwnLine));
     facts.push(...describeFaults(await source.faults()));
     if (mismatches.length > 0) {
       facts.push(await this.#runInTurns(describeClosestMessages(topic, mismatches, options)));
@@ -164,6 +164,6 @@ function describeGroups(groups: readonly Group[], namedGroups: readonly string[]
   const facts = namedGroups
     .filter((name) => !groups.some(({ groupId }) => groupId === name))
     .map((name) => `group ${name} was not found`);
-  if (groups.length > 0) facts.push(formatList(groups.map(groupSummary), '; '));
+  if (groups.length > 0) facts.push(formatList(groups.map(summarizeGroup), '; '));
   return facts;
 }

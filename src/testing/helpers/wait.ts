@@ -95,7 +95,7 @@ function isOnOwnLine(fact: string): boolean {
 }
 
 /** A handler for `catch` that lets an explanation omit a list which cannot be read right now. */
-export function noneIfUnavailable(error: unknown): never[] {
+export function ignoreUnavailable(error: unknown): never[] {
   if (error instanceof NotReadyError || error instanceof TimeoutError) return [];
   throw error;
 }
@@ -108,7 +108,7 @@ export function describeFaults(events: readonly FaultEvent[]): string[] {
 }
 
 /** Returns, for example, `group billing has 1 member, state Stable, unread 2 (orders-0: 2)`. */
-export function groupSummary(group: Group): string {
+export function summarizeGroup(group: Group): string {
   const { groupId, state, skipped, partitions } = group;
   const members = pluralize(group.members.length, 'member');
   const summary = `group ${groupId} has ${members}, state ${state}, unread ${formatUnread(group)}`;

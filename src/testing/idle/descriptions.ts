@@ -2,7 +2,7 @@
 
 import { invariant } from '../../base/invariant';
 import { type IdleHelper, type Language, type Text, toLiteral } from '../../base/language';
-import { partitionName } from '../../tools/admin/cluster-client';
+import { toPartitionName } from '../../tools/admin/cluster-client';
 import type { IdleOptions } from '../helpers/types';
 import { formatList } from '../helpers/wait';
 import { listBusyGroups, type PendingRecords, type PendingWork } from './pending-work';
@@ -76,7 +76,7 @@ function describeItem(item: PendingWork): string {
 
 function describeRecords(records: PendingRecords): string {
   const { groupId, isConnected, state } = records.group;
-  const position = `${partitionName(records)} at offset ${records.from}`;
+  const position = `${toPartitionName(records)} at offset ${records.from}`;
   if (records.kind === 'skipped') return `group ${groupId} has skipped ${position}`;
 
   const verb = state?.type === 'share' ? 'acknowledged' : 'committed';

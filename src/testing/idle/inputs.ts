@@ -6,7 +6,7 @@ import { addTo } from '../../base/group-by';
 import type { Offset, TopicPartition } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Log } from '../../storage/log/log';
-import { partitionName } from '../../tools/admin/cluster-client';
+import { toPartitionName } from '../../tools/admin/cluster-client';
 import type { CoordinatedGroup } from '../state/coordinated-groups';
 import type { ClientConnection } from '../traffic/client-connection';
 import type { Traffic } from '../traffic/traffic';
@@ -49,7 +49,7 @@ function listFetchesWithoutGroup(
   const fetches: InputPartition[] = [];
   for (const [topic, partitions] of consumer.topics) {
     for (const [partition, progress] of partitions) {
-      if (!progress.fetch || reads.groupsOf(progress).length > 0) continue;
+      if (!progress.fetch || reads.getPossibleGroups(progress).length > 0) continue;
       fetches.push({ topic, partition, firstFetchOffset: progress.fetch.firstOffset });
     }
   }
@@ -65,11 +65,11 @@ function selectInputs(
   partitionsOfGroup: ReadonlySet<string>,
   partitionsOfAnyGroup: ReadonlySet<string>,
 ): InputPartition[] {
-  if (!fetches.some((fetch) => partitionsOfGroup.has(partitionName(fetch)))) return [];
+  if (!fetches.some((fetch) => partitionsOfGroup.has(toPartitionName(fetch)))) return [];
   // The group has no offset for a partition that was empty so far. But a partition with offsets of
   // another group is probably that group's, which has the same client id.
   return fetches.filter((fetch) => {
-    const name = partitionName(fetch);
+    const name = toPartitionName(fetch);
     return partitionsOfGroup.has(name) || !partitionsOfAnyGroup.has(name);
   });
 }
@@ -80,8 +80,8 @@ export function listInputTopics(
   { reads }: Traffic,
   image: MetadataImage,
 ): string[] {
-  if (group.running.length > 0) return [...group.subscribed];
-  const readTopics = reads.of(group.groupId, image).map(({ topic }) => topic);
+  if (group.runningMemberIds.length > 0) return [...group.subscribedTopics];
+  const readTopics = reads.listPartitionReads(group.groupId, image).map(({ topic }) => topic);
   return [...group.committedTopics, ...readTopics];
 }
 
@@ -107,7 +107,7 @@ export function isChangelog(
   const hasCommitted = committedOffset !== undefined && committedOffset > startOffset;
   if (!settings.isCompacting || hasCommitted || traffic.producedTopics.has(topic)) return false;
 
-  const fetches = traffic.reads.fetchedPartitions(groupId);
+  const fetches = traffic.reads.listFetchedPartitions(groupId);
   const isFetched = fetches.some((fetch) => fetch.topic === topic && fetch.partition === partition);
   // A member that fetches no other topic may not have started yet.
   return !isFetched && fetches.some((fetch) => fetch.topic !== topic);

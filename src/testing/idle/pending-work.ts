@@ -3,8 +3,8 @@
  * joining member, write or transaction. docs/decisions/idle.md has the reasons.
  */
 import { isSystemTopic, OFFSETS_TOPIC, type Offset } from '../../base/ids';
-import { partitionName } from '../../tools/admin/cluster-client';
-import { unreadIn } from '../../tools/admin/lag';
+import { toPartitionName } from '../../tools/admin/cluster-client';
+import { computeUnread } from '../../tools/admin/lag';
 import { EXACT_ZERO_BUDGET, type LogRange, RecordCounter } from '../../tools/admin/record-counter';
 import { ENDING_STATES } from '../../tools/admin/transactions';
 import type { PartitionReads } from '../../tools/observer/group-reads';
@@ -92,7 +92,7 @@ export function listBusyGroups(work: readonly PendingWork[]): string[] {
 function requireCoordinators(cluster: TestCluster, nodes: Nodes): RunningNodes {
   const { image } = nodes;
   // This throws NotReadyError unless each partition of the topic has a running leader.
-  if (image.topicByName(OFFSETS_TOPIC) !== undefined) nodes.leaders(OFFSETS_TOPIC);
+  if (image.topicByName(OFFSETS_TOPIC) !== undefined) nodes.getLeaders(OFFSETS_TOPIC);
 
   // A node that is disconnected from the others may still have the groups that it has lost.
   const unfencedNodes = cluster.running.filter(
@@ -111,14 +111,14 @@ function requireCoordinators(cluster: TestCluster, nodes: Nodes): RunningNodes {
 function findGroupRanges(context: PollContext, group: WatchedGroup): PendingRecords[] {
   const { cluster, nodes, scope } = context;
   const { image } = nodes;
-  const groupReads = cluster.traffic.reads.of(group.groupId, image);
-  const readsByPartition = new Map(groupReads.map((reads) => [partitionName(reads), reads]));
+  const groupReads = cluster.traffic.reads.listPartitionReads(group.groupId, image);
+  const readsByPartition = new Map(groupReads.map((reads) => [toPartitionName(reads), reads]));
   const inputs = group.manualAssignment ?? listPartitions(group.topics, image);
   return inputs
     .filter(({ topic }) => !scope.ignoresTopic(topic))
     .filter(({ topic, partition }) => image.topicByName(topic)?.partitions.get(partition))
     .flatMap((input) =>
-      findPartitionRanges(context, group, input, readsByPartition.get(partitionName(input))),
+      findPartitionRanges(context, group, input, readsByPartition.get(toPartitionName(input))),
     );
 }
 
@@ -130,12 +130,12 @@ function findPartitionRanges(
 ): PendingRecords[] {
   const { offset: firstReadOffset, receivedUpTo = 0, skipped = [] } = reads ?? {};
   const { topic, partition } = input;
-  const { log, registration } = nodes.readable(topic, partition);
+  const { log, registration } = nodes.getLeader(topic, partition);
   if (log === undefined || registration === undefined) return [];
   const committedOffset = findCommittedOffset(group, input);
   if (isChangelog(traffic, group.groupId, log, committedOffset)) return [];
 
-  const name = partitionName(input);
+  const name = toPartitionName(input);
   const { leader } = registration;
   const { startOffset, endOffset: logEnd } = log;
   const ranges: PendingRecords[] = [];
@@ -165,8 +165,8 @@ function findPartitionRanges(
 }
 
 function findCommittedOffset(group: WatchedGroup, input: InputPartition): Offset | undefined {
-  const shareOffset = group.shareOffsets?.get(partitionName(input))?.committed;
-  const offset = shareOffset ?? group.state?.committedOffset(input.topic, input.partition);
+  const shareOffset = group.shareOffsets?.get(toPartitionName(input))?.committed;
+  const offset = shareOffset ?? group.state?.getCommittedOffset(input.topic, input.partition);
   return offset === undefined ? undefined : Number(offset);
 }
 
@@ -176,7 +176,7 @@ async function dropEmptyRanges(
   ranges: PendingRecords[],
 ): Promise<PendingRecords[]> {
   // A new client learns the brokers' addresses from a Metadata request, which needs no topics.
-  if (ranges.length > 0) await client.metadata([]);
+  if (ranges.length > 0) await client.fetchMetadata([]);
   const counter = new RecordCounter(client, { ...EXACT_ZERO_BUDGET, rangeBytes: 0 });
   const contents = await counter.count(ranges);
   if (counter.failure !== undefined) throw counter.failure;
@@ -184,7 +184,7 @@ async function dropEmptyRanges(
   return ranges.filter(({ from, to, group }, index) => {
     const countsAborted = readsAborted(nodes.image, group.groupId, group.state?.type);
     const position = { committed: from, start: from, end: to };
-    return unreadIn(position, contents[index], { countsAborted })?.count !== 0;
+    return computeUnread(position, contents[index], { countsAborted })?.count !== 0;
   });
 }
 

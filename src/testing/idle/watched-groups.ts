@@ -4,12 +4,16 @@
  */
 import { invariant } from '../../base/invariant';
 import type { ClusterClient } from '../../tools/admin/cluster-client';
-import { type GroupOffset, offsetsOfGroup } from '../../tools/admin/group-offsets';
-import { matchingTopics } from '../../tools/admin/unread-messages';
+import { fetchGroupOffsets, type GroupOffset } from '../../tools/admin/group-offsets';
+import { findMatchingTopics } from '../../tools/admin/unread-messages';
 import type { TestCluster } from '../cluster';
 import type { Nodes } from '../helpers/nodes';
 import { formatList, NotReadyError } from '../helpers/wait';
-import { type CoordinatedGroup, groupsOf, groupsWithMembers } from '../state/coordinated-groups';
+import {
+  type CoordinatedGroup,
+  listCoordinatedGroups,
+  listGroupsWithMembers,
+} from '../state/coordinated-groups';
 import type { RunningNodes } from '../state/running-nodes';
 import { findManualAssignments, type InputPartition, listInputTopics } from './inputs';
 import type { Scope } from './scope';
@@ -31,7 +35,7 @@ export interface WatchedGroup {
   readonly topics: readonly string[];
   /** Undefined unless it uses `assign()`. */
   readonly manualAssignment: readonly InputPartition[] | undefined;
-  /** The start offsets of a share group, by `partitionName`. Undefined for other groups. */
+  /** The start offsets of a share group, by `toPartitionName`. Undefined for other groups. */
   readonly shareOffsets: ReadonlyMap<string, GroupOffset> | undefined;
 }
 
@@ -64,7 +68,10 @@ export async function findWatchedGroups(
     listCandidates(context, [...manualAssignments.keys(), ...rejoiningIds, ...previousIds]);
 
   const states = new Map(
-    groupsOf(coordinators, cluster, candidateIds).map((state) => [state.groupId, state]),
+    listCoordinatedGroups(coordinators, cluster, candidateIds).map((state) => [
+      state.groupId,
+      state,
+    ]),
   );
   const exists = (groupId: string) => states.has(groupId) || manualAssignments.has(groupId);
   const missingId = requiredIds?.find((groupId) => !exists(groupId));
@@ -75,7 +82,7 @@ export async function findWatchedGroups(
   const groups: WatchedGroup[] = [];
   for (const groupId of candidateIds.filter(exists)) {
     const state = states.get(groupId);
-    const hasMembers = state !== undefined && state.running.length > 0;
+    const hasMembers = state !== undefined && state.runningMemberIds.length > 0;
     const manualAssignment = hasMembers ? undefined : manualAssignments.get(groupId);
     const isConnected = hasMembers || manualAssignment !== undefined;
     const hasStopped = !isConnected && !rejoiningIds.has(groupId);
@@ -105,7 +112,7 @@ function listCandidates(
   { coordinators, scope }: PollContext,
   otherIds: readonly string[],
 ): string[] {
-  const groupIds = new Set([...groupsWithMembers(coordinators), ...otherIds]);
+  const groupIds = new Set([...listGroupsWithMembers(coordinators), ...otherIds]);
   return [...groupIds].filter((groupId) => !scope.ignoresGroup(groupId)).sort();
 }
 
@@ -120,7 +127,7 @@ async function addInputs(
   if (manualAssignment === undefined) {
     invariant(state !== undefined, 'a watched group has a coordinator or a manual assignment');
     const namedTopics = listInputTopics(state, cluster.traffic, coordinators.image);
-    const patternTopics = await matchingTopics(client, state.patterns);
+    const patternTopics = await findMatchingTopics(client, state.patterns);
     topics = [...namedTopics, ...patternTopics];
   } else {
     topics = manualAssignment.map(({ topic }) => topic);
@@ -132,7 +139,7 @@ async function addInputs(
   }
 
   if (state?.type !== 'share') return { ...group, topics, shareOffsets: undefined };
-  const shareOffsets = await offsetsOfGroup(client, { group: groupId, type: 'share' });
+  const shareOffsets = await fetchGroupOffsets(client, { group: groupId, type: 'share' });
   return { ...group, topics, shareOffsets };
 }
 

@@ -54,7 +54,7 @@ export class BrokerTime implements TimeShift {
   }
 
   /** Converts the timestamp of the record at `offset` to the time of the brokers. */
-  brokerTimeOf(partition: LogId, offset: Offset, timestamp: number): number {
+  toBrokerTime(partition: LogId, offset: Offset, timestamp: number): number {
     const period = this.#findPeriod(partition, offset);
     const shiftedTimestamp = timestamp + (period?.aheadMs ?? this.aheadMs);
     const periodEndMs = period?.endedAtMs ?? this.clock.wallMs();
@@ -63,7 +63,7 @@ export class BrokerTime implements TimeShift {
   }
 
   /** Returns the latest time of the brokers at which the record can have been appended. */
-  latestAppendTimeOf(partition: LogId, offset: Offset): number {
+  getLatestAppendTime(partition: LogId, offset: Offset): number {
     const period = this.#findPeriod(partition, offset);
     // The append came before the jump, so a jump by exactly the retention must delete the record.
     return period === undefined ? this.clock.wallMs() : period.endedAtMs - 1;

@@ -14,7 +14,11 @@ import type { TestCluster } from '../cluster';
 import { BOOLEAN, checkFields, MILLISECONDS, rule } from '../helpers/arguments';
 import type { IdleWaits } from '../idle/idle-waits';
 import { advanceTime, parseDuration } from './advance-time';
-import { type CoordinatedGroup, groupsOf, removeReconnectingOnJoin } from './coordinated-groups';
+import {
+  type CoordinatedGroup,
+  listCoordinatedGroups,
+  removeReconnectingOnJoin,
+} from './coordinated-groups';
 import { ForcedRejoin } from './forced-rejoin';
 import {
   changeAll,
@@ -179,7 +183,9 @@ export class ClusterState implements StateHelpers {
 
   async #replaceStateDuringRejoin(plan: RestorePlan): Promise<void> {
     const { traffic, platform } = this.cluster;
-    const groups = groupsOf(this.#nodes, this.cluster).filter((group) => group.hasRunningMembers);
+    const groups = listCoordinatedGroups(this.#nodes, this.cluster).filter(
+      (group) => group.hasRunningMembers,
+    );
     removeReconnectingOnJoin(groups, this.cluster);
 
     const rejoiningGroups = groups.filter((group) => mustRejoin(group, plan));

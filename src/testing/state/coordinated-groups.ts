@@ -9,7 +9,7 @@ import type { StreamsGroup } from '../../group/streams/group';
 import { sessionTimer } from '../../group/timers';
 import { CONSUMER_PROTOCOL_TYPE, decodeSubscribedTopics } from '../../protocol/consumer-protocol';
 import { MalformedFrameError } from '../../protocol/errors';
-import { type MemberIds, memberKey } from '../../tools/observer/consumer-connection';
+import { type MemberIds, toMemberKey } from '../../tools/observer/consumer-connection';
 import type { TestCluster } from '../cluster';
 import { type GroupCoordinator, RunningNodes } from './running-nodes';
 
@@ -22,11 +22,11 @@ const KAFKAJS_ASSIGNOR = 'RoundRobinAssigner';
 export class CoordinatedGroup {
   readonly type: Group['type'];
   /** The ids of the members whose clients are running, including pending members (KIP-394). */
-  readonly running: readonly string[];
+  readonly runningMemberIds: readonly string[];
   /** The ids of the members whose clients have disconnected without leaving the group. */
-  readonly gone: readonly string[];
+  readonly disconnectedMemberIds: readonly string[];
   /** The topics that the running members subscribe to. They need not exist. */
-  readonly subscribed: readonly string[] = [];
+  readonly subscribedTopics: readonly string[] = [];
   /** The subscribed topics, and the changelogs of a streams group. */
   readonly topics: readonly string[];
   /** The regular expressions that its members subscribe to (KIP-848). */
@@ -36,7 +36,7 @@ export class CoordinatedGroup {
   readonly isKafkaStreams: boolean;
   readonly isKafkaJs: boolean;
 
-  /** `runningMemberKeys` has the `memberKey` of each member whose client is running. */
+  /** `runningMemberKeys` has the `toMemberKey` of each member whose client is running. */
   constructor(
     readonly coordinator: GroupCoordinator,
     readonly groupId: string,
@@ -50,24 +50,30 @@ export class CoordinatedGroup {
     const isRunning = (memberId: string): boolean => {
       // A client may learn its id only from the response to its first join.
       const isNew = classicGroup?.members.get(memberId)?.isNew === true;
-      return isNew || runningMemberKeys.has(memberKey({ groupId, memberId }));
+      return isNew || runningMemberKeys.has(toMemberKey({ groupId, memberId }));
     };
     const members = (classicGroup ?? epochGroup)?.members;
     const pendingIds = classicGroup?.pendingMembers.keys() ?? [];
     const memberIds = members === undefined ? [] : [...members.keys(), ...pendingIds];
-    this.running = memberIds.filter(isRunning);
-    this.gone = memberIds.filter((memberId) => !isRunning(memberId));
-    this.hasPendingMember = this.running.some((id) => classicGroup?.pendingMembers.has(id));
+    this.runningMemberIds = memberIds.filter(isRunning);
+    this.disconnectedMemberIds = memberIds.filter((memberId) => !isRunning(memberId));
+    this.hasPendingMember = this.runningMemberIds.some((id) =>
+      classicGroup?.pendingMembers.has(id),
+    );
 
     if (classicGroup !== undefined) {
-      const topics = this.running.flatMap((memberId) => readSubscription(classicGroup, memberId));
-      this.subscribed = [...new Set(topics)];
+      const topics = this.runningMemberIds.flatMap((memberId) =>
+        readSubscription(classicGroup, memberId),
+      );
+      this.subscribedTopics = [...new Set(topics)];
     } else if (epochGroup !== undefined && this.hasRunningMembers) {
-      this.subscribed = [...epochGroup.subscribedTopics.keys()];
+      this.subscribedTopics = [...epochGroup.subscribedTopics.keys()];
     }
     // `instanceof` would load the code of streams groups, which must wait until its first use.
     const runsTopology = this.type === 'streams' && this.hasRunningMembers;
-    this.topics = runsTopology ? (epochGroup as StreamsGroup).topology.topics : this.subscribed;
+    this.topics = runsTopology
+      ? (epochGroup as StreamsGroup).topology.topics
+      : this.subscribedTopics;
     this.patterns = this.type === 'consumer' ? (epochGroup as ConsumerGroup).regexes.keys() : [];
 
     this.isKafkaStreams = runsTopology || hasStreamsAssignor(classicGroup);
@@ -75,7 +81,7 @@ export class CoordinatedGroup {
   }
 
   get hasRunningMembers(): boolean {
-    return this.running.length > 0;
+    return this.runningMemberIds.length > 0;
   }
 
   /** The topics in which the group has a committed offset now. */
@@ -85,13 +91,13 @@ export class CoordinatedGroup {
   }
 
   /** Returns undefined if the group has no offset. An open transaction does not count. */
-  committedOffset(topic: string, partition: number): bigint | undefined {
+  getCommittedOffset(topic: string, partition: number): bigint | undefined {
     return this.coordinator.decider.state.offsets.get(this.groupId, topic, partition)?.offset;
   }
 }
 
 /** Lists all groups, even those without running members, or only those of `groupIds` that exist. */
-export function groupsOf(
+export function listCoordinatedGroups(
   nodes: RunningNodes,
   { traffic }: TestCluster,
   groupIds?: readonly string[],
@@ -109,7 +115,7 @@ export function groupsOf(
 }
 
 /** Yields the ids of the groups with a member, even if it is pending or its client has exited. */
-export function* groupsWithMembers(nodes: RunningNodes): Iterable<string> {
+export function* listGroupsWithMembers(nodes: RunningNodes): Iterable<string> {
   for (const { decider } of nodes.groupCoordinators) {
     for (const groupId of decider.state.groupIds()) {
       const group = decider.live.find(groupId);
@@ -122,7 +128,7 @@ export function* groupsWithMembers(nodes: RunningNodes): Iterable<string> {
 export function findGroup(cluster: TestCluster, groupId: string): CoordinatedGroup | undefined {
   if (cluster.running.length === 0) return undefined;
   const nodes = new RunningNodes(() => cluster.running, cluster.platform.clock);
-  return groupsOf(nodes, cluster, [groupId])[0];
+  return listCoordinatedGroups(nodes, cluster, [groupId])[0];
 }
 
 /**
@@ -148,7 +154,8 @@ export function findReadersByTopic(
   for (const [groupId, topics] of cluster.clients.reconnectingTopicsAtReset) {
     addReader('group', groupId, topics);
   }
-  for (const { groupId, topics } of groupsOf(nodes, cluster)) addReader('group', groupId, topics);
+  for (const { groupId, topics } of listCoordinatedGroups(nodes, cluster))
+    addReader('group', groupId, topics);
   return readersByTopic;
 }
 
@@ -169,8 +176,8 @@ export function removeReconnectingOnJoin(
     if (findGroup(cluster, groupId)?.coordinator.runner !== group.coordinator.runner) return;
 
     const { connected, reconnecting } = cluster.traffic.consumers.members;
-    for (const memberId of group.running) {
-      const key = memberKey({ groupId, memberId });
+    for (const memberId of group.runningMemberIds) {
+      const key = toMemberKey({ groupId, memberId });
       if (reconnecting.has(key) && !connected.has(key)) {
         void removeMember(group.coordinator, { groupId, memberId });
       }

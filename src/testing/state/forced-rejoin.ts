@@ -6,7 +6,7 @@ import { deferred } from '../../base/deferred';
 import type { Clock } from '../../platform/platform';
 import { printWarning } from '../../platform/process/host-process';
 import { Errors } from '../../protocol/errors';
-import { type MemberIds, memberKey } from '../../tools/observer/consumer-connection';
+import { type MemberIds, toMemberKey } from '../../tools/observer/consumer-connection';
 import type { GroupReads } from '../../tools/observer/group-reads';
 import { JOIN_EPOCH, type MembershipRequest } from '../clients/live-clients';
 import type { ClientRequest, Stage } from '../traffic/traffic';
@@ -42,7 +42,7 @@ interface Member extends MemberIds {
 /** Fences the running members of some groups, and holds their joins until the state is replaced. */
 export class ForcedRejoin implements Stage {
   readonly type = 'rejoin';
-  /** The members that have not rejoined yet, by `memberKey`. */
+  /** The members that have not rejoined yet, by `toMemberKey`. */
   readonly #pendingMembers = new Map<string, Member>();
   /** The held joins continue when this resolves. */
   readonly #joinsReleased = deferred();
@@ -55,10 +55,10 @@ export class ForcedRejoin implements Stage {
     for (const group of groups) {
       const { groupId, coordinator } = group;
       const classicMembers = coordinator.decider.live.classicGroup(groupId)?.members;
-      for (const memberId of group.running) {
+      for (const memberId of group.runningMemberIds) {
         const isJoining = classicMembers?.get(memberId)?.awaitingJoin !== undefined;
         const member = { groupId, memberId, group, isJoining, isFenced: false };
-        this.#pendingMembers.set(memberKey(member), member);
+        this.#pendingMembers.set(toMemberKey(member), member);
       }
     }
   }
@@ -88,7 +88,7 @@ export class ForcedRejoin implements Stage {
   ): Promise<unknown> {
     const body = request.body as MembershipRequest;
     const { memberEpoch } = body;
-    const member = this.#pendingMembers.get(memberKey(body));
+    const member = this.#pendingMembers.get(toMemberKey(body));
     const isClassic = memberEpoch === undefined;
     const isLeaving = !isClassic && memberEpoch < 0;
     if (member === undefined || isLeaving) return next();
@@ -107,7 +107,7 @@ export class ForcedRejoin implements Stage {
 
     const response = await next();
     const completesJoin = entry.api === 'SyncGroup' || memberEpoch === JOIN_EPOCH;
-    if (completesJoin) this.#pendingMembers.delete(memberKey(member));
+    if (completesJoin) this.#pendingMembers.delete(toMemberKey(member));
     return response;
   }
 

@@ -4,7 +4,7 @@
  */
 import { BoundedMap } from '../../base/bounded-map';
 import type { Session } from '../../server/session';
-import { memberKey } from '../../tools/observer/consumer-connection';
+import { toMemberKey } from '../../tools/observer/consumer-connection';
 import type { GroupReads } from '../../tools/observer/group-reads';
 import type { PartitionProgress } from '../../tools/observer/partition-progress';
 import type { ClientConnection } from './client-connection';
@@ -18,7 +18,7 @@ interface ReconnectingClient {
   readonly memberKeys: Set<string>;
 }
 
-/** The running members, each as its `memberKey`. A member can be in both sets. */
+/** The running members, each as its `toMemberKey`. A member can be in both sets. */
 interface RunningMembers {
   readonly connected: ReadonlySet<string>;
   /** The members whose connection a test has dropped, or whose partitions are still fetched. */
@@ -45,8 +45,8 @@ export class ActiveConsumers {
     const reconnecting = new Set(droppedClients.flatMap(({ memberKeys }) => [...memberKeys]));
     // After an error or a timeout, a client closes only the connection to its coordinator. So a
     // member whose partitions are still being fetched is running too.
-    for (const assignment of this.reads.assigned()) {
-      if (assignment.isFetched) reconnecting.add(memberKey(assignment));
+    for (const assignment of this.reads.listAssignedPartitions()) {
+      if (assignment.isFetched) reconnecting.add(toMemberKey(assignment));
     }
     return { connected, reconnecting };
   }
@@ -55,8 +55,8 @@ export class ActiveConsumers {
   get reconnectingTopicsByGroup(): Map<string, Set<string>> {
     const { connected, reconnecting } = this.members;
     const topicsByGroup = new Map<string, Set<string>>();
-    for (const assignment of this.reads.assigned()) {
-      const key = memberKey(assignment);
+    for (const assignment of this.reads.listAssignedPartitions()) {
+      const key = toMemberKey(assignment);
       if (connected.has(key) || !reconnecting.has(key)) continue;
       const topics = topicsByGroup.get(assignment.groupId) ?? new Set<string>();
       topics.add(assignment.topic);
@@ -79,7 +79,9 @@ export class ActiveConsumers {
    * reading the socket only after that Fetch.
    */
   get possiblyClosedConnections(): ClientConnection[] {
-    const assignedTopics = new Set(Array.from(this.reads.assigned(), ({ topic }) => topic));
+    const assignedTopics = new Set(
+      Array.from(this.reads.listAssignedPartitions(), ({ topic }) => topic),
+    );
     return [...this.connections.values()].filter(
       (connection) =>
         connection.session.isReadingPaused &&
@@ -95,7 +97,7 @@ export class ActiveConsumers {
     };
     // A member may leave and never fetch again, so only its subscription may keep its topics.
     const isOutsideGroups = (progress: PartitionProgress) =>
-      this.reads.groupsOf(progress).length === 0;
+      this.reads.getPossibleGroups(progress).length === 0;
     for (const topic of listTopicsWithPosition(connection, isOutsideGroups)) {
       client.topics.add(topic);
     }

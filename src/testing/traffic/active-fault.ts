@@ -12,7 +12,7 @@ import { errorResponse } from '../../server/dispatch';
 import { withThrottleTime } from '../../server/quotas/throttle-time';
 import type { Services } from '../../server/services';
 import type { Fault, FaultEffects, JournalEntry } from '../helpers/types';
-import { copyBuffers, discard, failedResponse, truncateResponse } from './faulty-responses';
+import { copyBuffers, discardResponse, failRequest, truncateResponse } from './faulty-responses';
 import { matchesFilter } from './journal';
 import type { ClientRequest } from './traffic';
 
@@ -60,7 +60,7 @@ export class ActiveFault {
   /** Whether `checkFaults()` has already thrown because this fault has hit nothing. */
   hasFailedCheck = false;
   /** The requests that a hold has hit. */
-  readonly held: JournalEntry[] = [];
+  readonly heldRequests: JournalEntry[] = [];
   /** Whether the end of a hold drops its requests instead of letting them through. */
   dropsHeld = false;
   #remainingHits: number;
@@ -169,7 +169,7 @@ export class ActiveFault {
 
   async #fail(call: ClientRequest, next: Next, errorCode: number): Promise<unknown> {
     const run = () => runToResponse(call, next);
-    const response = await failedResponse(call, run, errorCode, this.fault.topic);
+    const response = await failRequest(call, run, errorCode, this.fault.topic);
     // As in Kafka, a producer with acks=0 sees an error only as a closed connection.
     if (!expectsResponse(call)) return this.#dropConnection(call);
     return response;
@@ -194,23 +194,23 @@ export class ActiveFault {
 
   async #hold(call: ClientRequest, next: Next): Promise<unknown> {
     const { request, entry, traffic } = call;
-    if (this.held.length < MAX_HELD_ENTRIES) this.held.push(entry);
+    if (this.heldRequests.length < MAX_HELD_ENTRIES) this.heldRequests.push(entry);
     copyBuffers(request.body);
     await this.#delay(call, Infinity);
 
     const isConnected = traffic.connections.has(request.session);
     if (isConnected && !this.dropsHeld) return runToResponse(call, next);
-    if (runsBeforeFaults(call)) discard(call, await runToResponse(call, next));
+    if (runsBeforeFaults(call)) discardResponse(call, await runToResponse(call, next));
     return this.#dropConnection(call);
   }
 
   async #loseResponse(call: ClientRequest, next: Next): Promise<never> {
-    discard(call, await runToResponse(call, next));
+    discardResponse(call, await runToResponse(call, next));
     return this.#dropConnection(call);
   }
 
   async #resetConnection(call: ClientRequest, next: Next): Promise<never> {
-    if (runsBeforeFaults(call)) discard(call, await runToResponse(call, next));
+    if (runsBeforeFaults(call)) discardResponse(call, await runToResponse(call, next));
     // The drop is recorded first, so that the reset does not look like a close by the client.
     call.traffic.consumers.onDropped(call.connection);
     call.request.resetConnection();

@@ -11,11 +11,11 @@ import type { Session } from '../../server/session';
 import type { ConsumerConnection } from '../../tools/observer/consumer-connection';
 import type { ConsumerTracker } from '../../tools/observer/consumer-tracker';
 import {
-  groupsOf,
+  getRequestGroups,
+  getRequestTopics,
   type NamedTopic,
-  type Names,
-  topicName,
-  topicsOf,
+  type RequestNames,
+  resolveTopicName,
 } from '../../tools/observer/request-names';
 import { toPartitionKey } from '../state/broker-time';
 
@@ -67,18 +67,18 @@ export class ClientConnection {
 
   /** The group membership and the positions that the node has observed on this connection. */
   get consumer(): ConsumerConnection | undefined {
-    return this.consumerTracker.of(this.session);
+    return this.consumerTracker.get(this.session);
   }
 
   /** Adds the partitions of an OffsetFetch or an OffsetCommit to `usedOffsets`. */
-  onOffsetRequest(request: Names, image: MetadataImage): void {
-    const [groupId] = groupsOf(request);
+  onOffsetRequest(request: RequestNames, image: MetadataImage): void {
+    const [groupId] = getRequestGroups(request);
     if (groupId === undefined || this.consumer?.membership.state !== 'non-member') return;
 
     const partitionNames = this.usedOffsets.get(groupId) ?? new Set<string>();
     this.usedOffsets.set(groupId, partitionNames);
-    for (const topic of topicsOf(request) as readonly OffsetTopic[]) {
-      const name = topicName(topic, image);
+    for (const topic of getRequestTopics(request) as readonly OffsetTopic[]) {
+      const name = resolveTopicName(topic, image);
       const partitionCount = image.topicByName(name)?.partitions.length ?? 0;
       for (const index of listPartitionIndexes(topic)) {
         if (index >= 0 && index < partitionCount) partitionNames.add(`${name}-${index}`);

@@ -63,7 +63,7 @@ export class Duplicates {
  * Corrects the positions that a producer reports, so that each points to the first copy of its
  * record. A producer assumes that the offsets of a batch are consecutive.
  */
-export function firstCopyPositions(positions: readonly MessagePosition[]): MessagePosition[] {
+export function toFirstCopyPositions(positions: readonly MessagePosition[]): MessagePosition[] {
   const nextOffsetByPartition = new Map<number, Offset>();
   return positions.map(({ partition, offset: assumedOffset }) => {
     const offset = Math.max(assumedOffset, nextOffsetByPartition.get(partition) ?? 0);

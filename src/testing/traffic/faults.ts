@@ -6,7 +6,7 @@
 import type { Language } from '../../base/language';
 import { OperatorError } from '../../base/operator-error';
 import { printWarning } from '../../platform/process/host-process';
-import { observerOf } from '../../tools/observer/observer';
+import { getObserver } from '../../tools/observer/observer';
 import type { Fault, FaultEvent, JournalEntry } from '../helpers/types';
 import { pluralize } from '../helpers/wait';
 import {
@@ -41,7 +41,7 @@ export class Faults implements Stage {
     private readonly traffic: Traffic,
     private readonly seed: number,
   ) {
-    traffic.currentFaults = () =>
+    traffic.listFaults = () =>
       this.#listTestFaults().map(({ id, fault, hitCount, isOver }) => ({
         id,
         fault,
@@ -62,7 +62,7 @@ export class Faults implements Stage {
 
   /** Whether a hold has hit a request, and has not ended. */
   get isHolding(): boolean {
-    return this.#faults.some((fault) => fault.held.length > 0 && !fault.isOver);
+    return this.#faults.some((fault) => fault.heldRequests.length > 0 && !fault.isOver);
   }
 
   /** Whether a fault has failed a request, and will fail each retry too. */
@@ -108,13 +108,13 @@ export class Faults implements Stage {
   }
 
   /** Returns the hold with this id, or undefined if there is none. */
-  hold(id: number): Pick<ActiveFault, 'fault' | 'held' | 'dropsHeld'> | undefined {
+  findHold(id: number): Pick<ActiveFault, 'fault' | 'heldRequests' | 'dropsHeld'> | undefined {
     const fault = this.#testFaultsById.get(id);
     return fault?.effect === 'hold' ? fault : undefined;
   }
 
   /** Returns how many requests a fault has hit, or undefined if there is no such fault. */
-  hits(id: number): number | undefined {
+  getHitCount(id: number): number | undefined {
     return this.#testFaultsById.get(id)?.hitCount;
   }
 
@@ -135,7 +135,7 @@ export class Faults implements Stage {
    * Throws OperatorError if this fault, or without an id any fault, has hit no request. It removes
    * those faults, so that they do not hit a later test.
    */
-  check(id?: number): void {
+  checkUsed(id?: number): void {
     const faults = this.#listUnusedFaults().filter((fault) => id === undefined || fault.id === id);
     for (const fault of faults) {
       fault.hasFailedCheck = true;
@@ -147,7 +147,7 @@ export class Faults implements Stage {
     );
   }
 
-  /** Warns once of each fault that has hit no request, for tests that never call `check`. */
+  /** Warns once of each fault that has hit no request, for tests that never call `checkUsed`. */
   printUnused(): void {
     for (const fault of this.#listUnusedFaults()) {
       if (fault.id <= this.#lastWarnedId) continue;
@@ -205,7 +205,7 @@ export class Faults implements Stage {
 
   #recordHit(fault: ActiveFault, { request, entry, services }: ClientRequest): void {
     entry.fault = entry.fault === null ? fault.name : `${entry.fault}, ${fault.name}`;
-    observerOf(services).consumers.onFault(request, fault);
+    getObserver(services).consumers.onFault(request, fault);
     const description = describeHit(fault, entry);
     this.record({ timestamp: services.clock.wallMs(), id: fault.id, description });
   }

@@ -15,7 +15,7 @@ import { writeResponseFrame } from '../../protocol/header';
 import { NO_BYTES, type Part } from '../../protocol/schema';
 import { EncodedResponse } from '../../server/forwarding/encoded-response';
 import { type FileSlice, takeBytes } from '../../storage/segment/data-file';
-import { type NamedTopic, topicName } from '../../tools/observer/request-names';
+import { type NamedTopic, resolveTopicName } from '../../tools/observer/request-names';
 import type * as ShareMessages from './share-messages';
 import type { TopicFailure } from './share-messages';
 import type { ClientRequest } from './traffic';
@@ -55,7 +55,7 @@ const SESSION_ERRORS: readonly number[] = [
  * Returns a response in which `failingTopic` has the error. Without a topic, or if the API cannot
  * fail a single one, everything has the error. `runHandler` answers the part that succeeds.
  */
-export async function failedResponse(
+export async function failRequest(
   call: ClientRequest,
   runHandler: () => unknown,
   errorCode: number,
@@ -64,7 +64,7 @@ export async function failedResponse(
   const { handler, body, apiVersion } = call.request;
   const { api } = handler;
   const isHit = (topic: NamedTopic) =>
-    failingTopic === undefined || topicName(topic, call.services.image()) === failingTopic;
+    failingTopic === undefined || resolveTopicName(topic, call.services.image()) === failingTopic;
   const failure = { errorCode, isHit };
 
   if (api.name === 'Fetch') {
@@ -136,14 +136,14 @@ function failFetch(
   { errorCode, isHit }: TopicFailure,
 ): FetchResponse {
   if (SESSION_ERRORS.includes(errorCode)) {
-    discard(call, response);
+    discardResponse(call, response);
     return { errorCode, responses: [] };
   }
-  discard(call, { ...response, responses: response.responses.filter(isHit) });
+  discardResponse(call, { ...response, responses: response.responses.filter(isHit) });
 
   // In a session, the real response omits the partitions without news. Those must fail too.
   const indexesByTopic = new Map<string, number[]>();
-  for (const { topic, partition } of call.connection.consumer?.fetching() ?? []) {
+  for (const { topic, partition } of call.connection.consumer?.listFetchedPartitions() ?? []) {
     if (isHit(topic)) addTo(indexesByTopic, topic, partition);
   }
   const failedTopics = Array.from(indexesByTopic, ([topic, indexes]) => ({
@@ -191,7 +191,7 @@ export function copyBuffers(body: unknown): void {
 }
 
 /** Releases the segment files that a response refers to. Call it if the response is not sent. */
-export function discard(call: ClientRequest, response: unknown): void {
+export function discardResponse(call: ClientRequest, response: unknown): void {
   if (call.entry.api !== 'Fetch' && call.entry.api !== 'ShareFetch') return;
   for (const part of encodeResponse(call, response)) {
     if (!types.isUint8Array(part)) (part as FileSlice).release();

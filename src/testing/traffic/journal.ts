@@ -6,11 +6,11 @@ import { invariant } from '../../base/invariant';
 import type { InFlightRequest } from '../../server/connection/in-flight-request';
 import type { Services } from '../../server/services';
 import {
-  groupsOf,
-  type Names,
-  topicName,
-  topicsOf,
-  transactionalIdOf,
+  getRequestGroups,
+  getRequestTopics,
+  getRequestTransactionalId,
+  type RequestNames,
+  resolveTopicName,
 } from '../../tools/observer/request-names';
 import type { JournalEntry, RequestFilter } from '../helpers/types';
 
@@ -152,7 +152,7 @@ export function matchesFilter(entry: JournalEntry, filter: RequestFilter): boole
 
 /** Describes a request that has just arrived. Its `error` and `fault` are filled in later. */
 export function createEntry(request: InFlightRequest, services: Services): OpenEntry {
-  const names = request.body as Names;
+  const names = request.body as RequestNames;
   const image = services.image();
   return {
     timestamp: services.clock.wallMs(),
@@ -160,9 +160,9 @@ export function createEntry(request: InFlightRequest, services: Services): OpenE
     api: request.handler.api.name as JournalEntry['api'],
     version: request.apiVersion,
     clientId: request.clientId ?? '',
-    topics: topicsOf(names).map((topic) => topicName(topic, image)),
-    groups: groupsOf(names),
-    transactionalId: transactionalIdOf(names),
+    topics: getRequestTopics(names).map((topic) => resolveTopicName(topic, image)),
+    groups: getRequestGroups(names),
+    transactionalId: getRequestTransactionalId(names),
     error: null,
     fault: null,
   };

@@ -7,7 +7,7 @@ import { nextTurn } from '../../base/next-turn';
 import type { Clock } from '../../platform/platform';
 import { Errors } from '../../protocol/errors';
 import { type ClientConnection, formatClients } from './client-connection';
-import { failedResponse } from './faulty-responses';
+import { failRequest } from './faulty-responses';
 import type { Traffic } from './traffic';
 
 /** A client that has just disconnected may still look connected for a moment. */
@@ -64,7 +64,7 @@ export async function stopKafkaJsConsumers(traffic: Traffic, clock: Clock): Prom
     type: 'fault',
     handle(call, next) {
       if (!mayBeKafkaJs(call.connection) || !CONSUMER_APIS.includes(call.entry.api)) return next();
-      return failedResponse(call, next, Errors.BROKER_NOT_AVAILABLE);
+      return failRequest(call, next, Errors.BROKER_NOT_AVAILABLE);
     },
   });
 

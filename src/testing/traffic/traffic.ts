@@ -17,8 +17,8 @@ import { findErrors } from '../../server/response-errors';
 import type { AppendInterceptor, Services } from '../../server/services';
 import type { Session } from '../../server/session';
 import { type Coordinators, GroupReads } from '../../tools/observer/group-reads';
-import { observerOf } from '../../tools/observer/observer';
-import { topicName } from '../../tools/observer/request-names';
+import { getObserver } from '../../tools/observer/observer';
+import { resolveTopicName } from '../../tools/observer/request-names';
 import type { Fault } from '../helpers/types';
 import { ActiveConsumers } from './active-consumers';
 import { ClientConnection, type ConnectionStatus } from './client-connection';
@@ -92,12 +92,12 @@ export class Traffic implements RequestInterceptor {
    * A reset does not change this set.
    */
   topicsBeforeTest: ReadonlySet<string> = new Set();
-  /** By `partitionName`, where the partitions ended at the last `startTest()`. */
+  /** By `toPartitionName`, where the partitions ended at the last `startTest()`. */
   endsBeforeTest: ReadonlyMap<string, Offset> = new Map();
 
   // The helpers load on first use, so they connect to this class by replacing these hooks.
   /** Lists the injected faults for the web console. */
-  currentFaults: () => readonly FaultStatus[] = () => [];
+  listFaults: () => readonly FaultStatus[] = () => [];
   /** Lets the fault `duplicate` take over the append of a batch. */
   append: AppendInterceptor['append'] = () => undefined;
   /** Returns how often `append` will write each record of a batch. */
@@ -218,7 +218,7 @@ export class Traffic implements RequestInterceptor {
   #addConnection(request: InFlightRequest, services: Services): ClientConnection {
     const { session } = request;
     const clientId = request.clientId ?? '';
-    const { consumers } = observerOf(services);
+    const { consumers } = getObserver(services);
     const connection = new ClientConnection(session, clientId, services.nodeId, consumers);
     this.connections.set(session, connection);
     request.onClosed(() => this.#removeConnection(connection));
@@ -266,11 +266,14 @@ function isFromNode({ session, clientId }: InFlightRequest): boolean {
  */
 function addSessionTopics({ request, services, connection, entry }: ClientRequest): void {
   if (entry.api === 'Fetch' && (request.body as RequestOf<typeof Fetch>).sessionEpoch > 0) {
-    const topics = Array.from(connection.consumer?.fetching() ?? [], ({ topic }) => topic);
+    const topics = Array.from(
+      connection.consumer?.listFetchedPartitions() ?? [],
+      ({ topic }) => topic,
+    );
     entry.topics = [...new Set(topics)];
   } else if (entry.api === 'ShareFetch') {
     const image = services.image();
-    const topics = connection.listSharePartitions(image).map((id) => topicName(id, image));
+    const topics = connection.listSharePartitions(image).map((id) => resolveTopicName(id, image));
     entry.topics = [...new Set([...entry.topics, ...topics])];
   }
 }

@@ -6,7 +6,7 @@ import { CreateAcls } from '../../protocol/apis/create-acls';
 import { DeleteAcls } from '../../protocol/apis/delete-acls';
 import { DescribeAcls } from '../../protocol/apis/describe-acls';
 import { SUPPORTED_OPERATIONS } from '../../security/authorizer/operations';
-import { type ClusterClient, checked } from './cluster-client';
+import { type ClusterClient, checkResult } from './cluster-client';
 
 export type ResourceType = keyof typeof RESOURCES;
 export type Operation = keyof typeof OPERATIONS;
@@ -56,7 +56,7 @@ interface EncodedAcl {
 }
 
 /** Lists the operations that have an effect on a resource type. Brokers accept the others too. */
-export function operationsOf(type: ResourceType): Operation[] {
+export function listSupportedOperations(type: ResourceType): Operation[] {
   return [...SUPPORTED_OPERATIONS[type], 'all'];
 }
 
@@ -69,9 +69,9 @@ export async function listAcls(
   filters: readonly AclFilter[] = [{}],
 ): Promise<Acl[]> {
   const responses = await Promise.all(
-    filters.map((filter) => client.toAny(DescribeAcls, encodeFilter(filter))),
+    filters.map((filter) => client.sendToAny(DescribeAcls, encodeFilter(filter))),
   );
-  const resources = responses.flatMap((response) => checked(response, 'ACLs').resources);
+  const resources = responses.flatMap((response) => checkResult(response, 'ACLs').resources);
 
   // Decoding lazily spreads the work for a long list over several turns of the event loop.
   function* decodeAcls(): Generator<Acl> {
@@ -93,8 +93,8 @@ export async function createAcls(client: ClusterClient, acls: readonly Acl[]): P
     operation: OPERATIONS[acl.operation],
     permissionType: PERMISSIONS[acl.permission],
   }));
-  const { results } = await client.toAny(CreateAcls, { creations });
-  for (const result of results) checked(result, 'ACLs');
+  const { results } = await client.sendToAny(CreateAcls, { creations });
+  for (const result of results) checkResult(result, 'ACLs');
 }
 
 /** Deletes the ACLs that match one of the filters, and returns them. */
@@ -102,10 +102,12 @@ export async function deleteAcls(
   client: ClusterClient,
   filters: readonly AclFilter[],
 ): Promise<Acl[]> {
-  const { filterResults } = await client.toAny(DeleteAcls, { filters: filters.map(encodeFilter) });
+  const { filterResults } = await client.sendToAny(DeleteAcls, {
+    filters: filters.map(encodeFilter),
+  });
   const deletedAcls = filterResults
-    .flatMap((result) => checked(result, 'ACLs').matchingAcls)
-    .map((match) => decodeAcl(checked(match, 'ACLs')));
+    .flatMap((result) => checkResult(result, 'ACLs').matchingAcls)
+    .map((match) => decodeAcl(checkResult(match, 'ACLs')));
   return sortDistinct(client, deletedAcls);
 }
 

@@ -91,7 +91,7 @@ export async function listClients(client: ClusterClient): Promise<Clients> {
 }
 
 /** Lists a client's connections and recent requests. `filter` keeps one connection's requests. */
-export async function requestsOf(
+export async function listClientRequests(
   client: ClusterClient,
   clientId: string,
   filter?: { readonly nodeId: NodeId; readonly connectionId: number },
@@ -117,7 +117,7 @@ function compareConnections(left: ConnectionSummary, right: ConnectionSummary): 
 }
 
 async function listFencedBrokers(client: ClusterClient): Promise<NodeId[]> {
-  const { brokers } = await client.toAny(DescribeCluster, createDescribeBrokersRequest);
+  const { brokers } = await client.sendToAny(DescribeCluster, createDescribeBrokersRequest);
   return brokers.filter(({ isFenced }) => isFenced).map(({ brokerId }) => brokerId);
 }
 

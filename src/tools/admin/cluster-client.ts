@@ -94,7 +94,8 @@ export class ClusterClient {
       try {
         return await attempt();
       } catch (error) {
-        const shouldRetry = this.hasConnected && (isTemporary(error) || isAlsoRetriable?.(error));
+        const shouldRetry =
+          this.hasConnected && (isRetriableError(error) || isAlsoRetriable?.(error));
         if (!shouldRetry || clock.monotonicMs() >= deadlineMs) throw error;
       }
       await clock.sleep(RETRY_BACKOFF_MS);
@@ -105,7 +106,7 @@ export class ClusterClient {
    * Fetches the brokers and these topics, or all topics for null. With `mayCreate`, the cluster may
    * create missing topics. The caller must check the error codes of the topics.
    */
-  async metadata(
+  async fetchMetadata(
     topics: readonly string[] | null,
     { mayCreate = false } = {},
   ): Promise<ClusterMetadata> {
@@ -113,17 +114,17 @@ export class ClusterClient {
       topics: topics?.map((name) => ({ name })) ?? null,
       allowAutoTopicCreation: mayCreate,
     };
-    let metadata = await this.toAny(Metadata, request);
+    let metadata = await this.sendToAny(Metadata, request);
     // The request that creates a topic does not return it. The next one usually does.
     if (mayCreate && metadata.topics.some(({ errorCode }) => errorCode !== Errors.NONE)) {
-      metadata = await this.toAny(Metadata, request);
+      metadata = await this.sendToAny(Metadata, request);
     }
     this.#brokers = metadata.brokers.map(({ nodeId, host, port }) => ({ id: nodeId, host, port }));
     return metadata;
   }
 
   /** Tries one broker after another. Rejects with the first error if none responds. */
-  async toAny<A extends AnyApi>(api: A, body: Body<A>): Promise<ResponseOf<A>> {
+  async sendToAny<A extends AnyApi>(api: A, body: Body<A>): Promise<ResponseOf<A>> {
     const candidates = [...this.transport.bootstrap, ...this.#brokers];
     if (this.#preferredBroker !== undefined) candidates.unshift(this.#preferredBroker);
 
@@ -134,7 +135,7 @@ export class ClusterClient {
         this.#preferredBroker = node;
         return response;
       } catch (error) {
-        if (!isTemporary(error)) throw error;
+        if (!isRetriableError(error)) throw error;
         firstError ??= error;
       }
     }
@@ -142,7 +143,7 @@ export class ClusterClient {
   }
 
   /** Sends to a broker of the latest Metadata response. `maxVersion` overrides `MAX_VERSIONS`. */
-  async toBroker<A extends AnyApi>(
+  async sendToBroker<A extends AnyApi>(
     id: NodeId,
     api: A,
     body: Body<A>,
@@ -155,33 +156,33 @@ export class ClusterClient {
   }
 
   /** Sends to all running brokers in parallel. */
-  async toAll<A extends AnyApi>(api: A, body: Body<A>): Promise<ResponseOf<A>[]> {
-    const { brokers } = await this.metadata([]);
-    return Promise.all(brokers.map(({ nodeId }) => this.toBroker(nodeId, api, body)));
+  async sendToAll<A extends AnyApi>(api: A, body: Body<A>): Promise<ResponseOf<A>[]> {
+    const { brokers } = await this.fetchMetadata([]);
+    return Promise.all(brokers.map(({ nodeId }) => this.sendToBroker(nodeId, api, body)));
   }
 
   /** Sends to the broker that accepts changes of topics. With KRaft, every broker does. */
-  async toController<A extends AnyApi>(api: A, body: RequestDraft<A>): Promise<ResponseOf<A>> {
-    const { controllerId } = await this.metadata([]);
+  async sendToController<A extends AnyApi>(api: A, body: RequestDraft<A>): Promise<ResponseOf<A>> {
+    const { controllerId } = await this.fetchMetadata([]);
     if (controllerId < 0) throw new ApiError(Errors.NOT_CONTROLLER, 'there is no controller');
-    return this.toBroker(controllerId, api, body);
+    return this.sendToBroker(controllerId, api, body);
   }
 
   /** Sends to the coordinator of a group id or transactional id. */
-  async toCoordinator<A extends AnyApi>(
+  async sendToCoordinator<A extends AnyApi>(
     type: CoordinatorType,
     key: string,
     api: A,
     body: Body<A>,
   ): Promise<ResponseOf<A>> {
-    return this.#send(await this.coordinatorOf(type, key), api, body);
+    return this.#send(await this.findCoordinator(type, key), api, body);
   }
 
   /** Finds the coordinator of a group id or transactional id. */
-  async coordinatorOf(type: CoordinatorType, key: string): Promise<NodeAddress> {
+  async findCoordinator(type: CoordinatorType, key: string): Promise<NodeAddress> {
     const keyType = COORDINATOR_KEY_TYPES[type];
-    const response = await this.toAny(FindCoordinator, { key, keyType });
-    const { nodeId, host, port } = checked(response, `${type} ${key}`);
+    const response = await this.sendToAny(FindCoordinator, { key, keyType });
+    const { nodeId, host, port } = checkResult(response, `${type} ${key}`);
     return { id: nodeId, host, port };
   }
 
@@ -210,7 +211,7 @@ export class ClusterClient {
 }
 
 /** Returns whether the same request may succeed later, for example after a leader election. */
-export function isTemporary(error: unknown): boolean {
+export function isRetriableError(error: unknown): boolean {
   if (error instanceof ApiError) return isRetriable(error.code);
   return error instanceof ChannelError && RETRIABLE_CHANNEL_FAILURES.includes(error.failure);
 }
@@ -229,7 +230,9 @@ export function isRequestError(value: unknown): value is RequestError {
 }
 
 /** Resolves with the error of a request instead of rejecting. */
-export async function orError<T>(attempt: () => T | Promise<T>): Promise<T | RequestError> {
+export async function catchRequestError<T>(
+  attempt: () => T | Promise<T>,
+): Promise<T | RequestError> {
   try {
     return await attempt();
   } catch (error) {
@@ -239,7 +242,7 @@ export async function orError<T>(attempt: () => T | Promise<T>): Promise<T | Req
 }
 
 /** Returns a part of a response. Throws a ResponseError about `subject` if it has an error code. */
-export function checked<T extends { errorCode: number; errorMessage?: string | null }>(
+export function checkResult<T extends { errorCode: number; errorMessage?: string | null }>(
   part: T | undefined,
   subject: string,
 ): T {
@@ -255,17 +258,20 @@ export function checkPartitionResults(
   results: readonly { readonly partitionIndex: number; readonly errorCode: number }[],
 ): void {
   for (const result of results) {
-    checked(result, `partition ${partitionName({ topic, partition: result.partitionIndex })}`);
+    checkResult(
+      result,
+      `partition ${toPartitionName({ topic, partition: result.partitionIndex })}`,
+    );
   }
 }
 
 /** Returns the partition name, such as `orders-0`. Maps of partitions use it as their key. */
-export function partitionName({ topic, partition }: TopicPartition): string {
+export function toPartitionName({ topic, partition }: TopicPartition): string {
   return `${topic}-${partition}`;
 }
 
 /** Nests partitions under their topics, as requests do. `toEntry` converts each partition. */
-export function byTopic<Item extends TopicPartition, Entry>(
+export function nestByTopic<Item extends TopicPartition, Entry>(
   items: readonly Item[],
   toEntry: (item: Item) => Entry,
 ): { name: string; partitions: Entry[] }[] {
@@ -277,6 +283,6 @@ export function byTopic<Item extends TopicPartition, Entry>(
 }
 
 /** Returns a copy in alphabetical order, which does not depend on the user's locale. */
-export function sortedBy<T>(items: readonly T[], getName: (item: T) => string): T[] {
+export function sortAlphabetically<T>(items: readonly T[], getName: (item: T) => string): T[] {
   return [...items].sort((left, right) => getName(left).localeCompare(getName(right), 'en'));
 }

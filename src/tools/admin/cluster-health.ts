@@ -6,8 +6,13 @@ import { ChannelError, withResponseTimeout } from '../../client/channel';
 import type { RequestDraft } from '../../protocol/api';
 import { DescribeCluster } from '../../protocol/apis/describe-cluster';
 import { Metadata } from '../../protocol/apis/metadata';
-import { type ClusterClient, type ClusterMetadata, checked, isTemporary } from './cluster-client';
-import { hasLeader, type PartitionState, partitionsInTopic } from './partitions';
+import {
+  type ClusterClient,
+  type ClusterMetadata,
+  checkResult,
+  isRetriableError,
+} from './cluster-client';
+import { hasLeader, type PartitionState, toPartitionStates } from './partitions';
 import type { Quorum } from './quorum';
 
 /** A node counts as unreachable if it does not respond for this long. */
@@ -70,9 +75,9 @@ export interface PartitionHealth {
   /** For each leader, the brokers that follow it. */
   readonly followers: ReadonlyMap<NodeId, ReadonlySet<NodeId>>;
   /** How many partitions match the query, regardless of its limit. */
-  readonly wanted: number;
+  readonly matchCount: number;
   /** The matches up to the limit: the worst first, and then by name. */
-  readonly listed: readonly PartitionRow[];
+  readonly matches: readonly PartitionRow[];
 }
 
 /** The first version of DescribeCluster that can list fenced brokers (KIP-1073). */
@@ -89,18 +94,19 @@ export function createDescribeBrokersRequest(
 }
 
 /** Probes each broker in `metadata`, and adds the fenced ones. Takes at most `UNREACHABLE_MS`. */
-export async function brokerHealth(
+export async function probeBrokers(
   client: ClusterClient,
   metadata: ClusterMetadata,
 ): Promise<BrokerHealth[]> {
   const [brokers, cluster] = await Promise.all([
     Promise.all(metadata.brokers.map((broker) => probeBroker(client, broker))),
-    waitForResponse(client, client.toAny(DescribeCluster, createDescribeBrokersRequest)),
+    waitForResponse(client, client.sendToAny(DescribeCluster, createDescribeBrokersRequest)),
   ]);
   if (cluster === undefined) return brokers;
 
   const probedIds = new Set(brokers.map(({ id }) => id));
-  for (const { brokerId: id, host, port, rack, isFenced } of checked(cluster, 'cluster').brokers) {
+  for (const { brokerId: id, host, port, rack, isFenced } of checkResult(cluster, 'cluster')
+    .brokers) {
     if (probedIds.has(id)) continue;
     brokers.push({ id, address: `${host}:${port}`, rack, state: isFenced ? 'fenced' : 'running' });
   }
@@ -112,7 +118,7 @@ async function probeBroker(
   { nodeId, host, port, rack }: ClusterMetadata['brokers'][number],
 ): Promise<BrokerHealth> {
   const request = { topics: [], allowAutoTopicCreation: false };
-  const response = await waitForResponse(client, client.toBroker(nodeId, Metadata, request));
+  const response = await waitForResponse(client, client.sendToBroker(nodeId, Metadata, request));
   const state = response === undefined ? 'unreachable' : 'running';
   return { id: nodeId, address: `${host}:${port}`, rack, state };
 }
@@ -125,13 +131,13 @@ async function waitForResponse<T>(
   try {
     return await withResponseTimeout(client.platform.clock, 'the node', response, UNREACHABLE_MS);
   } catch (error) {
-    if (error instanceof ChannelError || isTemporary(error)) return undefined;
+    if (error instanceof ChannelError || isRetriableError(error)) return undefined;
     throw error;
   }
 }
 
 /** Derives the state of each voter from its latest fetch. */
-export function voterHealth({
+export function assessVoters({
   leaderId,
   currentVoters,
   highWatermark,
@@ -154,7 +160,7 @@ export function voterHealth({
 }
 
 /** Counts all partitions and lists those that match `query`, without blocking the event loop. */
-export async function partitionHealth(
+export async function assessPartitions(
   client: ClusterClient,
   metadata: ClusterMetadata,
   runningBrokers: ReadonlySet<NodeId>,
@@ -185,7 +191,7 @@ function* countPartitions(
   let matchCount = 0;
 
   for (const topic of topics) {
-    for (const partition of partitionsInTopic(topic)) {
+    for (const partition of toPartitionStates(topic)) {
       yield;
       const condition = classifyPartition(partition, runningBrokers);
       counts[condition] += 1;
@@ -199,7 +205,7 @@ function* countPartitions(
   }
 
   const worstRows = CONDITIONS.flatMap((condition) => rows[condition]).slice(0, limit);
-  return { counts, byBroker, followers, wanted: matchCount, listed: worstRows };
+  return { counts, byBroker, followers, matchCount: matchCount, matches: worstRows };
 }
 
 function classifyPartition(

@@ -4,7 +4,12 @@ import { DescribeConfigs } from '../../protocol/apis/describe-configs';
 import { IncrementalAlterConfigs } from '../../protocol/apis/incremental-alter-configs';
 import { ListConfigResources } from '../../protocol/apis/list-config-resources';
 import { Errors } from '../../protocol/errors';
-import { type ClusterClient, checked, NotFoundError, sortedBy } from './cluster-client';
+import {
+  type ClusterClient,
+  checkResult,
+  NotFoundError,
+  sortAlphabetically,
+} from './cluster-client';
 
 /** Something that has settings. */
 export interface Resource {
@@ -70,7 +75,7 @@ export async function describeConfigs(
   });
   const { configs } = checkConfigResult(results[0], resource);
 
-  return sortedBy(configs, ({ name }) => name).map((config) => {
+  return sortAlphabetically(configs, ({ name }) => name).map((config) => {
     const entry = {
       name: config.name,
       value: config.value,
@@ -86,15 +91,15 @@ export async function describeConfigs(
 }
 
 /** Lists the groups or metrics subscriptions that have settings of their own (KIP-1142). */
-export async function listConfigured(
+export async function listConfiguredResources(
   client: ClusterClient,
   type: 'group' | 'client-metrics',
 ): Promise<string[]> {
-  const response = await client.toAny(ListConfigResources, (version) => ({
+  const response = await client.sendToAny(ListConfigResources, (version) => ({
     // Version 0 has no filter, and always lists the metrics subscriptions.
     resourceTypes: version === 0 ? [] : [RESOURCE_TYPES[type]],
   }));
-  const { configResources } = checked(response, `settings of ${type}`);
+  const { configResources } = checkResult(response, `settings of ${type}`);
   return configResources
     .filter(({ resourceType }) => resourceType === RESOURCE_TYPES[type])
     .map(({ resourceName }) => resourceName);
@@ -132,7 +137,7 @@ function checkConfigResult<Result extends { errorCode: number }>(
   if (result?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION) {
     throw new NotFoundError(`the topic ${name} does not exist`);
   }
-  return checked(result, `${type} ${name}`);
+  return checkResult(result, `${type} ${name}`);
 }
 
 /** Sends to any broker, unless the resource is one broker: no other has its settings. */
@@ -143,10 +148,10 @@ async function sendConfigRequest<A extends AnyApi>(
   request: RequestDraft<A>,
 ): Promise<ResponseOf<A>> {
   const isSingleBroker = (type === 'broker' || type === 'broker-logger') && name !== 'default';
-  if (!isSingleBroker) return client.toAny(api, request);
+  if (!isSingleBroker) return client.sendToAny(api, request);
 
-  const { brokers } = await client.metadata([]);
+  const { brokers } = await client.fetchMetadata([]);
   const brokerIds = brokers.map(({ nodeId }) => String(nodeId));
-  if (brokerIds.includes(name)) return client.toBroker(Number(name), api, request);
+  if (brokerIds.includes(name)) return client.sendToBroker(Number(name), api, request);
   throw new NotFoundError(`broker ${name} is not running: use ${brokerIds.join(', ')} or default`);
 }

@@ -1,7 +1,7 @@
 /** Classifies connection errors for clients that wait for a broker to start. */
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { ChannelError } from '../../client/channel';
-import { isTemporary } from './cluster-client';
+import { isRetriableError } from './cluster-client';
 
 /** Matches Node's codes such as CERT_HAS_EXPIRED and UNABLE_TO_VERIFY_LEAF_SIGNATURE. */
 const CERTIFICATE_ERROR_CODE = /CERT|SIGNATURE/;
@@ -10,7 +10,7 @@ const PROTOCOL_MISMATCH_CODE = /SSL|ECONNRESET/;
 
 /** Returns whether waiting can help: a broker may still start, but a bad certificate stays bad. */
 export function isRetriableConnectError(error: unknown): boolean {
-  return isTemporary(error) && !CERTIFICATE_ERROR_CODE.test(getSocketErrorCode(error));
+  return isRetriableError(error) && !CERTIFICATE_ERROR_CODE.test(getSocketErrorCode(error));
 }
 
 /**

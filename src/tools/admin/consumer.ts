@@ -4,7 +4,7 @@ import type { BatchRecord } from '../../protocol/records/record';
 import type { ClusterClient } from './cluster-client';
 import { Fetcher, type FetchResult } from './fetcher';
 import type { Message } from './messages';
-import { type Position, partitionsOf, resolvePosition } from './partitions';
+import { fetchPartitionStates, type Position, resolvePosition } from './partitions';
 
 export interface ConsumeOptions {
   readonly topic: string;
@@ -17,9 +17,9 @@ export interface ConsumeOptions {
   /** Leaves out records of open and aborted transactions. */
   readonly isReadCommitted: boolean;
   /** Called if the next offset no longer exists. Reading continues at the partition's start. */
-  readonly lostPosition: (partition: number, offset: Offset) => void;
+  readonly onOffsetOutOfRange: (partition: number, offset: Offset) => void;
   /** Called before a record becomes a message. It can throw to stop the reading. */
-  readonly check?: (record: BatchRecord) => void;
+  readonly checkRecord?: (record: BatchRecord) => void;
 }
 
 /** A small response can decompress to gigabytes, so it is yielded in parts of about this size. */
@@ -52,7 +52,7 @@ function createFetcher(client: ClusterClient, options: ConsumeOptions): Fetcher 
   return new Fetcher(client, {
     stopsAtEnd: !options.follows,
     isReadCommitted,
-    listPartitions: () => partitionsOf(client, options.topic, options.partition),
+    listPartitions: () => fetchPartitionStates(client, options.topic, options.partition),
     async createCursors(partitions) {
       const cursors = await resolvePosition(client, partitions, startPosition, {
         getOrigin: ({ end }) => end,
@@ -62,7 +62,7 @@ function createFetcher(client: ClusterClient, options: ConsumeOptions): Fetcher 
       startPosition = { kind: 'earliest' };
       return cursors;
     },
-    onOffsetOutOfRange: ({ partition }, offset) => options.lostPosition(partition, offset),
+    onOffsetOutOfRange: ({ partition }, offset) => options.onOffsetOutOfRange(partition, offset),
   });
 }
 
@@ -74,7 +74,7 @@ function* toMessageChunks(
   let chunk: Message[] = [];
   let chunkBytes = 0;
   for (const record of records) {
-    options.check?.(record);
+    options.checkRecord?.(record);
     const { key, value, headers, offset, timestamp } = record;
     chunk.push({ key, value, headers, partition, offset, timestamp });
     chunkBytes += record.sizeInBytes;

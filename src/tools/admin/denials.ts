@@ -23,7 +23,7 @@ type DeniedOperation = Pick<
 const UNPRINTABLE_CHARACTER = /\p{C}/u;
 
 /** Suggests deleting the ACL that denied the operation or, if none did, adding one to allow it. */
-export function remedyOf(denial: DeniedOperation): Remedy {
+export function suggestRemedy(denial: DeniedOperation): Remedy {
   const acl = findAclToChange(denial);
   if (!canSuggestCommand(acl)) return { acl, args: null, command: null };
   const args = buildArguments(acl);

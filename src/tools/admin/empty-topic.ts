@@ -4,14 +4,14 @@ import { errorMessage } from '../../base/system-error';
 import { DeleteRecords } from '../../protocol/apis/delete-records';
 import { ApiError, Errors } from '../../protocol/errors';
 import {
-  byTopic,
   type ClusterClient,
+  catchRequestError,
   checkPartitionResults,
-  isTemporary,
-  orError,
+  isRetriableError,
+  nestByTopic,
 } from './cluster-client';
 import { alterConfigs, type ConfigEntry, describeConfigs } from './configs';
-import { partitionsOf } from './partitions';
+import { fetchPartitionStates } from './partitions';
 
 /** Topic settings by name. Null means that the topic has no value of its own. */
 type TopicOverrides = ReadonlyMap<string, string | null>;
@@ -39,7 +39,7 @@ export async function emptyTopic(
   onBeforeChange?: (undoCommand: string) => void,
 ): Promise<void> {
   const tryDelete = () => deleteRecords(client, topic, partition);
-  const deleteError = await orError(() => client.retry(tryDelete));
+  const deleteError = await catchRequestError(() => client.retry(tryDelete));
   if (deleteError === undefined) return;
   if (!isPolicyViolation(deleteError)) throw deleteError;
 
@@ -50,8 +50,10 @@ export async function emptyTopic(
 
   const originalOverrides = selectAffectedOverrides(settings);
   onBeforeChange?.(formatUndoCommand(topic, originalOverrides));
-  const alterError = await orError(() => alterConfigs(client, resource, TEMPORARY_OVERRIDES));
-  const wasRefused = alterError instanceof ApiError && !isTemporary(alterError);
+  const alterError = await catchRequestError(() =>
+    alterConfigs(client, resource, TEMPORARY_OVERRIDES),
+  );
+  const wasRefused = alterError instanceof ApiError && !isRetriableError(alterError);
   if (wasRefused) throw alterError;
 
   try {
@@ -73,17 +75,17 @@ async function deleteRecords(
   topic: string,
   onlyPartition: number | undefined,
 ): Promise<void> {
-  const states = await partitionsOf(client, topic, onlyPartition);
+  const states = await fetchPartitionStates(client, topic, onlyPartition);
   // A partition without a leader (-1) comes first, so that it fails before anything is deleted.
   states.sort((left, right) => left.leader - right.leader);
 
   for (const [leader, leaderPartitions] of groupBy(states, (state) => state.leader)) {
-    const topics = byTopic(leaderPartitions, ({ partition }) => ({
+    const topics = nestByTopic(leaderPartitions, ({ partition }) => ({
       partitionIndex: partition,
       offset: HIGH_WATERMARK,
     }));
     const request = { topics, timeoutMs: client.timeoutMs };
-    const response = await client.toBroker(leader, DeleteRecords, request);
+    const response = await client.sendToBroker(leader, DeleteRecords, request);
     for (const { partitions } of response.topics) checkPartitionResults(topic, partitions);
   }
 }

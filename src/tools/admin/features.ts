@@ -5,7 +5,7 @@ import { SOFTWARE } from '../../client/channel';
 import type { ResponseOf } from '../../protocol/api';
 import { ApiVersions } from '../../protocol/apis/api-versions';
 import { UpdateFeatures } from '../../protocol/apis/update-features';
-import { type ClusterClient, checked, sortedBy } from './cluster-client';
+import { type ClusterClient, checkResult, sortAlphabetically } from './cluster-client';
 
 /** The protocol's code for each type of update. */
 const UPDATE_TYPES = { upgrade: 1, 'safe downgrade': 2, 'unsafe downgrade': 3 };
@@ -39,7 +39,7 @@ export async function describeFeatures(
   client: ClusterClient,
   brokerId?: NodeId,
 ): Promise<FeatureLevels> {
-  const response = checked(await fetchApiVersions(client, brokerId), 'features');
+  const response = checkResult(await fetchApiVersions(client, brokerId), 'features');
   const levels = new Map(
     response.finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]),
   );
@@ -50,7 +50,7 @@ export async function describeFeatures(
     maxLevel: maxVersion,
   }));
   return {
-    features: sortedBy(features, ({ feature }) => feature),
+    features: sortAlphabetically(features, ({ feature }) => feature),
     epoch: response.finalizedFeaturesEpoch,
   };
 }
@@ -71,16 +71,16 @@ export async function updateFeatures(
     upgradeType: UPDATE_TYPES[type],
   }));
   const request = { timeoutMs: client.timeoutMs, featureUpdates, validateOnly };
-  const response = await client.toAny(UpdateFeatures, request);
-  return checked(response, 'features').results;
+  const response = await client.sendToAny(UpdateFeatures, request);
+  return checkResult(response, 'features').results;
 }
 
 async function fetchApiVersions(
   client: ClusterClient,
   brokerId: NodeId | undefined,
 ): Promise<ResponseOf<typeof ApiVersions>> {
-  if (brokerId === undefined) return client.toAny(ApiVersions, SOFTWARE);
+  if (brokerId === undefined) return client.sendToAny(ApiVersions, SOFTWARE);
   // The client gets the broker's address from the metadata.
-  await client.metadata([]);
-  return client.toBroker(brokerId, ApiVersions, SOFTWARE);
+  await client.fetchMetadata([]);
+  return client.sendToBroker(brokerId, ApiVersions, SOFTWARE);
 }

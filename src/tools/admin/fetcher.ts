@@ -13,7 +13,7 @@ import { batchPositions } from '../../protocol/records/batches';
 import { deliveredBatches } from '../../protocol/records/fetched';
 import { type BatchRecord, readRecords } from '../../protocol/records/record';
 import { NO_BYTES } from '../../protocol/schema';
-import { byTopic, type ClusterClient, checked, partitionName } from './cluster-client';
+import { type ClusterClient, checkResult, nestByTopic, toPartitionName } from './cluster-client';
 import { ISOLATION_LEVELS, type PartitionState } from './partitions';
 
 /** The next offset to read in a partition, and where to stop. */
@@ -91,7 +91,7 @@ export class Fetcher {
     if (cursor === undefined) return;
     if (result.errorCode === Errors.OFFSET_OUT_OF_RANGE) {
       this.options.onOffsetOutOfRange(result, cursor.offset);
-      this.#cursors.delete(partitionName(result));
+      this.#cursors.delete(toPartitionName(result));
       this.#refreshAtMs = 0;
       return;
     }
@@ -135,7 +135,7 @@ export class Fetcher {
   }
 
   #findCursor(partition: TopicPartition): Cursor | undefined {
-    return this.#cursors.get(partitionName(partition));
+    return this.#cursors.get(toPartitionName(partition));
   }
 
   #getCursor(partition: PartitionState): Cursor {
@@ -171,7 +171,7 @@ export class Fetcher {
     const newPartitions = this.#partitions.filter((state) => this.#findCursor(state) === undefined);
     for (const cursor of await options.createCursors(newPartitions)) {
       const end = options.stopsAtEnd ? cursor.end : Infinity;
-      this.#cursors.set(partitionName(cursor), { ...cursor, end });
+      this.#cursors.set(toPartitionName(cursor), { ...cursor, end });
     }
     this.#refreshAtMs = this.client.platform.clock.monotonicMs() + METADATA_MAX_AGE_MS;
   }
@@ -181,12 +181,12 @@ export class Fetcher {
     states: readonly PartitionState[],
     { maxWaitMs, isReadCommitted }: FetchParameters,
   ): Promise<FetchResult[]> {
-    const topics = byTopic(states, (state) => ({
+    const topics = nestByTopic(states, (state) => ({
       partition: state.partition,
       fetchOffset: BigInt(this.#getCursor(state).offset),
       partitionMaxBytes: MAX_PARTITION_BYTES,
     }));
-    const response = await this.client.toBroker(leader, Fetch, {
+    const response = await this.client.sendToBroker(leader, Fetch, {
       maxWaitMs,
       minBytes: 1,
       maxBytes: MAX_RESPONSE_BYTES,
@@ -194,13 +194,13 @@ export class Fetcher {
       topics: topics.map(({ name, partitions }) => ({ topic: name, partitions })),
     });
     const topicNames = topics.map(({ name }) => name).join(',');
-    checked(response, `topic ${topicNames}`);
+    checkResult(response, `topic ${topicNames}`);
 
     const results = toFetchResults(response);
     for (const result of results) {
       // `advance` handles this error.
       if (result.errorCode === Errors.OFFSET_OUT_OF_RANGE) continue;
-      checked(result, `partition ${partitionName(result)}`);
+      checkResult(result, `partition ${toPartitionName(result)}`);
       const readableEnd = isReadCommitted ? result.lastStableOffset : result.highWatermark;
       if (this.options.stopsAtEnd) this.#checkNotTruncated(result, readableEnd);
     }
@@ -211,7 +211,7 @@ export class Fetcher {
   #checkNotTruncated(partition: TopicPartition, readableEnd: Offset): void {
     const cursor = this.#findCursor(partition);
     if (cursor !== undefined && readableEnd < cursor.end) {
-      const message = `partition ${partitionName(partition)} was truncated`;
+      const message = `partition ${toPartitionName(partition)} was truncated`;
       throw new ApiError(Errors.OFFSET_NOT_AVAILABLE, message);
     }
   }

@@ -13,10 +13,10 @@ import {
   encodeSubscription,
 } from '../../protocol/consumer-protocol';
 import { ApiError, Errors } from '../../protocol/errors';
-import { type ClusterClient, checked, sortedBy } from './cluster-client';
+import { type ClusterClient, checkResult, sortAlphabetically } from './cluster-client';
 import { decodeAssignedPartitions } from './groups';
 import { commitOffsets, type PartitionOffset } from './offsets';
-import { partitionsOfAll } from './partitions';
+import { fetchPartitionsOfTopics } from './partitions';
 
 export interface Membership {
   readonly group: string;
@@ -86,7 +86,7 @@ export class GroupMember {
     if (nowMs < this.#nextHeartbeatMs) return 'ok';
 
     const request = { ...this.#identity, generationId: this.#generationId };
-    const response = await client.toCoordinator('group', membership.group, Heartbeat, request);
+    const response = await client.sendToCoordinator('group', membership.group, Heartbeat, request);
     const status = this.#handleResponse(response);
     if (status === 'rejoin' || (await this.#haveTopicsChanged())) return 'rejoin';
 
@@ -113,7 +113,7 @@ export class GroupMember {
   async leave(): Promise<void> {
     const { groupId, memberId } = this.#identity;
     if (memberId === NO_MEMBER_ID) return;
-    await this.client.toCoordinator('group', groupId, LeaveGroup, (version) =>
+    await this.client.sendToCoordinator('group', groupId, LeaveGroup, (version) =>
       version < BATCH_LEAVE_VERSION ? { groupId, memberId } : { groupId, members: [{ memberId }] },
     );
   }
@@ -127,7 +127,7 @@ export class GroupMember {
     this.#subscribedTopics = await this.membership.listTopics();
     const subscription = { topics: this.#subscribedTopics, userData: null };
     const metadata = encodeSubscription(subscription, CONSUMER_PROTOCOL_VERSION);
-    return this.client.toCoordinator('group', group, JoinGroup, {
+    return this.client.sendToCoordinator('group', group, JoinGroup, {
       ...this.#identity,
       sessionTimeoutMs,
       rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
@@ -139,7 +139,7 @@ export class GroupMember {
   async #sendSyncGroup(
     joinResponse: ResponseOf<typeof JoinGroup>,
   ): Promise<ResponseOf<typeof SyncGroup>> {
-    return this.client.toCoordinator('group', this.membership.group, SyncGroup, {
+    return this.client.sendToCoordinator('group', this.membership.group, SyncGroup, {
       ...this.#identity,
       generationId: joinResponse.generationId,
       protocolType: joinResponse.protocolType,
@@ -152,7 +152,7 @@ export class GroupMember {
   #handleResponse(response: { readonly errorCode: number }): 'ok' | 'rejoin' {
     if (response.errorCode === Errors.UNKNOWN_MEMBER_ID) this.#memberId = NO_MEMBER_ID;
     if (REJOIN_ERRORS.includes(response.errorCode)) return 'rejoin';
-    checked(response, `group ${this.membership.group}`);
+    checkResult(response, `group ${this.membership.group}`);
     return 'ok';
   }
 
@@ -161,7 +161,7 @@ export class GroupMember {
     const topics = await this.membership.listTopics();
     if (topics.join(',') !== this.#subscribedTopics.join(',')) return true;
     if (this.#groupTopics.length === 0) return false;
-    const partitions = await partitionsOfAll(this.client, this.#groupTopics);
+    const partitions = await fetchPartitionsOfTopics(this.client, this.#groupTopics);
     return partitions.length !== this.#groupPartitionCount;
   }
 
@@ -172,14 +172,14 @@ export class GroupMember {
   async #assignPartitions(
     members: ResponseOf<typeof JoinGroup>['members'],
   ): Promise<RequestDraft<typeof SyncGroup>['assignments']> {
-    const sortedMembers = sortedBy(members, ({ memberId }) => memberId);
+    const sortedMembers = sortAlphabetically(members, ({ memberId }) => memberId);
     const assignments: MemberAssignment[] = sortedMembers.map(({ memberId, metadata }) => ({
       memberId,
       topics: decodeSubscribedTopics(metadata),
       assignedPartitions: [],
     }));
     const topics = assignments.flatMap((member) => member.topics);
-    const partitions = await partitionsOfAll(this.client, topics);
+    const partitions = await fetchPartitionsOfTopics(this.client, topics);
     this.#groupTopics = topics;
     this.#groupPartitionCount = partitions.length;
 

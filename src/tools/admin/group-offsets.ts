@@ -11,11 +11,11 @@ import { DescribeShareGroupOffsets } from '../../protocol/apis/describe-share-gr
 import { OffsetFetch } from '../../protocol/apis/offset-fetch';
 import { Errors } from '../../protocol/errors';
 import {
-  byTopic,
   type ClusterClient,
-  checked,
   checkPartitionResults,
-  partitionName,
+  checkResult,
+  nestByTopic,
+  toPartitionName,
 } from './cluster-client';
 import {
   checkEnabled,
@@ -23,7 +23,12 @@ import {
   type GroupDescription,
   type GroupType,
 } from './groups';
-import { commitOffsets, committedOffsets, type NewOffset, type PartitionOffset } from './offsets';
+import {
+  commitOffsets,
+  fetchCommittedOffsets,
+  type NewOffset,
+  type PartitionOffset,
+} from './offsets';
 
 export interface GroupOffset extends TopicPartition {
   /**
@@ -64,7 +69,7 @@ const MULTI_GROUP_VERSION = 8;
 const ALL_TOPICS = null;
 
 /** Fetches the offsets of groups of one type and coordinator, with one request if possible. */
-export function offsetsOfGroups(
+export function fetchOffsetsOfGroups(
   client: ClusterClient,
   coordinator: NodeId,
   type: GroupType,
@@ -80,7 +85,7 @@ async function fetchShareOffsets(
   groupIds: readonly string[],
 ): Promise<GroupOffsets[]> {
   const groups = groupIds.map((groupId) => ({ groupId, topics: ALL_TOPICS }));
-  const response = await client.toBroker(coordinator, DescribeShareGroupOffsets, { groups });
+  const response = await client.sendToBroker(coordinator, DescribeShareGroupOffsets, { groups });
   return response.groups.map((group) => {
     const results = group.topics.flatMap(({ topicName, partitions }) =>
       partitions.map(({ partitionIndex, startOffset, lag, errorCode }) => ({
@@ -106,7 +111,7 @@ async function fetchConsumerOffsets(
   for (const group of groups) {
     const createRequest = (version: number) =>
       version >= MULTI_GROUP_VERSION ? { groups } : group;
-    const response = await client.toBroker(
+    const response = await client.sendToBroker(
       coordinator,
       OffsetFetch,
       createRequest,
@@ -150,20 +155,20 @@ function toGroupOffsets(
 }
 
 /** Fetches the offsets of one group, keyed by partition name. */
-export async function offsetsOfGroup(
+export async function fetchGroupOffsets(
   client: ClusterClient,
   { group, type }: GroupIdentity,
 ): Promise<Map<string, GroupOffset>> {
   // The client needs the metadata to reach the coordinator by its id.
-  await client.metadata([]);
-  const coordinator = await client.coordinatorOf('group', group);
-  const [result] = await offsetsOfGroups(client, coordinator.id, type, [group]);
+  await client.fetchMetadata([]);
+  const coordinator = await client.findCoordinator('group', group);
+  const [result] = await fetchOffsetsOfGroups(client, coordinator.id, type, [group]);
   checkEnabled(type, result?.errorCode);
-  const { offsets } = checked(result, `group ${group}`);
+  const { offsets } = checkResult(result, `group ${group}`);
 
   const offsetsByName = new Map<string, GroupOffset>();
   await eachInTurns(client.platform.clock, offsets, (offset) =>
-    offsetsByName.set(partitionName(offset), offset),
+    offsetsByName.set(toPartitionName(offset), offset),
   );
   return offsetsByName;
 }
@@ -178,22 +183,27 @@ export async function findPendingCommits(
   candidates: readonly { groupId: string; partitions: readonly TopicPartition[] }[],
 ): Promise<Map<string, Set<string>>> {
   const groups = candidates.map((candidate) => {
-    const topics = byTopic(candidate.partitions, ({ partition }) => partition);
+    const topics = nestByTopic(candidate.partitions, ({ partition }) => partition);
     return {
       groupId: candidate.groupId,
       topics: topics.map(({ name, partitions }) => ({ name, partitionIndexes: partitions })),
     };
   });
   const request = { groups, requireStable: true };
-  const response = await client.toBroker(coordinator, OffsetFetch, request, MULTI_GROUP_VERSION);
+  const response = await client.sendToBroker(
+    coordinator,
+    OffsetFetch,
+    request,
+    MULTI_GROUP_VERSION,
+  );
 
   const namesByGroup = new Map<string, Set<string>>();
   for (const group of response.groups) {
-    checked(group, `group ${group.groupId}`);
+    checkResult(group, `group ${group.groupId}`);
     const names = group.topics.flatMap(({ name, partitions }) =>
       partitions
         .filter(({ errorCode }) => errorCode === Errors.UNSTABLE_OFFSET_COMMIT)
-        .map(({ partitionIndex }) => partitionName({ topic: name, partition: partitionIndex })),
+        .map(({ partitionIndex }) => toPartitionName({ topic: name, partition: partitionIndex })),
     );
     namesByGroup.set(group.groupId, new Set(names));
   }
@@ -204,14 +214,14 @@ export async function findPendingCommits(
  * Fetches a group's offsets as plain numbers, keyed by partition name. For a share group, these are
  * its start offsets with their lag.
  */
-export async function currentOffsets(
+export async function fetchGroupPositions(
   client: ClusterClient,
   identity: GroupIdentity,
 ): Promise<Map<string, CurrentOffset>> {
-  if (identity.type !== 'share') return committedOffsets(client, identity.group);
+  if (identity.type !== 'share') return fetchCommittedOffsets(client, identity.group);
 
   const offsets = new Map<string, CurrentOffset>();
-  for (const [name, start] of await offsetsOfGroup(client, identity)) {
+  for (const [name, start] of await fetchGroupOffsets(client, identity)) {
     offsets.set(name, { ...start, offset: Number(start.committed) });
   }
   return offsets;
@@ -221,14 +231,14 @@ export async function currentOffsets(
  * Lists the topics in which a reset moves all partitions by default. A partition without an offset
  * counts too, because its records are unread. Kafka's `--all-topics` skips it.
  */
-export async function topicsToReset(
+export async function listTopicsToReset(
   client: ClusterClient,
   description: GroupDescription,
   offsets: Iterable<TopicPartition>,
 ): Promise<string[]> {
   const { group, type, topology } = description;
   const topics = collectSubscribedTopics(description);
-  const partitionsWithState = type === 'share' ? await sharePartitions(client, group) : offsets;
+  const partitionsWithState = type === 'share' ? await listSharePartitions(client, group) : offsets;
   for (const { topic } of partitionsWithState) topics.add(topic);
   for (const { sources } of topology?.subtopologies ?? []) {
     for (const topic of sources) topics.add(topic);
@@ -244,33 +254,41 @@ export async function setOffsets(
 ): Promise<void> {
   if (type !== 'share') return commitOffsets(client, group, offsets);
 
-  const topics = byTopic(offsets, ({ partition, newOffset }) => ({
+  const topics = nestByTopic(offsets, ({ partition, newOffset }) => ({
     partitionIndex: partition,
     startOffset: BigInt(newOffset),
   }));
-  const response = await client.toCoordinator('group', group, AlterShareGroupOffsets, {
+  const response = await client.sendToCoordinator('group', group, AlterShareGroupOffsets, {
     groupId: group,
     topics: topics.map(({ name, partitions }) => ({ topicName: name, partitions })),
   });
-  checked(response, `group ${group}`);
+  checkResult(response, `group ${group}`);
   for (const { topicName, partitions } of response.responses) {
     checkPartitionResults(topicName, partitions);
   }
 }
 
 /** Lists the partitions for which a share group has state, including those it has not read. */
-export async function sharePartitions(
+export async function listSharePartitions(
   client: ClusterClient,
   group: string,
 ): Promise<SharePartition[]> {
   const request = { groups: [{ groupId: group, topics: ALL_TOPICS }] };
-  const { groups } = await client.toCoordinator('group', group, DescribeShareGroupOffsets, request);
+  const { groups } = await client.sendToCoordinator(
+    'group',
+    group,
+    DescribeShareGroupOffsets,
+    request,
+  );
   checkEnabled('share', groups[0]?.errorCode);
-  const { topics } = checked(groups[0], `group ${group}`);
+  const { topics } = checkResult(groups[0], `group ${group}`);
 
   return topics.flatMap(({ topicName: topic, partitions }) =>
     partitions.map((result) => {
-      const { partitionIndex, startOffset, leaderEpoch, lag } = checked(result, `topic ${topic}`);
+      const { partitionIndex, startOffset, leaderEpoch, lag } = checkResult(
+        result,
+        `topic ${topic}`,
+      );
       return { topic, partition: partitionIndex, offset: startOffset, leaderEpoch, lag };
     }),
   );
@@ -286,7 +304,7 @@ export async function deleteShareOffsets(
   topics: readonly string[],
 ): Promise<ResponseOf<typeof DeleteShareGroupOffsets>['responses']> {
   const request = { groupId: group, topics: topics.map((topicName) => ({ topicName })) };
-  const response = await client.toCoordinator('group', group, DeleteShareGroupOffsets, request);
+  const response = await client.sendToCoordinator('group', group, DeleteShareGroupOffsets, request);
   checkEnabled('share', response.errorCode);
-  return checked(response, `group ${group}`).responses;
+  return checkResult(response, `group ${group}`).responses;
 }

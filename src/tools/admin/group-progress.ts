@@ -13,25 +13,36 @@ import { Errors } from '../../protocol/errors';
 import {
   type ClusterClient,
   type ClusterMetadata,
-  checked,
+  catchRequestError,
+  checkResult,
   isRequestError,
-  isTemporary,
-  orError,
-  partitionName,
+  isRetriableError,
   type RequestError,
   ResponseError,
+  toPartitionName,
 } from './cluster-client';
-import { type GroupOffset, offsetsOfGroup, offsetsOfGroups } from './group-offsets';
-import { collectSubscribedTopics, DESCRIBE, type GroupDescription, type GroupType } from './groups';
-import { type Count, type GroupPosition, getUnreadRange, lagIn, unreadIn } from './lag';
+import { fetchGroupOffsets, fetchOffsetsOfGroups, type GroupOffset } from './group-offsets';
+import {
+  collectSubscribedTopics,
+  GROUP_DESCRIBERS,
+  type GroupDescription,
+  type GroupType,
+} from './groups';
+import {
+  type Count,
+  computePartitionLag,
+  computeUnread,
+  type GroupPosition,
+  getUnreadRange,
+} from './lag';
 import {
   EARLIEST,
   hasLeader,
   LATEST,
+  listOffsetsOnLeader,
   NO_LEADER,
-  offsetsOnLeader,
   type PartitionState,
-  partitionsInTopic,
+  toPartitionStates,
 } from './partitions';
 import { type CountResult, type LogRange, POLLING_BUDGET, RecordCounter } from './record-counter';
 
@@ -81,12 +92,12 @@ const TOPICS_PER_TURN = 50;
  * Reads the progress of one group. Offsets that cannot be read are null, and `failure` says why.
  * Without `readsLogs`, it fetches no records, and `unread` is only an upper bound.
  */
-export async function progressOf(
+export async function readGroupProgress(
   client: ClusterClient,
   description: GroupDescription,
   { readsLogs = true } = {},
 ): Promise<GroupProgress & { readonly failure: RequestError | undefined }> {
-  const offsets = await offsetsOfGroup(client, description);
+  const offsets = await fetchGroupOffsets(client, description);
   const counter = readsLogs ? new RecordCounter(client, POLLING_BUDGET) : undefined;
   const reader = new ProgressReader(client, counter);
   const [progress] = await reader.read([{ description, offsets: offsets.values() }]);
@@ -119,7 +130,7 @@ export class ProgressReader {
   }
 
   /** Returns the progress or error of a few groups of one type and coordinator, in their order. */
-  async ofGroups(
+  async readByIds(
     coordinator: NodeId,
     type: GroupType,
     groupIds: string[],
@@ -170,7 +181,7 @@ export class ProgressReader {
     const topics = new Set([...subscribedTopics, ...extraTopics]);
     const commits = new Map<string, GroupOffset>();
     await eachInTurns(this.#clock, offsets, (offset) => {
-      commits.set(partitionName(offset), offset);
+      commits.set(toPartitionName(offset), offset);
       topics.add(offset.topic);
     });
     return { description, subscribedTopics, topics: [...topics], commits };
@@ -178,7 +189,7 @@ export class ProgressReader {
 
   async #loadTopics(names: readonly string[]): Promise<void> {
     for (const chunk of chunksOf(names, TOPICS_PER_TURN)) {
-      const { topics } = await this.client.metadata(chunk);
+      const { topics } = await this.client.fetchMetadata(chunk);
       for (const topic of topics) {
         this.#partitionsByTopic.set(topic.name ?? '', listExpectedPartitions(topic));
       }
@@ -197,14 +208,14 @@ export class ProgressReader {
     offsets: Map<PartitionState, Offset>,
   ): Promise<void> {
     const loadChunk = async (leader: NodeId, chunk: PartitionState[]): Promise<void> => {
-      const results = await offsetsOnLeader(this.client, leader, chunk, timestamp);
+      const results = await listOffsetsOnLeader(this.client, leader, chunk, timestamp);
       for (const { partition, result } of results) {
         if (result.errorCode === Errors.NONE) {
           offsets.set(partition, result.offset);
         } else {
           this.#failure = new ResponseError(
             result.errorCode,
-            `partition ${partitionName(partition)}`,
+            `partition ${toPartitionName(partition)}`,
           );
         }
       }
@@ -228,7 +239,7 @@ export class ProgressReader {
   ): Promise<GroupProgress> {
     const unmatchedCommits = new Map(commits);
     const partitions = await eachInTurns(this.#clock, this.#getPartitions(topics), (state) => {
-      const name = partitionName(state);
+      const name = toPartitionName(state);
       const commit = commits.get(name);
       unmatchedCommits.delete(name);
       const start = this.#startOffsets.get(state) ?? null;
@@ -285,8 +296,8 @@ export class ProgressReader {
 
   /** Returns the result or error of `send`, or the earlier error if the broker is unresponsive. */
   async #tryRequest<T>(nodeId: NodeId, send: () => Promise<T>): Promise<T | RequestError> {
-    const result = this.#unresponsiveBrokers.get(nodeId) ?? (await orError(send));
-    if (result instanceof ChannelError && isTemporary(result)) {
+    const result = this.#unresponsiveBrokers.get(nodeId) ?? (await catchRequestError(send));
+    if (result instanceof ChannelError && isRetriableError(result)) {
       this.#unresponsiveBrokers.set(nodeId, result);
     }
     await nextTurn(this.#clock);
@@ -300,21 +311,21 @@ async function fetchSnapshots(
   type: GroupType,
   groupIds: string[],
 ): Promise<(GroupSnapshot | RequestError)[]> {
-  const descriptions = await DESCRIBE[type](
-    (api, body) => client.toBroker(coordinator, api, body),
+  const descriptions = await GROUP_DESCRIBERS[type](
+    (api, body) => client.sendToBroker(coordinator, api, body),
     groupIds,
   );
-  const offsets = await offsetsOfGroups(client, coordinator, type, groupIds);
+  const offsets = await fetchOffsetsOfGroups(client, coordinator, type, groupIds);
 
   const descriptionsById = new Map(
     descriptions.map((result) => [result.description.group, result]),
   );
   const offsetsById = new Map(offsets.map((result) => [result.groupId, result]));
   const toSnapshot = (groupId: string): GroupSnapshot => ({
-    description: checked(descriptionsById.get(groupId), `group ${groupId}`).description,
-    offsets: checked(offsetsById.get(groupId), `group ${groupId}`).offsets,
+    description: checkResult(descriptionsById.get(groupId), `group ${groupId}`).description,
+    offsets: checkResult(offsetsById.get(groupId), `group ${groupId}`).offsets,
   });
-  return Promise.all(groupIds.map((groupId) => orError(() => toSnapshot(groupId))));
+  return Promise.all(groupIds.map((groupId) => catchRequestError(() => toSnapshot(groupId))));
 }
 
 /** Returns at least one partition, or null if the topic does not exist. */
@@ -323,7 +334,7 @@ function listExpectedPartitions(topic: ClusterMetadata['topics'][number]): Parti
     topic.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION ||
     topic.errorCode === Errors.INVALID_TOPIC_EXCEPTION;
   if (isMissing) return null;
-  if (topic.partitions.length > 0) return partitionsInTopic(topic);
+  if (topic.partitions.length > 0) return toPartitionStates(topic);
 
   // Another error, such as a missing ACL, hides the partitions. Every topic has partition 0, and
   // this placeholder makes the group's unread count unknown instead of 0.
@@ -339,15 +350,20 @@ function toPartitionLag(
   const committed = commit?.committed ?? null;
   const shareLag = type === 'share' ? (commit?.lag ?? null) : undefined;
   const position = { topic, partition, leader, committed, start, end, shareLag };
-  return { ...position, lag: lagIn(position), unread: unreadIn(position), ahead: null };
+  return {
+    ...position,
+    lag: computePartitionLag(position),
+    unread: computeUnread(position),
+    ahead: null,
+  };
 }
 
 function refineUnreadCount(position: GroupPosition, contents: CountResult): Count | null {
   const isShareGroup = position.shareLag !== undefined;
   const hasUncommittedRecords = contents.aborted + contents.open > 0;
-  if (!isShareGroup || !hasUncommittedRecords) return unreadIn(position, contents);
+  if (!isShareGroup || !hasUncommittedRecords) return computeUnread(position, contents);
 
   // A setting of the share group decides whether it gets these records, so this is an upper bound.
-  const unread = unreadIn(position, contents, { countsAborted: true });
+  const unread = computeUnread(position, contents, { countsAborted: true });
   return unread === null ? null : { ...unread, isExact: false };
 }

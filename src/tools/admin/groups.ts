@@ -20,9 +20,9 @@ import type { MemberName } from '../../protocol/rebalances';
 import {
   type Body,
   type ClusterClient,
-  checked,
+  checkResult,
   isUnsupportedApiError,
-  sortedBy,
+  sortAlphabetically,
 } from './cluster-client';
 
 export type GroupType = 'classic' | 'consumer' | 'share' | 'streams';
@@ -117,7 +117,7 @@ type TaskAssignment = StreamsGroup['members'][number]['assignment'];
 export const SETTLED_STATES: readonly string[] = ['Stable', 'Empty'];
 
 /** Each function describes groups of one type and one coordinator, with one request. */
-export const DESCRIBE: Readonly<Record<GroupType, Describer>> = {
+export const GROUP_DESCRIBERS: Readonly<Record<GroupType, Describer>> = {
   classic: describeClassicGroups,
   consumer: describeConsumerGroups,
   share: describeShareGroups,
@@ -147,18 +147,18 @@ const MEMBER_TYPES = { unknown: -1, classic: 0 };
 
 /** Lists the groups of all types, sorted by id. */
 export async function listGroups(client: ClusterClient): Promise<GroupListing[]> {
-  return sortedBy(await listGroupsUnsorted(client), ({ group }) => group);
+  return sortAlphabetically(await listGroupsUnsorted(client), ({ group }) => group);
 }
 
 /** Lists the groups of all types, in the order of the brokers' responses. */
 export async function listGroupsUnsorted(client: ClusterClient): Promise<GroupListing[]> {
-  const responses = await client.toAll(ListGroups, {});
-  return responses.flatMap(groupsIn);
+  const responses = await client.sendToAll(ListGroups, {});
+  return responses.flatMap(toGroupListings);
 }
 
 /** Converts the response of one broker. Throws a ResponseError if it has an error code. */
-export function groupsIn(response: ResponseOf<typeof ListGroups>): GroupListing[] {
-  return checked(response, 'groups').groups.map((group) => ({
+export function toGroupListings(response: ResponseOf<typeof ListGroups>): GroupListing[] {
+  return checkResult(response, 'groups').groups.map((group) => ({
     group: group.groupId,
     // Brokers that report no type have only classic groups.
     type: group.groupType.toLowerCase() || 'classic',
@@ -170,14 +170,14 @@ export function groupsIn(response: ResponseOf<typeof ListGroups>): GroupListing[
 /** Deletes a group with its offsets. Returns false, and deletes nothing, if it has members. */
 export async function deleteGroup(client: ClusterClient, group: string): Promise<boolean> {
   const request = { groupsNames: [group] };
-  const { results } = await client.toCoordinator('group', group, DeleteGroups, request);
+  const { results } = await client.sendToCoordinator('group', group, DeleteGroups, request);
   if (results[0]?.errorCode === Errors.NON_EMPTY_GROUP) return false;
-  checked(results[0], `group ${group}`);
+  checkResult(results[0], `group ${group}`);
   return true;
 }
 
 /** Describes a consumer group or classic group. Returns undefined if there is none. */
-export async function describeGroup(
+export async function describeConsumerOrClassicGroup(
   client: ClusterClient,
   group: string,
 ): Promise<GroupDescription | undefined> {
@@ -193,15 +193,15 @@ export async function describeAnyGroup(
   client: ClusterClient,
   group: string,
 ): Promise<GroupDescription | undefined> {
-  const description = await describeGroup(client, group);
+  const description = await describeConsumerOrClassicGroup(client, group);
   if (description !== undefined) return description;
 
   // Look up the type first. A request to describe a share group or streams group would make an
   // ottla broker load the code for that type, even if it has no such group.
-  const response = await client.toCoordinator('group', group, ListGroups, (version) =>
+  const response = await client.sendToCoordinator('group', group, ListGroups, (version) =>
     version >= GROUP_TYPES_VERSION ? { typesFilter: ['share', 'streams'] } : {},
   );
-  const type = groupsIn(response).find((listing) => listing.group === group)?.type;
+  const type = toGroupListings(response).find((listing) => listing.group === group)?.type;
   if (type !== 'share' && type !== 'streams') return undefined;
   return tryDescribe(client, group, type);
 }
@@ -212,10 +212,10 @@ export async function describeGroupOfType(
   group: string,
   type: GroupType,
 ): Promise<GroupDescription> {
-  const send: Send = (api, body) => client.toCoordinator('group', group, api, body);
-  const [result] = await DESCRIBE[type](send, [group]);
+  const send: Send = (api, body) => client.sendToCoordinator('group', group, api, body);
+  const [result] = await GROUP_DESCRIBERS[type](send, [group]);
   checkEnabled(type, result?.errorCode);
-  return checked(result, `group ${group}`).description;
+  return checkResult(result, `group ${group}`).description;
 }
 
 /** Works like `describeAnyGroup`, but never makes a broker create `__consumer_offsets`. */
@@ -223,12 +223,12 @@ export async function findGroup(
   client: ClusterClient,
   group: string,
 ): Promise<GroupDescription | undefined> {
-  return (await hasGroups(client)) ? describeAnyGroup(client, group) : undefined;
+  return (await hasOffsetsTopic(client)) ? describeAnyGroup(client, group) : undefined;
 }
 
 /** Returns whether `__consumer_offsets` exists. If not, FindCoordinator would create it. */
-export async function hasGroups(client: ClusterClient): Promise<boolean> {
-  const { topics } = await client.metadata([OFFSETS_TOPIC]);
+export async function hasOffsetsTopic(client: ClusterClient): Promise<boolean> {
+  const { topics } = await client.fetchMetadata([OFFSETS_TOPIC]);
   return topics[0]?.errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION;
 }
 
@@ -252,7 +252,7 @@ export function checkEnabled(type: GroupType, errorCode: number | undefined): vo
 }
 
 /** Removes the slash that brokers put before the IP address of a client, as Java prints it. */
-export function addressOf(clientHost: string): string {
+export function toClientAddress(clientHost: string): string {
   return clientHost.replace(/^\//, '');
 }
 
@@ -269,12 +269,12 @@ async function tryDescribe(
   group: string,
   type: GroupType,
 ): Promise<GroupDescription | undefined> {
-  const send: Send = (api, body) => client.toCoordinator('group', group, api, body);
+  const send: Send = (api, body) => client.sendToCoordinator('group', group, api, body);
   try {
-    const [result] = await DESCRIBE[type](send, [group]);
+    const [result] = await GROUP_DESCRIBERS[type](send, [group]);
     checkEnabled(type, result?.errorCode);
     if (result !== undefined && WRONG_TYPE_ERRORS.includes(result.errorCode)) return undefined;
-    return checked(result, `group ${group}`).description;
+    return checkResult(result, `group ${group}`).description;
   } catch (error) {
     if (isUnsupportedApiError(error)) return undefined;
     throw error;
@@ -436,10 +436,12 @@ function toTasks({ activeTasks, standbyTasks, warmupTasks }: TaskAssignment): Ta
 }
 
 function toTaskNames(tasks: TaskAssignment['activeTasks']): string[] {
-  return sortedBy(tasks, (task) => task.subtopologyId).flatMap(({ subtopologyId, partitions }) => {
-    const sortedPartitions = [...partitions].sort((left, right) => left - right);
-    return sortedPartitions.map((partition) => `${subtopologyId}_${partition}`);
-  });
+  return sortAlphabetically(tasks, (task) => task.subtopologyId).flatMap(
+    ({ subtopologyId, partitions }) => {
+      const sortedPartitions = [...partitions].sort((left, right) => left - right);
+      return sortedPartitions.map((partition) => `${subtopologyId}_${partition}`);
+    },
+  );
 }
 
 function toDescribeResult(
@@ -462,7 +464,7 @@ function toAssignorAndEpochs(group: ConsumerGroup | ShareGroup | StreamsGroup) {
 }
 
 function toMemberIdentity({ memberId, clientId, clientHost }: MemberName) {
-  return { memberId, clientId, host: addressOf(clientHost) };
+  return { memberId, clientId, host: toClientAddress(clientHost) };
 }
 
 function flattenPartitions(

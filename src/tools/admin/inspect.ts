@@ -9,10 +9,10 @@ import { DescribeCluster } from '../../protocol/apis/describe-cluster';
 import type { InspectionKind, Query, QueryResult } from '../observer/reports/inspection';
 import {
   type ClusterClient,
-  checked,
+  catchRequestError,
+  checkResult,
   isRequestError,
   isUnsupportedApiError,
-  orError,
 } from './cluster-client';
 
 interface BrokerReport<Kind extends InspectionKind> {
@@ -47,12 +47,14 @@ export async function inspect<Kind extends InspectionKind>(
     includeFencedBrokers: false,
     inspection: Buffer.from(JSON.stringify(query)),
   };
-  const response = await orError(() => client.toBroker(nodeId, DescribeCluster, request));
+  const response = await catchRequestError(() =>
+    client.sendToBroker(nodeId, DescribeCluster, request),
+  );
   // Kafka before 2.8 has no DescribeCluster.
   if (isUnsupportedApiError(response)) return undefined;
   if (isRequestError(response)) throw response;
 
-  const { inspection } = checked(response, `broker ${nodeId}`);
+  const { inspection } = checkResult(response, `broker ${nodeId}`);
   if (inspection === null) return undefined;
   const json = Buffer.from(inspection).toString();
   try {
@@ -67,11 +69,11 @@ export async function inspectAll<Kind extends InspectionKind>(
   client: ClusterClient,
   query: Query<Kind>,
 ): Promise<ClusterInspection<Kind>> {
-  const { brokers } = await client.metadata([]);
+  const { brokers } = await client.fetchMetadata([]);
   const nodeIds = brokers.map(({ nodeId }) => nodeId).sort((left, right) => left - right);
   const outcomes = await Promise.all(
     nodeIds.map(async (nodeId) => {
-      const result = await orError(() => inspect(client, nodeId, query));
+      const result = await catchRequestError(() => inspect(client, nodeId, query));
       return { nodeId, result };
     }),
   );

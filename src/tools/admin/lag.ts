@@ -55,7 +55,11 @@ export const EMPTY_CONTENTS: Contents = { records: 0, aborted: 0, open: 0, unsee
  * Computes the lag as Kafka defines it, which includes deleted records and transaction markers.
  * Returns null if the group has not committed, or if the end is unknown.
  */
-export function lagIn({ committed, end, shareLag }: Omit<GroupPosition, 'start'>): number | null {
+export function computePartitionLag({
+  committed,
+  end,
+  shareLag,
+}: Omit<GroupPosition, 'start'>): number | null {
   if (shareLag !== undefined) return shareLag;
   if (committed === null || end === null) return null;
   return Math.max(0, end - Number(committed));
@@ -79,7 +83,7 @@ export function getUnreadRange({ committed, start, end }: GroupPosition): Range 
  * Counts the records that a group still has to process in a partition, or returns null if that is
  * unknown. `contents` describes the unread range. Without it, each offset counts as a record.
  */
-export function unreadIn(
+export function computeUnread(
   position: GroupPosition,
   contents?: Contents,
   { countsAborted = false }: CountOptions = {},
@@ -112,7 +116,7 @@ function limitToShareLag(unread: Count, shareLag: number, offsetCount: number): 
 }
 
 /** Adds up counts. Returns null if one is unknown, because a partial sum would be misleading. */
-export function sumOf(parts: Iterable<Count | null>): Count | null {
+export function sumCounts(parts: Iterable<Count | null>): Count | null {
   const total = { count: 0, isExact: true };
   for (const part of parts) {
     if (part === null) return null;
@@ -123,7 +127,7 @@ export function sumOf(parts: Iterable<Count | null>): Count | null {
 }
 
 /** Computes Kafka's lag for a whole group: the sum of the known lags, or null if there is none. */
-export function lagOfAll(partitions: readonly { readonly lag: number | null }[]): number | null {
+export function sumLags(partitions: readonly { readonly lag: number | null }[]): number | null {
   const knownLags = partitions.map(({ lag }) => lag).filter((lag) => lag !== null);
   return knownLags.length === 0 ? null : sum(knownLags);
 }

@@ -42,7 +42,7 @@ export function isText(bytes: Buffer): boolean {
 }
 
 /** Converts headers to an object. A name that occurs several times gets a list of values. */
-export function headersByName(headers: readonly Header[], formatBytes: FormatBytes) {
+export function groupHeadersByName(headers: readonly Header[], formatBytes: FormatBytes) {
   const groups = groupBy(headers, ({ key }) => key);
   const entries = Array.from(groups, ([name, group]) => {
     const values = group.map(({ value }) => formatBytes(value));
@@ -58,7 +58,7 @@ export function headersByName(headers: readonly Header[], formatBytes: FormatByt
  * - If an object would change the order of the headers, they are a list of pairs.
  * - If `decodedJson` replaces the key or the value, the field `base64` has the original bytes.
  */
-export function exactJsonOf(
+export function formatExactJson(
   { topic, partition }: TopicPartition,
   record: BatchRecord,
   decodedJson: { readonly key?: string; readonly value?: string } = {},
@@ -98,7 +98,7 @@ function encodeContent({ key, value, headers }: BatchRecord, encoding: Encoding)
   const formatBytes: FormatBytes = (bytes) => bytes?.toString(encoding) ?? null;
   const toPair = (header: Header) => [header.key, formatBytes(header.value)];
 
-  const headerObject = headersByName(headers, formatBytes);
+  const headerObject = groupHeadersByName(headers, formatBytes);
   // An object moves numeric names to the front, and brings repeated names together.
   const keepsOrder = parseHeaders(headerObject).every(
     ({ name }, index) => name === headers[index]?.key,
@@ -115,7 +115,7 @@ function encodeContent({ key, value, headers }: BatchRecord, encoding: Encoding)
  * `defaults` follow those of the line. The line's partition counts only with `keepsPartition`.
  * Throws if the line is invalid.
  */
-export function messageFromJson(
+export function parseMessageJson(
   line: string,
   defaults: Pick<NewMessage, 'key' | 'headers' | 'timestamp'>,
   defaultEncoding: BufferEncoding = 'utf8',
@@ -240,7 +240,7 @@ export const parseLinesTask: OffloadTask<ParseLinesInput, ParseLinesOutput> = {
 function parseImportedLine(line: string, { timestamp, partitions }: ParseLinesInput): NewMessage {
   const defaults = { key: null, headers: [], timestamp };
   const keepsPartition = partitions !== undefined;
-  const message = messageFromJson(line, defaults, 'utf8', { keepsPartition });
+  const message = parseMessageJson(line, defaults, 'utf8', { keepsPartition });
 
   const { partition = 0, headers } = message;
   if (keepsPartition && (partition < 0 || partition >= partitions)) {

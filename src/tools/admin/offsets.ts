@@ -7,13 +7,18 @@ import { OffsetCommit } from '../../protocol/apis/offset-commit';
 import { OffsetDelete } from '../../protocol/apis/offset-delete';
 import { OffsetFetch } from '../../protocol/apis/offset-fetch';
 import {
-  byTopic,
   type ClusterClient,
-  checked,
   checkPartitionResults,
-  partitionName,
+  checkResult,
+  nestByTopic,
+  toPartitionName,
 } from './cluster-client';
-import { type PartitionState, type Position, partitionsOfAll, resolvePosition } from './partitions';
+import {
+  fetchPartitionsOfTopics,
+  type PartitionState,
+  type Position,
+  resolvePosition,
+} from './partitions';
 
 export interface PartitionOffset extends TopicPartition {
   readonly offset: Offset;
@@ -45,7 +50,7 @@ interface GroupReset {
 }
 
 /** Fetches all offsets of a group, or that of `onlyPartition`, keyed by partition name. */
-export async function committedOffsets(
+export async function fetchCommittedOffsets(
   client: ClusterClient,
   group: string,
   onlyPartition?: TopicPartition,
@@ -55,13 +60,13 @@ export async function committedOffsets(
     ? [{ name: onlyPartition.topic, partitionIndexes: [onlyPartition.partition] }]
     : null;
   const request = { groupId: group, topics };
-  const response = await client.toCoordinator('group', group, OffsetFetch, request);
-  checked(response, `group ${group}`);
+  const response = await client.sendToCoordinator('group', group, OffsetFetch, request);
+  checkResult(response, `group ${group}`);
 
   const offsets = new Map<string, CommittedOffset>();
   for (const { name: topic, partitions } of response.topics) {
     for (const result of partitions) {
-      checked(result, `topic ${topic}`);
+      checkResult(result, `topic ${topic}`);
       const commit = {
         topic,
         partition: result.partitionIndex,
@@ -69,7 +74,7 @@ export async function committedOffsets(
         leaderEpoch: result.committedLeaderEpoch,
       };
       // Brokers report -1 for a partition without a commit.
-      if (commit.offset >= 0) offsets.set(partitionName(commit), commit);
+      if (commit.offset >= 0) offsets.set(toPartitionName(commit), commit);
     }
   }
   return offsets;
@@ -81,11 +86,11 @@ export async function planGroupReset(
   { position, partitions, currentOffsets }: GroupReset,
 ): Promise<OffsetMove[]> {
   const getCommitted = (partition: TopicPartition) =>
-    currentOffsets.get(partitionName(partition))?.offset ?? null;
+    currentOffsets.get(toPartitionName(partition))?.offset ?? null;
   if (partitions !== undefined) return planMoves(client, partitions, position, getCommitted);
 
   const topics = [...currentOffsets.values()].map(({ topic }) => topic);
-  const allPartitions = await partitionsOfAll(client, topics);
+  const allPartitions = await fetchPartitionsOfTopics(client, topics);
   const committedPartitions = allPartitions.filter((state) => getCommitted(state) !== null);
   return planMoves(client, committedPartitions, position, getCommitted);
 }
@@ -119,10 +124,10 @@ export async function commitOffsets(
   offsets: readonly NewOffset[],
   member?: { readonly memberId: string; readonly generationIdOrMemberEpoch: number },
 ): Promise<void> {
-  const { topics } = await client.toCoordinator('group', group, OffsetCommit, {
+  const { topics } = await client.sendToCoordinator('group', group, OffsetCommit, {
     ...member,
     groupId: group,
-    topics: byTopic(offsets, ({ partition, newOffset }) => ({
+    topics: nestByTopic(offsets, ({ partition, newOffset }) => ({
       partitionIndex: partition,
       committedOffset: BigInt(newOffset),
       committedMetadata: '',
@@ -142,11 +147,11 @@ export async function deleteOffsets(
   group: string,
   partitions: readonly TopicPartition[],
 ): Promise<(TopicPartition & { readonly errorCode: number })[]> {
-  const response = await client.toCoordinator('group', group, OffsetDelete, {
+  const response = await client.sendToCoordinator('group', group, OffsetDelete, {
     groupId: group,
-    topics: byTopic(partitions, ({ partition }) => ({ partitionIndex: partition })),
+    topics: nestByTopic(partitions, ({ partition }) => ({ partitionIndex: partition })),
   });
-  checked(response, `group ${group}`);
+  checkResult(response, `group ${group}`);
   return response.topics.flatMap((topic) =>
     topic.partitions.map(({ partitionIndex, errorCode }) => ({
       topic: topic.name,

@@ -2,7 +2,7 @@
 import { groupBy } from '../../base/group-by';
 import type { Offset } from '../../base/ids';
 import { invariant } from '../../base/invariant';
-import { type ClusterClient, partitionName } from './cluster-client';
+import { type ClusterClient, toPartitionName } from './cluster-client';
 import { type Contents, EMPTY_CONTENTS } from './lag';
 import { EXACT_ZERO_BUDGET, type LogRange, RecordCounter } from './record-counter';
 
@@ -28,7 +28,7 @@ export async function countRanges(
 ): Promise<Map<LogRange, Contents>> {
   const contentsByRange = new Map<LogRange, Contents>();
   const nonEmptyRanges = ranges.filter(({ from, to }) => from < to);
-  for (const partitionRanges of groupBy(nonEmptyRanges, partitionName).values()) {
+  for (const partitionRanges of groupBy(nonEmptyRanges, toPartitionName).values()) {
     const prefixSums = await readPrefixSums(client, partitionRanges);
     for (const range of partitionRanges) {
       const sumAtStart = prefixSums.get(range.from);

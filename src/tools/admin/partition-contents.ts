@@ -10,15 +10,21 @@ import { ChannelError } from '../../client/channel';
 import { DescribeLogDirs } from '../../protocol/apis/describe-log-dirs';
 import { Errors } from '../../protocol/errors';
 import {
-  byTopic,
   type ClusterClient,
+  catchRequestError,
   isRequestError,
-  orError,
-  partitionName,
+  nestByTopic,
   type RequestError,
+  toPartitionName,
 } from './cluster-client';
 import type { Contents } from './lag';
-import { EARLIEST, hasLeader, LATEST, offsetsOnLeader, type PartitionState } from './partitions';
+import {
+  EARLIEST,
+  hasLeader,
+  LATEST,
+  listOffsetsOnLeader,
+  type PartitionState,
+} from './partitions';
 import { type LogRange, POLLING_BUDGET, RecordCounter } from './record-counter';
 
 /** A value is null if the leader did not report it, for example because an ACL is missing. */
@@ -78,7 +84,7 @@ export class ContentsReader {
   }
 
   /** Returns the contents of the partitions, in their order. */
-  async of(partitions: readonly PartitionState[]): Promise<PartitionContents[]> {
+  async read(partitions: readonly PartitionState[]): Promise<PartitionContents[]> {
     const allRows: PartitionContents[] = [];
     for (const chunk of chunksOf(partitions, PARTITIONS_PER_TURN)) {
       const rows: PartitionContents[] = chunk.map((state) => ({ ...state, ...UNKNOWN_CONTENTS }));
@@ -102,7 +108,7 @@ export class ContentsReader {
   async #tryRequest(nodeId: NodeId, send: () => Promise<void>): Promise<void> {
     // Each further request to an unresponsive broker would time out again.
     if (this.#failures.get(nodeId) instanceof ChannelError) return;
-    const result = await orError(send);
+    const result = await catchRequestError(send);
     if (isRequestError(result)) this.#failures.set(nodeId, result);
     await nextTurn(this.client.platform.clock);
   }
@@ -113,22 +119,22 @@ export class ContentsReader {
     field: 'start' | 'end',
   ): Promise<void> {
     const timestamp = field === 'start' ? EARLIEST : LATEST;
-    const results = await offsetsOnLeader(this.client, leader, rows, timestamp);
+    const results = await listOffsetsOnLeader(this.client, leader, rows, timestamp);
     for (const { partition: row, result } of results) {
       if (result.errorCode === Errors.NONE) row[field] = result.offset;
     }
   }
 
   async #fillSizes(leader: NodeId, rows: readonly PartitionContents[]): Promise<void> {
-    const topics = byTopic(rows, ({ partition }) => partition);
-    const { results } = await this.client.toBroker(leader, DescribeLogDirs, {
+    const topics = nestByTopic(rows, ({ partition }) => partition);
+    const { results } = await this.client.sendToBroker(leader, DescribeLogDirs, {
       topics: topics.map(({ name, partitions }) => ({ topic: name, partitions })),
     });
 
-    const rowsByName = new Map(rows.map((row) => [partitionName(row), row]));
+    const rowsByName = new Map(rows.map((row) => [toPartitionName(row), row]));
     for (const { name: topic, partitions } of results.flatMap((logDir) => logDir.topics)) {
       for (const { partitionIndex: partition, partitionSize, isFutureKey } of partitions) {
-        const row = rowsByName.get(partitionName({ topic, partition }));
+        const row = rowsByName.get(toPartitionName({ topic, partition }));
         // A future log is the incomplete copy of a partition that is moving to another directory.
         if (row !== undefined && !isFutureKey) row.bytes = Number(partitionSize);
       }
@@ -155,14 +161,14 @@ export class ContentsReader {
       if (!isComplete) continue;
       row.counted = counts;
       if (isCacheable(counts, to - from)) {
-        cache.set(partitionName(row), { fingerprint: toFingerprint(row), counts });
+        cache.set(toPartitionName(row), { fingerprint: toFingerprint(row), counts });
       }
     }
   }
 }
 
 /** Adds up the contents of partitions, for example those of one topic. */
-export function totalsOf(partitions: readonly PartitionContents[]): ContentTotals {
+export function sumContents(partitions: readonly PartitionContents[]): ContentTotals {
   function sumIfKnown(getValue: (row: PartitionContents) => number | null): number | null {
     let total = 0;
     for (const row of partitions) {
@@ -202,7 +208,7 @@ function getOrCreateCountCache(client: ClusterClient): CountCache {
 function findCachedCounts(cache: CountCache, row: PartitionContents): Contents | null {
   // Offsets alone do not show whether compaction has removed records.
   if (row.bytes === null) return null;
-  const entry = cache.get(partitionName(row));
+  const entry = cache.get(toPartitionName(row));
   return entry?.fingerprint === toFingerprint(row) ? entry.counts : null;
 }
 

@@ -9,13 +9,13 @@ import { ListOffsets } from '../../protocol/apis/list-offsets';
 import { Errors } from '../../protocol/errors';
 import { NO_LEADER_EPOCH } from '../../protocol/records/batch';
 import {
-  byTopic,
   type ClusterClient,
   type ClusterMetadata,
-  checked,
+  checkResult,
   NotFoundError,
-  partitionName,
-  sortedBy,
+  nestByTopic,
+  sortAlphabetically,
+  toPartitionName,
 } from './cluster-client';
 
 export interface PartitionState extends TopicPartition {
@@ -75,18 +75,21 @@ export function hasLeader({ leader }: LeaderPartitionState): boolean {
 }
 
 /** Orders partitions by topic name, and then by number. */
-export function byPartition(left: TopicPartition, right: TopicPartition): number {
+export function compareTopicPartitions(left: TopicPartition, right: TopicPartition): number {
   return left.topic.localeCompare(right.topic, 'en') || left.partition - right.partition;
 }
 
 /** Formats partitions as one string per topic, such as `orders:0,1`. */
-export function topicsWithPartitions(partitions: readonly TopicPartition[]): string[] {
-  const topics = byTopic([...partitions].sort(byPartition), ({ partition }) => partition);
+export function formatPartitionsByTopic(partitions: readonly TopicPartition[]): string[] {
+  const topics = nestByTopic(
+    [...partitions].sort(compareTopicPartitions),
+    ({ partition }) => partition,
+  );
   return topics.map((topic) => `${topic.name}:${topic.partitions.join(',')}`);
 }
 
 /** Converts a topic's metadata to its sorted partitions. A topic with an error has none. */
-export function partitionsInTopic(topic: ClusterMetadata['topics'][number]): PartitionState[] {
+export function toPartitionStates(topic: ClusterMetadata['topics'][number]): PartitionState[] {
   return topic.partitions
     .map(({ partitionIndex, leaderId, replicaNodes, isrNodes }) => ({
       topic: topic.name ?? '',
@@ -99,33 +102,33 @@ export function partitionsInTopic(topic: ClusterMetadata['topics'][number]): Par
 }
 
 /** Fetches the partitions of several topics, sorted. Ignores topics that do not exist. */
-export async function partitionsOfAll(
+export async function fetchPartitionsOfTopics(
   client: ClusterClient,
   topics: readonly string[],
 ): Promise<PartitionState[]> {
-  return partitionsIn(await client.metadata([...new Set(topics)]));
+  return extractPartitions(await client.fetchMetadata([...new Set(topics)]));
 }
 
 /** Lists all partitions in a Metadata response, sorted by topic and partition. */
-export function partitionsIn(metadata: ClusterMetadata): PartitionState[] {
-  return sortedBy(metadata.topics, ({ name }) => name ?? '').flatMap(partitionsInTopic);
+export function extractPartitions(metadata: ClusterMetadata): PartitionState[] {
+  return sortAlphabetically(metadata.topics, ({ name }) => name ?? '').flatMap(toPartitionStates);
 }
 
 /**
  * Fetches all partitions of a topic, or just `onlyPartition`. Rejects with a NotFoundError if the
  * topic or that partition does not exist.
  */
-export async function partitionsOf(
+export async function fetchPartitionStates(
   client: ClusterClient,
   topic: string,
   onlyPartition?: number,
 ): Promise<PartitionState[]> {
-  const { topics } = await client.metadata([topic]);
+  const { topics } = await client.fetchMetadata([topic]);
   if (topics[0]?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION) {
     throw new NotFoundError(`the topic ${topic} does not exist`);
   }
 
-  const partitions = partitionsInTopic(checked(topics[0], `topic ${topic}`));
+  const partitions = toPartitionStates(checkResult(topics[0], `topic ${topic}`));
   if (onlyPartition === undefined) return partitions;
   if (onlyPartition < partitions.length) return partitions.slice(onlyPartition, onlyPartition + 1);
   throw new NotFoundError(`the topic ${topic} has the partitions 0 to ${partitions.length - 1}`);
@@ -137,30 +140,30 @@ export async function electLeader(
   { topic, partition, replicas }: Omit<PartitionState, 'leader' | 'isr'>,
   leader: NodeId,
 ): Promise<void> {
-  const subject = `partition ${partitionName({ topic, partition })}`;
+  const subject = `partition ${toPartitionName({ topic, partition })}`;
 
   // Kafka cannot elect a named replica, only the first in the list. So the list is rotated.
   const leaderIndex = replicas.indexOf(leader);
   const newReplicas = [...replicas.slice(leaderIndex), ...replicas.slice(0, leaderIndex)];
-  const reassignment = await client.toController(AlterPartitionReassignments, {
+  const reassignment = await client.sendToController(AlterPartitionReassignments, {
     topics: [{ name: topic, partitions: [{ partitionIndex: partition, replicas: newReplicas }] }],
   });
-  checked(reassignment, subject);
-  checked(reassignment.responses[0]?.partitions[0], subject);
+  checkResult(reassignment, subject);
+  checkResult(reassignment.responses[0]?.partitions[0], subject);
 
-  const election = await client.toController(ElectLeaders, {
+  const election = await client.sendToController(ElectLeaders, {
     electionType: PREFERRED_ELECTION,
     topicPartitions: [{ topic, partitions: [partition] }],
   });
-  checked(election, subject);
-  checked(election.replicaElectionResults[0]?.partitionResult[0], subject);
+  checkResult(election, subject);
+  checkResult(election.replicaElectionResults[0]?.partitionResult[0], subject);
 }
 
 /**
  * Fetches the start and end of each partition, keyed by partition name. With `isReadCommitted`, a
  * range ends before the first open transaction.
  */
-export async function offsetRanges(
+export async function fetchOffsetRanges(
   client: ClusterClient,
   partitions: readonly LeaderPartitionState[],
   { isReadCommitted = false } = {},
@@ -171,7 +174,7 @@ export async function offsetRanges(
 
   const ranges = new Map<string, OffsetRange>();
   for (const { topic, partition } of partitions) {
-    const name = partitionName({ topic, partition });
+    const name = toPartitionName({ topic, partition });
     // A partition for which the leader reports no offsets counts as empty.
     ranges.set(name, { topic, partition, start: starts.get(name) ?? 0, end: ends.get(name) ?? 0 });
   }
@@ -182,7 +185,7 @@ export async function offsetRanges(
  * Fetches the log end offsets, keyed by partition name. After a write with `acks=1`, they can
  * exceed the high watermark.
  */
-export function logEndOffsets(
+export function fetchLogEndOffsets(
   client: ClusterClient,
   partitions: readonly LeaderPartitionState[],
 ): Promise<Map<string, Offset>> {
@@ -196,7 +199,7 @@ export async function resolvePosition(
   position: Position,
   { getOrigin, isReadCommitted = false }: ResolveOptions,
 ): Promise<(OffsetRange & { readonly offset: Offset })[]> {
-  const ranges = await offsetRanges(client, partitions, { isReadCommitted });
+  const ranges = await fetchOffsetRanges(client, partitions, { isReadCommitted });
   let offsetsAtTime = new Map<string, Offset>();
   if (position.kind === 'timestampMs') {
     const visibility = isReadCommitted ? 'committed' : 'uncommitted';
@@ -216,7 +219,7 @@ export async function resolvePosition(
       case 'relative':
         return getOrigin(range) + position.value;
       case 'timestampMs':
-        return offsetsAtTime.get(partitionName(range)) ?? range.end;
+        return offsetsAtTime.get(toPartitionName(range)) ?? range.end;
     }
   }
 
@@ -239,21 +242,21 @@ export async function listOffsets(
   const partitionsByLeader = groupBy(partitions, ({ leader }) => leader);
   const responses = await Promise.all(
     Array.from(partitionsByLeader, ([leader, leaderPartitions]) =>
-      offsetsOnLeader(client, leader, leaderPartitions, timestamp, visibility),
+      listOffsetsOnLeader(client, leader, leaderPartitions, timestamp, visibility),
     ),
   );
 
   const offsets = new Map<string, Offset>();
   for (const { partition, result } of responses.flat()) {
-    const name = partitionName(partition);
-    const { offset } = checked(result, `partition ${name}`);
+    const name = toPartitionName(partition);
+    const { offset } = checkResult(result, `partition ${name}`);
     if (offset >= 0) offsets.set(name, offset);
   }
   return offsets;
 }
 
 /** Sends one ListOffsets. Returns each partition with its result, which can have an error code. */
-export async function offsetsOnLeader<
+export async function listOffsetsOnLeader<
   Partition extends TopicPartition & { readonly currentLeaderEpoch?: LeaderEpoch },
 >(
   client: ClusterClient,
@@ -262,10 +265,10 @@ export async function offsetsOnLeader<
   timestamp: number | bigint,
   visibility: Visibility = 'uncommitted',
 ): Promise<{ partition: Partition; result: ListOffsetsResult }[]> {
-  const { topics } = await client.toBroker(leader, ListOffsets, {
+  const { topics } = await client.sendToBroker(leader, ListOffsets, {
     ...VISIBILITIES[visibility],
     timeoutMs: client.timeoutMs,
-    topics: byTopic(partitions, ({ partition, currentLeaderEpoch = NO_LEADER_EPOCH }) => ({
+    topics: nestByTopic(partitions, ({ partition, currentLeaderEpoch = NO_LEADER_EPOCH }) => ({
       partitionIndex: partition,
       currentLeaderEpoch,
       timestamp: BigInt(timestamp),
@@ -273,12 +276,12 @@ export async function offsetsOnLeader<
   });
 
   const partitionsByName = new Map(
-    partitions.map((partition) => [partitionName(partition), partition]),
+    partitions.map((partition) => [toPartitionName(partition), partition]),
   );
   const results = [];
   for (const topic of topics) {
     for (const result of topic.partitions) {
-      const name = partitionName({ topic: topic.name, partition: result.partitionIndex });
+      const name = toPartitionName({ topic: topic.name, partition: result.partitionIndex });
       const partition = partitionsByName.get(name);
       if (partition !== undefined) results.push({ partition, result });
     }

@@ -15,13 +15,13 @@ import { type BatchOptions, buildBatch } from '../../protocol/records/builder';
 import { partitionOfKey } from '../../protocol/records/partitioner';
 import {
   type ClusterClient,
-  checked,
+  checkResult,
   NotFoundError,
-  partitionName,
   ResponseError,
+  toPartitionName,
 } from './cluster-client';
 import type { MessagePosition, NewMessage } from './messages';
-import { NO_LEADER, type PartitionState, partitionsOf } from './partitions';
+import { fetchPartitionStates, NO_LEADER, type PartitionState } from './partitions';
 
 /** What a producer has written to a partition. */
 export interface WriteSummary {
@@ -44,11 +44,11 @@ interface ProducerOptions {
 
 interface OpenOptions {
   /** All messages go to this partition. */
-  readonly only?: number | undefined;
+  readonly onlyPartition?: number | undefined;
   /** The default is `none`. */
   readonly compression?: CompressionType;
   /** How long to wait for a topic that does not exist yet. */
-  readonly creationMs?: number;
+  readonly creationTimeoutMs?: number;
 }
 
 /** A message with its partition. Its offset is -1 until it has been written. */
@@ -194,7 +194,7 @@ export class Producer {
   #produceWithRetries(partition: number, batch: Buffer): Promise<Offset> {
     let isRetry = false;
     return this.client.retry(async () => {
-      if (isRetry) this.leaders = await partitionsOf(this.client, this.topic);
+      if (isRetry) this.leaders = await fetchPartitionStates(this.client, this.topic);
       isRetry = true;
       const response = await this.#sendProduce(partition, batch);
       return this.#readBaseOffset(partition, response);
@@ -204,7 +204,7 @@ export class Producer {
   async #sendProduce(partition: number, batch: Buffer): Promise<ResponseOf<typeof Produce>> {
     const leader = this.leaders.find((state) => state.partition === partition)?.leader ?? NO_LEADER;
     try {
-      return await this.client.toBroker(leader, Produce, {
+      return await this.client.sendToBroker(leader, Produce, {
         acks: ACKS_ALL,
         timeoutMs: this.client.timeoutMs,
         topicData: [{ name: this.topic, partitionData: [{ index: partition, records: batch }] }],
@@ -219,7 +219,7 @@ export class Producer {
 
   /** Returns the offset at which the leader has appended the batch, or throws its error. */
   #readBaseOffset(partition: number, response: ResponseOf<typeof Produce>): Offset {
-    const subject = `partition ${partitionName({ topic: this.topic, partition })}`;
+    const subject = `partition ${toPartitionName({ topic: this.topic, partition })}`;
     const result = response.responses[0]?.partitionResponses[0];
     if (result !== undefined && result.errorCode !== Errors.NONE) {
       const mayBeAppended = result.baseOffset >= 0 || UNCERTAIN_ERRORS.includes(result.errorCode);
@@ -229,13 +229,13 @@ export class Producer {
       const message = result.recordErrors[0]?.batchIndexErrorMessage ?? result.errorMessage;
       throw new ResponseError(result.errorCode, subject, message || undefined);
     }
-    return checked(result, subject).baseOffset;
+    return checkResult(result, subject).baseOffset;
   }
 
   /** Throws an error that is not retriable, because a retry could write the batch twice. */
   #failUnlessIdempotent(partition: number, reason: string): void {
     if (this.options.identity !== undefined) return;
-    const name = partitionName({ topic: this.topic, partition });
+    const name = toPartitionName({ topic: this.topic, partition });
     throw new ApiError(
       Errors.UNKNOWN_SERVER_ERROR,
       `the replicas of ${name} have not all confirmed the messages (${reason})`,
@@ -250,24 +250,24 @@ function waitForTopic(
   options: OpenOptions,
 ): Promise<PartitionState[]> {
   const { clock } = client.platform;
-  const timeoutMs = Math.min(options.creationMs ?? AUTO_CREATION_MS, client.timeoutMs);
+  const timeoutMs = Math.min(options.creationTimeoutMs ?? AUTO_CREATION_MS, client.timeoutMs);
   const deadlineMs = clock.monotonicMs() + timeoutMs;
   return client.retry(async () => {
-    const { topics } = await client.metadata([topic], { mayCreate: true });
+    const { topics } = await client.fetchMetadata([topic], { mayCreate: true });
     const isMissing = topics[0]?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION;
     if (isMissing && clock.monotonicMs() >= deadlineMs) {
       throw new NotFoundError(`the topic ${topic} does not exist: create it first`);
     }
-    checked(topics[0], `topic ${topic}`);
-    return partitionsOf(client, topic, options.only);
+    checkResult(topics[0], `topic ${topic}`);
+    return fetchPartitionStates(client, topic, options.onlyPartition);
   });
 }
 
 /** Returns undefined if the user lacks the ACL that idempotent writes needed before Kafka 2.8. */
 async function requestProducerId(client: ClusterClient): Promise<ProducerIdentity | undefined> {
   const request = { transactionalId: null, transactionTimeoutMs: client.timeoutMs };
-  const response = await client.toAny(InitProducerId, request);
+  const response = await client.sendToAny(InitProducerId, request);
   if (response.errorCode === Errors.CLUSTER_AUTHORIZATION_FAILED) return undefined;
-  const { producerId, producerEpoch } = checked(response, 'producer id');
+  const { producerId, producerEpoch } = checkResult(response, 'producer id');
   return { producerId, producerEpoch };
 }

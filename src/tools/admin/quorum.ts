@@ -4,7 +4,7 @@ import { METADATA_TOPIC } from '../../base/ids';
 import type { ResponseOf } from '../../protocol/api';
 import { DescribeCluster } from '../../protocol/apis/describe-cluster';
 import { DescribeQuorum } from '../../protocol/apis/describe-quorum';
-import { type ClusterClient, checked } from './cluster-client';
+import { type ClusterClient, checkResult } from './cluster-client';
 
 type QuorumResponse = ResponseOf<typeof DescribeQuorum>;
 type QuorumPartition = QuorumResponse['topics'][number]['partitions'][number];
@@ -21,19 +21,19 @@ const CONTROLLER_ENDPOINT_TYPE = 2;
 export async function describeControllers(
   client: ClusterClient,
 ): Promise<ResponseOf<typeof DescribeCluster>> {
-  const response = await client.toAny(DescribeCluster, {
+  const response = await client.sendToAny(DescribeCluster, {
     includeClusterAuthorizedOperations: false,
     endpointType: CONTROLLER_ENDPOINT_TYPE,
   });
-  return checked(response, 'controllers');
+  return checkResult(response, 'controllers');
 }
 
 /** Describes the quorum. The client must be connected to a broker, or to the active controller. */
 export async function describeQuorum(client: ClusterClient): Promise<Quorum> {
-  const response = await client.toAny(DescribeQuorum, {
+  const response = await client.sendToAny(DescribeQuorum, {
     topics: [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }],
   });
-  const { topics, nodes } = checked(response, 'quorum');
-  const partition = checked(topics[0]?.partitions[0], 'quorum');
+  const { topics, nodes } = checkResult(response, 'quorum');
+  const partition = checkResult(topics[0]?.partitions[0], 'quorum');
   return { ...partition, nodes };
 }

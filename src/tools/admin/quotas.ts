@@ -1,7 +1,7 @@
 /** Lists and changes the quotas of users, client ids and IP addresses (KIP-546, KIP-612). */
 import { AlterClientQuotas } from '../../protocol/apis/alter-client-quotas';
 import { DescribeClientQuotas } from '../../protocol/apis/describe-client-quotas';
-import { type ClusterClient, checked } from './cluster-client';
+import { type ClusterClient, checkResult } from './cluster-client';
 
 export type QuotaEntityType = 'user' | 'client-id' | 'ip';
 
@@ -34,9 +34,9 @@ export async function listQuotas(
     match: name ?? null,
   }));
   const request = { components, strict: components.length > 0 };
-  const response = await client.toAny(DescribeClientQuotas, request);
+  const response = await client.sendToAny(DescribeClientQuotas, request);
 
-  const entries = checked(response, 'quotas').entries ?? [];
+  const entries = checkResult(response, 'quotas').entries ?? [];
   return entries.map(({ entity, values }) => ({
     entity: Object.fromEntries(entity.map((part) => [part.entityType, part.entityName])),
     values: Object.fromEntries(values.map(({ key, value }) => [key, value])),
@@ -60,6 +60,9 @@ export async function alterQuotas(
     // The request needs a value even for a removal, where the broker ignores it.
     ops: [...changes].map(([key, value]) => ({ key, value: value ?? 0, remove: value === null })),
   };
-  const response = await client.toAny(AlterClientQuotas, { entries: [entry], validateOnly: false });
-  checked(response.entries[0], 'quotas');
+  const response = await client.sendToAny(AlterClientQuotas, {
+    entries: [entry],
+    validateOnly: false,
+  });
+  checkResult(response.entries[0], 'quotas');
 }

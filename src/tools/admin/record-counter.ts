@@ -13,11 +13,11 @@ import { Fetch } from '../../protocol/apis/fetch';
 import { Errors } from '../../protocol/errors';
 import {
   type ClusterClient,
+  catchRequestError,
   isRequestError,
-  orError,
-  partitionName,
   type RequestError,
   ResponseError,
+  toPartitionName,
 } from './cluster-client';
 import { type FetchResult, toFetchResults } from './fetcher';
 import { type CountResult, type LogRange, RangeCounter } from './range-counter';
@@ -77,7 +77,7 @@ export class RecordCounter {
     const counters: RangeCounter[] = [];
     const newCountersByLeader = new Map<NodeId, RangeCounter[]>();
     for (const range of ranges) {
-      const key = `${partitionName(range)} ${range.from} ${range.to}`;
+      const key = `${toPartitionName(range)} ${range.from} ${range.to}`;
       let counter = this.#countersByRange.get(key);
       if (counter === undefined) {
         counter = new RangeCounter(range);
@@ -121,7 +121,7 @@ export class RecordCounter {
   ): Promise<void> {
     // A request can name a partition only once. Its other ranges wait for the next round.
     const countersByName = new Map(
-      counters.map((counter) => [partitionName(counter.range), counter]),
+      counters.map((counter) => [toPartitionName(counter.range), counter]),
     );
     const request = createFetchRequest([...countersByName.values()], isolationLevel);
     const results = await this.#tryFetch(leader, request);
@@ -129,7 +129,7 @@ export class RecordCounter {
     const answeredNames = new Set<string>();
     let hasAnyAdvanced = false;
     for (const result of results) {
-      const name = partitionName(result);
+      const name = toPartitionName(result);
       this.#fetchedBytes += result.records?.length ?? 0;
       if (result.errorCode !== Errors.NONE) {
         this.#failure = new ResponseError(result.errorCode, `partition ${name}`);
@@ -149,7 +149,9 @@ export class RecordCounter {
   /** Records the error and returns no results if the request fails. */
   async #tryFetch(leader: NodeId, request: RequestDraft<typeof Fetch>): Promise<FetchResult[]> {
     this.#requestCount += 1;
-    const response = await orError(() => this.client.toBroker(leader, Fetch, request));
+    const response = await catchRequestError(() =>
+      this.client.sendToBroker(leader, Fetch, request),
+    );
     if (!isRequestError(response)) return toFetchResults(response);
 
     this.#failure = response;

@@ -40,7 +40,7 @@ const EXTENSION_PREFIX = 'extension_';
  * Creates the TLS and SASL options of a client's connections. `timeoutMs` limits each request for
  * an OAuth token. Throws an OperatorError that says which property or file is wrong.
  */
-export function securityOf(
+export function createSecurityOptions(
   properties: Properties,
   platform: ClientPlatform,
   timeoutMs: number,

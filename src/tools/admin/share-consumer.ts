@@ -8,13 +8,13 @@ import { ShareGroupHeartbeat } from '../../protocol/apis/share-group-heartbeat';
 import { ApiError, Errors } from '../../protocol/errors';
 import {
   type ClusterClient,
-  checked,
+  catchRequestError,
+  checkResult,
   isRequestError,
-  orError,
   type RequestError,
 } from './cluster-client';
 import { checkEnabled } from './groups';
-import { partitionsInTopic } from './partitions';
+import { toPartitionStates } from './partitions';
 import {
   type AcquiredRange,
   type Acquisition,
@@ -139,7 +139,7 @@ export class ShareConsumer {
     if (this.#memberEpoch === INITIAL_EPOCH) return;
     this.#memberEpoch = INITIAL_EPOCH;
     const request = { ...this.#identity, memberEpoch: FINAL_EPOCH };
-    await this.client.toCoordinator('group', this.group, ShareGroupHeartbeat, request);
+    await this.client.sendToCoordinator('group', this.group, ShareGroupHeartbeat, request);
   }
 
   get #identity() {
@@ -153,7 +153,7 @@ export class ShareConsumer {
   async #heartbeat(): Promise<void> {
     const { client, group } = this;
     const isJoining = this.#memberEpoch === INITIAL_EPOCH;
-    const response = await client.toCoordinator('group', group, ShareGroupHeartbeat, {
+    const response = await client.sendToCoordinator('group', group, ShareGroupHeartbeat, {
       ...this.#identity,
       memberEpoch: this.#memberEpoch,
       // With the topics, the response repeats the assignment, in case an earlier one was lost.
@@ -165,7 +165,10 @@ export class ShareConsumer {
     }
 
     checkEnabled('share', response.errorCode);
-    const { memberEpoch, heartbeatIntervalMs, assignment } = checked(response, `group ${group}`);
+    const { memberEpoch, heartbeatIntervalMs, assignment } = checkResult(
+      response,
+      `group ${group}`,
+    );
     if (memberEpoch !== this.#memberEpoch) this.#resetIdleTime();
     this.#memberEpoch = memberEpoch;
     this.#assignment = assignment?.topicPartitions ?? this.#assignment;
@@ -174,12 +177,12 @@ export class ShareConsumer {
   }
 
   async #resolveAssignment(): Promise<AssignedPartition[]> {
-    const { topics } = await this.client.metadata(this.topics);
+    const { topics } = await this.client.fetchMetadata(this.topics);
     return topics.flatMap((topicMetadata) => {
       const { topicId } = topicMetadata;
       const topicAssignment = this.#assignment.find((entry) => entry.topicId === topicId);
       const assignedIndexes = new Set(topicAssignment?.partitions);
-      return partitionsInTopic(topicMetadata)
+      return toPartitionStates(topicMetadata)
         .filter(({ partition }) => assignedIndexes.has(partition))
         .map(({ topic, partition, leader }) => ({ topic, topicId, partition, leader }));
     });
@@ -197,7 +200,9 @@ export class ShareConsumer {
       const limit = Math.floor((maxRecords + rank) / leaderCount);
       if (limit === 0) return { deliveries: [], errors: [] };
 
-      const outcome = await orError(() => this.#fetchFromLeader(leader, partitions, limit));
+      const outcome = await catchRequestError(() =>
+        this.#fetchFromLeader(leader, partitions, limit),
+      );
       return isRequestError(outcome) ? { deliveries: [], errors: [outcome] } : outcome;
     });
     return Promise.all(fetches);
@@ -221,7 +226,7 @@ export class ShareConsumer {
           toPartitionKey({ topicId, partition: result.partitionIndex }),
         );
         if (partition === undefined) continue;
-        const acquisition = await orError(() => readAcquisition(result, partition));
+        const acquisition = await catchRequestError(() => readAcquisition(result, partition));
         if (isRequestError(acquisition)) errors.push(acquisition);
         else acquisitions.push(acquisition);
       }
@@ -229,7 +234,7 @@ export class ShareConsumer {
 
     const gaps = acquisitions.flatMap((acquisition) => acquisition.gaps);
     if (gaps.length > 0) this.#resetIdleTime();
-    const gapError = await orError(() => this.#acknowledgeRanges(gaps, 'gap'));
+    const gapError = await catchRequestError(() => this.#acknowledgeRanges(gaps, 'gap'));
     if (isRequestError(gapError)) errors.push(gapError);
     return { deliveries: acquisitions.flatMap(({ deliveries }) => deliveries), errors };
   }
@@ -248,7 +253,7 @@ export class ShareConsumer {
     this.#sessions.set(leader, { ...session, partitions });
 
     return this.#sendInSession(leader, (shareSessionEpoch) =>
-      this.client.toBroker(leader, ShareFetch, {
+      this.client.sendToBroker(leader, ShareFetch, {
         ...this.#identity,
         shareSessionEpoch,
         // A leader without messages must not hold up those that have some.
@@ -274,7 +279,7 @@ export class ShareConsumer {
     const rangesByLeader = groupBy(ranges, ({ leader }) => leader);
     const outcomes = await Promise.all(
       Array.from(rangesByLeader, ([leader, leaderRanges]) =>
-        orError(() => this.#sendShareAcknowledge(leader, leaderRanges, type)),
+        catchRequestError(() => this.#sendShareAcknowledge(leader, leaderRanges, type)),
       ),
     );
     const error = outcomes.find(isRequestError);
@@ -287,7 +292,7 @@ export class ShareConsumer {
     type: AcknowledgeType,
   ): Promise<void> {
     const { responses } = await this.#sendInSession(leader, (shareSessionEpoch) =>
-      this.client.toBroker(leader, ShareAcknowledge, {
+      this.client.sendToBroker(leader, ShareAcknowledge, {
         ...this.#identity,
         shareSessionEpoch,
         isRenewAck: type === 'renew',
@@ -297,7 +302,7 @@ export class ShareConsumer {
     for (const { topicId, partitions } of responses) {
       const topic = ranges.find((range) => range.topicId === topicId)?.topic;
       for (const result of partitions) {
-        checked(result, `partition ${topic}-${result.partitionIndex}`);
+        checkResult(result, `partition ${topic}-${result.partitionIndex}`);
       }
     }
   }
@@ -315,7 +320,7 @@ export class ShareConsumer {
 
     // After a failure, the leader's epoch is unknown, so the next fetch must open a new session.
     this.#sessions.delete(leader);
-    const response = checked(await send(session.epoch), `group ${this.group}`);
+    const response = checkResult(await send(session.epoch), `group ${this.group}`);
     this.#sessions.set(leader, { ...session, epoch: (session.epoch % MAX_SESSION_EPOCH) + 1 });
     return response;
   }
@@ -323,7 +328,7 @@ export class ShareConsumer {
   async #closeSession(leader: NodeId): Promise<void> {
     const request = { ...this.#identity, shareSessionEpoch: FINAL_EPOCH, topics: [] };
     // If this fails, the leader ends the session together with its connection.
-    await orError(() => this.client.toBroker(leader, ShareAcknowledge, request));
+    await catchRequestError(() => this.client.sendToBroker(leader, ShareAcknowledge, request));
   }
 }
 

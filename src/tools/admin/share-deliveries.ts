@@ -9,7 +9,7 @@ import type { ShareFetch } from '../../protocol/apis/share-fetch';
 import { fetchedRecords } from '../../protocol/records/fetched';
 import type { BatchRecord } from '../../protocol/records/record';
 import { NO_BYTES } from '../../protocol/schema';
-import { checked, partitionName } from './cluster-client';
+import { checkResult, toPartitionName } from './cluster-client';
 import type { Message } from './messages';
 
 export interface AssignedPartition extends TopicPartition {
@@ -45,7 +45,7 @@ type ShareFetchResult = ResponseOf<typeof ShareFetch>['responses'][number]['part
  * the acquired ranges. Throws a ResponseError if the partition has an error code.
  */
 export function readAcquisition(result: ShareFetchResult, source: AssignedPartition): Acquisition {
-  checked(result, `partition ${partitionName(source)}`);
+  checkResult(result, `partition ${toPartitionName(source)}`);
   // The acquired ranges select the records, so decode them from offset 0 with none aborted.
   const { records } = fetchedRecords(result.records ?? NO_BYTES, 0, []);
   const deliveries: Delivery[] = [];
@@ -76,7 +76,7 @@ export function readAcquisition(result: ShareFetchResult, source: AssignedPartit
 /** Merges deliveries with consecutive offsets. The ranges of each partition are ascending. */
 export function mergeIntoRanges(deliveries: readonly Delivery[]): AcquiredRange[] {
   const ranges: AcquiredRange[] = [];
-  for (const partitionDeliveries of groupBy(deliveries, partitionName).values()) {
+  for (const partitionDeliveries of groupBy(deliveries, toPartitionName).values()) {
     partitionDeliveries.sort((left, right) => left.offset - right.offset);
     let range: AcquiredRange | undefined;
     for (const { topic, topicId, partition, leader, offset } of partitionDeliveries) {

@@ -8,12 +8,12 @@ import type { Offset, TopicPartition } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import { ApiError, Errors } from '../../protocol/errors';
 import type { BatchRecord } from '../../protocol/records/record';
-import { type ClusterClient, checked, NotFoundError, partitionName } from './cluster-client';
+import { type ClusterClient, checkResult, NotFoundError, toPartitionName } from './cluster-client';
 import { describeConnectError, isRetriableConnectError } from './connect-errors';
 import { type Cursor, Fetcher, type FetchResult } from './fetcher';
 import { GroupMember } from './group-member';
-import { committedOffsets } from './offsets';
-import { offsetRanges, type PartitionState, partitionsOfAll } from './partitions';
+import { fetchCommittedOffsets } from './offsets';
+import { fetchOffsetRanges, fetchPartitionsOfTopics, type PartitionState } from './partitions';
 
 export interface SubscriberOptions {
   /** One topic, or a pattern. A pattern never matches internal topics. */
@@ -45,7 +45,7 @@ interface PartitionSource {
 type StartOffset = Offset | 'earliest' | 'latest';
 
 /** A record, and the partition that it comes from. */
-export interface Received extends TopicPartition {
+export interface ReceivedRecord extends TopicPartition {
   readonly record: BatchRecord;
 }
 
@@ -81,7 +81,7 @@ export class Subscriber {
    * Waits for records, however long the cluster is unavailable, and returns at most `maxRecords`.
    * They count as consumed with the next call, or with `close`. Returns none after `stop`.
    */
-  async poll(maxRecords: number): Promise<Received[]> {
+  async poll(maxRecords: number): Promise<ReceivedRecord[]> {
     while (!this.#isStopped) {
       const results = await this.#fetchUntilInterrupted();
       const records = this.#takeRecords(results, maxRecords);
@@ -140,9 +140,9 @@ export class Subscriber {
     return this.#fetcher.fetch({ mayWait: this.#wasLastFetchEmpty });
   }
 
-  #takeRecords(results: readonly FetchResult[], maxRecords: number): Received[] {
+  #takeRecords(results: readonly FetchResult[], maxRecords: number): ReceivedRecord[] {
     if (this.#fetcher === undefined) return [];
-    const records: Received[] = [];
+    const records: ReceivedRecord[] = [];
     for (const result of results) {
       for (const record of this.#fetcher.advance(result, maxRecords - records.length)) {
         records.push({ topic: result.topic, partition: result.partition, record });
@@ -165,12 +165,12 @@ export class Subscriber {
   async #listTopics(): Promise<string[]> {
     const { topics: subscription, mayCreate } = this.options;
     if (typeof subscription === 'string') {
-      const { topics } = await this.client.metadata([subscription], { mayCreate });
-      checked(topics[0], `topic ${subscription}`);
+      const { topics } = await this.client.fetchMetadata([subscription], { mayCreate });
+      checkResult(topics[0], `topic ${subscription}`);
       return [subscription];
     }
 
-    const { topics } = await this.client.metadata(null);
+    const { topics } = await this.client.fetchMetadata(null);
     const names: string[] = [];
     for (const { name, isInternal } of topics) {
       if (!isInternal && name && subscription.test(name)) names.push(name);
@@ -187,13 +187,13 @@ export class Subscriber {
     if ('partition' in source) {
       const [topic = ''] = await this.#listTopics();
       const partition = { topic, partition: source.partition };
-      this.#startOffsets.set(partitionName(partition), source.offset);
+      this.#startOffsets.set(toPartitionName(partition), source.offset);
       return [partition];
     }
 
     invariant(this.#member !== undefined, 'a subscriber with a group has a member');
     const partitions = await this.#member.join();
-    for (const [name, { offset }] of await committedOffsets(this.client, source.group)) {
+    for (const [name, { offset }] of await fetchCommittedOffsets(this.client, source.group)) {
       if (!this.#startOffsets.has(name)) this.#startOffsets.set(name, offset);
     }
     return partitions;
@@ -216,15 +216,15 @@ export class Subscriber {
       isReadCommitted: this.options.isReadCommitted,
       listPartitions: () => this.#findLeaders(assignment),
       createCursors: (partitions) => this.#createCursors(partitions),
-      onOffsetOutOfRange: (partition) => this.#startOffsets.delete(partitionName(partition)),
+      onOffsetOutOfRange: (partition) => this.#startOffsets.delete(toPartitionName(partition)),
     });
   }
 
   async #findLeaders(assignment: readonly TopicPartition[]): Promise<PartitionState[]> {
-    const names = new Set(assignment.map(partitionName));
+    const names = new Set(assignment.map(toPartitionName));
     const topics = assignment.map(({ topic }) => topic);
-    const allPartitions = await partitionsOfAll(this.client, topics);
-    const partitions = allPartitions.filter((partition) => names.has(partitionName(partition)));
+    const allPartitions = await fetchPartitionsOfTopics(this.client, topics);
+    const partitions = allPartitions.filter((partition) => names.has(toPartitionName(partition)));
     if (partitions.length === names.size) return partitions;
 
     const message = `not all of the partitions ${[...names].join(', ')} exist`;
@@ -233,7 +233,7 @@ export class Subscriber {
 
   async #createCursors(partitions: readonly PartitionState[]): Promise<Cursor[]> {
     const { reset, isReadCommitted } = this.options;
-    const ranges = await offsetRanges(this.client, partitions, { isReadCommitted });
+    const ranges = await fetchOffsetRanges(this.client, partitions, { isReadCommitted });
     return Array.from(ranges, ([name, range]) => {
       const start = this.#startOffsets.get(name) ?? reset;
       if (start === 'none') throw new NotFoundError(`there is no valid offset for ${name}`);

@@ -6,9 +6,9 @@ import { ListPartitionReassignments } from '../../protocol/apis/list-partition-r
 import { Errors } from '../../protocol/errors';
 import {
   type ClusterClient,
-  checked,
+  checkResult,
   isUnsupportedApiError,
-  partitionName,
+  toPartitionName,
 } from './cluster-client';
 
 /** The replicas of a partition, with the protocol's field names. */
@@ -39,7 +39,7 @@ type Reassignment = ReassignmentsResponse['topics'][number]['partitions'][number
 const DEFAULT_PAGE_SIZE = 2000;
 
 /** Fetches the sorted partitions of each topic, with at most `pageSize` of them per response. */
-export async function partitionDetails(
+export async function fetchPartitionDetails(
   client: ClusterClient,
   names: readonly string[],
   pageSize = DEFAULT_PAGE_SIZE,
@@ -49,7 +49,7 @@ export async function partitionDetails(
 
   const partitionsByTopic = new Map<string, PartitionDetails[]>(names.map((name) => [name, []]));
   for (const topic of await fetchTopicResults(client, names, pageSize)) {
-    checked(topic, `topic ${topic.name}`);
+    checkResult(topic, `topic ${topic.name}`);
     const partitions = partitionsByTopic.get(topic.name ?? '');
     for (const partition of topic.partitions) partitions?.push(partition);
   }
@@ -69,7 +69,7 @@ async function fetchTopicResults(
     return await fetchAllPages(client, names, pageSize);
   } catch (error) {
     if (!isUnsupportedApiError(error)) throw error;
-    const { topics } = await client.metadata(names);
+    const { topics } = await client.fetchMetadata(names);
     return topics;
   }
 }
@@ -83,7 +83,7 @@ async function fetchAllPages(
   const pages: Page[] = [];
   let cursor: Page['nextCursor'] = null;
   do {
-    const page: Page = await client.toAny(DescribeTopicPartitions, {
+    const page: Page = await client.sendToAny(DescribeTopicPartitions, {
       topics: names.map((name) => ({ name })),
       responsePartitionLimit: pageSize,
       cursor,
@@ -98,16 +98,16 @@ async function fetchAllPages(
  * Lists the ongoing reassignments, keyed by partition name. Returns none if the user may not
  * describe the cluster.
  */
-export async function reassignments(client: ClusterClient): Promise<Map<string, Reassignment>> {
+export async function listReassignments(client: ClusterClient): Promise<Map<string, Reassignment>> {
   const request = { timeoutMs: client.timeoutMs };
-  const response = await client.toController(ListPartitionReassignments, request);
+  const response = await client.sendToController(ListPartitionReassignments, request);
   if (response.errorCode === Errors.CLUSTER_AUTHORIZATION_FAILED) return new Map();
-  checked(response, 'reassignments');
+  checkResult(response, 'reassignments');
 
   const reassignmentsByName = new Map<string, Reassignment>();
   for (const { name: topic, partitions } of response.topics) {
     for (const reassignment of partitions) {
-      const name = partitionName({ topic, partition: reassignment.partitionIndex });
+      const name = toPartitionName({ topic, partition: reassignment.partitionIndex });
       reassignmentsByName.set(name, reassignment);
     }
   }

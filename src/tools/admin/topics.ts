@@ -7,11 +7,11 @@ import { Errors } from '../../protocol/errors';
 import {
   type ClusterClient,
   type ClusterMetadata,
-  checked,
-  partitionName,
-  sortedBy,
+  checkResult,
+  sortAlphabetically,
+  toPartitionName,
 } from './cluster-client';
-import { hasLeader, offsetRanges, partitionsOf } from './partitions';
+import { fetchOffsetRanges, fetchPartitionStates, hasLeader } from './partitions';
 
 /** A topic to create. */
 export interface NewTopic {
@@ -57,11 +57,11 @@ export async function listTopics(
   client: ClusterClient,
   { withInternal = false } = {},
 ): Promise<TopicListing[]> {
-  const { topics } = await client.metadata(null);
+  const { topics } = await client.fetchMetadata(null);
   const listings = topics
     .filter(({ name, isInternal }) => withInternal || (!isInternal && name !== SCHEMAS_TOPIC))
     .map(toTopicListing);
-  return sortedBy(listings, ({ topic }) => topic);
+  return sortAlphabetically(listings, ({ topic }) => topic);
 }
 
 function toTopicListing({ name, partitions }: ClusterMetadata['topics'][number]): TopicListing {
@@ -81,10 +81,10 @@ export async function describeTopic(
   client: ClusterClient,
   topic: string,
 ): Promise<PartitionDescription[]> {
-  const partitions = await partitionsOf(client, topic);
-  const ranges = await offsetRanges(client, partitions.filter(hasLeader));
+  const partitions = await fetchPartitionStates(client, topic);
+  const ranges = await fetchOffsetRanges(client, partitions.filter(hasLeader));
   return partitions.map((state) => {
-    const range = ranges.get(partitionName(state));
+    const range = ranges.get(toPartitionName(state));
     return {
       partition: state.partition,
       leader: hasLeader(state) ? state.leader : null,
@@ -98,11 +98,11 @@ export async function describeTopic(
 
 /** Creates topics in one request, and returns the names of those that did not exist before. */
 export async function createTopics(
-  client: Pick<ClusterClient, 'toController' | 'timeoutMs'>,
+  client: Pick<ClusterClient, 'sendToController' | 'timeoutMs'>,
   topics: readonly NewTopic[],
 ): Promise<string[]> {
   const request = { topics: topics.map(encodeNewTopic), timeoutMs: client.timeoutMs };
-  const response = await client.toController(CreateTopics, request);
+  const response = await client.sendToController(CreateTopics, request);
 
   const optionalTopics = topics.filter(({ ifNotExists }) => ifNotExists);
   const optionalNames = new Set(optionalTopics.map(({ topic }) => topic));
@@ -110,7 +110,7 @@ export async function createTopics(
   for (const result of response.topics) {
     const alreadyExists = result.errorCode === Errors.TOPIC_ALREADY_EXISTS;
     if (alreadyExists && optionalNames.has(result.name)) continue;
-    checked(result, `The topic ${result.name} was not created`);
+    checkResult(result, `The topic ${result.name} was not created`);
     createdNames.push(result.name);
   }
   return createdNames;
@@ -137,22 +137,22 @@ export async function addPartitions(
   totalCount: number,
   replicas?: NewTopic['replicas'],
 ): Promise<void> {
-  const existingPartitions = await partitionsOf(client, topic);
+  const existingPartitions = await fetchPartitionStates(client, topic);
   const newReplicas = replicas?.slice(existingPartitions.length);
   const assignments = newReplicas?.map((brokerIds) => ({ brokerIds })) ?? null;
-  const { results } = await client.toController(CreatePartitions, {
+  const { results } = await client.sendToController(CreatePartitions, {
     topics: [{ name: topic, count: totalCount, assignments }],
     timeoutMs: client.timeoutMs,
     validateOnly: false,
   });
-  checked(results[0], `topic ${topic}`);
+  checkResult(results[0], `topic ${topic}`);
 }
 
 /** Deletes a topic. Returns false if it did not exist. */
 export async function deleteTopic(client: ClusterClient, topic: string): Promise<boolean> {
   const request = { topicNames: [topic], timeoutMs: client.timeoutMs };
-  const [result] = (await client.toController(DeleteTopics, request)).responses;
+  const [result] = (await client.sendToController(DeleteTopics, request)).responses;
   if (result?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION) return false;
-  checked(result, `topic ${topic}`);
+  checkResult(result, `topic ${topic}`);
   return true;
 }

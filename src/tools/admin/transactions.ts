@@ -6,7 +6,7 @@ import { DescribeTransactions } from '../../protocol/apis/describe-transactions'
 import { InitProducerId } from '../../protocol/apis/init-producer-id';
 import { ListTransactions } from '../../protocol/apis/list-transactions';
 import { Errors } from '../../protocol/errors';
-import { type ClusterClient, checked, sortedBy } from './cluster-client';
+import { type ClusterClient, checkResult, sortAlphabetically } from './cluster-client';
 import type { PartitionState } from './partitions';
 
 export interface TransactionListing {
@@ -38,7 +38,7 @@ export interface OpenTransaction {
 export interface TransactionPage {
   /** The number of matching transactional ids, regardless of the limit. */
   readonly total: number;
-  readonly described: Transaction[];
+  readonly transactions: Transaction[];
 }
 
 type DescribeResult = ResponseOf<typeof DescribeTransactions>['transactionStates'][number];
@@ -58,28 +58,34 @@ export async function listTransactions(
   client: ClusterClient,
   states: readonly string[] = [],
 ): Promise<TransactionListing[]> {
-  const responses = await client.toAll(ListTransactions, { ...NO_FILTERS, stateFilters: states });
-  return sortedBy(responses.flatMap(toListings), ({ transactionalId }) => transactionalId);
+  const responses = await client.sendToAll(ListTransactions, {
+    ...NO_FILTERS,
+    stateFilters: states,
+  });
+  return sortAlphabetically(
+    responses.flatMap(toListings),
+    ({ transactionalId }) => transactionalId,
+  );
 }
 
 /** Describes a transactional id. Rejects with TRANSACTIONAL_ID_NOT_FOUND if it does not exist. */
 export async function describeTransaction(client: ClusterClient, id: string): Promise<Transaction> {
   const request = { transactionalIds: [id] };
-  const response = await client.toCoordinator('transaction', id, DescribeTransactions, request);
-  return toTransaction(checked(response.transactionStates[0], `transaction ${id}`));
+  const response = await client.sendToCoordinator('transaction', id, DescribeTransactions, request);
+  return toTransaction(checkResult(response.transactionStates[0], `transaction ${id}`));
 }
 
 /**
  * Counts the transactional ids that one broker coordinates and that contain `searchText`, and
  * describes `limit` of them, the open ones first.
  */
-export async function transactionsOn(
+export async function searchTransactions(
   client: ClusterClient,
   broker: NodeId,
   searchText: string,
   limit: number,
 ): Promise<TransactionPage> {
-  const listings = toListings(await client.toBroker(broker, ListTransactions, NO_FILTERS));
+  const listings = toListings(await client.sendToBroker(broker, ListTransactions, NO_FILTERS));
   const matches = listings.filter(({ transactionalId }) => transactionalId.includes(searchText));
   const openMatches = matches.filter(({ state }) => OPEN_STATES.includes(state));
   const otherMatches = matches.filter(({ state }) => !OPEN_STATES.includes(state));
@@ -87,23 +93,23 @@ export async function transactionsOn(
     .slice(0, limit)
     .map(({ transactionalId }) => transactionalId);
 
-  const response = await client.toBroker(broker, DescribeTransactions, { transactionalIds });
+  const response = await client.sendToBroker(broker, DescribeTransactions, { transactionalIds });
   const transactions = response.transactionStates
     // An id can expire between the two requests.
     .filter(({ errorCode }) => errorCode !== Errors.TRANSACTIONAL_ID_NOT_FOUND)
-    .map((result) => toTransaction(checked(result, `transaction ${result.transactionalId}`)));
-  return { total: matches.length, described: transactions };
+    .map((result) => toTransaction(checkResult(result, `transaction ${result.transactionalId}`)));
+  return { total: matches.length, transactions: transactions };
 }
 
 /** Finds the open transaction that began at `offset`. Returns undefined if it has ended. */
-export async function transactionAt(
+export async function findOpenTransaction(
   client: ClusterClient,
   { topic, partition, leader }: PartitionState,
   offset: Offset,
 ): Promise<OpenTransaction | undefined> {
   const topics = [{ name: topic, partitionIndexes: [partition] }];
-  const response = await client.toBroker(leader, DescribeProducers, { topics });
-  const { activeProducers } = checked(response.topics[0]?.partitions[0], `topic ${topic}`);
+  const response = await client.sendToBroker(leader, DescribeProducers, { topics });
+  const { activeProducers } = checkResult(response.topics[0]?.partitions[0], `topic ${topic}`);
   const producer = activeProducers.find(
     ({ currentTxnStartOffset }) => Number(currentTxnStartOffset) === offset,
   );
@@ -111,7 +117,7 @@ export async function transactionAt(
 
   // The leader has only the producer id, which does not reveal the coordinator.
   const request = { ...NO_FILTERS, producerIdFilters: [BigInt(producer.producerId)] };
-  const listResponses = await client.toAll(ListTransactions, request);
+  const listResponses = await client.sendToAll(ListTransactions, request);
   const [listing] = listResponses.flatMap(toListings);
   if (listing === undefined) return { producerId: producer.producerId };
   return describeTransaction(client, listing.transactionalId);
@@ -123,12 +129,12 @@ export async function abortTransaction(
   { transactionalId: id, timeoutMs }: Transaction,
 ): Promise<void> {
   const request = { transactionalId: id, transactionTimeoutMs: timeoutMs };
-  const response = await client.toCoordinator('transaction', id, InitProducerId, request);
-  checked(response, `transaction ${id}`);
+  const response = await client.sendToCoordinator('transaction', id, InitProducerId, request);
+  checkResult(response, `transaction ${id}`);
 }
 
 function toListings(response: ResponseOf<typeof ListTransactions>): TransactionListing[] {
-  return checked(response, 'transactions').transactionStates.map((result) => ({
+  return checkResult(response, 'transactions').transactionStates.map((result) => ({
     transactionalId: result.transactionalId,
     state: result.transactionState,
     producerId: result.producerId,

@@ -30,7 +30,7 @@ export interface NetworkOptions extends Pick<ChannelOptions, 'tls' | 'sasl'> {
 const CONNECT_TIMEOUT_MS = 10_000;
 
 /** Creates a transport that keeps one connection to each node until it is closed. */
-export function networkTransport(
+export function createNetworkTransport(
   platform: Pick<Platform, 'clock' | 'network' | 'random'>,
   { bootstrapServers, timeoutMs, tls, sasl, clientId = 'ottla-cli' }: NetworkOptions,
 ): Transport {

@@ -14,7 +14,7 @@ import { nextTurn } from '../../base/next-turn';
 import { eachInTurns } from '../../base/steps';
 import { sumBy } from '../../base/sum';
 import { compilePattern } from '../../protocol/patterns';
-import { type ClusterClient, partitionName } from './cluster-client';
+import { type ClusterClient, toPartitionName } from './cluster-client';
 import { findPendingCommits, type GroupOffset } from './group-offsets';
 import { type PartitionLag, ProgressReader } from './group-progress';
 import {
@@ -26,14 +26,19 @@ import {
 import {
   type Contents,
   type CountOptions,
+  computeUnread,
   type GroupPosition,
   getUnreadRange,
-  lagOfAll,
   type Range,
-  unreadIn,
+  sumLags,
 } from './lag';
 import { countRange, countRanges } from './overlapping-ranges';
-import { byPartition, type LeaderPartitionState, logEndOffsets, partitionsOf } from './partitions';
+import {
+  compareTopicPartitions,
+  fetchLogEndOffsets,
+  fetchPartitionStates,
+  type LeaderPartitionState,
+} from './partitions';
 import type { LogRange } from './record-counter';
 import { listTopics } from './topics';
 
@@ -132,7 +137,7 @@ const GROUPS_PER_REQUEST = 25;
  * also counts what a consumer has written before its commit, such as a retry. Messages count even
  * if consumers cannot see them yet because of a slow follower.
  */
-export async function unreadOfGroups(
+export async function countGroupBacklogs(
   client: ClusterClient,
   groups: readonly ReadingGroup[],
 ): Promise<GroupBacklog[]> {
@@ -144,7 +149,7 @@ export async function unreadOfGroups(
 }
 
 /** Splits groups into batches that fit into one request: with the same type and coordinator. */
-export function batchesOf<Group extends { readonly coordinator: NodeId }>(
+export function batchGroups<Group extends { readonly coordinator: NodeId }>(
   groups: readonly Group[],
   getType: (group: Group) => GroupType,
 ): GroupBatch<Group>[] {
@@ -158,7 +163,7 @@ export function batchesOf<Group extends { readonly coordinator: NodeId }>(
 }
 
 /** Finds the topics that match one of the subscription patterns, which are in RE2 syntax. */
-export async function matchingTopics(
+export async function findMatchingTopics(
   client: ClusterClient,
   patterns: readonly string[],
 ): Promise<Set<string>> {
@@ -191,14 +196,14 @@ export async function countMessages(
 }
 
 /** Looks up the leader and calls `countMessages`. Returns 0 if the topic has no such partition. */
-export async function countMessagesIn(
+export async function countPartitionMessages(
   client: ClusterClient,
   { topic, partition }: TopicPartition,
   range: Range,
   logEnd: Offset,
   options: CountOptions = {},
 ): Promise<number> {
-  const partitions = await partitionsOf(client, topic);
+  const partitions = await fetchPartitionStates(client, topic);
   const state = partitions.find((candidate) => candidate.partition === partition);
   return state === undefined ? 0 : countMessages(client, state, range, logEnd, options);
 }
@@ -223,7 +228,7 @@ async function readPartitions(
       const partitions = progress.partitions
         .filter((state): state is ExistingPartition => state.leader !== null)
         .filter(({ topic, committed }) => group.topics.has(topic) || committed !== null)
-        .sort(byPartition);
+        .sort(compareTopicPartitions);
       results.push({ groupId: group.description.group, partitions, ...group });
     }
   }
@@ -238,7 +243,7 @@ async function findTopicsToCount(
   const patterns = description.members
     .map((member) => member.subscribedPattern)
     .filter((pattern) => pattern !== null);
-  const patternTopics = await matchingTopics(client, [...new Set(patterns)]);
+  const patternTopics = await findMatchingTopics(client, [...new Set(patterns)]);
 
   const subscribedTopics = new Set([...collectSubscribedTopics(description), ...patternTopics]);
   if (subscribedTopics.size > 0) return subscribedTopics;
@@ -251,7 +256,7 @@ async function planGroups(
 ): Promise<GroupPlan[]> {
   const logEnds = new Map<string, Offset>();
   const plans: GroupPlan[] = [];
-  for (const batch of batchesOf(groups, ({ description }) => description.type)) {
+  for (const batch of batchGroups(groups, ({ description }) => description.type)) {
     const partitions = batch.groups.flatMap((group) => group.partitions);
     await addLogEnds(client, partitions, logEnds);
 
@@ -277,10 +282,10 @@ async function addLogEnds(
 ): Promise<void> {
   const newPartitions = new Map<string, LeaderPartitionState>();
   for (const partition of partitions) {
-    const name = partitionName(partition);
+    const name = toPartitionName(partition);
     if (!logEnds.has(name)) newPartitions.set(name, partition);
   }
-  const newEnds = await logEndOffsets(client, [...newPartitions.values()]);
+  const newEnds = await fetchLogEndOffsets(client, [...newPartitions.values()]);
   for (const [name, offset] of newEnds) logEnds.set(name, offset);
 }
 
@@ -291,14 +296,16 @@ function planGroup(
   pendingCommits: ReadonlySet<string>,
 ): GroupPlan {
   const { type, members } = group.description;
-  const startsByName = new Map(group.starts.map((start) => [partitionName(start), start]));
-  const assignedNames = new Set(members.flatMap((member) => member.assignment.map(partitionName)));
+  const startsByName = new Map(group.starts.map((start) => [toPartitionName(start), start]));
+  const assignedNames = new Set(
+    members.flatMap((member) => member.assignment.map(toPartitionName)),
+  );
 
   const partitions = group.partitions.map((state): PartitionPlan => {
     if (!group.topics.has(state.topic)) {
       return { state, unread: { kind: 'unsubscribed' }, skippedRanges: [] };
     }
-    const name = partitionName(state);
+    const name = toPartitionName(state);
     const context = {
       logEnd: logEnds.get(name) ?? 0,
       readStart: startsByName.get(name),
@@ -364,7 +371,7 @@ function toBacklog(groupPlan: GroupPlan, contents: ReadonlyMap<LogRange, Content
     partitions.every(({ unread }) => unread !== null);
   return {
     description,
-    lag: lagOfAll(partitions),
+    lag: sumLags(partitions),
     unread: isUnreadKnown ? sumBy(partitions, ({ unread }) => unread ?? 0) : null,
     skipped: sumBy(partitions, ({ skipped }) => skipped),
     partitions,
@@ -389,7 +396,7 @@ function toPartitionProgress(
     case 'unknown':
       return { ...row, unknownReason: unread.reason, unread: null, skipped };
     case 'count': {
-      const result = unreadIn(unread.position, contents.get(unread.range), options);
+      const result = computeUnread(unread.position, contents.get(unread.range), options);
       return { ...row, unread: result?.count ?? null, skipped };
     }
   }
@@ -402,5 +409,5 @@ function toMessageCount(
   options: CountOptions,
 ): number {
   // Clipping can leave `from` after `to`. Such a range has no count, and is empty.
-  return unreadIn({ committed: from, start: from, end: to }, contents, options)?.count ?? 0;
+  return computeUnread({ committed: from, start: from, end: to }, contents, options)?.count ?? 0;
 }

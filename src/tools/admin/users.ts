@@ -11,7 +11,7 @@ import {
   type ScramMechanism,
   saltedPassword,
 } from '../../security/sasl/scram-credentials';
-import { type ClusterClient, checked } from './cluster-client';
+import { type ClusterClient, checkResult } from './cluster-client';
 
 export type Mechanism = ScramMechanism['name'];
 
@@ -20,7 +20,7 @@ const SALT_BYTES = 24;
 
 /** A client, or a node that sends to its own controller. */
 interface Sender {
-  toAny<A extends AnyApi>(api: A, request: RequestDraft<A>): Promise<ResponseOf<A>>;
+  sendToAny<A extends AnyApi>(api: A, request: RequestDraft<A>): Promise<ResponseOf<A>>;
 }
 
 export interface User {
@@ -44,13 +44,13 @@ export function isMechanism(name: string): name is Mechanism {
 /** Lists all users in the order of the broker, or just `onlyUser` if that user exists. */
 export async function listUsers(client: ClusterClient, onlyUser?: string): Promise<User[]> {
   const users = onlyUser === undefined ? null : [{ name: onlyUser }];
-  const response = await client.toAny(DescribeUserScramCredentials, { users });
-  const { results } = checked(response, 'users');
+  const response = await client.sendToAny(DescribeUserScramCredentials, { users });
+  const { results } = checkResult(response, 'users');
 
   return results
     .filter(({ errorCode }) => errorCode !== Errors.RESOURCE_NOT_FOUND)
     .map((result) => {
-      const { user, credentialInfos } = checked(result, `user ${result.user}`);
+      const { user, credentialInfos } = checkResult(result, `user ${result.user}`);
       const credentials = credentialInfos.map(({ mechanism, iterations }) => ({
         mechanism: SCRAM_MECHANISMS.find(({ type }) => type === mechanism)?.name ?? 'UNKNOWN',
         iterations,
@@ -104,6 +104,6 @@ async function alterCredential(
   user: string,
   request: RequestDraft<typeof AlterUserScramCredentials>,
 ): Promise<void> {
-  const { results } = await client.toAny(AlterUserScramCredentials, request);
-  checked(results[0], `user ${user}`);
+  const { results } = await client.sendToAny(AlterUserScramCredentials, request);
+  checkResult(results[0], `user ${user}`);
 }

@@ -1,6 +1,6 @@
 /** The endpoints of the Clients view, which shows who is connected and which requests fail. */
-import { listClients, requestsOf } from '../admin/clients';
-import { remedyOf } from '../admin/denials';
+import { listClientRequests, listClients } from '../admin/clients';
+import { suggestRemedy } from '../admin/denials';
 import { readInteger, readOptional, readString } from './arguments';
 import { defineRead } from './endpoint';
 
@@ -24,7 +24,9 @@ export const clientList = defineRead('/clients', async ({ client }) => {
     // Filtering preserves the original order.
     clients: clients.filter((candidate) => keptClients.has(candidate)),
     omittedClients: clients.length - keptClients.size,
-    denials: denials.slice(0, MAX_ITEMS).map((denial) => ({ ...denial, remedy: remedyOf(denial) })),
+    denials: denials
+      .slice(0, MAX_ITEMS)
+      .map((denial) => ({ ...denial, remedy: suggestRemedy(denial) })),
     rejections: rejections.slice(0, MAX_ITEMS),
   };
 });
@@ -38,7 +40,11 @@ export const clientRequests = defineRead('/clients/requests', async ({ client },
   const connection =
     connectionId === undefined ? undefined : { nodeId: readInteger(query, 'node'), connectionId };
   const clientId = readString(query, 'clientId');
-  const { connections, requests, failures } = await requestsOf(client, clientId, connection);
+  const { connections, requests, failures } = await listClientRequests(
+    client,
+    clientId,
+    connection,
+  );
 
   // Failed requests have a limit of their own, so that successful ones cannot push them out.
   const failedRequests = new Set(requests.filter(({ isFailure }) => isFailure).slice(0, MAX_ITEMS));

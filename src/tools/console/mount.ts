@@ -6,10 +6,10 @@ import { inTurns, type Steps } from '../../base/steps';
 import { createFileRoutes } from '../http/files';
 import { type HostRules, requireKnownHost, requireOwnOrigin, requireToken } from '../http/guards';
 import {
+  createJsonResponse,
   HttpError,
   type HttpRequest,
   type HttpResponse,
-  jsonResponse,
   type Mount,
   type Route,
 } from '../http/types';
@@ -69,7 +69,7 @@ export function createConsoleMounts(
 
       const data = await callEndpoint(context, endpoint, request);
       const json = await jsonMutex.run(() => inTurns(context.platform.clock, toJsonInSteps(data)));
-      const response = jsonResponse(json);
+      const response = createJsonResponse(json);
       release();
       return response;
     } catch (error) {

@@ -1,7 +1,7 @@
 /** The clients with which the console and the schema registry reach the cluster from inside. */
 import type { KafkaNode } from '../../broker/node';
 import { ClusterClient } from '../admin/cluster-client';
-import { inProcessTransport, nodeTransport } from '../node-transport';
+import { createInProcessTransport, createNodeTransport } from '../node-transport';
 import { type HttpPortOptions, requireStartedNode } from './options';
 
 /** Unless the node is embedded, both functions throw an HttpError until it has started. */
@@ -26,9 +26,9 @@ export function createNodeClients(
   closeSignal.addEventListener('abort', () => cache?.client.close());
 
   function createTransport() {
-    if (embedded === undefined) return nodeTransport(requireStartedNode(options));
-    return inProcessTransport(platform.clock, () =>
-      embedded.running().map((node) => node.services),
+    if (embedded === undefined) return createNodeTransport(requireStartedNode(options));
+    return createInProcessTransport(platform.clock, () =>
+      embedded.listRunningNodes().map((node) => node.services),
     );
   }
 

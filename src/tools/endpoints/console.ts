@@ -48,15 +48,15 @@ export function startNodeConsole(
     isInBroker: true,
     isReadOnly,
     getBootstrapServers: () =>
-      embedded?.bootstrapServers() ?? formatBootstrapServers(requireStartedNode(options)),
-    getRegistry: () => options.registry?.() ?? getExternalRegistry(),
+      embedded?.getBootstrapServers() ?? formatBootstrapServers(requireStartedNode(options)),
+    getRegistry: () => options.getRegistry?.() ?? getExternalRegistry(),
     get controls() {
-      return embedded?.controls();
+      return embedded?.getControls();
     },
   };
 
   lagHistory.start(() => {
-    const canSample = isEnabled() && options.node()?.hasStarted;
+    const canSample = isEnabled() && options.getNode()?.hasStarted;
     return canSample ? context.client : undefined;
   });
   return { mounts: createConsoleMounts(context, { token: consoleToken, hosts }), lagHistory };

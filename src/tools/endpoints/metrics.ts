@@ -39,7 +39,7 @@ export function createMetricsHandler(
   }
 
   return async ({ headers }) => {
-    const node = options.node();
+    const node = options.getNode();
     const needsToken = metricsToken !== undefined || (node !== undefined && isProtected(node));
     if (needsToken) checkToken(headers);
 

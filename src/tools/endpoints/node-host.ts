@@ -11,7 +11,7 @@ import type { HttpPortOptions } from './options';
 import type { HttpPort } from './port';
 
 /** The options of a port, without the node, which the host supplies. */
-export type PortOptions = Omit<HttpPortOptions, 'node'>;
+export type PortOptions = Omit<HttpPortOptions, 'getNode'>;
 
 /**
  * Runs a node together with its HTTP port and its schema registries. The ports can open before the
@@ -69,6 +69,10 @@ export class NodeHost {
 
   #completeOptions(options: PortOptions): HttpPortOptions {
     // The console uses this node's first registry, unless `options` name another one.
-    return { registry: () => this.#registries[0]?.send, ...options, node: () => this.#latestNode };
+    return {
+      getRegistry: () => this.#registries[0]?.send,
+      ...options,
+      getNode: () => this.#latestNode,
+    };
   }
 }

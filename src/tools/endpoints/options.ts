@@ -30,26 +30,26 @@ export interface HttpPortOptions {
   /** Only the port's settings are read. Without `ottla.http.port`, any free port is used. */
   readonly properties: Properties;
   /** The node that was created last, whether it is starting, running or stopped. */
-  node(): KafkaNode | undefined;
+  getNode(): KafkaNode | undefined;
   /** The schema registry for the console. The fallback is the external one in the settings. */
-  readonly registry?: () => Send | undefined;
+  readonly getRegistry?: () => Send | undefined;
   /** For a node that shares its process with a test or with other nodes. */
-  readonly embedded?: Embedded;
+  readonly embedded?: EmbeddedEnvironment;
 }
 
 /** The view that a port has of the embedded cluster to which its node belongs. */
-export interface Embedded {
+export interface EmbeddedEnvironment {
   /** The console's token on all nodes of the cluster, unless the user has chosen one. */
   readonly token: string;
   /** The brokers that are neither stopped nor paused. */
-  running(): readonly KafkaNode[];
+  listRunningNodes(): readonly KafkaNode[];
   /** Returns the message for clients if the test has killed or paused this node. */
-  outage(): string | undefined;
+  describeOutage(): string | undefined;
   /** The addresses for clients, comma-separated. */
-  bootstrapServers(): string;
+  getBootstrapServers(): string;
   /** The cluster's time in milliseconds since 1970, which a test can move forward. */
   now(): number;
-  controls(): ConsoleContext['controls'];
+  getControls(): ConsoleContext['controls'];
 }
 
 interface AddressSettings extends Address {
@@ -95,7 +95,7 @@ const TOKEN_VARIABLES = {
 
 /** Reads the settings of the HTTP port. Throws an OperatorError if one is invalid. */
 export function readPortSettings(options: HttpPortOptions): PortSettings {
-  const { platform, properties, node, embedded } = options;
+  const { platform, properties, getNode: node, embedded } = options;
   const address = readAddressSettings(properties, node);
   const consoleToken = readToken(options, address, 'ottla.console.token');
   const metricsToken = readToken(options, address, 'ottla.metrics.token');
@@ -140,7 +140,7 @@ function readToken(
 /** Reads the port's address and allowed hosts. Throws an OperatorError if a setting is invalid. */
 export function readAddressSettings(
   properties: Properties,
-  getNode?: HttpPortOptions['node'],
+  getNode?: HttpPortOptions['getNode'],
 ): AddressSettings {
   const host = staticSetting(properties, 'ottla.http.host');
   const port = staticSetting(properties, 'ottla.http.port') ?? 0;
@@ -151,12 +151,12 @@ export function readAddressSettings(
 export function readHostRules(
   properties: Properties,
   host: string,
-  getNode: HttpPortOptions['node'] | undefined,
+  getNode: HttpPortOptions['getNode'] | undefined,
 ): HostRules {
   return {
     allowed: staticSetting(properties, 'ottla.http.allowed.hosts'),
     // The port opens before the node, which alone knows the hosts that it advertises by default.
-    ownHosts() {
+    listOwnHosts() {
       const listeners = getNode?.()?.listeners ?? [];
       const advertisedHosts = listeners.map(({ advertised }) => advertised.host);
       return [host, ...splitList(properties.get('advertised.listeners')), ...advertisedHosts];
@@ -179,8 +179,8 @@ export function createRegistryLookup(
   let send: Send | undefined;
   return () => {
     if (!url) return undefined;
-    const { httpSend }: typeof import('../schemas/client') = require('../schemas/client');
-    send ??= httpSend(platform.network, url);
+    const { createHttpSend }: typeof import('../schemas/client') = require('../schemas/client');
+    send ??= createHttpSend(platform.network, url);
     return send;
   };
 }
@@ -233,13 +233,13 @@ export function createListenError(
 
 /** Throws an HttpError with status 503 if a test has killed or paused the port's node. */
 export function checkNoOutage({ embedded }: HttpPortOptions): void {
-  const outage = embedded?.outage();
+  const outage = embedded?.describeOutage();
   if (outage !== undefined) throw new HttpError(503, outage);
 }
 
 /** Returns the port's node. Throws an HttpError with status 503 until the node has started. */
 export function requireStartedNode(options: HttpPortOptions): KafkaNode {
-  const node = options.node();
+  const node = options.getNode();
   if (node?.hasStarted === true) return node;
   throw new HttpError(503, node?.whyNotReady ?? STARTING_MESSAGE);
 }

@@ -8,14 +8,14 @@ import { buildConsoleLink } from '../console/link';
 import { requireKnownHost, requireOwnOrigin } from '../http/guards';
 import { type HttpServerOptions, startHttpServer } from '../http/server';
 import {
+  createJsonResponse,
   type Guard,
   HttpError,
   type HttpResponse,
-  jsonResponse,
   type Mount,
   type Route,
 } from '../http/types';
-import { observerOf } from '../observer/observer';
+import { getObserver } from '../observer/observer';
 import { createMetricsHandler } from './metrics';
 import {
   checkNoOutage,
@@ -35,7 +35,7 @@ export interface HttpPort {
   /** Whether the user has chosen the console's token, and so needs no link to learn it. */
   readonly isTokenGiven: boolean;
   readonly mounts: readonly Mount[];
-  /** Prepares a node for the console. Call it whenever `options.node` returns a new node. */
+  /** Prepares a node for the console. Call it whenever `options.getNode` returns a new node. */
   onNodeCreated(): void;
   close(): Promise<void>;
 }
@@ -65,9 +65,9 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
   });
 
   function onNodeCreated(): void {
-    const node = options.node();
+    const node = options.getNode();
     if (node === undefined || !isConsoleEnabled(options, settings)) return;
-    const observer = observerOf(node);
+    const observer = getObserver(node);
     // The log starts now, so that the Clients view can show what happened before it was opened.
     observer.enableRequestLog();
     observer.onReset = () => webConsole.lagHistory?.clear();
@@ -110,7 +110,7 @@ function createMonitoringMounts(
   const dataGuards = [requireKnownHost(hosts), requireOwnOrigin(hosts)];
   // Health checks expose no data, and load balancers use host names that the node cannot know.
   const healthGuards = isLocal ? dataGuards : [requireOwnOrigin(hosts)];
-  const reportLiveness = () => jsonResponse('{"status":"alive"}');
+  const reportLiveness = () => createJsonResponse('{"status":"alive"}');
   return [
     createGetMount('/livez', healthGuards, reportLiveness),
     createGetMount('/healthz', healthGuards, reportLiveness),
@@ -126,10 +126,10 @@ function createGetMount(prefix: string, guards: readonly Guard[], handle: Route[
 function reportReadiness(options: HttpPortOptions): HttpResponse {
   checkNoOutage(options);
 
-  const node = options.node();
+  const node = options.getNode();
   const problem = node === undefined ? STARTING_MESSAGE : node.whyNotReady;
   if (problem !== undefined) throw new HttpError(503, problem);
-  return jsonResponse('{"status":"ready"}');
+  return createJsonResponse('{"status":"ready"}');
 }
 
 function isConsoleEnabled(options: HttpPortOptions, settings: PortSettings): boolean {
@@ -142,7 +142,7 @@ function findConsoleError(
   { hasConsole }: PortSettings,
 ): HttpError | undefined {
   if (hasConsole === false) return new HttpError(404, `The console is off. ${HOW_TO_ENABLE}`);
-  const node = options.node();
+  const node = options.getNode();
   if (node === undefined) return new HttpError(503, STARTING_MESSAGE);
   if (!node.settings.hasRole('broker')) {
     return new HttpError(404, 'This node is only a controller. Open the console of a broker.');

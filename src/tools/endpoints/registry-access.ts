@@ -7,7 +7,7 @@ import { ANONYMOUS, formatPrincipal, type Principal } from '../../security/princ
 import { type PasswordLogin, Passwords, passwordLogins } from '../../security/sasl/passwords';
 import { usesSasl } from '../../settings/listeners';
 import type { Settings } from '../../settings/settings';
-import { remedyOf } from '../admin/denials';
+import { suggestRemedy } from '../admin/denials';
 import { HttpError, type RequestHead, type RequestHeaders } from '../http/types';
 import type { Login } from '../registry/port';
 import {
@@ -34,7 +34,7 @@ const NO_PASSWORDS_MESSAGE =
 /** Checks at startup that users can log in to the registry. Throws an OperatorError if none can. */
 export function requirePasswords(settings: Settings): void {
   // No listener is open yet, so only the configured ones count.
-  const logins = loginsOf({ settings, listeners: [] });
+  const logins = listPasswordLogins({ settings, listeners: [] });
   if (logins === undefined || logins.length > 0) return;
   throw new OperatorError(`${NO_PASSWORDS_MESSAGE} (ottla.registry.port).`);
 }
@@ -57,7 +57,7 @@ export function createAccessCheck(options: HttpPortOptions): AccessCheck {
  * Lists the ways to log in to the node with a password. Returns undefined if clients need no login,
  * and an empty list if they need one, but a password is not enough.
  */
-export function loginsOf(node: NodeConfiguration): PasswordLogin[] | undefined {
+export function listPasswordLogins(node: NodeConfiguration): PasswordLogin[] | undefined {
   const listeners = listLoginListeners(node);
   if (listeners.length === 0) return undefined;
   const saslNames = listeners.filter(({ protocol }) => usesSasl(protocol)).map(({ name }) => name);
@@ -66,8 +66,8 @@ export function loginsOf(node: NodeConfiguration): PasswordLogin[] | undefined {
 
 /** Prefers a running node, because a killed or paused one lacks the newest users and ACLs. */
 function chooseAuthorizingNode(options: HttpPortOptions): KafkaNode {
-  const runningNodes = options.embedded?.running() ?? [];
-  const ownNode = runningNodes.find((node) => node === options.node());
+  const runningNodes = options.embedded?.listRunningNodes() ?? [];
+  const ownNode = runningNodes.find((node) => node === options.getNode());
   return ownNode ?? runningNodes[0] ?? requireStartedNode(options);
 }
 
@@ -78,7 +78,7 @@ async function authenticate(
   passwords: Passwords,
   { headers, clientHost, signal }: RequestHead,
 ): Promise<Principal> {
-  const logins = loginsOf(node);
+  const logins = listPasswordLogins(node);
   if (logins === undefined) return ANONYMOUS;
   if (logins.length === 0) throw new HttpError(403, `${NO_PASSWORDS_MESSAGE}.`);
 
@@ -129,7 +129,7 @@ function checkAcls(node: KafkaNode, client: AclClient, operation: Operation): vo
 }
 
 function suggestAcl(principal: string, operation: Operation): string {
-  const { command } = remedyOf({
+  const { command } = suggestRemedy({
     resourceType: 'topic',
     name: SCHEMAS_TOPIC,
     deniedBy: null,

@@ -49,7 +49,7 @@ export async function openRegistryPort(
     platform,
     host,
     port,
-    hosts: readHostRules(properties, host, options.node),
+    hosts: readHostRules(properties, host, options.getNode),
     compatibility: staticSetting(properties, REGISTRY_COMPATIBILITY),
     maxBytes: staticSetting(properties, REGISTRY_MAX_BYTES),
     client() {

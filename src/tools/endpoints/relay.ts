@@ -13,10 +13,10 @@ import { createGuardedMounts } from '../console/mount';
 import { type ForwardedResponse, forward, probeHealth } from '../http/forward';
 import { openTunnel, TUNNEL_HOST } from '../http/tunnel';
 import {
+  createJsonResponse,
   HttpError,
   type HttpRequest,
   type HttpResponse,
-  jsonResponse,
   type Mount,
 } from '../http/types';
 import { createListenError, readAddressSettings } from './options';
@@ -142,5 +142,5 @@ async function replaceBootstrapServers(
   bootstrapServers: string,
 ): Promise<HttpResponse> {
   const nodeInfo = (await json(body)) as Info;
-  return jsonResponse(JSON.stringify({ ...nodeInfo, bootstrapServers }));
+  return createJsonResponse(JSON.stringify({ ...nodeInfo, bootstrapServers }));
 }

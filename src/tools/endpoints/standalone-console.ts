@@ -20,7 +20,7 @@ export async function openStandaloneConsole(
   properties: Properties,
   cluster: RemoteCluster,
 ): Promise<{ consoleUrl: string; close(): Promise<void> }> {
-  const settings = readPortSettings({ platform, properties, node: () => undefined });
+  const settings = readPortSettings({ platform, properties, getNode: () => undefined });
   const { host, port, hosts, isReadOnly, consoleToken: token } = settings;
   const now = () => platform.clock.wallMs();
   const lagHistory = new LagHistory(platform, now);

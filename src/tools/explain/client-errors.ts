@@ -4,7 +4,7 @@
  * anything to do with their group.
  */
 import { Errors, errorName, isRetriable } from '../../protocol/errors';
-import { remedyOf } from '../admin/denials';
+import { suggestRemedy } from '../admin/denials';
 import type { Trace } from '../observer/reports/consumer-traces';
 import type { AdvertisedAddress, Failure } from '../observer/reports/evidence';
 import type { ClientFacts } from './client-facts';
@@ -95,7 +95,7 @@ export function describeFailure({ api, code, detail, topic, principal }: Failure
 
   // A failure does not say whether a deny ACL caused it, so the advice covers both cases.
   const operation = WRITE_APIS.includes(api) ? 'write' : 'read';
-  const { command } = remedyOf({
+  const { command } = suggestRemedy({
     resourceType: 'topic',
     name: topic,
     principal,

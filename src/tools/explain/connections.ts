@@ -4,7 +4,7 @@
  * one to its coordinator names its group.
  */
 import type { TopicPartition } from '../../base/ids';
-import { type ClusterClient, partitionName } from '../admin/cluster-client';
+import { type ClusterClient, toPartitionName } from '../admin/cluster-client';
 import type { Member } from '../admin/groups';
 import { inspectAll } from '../admin/inspect';
 import {
@@ -112,10 +112,10 @@ export class Connections {
   findPartitionTrace(trace: Trace, partition: TopicPartition): PartitionTrace | undefined {
     let index = this.#partitionIndexes.get(trace);
     if (index === undefined) {
-      index = new Map(trace.partitions.map((entry) => [partitionName(entry), entry]));
+      index = new Map(trace.partitions.map((entry) => [toPartitionName(entry), entry]));
       this.#partitionIndexes.set(trace, index);
     }
-    return index.get(partitionName(partition));
+    return index.get(toPartitionName(partition));
   }
 
   /** Finds a connected client that fetches, and that uses the group id without joining. */

@@ -7,7 +7,7 @@ import { OFFSETS_TOPIC } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { CONSUMER_PROTOCOL_TYPE } from '../../protocol/consumer-protocol';
 import { ApiError, Errors } from '../../protocol/errors';
-import { type ClusterClient, isRequestError, orError } from '../admin/cluster-client';
+import { type ClusterClient, catchRequestError, isRequestError } from '../admin/cluster-client';
 import { findGroup, type GroupDescription, listGroupsUnsorted } from '../admin/groups';
 import { runChecks } from './checks';
 import { listGroupsWithFailures } from './client-errors';
@@ -74,7 +74,8 @@ async function explainWithRetries(
   group: string,
   retriesLeft: number,
 ): Promise<Explanation> {
-  const description = (await orError(() => findGroup(client, group))) ?? createDeadGroup(group);
+  const description =
+    (await catchRequestError(() => findGroup(client, group))) ?? createDeadGroup(group);
   if (description instanceof ApiError && description.code === Errors.COORDINATOR_NOT_AVAILABLE) {
     return explainMissingCoordinator(group);
   }
@@ -90,7 +91,7 @@ async function explainWithRetries(
   const hasProblem = mainFinding?.isProblem === true;
   if (hasProblem && retriesLeft > 0) {
     // If this request fails, the finding stands.
-    const hasChanged = await orError(() => hasGroupChanged(facts));
+    const hasChanged = await catchRequestError(() => hasGroupChanged(facts));
     if (hasChanged === true) return explainWithRetries(client, group, retriesLeft - 1);
   }
   // Without offsets, the absence of a problem means nothing.
@@ -147,7 +148,7 @@ export async function explainAll(
   let checkedCount = 0;
   for (const group of groups.slice(0, MAX_GROUPS)) {
     await nextTurn(client.platform.clock);
-    const explanation = await orError(() => explainGroup(client, group));
+    const explanation = await catchRequestError(() => explainGroup(client, group));
     if (isRequestError(explanation)) continue;
     checkedCount += 1;
     if (requiredGroups.has(group) || !hasEndedNormally(explanation)) explanations.push(explanation);
@@ -202,12 +203,12 @@ function addSentence(finding: Finding): Diagnosis & Finding {
 }
 
 /** Removes the parts of all sentences, which only the console needs. */
-export function withoutParts({ parts, others, ...fields }: Explanation): PlainExplanation {
+export function toPlainExplanation({ parts, others, ...fields }: Explanation): PlainExplanation {
   return { ...fields, others: others.map(({ parts: _, ...diagnosis }) => diagnosis) };
 }
 
 /** Formats an explanation for a terminal. By default, a proven problem comes without the facts. */
-export function formatLines(
+export function formatExplanation(
   explanation: PlainExplanation,
   { includeFacts = !explanation.isProblem } = {},
 ): string[] {

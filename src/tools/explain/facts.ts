@@ -4,15 +4,15 @@ import type { RebalanceTimeline } from '../../protocol/rebalances';
 import {
   type ClusterClient,
   type ClusterMetadata,
+  catchRequestError,
   isRequestError,
-  orError,
-  partitionName,
+  toPartitionName,
 } from '../admin/cluster-client';
 import { describeConfigs } from '../admin/configs';
-import { currentOffsets } from '../admin/group-offsets';
+import { fetchGroupPositions } from '../admin/group-offsets';
 import { findGroup, type GroupDescription } from '../admin/groups';
 import { inspect } from '../admin/inspect';
-import { hasLeader, type PartitionState, partitionsIn } from '../admin/partitions';
+import { extractPartitions, hasLeader, type PartitionState } from '../admin/partitions';
 import { type ClientFacts, collectClientFacts } from './client-facts';
 import { Connections, isOpen } from './connections';
 import { collectPartitionFacts, type GroupOffsets, type PartitionFacts } from './partition-facts';
@@ -63,16 +63,16 @@ export async function collectFacts(
 ): Promise<Facts> {
   const { group } = description;
   const exists = description.state !== 'Dead';
-  const offsets: GroupOffsets = exists ? await currentOffsets(client, description) : new Map();
+  const offsets: GroupOffsets = exists ? await fetchGroupPositions(client, description) : new Map();
   const usage = await findGroupUsage(client, description, offsets);
   const topics = [...usage.topics].slice(0, MAX_TOPICS);
   const clientFacts = await collectClientFacts(client, { group, topics }, [...usage.clientIds]);
 
-  const metadata = await client.metadata(topics);
-  const existingPartitions = partitionsIn(metadata);
+  const metadata = await client.fetchMetadata(topics);
+  const existingPartitions = extractPartitions(metadata);
   const partitionStates = existingPartitions.slice(0, MAX_PARTITIONS);
   const onlinePartitions = partitionStates.filter(hasLeader);
-  const partitionsOrError = await orError(() =>
+  const partitionsOrError = await catchRequestError(() =>
     collectPartitionFacts(clientFacts, description, onlinePartitions, offsets),
   );
   const partitions = isRequestError(partitionsOrError) ? [] : partitionsOrError;
@@ -179,7 +179,7 @@ export async function fetchSettings(
   type: 'topic' | 'group',
   name: string,
 ): Promise<Map<string, string | null>> {
-  const configs = await orError(() => describeConfigs(client, { type, name }));
+  const configs = await catchRequestError(() => describeConfigs(client, { type, name }));
   if (isRequestError(configs)) return new Map();
   return new Map(configs.map((config) => [config.name, config.value]));
 }
@@ -188,7 +188,7 @@ async function fetchTimeline(
   client: ClusterClient,
   group: string,
 ): Promise<RebalanceTimeline | undefined> {
-  const coordinator = await client.coordinatorOf('group', group);
+  const coordinator = await client.findCoordinator('group', group);
   return inspect(client, coordinator.id, { kind: 'rebalances', groupId: group });
 }
 
@@ -204,9 +204,9 @@ export async function hasGroupChanged(facts: Facts): Promise<boolean> {
   if (newDescription.members.length > 0) return false;
 
   // A member may have joined, committed and left again.
-  const offsets = await currentOffsets(client, newDescription);
+  const offsets = await fetchGroupPositions(client, newDescription);
   return partitions.some(
-    (partition) => partition.committedOffset !== offsets.get(partitionName(partition))?.offset,
+    (partition) => partition.committedOffset !== offsets.get(toPartitionName(partition))?.offset,
   );
 }
 

@@ -8,7 +8,7 @@
 import type { Offset, TopicPartition } from '../../base/ids';
 import type { FetchTrace, PartitionTrace, Trace } from '../observer/reports/consumer-traces';
 import {
-  groupsOfSender,
+  findPossibleGroups,
   hasSender,
   type Owner,
   type Sender,
@@ -120,9 +120,9 @@ function createOwner({ consumerGroup }: Trace, use: PartitionTrace | undefined):
     // A consumer that uses `assign()` need not have a `consumerGroup`.
     group: consumerGroup ?? '',
     offsetRequestedAgoMs: use?.offsetRequestedAgoMs ?? Infinity,
-    lookedUp: use?.lookedUpOffset ?? null,
+    lookedUpOffset: use?.lookedUpOffset ?? null,
     // Traces do not show what a group has committed.
-    committed: null,
+    committedOffset: null,
     senders: [],
   };
 }
@@ -148,7 +148,7 @@ function attributeFetches(
       ({ offsetRequestedAgoMs }) =>
         fetch.firstFetchAgoMs <= offsetRequestedAgoMs + MAX_REPORT_SKEW_MS,
     );
-    const sender = { fetch, groups: groupsOfSender(fetch.firstOffset, earlierOwners) };
+    const sender = { fetch, groups: findPossibleGroups(fetch.firstOffset, earlierOwners) };
     senders.push(sender);
     for (const owner of earlierOwners) {
       if (sender.groups.includes(owner.group)) owner.senders.push(sender);

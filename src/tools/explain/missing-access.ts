@@ -3,8 +3,8 @@ import { isTypo } from '../../base/closest';
 import { nextTurn } from '../../base/next-turn';
 import { listAcls } from '../admin/acls';
 import type { ClusterClient } from '../admin/cluster-client';
-import { remedyOf } from '../admin/denials';
-import { hasLeader, offsetRanges, partitionsOfAll } from '../admin/partitions';
+import { suggestRemedy } from '../admin/denials';
+import { fetchOffsetRanges, fetchPartitionsOfTopics, hasLeader } from '../admin/partitions';
 import type { ConsumerDenial, Trace } from '../observer/reports/consumer-traces';
 import type { Finding } from './finding';
 import {
@@ -86,7 +86,7 @@ async function suggestAclRemedy(
       [operation, 'all'].includes(acl.operation),
   );
   // Allowing Read also allows Describe, but a deny ACL always wins.
-  const { command } = remedyOf({
+  const { command } = suggestRemedy({
     resourceType: type,
     name,
     principal,
@@ -134,9 +134,12 @@ async function findIntendedTopic(
   if (similarNames.length <= 1) return similarNames[0];
 
   // Other typos may have created empty topics, so a topic with records is the better match.
-  const partitions = await partitionsOfAll(client, similarNames.slice(0, MAX_SIMILAR_TOPICS));
+  const partitions = await fetchPartitionsOfTopics(
+    client,
+    similarNames.slice(0, MAX_SIMILAR_TOPICS),
+  );
   const onlinePartitions = partitions.filter(hasLeader);
-  const ranges = await offsetRanges(client, onlinePartitions);
+  const ranges = await fetchOffsetRanges(client, onlinePartitions);
   return [...ranges.values()].find(({ start, end }) => start < end)?.topic ?? similarNames[0];
 }
 
@@ -146,7 +149,7 @@ async function fetchCachedTopicNames(client: ClusterClient): Promise<string[]> {
   if (cache !== undefined && clock.monotonicMs() < cache.expiryMs) return cache.names;
 
   // Null requests all topics.
-  const { topics } = await client.metadata(null);
+  const { topics } = await client.fetchMetadata(null);
   const names = topics.map(({ name }) => name).filter((name) => name !== null);
   topicCaches.set(client, { names, expiryMs: clock.monotonicMs() + TOPIC_CACHE_MS });
   return names;

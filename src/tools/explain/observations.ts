@@ -4,7 +4,7 @@
  */
 import { errorName } from '../../protocol/errors';
 import type { GroupDescription, Member } from '../admin/groups';
-import { topicsWithPartitions } from '../admin/partitions';
+import { formatPartitionsByTopic } from '../admin/partitions';
 import type { Failure, TopicWrite } from '../observer/reports/evidence';
 import type { Facts } from './facts';
 import { getLag, isEmpty, type PartitionFacts } from './partition-facts';
@@ -79,7 +79,7 @@ function describeAssignment(member: Member): Phrase {
   const partitions =
     assignment.length === 0
       ? 'no partitions'
-      : formatList(topicsWithPartitions(assignment), formatCode);
+      : formatList(formatPartitionsByTopic(assignment), formatCode);
 
   if (subscribedTopics.length === 0) return msg`The member ${name} has ${partitions}.`;
   const topics = formatList(subscribedTopics, formatTopic);

@@ -1,13 +1,13 @@
 /** Collects, for each partition of a group, its offsets, who reads it, and how far they are. */
 import type { Offset, TopicPartition } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
-import { partitionName } from '../admin/cluster-client';
+import { toPartitionName } from '../admin/cluster-client';
 import type { GroupDescription, Member } from '../admin/groups';
 import {
+  fetchLogEndOffsets,
+  fetchOffsetRanges,
   LATEST,
   listOffsets,
-  logEndOffsets,
-  offsetRanges,
   type PartitionState,
 } from '../admin/partitions';
 import type { Trace } from '../observer/reports/consumer-traces';
@@ -68,15 +68,17 @@ export async function collectPartitionFacts(
 ): Promise<PartitionFacts[]> {
   const { client, connections, commits } = clientFacts;
   // In this order, a concurrent write looks neither unreplicated nor stable beyond the watermark.
-  const logEnds = await logEndOffsets(client, states);
-  const stableRanges = await offsetRanges(client, states, { isReadCommitted: true });
+  const logEnds = await fetchLogEndOffsets(client, states);
+  const stableRanges = await fetchOffsetRanges(client, states, { isReadCommitted: true });
   const highWatermarks = await listOffsets(client, states, LATEST, 'uncommitted');
   const readers = await findReaders(clientFacts, description, states, offsets);
-  const lastCommits = new Map(commits?.partitions.map((commit) => [partitionName(commit), commit]));
+  const lastCommits = new Map(
+    commits?.partitions.map((commit) => [toPartitionName(commit), commit]),
+  );
 
   const partitions: PartitionFacts[] = [];
   for (const state of states) {
-    const name = partitionName(state);
+    const name = toPartitionName(state);
     const stableRange = stableRanges.get(name);
     const highWatermark = highWatermarks.get(name);
     if (stableRange === undefined || highWatermark === undefined) continue;
@@ -109,7 +111,7 @@ async function findReaders(
   states: readonly PartitionState[],
   offsets: GroupOffsets,
 ): Promise<Map<string, Reader>> {
-  const wantedNames = new Set(states.map(partitionName));
+  const wantedNames = new Set(states.map(toPartitionName));
   const readers = new Map<string, Reader>();
 
   function addReader(
@@ -119,7 +121,7 @@ async function findReaders(
   ): void {
     const fetches = coordinatorTrace && new MemberFetches(connections, coordinatorTrace);
     for (const partition of assignment) {
-      const name = partitionName(partition);
+      const name = toPartitionName(partition);
       if (!wantedNames.has(name)) continue;
       const fetch = fetches?.find(partition, { hasCommitted: offsets.has(name) });
       readers.set(name, { member, coordinatorTrace, fetch });

@@ -1,6 +1,6 @@
 /** The checks of where consumers are in their partitions, and of what holds them there. */
 import type { Offset } from '../../base/ids';
-import { transactionAt } from '../admin/transactions';
+import { findOpenTransaction } from '../admin/transactions';
 import type { Facts } from './facts';
 import type { Finding } from './finding';
 import {
@@ -122,7 +122,7 @@ export async function explainOpenTransaction(
   partition: PartitionFacts,
   { isIsolationKnown }: { readonly isIsolationKnown: boolean },
 ): Promise<Finding | undefined> {
-  const transaction = await transactionAt(client, partition, partition.stableOffset);
+  const transaction = await findOpenTransaction(client, partition, partition.stableOffset);
   if (transaction === undefined) return undefined;
 
   const { transactionalId, producerId, startMs } = transaction;

@@ -11,7 +11,7 @@ import { batchPositions } from '../../protocol/records/batches';
 import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
 import { readRecords } from '../../protocol/records/record';
 import { NO_BYTES } from '../../protocol/schema';
-import { type ClusterClient, isRequestError, orError } from '../admin/cluster-client';
+import { type ClusterClient, catchRequestError, isRequestError } from '../admin/cluster-client';
 import { inspect } from '../admin/inspect';
 import { countMessages } from '../admin/unread-messages';
 import type { FetchTrace, Trace } from '../observer/reports/consumer-traces';
@@ -60,7 +60,7 @@ export async function mayHaveMessages(
 ): Promise<boolean> {
   if (from >= to) return false;
   if (to - from > MAX_READ_OFFSETS) return true;
-  const count = await orError(() => countMessages(client, partition, { from, to }, to));
+  const count = await catchRequestError(() => countMessages(client, partition, { from, to }, to));
   return isRequestError(count) || count > 0;
 }
 
@@ -169,7 +169,7 @@ async function fetchBatches(
     { partition, fetchOffset: BigInt(offset), partitionMaxBytes: MAX_FETCH_BYTES },
   ];
   const request = { maxWaitMs: 0, minBytes: 1, topics: [{ topic, partitions }] };
-  const response = await orError(() => client.toBroker(leader, Fetch, request));
+  const response = await catchRequestError(() => client.sendToBroker(leader, Fetch, request));
   if (isRequestError(response)) return NO_BYTES;
   return response.responses[0]?.partitions[0]?.records ?? NO_BYTES;
 }
@@ -220,7 +220,9 @@ export async function fetchRecordAgesMs(
       partition: partition.partition,
       offset: getOffset(partition),
     }));
-    const report = await orError(() => inspect(client, leader, { kind: 'recordAges', positions }));
+    const report = await catchRequestError(() =>
+      inspect(client, leader, { kind: 'recordAges', positions }),
+    );
     if (report === undefined || isRequestError(report)) continue;
 
     for (const [index, partition] of leaderPartitions.entries()) {

@@ -5,7 +5,7 @@
 import { groupBy } from '../../base/group-by';
 import { SHARE_STATE_TOPIC } from '../../base/ids';
 import { sum } from '../../base/sum';
-import { partitionName } from '../admin/cluster-client';
+import { toPartitionName } from '../admin/cluster-client';
 import { inspectAll } from '../admin/inspect';
 import {
   type ArchivedRecords,
@@ -60,7 +60,7 @@ export async function collectShareFacts(facts: Facts): Promise<ShareFacts> {
   const locks = reports.flatMap(({ report }) => report.locks);
   return {
     ...facts,
-    locks: groupBy(locks, partitionName),
+    locks: groupBy(locks, toPartitionName),
     archived: reports.flatMap(({ report }) => report.archived),
     settings: await fetchSettings(client, 'group', description.group),
   };
@@ -166,7 +166,7 @@ function checkArchivedRecords(facts: ShareFacts): Finding | undefined {
 }
 
 function listLocks({ locks }: ShareFacts, partition: PartitionFacts): readonly ShareLock[] {
-  return locks.get(partitionName(partition)) ?? [];
+  return locks.get(toPartitionName(partition)) ?? [];
 }
 
 function formatHolder({ description }: Facts, lock: ShareLock): Phrase {

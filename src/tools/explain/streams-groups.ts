@@ -50,7 +50,7 @@ export async function checkTopology(facts: Facts): Promise<Finding | undefined> 
 async function checkSourceTopics({ client, description }: Facts): Promise<Finding | undefined> {
   const { group, topology } = description;
   const sourceTopics = new Set(topology?.subtopologies.flatMap(({ sources }) => sources));
-  const metadata = await client.metadata([...sourceTopics].slice(0, MAX_TOPICS));
+  const metadata = await client.fetchMetadata([...sourceTopics].slice(0, MAX_TOPICS));
   const [missingTopic] = listTopicsWithError(metadata, [Errors.UNKNOWN_TOPIC_OR_PARTITION]);
   if (missingTopic === undefined) return undefined;
 

@@ -14,7 +14,7 @@ const UNREMARKABLE_CAUSES: readonly Cause[] = [
  * Returns all sentences of at most `maxExplanations` explanations. Problems come first, then groups
  * with uncommitted records, and then other findings.
  */
-export function summarize(
+export function summarizeExplanations(
   explanations: readonly PlainExplanation[],
   maxExplanations: number,
 ): string[] {

@@ -38,7 +38,7 @@ export interface HostRules {
   /** Host names, `*` for all, and origins of proxies like `https://example.com`. */
   readonly allowed?: readonly string[];
   /** The hosts that the server advertises or listens on. They can have a scheme and a port. */
-  readonly ownHosts?: () => readonly string[];
+  readonly listOwnHosts?: () => readonly string[];
   /** Tells the user how to allow another name. */
   readonly remedy?: string;
 }
@@ -48,14 +48,14 @@ export interface HostRules {
  * server. It accepts any port, because Docker and tunnels publish the server on other ports.
  */
 export function requireKnownHost(rules: HostRules): Guard {
-  const { allowed = [], ownHosts, remedy = 'Use 127.0.0.1 or localhost.' } = rules;
+  const { allowed = [], listOwnHosts, remedy = 'Use 127.0.0.1 or localhost.' } = rules;
   return ({ host }) => {
     // Only HTTP/1.0 may omit the host, as the checks of load balancers do. Browsers never do.
     if (host === undefined || allowed.includes('*')) return;
     const name = toHostName(String(host));
     if (isPrivateHost(name)) return;
 
-    const knownHosts = allowed.concat(ownHosts?.() ?? []);
+    const knownHosts = allowed.concat(listOwnHosts?.() ?? []);
     if (knownHosts.some((knownHost) => toHostName(knownHost) === name)) return;
     throw new HttpError(403, `This port does not accept the public host name '${name}'. ${remedy}`);
   };

@@ -14,10 +14,10 @@ import { FileDescriptors } from '../../platform/process/file-descriptors';
 import { Bodies, isChunked } from './bodies';
 import { type ConnectionLimits, serveConnections } from './connections';
 import {
+  createJsonResponse,
   type Handler,
   HttpError,
   type HttpResponse,
-  jsonResponse,
   type Mount,
   type Route,
 } from './types';
@@ -129,7 +129,7 @@ async function serveRequest(
   const [path = ''] = String(request.url).split('?', 1);
   const mount = mounts.find(({ prefix }) => `${path}/`.startsWith(`${prefix}/`));
   const result = await dispatch(mount, path, response, bodies).catch((error: unknown) => {
-    const toResponse = mount?.errorResponse ?? toErrorResponse;
+    const toResponse = mount?.toErrorResponse ?? toErrorResponse;
     logIfBug(error, log);
     return toResponse(toHttpError(error), request.headers);
   });
@@ -281,5 +281,5 @@ function toHttpError(error: unknown): HttpError {
 }
 
 function toErrorResponse({ message, fields, status, headers }: HttpError): HttpResponse {
-  return jsonResponse(JSON.stringify({ error: message, ...fields }), status, headers);
+  return createJsonResponse(JSON.stringify({ error: message, ...fields }), status, headers);
 }

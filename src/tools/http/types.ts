@@ -19,7 +19,7 @@ export interface Mount {
    */
   accept?(request: RequestHead, method: string, path: string): Promise<Handler>;
   /** Replaces the default error response, for an API that prescribes the shape of its errors. */
-  errorResponse?(error: HttpError, headers: RequestHeaders): HttpResponse;
+  toErrorResponse?(error: HttpError, headers: RequestHeaders): HttpResponse;
 }
 
 /** Throws an HttpError if the request is not allowed. */
@@ -91,7 +91,7 @@ export class HttpError extends Error {
 }
 
 /** Creates a response from JSON that is already serialized. */
-export function jsonResponse(
+export function createJsonResponse(
   json: string,
   status = 200,
   headers: ResponseHeaders = {},

@@ -12,7 +12,7 @@ import type { MetadataImage } from '../../metadata/image/image';
 import { NO_LEADER, type Topic } from '../../metadata/image/topics';
 import { Errors } from '../../protocol/errors';
 import type { GroupOffsets } from '../admin/group-offsets';
-import { type GroupPosition, lagIn, unreadIn } from '../admin/lag';
+import { computePartitionLag, computeUnread, type GroupPosition } from '../admin/lag';
 import type { Exposition } from './exposition';
 import type { ConsumedPartition } from './leaders';
 
@@ -168,7 +168,7 @@ export function* addPartitionLagSeries(out: Exposition, snapshot: CommitSnapshot
       if (out.isFull) return;
       const labels = [groupId, topic.name, index] as const;
       const offset = commits.get(index)?.committed;
-      const lag = lagIn(getPosition(entry, index)) ?? undefined;
+      const lag = computePartitionLag(getPosition(entry, index)) ?? undefined;
       if (isShareGroup) {
         out.add('ottla_sharegroup_start_offset', offset, ...labels);
         out.add('ottla_sharegroup_partition_lag', lag, ...labels);
@@ -186,10 +186,10 @@ function* sumLag(entry: TopicCommits): Steps<TopicLag> {
   for (let index = 0; index < entry.topic.partitions.length; index++) {
     const position = getPosition(entry, index);
     const offset = Number(position.committed ?? 0);
-    const unreadCount = unreadIn(position)?.count ?? UNKNOWN;
+    const unreadCount = computeUnread(position)?.count ?? UNKNOWN;
     totals.offsetSum += offset;
     totals.unreadSum += unreadCount;
-    if (position.committed !== null) totals.lagSum += lagIn(position) ?? UNKNOWN;
+    if (position.committed !== null) totals.lagSum += computePartitionLag(position) ?? UNKNOWN;
     if (unreadCount !== 0) {
       const ageMs = entry.partitions.get(index)?.agesMs.get(offset) ?? UNKNOWN;
       totals.maxAgeMs = Math.max(totals.maxAgeMs, ageMs);

@@ -7,9 +7,9 @@ import { nextTurn } from '../../base/next-turn';
 import type { Timer } from '../../platform/platform';
 import { Errors } from '../../protocol/errors';
 import { type ClusterClient, isRequestError } from '../admin/cluster-client';
-import { type GroupOffsets, offsetsOfGroups } from '../admin/group-offsets';
+import { fetchOffsetsOfGroups, type GroupOffsets } from '../admin/group-offsets';
 import { inspect } from '../admin/inspect';
-import { EARLIEST, LATEST, offsetsOnLeader } from '../admin/partitions';
+import { EARLIEST, LATEST, listOffsetsOnLeader } from '../admin/partitions';
 import { MAX_AGE_POSITIONS } from '../observer/reports/inspection';
 
 /** A partition that groups read. `LeaderClient.fillPartitions` sets its offsets and ages. */
@@ -78,7 +78,7 @@ export class LeaderClient {
       this.#runUnlessBusy('share groups', async () => {
         for (const batch of batchUntilDeadline(groupIds, GROUPS_PER_REQUEST, deadline)) {
           await nextTurn(client.platform.clock);
-          offsets.push(...(await offsetsOfGroups(client, coordinator, 'share', batch)));
+          offsets.push(...(await fetchOffsetsOfGroups(client, coordinator, 'share', batch)));
         }
       }),
     );
@@ -110,7 +110,7 @@ export class LeaderClient {
     this.#busyTargets.add(target);
     try {
       // A request for no topics refreshes the client's addresses of the brokers.
-      await this.client.metadata([]);
+      await this.client.fetchMetadata([]);
       await run();
     } catch (error) {
       // The lag stays unknown. Other metrics show that the leader is gone.
@@ -145,7 +145,7 @@ export class LeaderClient {
   ): Promise<void> {
     await nextTurn(this.client.platform.clock);
     const timestamp = field === 'startOffset' ? EARLIEST : LATEST;
-    const results = await offsetsOnLeader(this.client, leader, partitions, timestamp);
+    const results = await listOffsetsOnLeader(this.client, leader, partitions, timestamp);
     if (deadline.hasPassed) return;
     for (const { partition, result } of results) {
       if (result.errorCode === Errors.NONE) partition[field] = result.offset;

@@ -9,7 +9,7 @@ import type { Clock, Platform } from '../../platform/platform';
 import { ProcessMonitor } from '../../platform/process/process-usage';
 import { ClusterClient } from '../admin/cluster-client';
 import type { HttpResponse } from '../http/types';
-import { nodeTransport } from '../node-transport';
+import { createNodeTransport } from '../node-transport';
 import { Exposition } from './exposition';
 import { addGroupSeries, addTransactionSeries } from './group-series';
 import { addPartitionLagSeries, addTopicLagSeries } from './lag-series';
@@ -54,7 +54,7 @@ export class NodeMetrics {
     this.#node = node;
     this.#clock = platform.clock;
     this.#scrapes = new SharedScrapes(platform.clock, () => this.#collect(), MAX_HELD_BYTES);
-    const client = new ClusterClient(platform, nodeTransport(node), RETRY_TIMEOUT_MS);
+    const client = new ClusterClient(platform, createNodeTransport(node), RETRY_TIMEOUT_MS);
     this.#leaders = new LeaderClient(client);
     this.#loopTotals = new RecentTotals(clock, startedAtMs);
     this.#raftTotals = new RecentTotals(clock, startedAtMs);

@@ -13,7 +13,7 @@ import type { Session } from '../../server/session';
 import { hostAndPort, isSameAddress } from '../../settings/listeners';
 import { IncidentLog, shorten, toClientName } from './incident-log';
 import type { AdvertisedAddress, Occurrences } from './reports/evidence';
-import { groupsOf, type Names } from './request-names';
+import { getRequestGroups, type RequestNames } from './request-names';
 
 const MAX_ORIGINS = 1000;
 
@@ -56,13 +56,13 @@ export class AdvertisedAddressLog {
     if (local === undefined || authenticator?.hasAuthenticated === false) return;
     if (response === undefined || response instanceof EncodedResponse) return;
 
-    const destination = this.#findDestination(handler.api.name, body as Names, response);
+    const destination = this.#findDestination(handler.api.name, body as RequestNames, response);
     if (destination === undefined) return;
     const isThisNode = destination.nodeId === this.nodeId;
     // The client is connected to this very address, so it can reach it.
     if (isThisNode && isSameAddress(destination, local)) return;
 
-    const [group] = groupsOf(body as Names);
+    const [group] = getRequestGroups(body as RequestNames);
     const advertised = {
       ...toClientName(session),
       listener,
@@ -81,7 +81,7 @@ export class AdvertisedAddressLog {
   }
 
   /** The broker to which the response directs the client, if the client needs to connect to one. */
-  #findDestination(api: string, request: Names, response: unknown): Destination | undefined {
+  #findDestination(api: string, request: RequestNames, response: unknown): Destination | undefined {
     if (api === 'FindCoordinator') {
       return readCoordinator(response as ResponseDraft<typeof FindCoordinator>);
     }

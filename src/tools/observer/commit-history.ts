@@ -11,10 +11,10 @@ import type { ObservedRequest } from '../../server/client-observer';
 import { shorten } from './incident-log';
 import {
   getOffsetFetchTopics,
-  groupsOf,
+  getRequestGroups,
   type NamedTopic,
-  type Names,
-  topicName,
+  type RequestNames,
+  resolveTopicName,
 } from './request-names';
 
 /**
@@ -94,7 +94,7 @@ export class CommitHistory {
     const group = this.#getOrCreateGroup(groupId);
     const memberId = shorten(fullMemberId);
     for (const topic of topics) {
-      const name = topicName(topic, this.getImage());
+      const name = resolveTopicName(topic, this.getImage());
       for (const { partitionIndex, committedOffset } of topic.partitions) {
         const commits = this.#getOrCreatePartition(group, name, partitionIndex);
         if (commits === undefined) continue;
@@ -113,12 +113,12 @@ export class CommitHistory {
 
   /** The response also reveals commits that this broker has not seen, and deleted offsets. */
   #onOffsetFetch({ body }: ObservedRequest, response: ResponseDraft<typeof OffsetFetch>): void {
-    const [groupId] = groupsOf(body as Names);
+    const [groupId] = getRequestGroups(body as RequestNames);
     const topics = getOffsetFetchTopics(response);
     if (groupId === undefined || topics.length === 0) return;
     const group = this.#getOrCreateGroup(groupId);
     for (const topic of topics) {
-      const name = topicName(topic, this.getImage());
+      const name = resolveTopicName(topic, this.getImage());
       for (const { partitionIndex, committedOffset } of topic.partitions) {
         const commits = this.#getOrCreatePartition(group, name, partitionIndex);
         const offset = Number(committedOffset);

@@ -52,7 +52,7 @@ export const limitLength = (text: string, maxLength = MAX_TRACED_ID_LENGTH): str
   text.length > maxLength ? [...text.slice(0, maxLength)].join('') : text;
 
 /** Returns a key of bounded length for a member, for use in maps and sets. */
-export const memberKey = ({ groupId, memberId }: MemberIds): string =>
+export const toMemberKey = ({ groupId, memberId }: MemberIds): string =>
   JSON.stringify([limitLength(groupId), limitLength(memberId)]);
 
 /**
@@ -98,7 +98,7 @@ class Membership {
     if (groupId === this.groupId && memberId === this.memberId) return;
     this.setGroup(groupId);
     this.memberId = limitLength(memberId);
-    const members = new Set([memberKey({ groupId, memberId }), ...this.recentMembers]);
+    const members = new Set([toMemberKey({ groupId, memberId }), ...this.recentMembers]);
     this.recentMembers = [...members].slice(0, MAX_RECENT_MEMBERS);
   }
 
@@ -210,7 +210,7 @@ export class ConsumerConnection {
   }
 
   /** Yields the partitions that its latest Fetch requests, by name or through the fetch session. */
-  *fetching(): Generator<FetchedPartition> {
+  *listFetchedPartitions(): Generator<FetchedPartition> {
     for (const [topic, partitions] of this.topics) {
       for (const [partition, progress] of partitions) {
         const position = progress.fetch;

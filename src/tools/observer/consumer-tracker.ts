@@ -31,10 +31,10 @@ import { LATEST_TIMESTAMP, PartitionProgress } from './partition-progress';
 import {
   GROUP_KEY_TYPE,
   getOffsetFetchTopics,
-  groupsOf,
+  getRequestGroups,
   isFromFollower,
-  type Names,
-  topicName,
+  type RequestNames,
+  resolveTopicName,
 } from './request-names';
 
 /** The limit for all connections together. This many partitions need about 40 MB. */
@@ -87,7 +87,7 @@ export class ConsumerTracker {
   }
 
   /** Returns the state of an open connection, if it has sent a request that consumers send. */
-  of(session: Session): ConsumerConnection | undefined {
+  get(session: Session): ConsumerConnection | undefined {
     return this.#open.get(session);
   }
 
@@ -135,7 +135,7 @@ export class ConsumerTracker {
       case 'OffsetFetch': {
         const { membership } = this.#getOrCreateConsumer(request);
         membership.becomeNonMember();
-        membership.onGroupNamed(groupsOf(body as Names)[0] ?? '');
+        membership.onGroupNamed(getRequestGroups(body as RequestNames)[0] ?? '');
         if (name === 'OffsetCommit') membership.hasCommitted = true;
         break;
       }
@@ -240,7 +240,7 @@ export class ConsumerTracker {
     const nowMs = request.receivedAtMs;
     fetches.onRequest(body);
     for (const topic of body.forgottenTopicsData) {
-      const trackedPartitions = consumer.topics.get(topicName(topic, image));
+      const trackedPartitions = consumer.topics.get(resolveTopicName(topic, image));
       for (const index of topic.partitions) {
         trackedPartitions?.get(index)?.fetch?.removeFromSession(nowMs);
       }
@@ -253,7 +253,7 @@ export class ConsumerTracker {
         consumer.isComplete = false;
         return;
       }
-      const name = topicName(topic, image);
+      const name = resolveTopicName(topic, image);
       for (const { partition, fetchOffset } of topic.partitions) {
         const progress = this.#getOrCreateProgress(consumer, name, partition, image);
         progress?.onFetch(int64ToNumber(fetchOffset), nowMs, fetches.generation);
@@ -276,7 +276,7 @@ export class ConsumerTracker {
         if (errorCode) fetches.hasSeenError = true;
         // Most partitions of most responses are empty.
         if (!fetches.hasSeenError && !records?.length) continue;
-        trackedPartitions ??= topics.get(topicName(topic, this.getImage()));
+        trackedPartitions ??= topics.get(resolveTopicName(topic, this.getImage()));
         const progress = trackedPartitions?.get(partitionIndex);
         if (progress === undefined) continue;
         const { fetch } = progress;
@@ -296,7 +296,12 @@ export class ConsumerTracker {
       // An ACL covers a whole topic, so it is enough to track one partition.
       const isDenied = topic.partitions[0]?.errorCode === Errors.TOPIC_AUTHORIZATION_FAILED;
       if (!isDenied && consumer.topics.size === 0) continue;
-      const progress = this.#getOrCreateProgress(consumer, topicName(topic, image), 0, image);
+      const progress = this.#getOrCreateProgress(
+        consumer,
+        resolveTopicName(topic, image),
+        0,
+        image,
+      );
       if (progress !== undefined) progress.isDenied = isDenied;
     }
   }
@@ -355,7 +360,7 @@ export class ConsumerTracker {
   ): void {
     const image = this.getImage();
     for (const responseTopic of getOffsetFetchTopics(response)) {
-      const topic = topicName(responseTopic, image);
+      const topic = resolveTopicName(responseTopic, image);
       // If the whole topic is missing, Infinity keeps its partitions from being reported as well.
       const partitionCount = image.topicByName(topic)?.partitions.length ?? Infinity;
       for (const result of responseTopic.partitions) {

@@ -12,7 +12,13 @@ import type { Session } from '../../server/session';
 import { isJoinEpoch, isLeaveEpoch } from './consumer-connection';
 import { IncidentLog, IncidentRateLimit, shorten, toClientName } from './incident-log';
 import type { Departure, Failure, Occurrences, RecoveryState } from './reports/evidence';
-import { groupsOf, isFromFollower, type NamedTopic, type Names, topicName } from './request-names';
+import {
+  getRequestGroups,
+  isFromFollower,
+  type NamedTopic,
+  type RequestNames,
+  resolveTopicName,
+} from './request-names';
 
 /**
  * Matches the APIs of producers (Produce, InitProducerId, EndTxn…) and of consumers (Fetch,
@@ -59,7 +65,7 @@ interface TrackedEntry extends Partial<RecoveryState> {
 type StoredIncident<Report> = Omit<Report, keyof Occurrences | keyof RecoveryState> & TrackedEntry;
 
 /** The fields that the requests of members can have. */
-interface MemberFields extends Names {
+interface MemberFields extends RequestNames {
   readonly groupInstanceId?: string | null;
   readonly instanceId?: string | null;
   readonly memberEpoch?: number;
@@ -127,7 +133,7 @@ export class FailureLog {
     if (!isAdmitted) return;
 
     const { api, code, topic, body = {}, errorMessage } = request;
-    const group = groupsOf(body)[0];
+    const group = getRequestGroups(body)[0];
     const instanceId = body.groupInstanceId ?? body.instanceId;
     const failure = {
       ...toClientName(session),
@@ -175,7 +181,7 @@ export class FailureLog {
     if (api === 'Fetch' && isFromFollower(request.body as RequestOf<typeof Fetch>)) return;
 
     const body = request.body as MemberFields;
-    const topic = error.topic && topicName(error.topic as NamedTopic, this.getImage());
+    const topic = error.topic && resolveTopicName(error.topic as NamedTopic, this.getImage());
     const { errorMessage } = result as { errorMessage?: string | null };
     this.add(request.session, { api, code: error.code, topic, body, errorMessage }, nowMs);
   }

@@ -24,10 +24,10 @@ import {
   isLeaveEpoch,
   type MemberIds,
 } from './consumer-connection';
-import { observerOf } from './observer';
+import { getObserver } from './observer';
 import type { PartitionProgress } from './partition-progress';
 import type { Sender } from './reports/fetch-senders';
-import { type NamedTopic, topicName } from './request-names';
+import { type NamedTopic, resolveTopicName } from './request-names';
 
 /** Beyond this number, the oldest group is evicted. */
 const MAX_GROUPS = 10_000;
@@ -111,7 +111,7 @@ export class GroupAssignments {
   onResponse(request: ObservedRequest, response: unknown, services: Services): void {
     const assignment = this.#applyResponse(request, response);
     if (assignment === undefined) return;
-    const consumer = observerOf(services).consumers.of(request.session);
+    const consumer = getObserver(services).consumers.get(request.session);
     if (consumer !== undefined) this.#assign(assignment, consumer, services.image());
   }
 
@@ -361,7 +361,7 @@ function* resolvePartitions(
   image: MetadataImage,
 ): Generator<PartitionId> {
   for (const assignedTopic of topics) {
-    const topic = image.topicByName(topicName(assignedTopic, image));
+    const topic = image.topicByName(resolveTopicName(assignedTopic, image));
     if (topic === undefined) continue;
     for (const partition of assignedTopic.partitions) {
       // A task of Kafka Streams can have a partition that only some of its topics have.

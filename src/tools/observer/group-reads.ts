@@ -26,13 +26,13 @@ import {
   type PartitionId,
   toPartitionKey,
 } from './group-assignments';
-import { observerOf } from './observer';
+import { getObserver } from './observer';
 import type { PartitionProgress } from './partition-progress';
-import { groupsOfSender, hasSender, type Owner } from './reports/fetch-senders';
+import { findPossibleGroups, hasSender, type Owner } from './reports/fetch-senders';
 
 /** The state of the running coordinators. */
 export interface Coordinators {
-  committedOffset(groupId: string, topic: string, partition: number): Offset | undefined;
+  getCommittedOffset(groupId: string, topic: string, partition: number): Offset | undefined;
   /** False only if the member is known to be gone. */
   mayHaveMember(groupId: string, memberId: string): boolean;
   isNewToShareGroup(groupId: string, topicId: Uuid): boolean;
@@ -83,7 +83,7 @@ export class GroupReads {
   }
 
   /** Returns where the group started to read each partition, and what it skipped and received. */
-  of(groupId: string, image: MetadataImage): PartitionReads[] {
+  listPartitionReads(groupId: string, image: MetadataImage): PartitionReads[] {
     const entries = this.#assignments
       .listPartitions(groupId)
       .filter(({ topicId }) => hasTopic(image, topicId));
@@ -114,12 +114,12 @@ export class GroupReads {
       const owner = owners.find(({ group }) => group === groupId);
       invariant(owner !== undefined, 'a current member is among the owners of its partition');
       // A member that has looked up its offset misses nothing, however late it fetches.
-      return acceptsAmbiguousFetch || owner.lookedUp !== null || hasSender(owner, owners);
+      return acceptsAmbiguousFetch || owner.lookedUpOffset !== null || hasSender(owner, owners);
     });
   }
 
   /** Returns the partitions in the members' latest fetches, and those that former members read. */
-  fetchedPartitions(groupId: string): PartitionId[] {
+  listFetchedPartitions(groupId: string): PartitionId[] {
     const isInLatestFetch = ({ consumer, progress }: Fetcher) =>
       progress.fetch?.generation === consumer.fetches.generation;
     return this.#assignments.listPartitions(groupId).filter(({ ownership, startOffset }) => {
@@ -129,7 +129,7 @@ export class GroupReads {
   }
 
   /** Yields the partitions of all current members, and revokes those of members that have left. */
-  *assigned(): Generator<AssignedPartition> {
+  *listAssignedPartitions(): Generator<AssignedPartition> {
     for (const entry of this.#assignments.listOwned()) {
       this.#assignments.revokeIfOwnerLeft(entry);
       const { ownership } = entry;
@@ -140,7 +140,7 @@ export class GroupReads {
   }
 
   /** Returns the groups for whose members a connection may have fetched this partition. */
-  groupsOf(progress: PartitionProgress): readonly string[] {
+  getPossibleGroups(progress: PartitionProgress): readonly string[] {
     return this.#fetchers.get(progress)?.groups ?? [];
   }
 
@@ -173,9 +173,9 @@ export class GroupReads {
   }
 
   #onFetch({ session }: InFlightRequest, services: Services): void {
-    const consumer = observerOf(services).consumers.of(session);
+    const consumer = getObserver(services).consumers.get(session);
     if (consumer === undefined) return;
-    for (const { topic, partition, progress, position } of consumer.fetching()) {
+    for (const { topic, partition, progress, position } of consumer.listFetchedPartitions()) {
       const log = services.replicas.get(topic, partition)?.log;
       if (log === undefined) continue;
       const offset = Math.max(position.offset, session.removedUpTo?.(log) ?? 0);
@@ -187,7 +187,7 @@ export class GroupReads {
       let fetcher = this.#fetchers.get(progress);
       if (fetcher?.partitionKey !== partitionKey) {
         const owners = this.#refreshOwners(partitionKey, consumer.clientId);
-        const groups = groupsOfSender(position.offset, owners);
+        const groups = findPossibleGroups(position.offset, owners);
         fetcher = { partitionKey, consumer, progress, groups };
         this.#fetchers.set(progress, fetcher);
       }
@@ -236,8 +236,8 @@ export class GroupReads {
       const progress = ownership.consumer.topics.get(entry.topic)?.get(entry.partition);
       owners.push({
         group: entry.groupId,
-        lookedUp: progress?.lookups.firstOffset ?? null,
-        committed: this.#getCommittedOffset(entry) ?? null,
+        lookedUpOffset: progress?.lookups.firstOffset ?? null,
+        committedOffset: this.#getCommittedOffset(entry) ?? null,
         senders: [...ownership.fetchers].filter(({ consumer }) => consumer.isOpen),
       });
     }
@@ -311,7 +311,7 @@ export class GroupReads {
   }
 
   #getCommittedOffset({ groupId, topic, partition }: GroupPartition): Offset | undefined {
-    return this.coordinators.committedOffset(groupId, topic, partition);
+    return this.coordinators.getCommittedOffset(groupId, topic, partition);
   }
 }
 

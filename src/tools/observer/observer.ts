@@ -44,7 +44,7 @@ const isCommittedOffsetApi = (api: string): boolean =>
 export const createObserver = (node: ObservedNode): ClientObserver => new Observer(node);
 
 /** Returns the observer of a node, or of its services. The node must use `createObserver`. */
-export function observerOf({ observer }: { observer: ClientObserver | undefined }): Observer {
+export function getObserver({ observer }: { observer: ClientObserver | undefined }): Observer {
   // `instanceof` would fail if a test runner has loaded this file again (`jest.resetModules()`).
   invariant(observer !== undefined, 'the node was started with createObserver');
   return observer as Observer;
@@ -62,9 +62,9 @@ export class Observer implements ClientObserver {
   /** The latest write to each topic, by topic name. */
   readonly writes = new Map<string, LastWrite>();
   /** The topics that were most recently auto-created, with the id of the client that asked. */
-  readonly autoCreated = new BoundedMap<string, string>(MAX_AUTO_CREATED_TOPICS);
+  readonly autoCreatedTopics = new BoundedMap<string, string>(MAX_AUTO_CREATED_TOPICS);
   /** The topics that were most recently deleted. They may exist again. */
-  readonly deleted = new BoundedMap<string, true>(MAX_DELETED_TOPICS);
+  readonly deletedTopics = new BoundedMap<string, true>(MAX_DELETED_TOPICS);
   /** Undefined until a client first commits or fetches offsets, which keeps start-up fast. */
   commits: CommitHistory | undefined;
   /** `reset` calls this, so that the console can clear its own history. */
@@ -87,8 +87,8 @@ export class Observer implements ClientObserver {
     node.metadata.subscribe((_image, { deletedTopics }) => {
       for (const { name } of deletedTopics.values()) {
         this.writes.delete(name);
-        this.autoCreated.delete(name);
-        this.deleted.setNewest(name, true);
+        this.autoCreatedTopics.delete(name);
+        this.deletedTopics.setNewest(name, true);
       }
     });
   }
@@ -179,7 +179,7 @@ export class Observer implements ClientObserver {
   }
 
   onAutoCreation({ clientId }: Session, topics: readonly string[]): void {
-    for (const topic of topics) this.autoCreated.set(topic, shorten(clientId));
+    for (const topic of topics) this.autoCreatedTopics.set(topic, shorten(clientId));
   }
 
   onDenied(session: Session, operation: AclOperation, { type, name }: Resource): void {

@@ -16,13 +16,13 @@ import type { FirstError } from '../../server/response-errors';
 import type { Session } from '../../server/session';
 import * as incidents from './incident-log';
 import type { ConnectionSummary, LoggedRequest } from './reports/client-activity';
-import type { NamedTopic, Names } from './request-names';
+import type { NamedTopic, RequestNames } from './request-names';
 import * as requestNames from './request-names';
 
 // In the lazily loaded part of the bundle, each use of a named import would call a getter. These
 // functions run for every request, so they are read only once.
 const { shorten } = incidents;
-const { groupsOf, topicName, topicsOf } = requestNames;
+const { getRequestGroups, resolveTopicName, getRequestTopics } = requestNames;
 
 const MAX_REQUESTS_PER_CONNECTION = 40;
 /** Failed requests have their own list, so that successful ones cannot evict them. */
@@ -304,9 +304,9 @@ export class RequestLog {
     if (error?.topic !== undefined) topics = [error.topic as NamedTopic];
     else if (api.name === 'Produce') topics = (body as RequestOf<typeof Produce>).topicData;
     else if (fetchTopics?.length) topics = fetchTopics;
-    else topics = topicsOf(body as Names);
+    else topics = getRequestTopics(body as RequestNames);
     const hasNoGroup = api.name === 'Fetch' || api.name === 'Produce';
-    const group = hasNoGroup ? undefined : groupsOf(body as Names)[0];
+    const group = hasNoGroup ? undefined : getRequestGroups(body as RequestNames)[0];
 
     const entry: LoggedRequest = {
       connectionId: session.connectionId,
@@ -336,12 +336,15 @@ export class RequestLog {
   #resolveTopicNames(topics: readonly NamedTopic[], log: ConnectionLog): readonly string[] {
     const { lastTopics } = log;
     const isSingleTopic = topics.length === 1 && lastTopics.length === 1;
-    if (isSingleTopic && topicName(topics[0] as NamedTopic, this.getImage()) === lastTopics[0]) {
+    if (
+      isSingleTopic &&
+      resolveTopicName(topics[0] as NamedTopic, this.getImage()) === lastTopics[0]
+    ) {
       return lastTopics;
     }
     const firstTopics =
       topics.length > MAX_TOPICS_PER_ENTRY ? topics.slice(0, MAX_TOPICS_PER_ENTRY) : topics;
-    const names = firstTopics.map((topic) => shorten(topicName(topic, this.getImage())));
+    const names = firstTopics.map((topic) => shorten(resolveTopicName(topic, this.getImage())));
     log.lastTopics = names.filter((name) => name !== '');
     return log.lastTopics;
   }

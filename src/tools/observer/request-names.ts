@@ -18,7 +18,7 @@ export type NamedTopic =
     };
 
 /** Returns the name of a topic. Returns an empty string for an id that belongs to no topic. */
-export function topicName(topic: NamedTopic, image: MetadataImage): string {
+export function resolveTopicName(topic: NamedTopic, image: MetadataImage): string {
   if (typeof topic === 'string') return topic;
   const name = topic.name || topic.topic || topic.topicName;
   if (name) return name;
@@ -26,13 +26,13 @@ export function topicName(topic: NamedTopic, image: MetadataImage): string {
 }
 
 /** The fields that hold names in the requests of any API. Fields that were not sent are empty. */
-export interface Names {
+export interface RequestNames {
   readonly topicData?: readonly NamedTopic[];
   readonly topics?: readonly NamedTopic[] | null;
   readonly topicNames?: readonly NamedTopic[];
   readonly v3AndBelowTopics?: readonly NamedTopic[];
   readonly groupId?: string;
-  readonly groups?: readonly (string | Names)[];
+  readonly groups?: readonly (string | RequestNames)[];
   readonly groupIds?: readonly string[];
   readonly groupsNames?: readonly string[];
   readonly transactionalId?: string | null;
@@ -48,7 +48,7 @@ export const NAME_FIELDS = {
   topic: ['topicData', 'topics', 'topicNames', 'v3AndBelowTopics'],
   group: ['groupId', 'groups', 'groupIds', 'groupsNames', 'keyType'],
   transactionalId: ['transactionalId', 'v3AndBelowTransactionalId', 'keyType'],
-} satisfies Record<string, (keyof Names)[]>;
+} satisfies Record<string, (keyof RequestNames)[]>;
 
 /** The `keyType` with which FindCoordinator looks up groups. */
 export const GROUP_KEY_TYPE = 0;
@@ -58,21 +58,21 @@ const TRANSACTION_KEY_TYPE = 1;
 const NO_NAMES: readonly never[] = [];
 
 /** Returns the topics in a request. */
-export function topicsOf(request: Names): readonly NamedTopic[] {
+export function getRequestTopics(request: RequestNames): readonly NamedTopic[] {
   if (request.topics?.length) return request.topics;
   const topics = request.topicData ?? request.topicNames ?? request.v3AndBelowTopics;
   return topics ?? request.groups?.flatMap(getGroupTopics) ?? NO_NAMES;
 }
 
 /** Returns the ids of the groups in a request. */
-export function groupsOf(request: Names): readonly string[] {
+export function getRequestGroups(request: RequestNames): readonly string[] {
   if (request.groupId) return [request.groupId];
   if (request.groups) return request.groups.map(getGroupId);
   return request.groupIds ?? request.groupsNames ?? getCoordinatorKeys(request, GROUP_KEY_TYPE);
 }
 
 /** Returns the first transactional id in a request, or null if it has none. */
-export function transactionalIdOf(request: Names): string | null {
+export function getRequestTransactionalId(request: RequestNames): string | null {
   const transactionalId = request.transactionalId || request.v3AndBelowTransactionalId;
   return transactionalId || getCoordinatorKeys(request, TRANSACTION_KEY_TYPE)[0] || null;
 }
@@ -86,17 +86,17 @@ export const isFromFollower = ({ replicaId, replicaState }: RequestOf<typeof Fet
   replicaId >= 0 || replicaState.replicaId >= 0;
 
 /** An OffsetFetch for several groups lists the topics inside each group. */
-function getGroupTopics(group: string | Names): readonly NamedTopic[] {
+function getGroupTopics(group: string | RequestNames): readonly NamedTopic[] {
   if (typeof group === 'string') return NO_NAMES;
   return group.topics ?? NO_NAMES;
 }
 
-function getGroupId(group: string | Names): string {
+function getGroupId(group: string | RequestNames): string {
   if (typeof group === 'string') return group;
   return group.groupId ?? '';
 }
 
-function getCoordinatorKeys(request: Names, keyType: number): readonly string[] {
+function getCoordinatorKeys(request: RequestNames, keyType: number): readonly string[] {
   if (request.keyType !== keyType) return NO_NAMES;
   if (request.key) return [request.key];
   return request.coordinatorKeys ?? NO_NAMES;

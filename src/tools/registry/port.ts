@@ -122,7 +122,7 @@ function createMount({ authorize, hosts = {} }: RegistryOptions, loadApi: () => 
     routes: [],
     accept,
     headers: { 'x-content-type-options': 'nosniff' },
-    errorResponse: toErrorResponse,
+    toErrorResponse: toErrorResponse,
   };
 }
 

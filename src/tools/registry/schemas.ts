@@ -12,7 +12,7 @@ import {
   type SchemaIdentity,
   type SchemaSource,
 } from '../schemas/formats/format';
-import { type Reference, sourceOf } from '../schemas/references';
+import { collectSource, type Reference } from '../schemas/references';
 import type { SchemaWorker } from '../schemas/schema-worker';
 import { matchesVersionProperty, toComparisonKey } from './metadata';
 import {
@@ -227,7 +227,7 @@ export class Schemas {
   /** Collects the texts of a schema and of all that it refers to, which the worker needs. */
   #loadSource(state: State, content: Content): Promise<SchemaSource> {
     let referenceCount = 0;
-    return sourceOf(content, async (reference) => {
+    return collectSource(content, async (reference) => {
       referenceCount += 1;
       if (referenceCount % REFERENCES_PER_TURN === 0) await nextTurn(this.clock);
       return resolveReference(state, reference);

@@ -19,10 +19,10 @@ import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { NO_BYTES } from '../../protocol/schema';
 import {
   type ClusterClient,
-  checked,
+  catchRequestError,
+  checkResult,
   isRequestError,
-  isTemporary,
-  orError,
+  isRetriableError,
 } from '../admin/cluster-client';
 import { NO_LEADER } from '../admin/partitions';
 import { HttpError } from '../http/types';
@@ -134,7 +134,7 @@ export class Store {
 
   /** Fetches the id of the Kafka cluster that has the topic. */
   async fetchClusterId(): Promise<string | null> {
-    const metadata = await this.#retry(() => this.client.metadata([]));
+    const metadata = await this.#retry(() => this.client.fetchMetadata([]));
     return metadata.clusterId;
   }
 
@@ -220,17 +220,21 @@ export class Store {
    * Rejects with a retriable error if nobody's was. The same batch must then be sent again.
    */
   async #produceAndReadBack(records: Buffer, base: WriteBase): Promise<void> {
-    const error = this.#isStillAt(base) ? await orError(() => this.#produce(records)) : undefined;
+    const error = this.#isStillAt(base)
+      ? await catchRequestError(() => this.#produce(records))
+      : undefined;
     if (error instanceof ApiError && LOST_RACE_ERRORS.includes(error.code)) {
       // This fetch only waits until the winner's batch is readable. `#catchUp` then applies it.
       await this.#fetch(this.#replay.nextOffset, WINNER_WAIT_MS);
-    } else if (isRequestError(error) && !isTemporary(error)) {
+    } else if (isRequestError(error) && !isRetriableError(error)) {
       throw error;
     }
 
     await this.#catchUp();
     if (!this.#isStillAt(base)) return;
-    throw isTemporary(error) ? error : new ApiError(Errors.REQUEST_TIMED_OUT, 'it is not readable');
+    throw isRetriableError(error)
+      ? error
+      : new ApiError(Errors.REQUEST_TIMED_OUT, 'it is not readable');
   }
 
   #isStillAt({ state, turn }: WriteBase): boolean {
@@ -241,7 +245,7 @@ export class Store {
     const { client, topic } = this;
     const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }];
     const request = { acks: ACKS_ALL, timeoutMs: client.timeoutMs, topicData };
-    const { responses } = await client.toBroker(this.#leaderId, Produce, request);
+    const { responses } = await client.sendToBroker(this.#leaderId, Produce, request);
 
     const result = responses[0]?.partitionResponses[0];
     if (result !== undefined && SIZE_ERRORS.includes(result.errorCode)) {
@@ -251,7 +255,7 @@ export class Store {
           `max.message.bytes of the topic ${topic}.`,
       );
     }
-    checked(result, `topic ${topic}`);
+    checkResult(result, `topic ${topic}`);
   }
 
   async #createTopic(): Promise<void> {
@@ -333,14 +337,14 @@ export class Store {
     ];
     const topics = [{ topic, partitions }];
     const request = { maxWaitMs, minBytes: 1, maxBytes: MAX_FETCH_BYTES, topics };
-    const response = await client.toBroker(this.#leaderId, Fetch, request);
+    const response = await client.sendToBroker(this.#leaderId, Fetch, request);
 
-    const result = checked(response, `topic ${topic}`).responses[0]?.partitions[0];
+    const result = checkResult(response, `topic ${topic}`).responses[0]?.partitions[0];
     if (result?.errorCode === Errors.OFFSET_OUT_OF_RANGE) {
       // This error is retriable, and the next attempt looks up the new range of offsets.
       throw new ApiError(Errors.OFFSET_NOT_AVAILABLE, 'the log has changed while it was read');
     }
-    return checked(result, `topic ${topic}`);
+    return checkResult(result, `topic ${topic}`);
   }
 
   /** Retries until the client's timeout, and turns Kafka's errors into those of the REST API. */
@@ -353,7 +357,7 @@ export class Store {
     } catch (error) {
       if (!isRequestError(error)) throw error;
       const message = `The schema registry cannot use the topic ${this.topic}: ${error.message}.`;
-      throw new RegistryError(isTemporary(error) ? 'timedOut' : 'storeFailed', message);
+      throw new RegistryError(isRetriableError(error) ? 'timedOut' : 'storeFailed', message);
     }
   }
 }

@@ -6,10 +6,15 @@ import { DescribeCluster } from '../../protocol/apis/describe-cluster';
 import { Metadata } from '../../protocol/apis/metadata';
 import { ApiError, Errors } from '../../protocol/errors';
 import { NO_LEADER_EPOCH } from '../../protocol/records/batch';
-import { type ClusterClient, type ClusterMetadata, checked } from '../admin/cluster-client';
+import { type ClusterClient, type ClusterMetadata, checkResult } from '../admin/cluster-client';
 import { alterConfigs, describeConfigs } from '../admin/configs';
 import { listGroupsUnsorted } from '../admin/groups';
-import { NO_LEADER, type OffsetRange, offsetRanges, partitionsOf } from '../admin/partitions';
+import {
+  fetchOffsetRanges,
+  fetchPartitionStates,
+  NO_LEADER,
+  type OffsetRange,
+} from '../admin/partitions';
 import { createTopics } from '../admin/topics';
 import { RegistryError } from './errors';
 
@@ -31,11 +36,11 @@ export interface Leadership {
 /** Creates the topic with one compacted partition, unless it exists. */
 export async function createTopic(client: ClusterClient, topic: string): Promise<void> {
   // A broker that is down counts too. Otherwise the topic would always have too few replicas.
-  const response = await client.toAny(DescribeCluster, (version: number) => ({
+  const response = await client.sendToAny(DescribeCluster, (version: number) => ({
     includeClusterAuthorizedOperations: false,
     includeFencedBrokers: version >= FENCED_BROKERS_VERSION,
   }));
-  const { brokers } = checked(response, 'the cluster');
+  const { brokers } = checkResult(response, 'the cluster');
   const replicationFactor = Math.min(SCHEMAS_REPLICAS, brokers.length);
   await createTopics(client, [
     { topic, partitions: 1, replicationFactor, settings: COMPACTION_SETTINGS, ifNotExists: true },
@@ -55,10 +60,10 @@ export async function ensureUsableTopic(
 ): Promise<void> {
   const configs = await describeConfigs(client, { type: 'topic', name: topic });
   const policy = configs.find(({ name }) => name === 'cleanup.policy')?.value;
-  const partitions = await partitionsOf(client, topic);
+  const partitions = await fetchPartitionStates(client, topic);
   if (partitions.length === 1 && policy === 'compact') return;
 
-  const ranges = await offsetRanges(client, partitions);
+  const ranges = await fetchOffsetRanges(client, partitions);
   const usedRanges = [...ranges.values()].filter(({ start, end }) => start < end);
   if (usedRanges.some(({ partition }) => partition !== 0)) {
     throw new RegistryError(
@@ -123,7 +128,7 @@ export async function fetchOffsetRange(
   { leader, leaderEpoch }: Leadership,
 ): Promise<OffsetRange> {
   const partition = { topic, partition: 0, leader, currentLeaderEpoch: leaderEpoch };
-  const [range] = (await offsetRanges(client, [partition])).values();
+  const [range] = (await fetchOffsetRanges(client, [partition])).values();
   invariant(range !== undefined, 'each requested partition gets a range');
   return range;
 }
@@ -140,7 +145,7 @@ export async function findLeader(
   topic: string,
   confirmations: number,
 ): Promise<Leadership | undefined> {
-  const metadata = await client.metadata([topic]);
+  const metadata = await client.fetchMetadata([topic]);
   const leadership = toLeadership(metadata, topic);
   const replicas = leadership?.replicas ?? [];
   const brokers = metadata.brokers.filter(
@@ -150,7 +155,7 @@ export async function findLeader(
 
   const request = { topics: [{ name: topic }], allowAutoTopicCreation: false };
   const attempts = brokers.map(async ({ nodeId }) => {
-    const response = await client.toBroker(nodeId, Metadata, request);
+    const response = await client.sendToBroker(nodeId, Metadata, request);
     const brokerView = toLeadership(response, topic);
     if (brokerView?.topicId !== leadership?.topicId || isSuperseded(leadership, brokerView)) {
       throw new ApiError(Errors.FENCED_LEADER_EPOCH, 'a broker has outdated metadata');
@@ -190,7 +195,7 @@ function toLeadership(metadata: ClusterMetadata, topic: string): Leadership | un
   const [topicMetadata] = metadata.topics;
   if (topicMetadata?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION) return undefined;
 
-  const { topicId, partitions } = checked(topicMetadata, `topic ${topic}`);
+  const { topicId, partitions } = checkResult(topicMetadata, `topic ${topic}`);
   const partition = partitions.find(({ partitionIndex }) => partitionIndex === 0);
   // If the response lacks the partition, it counts as leaderless, so that the caller retries.
   return {

@@ -10,7 +10,7 @@ import { StatusError } from '../../platform/network/status-error';
 import type { Clock, Network } from '../../platform/platform';
 import { SCHEMA_TYPES, SchemaError, type SchemaSource } from './formats/format';
 import type { SchemaId } from './frame';
-import { type Reference, type SchemaBody, sourceOf } from './references';
+import { collectSource, type Reference, type SchemaBody } from './references';
 
 const RESPONSE_LIMITS = { maxBytes: 16 * 1024 * 1024, timeoutMs: 30_000 };
 const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json';
@@ -113,17 +113,17 @@ export class RegistryClient {
    * Fetches the schema with a numeric id or a GUID, and its references. If several subjects have
    * the schema, the registry prefers `subject`.
    */
-  async schemaOf(id: SchemaId, subject?: string): Promise<KnownSchema> {
+  async fetchSchema(id: SchemaId, subject?: string): Promise<KnownSchema> {
     const path = typeof id === 'number' ? `/schemas/ids/${id}` : `/schemas/guids/${id}`;
     const query = subject === undefined ? '' : `?subject=${encodeURIComponent(subject)}`;
     const body = await this.request<SchemaBody & Partial<Version>>('GET', path + query);
-    const source = await this.sourceOf(body);
+    const source = await this.fetchSource(body);
     return { subject: body.subject, version: body.version, source };
   }
 
   /** Fetches one version of a subject, without the schemas that it refers to. */
-  version(subject: string, version: number | 'latest'): Promise<Version> {
-    return this.request('GET', `${subjectPath(subject)}/versions/${version}`);
+  fetchVersion(subject: string, version: number | 'latest'): Promise<Version> {
+    return this.request('GET', `${toSubjectPath(subject)}/versions/${version}`);
   }
 
   /** Registers a schema. If the subject already has it, this returns the existing version. */
@@ -132,7 +132,7 @@ export class RegistryClient {
     body: SchemaBody,
     { normalize = false } = {},
   ): Promise<{ id: number; version: number }> {
-    const path = subjectPath(subject);
+    const path = toSubjectPath(subject);
     const query = normalize ? '?normalize=true' : '';
     let registered = await this.request<Partial<Version>>('POST', `${path}/versions${query}`, body);
     // Older registries respond only with the id, so a lookup has to find the version.
@@ -144,20 +144,20 @@ export class RegistryClient {
   }
 
   /** Checks that the references exist, and gives each one without a version the latest. */
-  pinned(references: readonly UnpinnedReference[]): Promise<Reference[]> {
+  pinReferences(references: readonly UnpinnedReference[]): Promise<Reference[]> {
     return Promise.all(
       references.map(async ({ name, subject, version }) => {
-        const target = await this.version(subject, version ?? 'latest');
+        const target = await this.fetchVersion(subject, version ?? 'latest');
         return { name, subject, version: target.version };
       }),
     );
   }
 
   /** Completes a schema by fetching all schemas that it refers to. */
-  async sourceOf(body: SchemaBody): Promise<SchemaSource> {
+  async fetchSource(body: SchemaBody): Promise<SchemaSource> {
     checkSchemaBody(body);
     try {
-      return await sourceOf(body, (reference) => this.#fetchReference(reference));
+      return await collectSource(body, (reference) => this.#fetchReference(reference));
     } catch (error) {
       throw error instanceof SchemaError ? new RegistryError(INVALID_SCHEMA, error.message) : error;
     }
@@ -165,7 +165,7 @@ export class RegistryClient {
 
   async #fetchReference({ subject, version }: Reference): Promise<SchemaBody> {
     // Records outlive the subjects of their schemas, so deleted versions count too.
-    const path = `${subjectPath(subject)}/versions/${version}?deleted=true`;
+    const path = `${toSubjectPath(subject)}/versions/${version}?deleted=true`;
     const body = await this.request<SchemaBody>('GET', path);
     checkSchemaBody(body);
     return body;
@@ -173,7 +173,7 @@ export class RegistryClient {
 }
 
 /** Returns the path of a subject in the API, such as `/subjects/orders-value`. */
-export function subjectPath(subject: string): string {
+export function toSubjectPath(subject: string): string {
   // The round trip replaces lone surrogates, for which `encodeURIComponent` throws.
   const wellFormedSubject = Buffer.from(subject).toString();
   return `/subjects/${encodeURIComponent(wellFormedSubject)}`;
@@ -183,7 +183,7 @@ export function subjectPath(subject: string): string {
  * Creates a `Send` for the registry at `url`. It sends a user and a password in the URL with HTTP
  * Basic. Throws an OperatorError if the URL is invalid.
  */
-export function httpSend(network: Pick<Network, 'download'>, url: string): Send {
+export function createHttpSend(network: Pick<Network, 'download'>, url: string): Send {
   const { href, origin } = parseRegistryUrl(url);
   const baseUrl = href.replace(URL_SUFFIX, '');
   return async (method, path, body = '') => {

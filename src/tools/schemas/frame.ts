@@ -32,13 +32,13 @@ interface Header {
  * Finds the schema id of a key or a value. Returns undefined if it has none. A result can be a
  * false positive, because a binary number may also start with a zero byte. Only decoding tells.
  */
-export function framed(
+export function parseFrame(
   bytes: Buffer | null,
   headers: readonly Header[],
   part: Part,
 ): Frame | undefined {
   if (bytes === null) return undefined;
-  const headerName = schemaHeaderOf(part);
+  const headerName = getSchemaHeaderName(part);
   const headerValue = headers.filter(({ key }) => key === headerName).at(-1)?.value;
   // Serializers write a GUID only into a header.
   if (!headerValue) return readIdPrefix(bytes);
@@ -50,7 +50,7 @@ export function framed(
 }
 
 /** Returns a copy of the payload with the prefix for a schema id. */
-export function withSchemaId(id: number, payload: Uint8Array): Buffer {
+export function prependSchemaId(id: number, payload: Uint8Array): Buffer {
   const prefix = Buffer.alloc(ID_PREFIX_BYTES);
   prefix.writeUInt8(ID_MAGIC);
   prefix.writeInt32BE(id, MAGIC_BYTES);
@@ -58,7 +58,7 @@ export function withSchemaId(id: number, payload: Uint8Array): Buffer {
 }
 
 /** Returns the name of the header that can hold the prefix of a key or a value. */
-export function schemaHeaderOf(part: Part): string {
+export function getSchemaHeaderName(part: Part): string {
   return `__${part}_schema_id`;
 }
 

@@ -7,7 +7,7 @@ import { invariant } from '../../base/invariant';
 import { eachInTurns, type StepClock } from '../../base/steps';
 import type { NewMessage } from '../admin/messages';
 import type { Decoded } from './formats/jobs';
-import { type Frame, framed, type Part } from './frame';
+import { type Frame, type Part, parseFrame } from './frame';
 import type { RecordCodec, SchemaChoice } from './records';
 
 /** Keys come last, because binary ones can exhaust the codec's limit on unknown ids. */
@@ -60,13 +60,13 @@ export async function decodeWithSchemas<Message extends MessageContents>(
 }
 
 /** Returns the JSON of a part, or undefined if it has no schema or could not be decoded. */
-export function jsonIn({ decoded }: WithDecodedParts, part: Part): string | undefined {
+export function getDecodedJson({ decoded }: WithDecodedParts, part: Part): string | undefined {
   const result = decoded?.[part];
   return result !== undefined && 'json' in result ? result.json : undefined;
 }
 
 /** Returns why a part could not be decoded, although it seems to have a schema id. */
-export function problemIn({ decoded }: WithDecodedParts, part: Part): string | undefined {
+export function getDecodingProblem({ decoded }: WithDecodedParts, part: Part): string | undefined {
   const result = decoded?.[part];
   return result !== undefined && 'problem' in result ? result.problem : undefined;
 }
@@ -78,7 +78,7 @@ async function collectFrames<Message extends MessageContents>(
 ): Promise<MessageFrame<Message>[]> {
   const frames: MessageFrame<Message>[] = [];
   await eachInTurns(clock, messages.entries(), ([messageIndex, message]) => {
-    const frame = framed(message[part], message.headers, part);
+    const frame = parseFrame(message[part], message.headers, part);
     if (frame !== undefined) frames.push({ ...frame, message, messageIndex });
   });
   return frames;

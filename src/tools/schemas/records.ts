@@ -11,7 +11,7 @@ import { maxRecordMemoryBytes } from '../../platform/process/memory-limit';
 import { type KnownSchema, type RegistryClient, RegistryError } from './client';
 import { measureSource, SchemaError, type SchemaSource } from './formats/format';
 import type { Decoded, Sample } from './formats/jobs';
-import { type Frame, type SchemaId, withSchemaId } from './frame';
+import { type Frame, prependSchemaId, type SchemaId } from './frame';
 import { SchemaWorker } from './schema-worker';
 
 export type { KnownSchema };
@@ -95,7 +95,7 @@ export class RecordCodec {
   async encode(choice: SchemaChoice, jsonTexts: readonly string[]): Promise<Buffer[]> {
     const { id, source } = await this.#fetchChosenSchema(choice);
     const payloads = await this.#worker.encode(source, jsonTexts, choice.message);
-    return payloads.map((payload) => withSchemaId(id, payload));
+    return payloads.map((payload) => prependSchemaId(id, payload));
   }
 
   /** Creates a value for a user to edit. Rejects if the schema is missing or invalid. */
@@ -105,7 +105,7 @@ export class RecordCodec {
   }
 
   /** Empties the cache. Call it when ids may have changed their meaning. */
-  forget(): void {
+  clearCache(): void {
     this.#cache.clear();
     this.#cachedLength = 0;
   }
@@ -151,7 +151,7 @@ export class RecordCodec {
         schemas.set(id, schema);
       } catch (error) {
         if (!(error instanceof OperatorError)) throw error;
-        schemas.set(id, noSchema(id, error));
+        schemas.set(id, explainMissingSchema(id, error));
         if (error instanceof RegistryError) unknownCount += 1;
         else abortResult = { problem: error.message };
       }
@@ -163,23 +163,23 @@ export class RecordCodec {
   }
 
   async #fetchAndCache(id: SchemaId): Promise<KnownSchema> {
-    const schema = await this.client.schemaOf(id);
+    const schema = await this.client.fetchSchema(id);
     const length = measureSource(schema.source);
-    if (this.#cachedLength + length > MAX_CACHED_LENGTH) this.forget();
+    if (this.#cachedLength + length > MAX_CACHED_LENGTH) this.clearCache();
     this.#cachedLength += length;
     this.#cache.set(id, schema);
     return schema;
   }
 
   async #fetchChosenSchema(choice: SchemaChoice): Promise<{ id: number; source: SchemaSource }> {
-    const version = await this.client.version(choice.subject, choice.version ?? 'latest');
-    const source = await this.client.sourceOf(version);
+    const version = await this.client.fetchVersion(choice.subject, choice.version ?? 'latest');
+    const source = await this.client.fetchSource(version);
     return { id: version.id, source };
   }
 }
 
 /** Turns the error of a request for a schema id into the problem of the records with that id. */
-export function noSchema(id: SchemaId, error: OperatorError): NoSchema {
+export function explainMissingSchema(id: SchemaId, error: OperatorError): NoSchema {
   const isUnknown = error instanceof RegistryError && error.code === SCHEMA_NOT_FOUND;
   return { problem: isUnknown ? `The registry has no schema with the id ${id}.` : error.message };
 }

@@ -35,7 +35,7 @@ export interface SchemaBody {
  * Returns `root` with all its direct and indirect references, and calls `fetchReference` once for
  * each name. Rejects with the error of that function, or with a SchemaError beyond a limit.
  */
-export async function sourceOf(
+export async function collectSource(
   root: SchemaBody,
   fetchReference: (reference: Reference) => Promise<SchemaBody>,
 ): Promise<SchemaSource> {

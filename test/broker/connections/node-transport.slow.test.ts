@@ -16,7 +16,7 @@ import {
   describeTopic,
   listTopics,
 } from '../../../src/tools/admin/topics';
-import { inProcessTransport, nodeTransport } from '../../../src/tools/node-transport';
+import { createInProcessTransport, createNodeTransport } from '../../../src/tools/node-transport';
 import { BrokerCluster, type ClusterOptions } from '../../support/broker-cluster';
 
 const AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
@@ -24,7 +24,7 @@ const NO_TOPICS = { topics: [], allowAutoTopicCreation: false };
 const random = { bytes: (length: number) => Buffer.alloc(length), below: () => 0 };
 
 const clientOf = (node: KafkaNode) =>
-  new ClusterClient({ clock: node.services.clock, random }, nodeTransport(node), 5_000);
+  new ClusterClient({ clock: node.services.clock, random }, createNodeTransport(node), 5_000);
 
 /** Node 1 is only a controller. Broker 2 leads `orders-0`, and broker 3 leads `orders-1`. */
 async function start(options: Partial<ClusterOptions> = {}) {
@@ -35,12 +35,12 @@ async function start(options: Partial<ClusterOptions> = {}) {
   const client = clientOf(cluster.broker(2));
   await cluster.outcome(createTopics(client, [{ topic: 'orders', replicas: [[2], [3]] }]));
   // At the client's first request, broker 2 may not have known broker 3 yet.
-  await cluster.outcome(client.metadata([]));
+  await cluster.outcome(client.fetchMetadata([]));
   return { cluster, client };
 }
 
 const longPoll = (client: ClusterClient, broker: number, maxWaitMs: number) =>
-  client.toBroker(broker, Fetch, {
+  client.sendToBroker(broker, Fetch, {
     maxWaitMs,
     minBytes: 1,
     topics: [
@@ -83,14 +83,14 @@ test('a long poll may take longer than other requests, and ends when the client 
   await cluster.advance(100);
   expect(connections()).toBe(before - 1);
   expect(cluster.broker(2).services.purgatory.count).toBe(waiting - 1);
-  await expect(client.metadata([])).rejects.toThrow('this client is closed');
+  await expect(client.fetchMetadata([])).rejects.toThrow('this client is closed');
 });
 
 test('a paused broker times out, and does not delay requests to the others', async () => {
   const { cluster, client } = await start();
   cluster.pause(3);
-  const silent = client.toBroker(3, Metadata, NO_TOPICS).catch((error) => error);
-  await cluster.outcome(client.toBroker(2, Metadata, NO_TOPICS), 10);
+  const silent = client.sendToBroker(3, Metadata, NO_TOPICS).catch((error) => error);
+  await cluster.outcome(client.sendToBroker(2, Metadata, NO_TOPICS), 10);
   expect(await cluster.outcome(silent, 6_000)).toMatchObject({ name: 'ChannelError' });
 });
 
@@ -98,21 +98,25 @@ test('inside one process, a long poll ends soon after its node is killed', async
   const { cluster } = await start();
   const { clock } = cluster.broker(1).services;
   const running = () => cluster.running.slice(1).map(({ services }) => services);
-  const client = new ClusterClient({ clock, random }, inProcessTransport(clock, running), 5_000);
-  await cluster.outcome(client.metadata([]));
+  const client = new ClusterClient(
+    { clock, random },
+    createInProcessTransport(clock, running),
+    5_000,
+  );
+  await cluster.outcome(client.fetchMetadata([]));
   const poll = longPoll(client, 2, 600_000).catch((error) => error);
   await cluster.advance(1_000);
   cluster.kill(2);
   expect(await cluster.outcome(poll, 500)).toMatchObject({ failure: 'closed' });
-  expect((await cluster.outcome(client.metadata(null))).topics).toHaveLength(1);
+  expect((await cluster.outcome(client.fetchMetadata(null))).topics).toHaveLength(1);
 });
 
 test('the requests still leave no trace after the other broker has restarted', async () => {
   const { cluster, client } = await start();
-  await cluster.outcome(client.toBroker(3, Metadata, NO_TOPICS));
+  await cluster.outcome(client.sendToBroker(3, Metadata, NO_TOPICS));
   await cluster.stop(3);
   await cluster.outcome(cluster.boot(3));
-  await cluster.outcome(client.toBroker(3, Metadata, NO_TOPICS));
+  await cluster.outcome(client.sendToBroker(3, Metadata, NO_TOPICS));
   const sessions = Array.from(cluster.broker(3).connections, ({ session }) => session);
   expect(sessions.filter(({ isConsole }) => isConsole)).toHaveLength(1);
 });

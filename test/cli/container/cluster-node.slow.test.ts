@@ -7,7 +7,7 @@ import { randomUuid } from '../../../src/broker/format/random-uuid';
 import type { KafkaNode } from '../../../src/broker/node';
 import { startNode } from '../../../src/broker/start-node';
 import { prepareClusterNode } from '../../../src/cli/container/cluster-node';
-import { clientOf } from '../../../src/cli/shared/connect';
+import { createClusterClient } from '../../../src/cli/shared/connect';
 import { nodePlatform } from '../../../src/platform/node';
 import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
 import { createObserver } from '../../../src/tools/observer/observer';
@@ -68,9 +68,9 @@ test('two of three initial controllers start, and internal topics get two replic
   expect(node.quorum.voters.size).toBe(3);
   await eventually(() => node.quorum.metadata.image.brokers.size === 2);
   const servers = new Map([['bootstrap.servers', `127.0.0.1:${node.listeners.at(-1)?.port}`]]);
-  const client = clientOf({}, servers, 120_000);
+  const client = createClusterClient({}, servers, 120_000);
   const topic = await eventually(async () => {
-    await client.toAny(FindCoordinator, { key: 'group', keyType: 0 });
+    await client.sendToAny(FindCoordinator, { key: 'group', keyType: 0 });
     return node.quorum.metadata.image.topicByName('__consumer_offsets');
   }).finally(() => client.close());
   expect(topic.partitions.get(0)?.replicas).toHaveLength(2);

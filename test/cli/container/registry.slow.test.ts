@@ -4,7 +4,7 @@ import { type RunningBroker, startBroker } from '../../../src';
 import { JoinGroup } from '../../../src/protocol/apis/join-group';
 import { LeaveGroup } from '../../../src/protocol/apis/leave-group';
 import { Errors } from '../../../src/protocol/errors';
-import { checked } from '../../../src/tools/admin/cluster-client';
+import { checkResult } from '../../../src/tools/admin/cluster-client';
 import { adminOf, callRegistry } from '../../tools/endpoints/registry';
 import { COMMAND, ENV } from '../command';
 
@@ -64,7 +64,7 @@ test('a node changes no schemas while the registry of another product owns the t
   const client = adminOf(broker);
   const groupId = 'schema-registry';
   const join = (memberId: string) =>
-    client.toCoordinator('group', groupId, JoinGroup, {
+    client.sendToCoordinator('group', groupId, JoinGroup, {
       ...{ groupId, memberId, sessionTimeoutMs: 300_000, rebalanceTimeoutMs: 300_000 },
       ...{ protocolType: 'sr', protocols: [{ name: 'v0', metadata: Buffer.from('{}') }] },
     });
@@ -72,7 +72,7 @@ test('a node changes no schemas while the registry of another product owns the t
     const { memberId } = await client.retry(async () => {
       const response = await join('');
       if (response.errorCode === Errors.MEMBER_ID_REQUIRED) return response;
-      return checked(response, 'the group');
+      return checkResult(response, 'the group');
     });
     await join(memberId);
     expect(await callRegistry(broker, ...REGISTER)).toMatchObject({
@@ -80,7 +80,10 @@ test('a node changes no schemas while the registry of another product owns the t
       body: { message: expect.stringContaining('Another schema registry owns _schemas') },
     });
     expect((await callRegistry(broker, 'GET /subjects')).body).toEqual(['first']);
-    await client.toCoordinator('group', groupId, LeaveGroup, { groupId, members: [{ memberId }] });
+    await client.sendToCoordinator('group', groupId, LeaveGroup, {
+      groupId,
+      members: [{ memberId }],
+    });
     expect((await callRegistry(broker, ...REGISTER)).body).toMatchObject({ id: 2 });
     expect((await callRegistry(broker, 'GET /config')).body.compatibilityLevel).toBe('FULL');
   } finally {

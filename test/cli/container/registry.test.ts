@@ -1,12 +1,12 @@
 import { translateHttpVariables } from '../../../src/cli/container/http-port';
-import { isRegistry, registryService } from '../../../src/cli/container/registry/settings';
+import { isRegistry, readRegistryService } from '../../../src/cli/container/registry/settings';
 
 const prefixed = (variables: Record<string, string>) =>
   Object.fromEntries(
     Object.entries(variables).map(([name, value]) => [`SCHEMA_REGISTRY_${name}`, value]),
   );
 const serviceOf = (variables: Record<string, string>) =>
-  registryService(prefixed({ KAFKASTORE_BOOTSTRAP_SERVERS: 'kafka:9092', ...variables }));
+  readRegistryService(prefixed({ KAFKASTORE_BOOTSTRAP_SERVERS: 'kafka:9092', ...variables }));
 
 test.each([
   ['true', '8081'],

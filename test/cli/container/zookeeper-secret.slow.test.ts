@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createConnection, createServer } from 'node:net';
 import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
-import { bootstrapServersBehind } from '../../../src/cli/container/zookeeper/find-brokers';
+import { findBrokersViaZooKeeper } from '../../../src/cli/container/zookeeper/find-brokers';
 import { sendRequest, VERSION_LINE } from '../../../src/cli/container/zookeeper/messages';
 import { queuePasswords } from '../../../src/cli/container/zookeeper/pending-passwords';
 import { createLocalSecret } from '../../../src/cli/container/zookeeper/secret';
@@ -110,7 +110,7 @@ describe('the secret', () => {
         expect(await send(request, port)).toEqual({ error: expect.stringMatching(FIX) });
       }
     }
-    await eventually(() => bootstrapServersBehind(connect, {}, () => 0));
+    await eventually(() => findBrokersViaZooKeeper(connect, {}, () => 0));
     await expect(queuePasswords(connect, [ALICE], {})).rejects.toThrow(FIX);
     await expect(queuePasswords(connect, [ALICE], OTHER_SECRET)).rejects.toThrow(FIX);
     const users = () => [...imageOf(one).scramByKey.values()].map(({ user }) => user);

@@ -8,7 +8,7 @@ import { ZooKeeperBroker } from '../../../src/cli/container/zookeeper/broker';
 import type { ZooKeeperConfig } from '../../../src/cli/container/zookeeper/config';
 import { exchange, type WaitTimeouts } from '../../../src/cli/container/zookeeper/messages';
 import { ZooKeeperSubstitute } from '../../../src/cli/container/zookeeper/substitute';
-import { clientOf } from '../../../src/cli/shared/connect';
+import { createClusterClient } from '../../../src/cli/shared/connect';
 import { nodePlatform } from '../../../src/platform/node';
 import type { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { createTopics } from '../../../src/tools/admin/topics';
@@ -135,7 +135,7 @@ export async function asClient<T>(
   use: (client: ClusterClient) => Promise<T>,
 ) {
   const servers = new Map([['bootstrap.servers', `127.0.0.1:${one.node.listeners.at(-1)?.port}`]]);
-  const client = clientOf({}, servers, 120_000);
+  const client = createClusterClient({}, servers, 120_000);
   return client.retry(() => use(client)).finally(() => client.close());
 }
 

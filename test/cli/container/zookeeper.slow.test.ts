@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { planOf } from '../../../src/broker/plan/node-plan';
 import { startInTopology } from '../../../src/cli/container/topology';
-import { bootstrapServersBehind } from '../../../src/cli/container/zookeeper/find-brokers';
+import { findBrokersViaZooKeeper } from '../../../src/cli/container/zookeeper/find-brokers';
 import { queuePasswords } from '../../../src/cli/container/zookeeper/pending-passwords';
 import { listUsers } from '../../../src/tools/admin/users';
 import { eventually } from '../../support/eventually';
@@ -44,7 +44,7 @@ test('brokers that start first wait, get ids, and pass their settings to the con
   const [one] = await starting;
   await eventually(() => brokersOf(one) === '1001,1002');
   expect([...(await createTopic(one, 'orders', 2)).partitions.entries()]).toHaveLength(4);
-  await eventually(async () => (await bootstrapServersBehind(connect, {}, () => 0)).includes(','));
+  await eventually(async () => (await findBrokersViaZooKeeper(connect, {}, () => 0)).includes(','));
 });
 
 test('brokers that gave up waiting join each other as long as nothing is stored in them', async () => {
@@ -206,7 +206,7 @@ test('a tool guesses the brokers only in the image, and not if it deletes someth
   running.push({ stop: () => real.close() });
   await once(real.listen(ports[0], '127.0.0.1'), 'listening');
   const find = (env: Strings, deletes: boolean) =>
-    bootstrapServersBehind(connect, env, () => undefined, { isDestructive: deletes });
+    findBrokersViaZooKeeper(connect, env, () => undefined, { isDestructive: deletes });
   const inImage = { OTTLA_READY_FILE: '/ready' };
   expect(await find(inImage, false)).toContain('kafka:9092');
   expect(await find({ ...inImage, KAFKA_LISTENERS: 'A://:1234' }, true)).toBe('localhost:1234');

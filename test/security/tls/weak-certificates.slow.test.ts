@@ -1,6 +1,6 @@
 /** A listener whose own certificate is weak must accept no more than Java does. */
 import type { ConnectionOptions } from 'node:tls';
-import { clientOf } from '../../../src/cli/shared/connect';
+import { createClusterClient } from '../../../src/cli/shared/connect';
 import { OLD, OLD_AUTHORITY } from '../../support/certificates';
 import { eventually } from '../../support/eventually';
 import { TlsNode } from './tls-node';
@@ -33,8 +33,8 @@ test.each<Record<string, string>>([{}, { 'ssl.cipher.suites': 'TLS_AES_256_GCM_S
       'ssl.truststore.type': 'PEM',
       'ssl.truststore.certificates': OLD_AUTHORITY,
     });
-    const client = clientOf({}, new Map(properties), 100_000);
-    const { brokers } = await client.metadata([]).finally(() => client.close());
+    const client = createClusterClient({}, new Map(properties), 100_000);
+    const { brokers } = await client.fetchMetadata([]).finally(() => client.close());
     expect(brokers).toHaveLength(1);
   },
 );

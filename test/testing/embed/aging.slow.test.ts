@@ -8,7 +8,7 @@ import { nodePlatform } from '../../../src/platform/node';
 import { ConsumerGroupHeartbeat } from '../../../src/protocol/apis/consumer-group-heartbeat';
 import { ShareGroupHeartbeat } from '../../../src/protocol/apis/share-group-heartbeat';
 import { MetadataLog } from '../../../src/raft/log/metadata-log';
-import { ClusterClient, checked } from '../../../src/tools/admin/cluster-client';
+import { ClusterClient, checkResult } from '../../../src/tools/admin/cluster-client';
 import { deleteGroup } from '../../../src/tools/admin/groups';
 import { commitOffsets } from '../../../src/tools/admin/offsets';
 import { RecordCounter } from '../../../src/tools/admin/record-counter';
@@ -128,8 +128,8 @@ describe('no Map keeps a group', () => {
       'KIP-848',
       async (client) => {
         const request = { ...heartbeat, rebalanceTimeoutMs: 600_000, topicPartitions: [] };
-        checked(
-          await client.toCoordinator('group', groupId, ConsumerGroupHeartbeat, request),
+        checkResult(
+          await client.sendToCoordinator('group', groupId, ConsumerGroupHeartbeat, request),
           groupId,
         );
       },
@@ -137,8 +137,8 @@ describe('no Map keeps a group', () => {
     [
       'share',
       async (client) =>
-        checked(
-          await client.toCoordinator('group', groupId, ShareGroupHeartbeat, heartbeat),
+        checkResult(
+          await client.sendToCoordinator('group', groupId, ShareGroupHeartbeat, heartbeat),
           groupId,
         ),
     ],
@@ -171,7 +171,7 @@ describe('groups()', () => {
   test('batches its requests for groups that have the same offset', async () => {
     await broker.produce('events', messages);
     await commitAll(broker.brokers, () => 1);
-    const spies = (['toAny', 'toBroker'] as const).map((method) =>
+    const spies = (['sendToAny', 'sendToBroker'] as const).map((method) =>
       jest.spyOn(ClusterClient.prototype, method),
     );
     expect(await broker.groups()).toHaveLength(COUNT);

@@ -2,7 +2,7 @@
 import { Kafka, logLevel } from 'kafkajs';
 import { type RunningBroker, startBroker, startCluster } from '../../../src';
 import { KafkaNode } from '../../../src/broker/node';
-import { observerOf } from '../../../src/tools/observer/observer';
+import { getObserver } from '../../../src/tools/observer/observer';
 import { collectGarbage } from '../../support/garbage';
 
 /** A mock of Jest would keep the nodes that it has returned. */
@@ -13,7 +13,7 @@ const { start } = KafkaNode;
 KafkaNode.start = async (options) => {
   const node = await start.call(KafkaNode, options);
   nodes.push(new WeakRef(node));
-  observers.push(new WeakRef(observerOf(node.services)));
+  observers.push(new WeakRef(getObserver(node.services)));
   return node;
 };
 

@@ -2,11 +2,11 @@ import crypto from 'node:crypto';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import { startBroker, startCluster } from '../../../src';
 import { deferred } from '../../../src/base/deferred';
-import { clientOf } from '../../../src/cli/shared/connect';
+import { createClusterClient } from '../../../src/cli/shared/connect';
 import { nodePlatform } from '../../../src/platform/node';
 import { Metadata } from '../../../src/protocol/apis/metadata';
 import { StandardAuthorizer } from '../../../src/security/authorizer/authorizer';
-import { freePorts } from '../../../src/testing/embed/free-ports';
+import { findFreePorts } from '../../../src/testing/embed/free-ports';
 import { type Acl, createAcls, deleteAcls, listAcls } from '../../../src/tools/admin/acls';
 import { deletePassword, listUsers, setPassword } from '../../../src/tools/admin/users';
 import { isOpen } from '../../cli/command';
@@ -41,13 +41,13 @@ function logIn(bootstrapServer: string, user: string, mechanism = 'PLAIN') {
     ['sasl.username', user],
     ['sasl.password', 'secret'],
   ]);
-  const client = clientOf({ bootstrapServer, timeout: '120' }, properties);
+  const client = createClusterClient({ bootstrapServer, timeout: '120' }, properties);
   return Object.assign(client, { [Symbol.dispose]: () => client.close() });
 }
 
 async function listTopics(...login: Parameters<typeof logIn>) {
   using client = logIn(...login);
-  const response = await client.toAny(Metadata, { topics: null });
+  const response = await client.sendToAny(Metadata, { topics: null });
   return response.topics.map(({ name }) => name).sort();
 }
 
@@ -164,7 +164,7 @@ test('a start drops the users and ACLs of an earlier start, but not the users of
 
 test('a fixed port stays closed until the users can log in with SCRAM', async () => {
   const { network, random } = nodePlatform({ keepsProcessAlive: false });
-  const [port = 0] = await freePorts(network, random, 1);
+  const [port = 0] = await findFreePorts(network, random, 1);
   const { pbkdf2 } = crypto;
   const mayDerive = deferred();
   const derivation = jest.spyOn(crypto, 'pbkdf2').mockImplementation((...args) => {

@@ -3,7 +3,7 @@ import { type RunningBroker, startBroker } from '../../../src';
 import { nodePlatform } from '../../../src/platform/node';
 import { Produce } from '../../../src/protocol/apis/produce';
 import { buildBatch, type RecordIn } from '../../../src/protocol/records/builder';
-import { checked } from '../../../src/tools/admin/cluster-client';
+import { checkResult } from '../../../src/tools/admin/cluster-client';
 import { clientOf } from '../../tools/registry/support';
 
 const MIB = 1024 * 1024;
@@ -24,9 +24,9 @@ async function write(topic: string, entries: readonly Omit<RecordIn, 'timestamp'
   );
   const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }];
   const client = clientOf(nodePlatform(), [broker.bootstrapServers]);
-  const sent = client.toAny(Produce, { acks: -1, timeoutMs: 60_000, topicData });
+  const sent = client.sendToAny(Produce, { acks: -1, timeoutMs: 60_000, topicData });
   const { responses } = await sent.finally(() => client.close());
-  checked(responses[0]?.partitionResponses[0], topic);
+  checkResult(responses[0]?.partitionResponses[0], topic);
 }
 
 test('a batch may decompress to 32 MiB, however large its topic lets it be', async () => {

@@ -1,6 +1,6 @@
 /** `waitForIdle` must not resolve while a message is left. These members never process one. */
 import { type RunningBroker, startBroker } from '../../../src';
-import { clientOf } from '../../../src/cli/shared/connect';
+import { createClusterClient } from '../../../src/cli/shared/connect';
 import {
   AlterClientQuotas,
   ConsumerGroupHeartbeat,
@@ -24,7 +24,7 @@ let later = '';
 beforeAll(async () => {
   const settings = { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1 };
   broker = await startBroker({ settings });
-  client = clientOf({ bootstrapServer: broker.bootstrapServers, timeout: '60' });
+  client = createClusterClient({ bootstrapServer: broker.bootstrapServers, timeout: '60' });
 });
 afterAll(() => {
   client.close();
@@ -178,7 +178,10 @@ test('the group with the empty id, which old clients use, is listed like any oth
 test('no quota applies to the helpers', async () => {
   const entity = [{ entityType: 'client-id', entityName: null }];
   const ops = [{ key: 'consumer_byte_rate', value: 1, remove: false }];
-  await client.toController(AlterClientQuotas, { entries: [{ entity, ops }], validateOnly: false });
+  await client.sendToController(AlterClientQuotas, {
+    entries: [{ entity, ops }],
+    validateOnly: false,
+  });
   await broker.produce(name, withValues('a'.repeat(1000)));
   expect(await broker.messages(name, LONG_TIMEOUT)).toHaveLength(1);
   expect(await group()).toMatchObject({

@@ -3,7 +3,7 @@ import type { MessagePattern, MessagesOptions } from '../../../src';
 import type { ReadMessage } from '../../../src/testing/helpers/decoded';
 import { checkMessagesOptions, selectMessages } from '../../../src/testing/helpers/messages';
 import type { SchemaType } from '../../../src/tools/schemas/formats/format';
-import { decoderOf, JOBS } from '../../../src/tools/schemas/formats/jobs';
+import { createSchemaDecoder, JOBS } from '../../../src/tools/schemas/formats/jobs';
 
 const PLAIN = { key: null, headers: {}, partition: 0, offset: 0, timestamp: 0 };
 
@@ -12,7 +12,7 @@ function message(type: SchemaType, schema: string | object, value: unknown): Rea
   const source = { type, text, references: [] };
   const [payload = []] = JOBS.encode(source, [JSON.stringify(value)], undefined).payloads;
   const bytes = Buffer.from(payload);
-  return { ...PLAIN, value: bytes, decoded: { value: decoderOf(source)(bytes) } };
+  return { ...PLAIN, value: bytes, decoded: { value: createSchemaDecoder(source)(bytes) } };
 }
 
 const record = (fields: object) => ({

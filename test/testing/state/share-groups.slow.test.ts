@@ -319,7 +319,7 @@ describe('an injected error', () => {
     const broker = await oneBroker({ settings });
     await (await memberOf(broker)).consumer.close();
     const client = clientOf(broker);
-    const topicId = (await client.metadata(['t'])).topics[0]?.topicId as string;
+    const topicId = (await client.fetchMetadata(['t'])).topics[0]?.topicId as string;
     const topics = [
       {
         topicId,
@@ -331,7 +331,7 @@ describe('an injected error', () => {
     const fetch = async (more = {}) => {
       const ids = { groupId: 'g', memberId: 'A', shareSessionEpoch: shareSessionEpoch++ };
       const request = { ...ids, ...limits, topics: [], forgottenTopicsData: [], ...more };
-      return (await client.toBroker(1, ShareFetch, request)).responses;
+      return (await client.sendToBroker(1, ShareFetch, request)).responses;
     };
     await fetch({ topics });
     await fetch({ topics, forgottenTopicsData: [{ topicId, partitions: [0] }] });

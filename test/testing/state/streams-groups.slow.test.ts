@@ -3,9 +3,9 @@ import { Fetch, StreamsGroupHeartbeat } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
 import { fetchedRecords } from '../../../src/protocol/records/fetched';
 import { NO_BYTES } from '../../../src/protocol/schema';
-import { checked, orError } from '../../../src/tools/admin/cluster-client';
+import { catchRequestError, checkResult } from '../../../src/tools/admin/cluster-client';
 import { describeConfigs } from '../../../src/tools/admin/configs';
-import { commitOffsets, committedOffsets } from '../../../src/tools/admin/offsets';
+import { commitOffsets, fetchCommittedOffsets } from '../../../src/tools/admin/offsets';
 import { eventually } from '../../support/eventually';
 import { adminOf } from '../../tools/metrics/admin';
 import { atEnd, LONG_TIMEOUT, messages, TARGETS, type Target } from './support';
@@ -37,21 +37,23 @@ function applicationOf({ brokers }: Target) {
 
   async function step() {
     if (memberEpoch === 0) [activeTasks, position] = [[], undefined];
-    const response = await client.toCoordinator('group', 'g', StreamsGroupHeartbeat, {
+    const response = await client.sendToCoordinator('group', 'g', StreamsGroupHeartbeat, {
       ...{ groupId: 'g', memberId: 'A', processId: 'P', endpointInformationEpoch: 0, memberEpoch },
       ...{ activeTasks, standbyTasks: [], warmupTasks: [] },
       ...(memberEpoch === 0 && JOIN),
     });
     if (memberEpoch === 0) state.joins += 1;
-    memberEpoch = MUST_JOIN.includes(response.errorCode) ? 0 : checked(response, 'g').memberEpoch;
+    memberEpoch = MUST_JOIN.includes(response.errorCode)
+      ? 0
+      : checkResult(response, 'g').memberEpoch;
     activeTasks = response.activeTasks ?? activeTasks;
     if (memberEpoch === 0 || activeTasks.length === 0) return client.platform.clock.sleep(10);
-    position ??= (await committedOffsets(client, 'g')).get('t-0')?.offset ?? 0;
-    const leader = (await client.metadata(['t'])).topics[0]?.partitions[0]?.leaderId as number;
+    position ??= (await fetchCommittedOffsets(client, 'g')).get('t-0')?.offset ?? 0;
+    const leader = (await client.fetchMetadata(['t'])).topics[0]?.partitions[0]?.leaderId as number;
     const partitions = [{ partition: 0, fetchOffset: BigInt(position), partitionMaxBytes: 10_000 }];
     const request = { maxWaitMs: 20, minBytes: 1, topics: [{ topic: 't', partitions }] };
-    const { responses } = await client.toBroker(leader, Fetch, request);
-    const { records } = checked(responses[0]?.partitions[0], 't-0');
+    const { responses } = await client.sendToBroker(leader, Fetch, request);
+    const { records } = checkResult(responses[0]?.partitions[0], 't-0');
     for (const { offset, value } of fetchedRecords(records ?? NO_BYTES, position, []).records) {
       state.received.push(`${Buffer.from(value ?? [])}`);
       position = offset + 1;
@@ -60,7 +62,7 @@ function applicationOf({ brokers }: Target) {
     const member = { memberId: 'A', generationIdOrMemberEpoch: memberEpoch };
     // `advanceTime` can end the session after the heartbeat. The next one then notices that.
     const offsets = [{ topic: 't', partition: 0, newOffset: position }];
-    await orError(() => commitOffsets(client, 'g', offsets, member));
+    await catchRequestError(() => commitOffsets(client, 'g', offsets, member));
   }
 
   const running = (async () => {

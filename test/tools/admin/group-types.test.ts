@@ -3,7 +3,7 @@ import { nodeClock } from '../../../src/platform/clock/node-clock';
 import { nodeRandom } from '../../../src/platform/crypto/node-random';
 import { Errors } from '../../../src/protocol/errors';
 import { ClusterClient } from '../../../src/tools/admin/cluster-client';
-import { offsetsOfGroups } from '../../../src/tools/admin/group-offsets';
+import { fetchOffsetsOfGroups } from '../../../src/tools/admin/group-offsets';
 import { describeAnyGroup } from '../../../src/tools/admin/groups';
 import type { Connection } from '../../../src/tools/admin/transport';
 
@@ -30,7 +30,7 @@ async function clientOf(
     close() {},
   };
   const client = new ClusterClient({ clock: nodeClock(), random: nodeRandom }, transport, 0);
-  await client.metadata([]);
+  await client.fetchMetadata([]);
   return client;
 }
 
@@ -76,7 +76,7 @@ test('a share group has start offsets, and a lag only if the broker knows it', a
     }),
   });
   expect(await describeAnyGroup(client, 'g')).toMatchObject({ type: 'share', epoch: 2 });
-  expect(await offsetsOfGroups(client, 1, 'share', ['g'])).toMatchObject([
+  expect(await fetchOffsetsOfGroups(client, 1, 'share', ['g'])).toMatchObject([
     {
       offsets: [
         { committed: 5n, lag: 4 },
@@ -93,7 +93,7 @@ test('a broker before Kafka 3.0 gets one request per group, and an error stays w
     return { errorCode: Errors.NONE, groups: [], topics: [{ name: 'in', partitions }] };
   };
   const client = await clientOf({ OffsetFetch }, 7);
-  expect(await offsetsOfGroups(client, 1, 'classic', ['broken', 'fine'])).toMatchObject([
+  expect(await fetchOffsetsOfGroups(client, 1, 'classic', ['broken', 'fine'])).toMatchObject([
     { groupId: 'broken', errorCode: Errors.UNSTABLE_OFFSET_COMMIT, offsets: [] },
     { groupId: 'fine', errorCode: Errors.NONE, offsets: [{ committed: 3n }] },
   ]);

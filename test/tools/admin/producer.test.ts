@@ -4,7 +4,7 @@ import { nodeClock } from '../../../src/platform/clock/node-clock';
 import { nodeRandom } from '../../../src/platform/crypto/node-random';
 import { Errors } from '../../../src/protocol/errors';
 import { ClusterClient } from '../../../src/tools/admin/cluster-client';
-import { partitionsOf } from '../../../src/tools/admin/partitions';
+import { fetchPartitionStates } from '../../../src/tools/admin/partitions';
 import { Producer } from '../../../src/tools/admin/producer';
 import type { Connection } from '../../../src/tools/admin/transport';
 
@@ -37,7 +37,7 @@ async function send(failure: Failure, identity?: { producerId: number; producerE
   };
   const clock = { ...nodeClock(), sleep: async () => undefined };
   const client = new ClusterClient({ clock, random: nodeRandom }, transport, 60_000);
-  const producer = new Producer(client, 't', await partitionsOf(client, 't'), {
+  const producer = new Producer(client, 't', await fetchPartitionStates(client, 't'), {
     chooseKeylessIndex: () => 0,
     identity,
   });

@@ -21,7 +21,7 @@ test.each([
   };
   const client = {
     platform: { clock: nodeClock() },
-    toBroker: async () => ({ responses: [{ topic: 't', partitions: [fetched] }] }),
+    sendToBroker: async () => ({ responses: [{ topic: 't', partitions: [fetched] }] }),
   };
   const counter = new RecordCounter(client as unknown as ClusterClient, POLLING_BUDGET);
   const range = { topic: 't', partition: 0, leader: 1, from: 1, to: 5 };

@@ -12,11 +12,11 @@ import { parseFormatChoice } from '../../../src/tools/admin/browse/formats/forma
 import { type Reader, runScanTask } from '../../../src/tools/admin/browse/read';
 import { exportTask, scanTask } from '../../../src/tools/admin/browse/scan';
 import { SchemaLookup } from '../../../src/tools/admin/browse/schema-lookup';
-import { messageFromJson } from '../../../src/tools/admin/message-json';
+import { parseMessageJson } from '../../../src/tools/admin/message-json';
 import { RegistryClient } from '../../../src/tools/schemas/client';
 import { SchemaError } from '../../../src/tools/schemas/formats/format';
 import * as work from '../../../src/tools/schemas/formats/jobs';
-import { withSchemaId } from '../../../src/tools/schemas/frame';
+import { prependSchemaId } from '../../../src/tools/schemas/frame';
 
 jest.mock('../../../src/tools/schemas/formats/jobs', () => {
   const actual = jest.requireActual('../../../src/tools/schemas/formats/jobs');
@@ -33,8 +33,8 @@ const SCHEMAS = new Map([
   ['6', `{"type":"array","items":{"type":"enum","name":"E","symbols":["${'A'.repeat(1000)}"]}}`],
 ]);
 
-const order = (state: number) => withSchemaId(7, Buffer.of(2 * state));
-const unknown = (id: number) => withSchemaId(id, Buffer.of(0));
+const order = (state: number) => prependSchemaId(7, Buffer.of(2 * state));
+const unknown = (id: number) => prependSchemaId(id, Buffer.of(0));
 
 interface Query {
   search?: string;
@@ -102,7 +102,7 @@ test('keys and values with an id in front or in a header are decoded, never on t
   const header = Buffer.from(`01${GUID.replaceAll('-', '')}`, 'hex');
   const largest = Buffer.from('feffffffffffffffff01', 'hex');
   const { rows } = await scan([
-    { key: withSchemaId(8, largest), value: order(0) },
+    { key: prependSchemaId(8, largest), value: order(0) },
     { value: Buffer.of(2), headers: [{ key: '__value_schema_id', value: header }] },
     { key: Buffer.alloc(8), value: 'plain' },
   ]);
@@ -206,7 +206,10 @@ test.each([
 
 test('a small record that decodes to more than 4 MiB stays bytes', async () => {
   // An array of 8,192 symbols.
-  const value = withSchemaId(6, Buffer.concat([Buffer.of(0x80, 0x80, 1), Buffer.alloc(8192 + 1)]));
+  const value = prependSchemaId(
+    6,
+    Buffer.concat([Buffer.of(0x80, 0x80, 1), Buffer.alloc(8192 + 1)]),
+  );
   const { lines } = await setUp().exported([{ value }]);
   expect(JSON.parse(lines).valueSchema.problem).toBe('The decoded data exceeds 4 MiB.');
 });
@@ -218,7 +221,7 @@ test('an export has the fields, and an import of it the same bytes', async () =>
     valueSchema: { id: 7, subject: 't-value', version: 3 },
     value: { state: 'PAID' },
   });
-  const message = messageFromJson(lines, { key: null, headers: [], timestamp: 0 });
+  const message = parseMessageJson(lines, { key: null, headers: [], timestamp: 0 });
   expect(message).toMatchObject({ key: unknown(9), value: order(1) });
 });
 

@@ -56,7 +56,7 @@ test('only those who may describe the group and the topic see its locks', async 
   await broker.produce('jobs', records(2));
   const { consumer, held } = await worker.borrow('g', 'jobs', 2);
   await consumer.acknowledge(held.slice(1), 'reject');
-  await tool.client.metadata([]);
+  await tool.client.fetchMetadata([]);
   const ask = () => inspect(tool.client, 1, { kind: 'recordLocks', groupId: 'g' });
   expect(await ask()).toMatchObject({
     locks: [{ firstOffset: 0, lastOffset: 0 }],
@@ -195,7 +195,7 @@ test('the metrics count groups, sessions, acknowledgements, expired locks and de
 test('the request log has one row for empty share fetches, and shows a failed acknowledgement', async () => {
   await start();
   const requests = async () => {
-    await tool.client.metadata([]);
+    await tool.client.fetchMetadata([]);
     const query = { kind: 'requests', clientId: 'worker' } as const;
     return (await inspect(tool.client, 1, query))?.requests ?? [];
   };

@@ -3,7 +3,7 @@ import { createTopics } from '../../../src/tools/admin/topics';
 import { type ClusterOverview, overview } from '../../../src/tools/console/cluster/overview';
 import type { ConsoleContext } from '../../../src/tools/console/context';
 import type { HttpRequest } from '../../../src/tools/http/types';
-import { nodeTransport } from '../../../src/tools/node-transport';
+import { createNodeTransport } from '../../../src/tools/node-transport';
 import { BrokerCluster, type Roles } from '../../support/broker-cluster';
 
 const random = { bytes: (length: number) => Buffer.alloc(length), below: () => 0 };
@@ -14,7 +14,7 @@ async function start() {
   const cluster = await BrokerCluster.start({ roles });
   const node = cluster.broker(4);
   const platform = { clock: node.services.clock, random };
-  const createClient = () => new ClusterClient(platform, nodeTransport(node), 5_000);
+  const createClient = () => new ClusterClient(platform, createNodeTransport(node), 5_000);
   const context = { client: createClient(), createClient, platform } as unknown as ConsoleContext;
   const topics = [
     { topic: 'a-safe', replicas: [[4]] },

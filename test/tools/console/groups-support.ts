@@ -8,10 +8,10 @@ import { StreamsGroupHeartbeat } from '../../../src/protocol/apis/streams-group-
 import { SyncGroup } from '../../../src/protocol/apis/sync-group';
 import { encodeAssignment, encodeSubscription } from '../../../src/protocol/consumer-protocol';
 import { Errors } from '../../../src/protocol/errors';
-import { ClusterClient, checked } from '../../../src/tools/admin/cluster-client';
+import { ClusterClient, checkResult } from '../../../src/tools/admin/cluster-client';
 import { alterConfigs } from '../../../src/tools/admin/configs';
 import { type Delivery, ShareConsumer } from '../../../src/tools/admin/share-consumer';
-import { networkTransport } from '../../../src/tools/admin/transport';
+import { createNetworkTransport } from '../../../src/tools/admin/transport';
 
 const TIMEOUT_MS = 120_000;
 
@@ -45,7 +45,11 @@ export class GroupClient {
       timeoutMs: TIMEOUT_MS,
     };
     const platform = nodePlatform({ keepsProcessAlive: false });
-    this.client = new ClusterClient(platform, networkTransport(platform, options), TIMEOUT_MS);
+    this.client = new ClusterClient(
+      platform,
+      createNetworkTransport(platform, options),
+      TIMEOUT_MS,
+    );
   }
 
   /** Commits an offset in each of the first partitions, without being a member. */
@@ -57,8 +61,13 @@ export class GroupClient {
     }));
     return this.client.retry(async () => {
       const request = { groupId, topics: [{ name, partitions }] };
-      const { topics } = await this.client.toCoordinator('group', groupId, OffsetCommit, request);
-      for (const one of topics[0]?.partitions ?? []) checked(one, name);
+      const { topics } = await this.client.sendToCoordinator(
+        'group',
+        groupId,
+        OffsetCommit,
+        request,
+      );
+      for (const one of topics[0]?.partitions ?? []) checkResult(one, name);
     });
   }
 
@@ -74,8 +83,8 @@ export class GroupClient {
     };
     const { client } = this;
     await client.retry(async () =>
-      checked(
-        await client.toCoordinator('group', groupId, ConsumerGroupHeartbeat, request),
+      checkResult(
+        await client.sendToCoordinator('group', groupId, ConsumerGroupHeartbeat, request),
         groupId,
       ),
     );
@@ -132,8 +141,8 @@ export class GroupClient {
     };
     const { client } = this;
     return client.retry(async () =>
-      checked(
-        await client.toCoordinator('group', groupId, StreamsGroupHeartbeat, request),
+      checkResult(
+        await client.sendToCoordinator('group', groupId, StreamsGroupHeartbeat, request),
         groupId,
       ),
     );
@@ -148,7 +157,7 @@ export class GroupClient {
   ) {
     const { client } = this;
     const send = (id: string) =>
-      client.toCoordinator('group', groupId, JoinGroup, {
+      client.sendToCoordinator('group', groupId, JoinGroup, {
         groupId,
         memberId: id,
         sessionTimeoutMs: 5 * TIMEOUT_MS,
@@ -159,7 +168,7 @@ export class GroupClient {
       });
     const joined = await client.retry(async () => {
       const first = await send(memberId);
-      return checked(
+      return checkResult(
         first.errorCode === Errors.MEMBER_ID_REQUIRED ? await send(first.memberId) : first,
         groupId,
       );
@@ -174,11 +183,11 @@ export class GroupClient {
       protocolName: 'range',
       assignments,
     };
-    checked(await client.toCoordinator('group', groupId, SyncGroup, sync), groupId);
+    checkResult(await client.sendToCoordinator('group', groupId, SyncGroup, sync), groupId);
     const leave = { groupId, members: [{ memberId: id.memberId }] };
     return {
       rejoin: () => this.join(groupId, topic, partitions, id).then(() => undefined),
-      leave: () => client.toCoordinator('group', groupId, LeaveGroup, leave),
+      leave: () => client.sendToCoordinator('group', groupId, LeaveGroup, leave),
     };
   }
 

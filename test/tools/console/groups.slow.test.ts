@@ -1,7 +1,7 @@
 /** The endpoints of the Groups view, when nodes fail, ACLs forbid, and groups are many. */
 import { startBroker, startCluster } from '../../../src';
 import { inspect } from '../../../src/tools/admin/inspect';
-import { partitionsOf } from '../../../src/tools/admin/partitions';
+import { fetchPartitionStates } from '../../../src/tools/admin/partitions';
 import { LagHistory } from '../../../src/tools/console/groups/lag-history';
 import { eventually } from '../../support/eventually';
 import { consume } from '../../testing/helpers/support';
@@ -19,7 +19,9 @@ test('a partition without a leader is unknown, and hides neither its neighbours 
   );
   await client.commit('all', 'orders', 1, 1, 1);
   await client.commit('other', 'copied', 0);
-  await cluster.node((await partitionsOf(client.client, 'orders', 2))[0]?.leader ?? -1).kill();
+  await cluster
+    .node((await fetchPartitionStates(client.client, 'orders', 2))[0]?.leader ?? -1)
+    .kill();
   const { get } = callerOf(cluster.consoleUrl);
   await eventually(async () => {
     expect((await get('/groups')).body.groups).toMatchObject([
@@ -98,7 +100,7 @@ test('only a client that may describe a group gets its timeline', async () => {
   };
   await using broker = await startBroker({ settings });
   using stranger = new GroupClient(broker);
-  const { brokers } = await stranger.client.metadata([]);
+  const { brokers } = await stranger.client.fetchMetadata([]);
   const asked = inspect(stranger.client, brokers[0]?.nodeId ?? -1, {
     kind: 'rebalances',
     groupId: 'g',

@@ -49,7 +49,7 @@ test('viewing a broker without groups creates nothing', async () => {
   expect(await get('/groups/detail', { group: 'g' })).toEqual({ status: 200, body: null });
   expect((await post('/groups/delete', { group: 'g' })).status).toBe(404);
   using other = new GroupClient(empty);
-  expect((await other.client.metadata(null)).topics).toEqual([]);
+  expect((await other.client.fetchMetadata(null)).topics).toEqual([]);
 });
 
 test('the list has groups of every type, with their lag and their problems', async () => {
@@ -228,8 +228,8 @@ test('reset() clears the timeline', async () => {
   await using own = await startBroker({ topics: ['orders'] });
   using member = new GroupClient(own);
   await (await member.join('g', 'orders', [0])).leave();
-  const { id } = await member.client.coordinatorOf('group', 'g');
-  await member.client.metadata([]);
+  const { id } = await member.client.findCoordinator('group', 'g');
+  await member.client.fetchMetadata([]);
   const timeline = () => inspect(member.client, id, { kind: 'rebalances', groupId: 'g' });
   expect(await timeline()).toMatchObject({ total: 2 });
   await own.reset();
@@ -242,9 +242,9 @@ test('a group that is read late in a list is compared with the current end', asy
   const figuresOf = async (group: string, offset: number) => {
     await broker.produce('busy', records(10));
     await client.commit(group, 'busy', offset);
-    await client.client.metadata([]);
-    const { id } = await client.client.coordinatorOf('group', group);
-    return reader.ofGroups(id, 'classic', [group]);
+    await client.client.fetchMetadata([]);
+    const { id } = await client.client.findCoordinator('group', group);
+    return reader.readByIds(id, 'classic', [group]);
   };
   expect(await figuresOf('early', 10)).toMatchObject([{ partitions: [{ end: 10, lag: 0 }] }]);
   expect(await figuresOf('late', 15)).toMatchObject([{ partitions: [{ end: 20, lag: 5 }] }]);

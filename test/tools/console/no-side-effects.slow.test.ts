@@ -9,7 +9,7 @@ import { LagHistory } from '../../../src/tools/console/groups/lag-history';
 import { buildConsoleLink } from '../../../src/tools/console/link';
 import { createConsoleMounts } from '../../../src/tools/console/mount';
 import { startHttpServer } from '../../../src/tools/http/server';
-import { nodeTransport } from '../../../src/tools/node-transport';
+import { createNodeTransport } from '../../../src/tools/node-transport';
 import { openTransaction, send } from './cluster-support';
 
 /** All arguments that a read requires. `name` is that of every topic, group and client. */
@@ -33,7 +33,7 @@ async function lookAtEverything(link: string | undefined, name: string): Promise
 /** The console of a node in a process of its own reaches the other nodes over the network. */
 async function consoleOf(node: KafkaNode) {
   const platform = nodePlatform();
-  const createClient = () => new ClusterClient(platform, nodeTransport(node), 5_000);
+  const createClient = () => new ClusterClient(platform, createNodeTransport(node), 5_000);
   const context = {
     ...{
       client: createClient(),

@@ -189,7 +189,7 @@ test('each range of a log with interleaved transactions is counted correctly', a
   const ranges = fates.flatMap((_, from) =>
     [from + 1, fates.length].map((to) => ({ ...led, from, to })),
   );
-  await groups.client.metadata([]);
+  await groups.client.fetchMetadata([]);
   expect(await new RecordCounter(groups.client, POLLING_BUDGET).count(ranges)).toMatchObject(
     ranges.map(({ from, to }) => {
       const count = (fate: string) => fates.slice(from, to).filter((is) => is === fate).length;
@@ -241,10 +241,10 @@ describe('emptying a compacted topic', () => {
     ['client', (topic, partition) => emptyTopic(groups.client, topic, partition)],
   ])('keeps its settings if a %s does it', async (topic, empty) => {
     await create(topic);
-    const toAny = jest.spyOn(ClusterClient.prototype, 'toAny');
+    const sendToAny = jest.spyOn(ClusterClient.prototype, 'sendToAny');
     await empty(topic, 1);
-    const sent = toAny.mock.calls.map(([{ name }]) => name);
-    toAny.mockRestore();
+    const sent = sendToAny.mock.calls.map(([{ name }]) => name);
+    sendToAny.mockRestore();
     expect(sent.includes('IncrementalAlterConfigs')).toBe(topic === 'client');
     expect(await summaryOf(topic)).toMatchObject({ messages: 1, end: 3 });
     await empty(topic);
@@ -255,12 +255,12 @@ describe('emptying a compacted topic', () => {
   test('leaves retention off if it is interrupted, and says how to restore it', async () => {
     await create('interrupted');
     const { client } = groups;
-    const toAny = client.toAny.bind(client);
+    const sendToAny = client.sendToAny.bind(client);
     let changes = 0;
-    const spy = jest.spyOn(client, 'toAny').mockImplementation((request, body) => {
+    const spy = jest.spyOn(client, 'sendToAny').mockImplementation((request, body) => {
       const isUndo = request.name === 'IncrementalAlterConfigs' && ++changes === 2;
       const error = new ApiError(Errors.TOPIC_AUTHORIZATION_FAILED, 'denied');
-      return isUndo ? Promise.reject(error) : toAny(request, body);
+      return isUndo ? Promise.reject(error) : sendToAny(request, body);
     });
     await expect(emptyTopic(client, 'interrupted')).rejects.toThrow(
       'ottla configs set topic interrupted cleanup.policy=compact && ' +

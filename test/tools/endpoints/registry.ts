@@ -1,7 +1,7 @@
 /** Clients for the tests of a node's schema registry. */
 import type { RunningBroker } from '../../../src';
 import { clientProperties } from '../../../src/broker/plan/client-access';
-import { clientOf } from '../../../src/cli/shared/connect';
+import { createClusterClient } from '../../../src/cli/shared/connect';
 import { sendRequest } from './requests';
 
 export const STANDARD_AUTHORIZER = {
@@ -34,5 +34,5 @@ export function adminOf(broker: Pick<RunningBroker, 'bootstrapServers' | 'securi
   const passwords = new Map(Object.entries(security.users));
   const [user] = passwords.keys();
   const login = user && clientProperties({ passwords, nodePassword: '' }, user, '', '');
-  return clientOf({ bootstrapServer: bootstrapServers }, login || new Map());
+  return createClusterClient({ bootstrapServer: bootstrapServers }, login || new Map());
 }

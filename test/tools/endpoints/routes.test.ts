@@ -16,7 +16,11 @@ let broker: RunningBroker;
 
 beforeAll(async () => {
   const properties = new Map();
-  const port = await openHttpPort({ platform: nodePlatform(), properties, node: () => undefined });
+  const port = await openHttpPort({
+    platform: nodePlatform(),
+    properties,
+    getNode: () => undefined,
+  });
   await port.close();
   routes = port.mounts.flatMap(({ prefix, routes }) =>
     routes.map(({ method, path }) => ({ method, path: prefix + path })),

@@ -38,7 +38,7 @@ async function reader(fixture: Fixture) {
 async function disconnect(fixture: Fixture, ...clients: RawClient[]) {
   for (const { client } of clients) client.close();
   // The broker sees the end of a connection before it responds on a new one.
-  await fixture.client('probe').client.metadata([]);
+  await fixture.client('probe').client.fetchMetadata([]);
 }
 
 const timeoutOf = ({ broker }: Fixture) =>
@@ -261,9 +261,9 @@ test('a partition that assign() names is missing until it is added', async () =>
   await using fixture = await startFixture();
   const { client } = fixture.client('shop');
   const topics = [{ name: 'orders', partitionIndexes: [1] }];
-  await client.toCoordinator('group', 'billing', OffsetFetch, { groupId: 'billing', topics });
+  await client.sendToCoordinator('group', 'billing', OffsetFetch, { groupId: 'billing', topics });
   await expectCause(fixture, 'missing-topic', true, /partition 1 of orders, which does not exist/);
-  await client.toAny(CreatePartitions, {
+  await client.sendToAny(CreatePartitions, {
     topics: [{ name: 'orders', count: 2, assignments: null }],
     timeoutMs: 60_000,
     validateOnly: false,
@@ -278,7 +278,7 @@ test('a member that has left and connects again is not mistaken for one with ass
   await fixture.client('shop').fetchAt(0);
   await member.leave();
   member.client.close();
-  await fixture.client('shop').client.toAny(FindCoordinator, { key: 'billing' });
+  await fixture.client('shop').client.sendToAny(FindCoordinator, { key: 'billing' });
   await expectCause(fixture, 'no-members', false);
 });
 
@@ -287,7 +287,7 @@ test('a client that could not join is named, even if the brokers respond slowly'
   const { client } = fixture.client('shop');
   const join = { groupId: 'billing', sessionTimeoutMs: 1, memberId: '', protocolType: 'consumer' };
   const protocols = [{ name: 'range', metadata: Buffer.alloc(0) }];
-  await client.toCoordinator('group', 'billing', JoinGroup, { ...join, protocols });
+  await client.sendToCoordinator('group', 'billing', JoinGroup, { ...join, protocols });
   client.close();
   const { query } = Connections;
   let isClosed = false;
@@ -310,7 +310,7 @@ test('too few brokers for the offsets are named with their setting', async () =>
   const { client } = fixture.client('shop');
   for (let attempt = 0; attempt < 3; attempt++) {
     fixture.advance(1000);
-    await client.toAny(FindCoordinator, { key: 'billing' });
+    await client.sendToAny(FindCoordinator, { key: 'billing' });
   }
   await expectCause(fixture, 'cannot-join', true, /offsets.topic.replication.factor/);
 });
@@ -319,10 +319,10 @@ test('a member whose client still looks up the coordinator is not reported as go
   await using fixture = await startFixture();
   const [member, reconnecting] = [fixture.client('shop'), fixture.client('shop')];
   await member.joinAlone();
-  await reconnecting.client.toAny(FindCoordinator, { key: 'billing' });
+  await reconnecting.client.sendToAny(FindCoordinator, { key: 'billing' });
   member.client.close();
   // The broker sees the end of a connection before it responds on a new one.
-  await fixture.client('probe').client.metadata([]);
+  await fixture.client('probe').client.fetchMetadata([]);
   fixture.advance(5000);
   await expectCause(fixture, 'empty-topic', false);
   reconnecting.client.close();

@@ -76,7 +76,7 @@ test('an address is blamed only while no client from that host connects', async 
   const settings = { 'advertised.listeners': 'PLAINTEXT://kafka.invalid:9092' };
   await using fixture = await startFixture({ settings });
   const shop = fixture.client('shop');
-  await shop.client.metadata(['orders']);
+  await shop.client.fetchMetadata(['orders']);
   await expectCause(fixture, 'no-group', true);
   fixture.advance(2000);
   const told = /shop .* reached the broker at 127.0.0.1:\d+ and .* at kafka.invalid:9092, but no/;
@@ -89,7 +89,7 @@ test('a tool that has looked up a topic and left does not prove an unreachable a
   const settings = { 'advertised.listeners': 'PLAINTEXT://kafka.invalid:9092' };
   await using fixture = await startFixture({ settings });
   const { client } = fixture.client('tool');
-  await client.metadata(['orders']);
+  await client.fetchMetadata(['orders']);
   client.close();
   fixture.advance(2000);
   await eventually(() => expectCause(fixture, 'no-group', true, /unless it is a tool/));
@@ -137,7 +137,7 @@ test('the errors of a follower are not mistaken for those of a client', async ()
   const partitions = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1 }];
   const request = { maxWaitMs: 0, minBytes: 1, topics: [{ topic: 'orders', partitions }] };
   const { client } = fixture.client('follower');
-  const { responses } = await client.toAny(Fetch, { ...request, replicaId: 7 });
+  const { responses } = await client.sendToAny(Fetch, { ...request, replicaId: 7 });
   expect(responses[0]?.partitions[0]?.errorCode).toBe(Errors.NOT_LEADER_OR_FOLLOWER);
   expect(JSON.stringify(await fixture.broker.explain('billing'))).not.toContain('follower');
 });
@@ -151,7 +151,7 @@ test('a member that has closed one connection is not gone while it fetches', asy
   const disconnected = async (client: RawClient) => {
     client.client.close();
     // The broker sees the end of a connection before it responds on a new one.
-    await fixture.client('probe').client.metadata([]);
+    await fixture.client('probe').client.fetchMetadata([]);
   };
   await disconnected(member);
   await expectCause(fixture, 'empty-topic', false);
@@ -237,7 +237,7 @@ test('a consumer that uses assign() has no problem, with or without commits', as
   await using fixture = await startFixture();
   await fixture.produce(2);
   const shop = fixture.client('shop');
-  await shop.client.toAny(FindCoordinator, { key: 'billing' });
+  await shop.client.sendToAny(FindCoordinator, { key: 'billing' });
   await shop.fetchAt(0);
   await expectCause(fixture, 'self-assigned', false, /fetches partition 0 of orders at offset 0/);
   await shop.commitAt(2);
@@ -254,7 +254,7 @@ test('records that are acknowledged below min.insync.replicas are named', async 
   });
   const shop = new GroupClient(broker, 'shop');
   const [{ replicaNodes = [] } = {}] =
-    (await shop.client.metadata(['orders'])).topics[0]?.partitions ?? [];
+    (await shop.client.fetchMetadata(['orders'])).topics[0]?.partitions ?? [];
   await broker.node(replicaNodes[1] as number).stop();
   await shop.enter('billing', 'orders');
   const till = new RawClient(

@@ -45,7 +45,7 @@ const SLOW_DOWN: AdminCommand<object> = {
   async run(_, { client }) {
     const entity = [{ entityType: 'client-id', entityName: 'shop' }];
     const ops = [{ key: 'consumer_byte_rate', value: 6, remove: false }];
-    await client.toAny(AlterClientQuotas, { entries: [{ entity, ops }], validateOnly: false });
+    await client.sendToAny(AlterClientQuotas, { entries: [{ entity, ops }], validateOnly: false });
   },
 };
 

@@ -6,7 +6,7 @@ import { nodePlatform } from '../../../src/platform/node';
 import { ConsumerGroupHeartbeat } from '../../../src/protocol/apis/consumer-group-heartbeat';
 import { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { inspectAll } from '../../../src/tools/admin/inspect';
-import { networkTransport } from '../../../src/tools/admin/transport';
+import { createNetworkTransport } from '../../../src/tools/admin/transport';
 import { explainGroup } from '../../../src/tools/explain/explain';
 import {
   formatCommand,
@@ -42,7 +42,7 @@ test('a hostile name can neither control a terminal, nor fill it, nor add a comm
 function clientOf({ port }: { readonly port: number }, clientId: string) {
   const platform = nodePlatform();
   const options = { bootstrapServers: [{ host: '127.0.0.1', port }], clientId, timeoutMs: 60_000 };
-  return new ClusterClient(platform, networkTransport(platform, options), options.timeoutMs);
+  return new ClusterClient(platform, createNetworkTransport(platform, options), options.timeoutMs);
 }
 
 test('it explains the subscriptions of groups with the protocol of KIP-848', async () => {
@@ -55,7 +55,7 @@ test('it explains the subscriptions of groups with the protocol of KIP-848', asy
     const request = { groupId, memberId: groupId, memberEpoch: 0, rebalanceTimeoutMs: 60_000 };
     const body = { ...request, topicPartitions: [], ...subscription };
     await eventually(async () => {
-      const { errorCode } = await client.toCoordinator(
+      const { errorCode } = await client.sendToCoordinator(
         'group',
         groupId,
         ConsumerGroupHeartbeat,
@@ -77,7 +77,7 @@ test('it explains the subscriptions of groups with the protocol of KIP-848', asy
 test('a broker drops a failed lookup once the topic exists, and survives an invalid query', async () => {
   await using broker = await startBroker();
   const client = clientOf(broker, 'shop');
-  await client.metadata(['orders']);
+  await client.fetchMetadata(['orders']);
   expect(await broker.explain()).toMatchObject([{ group: null, cause: 'missing-topic' }]);
   const wrong = { kind: 'consumers', group: {}, clientIds: 7, topics: [null] } as never;
   expect(await inspectAll(client, wrong)).toMatchObject({ reports: [{}], failures: [] });

@@ -13,7 +13,7 @@ import { encodeAssignment, encodeSubscription } from '../../../src/protocol/cons
 import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { ProcessClock } from '../../../src/testing/embed/process/clock';
-import { checked } from '../../../src/tools/admin/cluster-client';
+import { checkResult } from '../../../src/tools/admin/cluster-client';
 import { GroupClient, LONG_SESSIONS } from '../console/groups-support';
 
 const GROUP = 'billing';
@@ -31,7 +31,7 @@ export class RawClient extends GroupClient {
   ) {
     const metadata = encodeSubscription({ topics });
     const send = (memberId: string) =>
-      this.client.toCoordinator('group', GROUP, JoinGroup, {
+      this.client.sendToCoordinator('group', GROUP, JoinGroup, {
         groupId: GROUP,
         memberId,
         sessionTimeoutMs: LONG_MS,
@@ -42,12 +42,12 @@ export class RawClient extends GroupClient {
       });
     let joined = await send('');
     if (joined.errorCode === Errors.MEMBER_ID_REQUIRED) joined = await send(joined.memberId);
-    const { memberId, generationId } = checked(joined, GROUP);
+    const { memberId, generationId } = checkResult(joined, GROUP);
     this.#member = { memberId, generationId };
     const assignment = encodeAssignment({
       assignedPartitions: topics.map((topic) => ({ topic, partitions: [PARTITION] })),
     });
-    await this.client.toCoordinator('group', GROUP, SyncGroup, {
+    await this.client.sendToCoordinator('group', GROUP, SyncGroup, {
       groupId: GROUP,
       ...this.#member,
       groupInstanceId: fields.groupInstanceId ?? null,
@@ -59,24 +59,24 @@ export class RawClient extends GroupClient {
 
   async leave(reason: string | null = null) {
     const members = [{ memberId: this.#member.memberId, reason }];
-    await this.client.toCoordinator('group', GROUP, LeaveGroup, { groupId: GROUP, members });
+    await this.client.sendToCoordinator('group', GROUP, LeaveGroup, { groupId: GROUP, members });
   }
 
   async fetchCommittedOffset() {
     const topics = [{ name: TOPIC, partitionIndexes: [PARTITION] }];
-    await this.client.toCoordinator('group', GROUP, OffsetFetch, { groupId: GROUP, topics });
+    await this.client.sendToCoordinator('group', GROUP, OffsetFetch, { groupId: GROUP, topics });
   }
 
   async listLatestOffset() {
     const topics = [{ name: TOPIC, partitions: [{ partitionIndex: PARTITION, timestamp: -1n }] }];
-    await this.client.toAny(ListOffsets, { replicaId: -1, topics });
+    await this.client.sendToAny(ListOffsets, { replicaId: -1, topics });
   }
 
   async commitAt(offset: number, groupInstanceId: string | null = null) {
     const partitions = [
       { partitionIndex: PARTITION, committedOffset: BigInt(offset), committedMetadata: '' },
     ];
-    await this.client.toCoordinator('group', GROUP, OffsetCommit, {
+    await this.client.sendToCoordinator('group', GROUP, OffsetCommit, {
       groupId: GROUP,
       memberId: this.#member.memberId,
       generationIdOrMemberEpoch: this.#member.generationId,
@@ -89,7 +89,11 @@ export class RawClient extends GroupClient {
     const partitions = [
       { partition: PARTITION, fetchOffset: BigInt(offset), partitionMaxBytes: 100_000 },
     ];
-    await this.client.toAny(Fetch, { maxWaitMs, minBytes, topics: [{ topic: TOPIC, partitions }] });
+    await this.client.sendToAny(Fetch, {
+      maxWaitMs,
+      minBytes,
+      topics: [{ topic: TOPIC, partitions }],
+    });
   }
 
   /** Sends one record without a key. */
@@ -97,7 +101,7 @@ export class RawClient extends GroupClient {
     const record = { key: null, value: Buffer.alloc(bytes), headers: [], timestamp: 1 };
     const partitionData = [{ index: PARTITION, records: buildBatch([record]) }];
     const request = { acks, timeoutMs: 1000, topicData: [{ name: TOPIC, partitionData }] };
-    await this.client.toAny(Produce, request);
+    await this.client.sendToAny(Produce, request);
   }
 }
 

@@ -7,7 +7,7 @@ import { deferred } from '../../../src/base/deferred';
 import { silentLogger } from '../../../src/platform/logging/logger';
 import type { ListeningSocket } from '../../../src/platform/platform';
 import { startHttpServer } from '../../../src/tools/http/server';
-import { jsonResponse, type Route } from '../../../src/tools/http/types';
+import { createJsonResponse, type Route } from '../../../src/tools/http/types';
 import { eventually } from '../../support/eventually';
 
 const MIB = 1024 * 1024;
@@ -21,9 +21,9 @@ async function* pieces() {
   yield 'piece';
 }
 const ROUTES: Route[] = [
-  { method: 'GET', path: '/small', handle: () => jsonResponse('1') },
+  { method: 'GET', path: '/small', handle: () => createJsonResponse('1') },
   { method: 'GET', path: '/large', handle: () => ({ status: 200, headers: {}, body: LARGE }) },
-  { method: 'PUT', path: '/body', maxBodyBytes: 16 * MIB, handle: () => jsonResponse('1') },
+  { method: 'PUT', path: '/body', maxBodyBytes: 16 * MIB, handle: () => createJsonResponse('1') },
   {
     method: 'PUT',
     path: '/slow',
@@ -32,7 +32,7 @@ const ROUTES: Route[] = [
       started++;
       signal.addEventListener('abort', () => left++);
       await release.promise;
-      return jsonResponse('1');
+      return createJsonResponse('1');
     },
   },
   {

@@ -5,10 +5,10 @@ import { nodeLogger } from '../../../src/platform/logging/logger';
 import type { ListeningSocket } from '../../../src/platform/platform';
 import { rejectWebPages, requireToken } from '../../../src/tools/http/guards';
 import { startHttpServer } from '../../../src/tools/http/server';
-import { HttpError, jsonResponse, type Route } from '../../../src/tools/http/types';
+import { createJsonResponse, HttpError, type Route } from '../../../src/tools/http/types';
 
 const echo: Route['handle'] = ({ params, body }) =>
-  jsonResponse(JSON.stringify({ ...params, body: `${body}` }));
+  createJsonResponse(JSON.stringify({ ...params, body: `${body}` }));
 const throwing = (path: string, thrown: unknown): Route => ({
   method: 'GET',
   path,

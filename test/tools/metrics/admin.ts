@@ -2,14 +2,14 @@
 import { nodePlatform } from '../../../src/platform/node';
 import { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { commitOffsets } from '../../../src/tools/admin/offsets';
-import { networkTransport } from '../../../src/tools/admin/transport';
+import { createNetworkTransport } from '../../../src/tools/admin/transport';
 
 /** `servers` is `host:port`. Close the client. */
 export function adminOf(servers: string): ClusterClient {
   const platform = nodePlatform();
   const [host = '', port] = servers.split(':');
   const options = { bootstrapServers: [{ host, port: Number(port) }], timeoutMs: 60_000 };
-  return new ClusterClient(platform, networkTransport(platform, options), options.timeoutMs);
+  return new ClusterClient(platform, createNetworkTransport(platform, options), options.timeoutMs);
 }
 
 /** Commits one offset for each of the first partitions. */

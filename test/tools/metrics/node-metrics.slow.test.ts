@@ -106,7 +106,9 @@ test('a hostile group id is one label, and deleted groups and topics lose their 
   await commit(admin, consumergroup, 't', [0]);
   await commit(admin, 'stays', 't', [0]);
   expect(await read('kafka_consumergroup_lag_sum', { consumergroup })).toEqual([0]);
-  await admin.toCoordinator('group', consumergroup, DeleteGroups, { groupsNames: [consumergroup] });
+  await admin.sendToCoordinator('group', consumergroup, DeleteGroups, {
+    groupsNames: [consumergroup],
+  });
   await deleteTopic(admin, 't');
   const labels = (await scrape(broker)).flatMap((series) => Object.values(series.labels));
   expect(labels.filter((label) => [consumergroup, 't'].includes(label))).toEqual([]);
@@ -135,7 +137,7 @@ test('a setting removes the series of partitions and keeps the sums', async () =
 });
 
 test('the query for the ages of records rejects invalid positions, and has no age for unknown ones', async () => {
-  await admin.metadata([]);
+  await admin.fetchMetadata([]);
   const ask = (positions: unknown) =>
     inspect(admin, 1, { kind: 'recordAges', positions: positions as [] });
   const at = (topic: string, offset: number) => ({ topic, partition: 0, offset });

@@ -10,7 +10,7 @@ import { Produce } from '../../../src/protocol/apis/produce';
 import { Errors } from '../../../src/protocol/errors';
 import { ANONYMOUS } from '../../../src/security/principal';
 import type { Session } from '../../../src/server/session';
-import { remedyOf } from '../../../src/tools/admin/denials';
+import { suggestRemedy } from '../../../src/tools/admin/denials';
 import { IncidentLog } from '../../../src/tools/observer/incident-log';
 import type { Denial } from '../../../src/tools/observer/reports/client-activity';
 import { RequestLog } from '../../../src/tools/observer/request-log';
@@ -127,7 +127,7 @@ describe('a denied operation', () => {
     await alice.fetch('orders');
     await alice.fetch('orders');
     expect(await denial()).toMatchObject({ count: 2, isAllowedNow: false });
-    expect(remedyOf(await denial()).command).toBe(
+    expect(suggestRemedy(await denial()).command).toBe(
       'ottla acls allow User:alice read --topic orders',
     );
 
@@ -141,7 +141,7 @@ describe('a denied operation', () => {
 
     const prefix = { resourceType: 'topic', name: 'ord', patternType: 'prefixed' } as const;
     await addAcl({ ...prefix, principal: 'User:*', operation: 'all', permission: 'deny' });
-    expect(remedyOf(await denial()).command).toBe(
+    expect(suggestRemedy(await denial()).command).toBe(
       "ottla acls delete 'User:*' all --topic 'ord*' --host '*'",
     );
   });
@@ -165,7 +165,7 @@ describe('a denied operation', () => {
       await alice.ask(Heartbeat, 4, { groupId });
     }
     const { denials } = await admin.inspect({ kind: 'clients' });
-    expect(denials.map((one) => remedyOf(one).command)).toEqual([
+    expect(denials.map((one) => suggestRemedy(one).command)).toEqual([
       "ottla acls allow User:alice read '--group=-a'\\''; rm b'",
       ...Array(4).fill(null),
     ]);

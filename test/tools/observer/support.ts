@@ -11,7 +11,7 @@ import { withDefaults } from '../../../src/protocol/codec/codec';
 import { errorName } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import type { Acl } from '../../../src/tools/admin/acls';
-import { observerOf } from '../../../src/tools/observer/observer';
+import { getObserver } from '../../../src/tools/observer/observer';
 import type {
   InspectionKind,
   Query,
@@ -104,5 +104,5 @@ export async function startObservedNode() {
       ],
     });
   await createTopic('orders');
-  return { world, node, observer: observerOf(node), admin, connect, createTopic, addAcl };
+  return { world, node, observer: getObserver(node), admin, connect, createTopic, addAcl };
 }

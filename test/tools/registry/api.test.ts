@@ -158,7 +158,7 @@ describe('schemas and versions', () => {
     expect(await ask('GET /contexts')).toEqual(['.']);
     expect(await ask('GET /schemas/types')).toEqual(['AVRO', 'JSON', 'PROTOBUF']);
     expect(await ask('GET /associations/resources/-/orders')).toEqual([]);
-    const { clusterId } = await registry.client.metadata([]);
+    const { clusterId } = await registry.client.fetchMetadata([]);
     expect((await ask('GET /v1/metadata/id')).scope.clusters['kafka-cluster']).toBe(clusterId);
     expect(await ask('GET /v1/metadata/deployment')).toEqual({ attributes: [] });
   });
@@ -366,10 +366,10 @@ describe('deletes', () => {
       expect(await register('address', avro('Address', field))).toMatchObject({ version: 1 });
       const { id, version } = await register('user', user(1));
       expect([version, meanings.has(id)]).toEqual([1, false]);
-      meanings.set(id, (await client.schemaOf(id)).source);
+      meanings.set(id, (await client.fetchSchema(id)).source);
       await registry.deleteSubjects();
       for (const [old, source] of meanings) {
-        expect((await client.schemaOf(old)).source).toEqual(source);
+        expect((await client.fetchSchema(old)).source).toEqual(source);
       }
     }
   });

@@ -2,7 +2,7 @@
 import { createLogger } from '../../../src/platform/logging/logger';
 import { alterConfigs } from '../../../src/tools/admin/configs';
 import { consume } from '../../../src/tools/admin/consumer';
-import { partitionsOf } from '../../../src/tools/admin/partitions';
+import { fetchPartitionStates } from '../../../src/tools/admin/partitions';
 import { HttpError } from '../../../src/tools/http/types';
 import { Api } from '../../../src/tools/registry/api';
 import { DEFAULT_TRAITS, Machine } from '../../simulation/engine/machine';
@@ -71,7 +71,7 @@ test('three writers lose nothing and give no id twice while leaders fail', async
   };
   const partition = async () => {
     const { client } = observer;
-    return (await cluster.outcome(client.retry(() => partitionsOf(client, '_schemas'))))[0];
+    return (await cluster.outcome(client.retry(() => fetchPartitionStates(client, '_schemas'))))[0];
   };
   for (const fault of ['kill', 'pause', 'cutOff'] as const) {
     await progress();
@@ -109,7 +109,7 @@ describe('a node that has missed a change', () => {
   async function replicasOf(cluster: BrokerCluster): Promise<[number, number, number]> {
     const { ask, client } = createRegistryClient(cluster);
     await cluster.outcome(ask('POST /subjects/old/versions', avro('Old')));
-    const [partition] = await cluster.outcome(partitionsOf(client, '_schemas'));
+    const [partition] = await cluster.outcome(fetchPartitionStates(client, '_schemas'));
     return partition?.replicas as [number, number, number];
   }
 
@@ -194,7 +194,7 @@ test('compaction revives nothing and frees no id, for a new registry and for one
   }
   const keys = async () => {
     const options = { topic: '_schemas', partition: 0, follows: false, isReadCommitted: false };
-    const all = { ...options, from: { kind: 'earliest' }, lostPosition: () => {} } as const;
+    const all = { ...options, from: { kind: 'earliest' }, onOffsetOutOfRange: () => {} } as const;
     let text = '';
     for await (const messages of consume(writer.client, all)) text += messages.map((m) => m.key);
     return text;

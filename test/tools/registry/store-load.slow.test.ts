@@ -34,7 +34,7 @@ describe('the replay', () => {
     const record = { key: textOf(key), value: textOf(value), timestamp: 1 };
     const records = buildBatch([record], { compression });
     const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }];
-    const sent = await first.client.toAny(Produce, { acks: -1, timeoutMs: 30_000, topicData });
+    const sent = await first.client.sendToAny(Produce, { acks: -1, timeoutMs: 30_000, topicData });
     expect(sent.responses[0]?.partitionResponses[0]).toMatchObject({ errorCode: 0 });
   }
 
@@ -68,7 +68,7 @@ describe('the replay', () => {
     await create(1, LARGE);
     const records = buildBatch(Array(100_001).fill({ key: '{}', timestamp: 1 }));
     const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }];
-    await first.client.toAny(Produce, { acks: -1, timeoutMs: 30_000, topicData });
+    await first.client.sendToAny(Produce, { acks: -1, timeoutMs: 30_000, topicData });
     expect(await first.ask('GET /subjects')).toEqual([]);
     expect(first.lines).toMatchObject([{ reason: expect.stringContaining('100000 records') }]);
   });
@@ -86,7 +86,7 @@ describe('the replay', () => {
 test('one client gets half of the 2,000 waiting requests, and they fail at the end', async () => {
   const statusOf = async (path: string) => (await first.send('GET', path)).status;
   expect(await statusOf('/')).toBe(200);
-  jest.spyOn(first.client, 'metadata').mockReturnValue(new Promise(() => {}));
+  jest.spyOn(first.client, 'fetchMetadata').mockReturnValue(new Promise(() => {}));
   const waiting = Array.from({ length: 1000 }, () => statusOf('/subjects'));
   expect(await statusOf('/')).toBe(429);
   expect((await fetch(first.url)).status).toBe(200);

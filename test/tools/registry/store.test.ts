@@ -42,18 +42,20 @@ function onProduce(
   { client }: TestRegistry,
   instead: <Result>(send: () => Promise<Result>) => Promise<Result>,
 ) {
-  const toBroker = client.toBroker.bind(client);
-  const spy = jest.spyOn(client, 'toBroker').mockImplementation((id, api, body) => {
-    if (api.name !== 'Produce') return toBroker(id, api, body);
+  const sendToBroker = client.sendToBroker.bind(client);
+  const spy = jest.spyOn(client, 'sendToBroker').mockImplementation((id, api, body) => {
+    if (api.name !== 'Produce') return sendToBroker(id, api, body);
     spy.mockRestore();
-    return instead(() => toBroker(id, api, body));
+    return instead(() => sendToBroker(id, api, body));
   });
 }
 
 describe('the topic', () => {
   test('is created by the first change, and has the records of Confluent', async () => {
     expect(await first.ask('GET /subjects')).toEqual([]);
-    expect((await first.client.metadata(null)).topics.map(({ name }) => name)).not.toContain(topic);
+    expect((await first.client.fetchMetadata(null)).topics.map(({ name }) => name)).not.toContain(
+      topic,
+    );
     await first.ask('POST /subjects/s/versions', { schema: '"int"' });
     await first.ask('PUT /config', { compatibility: 'FULL' });
     await first.ask('PUT /mode/s', { mode: 'READWRITE' });
@@ -61,7 +63,7 @@ describe('the topic', () => {
     await first.ask('DELETE /subjects/s?permanent=true');
     const lines: string[] = [];
     const options = { topic, partition: 0, follows: false, isReadCommitted: false };
-    const all = { ...options, from: { kind: 'earliest' }, lostPosition: () => {} } as const;
+    const all = { ...options, from: { kind: 'earliest' }, onOffsetOutOfRange: () => {} } as const;
     for await (const messages of consume(first.client, all)) {
       lines.push(...messages.map(({ key, value }) => `${key} ${value}`));
     }
@@ -305,7 +307,7 @@ describe('several registries', () => {
 
   test('a known id is served while the topic cannot be read', async () => {
     await first.ask('POST /subjects/s/versions', A);
-    jest.spyOn(first.client, 'metadata').mockReturnValue(new Promise(() => {}));
+    jest.spyOn(first.client, 'fetchMetadata').mockReturnValue(new Promise(() => {}));
     expect(await first.ask('GET /schemas/ids/1')).toMatchObject(A);
   });
 });

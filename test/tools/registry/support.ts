@@ -5,7 +5,7 @@ import { nodePlatform } from '../../../src/platform/node';
 import type { Platform } from '../../../src/platform/platform';
 import { inlineOffload } from '../../../src/platform/workers/inline-offload';
 import { ClusterClient } from '../../../src/tools/admin/cluster-client';
-import { networkTransport } from '../../../src/tools/admin/transport';
+import { createNetworkTransport } from '../../../src/tools/admin/transport';
 import { openRegistry, type RegistryOptions } from '../../../src/tools/registry/port';
 import { encodeResponse } from '../../../src/tools/registry/responses';
 import type { Send } from '../../../src/tools/schemas/client';
@@ -27,7 +27,7 @@ export function clientOf(platform: Platform, servers: readonly string[], timeout
     const [host = '', port] = server.split(':');
     return { host, port: Number(port) };
   });
-  const transport = networkTransport(platform, { bootstrapServers, timeoutMs });
+  const transport = createNetworkTransport(platform, { bootstrapServers, timeoutMs });
   return new ClusterClient(platform, transport, timeoutMs);
 }
 

@@ -36,11 +36,11 @@ describe('on one broker', () => {
   });
 
   test.each<[string, Parameters<typeof startBroker>[0], () => unknown]>([
-    ['a Metadata request', {}, () => client.metadata([topic], { mayCreate: true })],
+    ['a Metadata request', {}, () => client.fetchMetadata([topic], { mayCreate: true })],
     [
       'a Metadata request to a strict broker',
       { strict: true },
-      () => client.metadata([topic], { mayCreate: true }),
+      () => client.fetchMetadata([topic], { mayCreate: true }),
     ],
     ['a CreateTopics request', {}, () => createTopics(client, [{ topic }])],
     ['produce()', {}, () => broker.produce(topic, [{ key: '{}', value: null }])],
@@ -65,6 +65,6 @@ test('in a cluster, a Metadata request creates three replicas', async () => {
   });
   const machine = new Machine(cluster.simulation, cluster.networks, 'host100', 100, DEFAULT_TRAITS);
   const client = clientOf(machine.boot(createLogger(() => {})).platform, [`${hostOf(2)}:9092`]);
-  await cluster.outcome(client.metadata([topic], { mayCreate: true }));
+  await cluster.outcome(client.fetchMetadata([topic], { mayCreate: true }));
   expect(await cluster.outcome(shapeOf(client))).toEqual([1, 3, 'compact']);
 });

@@ -10,7 +10,7 @@ import { RegistryClient } from '../../../src/tools/schemas/client';
 import type { SchemaType } from '../../../src/tools/schemas/formats/format';
 import { withTimeLimit } from '../../../src/tools/schemas/formats/jobs';
 import { RecordCodec } from '../../../src/tools/schemas/records';
-import { MAX_REFERENCES, sourceOf } from '../../../src/tools/schemas/references';
+import { collectSource, MAX_REFERENCES } from '../../../src/tools/schemas/references';
 import { SchemaWorker } from '../../../src/tools/schemas/schema-worker';
 
 const offload = inlineOffload(nodeClock());
@@ -58,7 +58,7 @@ test('a schema with too many references is rejected', async () => {
     subject: 's',
     version: 1,
   }));
-  const found = sourceOf({ schema: '', references }, async () => ({ schema: '' }));
+  const found = collectSource({ schema: '', references }, async () => ({ schema: '' }));
   await expect(found).rejects.toThrow('may have 1000 references');
 });
 

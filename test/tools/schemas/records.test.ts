@@ -2,8 +2,8 @@ import { OperatorError } from '../../../src/base/operator-error';
 import { nodeClock } from '../../../src/platform/clock/node-clock';
 import { StatusError } from '../../../src/platform/network/status-error';
 import { inlineOffload } from '../../../src/platform/workers/inline-offload';
-import { httpSend, RegistryClient, type Send } from '../../../src/tools/schemas/client';
-import { framed } from '../../../src/tools/schemas/frame';
+import { createHttpSend, RegistryClient, type Send } from '../../../src/tools/schemas/client';
+import { parseFrame } from '../../../src/tools/schemas/frame';
 import { RecordCodec } from '../../../src/tools/schemas/records';
 
 const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex');
@@ -41,14 +41,16 @@ describe('the schema of a key or value', () => {
   const withGuid = header('__value_schema_id', `01${guid.replaceAll('-', '')} 00`);
 
   test('is named by its first bytes, or else by a header with the path to the message', () => {
-    expect(framed(hex('00 00000007 02'), [], 'value')).toEqual(frame(7));
-    expect(framed(hex('02'), withGuid, 'value')).toEqual({ id: guid, payload: hex('00 02') });
-    expect(framed(hex('02'), header('__key_schema_id', '00 00000007'), 'key')).toEqual(frame(7));
+    expect(parseFrame(hex('00 00000007 02'), [], 'value')).toEqual(frame(7));
+    expect(parseFrame(hex('02'), withGuid, 'value')).toEqual({ id: guid, payload: hex('00 02') });
+    expect(parseFrame(hex('02'), header('__key_schema_id', '00 00000007'), 'key')).toEqual(
+      frame(7),
+    );
   });
 
   test('is that of the last header, if there are several', () => {
     const headers = [...withGuid, ...header('__value_schema_id', '00 00000007')];
-    expect(framed(hex('02'), headers, 'value')).toEqual(frame(7));
+    expect(parseFrame(hex('02'), headers, 'value')).toEqual(frame(7));
   });
 
   test.each([
@@ -58,7 +60,7 @@ describe('the schema of a key or value', () => {
     ['too few bytes', hex('00 000007')],
     ['a GUID outside a header', hex(`01${'ab'.repeat(17)}`)],
   ])('is not found in %s, or in the header of the other part', (_name, bytes) => {
-    expect(framed(bytes, withGuid, 'key')).toBeUndefined();
+    expect(parseFrame(bytes, withGuid, 'key')).toBeUndefined();
   });
 });
 
@@ -159,13 +161,17 @@ test('encoding starts each value with the id, and says which of many values does
 
 describe('a registry over HTTP', () => {
   const failing = (error: Error) =>
-    new RegistryClient(httpSend({ download: () => Promise.reject(error) }, 'http://u:secret@r:1/'));
+    new RegistryClient(
+      createHttpSend({ download: () => Promise.reject(error) }, 'http://u:secret@r:1/'),
+    );
 
   test("gives its error code and message, and a proxy's page gives a hint", async () => {
     const refusal = new StatusError(404, Buffer.from('{"error_code":40401,"message":"No."}'));
-    await expect(failing(refusal).version('s', 1)).rejects.toMatchObject({ code: 40401 });
+    await expect(failing(refusal).fetchVersion('s', 1)).rejects.toMatchObject({ code: 40401 });
     const page = new StatusError(401, Buffer.from('<html>'));
-    await expect(failing(page).version('s', 1)).rejects.toThrow('status 401, but not with JSON');
+    await expect(failing(page).fetchVersion('s', 1)).rejects.toThrow(
+      'status 401, but not with JSON',
+    );
   });
 
   test.each([
@@ -176,18 +182,18 @@ describe('a registry over HTTP', () => {
       status,
       Buffer.from(`{"error_code":${status},"message":"No."}`),
     );
-    await expect(failing(refusal).version('s', 1)).rejects.toThrow(message);
+    await expect(failing(refusal).fetchVersion('s', 1)).rejects.toThrow(message);
   });
 
   test.each(['http://u:p@ss/w@r', 'http://u:1/w@r', 'http://u:1#w@r', 'http://u:1?w@r'])(
     'is rejected as %s, because a part of the password would be taken for the host',
     (url) => {
-      expect(() => httpSend({ download: jest.fn() }, url)).toThrow('Escape');
+      expect(() => createHttpSend({ download: jest.fn() }, url)).toThrow('Escape');
     },
   );
 
   test('is named without its password if it cannot be reached', async () => {
-    await expect(failing(new Error('refused')).version('s', 1)).rejects.toThrow(
+    await expect(failing(new Error('refused')).fetchVersion('s', 1)).rejects.toThrow(
       'Cannot reach the schema registry at http://r:1: refused.',
     );
   });

@@ -3,7 +3,7 @@
  * leading minus sign for descending order.
  */
 import { useMemo, useRef } from 'preact/hooks';
-import { param, route, setParams } from '../../lib/route';
+import { getParam, route, setParams } from '../../lib/route';
 import type { Column, SortKey } from './columns';
 
 interface SortOrder {
@@ -16,7 +16,7 @@ const collator = new Intl.Collator('en', { numeric: true });
 /** Reads the order from the URL. Returns undefined if the user has not chosen one. */
 export function getSortOrder(sortParam: string | undefined): SortOrder | undefined {
   if (sortParam === undefined) return undefined;
-  const text = param(sortParam);
+  const text = getParam(sortParam);
   if (text === undefined) return undefined;
   if (text.startsWith('-')) return { columnTitle: text.slice(1), direction: 'descending' };
   return { columnTitle: text, direction: 'ascending' };

@@ -17,9 +17,9 @@ interface TableProps<Row> {
   columns: readonly (Column<Row> | false)[];
   rows: readonly Row[];
   /** Returns a unique key that identifies a row across refreshes. */
-  keyOf: (row: Row) => string;
+  getKey: (row: Row) => string;
   /** The key of the row that is open. */
-  selected?: string | undefined;
+  selectedKey?: string | undefined;
   /** Runs after a click or Enter, and after an arrow key while a row is open. */
   onOpen?: (row: Row) => void;
   /** The URL parameter that holds the sort order. Without it, the user cannot sort. */
@@ -41,7 +41,7 @@ interface TableProps<Row> {
 
 /** A sortable table with keyboard navigation, which hides columns when space is short. */
 export function Table<Row>(props: TableProps<Row>) {
-  const { label, keyOf: getKey, selected: selectedKey, sortParam, maxRows, empty } = props;
+  const { label, getKey: getKey, selectedKey: selectedKey, sortParam, maxRows, empty } = props;
   const { onOpen, onHold, onRange, rowClass } = props;
   const tableId = useId();
   const containerRef = useRef<HTMLDivElement>(null);

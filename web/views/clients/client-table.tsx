@@ -1,9 +1,10 @@
 /** The first tab of the Clients view: a table with one row for each client id. */
-import { formatNumber, plural } from '../../lib/format';
-import { info } from '../../lib/info';
-import { hrefWith, setParams } from '../../lib/route';
+import { formatNumber, pluralize } from '../../lib/format';
+import { getServerInfo } from '../../lib/info';
+import { buildHrefWith, setParams } from '../../lib/route';
 import {
   Age,
+  buildOttlaCommand,
   Code,
   type Column,
   Empty,
@@ -11,7 +12,6 @@ import {
   NameLink,
   None,
   Num,
-  ottlaCommand,
   Table,
   Time,
   Unknown,
@@ -26,7 +26,7 @@ const COLUMNS: Column<Client>[] = [
     title: 'Client id',
     minWidth: 200,
     cell: ({ clientId }) => (
-      <NameLink text={clientId} to={hrefWith({ ...CLEARED_DETAIL_PARAMS, clientId })} />
+      <NameLink text={clientId} to={buildHrefWith({ ...CLEARED_DETAIL_PARAMS, clientId })} />
     ),
     sortBy: ({ clientId }) => clientId,
   },
@@ -97,8 +97,8 @@ export function ClientTable({ tableRows, selectedClientId }: ClientTableProps) {
       label="Clients"
       rows={tableRows.rows}
       columns={COLUMNS}
-      keyOf={({ clientId }) => clientId}
-      selected={selectedClientId}
+      getKey={({ clientId }) => clientId}
+      selectedKey={selectedClientId}
       sortParam="sort"
       onOpen={({ clientId }) => setParams({ ...CLEARED_DETAIL_PARAMS, clientId })}
       onHold={tableRows.setPaused}
@@ -110,10 +110,14 @@ export function ClientTable({ tableRows, selectedClientId }: ClientTableProps) {
 function ErrorsLink({ client }: { client: Client }) {
   if (client.errors === 0) return <None />;
 
-  const link = hrefWith({ ...CLEARED_DETAIL_PARAMS, clientId: client.clientId, show: 'errors' });
+  const link = buildHrefWith({
+    ...CLEARED_DETAIL_PARAMS,
+    clientId: client.clientId,
+    show: 'errors',
+  });
   return (
     <a class="badge danger" href={link}>
-      {plural(client.errors, 'error')}
+      {pluralize(client.errors, 'error')}
     </a>
   );
 }
@@ -127,7 +131,7 @@ interface NamesCellProps {
 /** Shows the first name and counts the others, because a cell has room for only one. */
 function NamesCell({ names, unknownReason }: NamesCellProps) {
   const [firstName, ...otherNames] = names;
-  if (firstName === undefined) return <Unknown why={unknownReason} />;
+  if (firstName === undefined) return <Unknown reason={unknownReason} />;
 
   return (
     <span class="cell">
@@ -148,11 +152,13 @@ export function ClientTableFooter({ report, tableRows }: ClientTableFooterProps)
   return (
     <>
       <span>
-        {plural(tableRows.rows.length, 'client')}
+        {pluralize(tableRows.rows.length, 'client')}
         {tableRows.newCount > 0 && ` (${formatNumber(tableRows.newCount)} new)`}
       </span>
-      {omittedClients > 0 && <span>{plural(omittedClients, 'client')} left out</span>}
-      {omittedConnections > 0 && <span>{plural(omittedConnections, 'connection')} left out</span>}
+      {omittedClients > 0 && <span>{pluralize(omittedClients, 'client')} left out</span>}
+      {omittedConnections > 0 && (
+        <span>{pluralize(omittedConnections, 'connection')} left out</span>
+      )}
       {sinceMs !== null && (
         <span>
           Requests since <Time ms={sinceMs} isShort />
@@ -167,9 +173,9 @@ export function NoClients() {
   return (
     <Empty title="No clients yet">
       <p>A client appears here as soon as it connects to this address:</p>
-      <Code text={info().bootstrapServers} label="Copy the address" />
+      <Code text={getServerInfo().bootstrapServers} label="Copy the address" />
       <p>To try it, run:</p>
-      <Code text={`npx ${ottlaCommand(['topics', 'list'])}`} label="Copy the command" />
+      <Code text={`npx ${buildOttlaCommand(['topics', 'list'])}`} label="Copy the command" />
     </Empty>
   );
 }

@@ -1,7 +1,7 @@
 /** The cards of the Clients view for operations that the ACLs denied, and how to allow them. */
 import type { Acl } from '../../../src/tools/admin/acls';
-import { capitalize, visible } from '../../lib/format';
-import { Badge, Code, GroupLink, Name, ottlaCommand, TopicLink } from '../../ui';
+import { capitalize, escapeInvisible } from '../../lib/format';
+import { Badge, buildOttlaCommand, Code, GroupLink, Name, TopicLink } from '../../ui';
 import { formatAclTerm, WILDCARD } from '../cluster/acls/acl-text';
 import { IncidentCard, IncidentList, IncidentOrigin } from './incident-cards';
 import type { Denial } from './types';
@@ -64,8 +64,9 @@ function Remedy({ denial }: { denial: Denial }) {
       <>
         <p>
           An ACL denies {capitalize(acl.operation)} to <Name text={acl.principal} />
-          {acl.host !== WILDCARD && ` from ${visible(acl.host)}`} on <ResourcePattern acl={acl} />.
-          A deny ACL overrides all allow ACLs. {hasCommand && 'To delete it:'}
+          {acl.host !== WILDCARD && ` from ${escapeInvisible(acl.host)}`} on{' '}
+          <ResourcePattern acl={acl} />. A deny ACL overrides all allow ACLs.{' '}
+          {hasCommand && 'To delete it:'}
         </p>
         <RemedyCommand commandLine={commandLine} />
       </>
@@ -113,5 +114,5 @@ function RemedyCommand({ commandLine }: RemedyCommandProps) {
     return <small>No command is offered, because none would cover exactly this name.</small>;
   }
   const args = commandLine.slice(1);
-  return <Code text={ottlaCommand(args)} label="Copy the command" />;
+  return <Code text={buildOttlaCommand(args)} label="Copy the command" />;
 }

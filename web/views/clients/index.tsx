@@ -4,7 +4,7 @@
  */
 import { formatNumber } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
-import { isFlagSet, param, setParams } from '../../lib/route';
+import { getParam, isFlagSet, setParams } from '../../lib/route';
 import { Badge, Checkbox, Loaded, Page, Search, Tabs } from '../../ui';
 import { ClientTable, ClientTableFooter, NoClients } from './client-table';
 import { ClientDetail } from './detail/client-detail';
@@ -22,8 +22,8 @@ const INCIDENT_TABS = { denied: DeniedTab, logins: FailedLoginsTab, closed: Disc
 
 /** Shows the tab, the filter and the detail pane that the URL selects. */
 export default function Clients() {
-  const tab = TABS.find((name) => name === param('tab')) ?? 'clients';
-  const selectedClientId = param('clientId');
+  const tab = TABS.find((name) => name === getParam('tab')) ?? 'clients';
+  const selectedClientId = getParam('clientId');
   const filter = readFilterFromUrl();
 
   const read = useRead<ClientReport>('/clients');
@@ -74,7 +74,7 @@ export default function Clients() {
 
 function readFilterFromUrl(): ClientFilter {
   return {
-    search: param('search') ?? '',
+    search: getParam('search') ?? '',
     showsOnlyErrors: isFlagSet('errors'),
     showsNodeClients: isFlagSet('nodes'),
   };

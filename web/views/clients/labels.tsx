@@ -1,5 +1,5 @@
 /** Texts and small components that several parts of the Clients view share. */
-import { formatDuration, formatNumber, visible } from '../../lib/format';
+import { escapeInvisible, formatDuration, formatNumber } from '../../lib/format';
 import { GroupLink, None, Notice, TopicLink } from '../../ui';
 import type { ClientReport, Connection, LoggedRequest } from './types';
 
@@ -15,7 +15,7 @@ const PLAIN_WORD_INITIAL = /^[a-z](?=[a-z]* )/;
 /** Turns a message that a broker wrote for its log into a sentence that is safe to display. */
 export function formatLogMessage(message: string): string {
   const capitalized = message.replace(PLAIN_WORD_INITIAL, (letter) => letter.toUpperCase());
-  return `${visible(capitalized)}.`;
+  return `${escapeInvisible(capitalized)}.`;
 }
 
 /** Formats the client's end of a connection as `host:port`, with brackets around an IPv6 host. */
@@ -48,7 +48,7 @@ export function RequestSubject({ request }: { request: LoggedRequest }) {
       {group !== null && firstTopic !== undefined && <span class="muted">·</span>}
       {firstTopic !== undefined && <TopicLink topic={firstTopic} />}
       {otherTopicCount > 0 && (
-        <span class="muted" title={visible(topics.join(', '))}>
+        <span class="muted" title={escapeInvisible(topics.join(', '))}>
           +{formatNumber(otherTopicCount)}
         </span>
       )}

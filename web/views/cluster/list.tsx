@@ -2,9 +2,9 @@
  * What the tabs for transactions, ACLs and quotas share. Each shows a list that the server filters
  * by the URL parameter `filter`, and a detail pane that the parameter `open` selects.
  */
-import { formatNumber, plural } from '../../lib/format';
-import { info } from '../../lib/info';
-import { param, setParams } from '../../lib/route';
+import { formatNumber, pluralize } from '../../lib/format';
+import { getServerInfo } from '../../lib/info';
+import { getParam, setParams } from '../../lib/route';
 import { Button, IfWritable, Search } from '../../ui';
 
 /** The value of `open` that selects the form for a new entry instead of a row. */
@@ -15,7 +15,7 @@ export function ListSearch({ label }: { label: string }) {
   return (
     <Search
       label={label}
-      value={param('filter') ?? ''}
+      value={getParam('filter') ?? ''}
       onInput={(text) => setParams({ filter: text || undefined }, { replace: true })}
     />
   );
@@ -51,18 +51,18 @@ interface TruncatedList {
 
 /** Counts the rows for the footer, and says if the server left some out. `noun` is singular. */
 export function formatRowCount({ listed, total }: TruncatedList, noun: string): string {
-  if (listed.length === total) return plural(total, noun);
-  return `${formatNumber(listed.length)} of ${plural(total, noun)}. Search to see others.`;
+  if (listed.length === total) return pluralize(total, noun);
+  return `${formatNumber(listed.length)} of ${pluralize(total, noun)}. Search to see others.`;
 }
 
 /** Returns the key of what the detail pane shows, or undefined if the pane is closed. */
 export function getDetailKey(): string | undefined {
-  return param('open');
+  return getParam('open');
 }
 
 /** Tells whether to show the form for a new entry. A read-only console ignores links to it. */
 export function isCreateFormOpen(): boolean {
-  return getDetailKey() === CREATE_FORM_KEY && !info().isReadOnly;
+  return getDetailKey() === CREATE_FORM_KEY && !getServerInfo().isReadOnly;
 }
 
 /** Opens the detail pane for the row with this key. */

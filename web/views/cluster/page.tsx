@@ -1,6 +1,6 @@
 /** The frame that every tab of the Cluster view renders around its content. */
 import { useLayoutEffect } from 'preact/hooks';
-import { go, href, param } from '../../lib/route';
+import { buildHref, getParam, navigate } from '../../lib/route';
 import { Page, type PageProps, Tabs } from '../../ui';
 
 const TABS = ['nodes', 'transactions', 'acls', 'quotas'] as const;
@@ -42,13 +42,13 @@ export function ClusterPage({ children, ...pageProps }: Omit<PageProps, 'title'>
 
 /** Returns the tab that the URL names, or the default if it names none or an unknown one. */
 export function getCurrentTab(): ClusterTab {
-  return TABS.find((tab) => tab === param('tab')) ?? DEFAULT_TAB;
+  return TABS.find((tab) => tab === getParam('tab')) ?? DEFAULT_TAB;
 }
 
 /** Navigates to a tab, and drops the search and the selection of the previous one. */
 function switchTab(tab: ClusterTab): void {
   shouldRestoreFocus = tab !== getCurrentTab();
-  go(href('cluster', { tab: tab === DEFAULT_TAB ? undefined : tab }));
+  navigate(buildHref('cluster', { tab: tab === DEFAULT_TAB ? undefined : tab }));
 }
 
 function restoreTabFocus(): void {

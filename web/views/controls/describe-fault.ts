@@ -1,5 +1,5 @@
 /** Describes a fault in one sentence, for the preview in the form and for the list of faults. */
-import { plural, visible } from '../../lib/format';
+import { escapeInvisible, pluralize } from '../../lib/format';
 
 /**
  * The argument of the test control `inject`, as JSON. One field names the effect, and the others
@@ -28,8 +28,8 @@ export type Effect = (typeof REQUEST_EFFECTS)[number];
  * faults that tests have injected, which can have effects and filters that the form does not offer.
  */
 export function describeFault(fault: Fault): string {
-  if (fault.duplicate) return visible(`Appends each record of ${fault.topic} twice.`);
-  return visible(describeRequestFault(fault).slice(0, MAX_DESCRIPTION_LENGTH));
+  if (fault.duplicate) return escapeInvisible(`Appends each record of ${fault.topic} twice.`);
+  return escapeInvisible(describeRequestFault(fault).slice(0, MAX_DESCRIPTION_LENGTH));
 }
 
 function describeRequestFault(fault: Fault): string {
@@ -65,7 +65,7 @@ function describeAffectedRequests(fault: Fault, effectField: Effect | 'hold'): s
   // Without `times`, a fault for the nth request happens once, and any other fault never ends.
   const defaultLimit = fault.nth === undefined ? undefined : 1;
   const limit = times ?? defaultLimit;
-  const requests = limit === undefined ? `every ${noun}` : plural(Number(limit), noun);
+  const requests = limit === undefined ? `every ${noun}` : pluralize(Number(limit), noun);
 
   const filters = Object.entries(otherFields)
     .filter(([name, value]) => name !== effectField && value !== undefined)

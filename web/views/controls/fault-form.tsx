@@ -56,7 +56,7 @@ export function FaultForm() {
     <ControlForm
       method="inject"
       args={fault}
-      submit="Inject fault"
+      submitLabel="Inject fault"
       effect={describeFault(fault)}
       formatConfirmation={() => 'Injected the fault.'}
     >

@@ -1,6 +1,6 @@
 /** The list of injected faults in the Controls view, whether a user or a test injected them. */
 import type { ControlStatus } from '../../../src/tools/console/controls';
-import { plural } from '../../lib/format';
+import { pluralize } from '../../lib/format';
 import { useAction } from '../../lib/hooks';
 import { announce, Badge, Button, ErrorBox, IfWritable } from '../../ui';
 import { callControl } from './control-form';
@@ -19,7 +19,7 @@ export function FaultList({ faults }: Pick<ControlStatus, 'faults'>) {
           <li key={id} class="controls-line">
             <span class="spacer">{describeFault(fault)}</span>
             <Badge tone={isOver ? 'neutral' : 'accent'}>
-              {plural(hits, 'hit')}
+              {pluralize(hits, 'hit')}
               {isOver && ', over'}
             </Badge>
             <IfWritable>

@@ -6,8 +6,8 @@ import type { ClusterOverview } from '../../../src/tools/console/cluster/overvie
 import type { controls } from '../../../src/tools/console/controls';
 import type { ResponseOf } from '../../lib/api';
 import { useRead } from '../../lib/hooks';
-import { info } from '../../lib/info';
-import { href } from '../../lib/route';
+import { getServerInfo } from '../../lib/info';
+import { buildHref } from '../../lib/route';
 import {
   type Column,
   IfWritable,
@@ -47,7 +47,9 @@ export default function Controls() {
 
   return (
     <Page title="Controls">
-      {info().isReadOnly && <Notice>The console is read-only, so it only shows the state.</Notice>}
+      {getServerInfo().isReadOnly && (
+        <Notice>The console is read-only, so it only shows the state.</Notice>
+      )}
       <div class="controls">
         <div>
           <Section title="Faults">
@@ -84,7 +86,7 @@ function RecentEvents({ events }: { events: readonly ControlEvent[] }) {
         label={title}
         columns={EVENT_COLUMNS}
         rows={rows}
-        keyOf={({ key }) => key}
+        getKey={({ key }) => key}
         maxRows={8}
       />
     </Section>
@@ -96,7 +98,7 @@ function NodeList({ overview }: { overview: ClusterOverview }) {
     <ul class="controls-list" aria-label="Nodes">
       {overview.nodes.map((node) => (
         <li key={node.id} class="controls-line">
-          <a href={href('cluster', { node: node.id })}>Node {node.id}</a>
+          <a href={buildHref('cluster', { node: node.id })}>Node {node.id}</a>
           <NodeStateBadge state={node.state} />
           <span class="spacer muted">{formatRoles(node, overview)}</span>
           <NodeActions node={node} overview={overview} />

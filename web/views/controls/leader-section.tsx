@@ -1,23 +1,23 @@
 /** The section of the Controls view that moves the leadership of a partition to another node. */
 import { useState } from 'preact/hooks';
-import type { onePartition } from '../../../src/tools/console/cluster/overview';
+import type { partitionDetail } from '../../../src/tools/console/cluster/overview';
 import type { ResponseOf } from '../../lib/api';
-import { visible } from '../../lib/format';
-import { type Read, useRead } from '../../lib/hooks';
-import { param, setParams } from '../../lib/route';
+import { escapeInvisible } from '../../lib/format';
+import { type ReadState, useRead } from '../../lib/hooks';
+import { getParam, setParams } from '../../lib/route';
 import { Field, Section, Select, TextField } from '../../ui';
 import { ControlForm } from './control-form';
 
-type PartitionState = ResponseOf<typeof onePartition>;
+type PartitionState = ResponseOf<typeof partitionDetail>;
 
 /**
  * Shows the form that moves a leader. The topic and the partition are parameters of the URL, so
  * that the Cluster view can link to a form that is already filled in.
  */
 export function LeaderSection() {
-  const topic = param('topic') ?? '';
-  const partition = param('partition') ?? '0';
-  const partitionName = visible(`${topic}-${partition}`);
+  const topic = getParam('topic') ?? '';
+  const partition = getParam('partition') ?? '0';
+  const partitionName = escapeInvisible(`${topic}-${partition}`);
   const partitionRead = usePartitionState(topic, partition);
 
   // The user's choice lapses if that node becomes the leader or falls out of sync.
@@ -30,7 +30,7 @@ export function LeaderSection() {
       <ControlForm
         method="moveLeader"
         args={{ topic, partition: Number(partition), to: newLeaderId }}
-        submit="Move leader"
+        submitLabel="Move leader"
         effect={describeMove(partitionRead, partitionName, newLeaderId)}
         isDisabled={partitionRead.data === undefined}
         formatConfirmation={(leaderId) => `Node ${leaderId} leads ${partitionName}.`}
@@ -75,7 +75,7 @@ function NewLeaderField({ nodeIds, value, onChange }: NewLeaderFieldProps) {
 }
 
 /** Polls the leader and the replicas of a partition, once the user has filled in both inputs. */
-function usePartitionState(topic: string, partition: string): Read<PartitionState> {
+function usePartitionState(topic: string, partition: string): ReadState<PartitionState> {
   const hasBothInputs = topic !== '' && partition !== '';
   return useRead(hasBothInputs ? '/cluster/partition' : undefined, { topic, partition });
 }
@@ -86,11 +86,11 @@ function listInSyncFollowers({ isr, leader }: PartitionState): number[] {
 
 /** Says what the move will do, or why the read failed. Returns undefined before any response. */
 function describeMove(
-  { data, error }: Read<PartitionState>,
+  { data, error }: ReadState<PartitionState>,
   partitionName: string,
   newLeaderId: number | undefined,
 ): string | undefined {
-  if (error) return visible(error.message);
+  if (error) return escapeInvisible(error.message);
   if (data === undefined) return undefined;
 
   if (newLeaderId === undefined) {

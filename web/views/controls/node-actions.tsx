@@ -4,7 +4,7 @@
  */
 import { useState } from 'preact/hooks';
 import type { ClusterNode, ClusterOverview } from '../../../src/tools/console/cluster/overview';
-import { plural } from '../../lib/format';
+import { pluralize } from '../../lib/format';
 import { Button, IfWritable } from '../../ui';
 import { findActiveControllerId, isRunning } from '../cluster/nodes/node-labels';
 import { ControlForm } from './control-form';
@@ -99,7 +99,7 @@ function ConfirmationForm({ action, node, overview, onClose }: ConfirmationFormP
     <ControlForm
       method={action}
       args={{ node: node.id }}
-      submit={`${label} node ${node.id}`}
+      submitLabel={`${label} node ${node.id}`}
       effect={[description, ...consequences].join(' ')}
       isDestructive={causesOutage}
       formatConfirmation={() => formatConfirmation(node.id)}
@@ -117,7 +117,7 @@ function describeOutage(node: ClusterNode, overview: ClusterOverview): string[] 
 
   const ledPartitionCount = node.replicas?.leading ?? 0;
   if (!canKeepQuorum(remainingNodes, overview)) {
-    const partitions = plural(ledPartitionCount, 'partition');
+    const partitions = pluralize(ledPartitionCount, 'partition');
     return [
       `The controllers will have no quorum, so no other node can take over its ${partitions}.`,
     ];
@@ -128,10 +128,10 @@ function describeOutage(node: ClusterNode, overview: ClusterOverview): string[] 
   const failoverCount = ledPartitionCount - leaderlessCount;
   const sentences: string[] = [];
   if (failoverCount > 0) {
-    sentences.push(`Other nodes take over ${plural(failoverCount, 'partition')}.`);
+    sentences.push(`Other nodes take over ${pluralize(failoverCount, 'partition')}.`);
   }
   if (leaderlessCount > 0) {
-    sentences.push(`${plural(leaderlessCount, 'partition')} will have no leader.`);
+    sentences.push(`${pluralize(leaderlessCount, 'partition')} will have no leader.`);
   }
   if (node.id === findActiveControllerId(overview)) {
     sentences.push('Another node becomes the active controller.');

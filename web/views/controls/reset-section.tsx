@@ -18,7 +18,7 @@ export function ResetSection() {
         <ControlForm
           method="reset"
           args={{ deleteTopics }}
-          submit="Reset everything"
+          submitLabel="Reset everything"
           isDestructive
           effect={RESET_EFFECT}
           formatConfirmation={() => 'Reset everything.'}

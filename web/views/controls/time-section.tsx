@@ -5,7 +5,7 @@
 import { useState } from 'preact/hooks';
 import { UNITS_MS } from '../../../src/base/times';
 import { formatDuration } from '../../lib/format';
-import { info } from '../../lib/info';
+import { getServerInfo } from '../../lib/info';
 import { Field, Section, Select, TextField, Time } from '../../ui';
 import { ControlForm } from './control-form';
 
@@ -17,7 +17,7 @@ export function TimeSection() {
   const [amount, setAmount] = useState('1');
   const [unit, setUnit] = useState<Unit>('h');
   const durationMs = Number(amount) * UNITS_MS[unit];
-  const { nowMs } = info();
+  const { nowMs } = getServerInfo();
 
   const effect = (
     <>
@@ -31,7 +31,7 @@ export function TimeSection() {
       <ControlForm
         method="advanceTime"
         args={{ duration: durationMs }}
-        submit="Advance time"
+        submitLabel="Advance time"
         effect={effect}
         formatConfirmation={() => `Advanced the time by ${formatDuration(durationMs)}.`}
       >

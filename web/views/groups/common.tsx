@@ -3,11 +3,11 @@ import type { ComponentChildren } from 'preact';
 import type { TopicPartition } from '../../../src/base/ids';
 import type { GroupDetail } from '../../../src/tools/console/groups/detail';
 import type { GroupRow } from '../../../src/tools/console/groups/list';
-import type { Summary } from '../../../src/tools/console/groups/summary';
+import type { GroupSummary } from '../../../src/tools/console/groups/summary';
 import type { Json } from '../../lib/api';
-import { formatNumber, visible } from '../../lib/format';
-import { href } from '../../lib/route';
-import { Amount, None, ottlaCommand, TopicLink } from '../../ui';
+import { escapeInvisible, formatNumber } from '../../lib/format';
+import { buildHref } from '../../lib/route';
+import { Amount, buildOttlaCommand, None, TopicLink } from '../../ui';
 
 /** A group as the server sends it. Long lists are truncated, and come with their full count. */
 export type Group = Json<GroupDetail>;
@@ -20,7 +20,7 @@ const MAX_PROTOCOL_LENGTH = 40;
 export function formatGroupKind({ type, protocol }: Pick<GroupRow, 'type' | 'protocol'>): string {
   if (type !== 'classic' || protocol === 'consumer') return type;
   // A group has no protocol if its clients only commit offsets, and never join.
-  return protocol === '' ? 'offsets only' : visible(protocol.slice(0, MAX_PROTOCOL_LENGTH));
+  return protocol === '' ? 'offsets only' : escapeInvisible(protocol.slice(0, MAX_PROTOCOL_LENGTH));
 }
 
 /** Builds an `ottla groups` command. Returns undefined if the id would be parsed as an option. */
@@ -30,13 +30,15 @@ export function buildGroupCommand(
   options: readonly string[] = [],
 ): string | undefined {
   if (groupId.startsWith('-')) return undefined;
-  return ottlaCommand(['groups', subcommand, groupId, ...options]);
+  return buildOttlaCommand(['groups', subcommand, groupId, ...options]);
 }
 
 /** The unread records of a whole group. Without a summary, the count is shown as unknown. */
-export function UnreadCount({ summary }: { summary: Summary | undefined }) {
+export function UnreadCount({ summary }: { summary: GroupSummary | undefined }) {
   if (summary?.topicCount === 0) return <None />;
-  return <Amount value={summary?.unread} why="The count is unknown for at least one partition." />;
+  return (
+    <Amount value={summary?.unread} reason="The count is unknown for at least one partition." />
+  );
 }
 
 /** A link to the topic, followed by the partition's number. */
@@ -57,7 +59,7 @@ interface OffsetLinkProps extends TopicPartition {
 
 /** A link that opens the Messages view at an offset. */
 export function OffsetLink({ topic, partition, offset, children }: OffsetLinkProps) {
-  const link = href('messages', { topic, partition, from: `offset:${offset}` });
+  const link = buildHref('messages', { topic, partition, from: `offset:${offset}` });
   return (
     <a class="number" title="Show the records from here on" href={link}>
       {children}

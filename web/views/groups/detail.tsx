@@ -4,9 +4,9 @@
  */
 import type { ComponentChildren } from 'preact';
 import { post } from '../../lib/api';
-import { formatDuration, formatNumber, plural } from '../../lib/format';
+import { formatDuration, formatNumber, pluralize } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
-import { param, setParams } from '../../lib/route';
+import { getParam, setParams } from '../../lib/route';
 import {
   announce,
   Badge,
@@ -85,7 +85,7 @@ interface DeletableGroupProps {
 }
 
 function GroupContent({ group, onDeleted }: DeletableGroupProps) {
-  const action = param('action');
+  const action = getParam('action');
   return (
     <>
       <IfWritable>
@@ -129,7 +129,7 @@ function GroupFacts({ group }: { group: Group }) {
 
 function GroupTabs({ group }: { group: Group }) {
   const titles = buildTabTitles(group);
-  const tab = TABS.find((name) => name === param('tab') && name in titles) ?? 'lag';
+  const tab = TABS.find((name) => name === getParam('tab') && name in titles) ?? 'lag';
   const describeCommand = buildGroupCommand('describe', group.group);
 
   return (
@@ -194,7 +194,7 @@ function DeleteForm({ group, onDeleted }: DeletableGroupProps) {
 
   return (
     <Form
-      submit="Delete group"
+      submitLabel="Delete group"
       isDestructive
       isDisabled={summary.members > 0}
       effect={describeDeletion(summary)}
@@ -207,12 +207,12 @@ function DeleteForm({ group, onDeleted }: DeletableGroupProps) {
 
 function describeDeletion({ members: memberCount, topicCount }: Group['summary']): string {
   if (memberCount > 0) {
-    const members = plural(memberCount, 'member');
+    const members = pluralize(memberCount, 'member');
     return `The group has ${members}. Stop its consumers before you delete it.`;
   }
   if (topicCount === 0) return 'Deletes the group. It has no offsets.';
   return (
-    `Deletes the group and its offsets in ${plural(topicCount, 'topic')}. ` +
+    `Deletes the group and its offsets in ${pluralize(topicCount, 'topic')}. ` +
     'Its next consumer will not know what was read before.'
   );
 }

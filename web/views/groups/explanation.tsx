@@ -2,7 +2,7 @@
 import type { explanation } from '../../../src/tools/console/explain';
 import type { Part } from '../../../src/tools/explain/sentence';
 import type { ResponseOf } from '../../lib/api';
-import { visible } from '../../lib/format';
+import { escapeInvisible } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
 import { CopyButton, ErrorBox, Notice, Sentence, withBootstrapServers } from '../../ui';
 
@@ -53,7 +53,7 @@ function Evidence({ facts }: { facts: readonly string[] }) {
       <summary>What was seen and checked</summary>
       <ul>
         {facts.map((fact, index) => (
-          <li key={index}>{visible(fact)}</li>
+          <li key={index}>{escapeInvisible(fact)}</li>
         ))}
       </ul>
     </details>

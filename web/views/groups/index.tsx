@@ -4,10 +4,10 @@
  */
 import { useRef } from 'preact/hooks';
 import type { GroupList, GroupRow } from '../../../src/tools/console/groups/list';
-import { formatNumber, plural, shellCommand, visible } from '../../lib/format';
-import { type Read, useRead } from '../../lib/hooks';
-import { info } from '../../lib/info';
-import { hrefWith, isFlagSet, param, setParams } from '../../lib/route';
+import { escapeInvisible, formatNumber, pluralize, shellCommand } from '../../lib/format';
+import { type ReadState, useRead } from '../../lib/hooks';
+import { getServerInfo } from '../../lib/info';
+import { buildHrefWith, getParam, isFlagSet, setParams } from '../../lib/route';
 import {
   Badge,
   Checkbox,
@@ -40,7 +40,7 @@ const COLUMNS: Column<GroupRow>[] = [
   {
     title: 'Group',
     minWidth: 200,
-    cell: ({ group }) => <NameLink text={group} to={hrefWith({ group, action: undefined })} />,
+    cell: ({ group }) => <NameLink text={group} to={buildHrefWith({ group, action: undefined })} />,
     sortBy: ({ group }) => group,
   },
   {
@@ -84,9 +84,9 @@ interface GroupFilter {
 
 /** The page. It keeps the filter, the order and the selected group in the URL. */
 export default function Groups() {
-  const selectedGroupId = param('group');
+  const selectedGroupId = getParam('group');
   const filter: GroupFilter = {
-    search: param('search') ?? '',
+    search: getParam('search') ?? '',
     showsOnlyProblems: isFlagSet('withProblems'),
   };
   const listRead = useGroupList(filter);
@@ -111,7 +111,7 @@ export default function Groups() {
           <>
             {failures.map(({ nodeId, error }) => (
               <Notice key={nodeId} tone="warning">
-                <strong>The groups of node {nodeId} are missing.</strong> {visible(error)}
+                <strong>The groups of node {nodeId} are missing.</strong> {escapeInvisible(error)}
               </Notice>
             ))}
             {!showsTable && failures.length === 0 && <NoGroups />}
@@ -137,8 +137,8 @@ function GroupTable({ groups, filter, selectedGroupId }: GroupTableProps) {
       label="Groups"
       rows={groups}
       columns={COLUMNS}
-      keyOf={(row) => row.group}
-      selected={selectedGroupId}
+      getKey={(row) => row.group}
+      selectedKey={selectedGroupId}
       sortParam="sort"
       onOpen={(row) => setParams({ group: row.group, action: undefined })}
       empty={filter.showsOnlyProblems ? 'No matching group has a problem.' : 'No group matches.'}
@@ -146,7 +146,7 @@ function GroupTable({ groups, filter, selectedGroupId }: GroupTableProps) {
   );
 }
 
-interface GroupListRead extends Read<GroupList> {
+interface GroupListRead extends ReadState<GroupList> {
   /** True until the current query has a response. Meanwhile, `data` is the previous list. */
   readonly isLoading: boolean;
 }
@@ -157,7 +157,7 @@ function useGroupList({ search, showsOnlyProblems }: GroupFilter): GroupListRead
   const intervalSteps = 1 + Math.floor(checkedCount / GROUPS_PER_INTERVAL_STEP);
 
   // The server needs the order too, because it decides which groups a truncated list contains.
-  const sort = param('sort') === MOST_UNREAD_FIRST ? 'lag' : 'name';
+  const sort = getParam('sort') === MOST_UNREAD_FIRST ? 'lag' : 'name';
   const query = { search, withProblems: showsOnlyProblems, sort };
   const { data, error } = useRead<GroupList>(
     '/groups',
@@ -198,7 +198,7 @@ function Toolbar({ filter, problemCount }: ToolbarProps) {
 
 function formatFooter(list: GroupList, filter: GroupFilter): string {
   const matchCount = filter.showsOnlyProblems ? list.withProblems : list.total;
-  const matches = plural(matchCount, 'group');
+  const matches = pluralize(matchCount, 'group');
   const areAllChecked = list.checked >= list.total;
   if (areAllChecked && list.groups.length >= matchCount) return matches;
 
@@ -212,7 +212,7 @@ function StateCell({ row }: { row: GroupRow }) {
   const { state, summary, failure } = row;
   if (failure) {
     return (
-      <Badge tone="danger" title={visible(failure.error)}>
+      <Badge tone="danger" title={escapeInvisible(failure.error)}>
         cannot be read
       </Badge>
     );
@@ -244,7 +244,7 @@ function TopicsCell({ row: { summary } }: { row: GroupRow }) {
 }
 
 function NoGroups() {
-  const { bootstrapServers } = info();
+  const { bootstrapServers } = getServerInfo();
   const consumerCommand = shellCommand([
     'kafka-console-consumer.sh',
     '--bootstrap-server',

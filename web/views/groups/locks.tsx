@@ -23,7 +23,7 @@ export function Locks({ locks, members }: LocksProps) {
       label="Locks"
       rows={locks}
       columns={buildColumns(members)}
-      keyOf={(lock) => `${lock.firstOffset} ${formatPartition(lock)}`}
+      getKey={(lock) => `${lock.firstOffset} ${formatPartition(lock)}`}
       maxRows={MAX_VISIBLE_ROWS}
       empty="No member holds a record now."
     />

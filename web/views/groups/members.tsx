@@ -1,5 +1,5 @@
 /** The Members tab of a group: each member's identity, subscription and assignment. */
-import { formatNumber, plural } from '../../lib/format';
+import { formatNumber, pluralize } from '../../lib/format';
 import { Badge, ClientLink, Name, TopicLink } from '../../ui';
 import { type Group, LabeledLine, type Member, OmittedCount } from './common';
 
@@ -26,7 +26,8 @@ export function Members({ group }: { group: Group }) {
       </ul>
       {members.length < summary.members && (
         <small>
-          These are the first {formatNumber(members.length)} of {plural(summary.members, 'member')}.
+          These are the first {formatNumber(members.length)} of{' '}
+          {pluralize(summary.members, 'member')}.
         </small>
       )}
     </>

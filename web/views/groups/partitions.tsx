@@ -1,5 +1,5 @@
 /** The Partitions tab of a group: its lag over time, and its position in each partition. */
-import { formatDuration, formatNumber, formatPartition, plural } from '../../lib/format';
+import { formatDuration, formatNumber, formatPartition, pluralize } from '../../lib/format';
 import { Amount, Badge, Chart, ClientLink, type Column, None, Num, Table, Unknown } from '../../ui';
 import { type Group, OffsetLink, PartitionName } from './common';
 
@@ -24,7 +24,7 @@ export function Partitions({ group }: { group: Group }) {
         label="Partitions"
         rows={partitions}
         columns={buildColumns(group)}
-        keyOf={formatPartition}
+        getKey={formatPartition}
         sortParam="partitions"
         maxRows={MAX_VISIBLE_ROWS}
         empty="The group has no subscription and no committed offset."
@@ -32,7 +32,7 @@ export function Partitions({ group }: { group: Group }) {
       {partitions.length < partitionCount && (
         <small>
           These are the {formatNumber(partitions.length)} with the most unread records, of{' '}
-          {plural(partitionCount, 'partition')}.
+          {pluralize(partitionCount, 'partition')}.
         </small>
       )}
     </>
@@ -138,7 +138,7 @@ function TimeLagCell({ row, group }: CellProps) {
   const hasRecordsInOpenTransaction = Boolean(backlog?.open);
   const isCaughtUp = unread?.count === 0 && !hasRecordsInOpenTransaction;
   if (isCaughtUp) return <span class="muted">caught up</span>;
-  if (backlog?.oldestMs == null) return <Unknown why="The time of the record was not read." />;
+  if (backlog?.oldestMs == null) return <Unknown reason="The time of the record was not read." />;
 
   return (
     <OffsetLink topic={topic} partition={partition} offset={String(committed ?? start)}>

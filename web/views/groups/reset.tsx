@@ -5,8 +5,14 @@
 import { useId, useState } from 'preact/hooks';
 import type { ResetPreview } from '../../../src/tools/console/groups/actions';
 import { type Json, post } from '../../lib/api';
-import { formatNumber, formatPartition, plural, timeParts, zoneAt } from '../../lib/format';
-import { type Read, useRead } from '../../lib/hooks';
+import {
+  formatNumber,
+  formatPartition,
+  formatTimeParts,
+  formatTimeZone,
+  pluralize,
+} from '../../lib/format';
+import { type ReadState, useRead } from '../../lib/hooks';
 import {
   announce,
   type Column,
@@ -93,13 +99,13 @@ export function ResetForm({ group, onClose }: ResetFormProps) {
       group: groupId,
       moves,
     });
-    announce(`Moved ${plural(movedCount, 'partition')}.`);
+    announce(`Moved ${pluralize(movedCount, 'partition')}.`);
     onClose();
   };
 
   return (
     <Form
-      submit="Commit the new offsets"
+      submitLabel="Commit the new offsets"
       isDestructive={hasChanges}
       isDisabled={memberCount > 0 || !hasChanges}
       effect={isPreviewCurrent && describeMoves(moves)}
@@ -109,8 +115,8 @@ export function ResetForm({ group, onClose }: ResetFormProps) {
     >
       {memberCount > 0 && (
         <Notice tone="warning">
-          <strong>The group has {plural(memberCount, 'member')}.</strong> Kafka accepts a reset only
-          while it has none, so stop the consumers first.
+          <strong>The group has {pluralize(memberCount, 'member')}.</strong> Kafka accepts a reset
+          only while it has none, so stop the consumers first.
         </Notice>
       )}
       {group.type === 'share' && (
@@ -127,7 +133,7 @@ export function ResetForm({ group, onClose }: ResetFormProps) {
           label="Preview"
           rows={moves}
           columns={PREVIEW_COLUMNS}
-          keyOf={formatPartition}
+          getKey={formatPartition}
           maxRows={MAX_VISIBLE_ROWS}
         />
       )}
@@ -136,7 +142,7 @@ export function ResetForm({ group, onClose }: ResetFormProps) {
 }
 
 /** Polls the preview. Reads nothing while the draft lacks a valid value. */
-function usePreview(groupId: string, draft: Draft): Read<Preview> {
+function usePreview(groupId: string, draft: Draft): ReadState<Preview> {
   const value = parseValue(draft);
   const isComplete = !needsValue(draft.target) || value !== undefined;
   return useRead<Preview>(isComplete ? '/groups/reset-preview' : undefined, {
@@ -180,7 +186,7 @@ function TargetFields({ group, draft, onChange }: FieldsProps) {
         />
       )}
       {target === 'timestampMs' && (
-        <Field label={`Time (${zoneAt(parseValue(draft) ?? group.nowMs)})`}>
+        <Field label={`Time (${formatTimeZone(parseValue(draft) ?? group.nowMs)})`}>
           <input
             type="datetime-local"
             step="0.001"
@@ -226,14 +232,14 @@ function ShiftNotice({ group }: { group: Group }) {
   if (uncommittedCount === 0) return null;
   return (
     <Notice>
-      A shift does not move the {plural(uncommittedCount, 'partition')} without an offset.
+      A shift does not move the {pluralize(uncommittedCount, 'partition')} without an offset.
     </Notice>
   );
 }
 
 /** Formats a time for a `datetime-local` input, in whole seconds. */
 function formatDateTimeInput(timestampMs: number): string {
-  const parts = timeParts(timestampMs);
+  const parts = formatTimeParts(timestampMs);
   if (parts === undefined) return '';
   return `${parts.date}T${parts.time.slice(0, 'hh:mm:ss'.length)}`;
 }
@@ -288,18 +294,20 @@ function describeMoves(moves: readonly Move[]): string {
   const sentences: string[] = [];
   if (rewinds.length > 0) {
     sentences.push(
-      `Moves ${plural(rewinds.length, 'partition')} back by ${formatTotalDistance(rewinds)}.`,
+      `Moves ${pluralize(rewinds.length, 'partition')} back by ${formatTotalDistance(rewinds)}.`,
       'The group reads their records again.',
     );
   }
   if (skips.length > 0) {
     sentences.push(
-      `Moves ${plural(skips.length, 'partition')} forward by ${formatTotalDistance(skips)}.`,
+      `Moves ${pluralize(skips.length, 'partition')} forward by ${formatTotalDistance(skips)}.`,
       'The group skips their records.',
     );
   }
   if (firstCommitCount > 0) {
-    sentences.push(`Commits an offset in ${plural(firstCommitCount, 'partition')} that had none.`);
+    sentences.push(
+      `Commits an offset in ${pluralize(firstCommitCount, 'partition')} that had none.`,
+    );
   }
   if (sentences.length === 0) return 'Nothing would move: the group is already there.';
   return sentences.join(' ');

@@ -6,7 +6,7 @@ import type {
   Rebalance,
   RebalanceTimeline,
 } from '../../../src/protocol/rebalances';
-import { capitalize, formatDuration, plural, visible } from '../../lib/format';
+import { capitalize, escapeInvisible, formatDuration, pluralize } from '../../lib/format';
 import { Badge, ClientLink, Notice, Time } from '../../ui';
 import { type Group, LabeledLine, OmittedCount } from './common';
 
@@ -25,7 +25,7 @@ const STEP_LABELS: Record<AwaitedStep, string> = {
 export function Timeline({ group }: { group: Group }) {
   const { timeline, nowMs } = group;
   if (timeline === null) return null;
-  if ('error' in timeline) return <Notice tone="danger">{visible(timeline.error)}</Notice>;
+  if ('error' in timeline) return <Notice tone="danger">{escapeInvisible(timeline.error)}</Notice>;
 
   const { rebalances, total, waitingFor } = timeline;
   const getDurationMs = ({ startMs, endMs }: Rebalance) => Math.max(0, (endMs ?? nowMs) - startMs);
@@ -51,7 +51,7 @@ export function Timeline({ group }: { group: Group }) {
         </ol>
       )}
       <small>
-        Node {group.coordinator} has seen {plural(total, 'rebalance')} since it became the
+        Node {group.coordinator} has seen {pluralize(total, 'rebalance')} since it became the
         coordinator.
         {discardedCount > 0 && ' It keeps only the newest.'}
       </small>
@@ -74,7 +74,7 @@ function RebalanceEntry({
   waitingFor,
 }: RebalanceEntryProps) {
   const { reason, causedBy, result } = rebalance;
-  const [cause = '', ...clientReasons] = visible(reason).split(CLIENT_REASON_SEPARATOR);
+  const [cause = '', ...clientReasons] = escapeInvisible(reason).split(CLIENT_REASON_SEPARATOR);
   const isRunning = rebalance.endMs === null;
   const hasProblem = isRunning || rebalance.kind === 'member_timed_out';
 
@@ -104,7 +104,7 @@ function RebalanceEntry({
         )}
         {result && (
           <LabeledLine label={epochLabel}>
-            {result.epoch}, with {plural(result.members, 'member')}
+            {result.epoch}, with {pluralize(result.members, 'member')}
           </LabeledLine>
         )}
       </dl>
@@ -176,9 +176,9 @@ function MemberLink({ member }: { member: MemberName }) {
   // Kafka formats hosts as Java does, with a leading slash.
   const host = clientHost.replace(/^\//, '');
   return (
-    <span class="cell" title={visible(`${memberId} at ${host}`)}>
+    <span class="cell" title={escapeInvisible(`${memberId} at ${host}`)}>
       <ClientLink clientId={clientId} />
-      <span class="muted mono">…{visible(memberId.slice(-MEMBER_ID_SUFFIX_LENGTH))}</span>
+      <span class="muted mono">…{escapeInvisible(memberId.slice(-MEMBER_ID_SUFFIX_LENGTH))}</span>
     </span>
   );
 }

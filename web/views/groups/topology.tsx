@@ -2,7 +2,7 @@
  * The Topology tab of a streams group (KIP-1071): the subtopologies of the application, and the
  * topics that connect them.
  */
-import { plural } from '../../lib/format';
+import { pluralize } from '../../lib/format';
 import { Badge, Name, TopicLink } from '../../ui';
 import { type Group, LabeledLine, OmittedCount } from './common';
 
@@ -22,7 +22,7 @@ export function Topology({ topology }: { topology: StreamsTopology }) {
       <small>
         The topology epoch is {epoch}.
         {subtopologies.length < subtopologyCount &&
-          ` These are the first ${subtopologies.length} of ${plural(subtopologyCount, 'part')}.`}
+          ` These are the first ${subtopologies.length} of ${pluralize(subtopologyCount, 'part')}.`}
       </small>
     </>
   );
@@ -64,7 +64,7 @@ function TopicLine({ label, topicList }: TopicLineProps) {
           {partitionCount === null ? (
             <Badge tone="warning">does not exist</Badge>
           ) : (
-            <span class="muted">{plural(partitionCount, 'partition')}</span>
+            <span class="muted">{pluralize(partitionCount, 'partition')}</span>
           )}
         </span>
       ))}

@@ -1,7 +1,7 @@
 /** The Messages view, with which the console opens: the latest records of all topics, live. */
 import { useState } from 'preact/hooks';
-import { info } from '../../lib/info';
-import { formatQuery, type Params, param } from '../../lib/route';
+import { getServerInfo } from '../../lib/info';
+import { formatQuery, getParam, type Params } from '../../lib/route';
 import { Button, IfWritable, Page } from '../../ui';
 import { ExportPane } from './files/export-pane';
 import { ImportPane } from './files/import-pane';
@@ -30,7 +30,7 @@ export default function Messages() {
   const filter = pickParams('topic', 'partition', 'internal', 'search', 'where', 'formats');
   const query = { ...filter, ...pickParams('before', 'from', 'columns') };
   // New records would push away the row that the user is pointing at or reading.
-  const isReadingRecord = param('record') !== undefined && param('pane') === undefined;
+  const isReadingRecord = getParam('record') !== undefined && getParam('pane') === undefined;
   const stream = useFeed(query, { isPaused: isTableHeld || isReadingRecord });
 
   const { rows } = stream.feed;
@@ -100,15 +100,15 @@ function findSingleTopic(rows: readonly Row[]): string | undefined {
 
 /** Renders the pane that the URL selects. Returns undefined if the list gets the full width. */
 function renderPane(filter: Params, singleTopic: string | undefined) {
-  const pane = param('pane');
-  const recordId = param('record');
+  const pane = getParam('pane');
+  const recordId = getParam('record');
   const initialTopic = singleTopic ?? '';
 
   if (pane === 'export') return <ExportPane filter={filter} singleTopic={singleTopic} />;
-  if (pane === 'import' && !info().isReadOnly) {
+  if (pane === 'import' && !getServerInfo().isReadOnly) {
     return <ImportPane initialTopic={initialTopic} />;
   }
-  if (pane === 'produce' && !info().isReadOnly) {
+  if (pane === 'produce' && !getServerInfo().isReadOnly) {
     return <ProducePane key={recordId} copiedRecordId={recordId} initialTopic={initialTopic} />;
   }
   return recordId ? <RecordPane recordId={recordId} /> : undefined;

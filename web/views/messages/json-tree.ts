@@ -25,13 +25,13 @@ export interface JsonTree {
   /** For each token, the index of the opening bracket around it. The root has none. */
   readonly parentIndexes: readonly (number | undefined)[];
   /** Maps the index of each opening bracket to its closing bracket. */
-  readonly closers: ReadonlyMap<number, Readonly<Bracket>>;
+  readonly closingBrackets: ReadonlyMap<number, Readonly<Bracket>>;
   /** False if the source is not valid JSON. The tree then has the tokens before the error. */
   readonly isComplete: boolean;
 }
 
 /** Parses as much of `source` as is valid JSON. */
-export function treeOf(source: string): JsonTree {
+export function parseJsonTree(source: string): JsonTree {
   const { tokens, isComplete } = readTokens(source);
   const parentIndexes: (number | undefined)[] = [];
   const closers = new Map<number, Bracket>();
@@ -49,7 +49,7 @@ export function treeOf(source: string): JsonTree {
     parentIndexes.push(openBrackets.at(-1)?.index);
     if (isOpening(token)) openBrackets.push({ index, memberCount: 0 });
   }
-  return { tokens, parentIndexes, closers, isComplete };
+  return { tokens, parentIndexes, closingBrackets: closers, isComplete };
 }
 
 /** Returns the token at an index that came from the same tree. */

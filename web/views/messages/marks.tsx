@@ -1,6 +1,6 @@
 /** Highlights the matches of the search and the filters. The server reports their positions. */
 import type { ComponentChildren } from 'preact';
-import { visible } from '../../lib/format';
+import { escapeInvisible } from '../../lib/format';
 
 /** A range of characters or bytes to highlight. Lists of marks are sorted by `start`. */
 export interface Mark {
@@ -24,7 +24,7 @@ interface MarkedTextProps {
 /** Shows untrusted text with its marks highlighted. */
 export function MarkedText({ text, marks, offset = 0, keepLines = false }: MarkedTextProps) {
   const formatRange = (start: number, end: number) =>
-    visible(text.slice(start, end), { keepLines });
+    escapeInvisible(text.slice(start, end), { keepLines });
   const nodes: ComponentChildren[] = [];
   let position = 0;
   for (const { start, end } of sliceMarks(marks, offset, text.length)) {

@@ -8,7 +8,7 @@
  * - `record` and `tab` select the open record, and `pane` opens a form in its place.
  */
 import { type Field, fieldText, MAX_COLUMNS } from '../../../src/base/record-filter';
-import { type Params, param, setParams } from '../../lib/route';
+import { getParam, type Params, setParams } from '../../lib/route';
 
 /** The parameters that hold a list, with one item in each line. */
 export type ListParam = 'where' | 'columns' | 'formats';
@@ -26,17 +26,17 @@ const SEEK_CURSOR = /^(earliest|offset:|time:)/;
 
 /** Returns the current values of some parameters, to pass them on to the server. */
 export function pickParams(...names: ServerParam[]): Params {
-  return Object.fromEntries(names.map((name) => [name, param(name)]));
+  return Object.fromEntries(names.map((name) => [name, getParam(name)]));
 }
 
 /** Tells whether a search text or a filter on a field is active. */
 export function isSearchActive(): boolean {
-  return param('search') !== undefined || param('where') !== undefined;
+  return getParam('search') !== undefined || getParam('where') !== undefined;
 }
 
 /** Returns the topic of the filter, unless it ends with the `*` that marks a prefix. */
 export function getLiteralTopic(): string | undefined {
-  const topic = param('topic');
+  const topic = getParam('topic');
   return topic?.endsWith('*') ? undefined : topic;
 }
 
@@ -47,7 +47,7 @@ export function stripWildcard(topicFilter: string): string {
 
 /** Returns the cursor of the current page, or undefined for the live list. */
 export function getCursor(): string | undefined {
-  return param('from') ?? param('before');
+  return getParam('from') ?? getParam('before');
 }
 
 /** Tells whether the list follows new records as they arrive. */
@@ -57,7 +57,7 @@ export function isLive(): boolean {
 
 /** Tells whether the list is reversed. After a seek, that puts the requested record at the top. */
 export function isOldestFirst(): boolean {
-  return param('order') === 'oldest' || SEEK_CURSOR.test(param('from') ?? '');
+  return getParam('order') === 'oldest' || SEEK_CURSOR.test(getParam('from') ?? '');
 }
 
 /** Goes to an adjacent page and keeps the order. Without a cursor, it goes to the live list. */
@@ -77,7 +77,7 @@ export function withPagingReset(changes: Params): Params {
 
 /** Returns the items of a list parameter. An absent parameter is an empty list. */
 export function getListParam(name: ListParam): string[] {
-  return param(name)?.split('\n').filter(Boolean) ?? [];
+  return getParam(name)?.split('\n').filter(Boolean) ?? [];
 }
 
 /** Replaces a list parameter, without duplicates. `otherChanges` share its history entry. */

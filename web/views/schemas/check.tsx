@@ -7,8 +7,8 @@ import { reasonsIn } from '../../../src/base/incompatibility-reasons';
 import type { checkSchema } from '../../../src/tools/console/schemas';
 import type { SchemaType } from '../../../src/tools/schemas/formats/format';
 import { post, type ResponseOf } from '../../lib/api';
-import { formatNumber, visible } from '../../lib/format';
-import { TYPE_TITLES, typeOf, type Version } from '../../lib/registry';
+import { escapeInvisible, formatNumber } from '../../lib/format';
+import { getSchemaType, SCHEMA_TYPE_TITLES, type Version } from '../../lib/registry';
 import { Button, Form, Notice, Select, TextField } from '../../ui';
 import { formatSchemaLines } from './text';
 
@@ -68,7 +68,7 @@ export function CompatibilityCheck({ baseVersion, level }: CompatibilityCheckPro
 
   return (
     <div class="stack">
-      <Form submit="Check" onSubmit={checkDraft}>
+      <Form submitLabel="Check" onSubmit={checkDraft}>
         <TextField
           label="New schema"
           rows={14}
@@ -90,7 +90,7 @@ export function CompatibilityCheck({ baseVersion, level }: CompatibilityCheckPro
           <Select
             label="Format"
             value={draft.schemaType}
-            options={TYPE_TITLES}
+            options={SCHEMA_TYPE_TITLES}
             onChange={(schemaType) => setDraft({ ...draft, schemaType })}
           />
           <Button icon="plus" onClick={() => setReferences([...draft.references, NEW_REFERENCE])}>
@@ -115,7 +115,7 @@ function createDraft(version: Version): Draft {
   const { schema, references = [] } = version;
   return {
     schema: formatSchemaLines(schema).join('\n'),
-    schemaType: typeOf(version),
+    schemaType: getSchemaType(version),
     references: references.map((reference) => ({
       ...reference,
       version: String(reference.version),
@@ -186,7 +186,7 @@ function Incompatibilities({ reasons }: { reasons: readonly string[] }) {
       <strong>Not compatible.</strong>
       <ul>
         {reasons.slice(0, MAX_REASONS).map((reason, index) => (
-          <li key={index}>{visible(reason.slice(0, MAX_REASON_LENGTH))}</li>
+          <li key={index}>{escapeInvisible(reason.slice(0, MAX_REASON_LENGTH))}</li>
         ))}
         {omittedCount > 0 && <li>and {formatNumber(omittedCount)} more</li>}
       </ul>

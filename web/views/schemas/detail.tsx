@@ -6,9 +6,15 @@ import { Fragment } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
 import type { topicNames } from '../../../src/tools/console/messages';
 import type { ResponseOf } from '../../lib/api';
-import { isNotFoundError, isPending, NO_POLLING, type Read, useRead } from '../../lib/hooks';
-import { TYPE_TITLES, topicOf, typeOf, useRegistry, type Version } from '../../lib/registry';
-import { href, param, setParams } from '../../lib/route';
+import { isNotFoundError, isPending, NO_POLLING, type ReadState, useRead } from '../../lib/hooks';
+import {
+  getSchemaType,
+  guessSubjectTopic,
+  SCHEMA_TYPE_TITLES,
+  useRegistry,
+  type Version,
+} from '../../lib/registry';
+import { buildHref, getParam, setParams } from '../../lib/route';
 import {
   Badge,
   type Column,
@@ -45,7 +51,7 @@ export function SubjectDetail({ subject, onClose }: SubjectDetailProps) {
   const { data: history, error: historyError } = useVersionHistory(subject);
   const configRead = useRegistry('config', { subject });
   const topic = useSubjectTopic(subject);
-  const selectedNumber = Number(param('version')) || history?.latestNumber;
+  const selectedNumber = Number(getParam('version')) || history?.latestNumber;
   const versionRead = useLastLoadedVersion(subject, selectedNumber);
   // The content needs the history too, so until that arrives the pane shows its progress or error.
   const contentRead = history ? versionRead : { data: undefined, error: historyError };
@@ -54,7 +60,7 @@ export function SubjectDetail({ subject, onClose }: SubjectDetailProps) {
   const actions = history && (
     <>
       {topic && (
-        <a class="button" href={href('messages', { topic })}>
+        <a class="button" href={buildHref('messages', { topic })}>
           Messages
         </a>
       )}
@@ -75,10 +81,10 @@ export function SubjectDetail({ subject, onClose }: SubjectDetailProps) {
             <>
               <Facts
                 facts={{
-                  Format: TYPE_TITLES[typeOf(version)],
+                  Format: SCHEMA_TYPE_TITLES[getSchemaType(version)],
                   Version: <VersionNumber version={version} history={history} />,
                   'Schema id': version.id,
-                  Compatibility: level ?? <Unknown why={configRead.error?.message} />,
+                  Compatibility: level ?? <Unknown reason={configRead.error?.message} />,
                   Topic: topic && <TopicLink topic={topic} />,
                 }}
               />
@@ -100,7 +106,7 @@ interface VersionHistory {
 }
 
 /** The registry does not mark deleted versions, so this reads the list with and without them. */
-function useVersionHistory(subject: string): Read<VersionHistory> {
+function useVersionHistory(subject: string): ReadState<VersionHistory> {
   const { data: versionNumbers, error } = useRegistry('versions', { subject, deleted: true });
   const liveRead = useRegistry('versions', { subject });
   if (versionNumbers === undefined) return { data: undefined, error };
@@ -118,17 +124,20 @@ function useVersionHistory(subject: string): Read<VersionHistory> {
 /** Returns the topic that the subject is named after, if that topic exists. */
 function useSubjectTopic(subject: string): string | undefined {
   const topicsRead = useRead<ResponseOf<typeof topicNames>>('/messages/topics', {}, NO_POLLING);
-  const guessedTopic = topicOf(subject);
+  const guessedTopic = guessSubjectTopic(subject);
   return topicsRead.data?.find((topic) => topic === guessedTopic);
 }
 
 /** Polls a version, even a deleted one. Reads nothing while `version` is undefined. */
-function useVersion(subject: string, version: number | undefined): Read<Version> {
+function useVersion(subject: string, version: number | undefined): ReadState<Version> {
   return useRegistry('version', version !== undefined && { subject, version, deleted: true });
 }
 
 /** Keeps the last response while another version loads, so that the pane keeps the focus. */
-function useLastLoadedVersion(subject: string, versionNumber: number | undefined): Read<Version> {
+function useLastLoadedVersion(
+  subject: string,
+  versionNumber: number | undefined,
+): ReadState<Version> {
   const read = useVersion(subject, versionNumber);
   const lastSettledRead = useRef(read);
   if (!isPending(read)) lastSettledRead.current = read;
@@ -173,7 +182,7 @@ interface SubjectTabsProps extends VersionProps {
 }
 
 function SubjectTabs({ version, history, level }: SubjectTabsProps) {
-  const tab = TABS.find((name) => name === param('tab')) ?? 'schema';
+  const tab = TABS.find((name) => name === getParam('tab')) ?? 'schema';
   return (
     <>
       <Tabs
@@ -209,7 +218,7 @@ function SchemaTab({ version }: { version: Version }) {
             label="References"
             columns={REFERENCE_COLUMNS}
             rows={references}
-            keyOf={({ name }) => name}
+            getKey={({ name }) => name}
             maxRows={MAX_VISIBLE_REFERENCES}
           />
         </Section>
@@ -234,7 +243,7 @@ function ChangesTab({ version, history }: VersionProps) {
   );
   const defaultNumber =
     candidates.findLast((versionNumber) => versionNumber < selectedNumber) ?? candidates[0];
-  const requestedNumber = Number(param('with'));
+  const requestedNumber = Number(getParam('with'));
   const otherNumber = requestedNumber > 0 ? requestedNumber : defaultNumber;
   const otherRead = useVersion(subject, otherNumber);
   if (candidates.length === 0 || otherNumber === undefined) {

@@ -2,18 +2,24 @@
 import './schemas.css';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { asError } from '../../../src/base/system-error';
-import { formatNumber, plural } from '../../lib/format';
-import { info } from '../../lib/info';
-import { getRegistry, REGISTRY_MS, TYPE_TITLES, typeOf, useRegistry } from '../../lib/registry';
-import { hrefWith, type Params, param, setParams } from '../../lib/route';
+import { formatNumber, pluralize } from '../../lib/format';
+import { getServerInfo } from '../../lib/info';
+import {
+  fetchFromRegistry,
+  getSchemaType,
+  REGISTRY_POLL_INTERVAL_MS,
+  SCHEMA_TYPE_TITLES,
+  useRegistry,
+} from '../../lib/registry';
+import { buildHrefWith, getParam, type Params, setParams } from '../../lib/route';
 import {
   Code,
   type Column,
   Empty,
-  HowToConnect,
   Loaded,
   NameLink,
   Page,
+  RegistrySetupHelp,
   Search,
   Table,
   Unknown,
@@ -23,7 +29,7 @@ import { SubjectDetail } from './detail';
 /** Rows that scroll past within this time cause no requests. */
 const SCROLL_DEBOUNCE_MS = 100;
 const MAX_CONCURRENT_SUMMARIES = 2;
-const MAX_SUMMARY_AGE_MS = 2 * REGISTRY_MS;
+const MAX_SUMMARY_AGE_MS = 2 * REGISTRY_POLL_INTERVAL_MS;
 
 /** What the table shows about a subject and its latest version. */
 interface Summary {
@@ -42,7 +48,7 @@ type SummariesBySubject = ReadonlyMap<string, CachedSummary>;
 
 /** The page. Without a registry, it explains how to connect one. */
 export default function Schemas() {
-  if (info().hasRegistry) return <Subjects />;
+  if (getServerInfo().hasRegistry) return <Subjects />;
   return (
     <Page title="Schemas">
       <Empty title="No schema registry is connected">
@@ -50,15 +56,15 @@ export default function Schemas() {
           With a registry, the console shows and searches the fields of Avro and Protobuf records,
           and lists their schemas.
         </p>
-        <HowToConnect />
+        <RegistrySetupHelp />
       </Empty>
     </Page>
   );
 }
 
 function Subjects() {
-  const selectedSubject = param('subject');
-  const search = param('search') ?? '';
+  const selectedSubject = getParam('subject');
+  const search = getParam('search') ?? '';
   const subjectsRead = useRegistry('subjects');
   const subjects = subjectsRead.data ?? [];
   const rows = useMemo(() => searchSubjects(subjects, search), [subjectsRead.data, search]);
@@ -98,11 +104,11 @@ function Subjects() {
               label="Subjects"
               columns={buildColumns(summaries)}
               rows={rows}
-              keyOf={(subject) => subject}
-              selected={selectedSubject}
+              getKey={(subject) => subject}
+              selectedKey={selectedSubject}
               onOpen={selectSubject}
               onRange={(start, end) => setRenderedRange({ start, end })}
-              empty={`None of the ${plural(subjects.length, 'subject')} matches the search.`}
+              empty={`None of the ${pluralize(subjects.length, 'subject')} matches the search.`}
             />
           )
         }
@@ -138,7 +144,7 @@ function searchSubjects(subjects: readonly string[], search: string): string[] {
 }
 
 function formatFooter(matchCount: number, totalCount: number): string {
-  const total = plural(totalCount, 'subject');
+  const total = pluralize(totalCount, 'subject');
   return matchCount < totalCount ? `${formatNumber(matchCount)} of ${total}` : total;
 }
 
@@ -146,7 +152,7 @@ function buildColumns(summaries: SummariesBySubject): Column<string>[] {
   const createCellRenderer = (field: keyof Summary) => (subject: string) => {
     const result = summaries.get(subject)?.result;
     if (result === undefined) return null;
-    if (result instanceof Error) return <Unknown why={result.message} />;
+    if (result instanceof Error) return <Unknown reason={result.message} />;
     return result[field] ?? <Unknown />;
   };
   const optionalNumber = { isNumber: true, isOptional: true };
@@ -155,7 +161,9 @@ function buildColumns(summaries: SummariesBySubject): Column<string>[] {
     {
       title: 'Subject',
       minWidth: 240,
-      cell: (subject) => <NameLink text={subject} to={hrefWith(buildSelectionParams(subject))} />,
+      cell: (subject) => (
+        <NameLink text={subject} to={buildHrefWith(buildSelectionParams(subject))} />
+      ),
     },
     { title: 'Format', width: 120, cell: createCellRenderer('format') },
     {
@@ -215,11 +223,11 @@ function isFresh(entry: CachedSummary | undefined): boolean {
 
 async function fetchSummary(subject: string, abortSignal: AbortSignal): Promise<Summary> {
   const [latestVersion, config] = await Promise.all([
-    getRegistry('version', { subject }, abortSignal),
-    getRegistry('config', { subject }, abortSignal),
+    fetchFromRegistry('version', { subject }, abortSignal),
+    fetchFromRegistry('config', { subject }, abortSignal),
   ]);
   return {
-    format: TYPE_TITLES[typeOf(latestVersion)],
+    format: SCHEMA_TYPE_TITLES[getSchemaType(latestVersion)],
     compatibilityLevel: config.compatibilityLevel,
     latestVersion: latestVersion.version,
     schemaId: latestVersion.id,

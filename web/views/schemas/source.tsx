@@ -3,7 +3,7 @@
  * long lines are truncated, and long texts appear in parts.
  */
 import { useMemo, useState } from 'preact/hooks';
-import { plural, visible } from '../../lib/format';
+import { escapeInvisible, pluralize } from '../../lib/format';
 import type { Version } from '../../lib/registry';
 import { Button } from '../../ui';
 import { type DiffLine, diffLines } from './diff';
@@ -57,7 +57,7 @@ export function SchemaDiff({ older, newer }: SchemaDiffProps) {
   return (
     <>
       <p class="muted">
-        {plural(addedCount, 'line')} added, {plural(removedCount, 'line')} removed
+        {pluralize(addedCount, 'line')} added, {pluralize(removedCount, 'line')} removed
       </p>
       <Listing rows={rows} isDiff onUnfold={() => setUnfolded(true)} />
     </>
@@ -101,7 +101,7 @@ function Listing({ rows, isDiff, onUnfold }: ListingProps) {
     if (row.kind !== 'fold') return <SourceLine key={index} line={row} />;
     return (
       <button key={index} type="button" onClick={onUnfold}>
-        Show {plural(row.lineCount, 'equal line')}
+        Show {pluralize(row.lineCount, 'equal line')}
       </button>
     );
   };
@@ -124,5 +124,5 @@ function SourceLine({ line: { kind, text } }: { line: DiffLine }) {
   const Tag = LINE_TAGS[kind];
   const excerpt = text.length > MAX_LINE_LENGTH ? `${text.slice(0, MAX_LINE_LENGTH)}…` : text;
   // Without the space, an empty line would have no height.
-  return <Tag>{visible(excerpt, { keepLines: true }) || ' '}</Tag>;
+  return <Tag>{escapeInvisible(excerpt, { keepLines: true }) || ' '}</Tag>;
 }

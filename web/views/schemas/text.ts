@@ -3,7 +3,7 @@
  * read and useless for a line-by-line comparison.
  */
 import type { JsonToken } from '../../../src/base/json-tokens';
-import { treeOf } from '../messages/json-tree';
+import { parseJsonTree } from '../messages/json-tree';
 
 /** An object or array stays in one line if that line is at most this long. */
 const MAX_INLINE_LENGTH = 72;
@@ -15,7 +15,7 @@ const MAX_INDENT_LEVELS = 40;
  * its keys. Any other text, such as Protobuf, keeps its own lines.
  */
 export function formatSchemaLines(schema: string): string[] {
-  const { tokens, closers, isComplete: isJson } = treeOf(schema);
+  const { tokens, closingBrackets: closers, isComplete: isJson } = parseJsonTree(schema);
   if (!isJson) return schema.trimEnd().split(/\r?\n/);
 
   const lines: string[] = [];

@@ -6,7 +6,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { topicList } from '../../../src/tools/console/topics/list';
 import type { topicReaders } from '../../../src/tools/console/topics/readers';
 import type { ResponseOf } from '../../lib/api';
-import { type Read, useRead } from '../../lib/hooks';
+import { type ReadState, useRead } from '../../lib/hooks';
 import type { Point } from '../../ui';
 
 type TopicsChunk = ResponseOf<typeof topicList>;
@@ -36,7 +36,7 @@ interface TopicList {
   readonly failures: TopicsChunk['failures'];
 }
 
-interface TopicListRead extends Read<TopicList> {
+interface TopicListRead extends ReadState<TopicList> {
   readonly pollIntervalMs: number;
 }
 
@@ -76,7 +76,7 @@ interface ReadersOptions {
 }
 
 /** Polls the groups that read each topic, with their lag. */
-export function useReaders({ topic, pollIntervalMs }: ReadersOptions): Read<Readers> {
+export function useReaders({ topic, pollIntervalMs }: ReadersOptions): ReadState<Readers> {
   const { data: chunks, error } = useRead<ReadersChunk[]>(
     '/topics/readers',
     { topic },

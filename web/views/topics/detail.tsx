@@ -5,9 +5,9 @@
 import type { topicDetail } from '../../../src/tools/console/topics/detail';
 import type { ResponseOf } from '../../lib/api';
 import { formatBytes, formatNumber } from '../../lib/format';
-import { isNotFoundError, type Read, useRead } from '../../lib/hooks';
-import { topicOf, useRegistry } from '../../lib/registry';
-import { go, href, param, setParams } from '../../lib/route';
+import { isNotFoundError, type ReadState, useRead } from '../../lib/hooks';
+import { guessSubjectTopic, useRegistry } from '../../lib/registry';
+import { buildHref, getParam, navigate, setParams } from '../../lib/route';
 import {
   Amount,
   Badge,
@@ -57,7 +57,7 @@ export function TopicDetail({ topic, listRow, onClose }: TopicDetailProps) {
 
   const actions = topicRead.data && (
     <>
-      <a class="button" href={href('messages', { topic })}>
+      <a class="button" href={buildHref('messages', { topic })}>
         Messages
       </a>
       {canModify && <ActionButtons />}
@@ -94,10 +94,10 @@ export function TopicDetail({ topic, listRow, onClose }: TopicDetailProps) {
   );
 }
 
-function useTopicSubjects(topic: string): Read<string[]> {
+function useTopicSubjects(topic: string): ReadState<string[]> {
   const { data, error } = useRegistry('subjects', { subject: `${topic}-` });
   // The prefix `orders-` also matches the subjects of a topic such as `orders-eu`.
-  return { data: data?.filter((subject) => topicOf(subject) === topic), error };
+  return { data: data?.filter((subject) => guessSubjectTopic(subject) === topic), error };
 }
 
 function ActionButtons() {
@@ -122,7 +122,7 @@ interface ActionFormProps extends TopicProps {
 
 function ActionForm({ topic, description, readers, onDeleted }: ActionFormProps) {
   const { summary, partitions } = description;
-  const action = param('do');
+  const action = getParam('do');
   const closeForm = () => setParams({ do: undefined });
   return (
     <IfWritable>
@@ -152,7 +152,7 @@ function ActionForm({ topic, description, readers, onDeleted }: ActionFormProps)
 
 interface TopicFactsProps extends TopicProps {
   listRow: Topic | undefined;
-  subjectsRead: Read<string[]>;
+  subjectsRead: ReadState<string[]>;
 }
 
 function TopicFacts({ topic, description: { summary }, listRow, subjectsRead }: TopicFactsProps) {
@@ -175,7 +175,7 @@ function TopicFacts({ topic, description: { summary }, listRow, subjectsRead }: 
     Written: hasTraffic && <Rate value={listRow.rates.bytesIn} format={formatBytes} />,
     Read: hasTraffic && <Rate value={listRow.rates.bytesOut} format={formatBytes} />,
     Schemas: subjectsRead.error ? (
-      <a href={href('schemas')}>Cannot read the registry</a>
+      <a href={buildHref('schemas')}>Cannot read the registry</a>
     ) : (
       subjectLinks
     ),
@@ -196,18 +196,20 @@ function SubjectLinks({ topic, subjects }: SubjectLinksProps) {
         <SubjectLink key={subject} subject={subject} />
       ))}
       {omittedCount > 0 && (
-        <a href={href('schemas', { search: `${topic}-` })}>and {formatNumber(omittedCount)} more</a>
+        <a href={buildHref('schemas', { search: `${topic}-` })}>
+          and {formatNumber(omittedCount)} more
+        </a>
       )}
     </span>
   );
 }
 
 interface TopicTabsProps extends TopicProps {
-  readersRead: Read<Readers>;
+  readersRead: ReadState<Readers>;
 }
 
 function TopicTabs({ topic, description, readersRead }: TopicTabsProps) {
-  const tab = TABS.find((name) => name === param('tab')) ?? 'partitions';
+  const tab = TABS.find((name) => name === getParam('tab')) ?? 'partitions';
   return (
     <>
       <Tabs
@@ -230,7 +232,7 @@ function PartitionsTab({ topic, description: { summary, partitions } }: TopicPro
         label="Partitions"
         columns={buildPartitionColumns(topic)}
         rows={partitions}
-        keyOf={({ partition }) => String(partition)}
+        getKey={({ partition }) => String(partition)}
         sortParam="sortPartitions"
         maxRows={MAX_VISIBLE_ROWS}
       />
@@ -249,7 +251,7 @@ function buildPartitionColumns(topic: string): Column<Partition>[] {
       cell: ({ partition }) => (
         <a
           class="partition-link"
-          href={href('messages', { topic, partition })}
+          href={buildHref('messages', { topic, partition })}
           title={`Messages of partition ${partition}`}
         >
           {partition}
@@ -329,7 +331,7 @@ const READER_COLUMNS: readonly Column<Reader>[] = [
 
 interface GroupsTabProps {
   topic: string;
-  readersRead: Read<Readers>;
+  readersRead: ReadState<Readers>;
 }
 
 function GroupsTab({ topic, readersRead }: GroupsTabProps) {
@@ -344,8 +346,8 @@ function GroupsTab({ topic, readersRead }: GroupsTabProps) {
             label="Groups"
             columns={READER_COLUMNS}
             rows={byTopic.get(topic) ?? []}
-            keyOf={({ group }) => group}
-            onOpen={({ group }) => go(href('groups', { group }))}
+            getKey={({ group }) => group}
+            onOpen={({ group }) => navigate(buildHref('groups', { group }))}
             sortParam="sortGroups"
             maxRows={MAX_VISIBLE_ROWS}
             empty="No group subscribes to this topic or has an offset in it."

@@ -5,10 +5,10 @@
 import { useState } from 'preact/hooks';
 import type { topicSettings } from '../../../src/tools/console/topics/detail';
 import { post, type ResponseOf } from '../../lib/api';
-import { formatBytes, formatNumber, plural } from '../../lib/format';
+import { formatBytes, formatNumber, pluralize } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
-import { info } from '../../lib/info';
-import { announce, Detail, Form, ottlaCommand, TextField } from '../../ui';
+import { getServerInfo } from '../../lib/info';
+import { announce, buildOttlaCommand, Detail, Form, TextField } from '../../ui';
 import type { Readers, Topic } from './data';
 import type { MessageCounts } from './stats';
 
@@ -48,7 +48,7 @@ export function CreateTopicPane({ onClose, onCreated }: CreateTopicPaneProps) {
   return (
     <Detail label="New topic" title="New topic" onClose={onClose}>
       <Form
-        submit="Create topic"
+        submitLabel="Create topic"
         onSubmit={submit}
         onCancel={onClose}
         command={buildCreateCommand(draft)}
@@ -123,7 +123,7 @@ function buildCreateCommand(draft: TopicDraft): string | undefined {
   if (draft.partitions !== '') args.push('--partitions', draft.partitions);
   if (draft.replicas !== '') args.push('--replication-factor', draft.replicas);
   for (const line of draft.settingLines) args.push('--set', line.replace(EQUALS_WITH_SPACES, '='));
-  return ottlaCommand(args);
+  return buildOttlaCommand(args);
 }
 
 interface AddPartitionsFormProps {
@@ -145,14 +145,14 @@ export function AddPartitionsForm({ topic, currentCount, onClose }: AddPartition
 
   return (
     <Form
-      submit={addedCount > 0 ? `Add ${plural(addedCount, 'partition')}` : 'Add partitions'}
+      submitLabel={addedCount > 0 ? `Add ${pluralize(addedCount, 'partition')}` : 'Add partitions'}
       onSubmit={addPartitions}
       onCancel={onClose}
       effect={
         'Partitions cannot be removed later. New messages may go to a different partition than ' +
         'older ones with the same key, so their order is no longer guaranteed.'
       }
-      command={ottlaCommand(['topics', 'alter', topic, '--partitions', partitions])}
+      command={buildOttlaCommand(['topics', 'alter', topic, '--partitions', partitions])}
     >
       <TextField
         label="New number of partitions"
@@ -212,13 +212,13 @@ export function EmptyTopicForm({
 
   return (
     <Form
-      submit={isWholeTopic ? 'Empty topic' : 'Empty partition'}
+      submitLabel={isWholeTopic ? 'Empty topic' : 'Empty partition'}
       onSubmit={deleteMessages}
       onCancel={onClose}
       effect={targetExists ? effect : `The last partition is ${summary.partitions - 1}.`}
       isDestructive
       isDisabled={!targetExists}
-      command={ottlaCommand(commandArgs)}
+      command={buildOttlaCommand(commandArgs)}
     >
       {summary.partitions > 1 && (
         <TextField
@@ -238,7 +238,7 @@ export function EmptyTopicForm({
  * that runs inside the broker never needs one.
  */
 function useNeedsPolicyChange(topic: string): boolean {
-  const path = info().isInBroker ? undefined : '/topics/settings';
+  const path = getServerInfo().isInBroker ? undefined : '/topics/settings';
   const { data: settings } = useRead<ResponseOf<typeof topicSettings>>(path, { topic });
   const policy = settings?.find(({ name }) => name === 'cleanup.policy')?.value;
   return typeof policy === 'string' && !policy.includes('delete');
@@ -273,7 +273,7 @@ export function DeleteTopicForm({
   const effect = (
     <>
       <strong>
-        This deletes {plural(summary.partitions, 'partition')} with {contents}.
+        This deletes {pluralize(summary.partitions, 'partition')} with {contents}.
       </strong>{' '}
       {groupCount === 1 && '1 group reads this topic, and loses its offsets in it. '}
       {groupCount > 1 &&
@@ -284,19 +284,19 @@ export function DeleteTopicForm({
 
   return (
     <Form
-      submit="Delete topic"
+      submitLabel="Delete topic"
       onSubmit={deleteTopic}
       onCancel={onCancel}
       effect={effect}
       isDestructive
-      command={ottlaCommand(['topics', 'delete', topic])}
+      command={buildOttlaCommand(['topics', 'delete', topic])}
     />
   );
 }
 
 function formatMessageCount({ messages, offsets }: MessageCounts): string {
   if (messages === 0) return 'no messages';
-  if (messages !== null) return plural(messages, 'message');
-  if (offsets !== null) return `up to ${plural(offsets, 'message')}`;
+  if (messages !== null) return pluralize(messages, 'message');
+  if (offsets !== null) return `up to ${pluralize(offsets, 'message')}`;
   return 'an unknown number of messages';
 }

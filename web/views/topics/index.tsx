@@ -2,15 +2,16 @@
 import './topics.css';
 import { useMemo } from 'preact/hooks';
 import { sum } from '../../../src/base/sum';
-import { formatBytes, formatNumber, plural, visible } from '../../lib/format';
-import { isNetworkError, type Read } from '../../lib/hooks';
-import { info } from '../../lib/info';
-import { hrefWith, isFlagSet, type Params, param, setParams } from '../../lib/route';
+import { escapeInvisible, formatBytes, formatNumber, pluralize } from '../../lib/format';
+import { isNetworkError, type ReadState } from '../../lib/hooks';
+import { getServerInfo } from '../../lib/info';
+import { buildHrefWith, getParam, isFlagSet, type Params, setParams } from '../../lib/route';
 import {
   Amount,
   Badge,
   Button,
   Bytes,
+  buildOttlaCommand,
   Checkbox,
   Code,
   type Column,
@@ -21,7 +22,6 @@ import {
   None,
   Notice,
   Num,
-  ottlaCommand,
   Page,
   Search,
   Sparkline,
@@ -78,7 +78,7 @@ export default function Topics() {
           <>
             {failures.map(({ nodeId, error }) => (
               <Notice key={nodeId} tone="warning">
-                <strong>Statistics from node {nodeId} are missing.</strong> {visible(error)}
+                <strong>Statistics from node {nodeId} are missing.</strong> {escapeInvisible(error)}
               </Notice>
             ))}
             {unhiddenTopics.length === 0 && !showsOnlyProblems ? (
@@ -88,11 +88,11 @@ export default function Topics() {
                 label="Topics"
                 columns={buildColumns(topics, readersRead.data)}
                 rows={rows}
-                keyOf={(row) => row.topic}
-                selected={param('topic')}
+                getKey={(row) => row.topic}
+                selectedKey={getParam('topic')}
                 onOpen={(row) => selectTopic(row.topic)}
                 sortParam="sort"
-                empty={`None of the ${plural(unhiddenTopics.length, 'topic')} matches the search.`}
+                empty={`None of the ${pluralize(unhiddenTopics.length, 'topic')} matches the search.`}
               />
             )}
           </>
@@ -104,7 +104,7 @@ export default function Topics() {
 
 function readFilterFromUrl(): TopicFilter {
   return {
-    search: param('search') ?? '',
+    search: getParam('search') ?? '',
     showsInternal: isFlagSet('internal'),
     showsOnlyProblems: isFlagSet('withProblems'),
   };
@@ -131,11 +131,11 @@ function selectTopic(topic: string | undefined): void {
 /** Returns the pane that the URL asks for, or undefined if the list has the page to itself. */
 function renderPane(topics: readonly Topic[]) {
   const closePane = () => selectTopic(undefined);
-  if (param('do') === 'create' && !info().isReadOnly) {
+  if (getParam('do') === 'create' && !getServerInfo().isReadOnly) {
     return <CreateTopicPane onClose={closePane} onCreated={selectTopic} />;
   }
 
-  const topic = param('topic');
+  const topic = getParam('topic');
   if (topic === undefined) return undefined;
   const listRow = topics.find((row) => row.topic === topic);
   return <TopicDetail key={topic} topic={topic} listRow={listRow} onClose={closePane} />;
@@ -186,7 +186,7 @@ function Toolbar({ filter, problemCount, firstMatch }: ToolbarProps) {
 
 interface FooterProps {
   rows: readonly Topic[];
-  readersRead: Read<Readers>;
+  readersRead: ReadState<Readers>;
 }
 
 function Footer({ rows, readersRead }: FooterProps) {
@@ -194,8 +194,8 @@ function Footer({ rows, readersRead }: FooterProps) {
   const partitionCount = sum(rows.map((row) => row.partitions));
   return (
     <>
-      <span>{plural(rows.length, 'topic')}</span>
-      <span>{plural(partitionCount, 'partition')}</span>
+      <span>{pluralize(rows.length, 'topic')}</span>
+      <span>{pluralize(partitionCount, 'partition')}</span>
       {error && !isNetworkError(error) && <span>The lag is not current: {error.message}</span>}
       {readers?.isComplete === false && <span>The lag of some groups is missing.</span>}
     </>
@@ -203,12 +203,12 @@ function Footer({ rows, readersRead }: FooterProps) {
 }
 
 function NoTopics() {
-  const createCommand = ottlaCommand(['topics', 'create', 'orders']);
-  const produceCommand = ottlaCommand(['produce', 'orders', 'hello']);
+  const createCommand = buildOttlaCommand(['topics', 'create', 'orders']);
+  const produceCommand = buildOttlaCommand(['produce', 'orders', 'hello']);
   return (
     <Empty title="No topics yet">
       <p>Point a client at this address:</p>
-      <Code text={info().bootstrapServers} label="Copy the address" />
+      <Code text={getServerInfo().bootstrapServers} label="Copy the address" />
       <p>Or create a topic and write to it from a terminal:</p>
       <Code label="Copy the commands" text={`npx ${createCommand}\nnpx ${produceCommand}`} />
     </Empty>
@@ -301,7 +301,7 @@ function buildByteRateColumn(title: string, counter: 'bytesIn' | 'bytesOut'): Co
 function NameCell({ row }: { row: Topic }) {
   return (
     <span class="cell">
-      <NameLink text={row.topic} to={hrefWith(buildSelectionParams(row.topic))} />
+      <NameLink text={row.topic} to={buildHrefWith(buildSelectionParams(row.topic))} />
       {row.isInternal && <Badge>internal</Badge>}
       <HealthBadge {...row} />
     </span>

@@ -5,18 +5,18 @@
 import { useState } from 'preact/hooks';
 import type { topicSettings } from '../../../src/tools/console/topics/detail';
 import { post, type ResponseOf } from '../../lib/api';
-import { formatBytes, formatDuration, visible } from '../../lib/format';
+import { escapeInvisible, formatBytes, formatDuration } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
-import { param, setParams } from '../../lib/route';
+import { getParam, setParams } from '../../lib/route';
 import {
   announce,
   Badge,
+  buildOttlaCommand,
   Checkbox,
   Form,
   IfWritable,
   Loaded,
   Name,
-  ottlaCommand,
   Search,
   TextField,
 } from '../../ui';
@@ -40,7 +40,7 @@ const MARKUP = /<\/?[a-z][^>]*>|`/g;
 /** A searchable list of all settings. Those that the topic overrides come first. */
 export function Settings({ topic }: { topic: string }) {
   const settingsRead = useRead<Setting[]>('/topics/settings', { topic });
-  const search = param('searchSettings') ?? '';
+  const search = getParam('searchSettings') ?? '';
   return (
     <>
       <div class="row">
@@ -88,7 +88,7 @@ interface SettingProps {
 
 function SettingRow({ topic, setting }: SettingProps) {
   const { name, value, source, isSensitive } = setting;
-  const isExpanded = param('setting') === name;
+  const isExpanded = getParam('setting') === name;
   const toggle = () => setParams({ setting: isExpanded ? undefined : name });
   const sourceTone = isOverride(setting) ? 'accent' : 'neutral';
   const placeholder = isSensitive ? 'hidden' : 'not set';
@@ -119,16 +119,17 @@ function Documentation({ setting }: { setting: Setting }) {
   const plainText = documentation?.replace(MARKUP, '') ?? '';
   return (
     <p>
-      {visible(plainText, { keepLines: true })}{' '}
+      {escapeInvisible(plainText, { keepLines: true })}{' '}
       <span class="muted">
         {defaultValue !== null && (
           <>
-            The default is <code>{visible(defaultValue) || 'empty'}</code>.{' '}
+            The default is <code>{escapeInvisible(defaultValue) || 'empty'}</code>.{' '}
           </>
         )}
         {inherited && (
           <>
-            The broker has <code>{visible(`${inherited.name}=${inherited.value ?? ''}`)}</code>.
+            The broker has{' '}
+            <code>{escapeInvisible(`${inherited.name}=${inherited.value ?? ''}`)}</code>.
           </>
         )}
       </span>
@@ -157,12 +158,12 @@ function SettingForm({ topic, setting }: SettingProps) {
 
   return (
     <Form
-      submit="Save"
+      submitLabel="Save"
       onSubmit={save}
       onCancel={close}
       effect={warning}
       isDestructive={warning !== undefined}
-      command={ottlaCommand(commandArgs)}
+      command={buildOttlaCommand(commandArgs)}
     >
       {!shouldReset && (
         <TextField label="Value" value={text} onInput={setText} hint={humanizeValue(name, text)} />

@@ -7,7 +7,7 @@ import { errorMessage } from '../../../base/system-error';
 import type { ListeningSocket, Logger } from '../../../platform/platform';
 import type { Address } from '../../../settings/listeners';
 import { startHttpServer } from '../../../tools/http/server';
-import { HttpError, jsonResponse, type Route } from '../../../tools/http/types';
+import { createJsonResponse, HttpError, type Route } from '../../../tools/http/types';
 
 const READY_PATH = '/v1/status/ready';
 const ADMIN_METHODS = ['GET', 'POST', 'PUT', 'DELETE'] as const;
@@ -15,7 +15,7 @@ const ADMIN_METHODS = ['GET', 'POST', 'PUT', 'DELETE'] as const;
 const MAX_BODY_BYTES = 64 * 1024;
 
 const ROUTES: readonly Route[] = [
-  { method: 'GET', path: READY_PATH, handle: () => jsonResponse('{"status":"ready"}') },
+  { method: 'GET', path: READY_PATH, handle: () => createJsonResponse('{"status":"ready"}') },
   ...ADMIN_METHODS.map((method) => ({
     method,
     path: '/*',

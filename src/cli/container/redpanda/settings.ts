@@ -141,7 +141,7 @@ const KNOWN_PROPERTIES = new Set([
  * Redpanda, such as `--smp`, have no effect. Throws an OperatorError if a value is malformed, or if
  * a listener would be more open than in Redpanda.
  */
-export function redpandaNode(
+export function readRedpandaNode(
   flags: readonly string[],
   { variables, locate }: Pick<Container, 'variables' | 'locate'>,
 ): RedpandaNode {
@@ -230,7 +230,7 @@ function chooseProtocol({ name, authentication }: RedpandaListener, config: Conf
 }
 
 function enableScram(properties: Map<string, string>, variables: Variables): void {
-  const firstUser = bootstrapUser(variables);
+  const firstUser = readBootstrapUser(variables);
   if (firstUser === undefined) {
     throw new OperatorError(
       "SASL needs a first user, and Redpanda's admin API is not served: " +
@@ -254,7 +254,7 @@ export function hasSasl(protocols: NodePlan['protocols']): boolean {
 }
 
 /** Parses `RP_BOOTSTRAP_USER`. Returns undefined if it is missing or malformed. */
-export function bootstrapUser(variables: Variables): BootstrapUser | undefined {
+export function readBootstrapUser(variables: Variables): BootstrapUser | undefined {
   const match = variables.RP_BOOTSTRAP_USER?.match(BOOTSTRAP_USER);
   const { user, password, mechanism = DEFAULT_MECHANISM } = match?.groups ?? {};
   if (user === undefined || password === undefined) return undefined;
@@ -262,7 +262,7 @@ export function bootstrapUser(variables: Variables): BootstrapUser | undefined {
 }
 
 /** Returns the flags of `[rpk] [redpanda] start`, or undefined for any other command. */
-export function startFlags(args: readonly string[]): string[] | undefined {
+export function extractStartFlags(args: readonly string[]): string[] | undefined {
   const words = splitRpkArgs(args);
   const commandIndex = words.findIndex((word) => word !== 'rpk' && word !== 'redpanda');
   return words[commandIndex] === 'start' ? words.slice(commandIndex + 1) : undefined;

@@ -18,11 +18,11 @@ import {
 import { nodePlatform } from '../../../platform/node';
 import { type Address, hostAndPort, isWildcardAddress } from '../../../settings/listeners';
 import { printError } from '../../shared/output';
-import { containerCommand } from '../command';
+import { runContainer } from '../command';
 import { ALL_INTERFACES } from '../listeners';
 import { formatLogLine, ignoreWriteErrors, printLogLine } from '../log-lines';
 import { DEFAULT_CLUSTER_ID } from '../translate';
-import { hasSasl, type RedpandaNode, redpandaNode, startFlags } from './settings';
+import { extractStartFlags, hasSasl, type RedpandaNode, readRedpandaNode } from './settings';
 
 /**
  * Redpanda replicates over RPC, so its listeners for Kafka may be useless to the other nodes. They
@@ -40,15 +40,15 @@ const HASH_MODULUS = 999_983;
  * settings are unusable.
  */
 export async function startAsRedpanda(command: readonly string[]): Promise<boolean> {
-  const flags = startFlags(command);
+  const flags = extractStartFlags(command);
   if (flags === undefined) return false;
-  const node = redpandaNode(flags, { variables: process.env, locate: (path) => path });
+  const node = readRedpandaNode(flags, { variables: process.env, locate: (path) => path });
   for (const note of node.notes) printError(`ottla: ${note}`);
 
   const plan = planClusterMember(node, hostname());
   writeAddressFile(plan);
   const args = [...toSettings(plan)].flatMap(([name, value]) => ['--override', `${name}=${value}`]);
-  await containerCommand(args, process.env, node.registries);
+  await runContainer(args, process.env, node.registries);
 
   await openAdminPorts(node.adminAddresses);
   printReadyLines(node);
@@ -56,7 +56,7 @@ export async function startAsRedpanda(command: readonly string[]): Promise<boole
 }
 
 /** Returns the path of the file that tells `rpk` in this container how to reach the node. */
-export function addressFile(): string {
+export function getAddressFilePath(): string {
   return join(tmpdir(), 'ottla-rpk.properties');
 }
 
@@ -67,7 +67,7 @@ function writeAddressFile(plan: NodePlan): void {
   const address = hostAndPort({ host, port: listener.port });
   const protocol = protocolOf(plan, listener.name);
   try {
-    writeFileSync(addressFile(), `address=${address}\nprotocol=${protocol}\n`);
+    writeFileSync(getAddressFilePath(), `address=${address}\nprotocol=${protocol}\n`);
   } catch (error) {
     printError(`ottla: rpk in this container needs --brokers: ${errorMessage(error)}`);
   }

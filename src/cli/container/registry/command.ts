@@ -12,15 +12,15 @@ import { hostAndPort } from '../../../settings/listeners';
 import type { Properties } from '../../../settings/settings';
 import type { ClusterClient } from '../../../tools/admin/cluster-client';
 import { openRegistry, type RegistryPort } from '../../../tools/registry/port';
-import { clientOf } from '../../shared/connect';
-import { withJaasLogin } from '../../shared/jaas-file';
+import { createClusterClient } from '../../shared/connect';
+import { addJaasLogin } from '../../shared/jaas-file';
 import { writeReadyFile } from '../../shared/ready-file';
 import { retryUntilTimeout } from '../../shared/retry';
 import { exitOnFailure, stopOnSignals } from '../../shared/signals';
 import type { Variables } from '../container';
 import { ignoreWriteErrors, printLogLine } from '../log-lines';
-import { bootstrapServersBehind, findSubstitute } from '../zookeeper/find-brokers';
-import { type RegistryService, registryService } from './settings';
+import { findBrokersViaZooKeeper, findSubstitute } from '../zookeeper/find-brokers';
+import { type RegistryService, readRegistryService } from './settings';
 
 type Warn = (line: string) => void;
 
@@ -34,13 +34,13 @@ export async function runRegistry(variables: Variables): Promise<void> {
   ignoreWriteErrors(process.stdout);
   const platform = nodePlatform({ level: 'warn', write: printLogLine, workerFile });
   const warn: Warn = (line) => platform.log.warn(line);
-  const service = registryService(variables);
+  const service = readRegistryService(variables);
   for (const note of service.notes) warn(note);
 
   const bootstrapServer = await findBootstrapServers(service.client, variables, warn);
   // The registry's image has its Java options, which name the JAAS file, in another variable.
-  const properties = withJaasLogin(service.client, { KAFKA_OPTS: variables.SCHEMA_REGISTRY_OPTS });
-  const client = clientOf({ bootstrapServer }, properties);
+  const properties = addJaasLogin(service.client, { KAFKA_OPTS: variables.SCHEMA_REGISTRY_OPTS });
+  const client = createClusterClient({ bootstrapServer }, properties);
   await waitForKafka(client, bootstrapServer, warn);
 
   // The ports open last, because many health checks only connect to them.
@@ -77,7 +77,7 @@ async function findBootstrapServers(
   const zookeeperConnect = clientSettings.get('connection.url');
   invariant(zookeeperConnect !== undefined, 'validated settings name the brokers or ZooKeeper');
   const substitute = await findSubstitute(zookeeperConnect);
-  if (substitute !== undefined) return bootstrapServersBehind(zookeeperConnect, variables, warn);
+  if (substitute !== undefined) return findBrokersViaZooKeeper(zookeeperConnect, variables, warn);
   throw new OperatorError(
     `ottla cannot read ZooKeeper at ${zookeeperConnect}. Use ottla's image for the ZooKeeper ` +
       'and Kafka services, or set SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS.',
@@ -87,7 +87,9 @@ async function findBootstrapServers(
 async function waitForKafka(client: ClusterClient, servers: string, warn: Warn): Promise<void> {
   try {
     // Metadata for no topics is the cheapest request that tests the connection and the login.
-    await startAndKeepAlive(() => retryUntilTimeout(Infinity, warn, () => client.metadata([])));
+    await startAndKeepAlive(() =>
+      retryUntilTimeout(Infinity, warn, () => client.fetchMetadata([])),
+    );
   } catch (error) {
     throw new OperatorError(`The registry cannot use Kafka at ${servers}: ${errorMessage(error)}`);
   }

@@ -10,7 +10,7 @@ import { DEFAULT_REGISTRY_PORT } from '../../../settings/http-port';
 import { type Endpoint, parseEndpoint } from '../../../settings/listeners';
 import type { Properties } from '../../../settings/settings';
 import { hasVariable, type Variables } from '../container';
-import { variablesAsSettings } from '../variables';
+import { translateVariables } from '../variables';
 import { hasBrokerVariables } from '../zookeeper/config';
 
 /** The validated settings of a container that runs only a schema registry. */
@@ -73,7 +73,7 @@ export function isRegistry(variables: Variables, hosts: readonly string[]): bool
  * Parses the `SCHEMA_REGISTRY_*` variables. Throws an OperatorError if one is invalid, or if the
  * registry would be more open than Confluent's.
  */
-export function registryService(variables: Variables): RegistryService {
+export function readRegistryService(variables: Variables): RegistryService {
   const values = pickRegistryVariables(variables);
   rejectSecuritySettings(values);
 
@@ -150,7 +150,7 @@ function readClientSettings(values: RegistryVariables): Properties {
   for (const [name, value] of values) {
     if (CLIENT_SETTING.test(name)) kafkaVariables[name.replace('KAFKASTORE', 'KAFKA')] = value;
   }
-  const settings = new Map(variablesAsSettings(kafkaVariables));
+  const settings = new Map(translateVariables(kafkaVariables));
   if (!settings.has('bootstrap.servers') && !settings.has('connection.url')) {
     throw new OperatorError(`The registry needs Kafka: set ${PREFIX}KAFKASTORE_BOOTSTRAP_SERVERS.`);
   }

@@ -17,7 +17,7 @@ import { ZooKeeperSubstitute } from './substitute';
  * is a `zookeeper.properties`. Rejects with an OperatorError if a setting is invalid, a port is in
  * use, or a required secret is missing.
  */
-export async function substituteCommand(variables: Variables, configFile?: string): Promise<void> {
+export async function runSubstitute(variables: Variables, configFile?: string): Promise<void> {
   const signals = stopOnSignals();
   ignoreWriteErrors(process.stdout);
   const config = readZooKeeperConfig(variables, configFile);

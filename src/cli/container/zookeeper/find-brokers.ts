@@ -39,7 +39,7 @@ const LISTENER_PORTS = /(?<=:)\d+\b/g;
  * A guess can hit another cluster, so a destructive command gets an OperatorError instead. Outside
  * ottla's image there is no fallback, and every command gets that error.
  */
-export async function bootstrapServersBehind(
+export async function findBrokersViaZooKeeper(
   connect: string,
   variables: Variables,
   warn: (line: string) => void,
@@ -128,7 +128,7 @@ export function readLocalBrokerPorts(variables: Variables): string[] {
  * Wraps a transport, so that it connects to the remote bootstrap server instead of an advertised
  * loopback address. A tool that used ZooKeeper also worked if the broker advertised `localhost`.
  */
-export function ignoringLoopback(transport: Transport): Transport {
+export function redirectLoopback(transport: Transport): Transport {
   let remoteServer: Transport['bootstrap'][number] | undefined;
   return {
     ...transport,

@@ -68,6 +68,6 @@ export async function storePasswords(
 ): Promise<void> {
   // Loading the admin code only here keeps other containers' startup fast.
   const users: typeof import('../../../tools/admin/users') = require('../../../tools/admin/users');
-  const client = { platform, toAny: node.sendToController.bind(node) };
+  const client = { platform, sendToAny: node.sendToController.bind(node) };
   for (const password of passwords) await users.setPassword(client, password.user, password);
 }

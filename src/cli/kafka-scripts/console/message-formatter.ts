@@ -3,12 +3,12 @@
  * is a buffer, because keys and values without a deserializer must reach the output unchanged.
  */
 import type { Properties } from '../../../settings/settings';
-import type { Received } from '../../../tools/admin/subscriber';
+import type { ReceivedRecord } from '../../../tools/admin/subscriber';
 import { UsageError } from '../arguments';
 import { ToolError } from '../java-errors';
 import { getBooleanProperty } from '../properties';
 
-export interface PrintableMessage extends Received {
+export interface PrintableMessage extends ReceivedRecord {
   /** Only share groups count deliveries. */
   readonly deliveryCount?: number;
 }

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { prepareZstd } from '../../../protocol/records/compression/zstd';
 import type { Properties } from '../../../settings/settings';
 import type { ClusterClient } from '../../../tools/admin/cluster-client';
-import { explain } from '../../shared/connect';
+import { explainClientError } from '../../shared/connect';
 import type { Arguments } from '../arguments';
 import { ToolError } from '../java-errors';
 import type { Terminal, ToolContext, Warn } from '../tool';
@@ -86,7 +86,7 @@ export async function printMessages<Message extends PrintableMessage>(
     skipsInvalidMessages: consumer.skipsInvalidMessages,
     maxMessages: maxMessages === NO_LIMIT ? Number.POSITIVE_INFINITY : maxMessages,
     timeoutMs: timeoutMs < 0 ? Number.POSITIVE_INFINITY : timeoutMs,
-    explainError: (error) => explain(error, client, { commandConfig }),
+    explainError: (error) => explainClientError(error, client, { commandConfig }),
   });
   const messageCount = await loop.run();
   context.warn(`Processed a total of ${messageCount} messages`);

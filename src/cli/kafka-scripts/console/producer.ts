@@ -10,7 +10,7 @@ import type { Properties } from '../../../settings/settings';
 import { isRequestError, NotFoundError } from '../../../tools/admin/cluster-client';
 import type { NewMessage } from '../../../tools/admin/messages';
 import { Producer } from '../../../tools/admin/producer';
-import { linesOf } from '../../shared/input';
+import { readLineBatches } from '../../shared/input';
 import {
   type Arguments,
   defineFlag,
@@ -97,7 +97,7 @@ export const PRODUCER: Tool = {
       if (input.isTTY) await context.write(PROMPT.repeat(lines.length));
     };
     if (input.isTTY) await context.write(PROMPT);
-    return writeUntilStopped(linesOf(input), writeAndPrompt, context);
+    return writeUntilStopped(readLineBatches(input), writeAndPrompt, context);
   },
 };
 
@@ -186,7 +186,7 @@ async function createBatchSender(
   const client = createClient(properties);
   const openProducer = async (): Promise<Producer> => {
     await waitForBrokers(client, warn);
-    return Producer.open(client, topic, { compression, creationMs: client.timeoutMs });
+    return Producer.open(client, topic, { compression, creationTimeoutMs: client.timeoutMs });
   };
 
   let producer: Producer | undefined;

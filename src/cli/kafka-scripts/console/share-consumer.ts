@@ -5,7 +5,11 @@
 import { deferred } from '../../../base/deferred';
 import { addTo } from '../../../base/group-by';
 import type { Properties } from '../../../settings/settings';
-import { type ClusterClient, checked, isRequestError } from '../../../tools/admin/cluster-client';
+import {
+  type ClusterClient,
+  checkResult,
+  isRequestError,
+} from '../../../tools/admin/cluster-client';
 import { describeConnectError, isRetriableConnectError } from '../../../tools/admin/connect-errors';
 import {
   type Acknowledgement,
@@ -168,8 +172,8 @@ class ShareReader implements Reader<Delivery> {
 
   async #findOrCreateTopic(): Promise<void> {
     const { topic, canCreateTopic } = this.options;
-    const metadata = await this.client.metadata([topic], { mayCreate: canCreateTopic });
-    checked(metadata.topics[0], `topic ${topic}`);
+    const metadata = await this.client.fetchMetadata([topic], { mayCreate: canCreateTopic });
+    checkResult(metadata.topics[0], `topic ${topic}`);
     this.#hasFoundTopic = true;
   }
 

@@ -6,12 +6,12 @@ import type { LeaderEpoch, Offset, TopicPartition } from '../../../base/ids';
 import { Errors } from '../../../protocol/errors';
 import {
   type ClusterClient,
-  partitionName,
   ResponseError,
+  toPartitionName,
 } from '../../../tools/admin/cluster-client';
-import { progressOf } from '../../../tools/admin/group-progress';
+import { readGroupProgress } from '../../../tools/admin/group-progress';
 import { describeAnyGroup, type GroupDescription, type Member } from '../../../tools/admin/groups';
-import { committedOffsets } from '../../../tools/admin/offsets';
+import { fetchCommittedOffsets } from '../../../tools/admin/offsets';
 import type { Arguments } from '../arguments';
 import { comparePartitions, compareStrings, sortNamesLikeHashMap } from '../java-order';
 import { type Column, formatTable } from '../table';
@@ -127,17 +127,19 @@ async function fetchOffsetRows(
   );
   const ranksByPartition = new Map<string, number>();
   for (const [rank, { assignment }] of members.entries()) {
-    for (const partition of assignment) ranksByPartition.set(partitionName(partition), rank);
+    for (const partition of assignment) ranksByPartition.set(toPartitionName(partition), rank);
   }
 
   // The leader epochs cost a request of their own, and only `--verbose` shows them.
-  const commits = isVerbose ? await committedOffsets(client, description.group) : undefined;
-  const { partitions, failure } = await progressOf(client, description, { readsLogs: false });
+  const commits = isVerbose ? await fetchCommittedOffsets(client, description.group) : undefined;
+  const { partitions, failure } = await readGroupProgress(client, description, {
+    readsLogs: false,
+  });
   if (failure !== undefined) throw failure;
 
   const rows: OffsetRow[] = [];
   for (const { topic, partition, committed, end } of partitions) {
-    const name = partitionName({ topic, partition });
+    const name = toPartitionName({ topic, partition });
     if (committed === null && !ranksByPartition.has(name)) continue;
     const memberRank = ranksByPartition.get(name) ?? members.length;
     rows.push({
@@ -215,7 +217,7 @@ async function buildStateTable(
   description: GroupDescription,
   { isVerbose }: TableOptions,
 ): Promise<string[]> {
-  const { id, host, port } = await client.coordinatorOf('group', description.group);
+  const { id, host, port } = await client.findCoordinator('group', description.group);
   const columns: Column<GroupDescription>[] = [
     createGroupColumn(description.group),
     { heading: 'COORDINATOR (ID)', minWidth: 25, getValue: () => `${host}:${port}  (${id})` },

@@ -4,7 +4,7 @@
  */
 import { isRequestError } from '../../../tools/admin/cluster-client';
 import type { GroupListing } from '../../../tools/admin/groups';
-import { topicSelections } from '../../shared/values';
+import { parseTopicSelections } from '../../shared/values';
 import { type Arguments, defineOptionalValue } from '../arguments';
 import { formatExecutionException, formatJavaException, ToolError } from '../java-errors';
 import { sortNamesLikeHashMap } from '../java-order';
@@ -89,7 +89,7 @@ function createAction(name: ActionName, args: Arguments, context: ToolContext): 
       return createResetAction(args, context);
     case 'delete-offsets': {
       const group = args.getRequired('group');
-      const selections = topicSelections(args.getAll('topic'));
+      const selections = parseTopicSelections(args.getAll('topic'));
       return (client) => deleteCommittedOffsets(client, group, selections, print);
     }
   }

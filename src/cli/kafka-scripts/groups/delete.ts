@@ -12,7 +12,7 @@ import {
 import { deleteShareOffsets } from '../../../tools/admin/group-offsets';
 import { deleteGroup } from '../../../tools/admin/groups';
 import { deleteOffsets } from '../../../tools/admin/offsets';
-import { partitionsOf } from '../../../tools/admin/partitions';
+import { fetchPartitionStates } from '../../../tools/admin/partitions';
 import type { TopicSelection } from '../../shared/values';
 import {
   ERRORS_PACKAGE,
@@ -160,11 +160,13 @@ async function expandSelections(
   const failedTopics: OffsetDeletionResult[] = [];
   for (const selection of selections) {
     const { topic } = selection;
-    if (selection.only !== undefined) {
-      partitions.push({ topic, partition: selection.only });
+    if (selection.partition !== undefined) {
+      partitions.push({ topic, partition: selection.partition });
       continue;
     }
-    const outcome = await client.retry(() => partitionsOf(client, topic)).catch(toResponseError);
+    const outcome = await client
+      .retry(() => fetchPartitionStates(client, topic))
+      .catch(toResponseError);
     if (outcome instanceof ResponseError) failedTopics.push({ topic, error: outcome });
     else partitions.push(...outcome);
   }

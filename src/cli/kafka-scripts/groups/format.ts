@@ -1,7 +1,7 @@
 /** The columns and messages that Kafka's tools for all three kinds of groups print alike. */
 import type { TopicPartition } from '../../../base/ids';
 import type { Member } from '../../../tools/admin/groups';
-import { topicsWithPartitions } from '../../../tools/admin/partitions';
+import { formatPartitionsByTopic } from '../../../tools/admin/partitions';
 import type { Column } from '../table';
 import type { GroupKind } from './lookup';
 
@@ -37,7 +37,7 @@ export function formatHost({ host }: Member): string {
 /** Formats partitions as `orders:0,1;payments:0`, or returns undefined if there are none. */
 export function formatAssignment(partitions: readonly TopicPartition[] = []): string | undefined {
   if (partitions.length === 0) return undefined;
-  return topicsWithPartitions(partitions).sort().join(';');
+  return formatPartitionsByTopic(partitions).sort().join(';');
 }
 
 /** Formats an error as Kafka's group tools print it on standard output, after an empty line. */

@@ -7,13 +7,13 @@ import { CONSUMER_PROTOCOL_TYPE } from '../../../protocol/consumer-protocol';
 import { Errors } from '../../../protocol/errors';
 import { type ClusterClient, ResponseError } from '../../../tools/admin/cluster-client';
 import {
-  describeGroup,
+  describeConsumerOrClassicGroup,
   describeGroupOfType,
   type GroupDescription,
   type GroupListing,
   listGroupsUnsorted,
 } from '../../../tools/admin/groups';
-import { committedOffsets, type PartitionOffset } from '../../../tools/admin/offsets';
+import { fetchCommittedOffsets, type PartitionOffset } from '../../../tools/admin/offsets';
 import { ToolError } from '../java-errors';
 import { sortLikeHashMap } from '../java-order';
 
@@ -51,7 +51,7 @@ export async function findConsumerGroup(
   client: ClusterClient,
   group: string,
 ): Promise<GroupDescription | undefined> {
-  const description = await client.retry(() => describeGroup(client, group));
+  const description = await client.retry(() => describeConsumerOrClassicGroup(client, group));
   if (description === undefined || isConsumerProtocol(description.protocol)) return description;
 
   const message = `GroupId ${group} is not a consumer group (${description.protocol}).`;
@@ -81,6 +81,6 @@ export async function fetchInputOffsets(
 ): Promise<OffsetsByPartition> {
   const { topology } = await describeGroupOfType(client, group, 'streams');
   const inputTopics = new Set(topology?.subtopologies.flatMap(({ sources }) => sources));
-  const offsets = await committedOffsets(client, group);
+  const offsets = await fetchCommittedOffsets(client, group);
   return new Map([...offsets].filter(([, { topic }]) => inputTopics.has(topic)));
 }

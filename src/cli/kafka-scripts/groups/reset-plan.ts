@@ -7,12 +7,20 @@ import { isoDurationMs } from '../../../base/iso-duration';
 import {
   type ClusterClient,
   NotFoundError,
-  partitionName,
+  toPartitionName,
 } from '../../../tools/admin/cluster-client';
-import { sharePartitions } from '../../../tools/admin/group-offsets';
-import { committedOffsets, type OffsetMove, planGroupReset } from '../../../tools/admin/offsets';
-import { type PartitionState, type Position, partitionsOf } from '../../../tools/admin/partitions';
-import { type TopicSelection, topicSelections } from '../../shared/values';
+import { listSharePartitions } from '../../../tools/admin/group-offsets';
+import {
+  fetchCommittedOffsets,
+  type OffsetMove,
+  planGroupReset,
+} from '../../../tools/admin/offsets';
+import {
+  fetchPartitionStates,
+  type PartitionState,
+  type Position,
+} from '../../../tools/admin/partitions';
+import { parseTopicSelections, type TopicSelection } from '../../shared/values';
 import { type Arguments, UsageError } from '../arguments';
 import { ToolError } from '../java-errors';
 import { hashPartition, sortLikeHashMap } from '../java-order';
@@ -51,7 +59,7 @@ function createFilePlanner(rows: readonly ResetRow[], print: Print): Planner {
 
 async function planTopicFromFile(client: ClusterClient, rows: readonly ResetRow[]): Promise<Plan> {
   const selections = rows.map(
-    ({ topic, partition }): TopicSelection => ({ topic, only: partition }),
+    ({ topic, partition }): TopicSelection => ({ topic, partition: partition }),
   );
   const partitions = await fetchSelectedPartitions(client, selections);
   const values = Object.fromEntries(rows.map(({ partition, newOffset }) => [partition, newOffset]));
@@ -72,7 +80,7 @@ function createPositionPlanner(kind: GroupKind, args: Arguments, print: Print): 
   // Without selections, the plan covers every partition in which the group has an offset.
   const selections = args.has(allTopicsOption)
     ? undefined
-    : topicSelections(args.getAll(topicOption));
+    : parseTopicSelections(args.getAll(topicOption));
 
   return async (client, group) => {
     const plan = await client.retry(async () => {
@@ -99,10 +107,10 @@ async function fetchCurrentOffsets(
   args: Arguments,
 ): Promise<OffsetsByPartition> {
   if (args.has('all-input-topics')) return fetchInputOffsets(client, group);
-  if (kind !== 'share') return committedOffsets(client, group);
+  if (kind !== 'share') return fetchCommittedOffsets(client, group);
 
-  const partitions = await sharePartitions(client, group);
-  return new Map(partitions.map((partition) => [partitionName(partition), partition]));
+  const partitions = await listSharePartitions(client, group);
+  return new Map(partitions.map((partition) => [toPartitionName(partition), partition]));
 }
 
 function keepCommittedOffset(row: OffsetMove): OffsetMove {
@@ -114,7 +122,7 @@ function keepCommittedOffset(row: OffsetMove): OffsetMove {
 function checkCanShift(plan: Plan): void {
   const row = sortLikeHashMap(plan, hashPartition).find(({ committed }) => committed === null);
   if (row !== undefined) {
-    throw new UsageError(`--shift-by needs an offset, but ${partitionName(row)} has none`);
+    throw new UsageError(`--shift-by needs an offset, but ${toPartitionName(row)} has none`);
   }
 }
 
@@ -176,14 +184,14 @@ async function fetchSelectedPartitions(
   const missingNames: string[] = [];
   for (const [topic, selectionsInTopic] of groupBy(selections, (selection) => selection.topic)) {
     const partitions = await fetchTopicPartitions(client, topic);
-    const indexes = new Set(selectionsInTopic.map((selection) => selection.only));
+    const indexes = new Set(selectionsInTopic.map((selection) => selection.partition));
     const isWholeTopic = indexes.has(undefined);
     for (const state of partitions) {
       if (isWholeTopic || indexes.has(state.partition)) selectedPartitions.push(state);
     }
     for (const index of indexes) {
       if (index !== undefined && index >= partitions.length) {
-        missingNames.push(partitionName({ topic, partition: index }));
+        missingNames.push(toPartitionName({ topic, partition: index }));
       }
     }
   }
@@ -199,7 +207,7 @@ async function fetchTopicPartitions(
   topic: string,
 ): Promise<PartitionState[]> {
   try {
-    return await partitionsOf(client, topic);
+    return await fetchPartitionStates(client, topic);
   } catch (error) {
     if (!(error instanceof NotFoundError)) throw error;
     throw new ToolError('This server does not host this topic-partition.');

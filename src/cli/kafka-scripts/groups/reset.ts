@@ -3,7 +3,7 @@
  * Kafka's. `reset-plan.ts` computes the new offsets.
  */
 import { ApiError, Errors } from '../../../protocol/errors';
-import { type ClusterClient, partitionName } from '../../../tools/admin/cluster-client';
+import { type ClusterClient, toPartitionName } from '../../../tools/admin/cluster-client';
 import { setOffsets } from '../../../tools/admin/group-offsets';
 import { type Arguments, defineFlag, defineValue, UsageError } from '../arguments';
 import { formatJavaMessage, ToolError } from '../java-errors';
@@ -78,7 +78,7 @@ async function commitOffsets(
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
 
-    const names = rows.map(partitionName).join(', ');
+    const names = rows.map(toPartitionName).join(', ');
     const message = `Failed altering group offsets for the following partitions: [${names}]`;
     if (kind === 'share') throw new ToolError(`${formatJavaMessage(error)} ${message}`);
     if (error.code === Errors.GROUP_ID_NOT_FOUND || error.code === Errors.UNKNOWN_MEMBER_ID) {

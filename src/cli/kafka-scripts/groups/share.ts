@@ -3,7 +3,7 @@
  * offsets. Its messages, column widths and exit codes are those of Kafka's script.
  */
 import { type ClusterClient, isRequestError } from '../../../tools/admin/cluster-client';
-import { sharePartitions } from '../../../tools/admin/group-offsets';
+import { listSharePartitions } from '../../../tools/admin/group-offsets';
 import { describeGroupOfType, type GroupDescription } from '../../../tools/admin/groups';
 import { ExitError, FAILED } from '../../shared/output';
 import { type Arguments, defineValue } from '../arguments';
@@ -144,7 +144,7 @@ async function buildOffsetTable(
   group: string,
   { isVerbose }: TableOptions,
 ): Promise<string[]> {
-  const partitions = await sharePartitions(client, group);
+  const partitions = await listSharePartitions(client, group);
   if (partitions.length === 0) return [`Share group '${group}' has no offset information.`];
 
   const rows = partitions.map(({ topic, partition, offset, leaderEpoch, lag }) => {
@@ -185,7 +185,7 @@ async function buildStateTable(
   description: GroupDescription,
   { isVerbose }: TableOptions,
 ): Promise<string[]> {
-  const { id, host, port } = await client.coordinatorOf('group', description.group);
+  const { id, host, port } = await client.findCoordinator('group', description.group);
   const columns: Column<GroupDescription>[] = [
     createGroupColumn(description.group),
     { heading: 'COORDINATOR (ID)', minWidth: 25, getValue: () => `${host}:${port}  (${id})` },

@@ -3,18 +3,18 @@
  * each group. The columns, their widths and the order of the rows are those of Kafka's script.
  */
 import { groupBy } from '../../../base/group-by';
-import { type ClusterClient, partitionName } from '../../../tools/admin/cluster-client';
+import { type ClusterClient, toPartitionName } from '../../../tools/admin/cluster-client';
 import {
   describeGroupOfType,
   type GroupDescription,
   type Member,
   type Tasks,
 } from '../../../tools/admin/groups';
-import { committedOffsets } from '../../../tools/admin/offsets';
+import { fetchCommittedOffsets } from '../../../tools/admin/offsets';
 import {
-  offsetRanges,
+  fetchOffsetRanges,
+  fetchPartitionsOfTopics,
   type PartitionState,
-  partitionsOfAll,
 } from '../../../tools/admin/partitions';
 import type { Arguments } from '../arguments';
 import { hashPartition, sortLikeHashMap } from '../java-order';
@@ -69,8 +69,8 @@ async function buildOffsetTable(
   { isVerbose }: TableOptions,
 ): Promise<string[]> {
   const partitions = await fetchActivePartitions(client, members);
-  const ranges = await offsetRanges(client, partitions);
-  const commits = await committedOffsets(client, group);
+  const ranges = await fetchOffsetRanges(client, partitions);
+  const commits = await fetchCommittedOffsets(client, group);
   const rows = Array.from(ranges, ([name, range]) => {
     const commit = commits.get(name);
     // Without a committed offset, all records count as lag.
@@ -95,10 +95,10 @@ async function fetchActivePartitions(
   members: readonly Member[],
 ): Promise<PartitionState[]> {
   const assignment = members.flatMap((member) => member.assignment);
-  const assignedNames = new Set(assignment.map(partitionName));
+  const assignedNames = new Set(assignment.map(toPartitionName));
   const topics = assignment.map(({ topic }) => topic);
-  const partitions = await partitionsOfAll(client, topics);
-  return partitions.filter((partition) => assignedNames.has(partitionName(partition)));
+  const partitions = await fetchPartitionsOfTopics(client, topics);
+  return partitions.filter((partition) => assignedNames.has(toPartitionName(partition)));
 }
 
 function buildMemberTable(
@@ -153,7 +153,7 @@ async function buildStateTable(
   description: GroupDescription,
   { isVerbose }: TableOptions,
 ): Promise<string[]> {
-  const { id, host, port } = await client.coordinatorOf('group', description.group);
+  const { id, host, port } = await client.findCoordinator('group', description.group);
   const columns: Column<GroupDescription>[] = [
     createGroupColumn(description.group),
     { heading: 'COORDINATOR (ID)', minWidth: 25, getValue: () => `${host}:${port} (${id})` },

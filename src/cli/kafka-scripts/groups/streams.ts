@@ -2,11 +2,15 @@
  * `kafka-streams-groups` lists, describes and deletes streams groups (KIP-1071), changes their
  * offsets and deletes their internal topics. Its output and exit codes are those of Kafka's script.
  */
-import { type ClusterClient, isRequestError, orError } from '../../../tools/admin/cluster-client';
+import {
+  type ClusterClient,
+  catchRequestError,
+  isRequestError,
+} from '../../../tools/admin/cluster-client';
 import { describeGroupOfType } from '../../../tools/admin/groups';
 import { deleteTopic } from '../../../tools/admin/topics';
 import { FAILED } from '../../shared/output';
-import { type TopicSelection, topicSelections } from '../../shared/values';
+import { parseTopicSelections, type TopicSelection } from '../../shared/values';
 import { type Arguments, defineFlag, defineValue } from '../arguments';
 import { formatExecutionException, formatJavaException, ToolError } from '../java-errors';
 import { sortNamesLikeHashMap } from '../java-order';
@@ -119,7 +123,7 @@ function formatReason(error: Error, args: Arguments): string {
 
 function createDeleteOffsetsAction(args: Arguments, print: Print): GroupAction {
   const group = args.getRequired('group');
-  const explicitSelections = topicSelections(args.getAll('input-topic'));
+  const explicitSelections = parseTopicSelections(args.getAll('input-topic'));
   return async (client) => {
     const selections = args.has('all-input-topics')
       ? await selectInputPartitions(client, group)
@@ -134,7 +138,7 @@ async function selectInputPartitions(
 ): Promise<TopicSelection[]> {
   const offsets = await client.retry(() => fetchInputOffsets(client, group));
   return [...offsets.values()].map(
-    ({ topic, partition }): TopicSelection => ({ topic, only: partition }),
+    ({ topic, partition }): TopicSelection => ({ topic, partition: partition }),
   );
 }
 
@@ -267,7 +271,7 @@ async function deleteTopics(
 ): Promise<TopicFailure[]> {
   const failures: TopicFailure[] = [];
   for (const topic of topics) {
-    const outcome = await orError(() => client.retry(() => deleteTopic(client, topic)));
+    const outcome = await catchRequestError(() => client.retry(() => deleteTopic(client, topic)));
     const isMissing = outcome === false;
     if (isMissing) {
       failures.push({ topic });

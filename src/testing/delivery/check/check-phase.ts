@@ -10,9 +10,9 @@ import type { EndTxn } from '../../../protocol/apis/end-txn';
 import type { Fetch } from '../../../protocol/apis/fetch';
 import { errorName } from '../../../protocol/errors';
 import { CloseConnection } from '../../../server/close-connection';
-import { partitionName } from '../../../tools/admin/cluster-client';
+import { toPartitionName } from '../../../tools/admin/cluster-client';
 import { formatList, pluralize } from '../../helpers/wait';
-import { copyBuffers, failedResponse } from '../../traffic/faulty-responses';
+import { copyBuffers, failRequest } from '../../traffic/faulty-responses';
 import type { ClientRequest, Stage } from '../../traffic/traffic';
 import {
   formatPositions,
@@ -206,7 +206,7 @@ export class CheckPhase implements Stage {
     try {
       if (isHeld) await this.#hold(call);
       const response = error
-        ? await failedResponse(call, next, error.errorCode, error.topic)
+        ? await failRequest(call, next, error.errorCode, error.topic)
         : await next();
       for (const write of writes) {
         if (!isAcknowledged(call, response, write)) continue;
@@ -344,7 +344,7 @@ export class CheckPhase implements Stage {
     // earlier commit may have advanced the offsets while this one was waiting.
     const advances = positions.filter((position) => this.#isAhead(position));
     for (const position of advances) {
-      this.#committedOffsets.set(partitionName(position), position.offset);
+      this.#committedOffsets.set(toPartitionName(position), position.offset);
     }
     const groupOffsets = new Map(this.#committedOffsets);
     const release = deferred();
@@ -360,7 +360,7 @@ export class CheckPhase implements Stage {
   }
 
   #isAhead(position: Position): boolean {
-    return position.offset > (this.#committedOffsets.get(partitionName(position)) ?? 0);
+    return position.offset > (this.#committedOffsets.get(toPartitionName(position)) ?? 0);
   }
 
   #isOutputOrDeadLetter(topic: string): boolean {

@@ -9,7 +9,7 @@ import type { Clock } from '../../../platform/platform';
 import type { TestCluster } from '../../cluster';
 import type { GroupReader } from '../../helpers/groups';
 import type { Group } from '../../helpers/types';
-import { formatList, groupSummary, noneIfUnavailable, TimeoutError } from '../../helpers/wait';
+import { formatList, ignoreUnavailable, summarizeGroup, TimeoutError } from '../../helpers/wait';
 import type { Redeliveries } from '../redelivery/redeliveries';
 import { Baseline } from './baseline';
 import { Callbacks } from './callbacks';
@@ -182,7 +182,7 @@ export class CheckDriver {
   /** Describes the group again. Keeps the last description while the group is unavailable. */
   async refreshGroup(): Promise<Group> {
     const { groups } = this.environment;
-    const [group] = await groups.describe(this.settings.group).catch(noneIfUnavailable);
+    const [group] = await groups.describe(this.settings.group).catch(ignoreUnavailable);
     if (group !== undefined) this.#group = group;
     return this.group;
   }
@@ -234,7 +234,7 @@ export class CheckDriver {
 
     const earlierGroup = this.group;
     const group = await this.refreshGroup();
-    let reason = `it did not commit input ${this.#lastInputNumber}: ${groupSummary(group)}`;
+    let reason = `it did not commit input ${this.#lastInputNumber}: ${summarizeGroup(group)}`;
     if (this.#lastInputNumber === 1 && hasCommittedOffByOne(earlierGroup, group)) {
       reason += '. A commit must contain the offset after the last processed record';
     }

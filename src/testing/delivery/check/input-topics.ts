@@ -6,19 +6,19 @@ import type { Offset, TopicPartition } from '../../../base/ids';
 import { describeCall } from '../../../base/language';
 import type { ResponseDraft } from '../../../protocol/api';
 import type { Fetch } from '../../../protocol/apis/fetch';
-import { partitionName } from '../../../tools/admin/cluster-client';
-import { countMessagesIn } from '../../../tools/admin/unread-messages';
-import { topicName } from '../../../tools/observer/request-names';
+import { toPartitionName } from '../../../tools/admin/cluster-client';
+import { countPartitionMessages } from '../../../tools/admin/unread-messages';
+import { resolveTopicName } from '../../../tools/observer/request-names';
 import type { TestCluster } from '../../cluster';
 import { Nodes } from '../../helpers/nodes';
 import type { Group } from '../../helpers/types';
 import { waitFor } from '../../helpers/wait';
 import { isChangelog } from '../../idle/inputs';
-import { discard } from '../../traffic/faulty-responses';
+import { discardResponse } from '../../traffic/faulty-responses';
 import type { ClientRequest, Stage } from '../../traffic/traffic';
 import { EMPTY_FETCH_DELAY_MS, MAX_FETCH_PAUSE_MS } from './durations';
 
-/** Offsets by `partitionName`. A missing partition stands for offset 0. */
+/** Offsets by `toPartitionName`. A missing partition stands for offset 0. */
 export type Offsets = ReadonlyMap<string, Offset>;
 
 interface LogBounds extends TopicPartition {
@@ -54,7 +54,7 @@ export class InputTopics implements Stage {
   updateFromGroup(group: Group): Promise<Group['partitions']> {
     return this.#retry(() => {
       const partitions = group.partitions.filter(({ topic, partition, committedOffset }) => {
-        const { log } = this.#nodes.readable(topic, partition);
+        const { log } = this.#nodes.getLeader(topic, partition);
         if (log === undefined) return false;
         return !isChangelog(this.cluster.traffic, group.groupId, log, committedOffset ?? undefined);
       });
@@ -65,16 +65,18 @@ export class InputTopics implements Stage {
 
   readEndOffsets(): Promise<Offsets> {
     return this.#retry(
-      () => new Map(this.#readBounds().map((log) => [partitionName(log), log.endOffset])),
+      () => new Map(this.#readBounds().map((log) => [toPartitionName(log), log.endOffset])),
     );
   }
 
-  /** Counts the messages from these offsets on, by `partitionName`. Omits partitions with none. */
+  /**
+   * Counts the messages from these offsets on, by `toPartitionName`. Omits partitions with none.
+   */
   countMessagesAfter(offsets: Offsets): Promise<Map<string, number>> {
     return this.#retry(async () => {
       const counts = new Map<string, number>();
       for (const log of this.#readBounds()) {
-        const name = partitionName(log);
+        const name = toPartitionName(log);
         const offset = offsets.get(name) ?? 0;
         if (offset >= log.endOffset) continue;
         const count = await this.#countMessages(log, offset);
@@ -112,8 +114,8 @@ export class InputTopics implements Stage {
 
     await clock.sleep(EMPTY_FETCH_DELAY_MS);
     const responses = response.responses?.map((topic) => {
-      if (!this.#names.includes(topicName(topic, call.services.image()))) return topic;
-      discard(call, { ...response, responses: [topic] });
+      if (!this.#names.includes(resolveTopicName(topic, call.services.image()))) return topic;
+      discardResponse(call, { ...response, responses: [topic] });
       const partitions = topic.partitions.map((partition) => ({
         ...partition,
         records: Buffer.alloc(0),
@@ -128,7 +130,7 @@ export class InputTopics implements Stage {
     // A committed transaction looks open until its markers are written, but its records must count.
     const countsAborted = log.hasOpenTransaction;
     const storedCount = await this.#nodes.attempt((client) =>
-      countMessagesIn(client, log, range, log.endOffset, { countsAborted }),
+      countPartitionMessages(client, log, range, log.endOffset, { countsAborted }),
     );
     // Kafka Streams deletes records of its own topics, possibly since the offset was recorded.
     const deletedCount = range.from - offset;
@@ -137,7 +139,7 @@ export class InputTopics implements Stage {
 
   #readBounds(): LogBounds[] {
     return this.#names.flatMap((topic) =>
-      this.#nodes.leaders(topic).map(({ log, lastStableOffset }, partition) => {
+      this.#nodes.getLeaders(topic).map(({ log, lastStableOffset }, partition) => {
         const startOffset = log?.startOffset ?? 0;
         const endOffset = log?.endOffset ?? 0;
         const hasOpenTransaction = lastStableOffset < endOffset;

@@ -4,7 +4,7 @@
  */
 import { ArgumentError } from '../../../base/argument-error';
 import type { Group } from '../../helpers/types';
-import { formatList, groupSummary } from '../../helpers/wait';
+import { formatList, summarizeGroup } from '../../helpers/wait';
 import { detectClient } from './clients';
 import type { CheckDriver } from './driver';
 
@@ -50,7 +50,7 @@ async function waitForEarlierInput(driver: CheckDriver): Promise<void> {
   });
   if (hasCaughtUp) return;
   throw driver.createInconclusiveError(
-    `it has not committed its earlier input: ${groupSummary(driver.group)}`,
+    `it has not committed its earlier input: ${summarizeGroup(driver.group)}`,
   );
 }
 

@@ -3,7 +3,7 @@ import { sum } from '../../../base/sum';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import type { Produce } from '../../../protocol/apis/produce';
 import { BATCH_OVERHEAD, recordCount } from '../../../protocol/records/batch';
-import { topicName } from '../../../tools/observer/request-names';
+import { resolveTopicName } from '../../../tools/observer/request-names';
 import type { ClientRequest } from '../../traffic/traffic';
 
 /** The records of one request for one partition. */
@@ -39,7 +39,7 @@ export function readBatches({ request, services, entry }: ClientRequest): Produc
     for (const { index, records } of topic.partitionData) {
       const hasHeader = records !== null && records.length >= BATCH_OVERHEAD;
       const write: Write = {
-        topic: topicName(topic, services.image()),
+        topic: resolveTopicName(topic, services.image()),
         partition: index,
         recordCount: hasHeader ? recordCount(records, 0) : 0,
         acks,
@@ -57,7 +57,7 @@ export function readBatches({ request, services, entry }: ClientRequest): Produc
 export function isAcknowledged(call: ClientRequest, response: unknown, write: Write): boolean {
   const { responses = [] } = (response ?? {}) as Partial<ResponseDraft<typeof Produce>>;
   const topicResponse = responses.find(
-    (topic) => topicName(topic, call.services.image()) === write.topic,
+    (topic) => resolveTopicName(topic, call.services.image()) === write.topic,
   );
   const result = topicResponse?.partitionResponses.find(({ index }) => index === write.partition);
   return !result?.errorCode;

@@ -111,11 +111,11 @@ export class CommitInterceptor {
 
     const lostRange = this.ranges.find(groupId, position);
     const firstRead = reads
-      .of(groupId, this.#nodes.image)
+      .listPartitionReads(groupId, this.#nodes.image)
       .find((read) => read.topic === topic && read.partition === partition);
     // The first commit of a group covers the records since the offset at which it began to read.
     const previousOffset =
-      coordinators.committedOffset(groupId, topic, partition) ?? firstRead?.offset;
+      coordinators.getCommittedOffset(groupId, topic, partition) ?? firstRead?.offset;
     const firstNewOffset = lostRange?.to ?? previousOffset ?? offset;
     const firstLostOffset = lostRange?.from ?? firstNewOffset;
     const canBeLost = firstRead !== undefined && this.context.isEnabled(groupId);

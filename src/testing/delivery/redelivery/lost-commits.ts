@@ -12,13 +12,13 @@ import { whenReady } from '../../../base/when-ready';
 import type { ResponseDraft } from '../../../protocol/api';
 import type { Fetch } from '../../../protocol/apis/fetch';
 import { Errors } from '../../../protocol/errors';
-import { partitionName } from '../../../tools/admin/cluster-client';
+import { toPartitionName } from '../../../tools/admin/cluster-client';
 import type { MemberIds } from '../../../tools/observer/consumer-connection';
 import type { TestCluster } from '../../cluster';
 import { Nodes } from '../../helpers/nodes';
 import type { Group } from '../../helpers/types';
 import { type CoordinatedGroup, findGroup, removeMember } from '../../state/coordinated-groups';
-import { copyBuffers, failedResponse } from '../../traffic/faulty-responses';
+import { copyBuffers, failRequest } from '../../traffic/faulty-responses';
 import type { ClientRequest, Stage } from '../../traffic/traffic';
 import { isOnlyGroup, listFetchedPartitions } from '../group-requests';
 import { CommitInterceptor } from './commit-interceptor';
@@ -145,10 +145,10 @@ export class LostCommits implements Stage {
   /** Returns what the group has read and committed since the test began. A range may be empty. */
   #listCommitsOfTest({ groupId, partitions }: Group): OffsetRange[] {
     const { reads, endsBeforeTest } = this.cluster.traffic;
-    return reads.of(groupId, this.#nodes.image).map((read) => {
-      const name = partitionName(read);
+    return reads.listPartitionReads(groupId, this.#nodes.image).map((read) => {
+      const name = toPartitionName(read);
       const to =
-        partitions.find((partition) => partitionName(partition) === name)?.committedOffset ?? 0;
+        partitions.find((partition) => toPartitionName(partition) === name)?.committedOffset ?? 0;
       const from = Math.max(read.offset ?? to, endsBeforeTest.get(name) ?? 0);
       return { topic: read.topic, partition: read.partition, from, to };
     });
@@ -181,14 +181,14 @@ export class LostCommits implements Stage {
         ({ memberId }) => !memberId || memberId === member.memberId,
       );
     const group = findGroup(this.cluster, groupId);
-    if (!group?.running.includes(member.memberId) || listDueRanges().length === 0) return;
+    if (!group?.runningMemberIds.includes(member.memberId) || listDueRanges().length === 0) return;
     if (await this.#mustKeepSession(group)) return;
 
     // The ranges may have changed during the await.
     const dueRanges = listDueRanges();
     for (const range of dueRanges) range.state = 'sessionEnded';
     const isCommitterUnknown = dueRanges.some(({ memberId }) => !memberId);
-    const memberIds = isCommitterUnknown ? group.running : [member.memberId];
+    const memberIds = isCommitterUnknown ? group.runningMemberIds : [member.memberId];
     await Promise.all(
       memberIds.map((memberId) => removeMember(group.coordinator, { groupId, memberId })),
     );
@@ -223,8 +223,11 @@ export class LostCommits implements Stage {
 
   async #hasUncommittedRecords(groupId: string): Promise<boolean> {
     const { coordinators, reads } = this.cluster.traffic;
-    for (const { topic, partition, offset } of reads.of(groupId, this.#nodes.image)) {
-      const from = coordinators.committedOffset(groupId, topic, partition) ?? offset;
+    for (const { topic, partition, offset } of reads.listPartitionReads(
+      groupId,
+      this.#nodes.image,
+    )) {
+      const from = coordinators.getCommittedOffset(groupId, topic, partition) ?? offset;
       if (from === undefined) continue;
       const range = { topic, partition, from, to: Infinity };
       const count = await countRecordsInRange(this.#nodes, range);
@@ -272,7 +275,7 @@ export class LostCommits implements Stage {
   #onSkipped(groupId: string, range: LostRange): void {
     if (wasRejected(range)) return;
     const group = findGroup(this.cluster, groupId);
-    if (group === undefined || group.running.length === 0) return;
+    if (group === undefined || group.runningMemberIds.length === 0) return;
 
     const nowMs = this.#nodes.clock.monotonicMs();
     range.skippedAtMs ??= nowMs;
@@ -290,11 +293,11 @@ export class LostCommits implements Stage {
   ): Promise<unknown> {
     const group = findGroup(this.cluster, groupId);
     copyBuffers(call.request.body);
-    if (!group?.isKafkaJs || group.running.length > 1) return next();
+    if (!group?.isKafkaJs || group.runningMemberIds.length > 1) return next();
     if (await this.#mustKeepSession(group)) return next();
 
     for (const range of this.#listUnnoticedRanges(groupId)) range.state = 'sessionEnded';
-    return failedResponse(call, next, Errors.NOT_LEADER_OR_FOLLOWER, topic);
+    return failRequest(call, next, Errors.NOT_LEADER_OR_FOLLOWER, topic);
   }
 
   #noteFirstDelivery(call: ClientRequest, { responses = [] }: ResponseDraft<typeof Fetch>): void {

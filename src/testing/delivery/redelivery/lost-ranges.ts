@@ -5,8 +5,8 @@
 import type { Offset, TopicPartition } from '../../../base/ids';
 import { invariant } from '../../../base/invariant';
 import type { Clock } from '../../../platform/platform';
-import { partitionName } from '../../../tools/admin/cluster-client';
-import { countMessagesIn } from '../../../tools/admin/unread-messages';
+import { toPartitionName } from '../../../tools/admin/cluster-client';
+import { countPartitionMessages } from '../../../tools/admin/unread-messages';
 import type { MemberIds } from '../../../tools/observer/consumer-connection';
 import type { Nodes } from '../../helpers/nodes';
 import { NotReadyError } from '../../helpers/wait';
@@ -52,7 +52,7 @@ export interface Committer extends MemberIds {
 
 /** Holds at most one range for each group and partition. */
 export class LostRanges {
-  /** By group id and `partitionName`. A group without ranges has no entry. */
+  /** By group id and `toPartitionName`. A group without ranges has no entry. */
   readonly #groups = new Map<string, Map<string, LostRange>>();
 
   constructor(private readonly clock: Clock) {}
@@ -70,7 +70,7 @@ export class LostRanges {
   }
 
   find(groupId: string, partition: TopicPartition): LostRange | undefined {
-    return this.#groups.get(groupId)?.get(partitionName(partition));
+    return this.#groups.get(groupId)?.get(toPartitionName(partition));
   }
 
   /** Marks the commit of these records as lost. Replaces an earlier range of the partition. */
@@ -93,7 +93,7 @@ export class LostRanges {
       skippedAtMs: undefined,
     };
     const ranges = this.#groups.get(committer.groupId) ?? new Map<string, LostRange>();
-    ranges.set(partitionName(range), range);
+    ranges.set(toPartitionName(range), range);
     this.#groups.set(committer.groupId, ranges);
   }
 
@@ -102,7 +102,7 @@ export class LostRanges {
     const ranges = this.#groups.get(groupId);
     if (ranges === undefined) return;
     invariant(ranges.size > 0, 'a group without lost ranges has no entry');
-    ranges.delete(partitionName(partition));
+    ranges.delete(toPartitionName(partition));
     if (ranges.size === 0) this.#groups.delete(groupId);
   }
 
@@ -127,11 +127,11 @@ export async function countRecordsInRange(
   if (from >= to) return 0;
   try {
     return await nodes.attempt(async (client) => {
-      const { log } = nodes.readable(topic, partition);
+      const { log } = nodes.getLeader(topic, partition);
       if (log === undefined) return 0;
       const range = { from: Math.max(from, log.startOffset), to: Math.min(to, log.endOffset) };
       if (range.from >= range.to) return 0;
-      return await countMessagesIn(client, { topic, partition }, range, log.endOffset);
+      return await countPartitionMessages(client, { topic, partition }, range, log.endOffset);
     });
   } catch (error) {
     // A client's commit or heartbeat must not fail because a leader of its input is down.

@@ -6,7 +6,7 @@ import type { TopicPartition } from '../../../base/ids';
 import type { ResponseDraft } from '../../../protocol/api';
 import type { OffsetFetch } from '../../../protocol/apis/offset-fetch';
 import { NO_LEADER_EPOCH } from '../../../protocol/records/batch';
-import { topicName } from '../../../tools/observer/request-names';
+import { resolveTopicName } from '../../../tools/observer/request-names';
 import type { Nodes } from '../../helpers/nodes';
 import type { ClientRequest } from '../../traffic/traffic';
 import { type LostRange, type LostRanges, wasRejected } from './lost-ranges';
@@ -49,7 +49,7 @@ export class OffsetRewriter {
     topics: readonly TopicResult[] = [],
   ): TopicResult[] {
     return topics.map((topicResult) => {
-      const topic = topicName(topicResult, call.services.image());
+      const topic = resolveTopicName(topicResult, call.services.image());
       const partitions = topicResult.partitions.map((result) =>
         this.#rewritePartition(call, { groupId, topic, partition: result.partitionIndex }, result),
       );
@@ -102,7 +102,7 @@ export class OffsetRewriter {
     result: PartitionResult,
   ): PartitionResult {
     const startOffset = traffic.reads
-      .of(groupId, this.nodes.image)
+      .listPartitionReads(groupId, this.nodes.image)
       .find((read) => read.topic === topic && read.partition === partition)?.offset;
     if (startOffset === undefined) return result;
     return { ...result, committedOffset: BigInt(startOffset) };

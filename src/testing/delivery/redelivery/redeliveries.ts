@@ -7,11 +7,11 @@ import type { Offset } from '../../../base/ids';
 import { OperatorError } from '../../../base/operator-error';
 import { sum } from '../../../base/sum';
 import { printWarning } from '../../../platform/process/host-process';
-import { partitionName } from '../../../tools/admin/cluster-client';
+import { toPartitionName } from '../../../tools/admin/cluster-client';
 import type { TestCluster } from '../../cluster';
 import type { GroupReader } from '../../helpers/groups';
 import type { Group } from '../../helpers/types';
-import { formatList, groupSummary, noneIfUnavailable } from '../../helpers/wait';
+import { formatList, ignoreUnavailable, summarizeGroup } from '../../helpers/wait';
 import { StallTimer } from '../../idle/stall-timer';
 import { REJOIN_TIMEOUT_MS } from '../../idle/watched-groups';
 import { findGroup } from '../../state/coordinated-groups';
@@ -168,7 +168,7 @@ export class Redeliveries implements RedeliveryContext {
     const { groupId, partitions } = initialGroup;
     const { clock } = this.cluster.platform;
     const endOffsets = new Map(
-      partitions.map((partition) => [partitionName(partition), partition.endOffset]),
+      partitions.map((partition) => [toPartitionName(partition), partition.endOffset]),
     );
     const stallTimer = new StallTimer(clock);
     let group = initialGroup;
@@ -199,7 +199,7 @@ export class Redeliveries implements RedeliveryContext {
 
       await clock.sleep(POLL_INTERVAL_MS);
       hasWaited = true;
-      const [latestGroup] = await this.groups.describe(groupId).catch(noneIfUnavailable);
+      const [latestGroup] = await this.groups.describe(groupId).catch(ignoreUnavailable);
       group = latestGroup ?? group;
     }
   }
@@ -236,9 +236,9 @@ export class Redeliveries implements RedeliveryContext {
   ): GroupProgress {
     const dueRanges = this.#lostCommits.ranges
       .list(groupId)
-      .filter((range) => range.from < (endOffsets.get(partitionName(range)) ?? 0));
+      .filter((range) => range.from < (endOffsets.get(toPartitionName(range)) ?? 0));
     const hasCommittedOnce = partitions.every((partition) => {
-      const endOffset = endOffsets.get(partitionName(partition));
+      const endOffset = endOffsets.get(toPartitionName(partition));
       if (partition.unread === 0 || endOffset === undefined) return true;
       return partition.committedOffset !== null && partition.committedOffset >= endOffset;
     });
@@ -268,7 +268,7 @@ export class Redeliveries implements RedeliveryContext {
     for (const { consumer } of connections.values()) {
       if (consumer === undefined) continue;
       const partitions = [...consumer.topics.values()].flatMap((topic) => [...topic.values()]);
-      if (partitions.some((progress) => isOnlyGroup(reads.groupsOf(progress), groupId))) {
+      if (partitions.some((progress) => isOnlyGroup(reads.getPossibleGroups(progress), groupId))) {
         return true;
       }
     }
@@ -330,10 +330,10 @@ function createTimeoutError(
     (language) =>
       `${group.groupId} had to process ${formatRanges(dueRanges)} a second time, but has not ` +
       `committed that within ${language.formatDuration(timeoutMs)}. ` +
-      `Look for an error in its log. The ${groupSummary(group)}.`,
+      `Look for an error in its log. The ${summarizeGroup(group)}.`,
   );
 }
 
 function formatRanges(ranges: readonly LostRange[]): string {
-  return formatList(ranges.map((range) => `${partitionName(range)} from offset ${range.from}`));
+  return formatList(ranges.map((range) => `${toPartitionName(range)} from offset ${range.from}`));
 }

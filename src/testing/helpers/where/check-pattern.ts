@@ -12,7 +12,7 @@ import {
   integer,
   isObject,
   MILLISECONDS,
-  type OptionNames,
+  type OptionRules,
   type Rule,
   rule,
 } from '../arguments';
@@ -40,7 +40,7 @@ interface Location {
 const MAX_DEPTH = 100;
 const PATH_INSIDE_KEY_OR_VALUE = /^where\.(key|value)[.[]/;
 
-const PATTERN_FIELDS: OptionNames<MessagePattern> = {
+const PATTERN_FIELDS: OptionRules<MessagePattern> = {
   key: true,
   value: true,
   headers: rule("an object like { trace: 'x' }", isObject),

@@ -5,7 +5,7 @@
  */
 import { finding, flatMapping, mapping, type Steps } from '../../../base/steps';
 import { PARTS } from '../../../tools/schemas/frame';
-import { jsonIn, problemIn } from '../../../tools/schemas/messages';
+import { getDecodedJson, getDecodingProblem } from '../../../tools/schemas/messages';
 import { toHeaderList } from '../contents';
 import type { ReadMessage } from '../decoded';
 import { describeDecodeFailure, formatPosition } from '../format';
@@ -57,7 +57,9 @@ export function* findUndecodable(
   { as: decoding, where = {} }: MessagesOptions,
 ): MistakeSearch {
   if (typeof where === 'function') return undefined;
-  const candidates = messages.filter((message) => PARTS.some((part) => problemIn(message, part)));
+  const candidates = messages.filter((message) =>
+    PARTS.some((part) => getDecodingProblem(message, part)),
+  );
   if (candidates.length === 0) return undefined;
 
   const areKeysPlain = hasTextKeys(messages);
@@ -90,7 +92,7 @@ function* findFieldMistake(
   { messages, decoding, warn }: SearchContext,
 ): MistakeSearch {
   const canHaveSchema = name === 'key' || name === 'value';
-  if (canHaveSchema && messages.some((message) => jsonIn(message, name) !== undefined)) {
+  if (canHaveSchema && messages.some((message) => getDecodedJson(message, name) !== undefined)) {
     const isForBytes = decoding === 'base64' && typeof expected === 'string';
     if (isForBytes) return undefined;
     return yield* findDecodedMistake(name, expected, messages, warn);

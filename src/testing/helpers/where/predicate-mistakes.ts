@@ -4,7 +4,7 @@
  */
 import { finding, mapping } from '../../../base/steps';
 import { PARTS, type Part } from '../../../tools/schemas/frame';
-import { problemIn } from '../../../tools/schemas/messages';
+import { getDecodingProblem } from '../../../tools/schemas/messages';
 import { isObject } from '../arguments';
 import { decodeMessage } from '../decode-message';
 import { describeDecodeFailure } from '../format';
@@ -78,8 +78,8 @@ function findDecodeFailure(
   { topic, messages, decoding }: SearchContext,
 ): string | undefined {
   for (const part of PARTS) {
-    const message = messages.find((candidate) => problemIn(candidate, part) !== undefined);
-    const problem = message && problemIn(message, part);
+    const message = messages.find((candidate) => getDecodingProblem(candidate, part) !== undefined);
+    const problem = message && getDecodingProblem(message, part);
     if (message === undefined || problem === undefined) continue;
     if (part === 'key' && hasTextKeys(messages)) continue;
 

@@ -21,7 +21,7 @@ import type { NamedTimers } from '../../../state-machine/timers';
 import type { Log } from '../../../storage/log/log';
 import { findCoordinators } from '../../clients/cluster-view';
 import type { TestCluster } from '../../cluster';
-import { type CoordinatedGroup, groupsOf, removeMember } from '../coordinated-groups';
+import { type CoordinatedGroup, listCoordinatedGroups, removeMember } from '../coordinated-groups';
 import type { AdvanceMode, StatePart } from '../part';
 import {
   type Blocker,
@@ -67,7 +67,7 @@ export class GroupsPart implements StatePart<SavedGroups> {
   }
 
   async restore(savedGroups: SavedGroups): Promise<void> {
-    const groups = groupsOf(this.nodes, this.cluster);
+    const groups = listCoordinatedGroups(this.nodes, this.cluster);
     const writes = abortOffsetTransactions(this.nodes);
     for (const group of groups) writes.push(...clearGroup(group));
 
@@ -120,7 +120,7 @@ export class GroupsPart implements StatePart<SavedGroups> {
     const topicsByGroup = new Map(this.cluster.clients.reconnectingTopicsAtReset);
     for (const group of runningGroups) {
       const reconnectingTopics = topicsByGroup.get(group.groupId) ?? [];
-      topicsByGroup.set(group.groupId, new Set([...reconnectingTopics, ...group.subscribed]));
+      topicsByGroup.set(group.groupId, new Set([...reconnectingTopics, ...group.subscribedTopics]));
     }
 
     const nowMs = this.cluster.time.clock.wallMs();
@@ -168,7 +168,8 @@ function abortOffsetTransactions(nodes: RunningNodes): Promise<unknown>[] {
 function clearGroup(group: CoordinatedGroup): Promise<void>[] {
   const { coordinator, groupId } = group;
   const { decider } = coordinator;
-  for (const memberId of group.gone) void removeMember(coordinator, { groupId, memberId });
+  for (const memberId of group.disconnectedMemberIds)
+    void removeMember(coordinator, { groupId, memberId });
 
   const writes = writeRecords(coordinator, removeAllOffsets(decider.state.offsets, groupId));
   if (!group.hasRunningMembers) {

@@ -6,7 +6,7 @@ import type { TestableNode } from '../../../broker/testable-node';
 import type { ImageParts } from '../../../metadata/image/image';
 import type { Services } from '../../../server/services';
 import type { GroupReads, SavedReads } from '../../../tools/observer/group-reads';
-import { observerOf } from '../../../tools/observer/observer';
+import { getObserver } from '../../../tools/observer/observer';
 import type { TestCluster } from '../../cluster';
 import type { StatePart } from '../part';
 import type { RunningNodes } from '../running-nodes';
@@ -64,7 +64,7 @@ function createUnsavedPart(
 
 function resetActivity({ services, quorum }: TestableNode): void {
   services.counters.reset();
-  observerOf(services).reset();
+  getObserver(services).reset();
   quorum.uncleanElections = 0;
 }
 

@@ -15,7 +15,7 @@ import { recordCodec } from '../../../state-machine/record-codec';
 import type { Log } from '../../../storage/log/log';
 import type { TestCluster } from '../../cluster';
 import { toPartitionKey } from '../broker-time';
-import { groupsOf } from '../coordinated-groups';
+import { listCoordinatedGroups } from '../coordinated-groups';
 import type { StatePart } from '../part';
 import type { Blocker, RunningNodes } from '../running-nodes';
 import { buildSavedLog, replaceLogs, type SavedLog, type SavedLogs } from './logs';
@@ -65,7 +65,9 @@ export class ShareStatePart implements StatePart<readonly ShareState[]> {
   restore(savedStates: readonly ShareState[]): void {
     if (savedStates.length === 0 && this.#shareNodes.length === 0) return;
 
-    const groups = groupsOf(this.nodes, this.cluster).filter((group) => group.hasRunningMembers);
+    const groups = listCoordinatedGroups(this.nodes, this.cluster).filter(
+      (group) => group.hasRunningMembers,
+    );
     const runningGroupIds = new Set(groups.map(({ groupId }) => groupId));
     const emptyLogs = new Map(this.nodes.emptyLogs.map((log) => [toPartitionKey(log), log]));
     this.#closeSharePartitions(runningGroupIds, emptyLogs);

@@ -6,7 +6,7 @@
 import { BoundedMap } from '../../../base/bounded-map';
 import { eachInTurns } from '../../../base/steps';
 import * as batch from '../../../protocol/records/batch';
-import { partitionName } from '../cluster-client';
+import { toPartitionName } from '../cluster-client';
 import { EARLIEST, LATEST } from '../partitions';
 import type { Outcome } from './find-records';
 import {
@@ -19,20 +19,20 @@ import {
 import { fetchBatches, type Reader, readRow } from './read';
 import type { Row } from './rows';
 import {
+  describeRequestFailure,
   hasRecords,
+  listSources,
   lookUpOffsets,
   type ProblemSummary,
-  problemOf,
   type Selection,
   type Source,
-  sourcesOf,
   summarizeProblems,
 } from './sources';
 
 /** What has changed since the last round. */
 export interface LiveChanges {
   readonly kind: 'live';
-  /** Partitions, by `partitionName`, whose earlier rows are no longer in the log. */
+  /** Partitions, by `toPartitionName`, whose earlier rows are no longer in the log. */
   readonly gone: string[];
   /** Batches of earlier rows whose transaction outcome has changed. */
   readonly ended: { name: string; crc: number; outcome: Outcome }[];
@@ -91,9 +91,9 @@ export class LiveTail {
   }
 
   /** Records that the page shows these rows, which are newest first. */
-  show(rows: readonly Row[]): void {
+  trackRows(rows: readonly Row[]): void {
     for (const row of [...rows].reverse()) {
-      const name = partitionName(row);
+      const name = toPartitionName(row);
       const { offset, crc, transaction } = row;
       const partition: VisiblePartition = this.#visiblePartitions.get(name) ?? {
         newestRow: { offset, crc },
@@ -111,7 +111,7 @@ export class LiveTail {
   }
 
   /** Polls for changes. Call it every `ROUND_MS`. Rejects only if no broker lists the topics. */
-  async round(): Promise<LiveChanges> {
+  async poll(): Promise<LiveChanges> {
     const changes: LiveChanges = {
       kind: 'live',
       gone: [],
@@ -139,7 +139,7 @@ export class LiveTail {
 
     for (const source of candidates) await this.#refreshVisibleRows(source, changes);
     await this.#readNewRows([...candidates].filter(hasRecords), changes);
-    this.show(changes.rows);
+    this.trackRows(changes.rows);
     return { ...changes, partitions: sources.length, problems: summarizeProblems(sources) };
   }
 
@@ -147,7 +147,7 @@ export class LiveTail {
   async #refreshSources(changes: LiveChanges): Promise<void> {
     const { client } = this.reader;
     const { clock } = client.platform;
-    const { sources, listedCount } = await sourcesOf(client, this.selection);
+    const { sources, listedCount } = await listSources(client, this.selection);
     const oldSources = this.#sources;
     this.#sources = new Map();
     await eachInTurns(clock, sources, (source) => {
@@ -205,7 +205,7 @@ export class LiveTail {
       if (isIntact) await this.#updateOutcomes(source, partition, changes);
       else this.#discardRows(source, changes);
     } catch (error) {
-      source.problem = problemOf(error);
+      source.problem = describeRequestFailure(error);
     }
   }
 
@@ -215,7 +215,7 @@ export class LiveTail {
       return bytes.length > 0 && batch.crc(bytes, 0) === crc;
     } catch (error) {
       // Retention has removed the record.
-      if (problemOf(error) === 'OFFSET_OUT_OF_RANGE') return false;
+      if (describeRequestFailure(error) === 'OFFSET_OUT_OF_RANGE') return false;
       throw error;
     }
   }

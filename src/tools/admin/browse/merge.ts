@@ -9,7 +9,7 @@ import { sumBy } from '../../../base/sum';
 import { MAX_SCAN_BYTES } from './find-records';
 import { MAX_FETCH_BYTES, type Reader, type ReadResult, readRows } from './read';
 import type { Row } from './rows';
-import { problemOf, type Source } from './sources';
+import { describeRequestFailure, type Source } from './sources';
 
 export type Direction = 'older' | 'newer';
 
@@ -192,7 +192,7 @@ export class PartitionScanner {
       if (this.#direction === 'newer') return await this.#readForward(reader, limit, maxBytes);
       return await this.#readBackward(reader, limit, maxBytes);
     } catch (error) {
-      this.source.problem = problemOf(error);
+      this.source.problem = describeRequestFailure(error);
       return 0;
     }
   }

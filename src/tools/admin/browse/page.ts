@@ -8,7 +8,7 @@ import { unreachable } from '../../../base/invariant';
 import { OperatorError } from '../../../base/operator-error';
 import { eachInTurns } from '../../../base/steps';
 import { sumBy } from '../../../base/sum';
-import { type ClusterClient, partitionName } from '../cluster-client';
+import { type ClusterClient, toPartitionName } from '../cluster-client';
 import {
   type Direction,
   mergePartitions,
@@ -33,7 +33,7 @@ export type Cursor =
   | { readonly kind: 'earliest' | 'latest' }
   /** Before this offset, or before the first record with at least this timestamp. */
   | { readonly kind: 'offset' | 'time'; readonly value: number }
-  /** Before these offsets, by `partitionName`. The other partitions are at their start. */
+  /** Before these offsets, by `toPartitionName`. The other partitions are at their start. */
   | { readonly kind: 'offsets'; readonly values: ReadonlyMap<string, Offset> }
   /** Before this offset in one partition, and at this timestamp in the others. */
   | ({
@@ -83,7 +83,7 @@ const MAX_CURSOR_CHARACTERS = 4000;
 
 /**
  * Yields the rows of a page with the progress of the search, and then a `PageEnd`. Ends without one
- * if `signal` is aborted. `findRanges` must have set the ranges of `sources`.
+ * if `signal` is aborted. `refreshRanges` must have set the ranges of `sources`.
  */
 export async function* readPage(
   reader: Reader,
@@ -224,7 +224,7 @@ async function lookUpCursorTime(
   if (cursor.kind === 'time') await seek(sources, BigInt(cursor.value));
   if (cursor.kind === 'row') {
     // In the partitions that sort before the row's, records with its timestamp precede the cursor.
-    const name = partitionName(cursor);
+    const name = toPartitionName(cursor);
     const earlierSources = sources.filter((source) => precedesOnTie(source, { name }));
     const laterSources = sources.filter((source) => !precedesOnTie(source, { name }));
     const { timestamp } = cursor;
@@ -246,7 +246,7 @@ function getExplicitOffset(cursor: Cursor, source: Source): Offset | undefined {
     case 'offsets':
       return cursor.values.get(source.name) ?? source.start;
     case 'row':
-      return source.name === partitionName(cursor) ? cursor.offset : undefined;
+      return source.name === toPartitionName(cursor) ? cursor.offset : undefined;
     case 'time':
       return undefined;
     default:

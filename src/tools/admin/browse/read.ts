@@ -13,8 +13,13 @@ import { Fetch } from '../../../protocol/apis/fetch';
 import * as batch from '../../../protocol/records/batch';
 import { batchPositions } from '../../../protocol/records/batches';
 import { NO_BYTES } from '../../../protocol/schema';
-import { type ClusterClient, checked, isTemporary, partitionName } from '../cluster-client';
-import { ISOLATION_LEVELS, NO_LEADER, partitionsOf } from '../partitions';
+import {
+  type ClusterClient,
+  checkResult,
+  isRetriableError,
+  toPartitionName,
+} from '../cluster-client';
+import { fetchPartitionStates, ISOLATION_LEVELS, NO_LEADER } from '../partitions';
 import type { Filter } from './filter';
 import { type FetchedBatches, isLegacyBatch } from './find-records';
 import { TOO_LARGE, TOO_SLOW } from './formats/format';
@@ -139,14 +144,14 @@ export async function fetchBatches(
   const fetch = async (isolationLevel: number) => {
     const partitions = [{ partition, fetchOffset: BigInt(from), partitionMaxBytes: maxBytes }];
     const request = { maxWaitMs: 0, minBytes: 1, isolationLevel, topics: [{ topic, partitions }] };
-    const { responses } = await client.toBroker(target.leader, Fetch, request);
-    return checked(responses[0]?.partitions[0], `partition ${partitionName(target)}`);
+    const { responses } = await client.sendToBroker(target.leader, Fetch, request);
+    return checkResult(responses[0]?.partitions[0], `partition ${toPartitionName(target)}`);
   };
 
   // Only a `read_committed` Fetch lists the aborted transactions.
   const stableData = await fetch(ISOLATION_LEVELS.committed).catch(async (error: unknown) => {
-    if (!isTemporary(error)) throw error;
-    const [state] = await partitionsOf(client, topic, partition);
+    if (!isRetriableError(error)) throw error;
+    const [state] = await fetchPartitionStates(client, topic, partition);
     target.leader = state?.leader ?? NO_LEADER;
     return fetch(ISOLATION_LEVELS.committed);
   });
@@ -249,10 +254,10 @@ async function markOpenTransactions(
   if (!rows.some(({ transaction }) => transaction?.outcome === 'unknown')) return;
 
   const topics = [{ name: target.topic, partitionIndexes: [target.partition] }];
-  const response = await client.toBroker(target.leader, DescribeProducers, { topics });
-  const { activeProducers } = checked(
+  const response = await client.sendToBroker(target.leader, DescribeProducers, { topics });
+  const { activeProducers } = checkResult(
     response.topics[0]?.partitions[0],
-    `partition ${partitionName(target)}`,
+    `partition ${toPartitionName(target)}`,
   );
   const startOffsets = new Map(
     activeProducers.map((producer) => [producer.producerId, producer.currentTxnStartOffset]),

@@ -8,7 +8,7 @@ import type { OffloadTask } from '../../../platform/platform';
 import * as batch from '../../../protocol/records/batch';
 import { CorruptRecordError } from '../../../protocol/records/corrupt-record-error';
 import type { BatchRecord } from '../../../protocol/records/record';
-import { exactJsonOf } from '../message-json';
+import { formatExactJson } from '../message-json';
 import { type Filter, Matcher } from './filter';
 import { type BatchRange, findRecords, type RecordMatch, type ScanProgress } from './find-records';
 import { type FormatChoice, TopicFormats } from './formats/formats';
@@ -141,7 +141,7 @@ function formatLine(partition: TopicPartition, matcher: Matcher, record: BatchRe
     schemaMembers += `,"${part}Schema":${JSON.stringify({ ...schema, problem: decodeError })}`;
     if (decodeError === undefined) decodedParts[part] = compactJson(text);
   }
-  const unclosedObject = exactJsonOf(partition, record, decodedParts).slice(0, -1);
+  const unclosedObject = formatExactJson(partition, record, decodedParts).slice(0, -1);
   return `${unclosedObject}${schemaMembers}}\n`;
 }
 

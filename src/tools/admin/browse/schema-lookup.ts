@@ -6,7 +6,7 @@ import { OperatorError } from '../../../base/operator-error';
 import type { Clock } from '../../../platform/platform';
 import { type RegistryClient, RegistryError, type Version } from '../../schemas/client';
 import { PARTS, type Part, type SchemaId } from '../../schemas/frame';
-import { type KnownSchema, type NoSchema, noSchema } from '../../schemas/records';
+import { explainMissingSchema, type KnownSchema, type NoSchema } from '../../schemas/records';
 import type { NeededIds, Schemas } from './formats/schemas';
 
 /** An item of a list of ids or versions. The response is not validated, so it can be null. */
@@ -102,7 +102,7 @@ export class SchemaLookup {
   /** Returns the schema or the reason why there is none. Without a response, sets `#outage`. */
   async #fetchSchema(id: SchemaId, subject: string): Promise<KnownSchema | NoSchema> {
     try {
-      const schema = await this.registry.schemaOf(id, subject);
+      const schema = await this.registry.fetchSchema(id, subject);
       if (schema.subject !== undefined) return schema;
       // The response for a GUID names no subject, and neither does that of an older registry.
       const versions = await this.#listVersions(id);
@@ -110,7 +110,7 @@ export class SchemaLookup {
       return { ...schema, subject: bestVersion?.subject, version: bestVersion?.version };
     } catch (error) {
       if (!(error instanceof OperatorError)) throw error;
-      if (error instanceof RegistryError) return noSchema(id, error);
+      if (error instanceof RegistryError) return explainMissingSchema(id, error);
       this.#outage = { problem: error.message };
       this.#expiresAtMs = this.clock.monotonicMs() + CACHE_TTL_MS;
       return this.#outage;

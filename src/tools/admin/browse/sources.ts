@@ -19,11 +19,11 @@ import { ApiError, Errors, errorName } from '../../../protocol/errors';
 import {
   type ClusterClient,
   type ClusterMetadata,
-  checked,
+  checkResult,
   NotFoundError,
-  partitionName,
+  toPartitionName,
 } from '../cluster-client';
-import { EARLIEST, LATEST, offsetsOnLeader } from '../partitions';
+import { EARLIEST, LATEST, listOffsetsOnLeader } from '../partitions';
 
 /** The topics and partitions that the user has chosen. */
 export interface Selection {
@@ -31,7 +31,7 @@ export interface Selection {
   readonly topic?: string | undefined;
   readonly partition?: number | undefined;
   /** Whether "all topics" includes internal topics. */
-  readonly hasInternal?: boolean;
+  readonly includesInternal?: boolean;
 }
 
 /** A partition to read. Lookups and fetches update its leader, range and problem in place. */
@@ -67,31 +67,32 @@ const MAX_PARTITIONS_PER_END_LOOKUP = 250;
 const MAX_PARTITIONS_PER_TIME_LOOKUP = 50;
 
 /**
- * Lists the selected partitions, whose ranges are empty until `findRanges` sets them. `listedCount`
+ * Lists the selected partitions, whose ranges are empty until `refreshRanges` sets them.
+ * `listedCount`
  * is the number of partitions in the Metadata response, which shows how costly this call is.
  */
-export async function sourcesOf(
+export async function listSources(
   client: ClusterClient,
   selection: Selection,
 ): Promise<{ sources: Source[]; listedCount: number }> {
-  const { topic = '*', partition, hasInternal } = selection;
+  const { topic = '*', partition, includesInternal } = selection;
   const hasWildcard = topic.endsWith('*');
   const prefix = hasWildcard ? topic.slice(0, -1) : topic;
   const isSelected = ({ name, isInternal }: TopicMetadata): boolean => {
     if (!name?.startsWith(prefix)) return false;
     const isHiddenByDefault = isInternal || name === SCHEMAS_TOPIC;
-    return hasInternal || prefix !== '' || !isHiddenByDefault;
+    return includesInternal || prefix !== '' || !isHiddenByDefault;
   };
 
-  const exactTopic = hasWildcard ? undefined : (await client.metadata([topic])).topics[0];
+  const exactTopic = hasWildcard ? undefined : (await client.fetchMetadata([topic])).topics[0];
   const exists = exactTopic !== undefined && !MISSING_TOPIC_ERRORS.includes(exactTopic.errorCode);
-  const listedTopics = exists ? [exactTopic] : (await client.metadata(null)).topics;
+  const listedTopics = exists ? [exactTopic] : (await client.fetchMetadata(null)).topics;
   const topics = listedTopics.filter(isSelected);
 
   // An unknown topic gives an empty list. Other errors count unless the name works as a prefix.
   const isUnknown = exactTopic?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION;
   const isPrefix = !exists && topics.length > 0;
-  if (exactTopic && !isUnknown && !isPrefix) checked(exactTopic, `topic ${topic}`);
+  if (exactTopic && !isUnknown && !isPrefix) checkResult(exactTopic, `topic ${topic}`);
 
   return {
     sources: await inTurns(client.platform.clock, createSources(topics, partition)),
@@ -108,7 +109,7 @@ function* createSources(
     if (topic === null) continue;
     for (const { partitionIndex: partition, leaderId: leader } of partitions) {
       if (onlyPartition !== undefined && partition !== onlyPartition) continue;
-      const name = partitionName({ topic, partition });
+      const name = toPartitionName({ topic, partition });
       sources.push({
         topic,
         partition,
@@ -140,7 +141,7 @@ export async function lookUpOffsets(
 
   const sendRequest = async (leader: NodeId, chunk: readonly Source[]): Promise<void> => {
     await nextTurn(client.platform.clock);
-    const results = await offsetsOnLeader(client, leader, chunk, timestamp);
+    const results = await listOffsetsOnLeader(client, leader, chunk, timestamp);
     for (const { partition: source, result } of results) {
       source.problem = result.errorCode === Errors.NONE ? undefined : errorName(result.errorCode);
       if (source.problem === undefined) onOffset(source, result.offset, result.timestamp);
@@ -152,7 +153,7 @@ export async function lookUpOffsets(
     try {
       for (const chunk of chunksOf(leaderSources, chunkSize)) await sendRequest(leader, chunk);
     } catch (error) {
-      const problem = problemOf(error);
+      const problem = describeRequestFailure(error);
       for (const source of leaderSources) source.problem = problem;
     }
   });
@@ -160,7 +161,10 @@ export async function lookUpOffsets(
 }
 
 /** Sets `start` and `end`. A partition with a problem keeps its old range. */
-export async function findRanges(client: ClusterClient, sources: readonly Source[]): Promise<void> {
+export async function refreshRanges(
+  client: ClusterClient,
+  sources: readonly Source[],
+): Promise<void> {
   await lookUpOffsets(client, sources, LATEST, (source, end) => {
     source.end = end;
   });
@@ -174,7 +178,7 @@ export const hasRecords = ({ start, end, problem }: Source): boolean =>
   problem === undefined && start < end;
 
 /** Describes a request error. Rethrows any other error. */
-export function problemOf(error: unknown): string {
+export function describeRequestFailure(error: unknown): string {
   if (error instanceof ApiError) return errorName(error.code);
   if (error instanceof ChannelError || error instanceof NotFoundError) return error.message;
   throw error;

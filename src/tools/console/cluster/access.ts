@@ -2,7 +2,13 @@
 import { eachInTurns, type StepClock, sortInTurns } from '../../../base/steps';
 import { OPERATIONS, PERMISSIONS, RESOURCES } from '../../../protocol/acl-codes';
 import { ApiError, Errors } from '../../../protocol/errors';
-import { type Acl, createAcls, deleteAcls, listAcls, operationsOf } from '../../admin/acls';
+import {
+  type Acl,
+  createAcls,
+  deleteAcls,
+  listAcls,
+  listSupportedOperations,
+} from '../../admin/acls';
 import { alterQuotas, listQuotas, type QuotaEntity } from '../../admin/quotas';
 import {
   type Body,
@@ -25,7 +31,10 @@ export const acls = defineRead('/cluster/acls', async ({ client }, { query }) =>
   try {
     const rows = await listAcls(client);
     const matches = await filterRows(client.platform.clock, rows, query, Object.values);
-    const operations = listKeys(RESOURCES).map((type) => ({ type, names: operationsOf(type) }));
+    const operations = listKeys(RESOURCES).map((type) => ({
+      type,
+      names: listSupportedOperations(type),
+    }));
     return { ...matches, operations };
   } catch (error) {
     if (error instanceof ApiError && error.code === Errors.SECURITY_DISABLED) return null;

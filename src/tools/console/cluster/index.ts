@@ -1,12 +1,12 @@
 /** The endpoints of the Cluster view. */
 import { aclCreation, aclDeletion, acls, quotaChange, quotas } from './access';
-import { onePartition, overview } from './overview';
+import { overview, partitionDetail } from './overview';
 import { brokerSettings } from './settings';
 import { transactionAbort, transactions } from './transactions';
 
 export const CLUSTER_ENDPOINTS = [
   overview,
-  onePartition,
+  partitionDetail,
   brokerSettings,
   transactions,
   transactionAbort,

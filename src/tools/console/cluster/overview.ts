@@ -2,20 +2,20 @@
 import { MAX_TOPIC_LENGTH, type NodeId } from '../../../base/ids';
 import { invariant } from '../../../base/invariant';
 import { ChannelError, withResponseTimeout } from '../../../client/channel';
-import { isTemporary } from '../../admin/cluster-client';
+import { isRetriableError } from '../../admin/cluster-client';
 import {
+  assessPartitions,
+  assessVoters,
   type BrokerHealth,
-  brokerHealth,
   NO_REPLICAS,
   type PartitionHealth,
   type PartitionQuery,
-  partitionHealth,
+  probeBrokers,
   type ReplicaCounts,
   UNREACHABLE_MS,
   type VoterHealth,
-  voterHealth,
 } from '../../admin/cluster-health';
-import { partitionsOf } from '../../admin/partitions';
+import { fetchPartitionStates } from '../../admin/partitions';
 import { describeQuorum } from '../../admin/quorum';
 import { readFlag, readInteger, readOptional, readString } from '../arguments';
 import type { ConsoleContext } from '../context';
@@ -56,7 +56,7 @@ export interface ClusterOverview {
     /** How many partitions match the query. */
     readonly matchCount: number;
     /** The least healthy of the matching partitions. */
-    readonly listed: PartitionHealth['listed'];
+    readonly listed: PartitionHealth['matches'];
   } | null;
 }
 
@@ -110,16 +110,16 @@ export const overview = defineRead(
       quorum,
       nodes: listNodeIds(sources).map((id) => describeNode(id, sources)),
       partitions: health
-        ? { counts: health.counts, matchCount: health.wanted, listed: health.listed }
+        ? { counts: health.counts, matchCount: health.matchCount, listed: health.matches }
         : null,
     };
   },
 );
 
 /** Reports the leader and the replicas of one `partition` of `topic`. */
-export const onePartition = defineRead('/cluster/partition', async ({ client }, { query }) => {
+export const partitionDetail = defineRead('/cluster/partition', async ({ client }, { query }) => {
   const topic = readString(query, 'topic', MAX_TOPIC_LENGTH);
-  const [state] = await partitionsOf(client, topic, readInteger(query, 'partition'));
+  const [state] = await fetchPartitionStates(client, topic, readInteger(query, 'partition'));
   invariant(state !== undefined, 'Fetching a partition fails if it does not exist.');
   return state;
 });
@@ -180,15 +180,15 @@ async function fetchBrokerReport(
   { client, controls }: ConsoleContext,
   query: PartitionQuery,
 ): Promise<BrokerReport | undefined> {
-  const metadata = await client.metadata(null).catch((error: unknown) => {
+  const metadata = await client.fetchMetadata(null).catch((error: unknown) => {
     // With the test controls, the overview is useful without brokers, because it can start them.
-    if (controls === undefined || !isTemporary(error)) throw error;
+    if (controls === undefined || !isRetriableError(error)) throw error;
   });
   if (metadata === undefined) return undefined;
 
-  const brokers = await brokerHealth(client, metadata);
+  const brokers = await probeBrokers(client, metadata);
   const runningIds = brokers.filter(({ state }) => state === 'running').map(({ id }) => id);
-  const health = await partitionHealth(client, metadata, new Set(runningIds), query);
+  const health = await assessPartitions(client, metadata, new Set(runningIds), query);
   return { clusterId: metadata.clusterId, brokers, health };
 }
 
@@ -204,13 +204,13 @@ async function refreshQuorumState(context: ConsoleContext): Promise<QuorumState>
       describeQuorum(client),
       UNREACHABLE_MS,
     );
-    lastVoters.set(context, voterHealth(quorum));
+    lastVoters.set(context, assessVoters(quorum));
     return { state: 'active', leaderId: quorum.leaderId, epoch: quorum.leaderEpoch };
   } catch (error) {
     if (error instanceof ChannelError && error.failure === 'unsupported') {
       return { state: 'absent' };
     }
-    if (isTemporary(error)) return { state: 'unresponsive' };
+    if (isRetriableError(error)) return { state: 'unresponsive' };
     return { state: 'failed', ...toFailure(error) };
   } finally {
     client.close();

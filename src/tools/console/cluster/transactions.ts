@@ -5,9 +5,9 @@ import {
   abortTransaction,
   describeTransaction,
   OPEN_STATES,
+  searchTransactions,
   type Transaction,
   type TransactionPage,
-  transactionsOn,
 } from '../../admin/transactions';
 import { HttpError } from '../../http/types';
 import { readInteger, readOptional, readString } from '../arguments';
@@ -23,21 +23,21 @@ const MAX_PARTITIONS_PER_ROW = 20;
  */
 export const transactions = defineRead('/cluster/transactions', async ({ client }, { query }) => {
   const filter = readOptional(query, 'filter', readString) ?? '';
-  const { brokers } = await client.metadata([]);
+  const { brokers } = await client.fetchMetadata([]);
 
   const pages: TransactionPage[] = [];
   const failures: NodeFailure[] = [];
   await Promise.all(
     brokers.map(async ({ nodeId }) => {
       try {
-        pages.push(await transactionsOn(client, nodeId, filter, MAX_ROWS));
+        pages.push(await searchTransactions(client, nodeId, filter, MAX_ROWS));
       } catch (error) {
         failures.push({ nodeId, ...toFailure(error) });
       }
     }),
   );
 
-  const matches = pages.flatMap((page) => page.described).sort(compareTransactions);
+  const matches = pages.flatMap((page) => page.transactions).sort(compareTransactions);
   return {
     total: sumBy(pages, ({ total }) => total),
     listed: matches.slice(0, MAX_ROWS).map(toTransactionRow),

@@ -10,22 +10,22 @@ import { Errors } from '../../../protocol/errors';
 import {
   type ClusterClient,
   NotFoundError,
-  partitionName,
   ResponseError,
+  toPartitionName,
 } from '../../admin/cluster-client';
 import {
+  fetchGroupOffsets,
   type GroupOffset,
-  offsetsOfGroup,
+  listTopicsToReset,
   setOffsets,
-  topicsToReset,
 } from '../../admin/group-offsets';
 import { deleteGroup, findGroup, type GroupDescription } from '../../admin/groups';
 import { type NewOffset, type OffsetMove, planMoves } from '../../admin/offsets';
 import {
+  fetchPartitionStates,
+  fetchPartitionsOfTopics,
   type PartitionState,
   type Position,
-  partitionsOf,
-  partitionsOfAll,
 } from '../../admin/partitions';
 import { HttpError } from '../../http/types';
 import {
@@ -75,7 +75,7 @@ export const resetPreview = defineRead(
     const selection =
       topic === undefined ? undefined : await selectPartitions(client, topic, partitionNumbers);
 
-    const offsets = await offsetsOfGroup(client, description);
+    const offsets = await fetchGroupOffsets(client, description);
     checkMoveCount(selection?.length ?? offsets.size);
     if (selection !== undefined) checkAllCanMove(selection, position, offsets);
 
@@ -104,7 +104,7 @@ async function selectPartitions(
   topic: string,
   partitionNumbers: ReadonlySet<number>,
 ): Promise<PartitionState[]> {
-  const partitions = await partitionsOf(client, topic);
+  const partitions = await fetchPartitionStates(client, topic);
   if (partitionNumbers.size === 0) return partitions;
   if ([...partitionNumbers].some((partition) => partition >= partitions.length)) {
     throw new NotFoundError(`the topic ${topic} has the partitions 0 to ${partitions.length - 1}`);
@@ -119,7 +119,7 @@ function checkAllCanMove(
 ): void {
   for (const partition of partitions) {
     if (canMove(partition, position, offsets)) continue;
-    const name = partitionName(partition);
+    const name = toPartitionName(partition);
     throw new HttpError(409, `A shift needs a committed offset, but ${name} has none.`);
   }
 }
@@ -130,7 +130,7 @@ function canMove(
   position: Position,
   offsets: OffsetsByPartition,
 ): boolean {
-  return position.kind !== 'relative' || offsets.has(partitionName(partition));
+  return position.kind !== 'relative' || offsets.has(toPartitionName(partition));
 }
 
 /** Lists the movable partitions of all the group's topics, sorted by topic. */
@@ -141,12 +141,12 @@ async function listMovablePartitions(
   offsets: OffsetsByPartition,
 ): Promise<PartitionState[]> {
   const { clock } = client.platform;
-  const topics = await topicsToReset(client, description, offsets.values());
+  const topics = await listTopicsToReset(client, description, offsets.values());
   const sortedTopics = await sortInTurns(clock, topics, (a, b) => a.localeCompare(b, 'en'));
 
   const partitions: PartitionState[] = [];
   for (const chunk of chunksOf(sortedTopics, TOPICS_PER_REQUEST)) {
-    const candidates = await partitionsOfAll(client, chunk);
+    const candidates = await fetchPartitionsOfTopics(client, chunk);
     await eachInTurns(clock, candidates, (partition) => {
       if (canMove(partition, position, offsets)) partitions.push(partition);
     });
@@ -163,7 +163,7 @@ async function planMovesInTurns(
   offsets: OffsetsByPartition,
 ): Promise<OffsetMove<bigint>[]> {
   const getCommitted = (partition: TopicPartition) =>
-    offsets.get(partitionName(partition))?.committed ?? null;
+    offsets.get(toPartitionName(partition))?.committed ?? null;
   const moves: OffsetMove<bigint>[] = [];
   for (const chunk of chunksOf(partitions, PARTITIONS_PER_TURN)) {
     await nextTurn(client.platform.clock);
@@ -208,13 +208,13 @@ async function checkPreviewIsCurrent(
   description: GroupDescription,
   moves: readonly ConfirmedMove[],
 ): Promise<void> {
-  const offsets = await offsetsOfGroup(client, description);
+  const offsets = await fetchGroupOffsets(client, description);
   const topics = moves.map(({ topic }) => topic);
-  const partitions = await partitionsOfAll(client, topics);
-  const existingNames = new Set(partitions.map(partitionName));
+  const partitions = await fetchPartitionsOfTopics(client, topics);
+  const existingNames = new Set(partitions.map(toPartitionName));
 
   for (const move of moves) {
-    const name = partitionName(move);
+    const name = toPartitionName(move);
     if (!existingNames.has(name)) throw new NotFoundError(`the partition ${name} does not exist`);
     const currentOffset = offsets.get(name)?.committed.toString();
     if (currentOffset === move.committed) continue;

@@ -7,11 +7,11 @@ import type { NodeId, TopicPartition } from '../../../base/ids';
 import { sortInTurns } from '../../../base/steps';
 import {
   type ClusterClient,
+  catchRequestError,
   isRequestError,
-  orError,
-  partitionName,
+  toPartitionName,
 } from '../../admin/cluster-client';
-import { type PartitionLag, progressOf } from '../../admin/group-progress';
+import { type PartitionLag, readGroupProgress } from '../../admin/group-progress';
 import {
   findGroup,
   type GroupDescription,
@@ -59,9 +59,9 @@ async function fetchDetail(context: ConsoleContext, description: GroupDescriptio
   const { client, now } = context;
   // The response omits `lastRebalance`, because `timeline` describes the rebalances.
   const { members, lastRebalance: _lastRebalance, topology, ...fields } = description;
-  const { id: coordinator } = await client.coordinatorOf('group', description.group);
+  const { id: coordinator } = await client.findCoordinator('group', description.group);
   const timeline = await fetchTimeline(client, coordinator, description.group);
-  const progress = await progressOf(client, description);
+  const progress = await readGroupProgress(client, description);
   const memberRows = toMemberRows(members);
   const listedMembers = members.slice(0, memberRows.length);
   const lockReport = await fetchLocks(client, description);
@@ -100,7 +100,7 @@ async function fetchDetail(context: ConsoleContext, description: GroupDescriptio
 }
 
 async function fetchTimeline(client: ClusterClient, coordinator: NodeId, groupId: string) {
-  const timeline = await orError(() =>
+  const timeline = await catchRequestError(() =>
     inspect(client, coordinator, { kind: 'rebalances', groupId }),
   );
   if (isRequestError(timeline)) return toFailure(timeline);
@@ -133,7 +133,7 @@ async function toPartitionRows(
   members: readonly Member[],
   lockReport: LockReport | undefined,
 ) {
-  const locksByPartition = groupBy(lockReport?.locks ?? [], partitionName);
+  const locksByPartition = groupBy(lockReport?.locks ?? [], toPartitionName);
   // Clients can assign negative partitions, for which names such as `a--1` would be ambiguous.
   const toOwnerKey = ({ topic, partition }: TopicPartition) => `${partition} ${topic}`;
   const owners = new Map<string, number[]>();
@@ -145,7 +145,7 @@ async function toPartitionRows(
     compareUnread(a.unread, b.unread),
   );
   return sortedPartitions.slice(0, MAX_PARTITIONS).map((partition) => {
-    const locks = locksByPartition.get(partitionName(partition)) ?? [];
+    const locks = locksByPartition.get(toPartitionName(partition)) ?? [];
     return {
       ...partition,
       isHeldBack: isHeldBack(partition, now()),
@@ -194,7 +194,7 @@ async function describeTopology(
 
 async function describeSubtopology(client: ClusterClient, { id, ...topicsByRole }: Subtopology) {
   const names = Object.values(topicsByRole).flatMap((topics) => topics.slice(0, MAX_TOPICS));
-  const metadata = await client.metadata([...new Set(names)]);
+  const metadata = await client.fetchMetadata([...new Set(names)]);
   const partitionCounts = new Map(
     metadata.topics.map(({ name, partitions }) => [name, partitions.length]),
   );

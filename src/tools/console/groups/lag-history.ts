@@ -1,7 +1,7 @@
 /** Samples the unread records of all groups, so that a page has a history when it opens. */
 import { invariant } from '../../../base/invariant';
 import type { Platform, Timer } from '../../../platform/platform';
-import { type ClusterClient, isRequestError, orError } from '../../admin/cluster-client';
+import { type ClusterClient, catchRequestError, isRequestError } from '../../admin/cluster-client';
 import type { Count } from '../../admin/lag';
 import { POLLING_BUDGET } from '../../admin/record-counter';
 import { listAllGroups, readProgressInBatches } from './progress';
@@ -114,7 +114,7 @@ export class LagHistory {
     let isListComplete = false;
 
     // A failed request only ends the round early. The remaining groups then count as missed.
-    await orError(async () => {
+    await catchRequestError(async () => {
       const { listings, failures } = await listAllGroups(client);
       work = WORK_PER_GROUP * listings.length;
       for await (const batch of readProgressInBatches(client, listings, signal, SAMPLING_BUDGET)) {

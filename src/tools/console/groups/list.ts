@@ -9,7 +9,7 @@ import { findProblemLabel } from '../explain';
 import { type Failure, type NodeFailure, toFailure } from '../failures';
 import type { LagPoint } from './lag-history';
 import { type GroupResult, listAllGroups, readProgressInBatches } from './progress';
-import { compareUnread, type Summary, summarizeGroup } from './summary';
+import { compareUnread, type GroupSummary, summarizeGroup } from './summary';
 
 export interface GroupRow {
   readonly group: string;
@@ -18,7 +18,7 @@ export interface GroupRow {
   readonly protocol: string;
   readonly state: string;
   /** Missing if there is a failure, or if the type is unknown. */
-  readonly summary?: Summary;
+  readonly summary?: GroupSummary;
   /** Why the group's progress could not be read. */
   readonly failure?: Failure;
   /** A few points from the history of the group's unread records. */

@@ -11,12 +11,17 @@ import { eachInTurns } from '../../../base/steps';
 import { ListGroups } from '../../../protocol/apis/list-groups';
 import {
   type ClusterClient,
+  catchRequestError,
   isRequestError,
-  orError,
   type RequestError,
 } from '../../admin/cluster-client';
 import { type GroupProgress, ProgressReader } from '../../admin/group-progress';
-import { DESCRIBE, type GroupListing, type GroupType, groupsIn } from '../../admin/groups';
+import {
+  GROUP_DESCRIBERS,
+  type GroupListing,
+  type GroupType,
+  toGroupListings,
+} from '../../admin/groups';
 import { POLLING_BUDGET, RecordCounter } from '../../admin/record-counter';
 import { type NodeFailure, toFailure } from '../failures';
 import { MAX_LIKELY_MARKERS } from './summary';
@@ -45,8 +50,8 @@ export async function listAllGroups(
   const failures: NodeFailure[] = [];
 
   async function collectGroups(nodeId: NodeId): Promise<void> {
-    const result = await orError(async () =>
-      groupsIn(await client.toBroker(nodeId, ListGroups, {})),
+    const result = await catchRequestError(async () =>
+      toGroupListings(await client.sendToBroker(nodeId, ListGroups, {})),
     );
     if (isRequestError(result)) {
       failures.push({ nodeId, ...toFailure(result) });
@@ -57,7 +62,7 @@ export async function listAllGroups(
     });
   }
 
-  const { brokers } = await client.metadata([]);
+  const { brokers } = await client.fetchMetadata([]);
   await Promise.all(brokers.map(({ nodeId }) => collectGroups(nodeId)));
   await nextTurn(clock);
   return { listings: [...listingsByGroup.values()], failures };
@@ -83,7 +88,7 @@ export async function* readProgressInBatches(
     const { coordinator, type } = batch[0];
     const groupIds = batch.map(({ group }) => group);
     // Groups of an unknown type get no results, so their `progress` is undefined.
-    const results = isKnownType(type) ? await reader.ofGroups(coordinator, type, groupIds) : [];
+    const results = isKnownType(type) ? await reader.readByIds(coordinator, type, groupIds) : [];
     yield batch.map(({ coordinator: _coordinator, ...listing }, index) => ({
       ...listing,
       progress: results[index],
@@ -98,5 +103,5 @@ function splitIntoBatches(listings: readonly CoordinatedGroup[]): CoordinatedGro
 }
 
 function isKnownType(type: string): type is GroupType {
-  return Object.hasOwn(DESCRIBE, type);
+  return Object.hasOwn(GROUP_DESCRIBERS, type);
 }

@@ -2,7 +2,7 @@
 import { groupBy } from '../../../base/group-by';
 import type { GroupProgress, PartitionLag } from '../../admin/group-progress';
 import { type GroupDescription, SETTLED_STATES } from '../../admin/groups';
-import { type Count, lagOfAll, sumOf } from '../../admin/lag';
+import { type Count, sumCounts, sumLags } from '../../admin/lag';
 
 /** The list shows at most this many topics per group. */
 const MAX_TOPICS = 10;
@@ -12,7 +12,7 @@ const LONG_TRANSACTION_MS = 5_000;
 /** More unread offsets than this almost certainly include records, not only transaction markers. */
 export const MAX_LIKELY_MARKERS = 20;
 
-export interface Summary {
+export interface GroupSummary {
   /** The number of members. */
   readonly members: number;
   /** The unread records. Null if they are unknown for a partition, or there are no partitions. */
@@ -27,7 +27,7 @@ export interface Summary {
 }
 
 /** Summarizes a group. `nowMs` is the broker's time, which dates open transactions. */
-export function summarizeGroup(progress: GroupProgress, nowMs: number): Summary {
+export function summarizeGroup(progress: GroupProgress, nowMs: number): GroupSummary {
   const { description, partitions } = progress;
   const partitionsByTopic = groupBy(partitions, ({ topic }) => topic);
   const topics = Array.from(partitionsByTopic, ([topic, topicPartitions]) => ({
@@ -39,7 +39,7 @@ export function summarizeGroup(progress: GroupProgress, nowMs: number): Summary 
   return {
     members: description.members.length,
     unread: sumUnread(partitions),
-    lag: lagOfAll(partitions),
+    lag: sumLags(partitions),
     topics: topics.slice(0, MAX_TOPICS),
     topicCount: topics.length,
     problems: listProblemLabels(progress, nowMs),
@@ -48,7 +48,7 @@ export function summarizeGroup(progress: GroupProgress, nowMs: number): Summary 
 
 /** Adds up unread records. Returns null if there are no partitions, or if a count is unknown. */
 export function sumUnread(partitions: readonly PartitionLag[]): Count | null {
-  return partitions.length === 0 ? null : sumOf(partitions.map(({ unread }) => unread));
+  return partitions.length === 0 ? null : sumCounts(partitions.map(({ unread }) => unread));
 }
 
 /** Orders counts from the greatest to the smallest, with unknown ones last. */

@@ -16,12 +16,17 @@ import { exportLines, readPage } from '../../admin/browse/page';
 import { type Reader, readRow } from '../../admin/browse/read';
 import type { Row } from '../../admin/browse/rows';
 import type * as Lookup from '../../admin/browse/schema-lookup';
-import { findRanges, problemOf, type Selection, sourcesOf } from '../../admin/browse/sources';
-import { type ClusterClient, NotFoundError, partitionName } from '../../admin/cluster-client';
+import {
+  describeRequestFailure,
+  listSources,
+  refreshRanges,
+  type Selection,
+} from '../../admin/browse/sources';
+import { type ClusterClient, NotFoundError, toPartitionName } from '../../admin/cluster-client';
 import { listGroupsUnsorted } from '../../admin/groups';
 import { parseLinesTask } from '../../admin/message-json';
-import { committedOffsets } from '../../admin/offsets';
-import { partitionsOf } from '../../admin/partitions';
+import { fetchCommittedOffsets } from '../../admin/offsets';
+import { fetchPartitionStates } from '../../admin/partitions';
 import { Producer } from '../../admin/producer';
 import { createTopics } from '../../admin/topics';
 import { HttpError } from '../../http/types';
@@ -63,7 +68,7 @@ function readSelection(query: Source): Selection {
     // A final `*` selects all topics with that prefix.
     topic: readOptional(query, 'topic', readString, MAX_TOPIC_LENGTH + '*'.length),
     partition: readOptional(query, 'partition', readInteger),
-    hasInternal: readFlag(query, 'internal'),
+    includesInternal: readFlag(query, 'internal'),
   };
 }
 
@@ -109,10 +114,10 @@ export const messages = defineStream('/messages', async function* (context, { qu
   const client = context.createClient();
   try {
     const reader = createReader(context, client, query);
-    const { sources } = await sourcesOf(client, selection);
+    const { sources } = await listSources(client, selection);
     // The request is valid, so the response can begin before the slow part.
     yield { kind: 'start' as const };
-    await findRanges(client, sources);
+    await refreshRanges(client, sources);
 
     const rows: Row[] = [];
     const page = readPage(reader, sources, {
@@ -133,7 +138,7 @@ export const messages = defineStream('/messages', async function* (context, { qu
 
     await nextTurn(client.platform.clock);
     const tail = new LiveTail(reader, selection, sources);
-    tail.show(rows);
+    tail.trackRows(rows);
     yield* followTail(tail, context.platform.clock, signal);
   } finally {
     client.close();
@@ -146,7 +151,7 @@ async function* followTail(tail: LiveTail, clock: Clock, signal: AbortSignal) {
   while (!signal.aborted) {
     // A failure is only another line, so that the stream survives an outage of all brokers.
     const line = await tail
-      .round()
+      .poll()
       .catch((error: unknown) => ({ kind: 'failed' as const, ...toFailure(error) }));
     const isLive = line.kind === 'live';
     const status = JSON.stringify(isLive ? [line.partitions, line.problems] : line);
@@ -170,8 +175,8 @@ export const exportMessages = defineStream('/messages/export', async function* (
   runningExports += 1;
   try {
     const reader = createReader(context, client, request.query);
-    const { sources } = await sourcesOf(client, readSelection(request.query));
-    await findRanges(client, sources);
+    const { sources } = await listSources(client, readSelection(request.query));
+    await refreshRanges(client, sources);
     for await (const chunk of exportLines(reader, sources)) {
       if (request.signal.aborted) return;
       yield { ...chunk, isDone: false };
@@ -185,7 +190,7 @@ export const exportMessages = defineStream('/messages/export', async function* (
 
 /** Lists the names of all topics. */
 export const topicNames = defineRead('/messages/topics', async ({ client }) => {
-  const { topics } = await client.metadata(null);
+  const { topics } = await client.fetchMetadata(null);
   return topics.map(({ name }) => name ?? '');
 });
 
@@ -221,18 +226,18 @@ export const record = defineRead('/messages/record', async (context, { query, si
   // The end of the fetched range, `offset + 1`, must also be a safe integer.
   const offset = readInteger(query, 'offset', 0, Number.MAX_SAFE_INTEGER - 1);
 
-  const [state] = await partitionsOf(client, topic, partition);
+  const [state] = await fetchPartitionStates(client, topic, partition);
   invariant(state !== undefined, 'Fetching a partition fails if it does not exist.');
   const target = { topic, partition, leader: state.leader };
   const reader = createReader(context, client, query);
   const options = { hasDetail: true };
   const row = await readRow(reader, target, offset, options).catch((error: unknown) => {
     // An offset outside the log gets the same response as a gap within it.
-    if (problemOf(error) !== 'OFFSET_OUT_OF_RANGE') throw error;
+    if (describeRequestFailure(error) !== 'OFFSET_OUT_OF_RANGE') throw error;
   });
   if (row === undefined) {
     throw new NotFoundError(
-      `there is no offset ${offset} in ${partitionName(target)}. ` +
+      `there is no offset ${offset} in ${toPartitionName(target)}. ` +
         'Compaction or retention may have removed it',
     );
   }
@@ -259,12 +264,14 @@ export const commits = defineRead('/messages/commits', async ({ client }, { quer
   for (const { group } of candidates.slice(0, MAX_CHECKED_GROUPS)) {
     await nextTurn(client.platform.clock);
     if (signal.aborted) break;
-    const offsets = await committedOffsets(client, group, target).catch(problemOf);
+    const offsets = await fetchCommittedOffsets(client, group, target).catch(
+      describeRequestFailure,
+    );
     // A failed request yields its description in place of the offsets.
     if (typeof offsets === 'string') continue;
 
     checkedCount += 1;
-    const committed = offsets.get(partitionName(target))?.offset;
+    const committed = offsets.get(toPartitionName(target))?.offset;
     if (committed !== undefined) groups.push({ group, committed });
   }
   return { groups, uncheckedCount: candidates.length - checkedCount };
@@ -284,7 +291,7 @@ export const produce = defineAction(
     const keepsPartitions = readFlag(body, 'keepsPartitions');
     if (readFlag(body, 'createsTopic')) await createTopics(client, [{ topic, ifNotExists: true }]);
 
-    const leaders = await partitionsOf(client, topic);
+    const leaders = await fetchPartitionStates(client, topic);
     // Without a count, the parser ignores the partitions that the lines name.
     const partitionCount = keepsPartitions ? leaders.length : undefined;
     const input = { lines, partitions: partitionCount, timestamp: context.now() };

@@ -1,5 +1,5 @@
 /** The actions of the Topics view, which create, change, empty and delete topics. */
-import { checked, NotFoundError } from '../../admin/cluster-client';
+import { checkResult, NotFoundError } from '../../admin/cluster-client';
 import { alterConfigs } from '../../admin/configs';
 import { emptyTopic } from '../../admin/empty-topic';
 import { addPartitions, createTopics, deleteTopic } from '../../admin/topics';
@@ -29,8 +29,8 @@ export const topicCreation = defineAction('/topics/create', async ({ client }, b
 
   // The page opens the topic next, and brokers learn of it a moment after the controller.
   await client.retry(async () => {
-    const { topics } = await client.metadata([topic]);
-    checked(topics[0], `topic ${topic}`);
+    const { topics } = await client.fetchMetadata([topic]);
+    checkResult(topics[0], `topic ${topic}`);
   });
   return {};
 });

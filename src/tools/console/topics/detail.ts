@@ -2,8 +2,12 @@
 import { defaultText } from '../../../settings/definition';
 import { TOPIC_SETTINGS } from '../../../settings/topic-settings';
 import { type ConfigEntry, describeConfigs } from '../../admin/configs';
-import { ContentsReader, type PartitionContents, totalsOf } from '../../admin/partition-contents';
-import { partitionsOf } from '../../admin/partitions';
+import {
+  ContentsReader,
+  type PartitionContents,
+  sumContents,
+} from '../../admin/partition-contents';
+import { fetchPartitionStates } from '../../admin/partitions';
 import { readTopic } from '../arguments';
 import type { ConsoleContext } from '../context';
 import { defineRead } from '../endpoint';
@@ -13,8 +17,8 @@ const MAX_PARTITIONS = 2_000;
 
 /** Lists the partitions of `topic`. The `summary` covers all, even if the list is truncated. */
 export const topicDetail = defineRead('/topics/detail', async ({ client }, { query }) => {
-  const partitions = await partitionsOf(client, readTopic(query));
-  const contents = await new ContentsReader(client).of(partitions);
+  const partitions = await fetchPartitionStates(client, readTopic(query));
+  const contents = await new ContentsReader(client).read(partitions);
   return {
     summary: summarizeTopic(contents),
     partitions: contents.slice(0, MAX_PARTITIONS).map(toPartitionRow),
@@ -24,7 +28,7 @@ export const topicDetail = defineRead('/topics/detail', async ({ client }, { que
 function toPartitionRow(contents: PartitionContents) {
   // The page knows the topic, and gets the totals in place of the raw counts.
   const { topic: _topic, counted: _counted, ...fields } = contents;
-  return { ...fields, ...totalsOf([contents]) };
+  return { ...fields, ...sumContents([contents]) };
 }
 
 /** Lists all settings of `topic` with their documentation, but without sensitive values. */

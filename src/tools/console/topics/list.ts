@@ -10,7 +10,7 @@ import {
   PARTITIONS_PER_TURN,
   type PartitionContents,
 } from '../../admin/partition-contents';
-import { partitionsInTopic } from '../../admin/partitions';
+import { toPartitionStates } from '../../admin/partitions';
 import { defineStream } from '../endpoint';
 import { toFailure } from '../failures';
 import { summarizeTopic } from './summary';
@@ -38,14 +38,14 @@ export const topicList = defineStream('/topics', async function* (context, { sig
   const { client, platform } = context;
   const traffic = await fetchTraffic(client);
   const trafficReadAtMs = platform.clock.monotonicMs();
-  const metadata = await client.metadata(null);
+  const metadata = await client.fetchMetadata(null);
   const reader = new ContentsReader(client);
 
   for (const topics of splitIntoChunks(metadata.topics)) {
     await nextTurn(platform.clock);
     if (signal.aborted) return;
 
-    const contents = await reader.of(topics.flatMap(partitionsInTopic));
+    const contents = await reader.read(topics.flatMap(toPartitionStates));
     const contentsByTopic = groupBy(contents, ({ topic }) => topic);
     yield {
       /** The ids of the nodes that reported traffic, as in `1,2`. Null if none did. */

@@ -1,5 +1,5 @@
 /** The totals of a topic, which both the list of topics and the page of one topic show. */
-import { type PartitionContents, totalsOf } from '../../admin/partition-contents';
+import { type PartitionContents, sumContents } from '../../admin/partition-contents';
 import { hasLeader } from '../../admin/partitions';
 
 /** Adds up the partitions of one topic. An offline partition does not count as under-replicated. */
@@ -13,6 +13,6 @@ export function summarizeTopic(partitions: readonly PartitionContents[]) {
     replicas: partitions[0]?.replicas.length ?? 0,
     offline: partitions.length - onlinePartitions.length,
     underReplicated: underReplicated.length,
-    ...totalsOf(partitions),
+    ...sumContents(partitions),
   };
 }

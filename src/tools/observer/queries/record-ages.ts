@@ -62,7 +62,7 @@ function computeAgeMs(partition: Partition, header: Buffer, clock: Clock): numbe
 
   // A test can advance the broker's clock, but producers still stamp records with the real time.
   const logId = { topicId: partition.topicId, partition: partition.index };
-  const brokerTimeMs = clock.shift?.brokerTimeOf(logId, lastOffset(header, 0), timestamp);
+  const brokerTimeMs = clock.shift?.toBrokerTime(logId, lastOffset(header, 0), timestamp);
   return Math.max(0, clock.wallMs() - (brokerTimeMs ?? timestamp));
 }
 

@@ -18,9 +18,9 @@ export interface Sender {
 export interface Owner {
   readonly group: string;
   /** The first offset that its own connection got from OffsetFetch or ListOffsets, or else null. */
-  readonly lookedUp: Offset | null;
+  readonly lookedUpOffset: Offset | null;
   /** The group's committed offset. Null if there is none, or if the caller does not know it. */
-  readonly committed: Offset | null;
+  readonly committedOffset: Offset | null;
   /** The open connections that may have fetched for the member since it got the partition. */
   readonly senders: readonly Sender[];
 }
@@ -29,7 +29,7 @@ export interface Owner {
  * Returns the groups to which a new connection may belong. `offset` is that of its first Fetch, and
  * `owners` are the owners of the partition that have its client id.
  */
-export function groupsOfSender(offset: Offset, owners: readonly Owner[]): string[] {
+export function findPossibleGroups(offset: Offset, owners: readonly Owner[]): string[] {
   return findPossibleOwners(offset, owners).map(({ group }) => group);
 }
 
@@ -39,14 +39,17 @@ function findPossibleOwners(offset: Offset, owners: readonly Owner[]): Owner[] {
     // All owners fetch already, but the leader may have moved. A member then opens a new connection
     // and continues at its position.
     return owners.filter(
-      ({ lookedUp, committed }) => offset >= Math.max(lookedUp ?? 0, committed ?? 0),
+      ({ lookedUpOffset, committedOffset: committed }) =>
+        offset >= Math.max(lookedUpOffset ?? 0, committed ?? 0),
     );
   }
 
   // If an owner has looked up exactly this offset, that rules out those that got another one.
-  const hasExactMatch = waitingOwners.some(({ lookedUp }) => lookedUp === offset);
+  const hasExactMatch = waitingOwners.some(({ lookedUpOffset }) => lookedUpOffset === offset);
   if (!hasExactMatch) return waitingOwners;
-  return waitingOwners.filter(({ lookedUp }) => lookedUp === null || lookedUp === offset);
+  return waitingOwners.filter(
+    ({ lookedUpOffset }) => lookedUpOffset === null || lookedUpOffset === offset,
+  );
 }
 
 /**

@@ -88,7 +88,7 @@ export const JOBS = {
 
   /** Decodes payloads until the result is full, and at least the first one. */
   decode(source: SchemaSource, payloads: readonly Uint8Array[]): Decoded[] {
-    const decode = decoderOf(source);
+    const decode = createSchemaDecoder(source);
     const results: Decoded[] = [];
     let totalLength = 0;
     for (const payload of payloads) {
@@ -143,7 +143,7 @@ export const JOBS = {
  * Returns a function that decodes the payloads of one schema. An invalid schema or payload results
  * in a problem, not in an error. Create and call the decoder inside `withTimeLimit`.
  */
-export function decoderOf(source: SchemaSource): (payload: Uint8Array) => Decoded {
+export function createSchemaDecoder(source: SchemaSource): (payload: Uint8Array) => Decoded {
   try {
     const schema = schemaCache.getOrParse(source);
     return (payload) => decodePayload(schema, payload);

@@ -1,5 +1,8 @@
 import { toSettings } from '../../../../src/broker/plan/node-plan';
-import { redpandaNode, startFlags } from '../../../../src/cli/container/redpanda/settings';
+import {
+  extractStartFlags,
+  readRedpandaNode,
+} from '../../../../src/cli/container/redpanda/settings';
 import { planClusterMember } from '../../../../src/cli/container/redpanda/start';
 import { Sandbox } from '../../command';
 
@@ -10,15 +13,18 @@ function nodeOf(flags: string, variables = {}, yaml = '') {
   place.write('redpanda.yaml', yaml);
   const locate = (path: string) =>
     path === '/etc/redpanda/redpanda.yaml' ? place.path('redpanda.yaml') : undefined;
-  const node = redpandaNode(startFlags(['redpanda start', flags]) ?? [], { variables, locate });
+  const node = readRedpandaNode(extractStartFlags(['redpanda start', flags]) ?? [], {
+    variables,
+    locate,
+  });
   return { ...node, properties: toSettings(node.plan) };
 }
 
 test.each([[['redpanda', 'start']], [['rpk', 'redpanda start']], [['start']]])(
   '%j starts a node',
   (words) => {
-    expect(startFlags([...words, '--smp 1'])).toEqual(['--smp', '1']);
-    expect(startFlags(['rpk', 'topic', 'create', ...words])).toBeUndefined();
+    expect(extractStartFlags([...words, '--smp 1'])).toEqual(['--smp', '1']);
+    expect(extractStartFlags(['rpk', 'topic', 'create', ...words])).toBeUndefined();
   },
 );
 

@@ -1,7 +1,7 @@
 /** The detail pane of the Clients view, which opens when the user selects a client id. */
 import { formatNumber } from '../../../lib/format';
 import { useRead } from '../../../lib/hooks';
-import { param, setParams } from '../../../lib/route';
+import { getParam, setParams } from '../../../lib/route';
 import {
   Age,
   Badge,
@@ -41,8 +41,8 @@ interface ClientDetailProps {
 
 /** Shows a summary of one client, and tabs for its requests, errors and connections. */
 export function ClientDetail({ clientId, report }: ClientDetailProps) {
-  const tab = TABS.find((name) => name === param('show')) ?? 'requests';
-  const connectionFilter = { node: param('node'), connection: param('connection') };
+  const tab = TABS.find((name) => name === getParam('show')) ?? 'requests';
+  const connectionFilter = { node: getParam('node'), connection: getParam('connection') };
   const read = useRead<ClientActivity>('/clients/requests', { clientId, ...connectionFilter });
 
   const belongsToClient = (entry: { clientId: string }) => entry.clientId === clientId;
@@ -155,7 +155,7 @@ interface NameListProps {
 }
 
 function NameList({ names, unknownReason }: NameListProps) {
-  if (names.length === 0) return <Unknown why={unknownReason} />;
+  if (names.length === 0) return <Unknown reason={unknownReason} />;
   return (
     <span class="row">
       {names.map((name) => (

@@ -1,5 +1,5 @@
 /** The Connections tab of a client's detail pane: its open and recently closed connections. */
-import { formatNumber, visible } from '../../../lib/format';
+import { escapeInvisible, formatNumber } from '../../../lib/format';
 import { setParams } from '../../../lib/route';
 import { Age, Badge, type Column, Name, Num, Table, Unknown } from '../../../ui';
 import { formatAddress, UNKNOWN_USER_REASON } from '../labels';
@@ -22,7 +22,7 @@ const COLUMNS: Column<Connection>[] = [
     title: 'User',
     isOptional: true,
     cell: ({ principal }) =>
-      principal ? <Name text={principal} /> : <Unknown why={UNKNOWN_USER_REASON} />,
+      principal ? <Name text={principal} /> : <Unknown reason={UNKNOWN_USER_REASON} />,
   },
 ];
 
@@ -36,7 +36,7 @@ export function ConnectionsTab({ connections }: { connections: readonly Connecti
         label="Connections"
         rows={rows}
         columns={COLUMNS}
-        keyOf={getConnectionKey}
+        getKey={getConnectionKey}
         maxRows={14}
         onHold={setPaused}
         onOpen={openRequestsTab}
@@ -64,7 +64,7 @@ function ConnectionState({ connection }: { connection: Connection }) {
   if (closedMs === null) return 'open';
   if (closeReason === null) return <span class="muted">closed</span>;
   return (
-    <Badge tone="danger" title={visible(closeReason)}>
+    <Badge tone="danger" title={escapeInvisible(closeReason)}>
       disconnected
     </Badge>
   );

@@ -1,5 +1,5 @@
 /** The Errors tab of a client's detail pane: what has gone wrong, and what to do about it. */
-import { plural } from '../../../lib/format';
+import { pluralize } from '../../../lib/format';
 import { Badge } from '../../../ui';
 import { DenialList } from '../denials';
 import { IncidentCard } from '../incident-cards';
@@ -68,7 +68,7 @@ function FailureList({ failures }: { failures: readonly RepeatedFailure[] }) {
         ))}
       </ul>
       {omittedCount > 0 && (
-        <small>{plural(omittedCount, 'older error')} can be found in Requests.</small>
+        <small>{pluralize(omittedCount, 'older error')} can be found in Requests.</small>
       )}
     </>
   );

@@ -1,7 +1,7 @@
 /** The Requests tab of a client's detail pane: a live log of what the client has sent. */
 import { useRef } from 'preact/hooks';
 import { formatBytes, formatNumber } from '../../../lib/format';
-import { isFlagSet, param, setParams } from '../../../lib/route';
+import { getParam, isFlagSet, setParams } from '../../../lib/route';
 import { Badge, Button, Checkbox, type Column, Table, Time } from '../../../ui';
 import { formatAddress, formatRequestDuration, RequestSubject } from '../labels';
 import { useStableRows } from '../stable-rows';
@@ -59,7 +59,7 @@ export function RequestsTab({ requests, connections }: RequestsTabProps) {
   const filterKey = String(hidesIdle);
   const { rows, newCount, setPaused } = useStableRows(matchingRequests, getRequestKey, filterKey);
 
-  const selectedKey = param('request');
+  const selectedKey = getParam('request');
   const selectedRequest = useSelectedRequest(rows, selectedKey);
 
   return (
@@ -78,10 +78,10 @@ export function RequestsTab({ requests, connections }: RequestsTabProps) {
         label="Requests"
         rows={rows}
         columns={COLUMNS}
-        keyOf={getRequestKey}
+        getKey={getRequestKey}
         maxRows={selectedRequest ? MAX_ROWS_WITH_CARD : MAX_ROWS}
         onHold={setPaused}
-        selected={selectedKey}
+        selectedKey={selectedKey}
         onOpen={(request) => setParams({ request: getRequestKey(request) }, { replace: true })}
         empty="No requests were logged. A pending request appears once it has a response."
       />
@@ -107,8 +107,8 @@ function useSelectedRequest(
 
 /** Appears while the log is filtered to one connection. A click removes the filter. */
 function ConnectionFilterButton({ connections }: { connections: readonly Connection[] }) {
-  const nodeParam = param('node');
-  const connectionParam = param('connection');
+  const nodeParam = getParam('node');
+  const connectionParam = getParam('connection');
   if (connectionParam === undefined) return null;
 
   const connection = connections.find(

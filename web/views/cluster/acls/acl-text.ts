@@ -1,8 +1,8 @@
 /** Turns an ACL into a sentence for the user, and into the command that adds or removes it. */
 import { toKebabCase } from '../../../../src/base/kebab-case';
 import type { Acl } from '../../../../src/tools/admin/acls';
-import { shellCommand, visible } from '../../../lib/format';
-import { info } from '../../../lib/info';
+import { escapeInvisible, shellCommand } from '../../../lib/format';
+import { getServerInfo } from '../../../lib/info';
 
 /** The resource name or host with which an ACL matches every resource or host. */
 export const WILDCARD = '*';
@@ -32,7 +32,7 @@ export function describeAcl(acl: Acl): string {
     acl.operation === 'all' ? 'all operations' : `the operation ${formatAclTerm(acl.operation)}`;
   const resources = describeResources(acl);
   const host = acl.host === WILDCARD ? 'any host' : acl.host;
-  return visible(`${verb} ${acl.principal} ${operations} on ${resources}, from ${host}.`);
+  return escapeInvisible(`${verb} ${acl.principal} ${operations} on ${resources}, from ${host}.`);
 }
 
 function describeResources({ resourceType, patternType, name }: Acl): string {
@@ -49,7 +49,7 @@ function describeResources({ resourceType, patternType, name }: Acl): string {
  * `ottla acls` cannot express every ACL.
  */
 export function buildAclCommand(action: '--add' | '--remove', acl: Acl): string {
-  const words = ['kafka-acls.sh', '--bootstrap-server', info().bootstrapServers, action];
+  const words = ['kafka-acls.sh', '--bootstrap-server', getServerInfo().bootstrapServers, action];
   words.push(`--${acl.permission}-principal`, acl.principal);
   words.push(`--${acl.permission}-host`, acl.host);
   words.push('--operation', acl.operation);

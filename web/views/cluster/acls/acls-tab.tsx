@@ -3,9 +3,9 @@ import type { ComponentChildren } from 'preact';
 import type { Acl } from '../../../../src/tools/admin/acls';
 import type { acls } from '../../../../src/tools/console/cluster/access';
 import { post, type ResponseOf } from '../../../lib/api';
-import { visible } from '../../../lib/format';
+import { escapeInvisible } from '../../../lib/format';
 import { useRead } from '../../../lib/hooks';
-import { param } from '../../../lib/route';
+import { getParam } from '../../../lib/route';
 import {
   announce,
   Badge,
@@ -46,7 +46,7 @@ const COLUMNS: Column<Acl>[] = [
 
 /** Lists the ACLs that match the search, or explains how to enable ACLs. */
 export function AclsTab() {
-  const filter = param('filter');
+  const filter = getParam('filter');
   // The server responds with null if the cluster has no authorizer.
   const read = useRead<AclList | null>('/cluster/acls', { filter });
   const lacksAuthorizer = read.data === null;
@@ -94,8 +94,8 @@ function AclTable({ list, isSearching }: { list: AclList; isSearching: boolean }
       label="ACLs"
       columns={COLUMNS}
       rows={list.listed}
-      keyOf={getAclKey}
-      selected={getDetailKey()}
+      getKey={getAclKey}
+      selectedKey={getDetailKey()}
       onOpen={(acl) => openDetail(getAclKey(acl))}
       empty={isSearching ? 'No ACL matches.' : 'There are no ACLs yet.'}
     />
@@ -132,7 +132,7 @@ function ResourceName({ acl }: { acl: Acl }) {
 
 function AclDetail({ acl }: { acl: Acl }) {
   const effect =
-    `Without this ACL, only the other ACLs decide what ${visible(acl.principal)} may do. ` +
+    `Without this ACL, only the other ACLs decide what ${escapeInvisible(acl.principal)} may do. ` +
     'This applies immediately, including to connected clients.';
 
   return (
@@ -140,7 +140,7 @@ function AclDetail({ acl }: { acl: Acl }) {
       <p class="cluster-sentence">{describeAcl(acl)}</p>
       <IfWritable>
         <Form
-          submit="Delete ACL"
+          submitLabel="Delete ACL"
           isDestructive
           effect={effect}
           command={buildAclCommand('--remove', acl)}

@@ -43,7 +43,7 @@ export function NewAclPane({ resourceOperations }: NewAclPaneProps) {
   return (
     <Detail label="New ACL" title="New ACL" onClose={closeDetail}>
       <Form
-        submit="Create ACL"
+        submitLabel="Create ACL"
         effect={acl.name !== '' && describeAcl(acl)}
         command={buildAclCommand('--add', acl)}
         onSubmit={() => createAcl(acl)}

@@ -2,7 +2,7 @@
 import type { brokerSettings } from '../../../../src/tools/console/cluster/settings';
 import type { ResponseOf } from '../../../lib/api';
 import { useRead } from '../../../lib/hooks';
-import { isFlagSet, param, setParams } from '../../../lib/route';
+import { getParam, isFlagSet, setParams } from '../../../lib/route';
 import { Checkbox, type Column, Loaded, Name, None, Search, Section, Table } from '../../../ui';
 
 type Setting = ResponseOf<typeof brokerSettings>[number];
@@ -31,7 +31,7 @@ const COLUMNS: Column<Setting>[] = [
 /** Lists the settings that someone has set. A checkbox or a search also reveals the defaults. */
 export function BrokerSettings({ nodeId }: { nodeId: number }) {
   const read = useRead<Setting[]>('/cluster/settings', { node: nodeId }, POLL_INTERVAL_MS);
-  const search = param('setting') ?? '';
+  const search = getParam('setting') ?? '';
   const showsDefaults = isFlagSet('defaults');
 
   const matchesFilters = ({ name, source }: Setting) => {
@@ -62,7 +62,7 @@ export function BrokerSettings({ nodeId }: { nodeId: number }) {
             label="Settings"
             columns={COLUMNS}
             rows={settings.filter(matchesFilters)}
-            keyOf={({ name }) => name}
+            getKey={({ name }) => name}
             maxRows={16}
             empty="No setting matches."
           />

@@ -4,7 +4,7 @@
  */
 import type { ClusterNode, ClusterOverview } from '../../../../src/tools/console/cluster/overview';
 import { formatNumber } from '../../../lib/format';
-import { hrefWith } from '../../../lib/route';
+import { buildHrefWith } from '../../../lib/route';
 import { layOutDiagram, type PlacedNode, type ReplicationLink } from './diagram-layout';
 import {
   findActiveControllerId,
@@ -120,7 +120,7 @@ function DiagramNode({ node, x, y, overview, isSelected }: DiagramNodeProps) {
         </text>
       </g>
       <a
-        href={hrefWith({ node: node.id })}
+        href={buildHrefWith({ node: node.id })}
         aria-label={`Node ${node.id}: ${label}, ${formatRoles(node, overview)}`}
         aria-current={isSelected}
       >

@@ -6,7 +6,7 @@ import type {
   ClusterOverview,
   QuorumState,
 } from '../../../../src/tools/console/cluster/overview';
-import { plural, visible } from '../../../lib/format';
+import { escapeInvisible, pluralize } from '../../../lib/format';
 import { Badge, Facts, Name, Notice, Num, type Tone, Unknown } from '../../../ui';
 import { isRunning, NODE_APPEARANCES } from './node-labels';
 import { PARTITION_APPEARANCES } from './partition-section';
@@ -40,7 +40,8 @@ function findProblems({ nodes, quorum, partitions }: ClusterOverview): Problem[]
   for (const [state, { label, tone }] of Object.entries(NODE_APPEARANCES)) {
     if (state === 'running') continue;
     const count = nodes.filter((node) => node.state === state).length;
-    if (count > 0) problems.push({ tone, text: `${plural(count, 'node')} ${label.toLowerCase()}` });
+    if (count > 0)
+      problems.push({ tone, text: `${pluralize(count, 'node')} ${label.toLowerCase()}` });
   }
 
   if (quorum.state === 'unresponsive') {
@@ -50,7 +51,7 @@ function findProblems({ nodes, quorum, partitions }: ClusterOverview): Problem[]
   for (const condition of UNHEALTHY_CONDITIONS) {
     const { label, tone } = PARTITION_APPEARANCES[condition];
     const count = partitions?.counts[condition] ?? 0;
-    if (count > 0) problems.push({ tone, text: `${label}: ${plural(count, 'partition')}` });
+    if (count > 0) problems.push({ tone, text: `${label}: ${pluralize(count, 'partition')}` });
   }
   return problems;
 }
@@ -116,7 +117,9 @@ export function OutageNotices({ overview }: { overview: ClusterOverview }) {
         </Notice>
       )}
       {quorum.state === 'failed' && (
-        <Notice tone="warning">The controllers are not shown. {visible(quorum.error)}</Notice>
+        <Notice tone="warning">
+          The controllers are not shown. {escapeInvisible(quorum.error)}
+        </Notice>
       )}
     </>
   );

@@ -1,7 +1,7 @@
 /** The detail pane of the Cluster view that opens when the user selects a node. */
 import type { ClusterNode, ClusterOverview } from '../../../../src/tools/console/cluster/overview';
-import { plural } from '../../../lib/format';
-import { info } from '../../../lib/info';
+import { pluralize } from '../../../lib/format';
+import { getServerInfo } from '../../../lib/info';
 import { setParams } from '../../../lib/route';
 import { Detail, Facts, Name, Notice } from '../../../ui';
 import { NodeActions } from '../../controls/node-actions';
@@ -41,10 +41,10 @@ export function NodeDetail({ node, overview }: NodeDetailProps) {
           Leads: isBroker && <ReplicaCount node={node} state="leading" />,
           Follows: isBroker && <ReplicaCount node={node} state="following" />,
           'Out of sync': isBroker && <ReplicaCount node={node} state="outOfSync" />,
-          'Metadata lag': metadataLag !== null && plural(metadataLag, 'record'),
+          'Metadata lag': metadataLag !== null && pluralize(metadataLag, 'record'),
         }}
       />
-      {info().hasControls && <NodeActions node={node} overview={overview} />}
+      {getServerInfo().hasControls && <NodeActions node={node} overview={overview} />}
       {isBroker && isRunning(node) && <BrokerSettings nodeId={id} />}
     </Detail>
   );

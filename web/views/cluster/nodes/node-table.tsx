@@ -23,8 +23,8 @@ export function NodeTable({ overview, selectedNodeId }: NodeTableProps) {
       label="Nodes"
       columns={buildColumns(overview)}
       rows={overview.nodes}
-      keyOf={({ id }) => String(id)}
-      selected={selectedNodeId}
+      getKey={({ id }) => String(id)}
+      selectedKey={selectedNodeId}
       onOpen={({ id }) => setParams({ node: id })}
       maxRows={8}
     />

@@ -2,9 +2,9 @@
 import { useRef } from 'preact/hooks';
 import { MAX_TOPIC_LENGTH } from '../../../../src/base/ids';
 import type { ClusterOverview } from '../../../../src/tools/console/cluster/overview';
-import { type Read, useRead } from '../../../lib/hooks';
-import { info } from '../../../lib/info';
-import { isFlagSet, param } from '../../../lib/route';
+import { type ReadState, useRead } from '../../../lib/hooks';
+import { getServerInfo } from '../../../lib/info';
+import { getParam, isFlagSet } from '../../../lib/route';
 import { Loaded } from '../../../ui';
 import { ClusterPage } from '../page';
 import { Diagram } from './diagram';
@@ -20,7 +20,7 @@ const STANDALONE_POLL_INTERVAL_MS = 2000;
 /** Shows the overview of the cluster, and the detail pane of the node that the URL selects. */
 export function NodesTab() {
   const read = useClusterOverview();
-  const selectedNodeId = param('node');
+  const selectedNodeId = getParam('node');
   const selectedNode = read.data?.nodes.find(({ id }) => String(id) === selectedNodeId);
 
   return (
@@ -56,13 +56,15 @@ export function NodesTab() {
  * Polls the overview with the URL's filter for partitions. The previous response remains while a
  * new filter loads. Otherwise the diagram and the search box would vanish on each keystroke.
  */
-function useClusterOverview(): Read<ClusterOverview> {
+function useClusterOverview(): ReadState<ClusterOverview> {
   const query = {
     // The server rejects a search that is longer than a topic name can be.
-    topic: param('topic')?.slice(0, MAX_TOPIC_LENGTH),
+    topic: getParam('topic')?.slice(0, MAX_TOPIC_LENGTH),
     internal: isFlagSet('internal'),
   };
-  const intervalMs = info().isInBroker ? IN_BROKER_POLL_INTERVAL_MS : STANDALONE_POLL_INTERVAL_MS;
+  const intervalMs = getServerInfo().isInBroker
+    ? IN_BROKER_POLL_INTERVAL_MS
+    : STANDALONE_POLL_INTERVAL_MS;
   const { data, error } = useRead<ClusterOverview>('/cluster', query, intervalMs);
 
   const latestOverview = useRef(data);

@@ -1,8 +1,8 @@
 /** The table in the Cluster view that shows where the replicas of each partition are. */
 import type { ClusterOverview } from '../../../../src/tools/console/cluster/overview';
 import { formatNumber, formatPartition } from '../../../lib/format';
-import { info } from '../../../lib/info';
-import { href, isFlagSet, param, setParams } from '../../../lib/route';
+import { getServerInfo } from '../../../lib/info';
+import { buildHref, getParam, isFlagSet, setParams } from '../../../lib/route';
 import {
   Badge,
   Checkbox,
@@ -53,14 +53,16 @@ const MOVE_LEADER_COLUMN: Column<Partition> = {
   title: 'Control',
   width: 110,
   isOptional: true,
-  cell: ({ topic, partition }) => <a href={href('controls', { topic, partition })}>Move leader</a>,
+  cell: ({ topic, partition }) => (
+    <a href={buildHref('controls', { topic, partition })}>Move leader</a>
+  ),
 };
 
 /** Lists partitions, unhealthy ones first. Its filters change the URL; the server applies them. */
 export function PartitionSection({ partitions }: { partitions: PartitionSummary }) {
   const { listed: rows, matchCount } = partitions;
-  const search = param('topic') ?? '';
-  const canMoveLeaders = info().hasControls && !info().isReadOnly;
+  const search = getParam('topic') ?? '';
+  const canMoveLeaders = getServerInfo().hasControls && !getServerInfo().isReadOnly;
 
   return (
     <Section title="Partitions" actions={<PartitionFilters search={search} />}>
@@ -68,7 +70,7 @@ export function PartitionSection({ partitions }: { partitions: PartitionSummary 
         label="Partitions"
         columns={canMoveLeaders ? [...COLUMNS, MOVE_LEADER_COLUMN] : COLUMNS}
         rows={rows}
-        keyOf={formatPartition}
+        getKey={formatPartition}
         maxRows={12}
         empty={search ? 'No topic matches.' : 'There are no topics yet.'}
       />

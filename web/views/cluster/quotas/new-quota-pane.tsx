@@ -38,7 +38,7 @@ export function NewQuotaPane() {
   return (
     <Detail label="New quota" title="Set a quota" onClose={closeDetail}>
       <Form
-        submit="Set quota"
+        submitLabel="Set quota"
         effect={draft.limit !== '' && describeQuota(quota)}
         command={buildSetCommand(quota)}
         onSubmit={() => saveQuota(quota)}

@@ -1,7 +1,7 @@
 /** The kinds of client quotas, and how the Quotas tab writes one as a sentence or a command. */
 import type { QuotaEntity } from '../../../../src/tools/admin/quotas';
-import { formatBytes, formatNumber, shellCommand, visible } from '../../../lib/format';
-import { info } from '../../../lib/info';
+import { escapeInvisible, formatBytes, formatNumber, shellCommand } from '../../../lib/format';
+import { getServerInfo } from '../../../lib/info';
 
 /** One limit for one entity. */
 export interface Quota {
@@ -72,7 +72,9 @@ export function formatLimit({ name, value }: Quota): string {
 /** Describes a quota in one sentence, with invisible characters escaped. */
 export function describeQuota(quota: Quota): string {
   const entity = listEntityParts(quota.entity).map(describeEntityPart).join(' with ');
-  return visible(`Limits ${quota.name} of ${entity} to ${formatLimit(quota)} on each broker.`);
+  return escapeInvisible(
+    `Limits ${quota.name} of ${entity} to ${formatLimit(quota)} on each broker.`,
+  );
 }
 
 function describeEntityPart({ type, name }: EntityPart): string {
@@ -91,7 +93,7 @@ export function buildRemoveCommand({ entity, name }: Quota): string {
 }
 
 function buildAlterCommand(entity: QuotaEntity, changeArgs: readonly string[]): string {
-  const words = ['kafka-configs.sh', '--bootstrap-server', info().bootstrapServers];
+  const words = ['kafka-configs.sh', '--bootstrap-server', getServerInfo().bootstrapServers];
   words.push('--alter', ...changeArgs);
   for (const { type, name } of listEntityParts(entity)) {
     words.push('--entity-type', SCRIPT_ENTITY_TYPES[type]);

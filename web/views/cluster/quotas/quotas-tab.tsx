@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import type { quotas } from '../../../../src/tools/console/cluster/access';
 import { post, type ResponseOf } from '../../../lib/api';
 import { useRead } from '../../../lib/hooks';
-import { param } from '../../../lib/route';
+import { getParam } from '../../../lib/route';
 import {
   announce,
   ClientLink,
@@ -47,7 +47,7 @@ const COLUMNS: Column<QuotaRow>[] = [
 
 /** Lists the quotas that match the search, and lets the user set and remove them. */
 export function QuotasTab() {
-  const filter = param('filter');
+  const filter = getParam('filter');
   const read = useRead<QuotaList>('/cluster/quotas', { filter });
 
   return (
@@ -84,8 +84,8 @@ function QuotaTable({ list, isSearching }: { list: QuotaList; isSearching: boole
       label="Quotas"
       columns={COLUMNS}
       rows={list.listed}
-      keyOf={({ key }) => key}
-      selected={getDetailKey()}
+      getKey={({ key }) => key}
+      selectedKey={getDetailKey()}
       onOpen={({ key }) => openDetail(key)}
       empty="No quota matches."
     />
@@ -120,7 +120,7 @@ function QuotaDetail({ quota }: { quota: Quota }) {
       <p class="cluster-sentence">{describeQuota(quota)}</p>
       <IfWritable>
         <Form
-          submit="Remove quota"
+          submitLabel="Remove quota"
           isDestructive
           effect="These clients then have a more general quota if there is one, or no limit."
           command={buildRemoveCommand(quota)}

@@ -2,10 +2,11 @@
 import { useState } from 'preact/hooks';
 import type { TopicPartition } from '../../../../src/base/ids';
 import { post } from '../../../lib/api';
-import { formatDuration, formatPartition, plural } from '../../../lib/format';
+import { formatDuration, formatPartition, pluralize } from '../../../lib/format';
 import {
   announce,
   Button,
+  buildOttlaCommand,
   type Column,
   Detail,
   Facts,
@@ -13,7 +14,6 @@ import {
   IfWritable,
   Name,
   Num,
-  ottlaCommand,
   Section,
   Table,
   Time,
@@ -76,7 +76,7 @@ interface AbortFormProps {
 function AbortForm({ transaction, onClose }: AbortFormProps) {
   const { transactionalId, startMs, partitionCount } = transaction;
   const effect =
-    `Discards what it has written to ${plural(partitionCount, 'partition')}, and fences ` +
+    `Discards what it has written to ${pluralize(partitionCount, 'partition')}, and fences ` +
     'its producer. Consumers with read_committed can then continue.';
 
   const abortTransaction = async () => {
@@ -87,10 +87,10 @@ function AbortForm({ transaction, onClose }: AbortFormProps) {
 
   return (
     <Form
-      submit="Abort transaction"
+      submitLabel="Abort transaction"
       isDestructive
       effect={effect}
-      command={ottlaCommand(['txns', 'abort', transactionalId])}
+      command={buildOttlaCommand(['txns', 'abort', transactionalId])}
       onSubmit={abortTransaction}
       onCancel={onClose}
     />
@@ -107,10 +107,10 @@ function PartitionSection({ transaction }: { transaction: Transaction }) {
         label="Partitions of the transaction"
         columns={PARTITION_COLUMNS}
         rows={transaction.partitions}
-        keyOf={formatPartition}
+        getKey={formatPartition}
         maxRows={10}
       />
-      {omittedCount > 0 && <small>And {plural(omittedCount, 'more partition')}.</small>}
+      {omittedCount > 0 && <small>And {pluralize(omittedCount, 'more partition')}.</small>}
     </Section>
   );
 }

@@ -1,7 +1,7 @@
 /** The Transactions tab of the Cluster view, where a user finds transactions that are stuck. */
-import { visible } from '../../../lib/format';
+import { escapeInvisible } from '../../../lib/format';
 import { useRead } from '../../../lib/hooks';
-import { param } from '../../../lib/route';
+import { getParam } from '../../../lib/route';
 import { Age, type Column, Empty, Loaded, Name, None, Notice, Num, Table } from '../../../ui';
 import { formatRowCount, getDetailKey, ListSearch, openDetail } from '../list';
 import { ClusterPage } from '../page';
@@ -44,7 +44,7 @@ const COLUMNS: Column<Transaction>[] = [
 
 /** Lists the transactional ids that match the search, with the open transactions first. */
 export function TransactionsTab() {
-  const filter = param('filter');
+  const filter = getParam('filter');
   const read = useRead<TransactionList>('/cluster/transactions', { filter });
 
   const selectedId = getDetailKey();
@@ -80,15 +80,15 @@ function TransactionTable({ list, isSearching }: { list: TransactionList; isSear
     <>
       {list.failures.map(({ nodeId, error }) => (
         <Notice key={nodeId} tone="warning">
-          <strong>The transactions of node {nodeId} are missing.</strong> {visible(error)}
+          <strong>The transactions of node {nodeId} are missing.</strong> {escapeInvisible(error)}
         </Notice>
       ))}
       <Table
         label="Transactions"
         columns={COLUMNS}
         rows={list.listed}
-        keyOf={({ transactionalId }) => transactionalId}
-        selected={getDetailKey()}
+        getKey={({ transactionalId }) => transactionalId}
+        selectedKey={getDetailKey()}
         onOpen={({ transactionalId }) => openDetail(transactionalId)}
         empty="No transactional id matches."
       />

@@ -2,10 +2,10 @@
 import { useState } from 'preact/hooks';
 import type { exportMessages } from '../../../../src/tools/console/messages';
 import { type ResponseOf, streamLines } from '../../../lib/api';
-import { formatBytes, plural } from '../../../lib/format';
-import { info } from '../../../lib/info';
+import { formatBytes, pluralize } from '../../../lib/format';
+import { getServerInfo } from '../../../lib/info';
 import type { Params } from '../../../lib/route';
-import { announce, Detail, Form, ottlaCommand } from '../../../ui';
+import { announce, buildOttlaCommand, Detail, Form } from '../../../ui';
 import { closePane, isSearchActive, stripWildcard } from '../query';
 import { useUnmountSignal } from './use-unmount-signal';
 
@@ -33,20 +33,20 @@ export function ExportPane({ filter, singleTopic }: ExportPaneProps) {
       setStatus,
     );
     saveFile(file, `${singleTopic ?? 'messages'}.ndjson`);
-    announce(`Exported ${plural(recordCount, 'record')}.`);
+    announce(`Exported ${pluralize(recordCount, 'record')}.`);
     if (undecodedCount === 0) {
       closePane();
       return;
     }
     // The pane stays open, so that the user sees that the file may be incomplete.
-    const records = plural(undecodedCount, 'record');
+    const records = pluralize(undecodedCount, 'record');
     setStatus(`The filter could not check ${records}, because no schema decodes them.`);
   };
 
   return (
     <Detail label="Export" title="Export records" onClose={closePane}>
       <Form
-        submit="Save file"
+        submitLabel="Save file"
         onSubmit={runExport}
         onCancel={closePane}
         command={buildCommand(filter, singleTopic)}
@@ -56,7 +56,7 @@ export function ExportPane({ filter, singleTopic }: ExportPaneProps) {
           Saves all {isSearchActive() && 'matching '}records of{' '}
           <strong>{describeSelection(filter, singleTopic)}</strong>, one line of JSON for each, with
           their exact bytes
-          {info().hasRegistry && ' and the fields that a schema decodes'}.
+          {getServerInfo().hasRegistry && ' and the fields that a schema decodes'}.
         </p>
         <p class="muted">
           The file has what a consumer with read_committed gets: no markers, no aborted records, and
@@ -100,7 +100,7 @@ async function fetchExport(
     recordCount += text.split('\n').length - 1;
     for (const chunk of chunks) undecodedCount += chunk.undecoded;
     isComplete = chunks.some((chunk) => chunk.isDone);
-    onProgress(`Read ${plural(recordCount, 'record')} (${formatBytes(totalBytes)}).`);
+    onProgress(`Read ${pluralize(recordCount, 'record')} (${formatBytes(totalBytes)}).`);
   }
 
   if (!isComplete) throw new Error('The server stopped before the end. Try again.');
@@ -130,5 +130,5 @@ function buildCommand(filter: Params, singleTopic: string | undefined): string |
   const args = ['consume', singleTopic];
   if (filter.partition) args.push('-p', String(filter.partition));
   args.push('--json', '--encoding', 'base64');
-  return ottlaCommand(args);
+  return buildOttlaCommand(args);
 }

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import { invariant } from '../../../../src/base/invariant';
 import { shellCommand } from '../../../lib/format';
-import { announce, Checkbox, Detail, Field, Form, ottlaCommand } from '../../../ui';
+import { announce, buildOttlaCommand, Checkbox, Detail, Field, Form } from '../../../ui';
 import { closePane } from '../query';
 import { CreateTopicCheckbox, type Target, TargetTopicField } from '../target';
 import { Importer } from './importer';
@@ -37,7 +37,7 @@ export function ImportPane({ initialTopic }: { initialTopic: string }) {
   return (
     <Detail label="Import" title="Import records" onClose={closePane}>
       <Form
-        submit="Import"
+        submitLabel="Import"
         onSubmit={runImport}
         onCancel={closePane}
         effect={status}
@@ -73,6 +73,6 @@ export function ImportPane({ initialTopic }: { initialTopic: string }) {
 
 /** Builds the equivalent command, with an example file name until the user has chosen a file. */
 function buildCommand(topic: string, fileName = 'messages.ndjson'): string {
-  const produceCommand = ottlaCommand(['produce', topic, '--input', 'json']);
+  const produceCommand = buildOttlaCommand(['produce', topic, '--input', 'json']);
   return `${produceCommand} < ${shellCommand([fileName])}`;
 }

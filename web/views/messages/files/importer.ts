@@ -3,7 +3,7 @@
  * always reports how far it got. The user can then continue without duplicates.
  */
 import { RequestError } from '../../../lib/api';
-import { formatNumber, plural } from '../../../lib/format';
+import { formatNumber, pluralize } from '../../../lib/format';
 import { isNetworkError } from '../../../lib/hooks';
 import { type ProduceOptions, type ProduceResult, produceLines } from '../target';
 import { InvalidLineError } from './line-batches';
@@ -23,7 +23,7 @@ export class Importer {
 
   /** A sentence that says how many records have been written so far. */
   get summary(): string {
-    return `Wrote ${plural(this.#writtenRecordCount, 'record')} to ${this.#options.topic}.`;
+    return `Wrote ${pluralize(this.#writtenRecordCount, 'record')} to ${this.#options.topic}.`;
   }
 
   /** Writes the next lines and reports the progress. Throws unless all of them were written. */
@@ -55,8 +55,8 @@ export class Importer {
   }
 
   #reportCompletedLines(): void {
-    const records = plural(this.#writtenRecordCount, 'record');
-    const lines = plural(this.#completedLineCount, 'line');
+    const records = pluralize(this.#writtenRecordCount, 'record');
+    const lines = pluralize(this.#completedLineCount, 'line');
     this.#onProgress(`Wrote ${records} to ${this.#options.topic}, from the first ${lines}.`);
   }
 

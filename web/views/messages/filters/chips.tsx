@@ -1,5 +1,5 @@
 /** The chips above the record list, one for each active filter, added column and chosen format. */
-import { visible } from '../../../lib/format';
+import { escapeInvisible } from '../../../lib/format';
 import { Button } from '../../../ui';
 import { getListParam, type ListParam, setListParam } from '../query';
 
@@ -55,7 +55,7 @@ interface ChipProps {
 }
 
 function Chip({ kind, text, onEdit, onRemove }: ChipProps) {
-  const label = visible(text);
+  const label = escapeInvisible(text);
   return (
     <span class="chip">
       <span class="muted">{kind}</span>

@@ -7,11 +7,11 @@ import {
   OPERATORS,
   type Operator,
 } from '../../../../src/base/record-filter';
-import { timeParts, visible } from '../../../lib/format';
-import { info } from '../../../lib/info';
+import { escapeInvisible, formatTimeParts } from '../../../lib/format';
+import { getServerInfo } from '../../../lib/info';
 import { createEscapeHandler, saveFocus } from '../../../lib/keyboard';
 import { Button, ComboBox, Select } from '../../../ui';
-import { getFieldPath, treeOf } from '../json-tree';
+import { getFieldPath, parseJsonTree } from '../json-tree';
 import { getListParam, setListParam } from '../query';
 import type { KeyOrValue, Row } from '../types';
 import { type ConditionDraft, findConditionError, formatDraft, toDraft } from './condition';
@@ -98,7 +98,7 @@ export function ConditionForm({ condition, rows, onClose }: ConditionFormProps) 
       </div>
       {errorMessage ? (
         <small class="invalid" role="alert">
-          {visible(errorMessage)}
+          {escapeInvisible(errorMessage)}
         </small>
       ) : (
         <FieldExamples />
@@ -118,7 +118,7 @@ interface OperandInputProps {
 }
 
 function OperandInput({ draft, onInput }: OperandInputProps) {
-  const today = timeParts(info().nowMs)?.date;
+  const today = formatTimeParts(getServerInfo().nowMs)?.date;
   const isEnabled = hasOperand(draft.operator);
   return (
     <input
@@ -156,7 +156,7 @@ function listJsonFields(row: Row, source: KeyOrValue): string[] {
   const preview = row[source];
   if (preview === null || preview.encoding === 'bytes') return [];
 
-  const tree = treeOf(preview.text);
+  const tree = parseJsonTree(preview.text);
   const fields: string[] = [];
   for (const [index, token] of tree.tokens.entries()) {
     const isMember = token.step !== undefined;

@@ -11,7 +11,7 @@ import {
   type Operator,
   parseCondition,
 } from '../../../../src/base/record-filter';
-import { timeParts } from '../../../lib/format';
+import { formatTimeParts } from '../../../lib/format';
 
 /** The three inputs of the form, as the user has typed them. */
 export interface ConditionDraft {
@@ -73,7 +73,7 @@ export function formatDraft({ field, operator, operand }: ConditionDraft): strin
 
 /** Formats an operand for editing. A timestamp becomes a local time. */
 function formatOperand({ field, operand, isQuoted }: Condition): string {
-  const localTime = field.source === 'timestamp' ? timeParts(Number(operand)) : undefined;
+  const localTime = field.source === 'timestamp' ? formatTimeParts(Number(operand)) : undefined;
   if (localTime) return `${localTime.date} ${localTime.time}`;
   return isQuoted ? JSON.stringify(operand) : operand;
 }

@@ -1,8 +1,8 @@
 /** The inputs in the toolbar that choose which records the list shows. They write to the URL. */
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
-import { timeParts, zoneAt } from '../../../lib/format';
-import { info } from '../../../lib/info';
-import { type Params, param, setParams } from '../../../lib/route';
+import { formatTimeParts, formatTimeZone } from '../../../lib/format';
+import { getServerInfo } from '../../../lib/info';
+import { getParam, type Params, setParams } from '../../../lib/route';
 import { Search, Select } from '../../../ui';
 import { getCursor, LIVE_POSITION, withPagingReset } from '../query';
 import { TopicInput } from '../topic-input';
@@ -29,13 +29,13 @@ type Position = keyof typeof POSITION_TITLES | 'page';
 
 /** Shows the inputs for the search text, the topic, the partition and the position. */
 export function FilterInputs() {
-  const search = useDebouncedInput(param('search') ?? '', (text) =>
+  const search = useDebouncedInput(getParam('search') ?? '', (text) =>
     withPagingReset({ search: text || undefined }),
   );
-  const topic = useDebouncedInput(param('topic') ?? '', (text) =>
+  const topic = useDebouncedInput(getParam('topic') ?? '', (text) =>
     withPagingReset({ topic: text || undefined, partition: undefined }),
   );
-  const partition = useDebouncedInput(param('partition') ?? '', (text) =>
+  const partition = useDebouncedInput(getParam('partition') ?? '', (text) =>
     withPagingReset({ partition: text || undefined }),
   );
 
@@ -47,7 +47,7 @@ export function FilterInputs() {
         onInput={(text) => search.onInput(text.slice(0, MAX_SEARCH_LENGTH))}
       />
       <TopicInput isFilter {...topic} />
-      {param('topic') && (
+      {getParam('topic') && (
         <NumberInput label="Filter by partition" placeholder="Partition" {...partition} />
       )}
       <PositionInputs />
@@ -90,7 +90,7 @@ function buildInitialCursor(position: Position): Params {
     case 'offset':
       return { from: 'offset:0' };
     case 'time':
-      return { from: `time:${info().nowMs - DEFAULT_LOOKBACK_MS}` };
+      return { from: `time:${getServerInfo().nowMs - DEFAULT_LOOKBACK_MS}` };
     case 'live':
     case 'page':
       return {};
@@ -124,7 +124,7 @@ function NumberInput({ label, placeholder, value, onInput }: NumberInputProps) {
 
 /** Edits milliseconds since the Unix epoch as a local date and time. */
 function TimeInput({ value, onInput }: InputProps) {
-  const localTime = timeParts(Number(value));
+  const localTime = formatTimeParts(Number(value));
   return (
     <span class="cell">
       <input
@@ -138,7 +138,7 @@ function TimeInput({ value, onInput }: InputProps) {
           if (timestampMs >= 0) onInput(String(timestampMs));
         }}
       />
-      <span class="muted">{zoneAt(Number(value))}</span>
+      <span class="muted">{formatTimeZone(Number(value))}</span>
     </span>
   );
 }

@@ -1,5 +1,5 @@
 /** The cells of the record list, which show a key, a value or a schema in a single line. */
-import { plural, visible } from '../../../lib/format';
+import { escapeInvisible, pluralize } from '../../../lib/format';
 import { Badge, None, SubjectLink } from '../../../ui';
 import { fromHex, toHex } from '../bytes';
 import { StateBadge } from '../labels';
@@ -81,9 +81,9 @@ function Preview({ preview, nullLabel = 'null' }: PreviewProps) {
 /** Warns that decoding has failed, or else gives the size of binary data. */
 function DecodingBadge({ preview }: { preview: PayloadPreview }) {
   const { decodeError, schema, format, encoding, size } = preview;
-  if (!decodeError) return encoding === 'bytes' ? <Badge>{plural(size, 'byte')}</Badge> : null;
+  if (!decodeError) return encoding === 'bytes' ? <Badge>{pluralize(size, 'byte')}</Badge> : null;
 
-  const reason = visible(decodeError);
+  const reason = escapeInvisible(decodeError);
   if (schema) {
     return (
       <Badge tone="warning" title={reason}>
@@ -121,7 +121,7 @@ function PreviewText({ preview }: { preview: PayloadPreview }) {
   return (
     <span class={`${className} split`}>
       {preview.isExcerpt && '…'}
-      <span>{visible(text.slice(0, splitIndex))}</span>
+      <span>{escapeInvisible(text.slice(0, splitIndex))}</span>
       <span>
         <MarkedText text={text.slice(splitIndex)} marks={marks} offset={splitIndex} />
       </span>

@@ -3,8 +3,8 @@
  * as much space as possible. If space is short, the partition and offset disappear before the key.
  */
 import { clamp } from '../../../lib/clamp';
-import { formatNumber, visible } from '../../../lib/format';
-import { info } from '../../../lib/info';
+import { escapeInvisible, formatNumber } from '../../../lib/format';
+import { getServerInfo } from '../../../lib/info';
 import { windowWidthPx } from '../../../lib/window';
 import { type Column, getDetailWidthPx, None, Num, TopicLink } from '../../../ui';
 import { NO_TIMESTAMP, RecordTime } from '../labels';
@@ -86,7 +86,7 @@ function buildTopicColumn(rows: readonly Row[], maxPx: number): Column<Row> {
 }
 
 function buildTimeColumn(rows: readonly Row[]): Column<Row> {
-  const today = new Date(info().nowMs).toDateString();
+  const today = new Date(getServerInfo().nowMs).toDateString();
   const showsDates = rows.some(
     ({ timestamp }) =>
       timestamp !== NO_TIMESTAMP && new Date(Number(timestamp)).toDateString() !== today,
@@ -138,14 +138,14 @@ function buildFieldColumns(rows: readonly Row[], maxPx: number): Column<Row>[] {
   return getListParam('columns').map((field, index) => {
     const shortName = field.replace(/^value\./, '');
     // Titles must be unique. The space keeps a field named `Key` apart from the built-in column.
-    const title = `${visible(shortName)} `;
+    const title = `${escapeInvisible(shortName)} `;
     const lengths = rows.map((row) => row.fields?.[index]?.length ?? 0);
     return {
       title,
       width: fitWidth([title.length, ...lengths], { minPx: 64, maxPx }),
       cell(row) {
         const text = row.fields?.[index];
-        return text ? <span class="preview">{visible(text)}</span> : <None />;
+        return text ? <span class="preview">{escapeInvisible(text)}</span> : <None />;
       },
     };
   });

@@ -1,9 +1,9 @@
 /** Takes the place of the record list while it has no rows: says why, and what to do next. */
-import { formatNumber, plural, visible } from '../../../lib/format';
-import { info } from '../../../lib/info';
+import { escapeInvisible, formatNumber, pluralize } from '../../../lib/format';
+import { getServerInfo } from '../../../lib/info';
 import { useRegistry } from '../../../lib/registry';
-import { href, param, setParams } from '../../../lib/route';
-import { Button, Code, Empty, IfWritable, Loading, ottlaCommand } from '../../../ui';
+import { buildHref, getParam, setParams } from '../../../lib/route';
+import { Button, buildOttlaCommand, Code, Empty, IfWritable, Loading } from '../../../ui';
 import { isValidCondition } from '../filters/condition';
 import {
   getCursor,
@@ -31,27 +31,27 @@ export function EmptyList({ stream }: { stream: FeedStream }) {
     return isSearchActive() ? <Empty title="Searching…" /> : <Loading />;
   }
 
-  const selectionExists = param('topic') === undefined || end.partitions > 0;
+  const selectionExists = getParam('topic') === undefined || end.partitions > 0;
   if (selectionExists && isSearchActive()) return <NoMatches feed={feed} />;
   if (end.problems) return null;
   const hasOtherPages = Boolean(end.older || end.newer);
   if (hasOtherPages) return <NoRecordsAtPosition />;
   if (selectionExists) return <HowToProduce title="No records yet" />;
-  if (param('partition') !== undefined) {
+  if (getParam('partition') !== undefined) {
     return <HowToProduce title="This partition does not exist" />;
   }
   return <HowToProduce title="No topic has this name or starts with it" />;
 }
 
 function NoMatches({ feed }: { feed: Feed }) {
-  const searchText = param('search') ?? '';
+  const searchText = getParam('search') ?? '';
   const convertSearchToFilter = () =>
     setListParam('where', [...getListParam('where'), searchText], { search: undefined });
 
   return (
     <Empty title="Nothing found">
       <p>
-        Nothing found in {visible(describeSearchedRange(feed))}.{' '}
+        Nothing found in {escapeInvisible(describeSearchedRange(feed))}.{' '}
         {feed.end && isLive() && 'New records that match will appear here.'}
       </p>
       {isValidCondition(searchText) && (
@@ -59,16 +59,16 @@ function NoMatches({ feed }: { feed: Feed }) {
           Use this text as a filter
         </Button>
       )}
-      {param('where') && (
+      {getParam('where') && (
         <p>
           Filters compare JSON and text. For numbers or MessagePack, first open a record and choose
           its format.
         </p>
       )}
-      {!info().hasRegistry && (
+      {!getServerInfo().hasRegistry && (
         <p>
           To search the fields of Avro and Protobuf,{' '}
-          <a href={href('schemas')}>connect a schema registry</a>.
+          <a href={buildHref('schemas')}>connect a schema registry</a>.
         </p>
       )}
     </Empty>
@@ -91,15 +91,15 @@ function describeSearchedRange(feed: Feed): string {
 
 function describeOffsetCount({ progress }: Feed): string {
   const { offsetsRead = 0, offsets = 0 } = progress ?? {};
-  const total = plural(offsets, 'offset');
+  const total = pluralize(offsets, 'offset');
   if (offsetsRead >= offsets) return total;
-  if (param('from') === undefined) return `the newest ${formatNumber(offsetsRead)} of ${total}`;
+  if (getParam('from') === undefined) return `the newest ${formatNumber(offsetsRead)} of ${total}`;
   return `the first ${formatNumber(offsetsRead)} of ${total}`;
 }
 
 function describeSelection(): string {
-  const topics = param('topic') ?? 'all topics';
-  const partition = param('partition');
+  const topics = getParam('topic') ?? 'all topics';
+  const partition = getParam('partition');
   return partition === undefined ? topics : `${topics}, partition ${partition}`;
 }
 
@@ -118,7 +118,7 @@ function HowToProduce({ title }: { title: string }) {
         {isLive() && 'Records appear here as soon as they are written. '}Point your producer at this
         address:
       </p>
-      <Code text={info().bootstrapServers} label="Copy the address" />
+      <Code text={getServerInfo().bootstrapServers} label="Copy the address" />
       <ExampleCommand topic={getLiteralTopic() ?? EXAMPLE_TOPIC} />
       <IfWritable>
         <Button icon="plus" onClick={() => openPane('produce')}>
@@ -132,12 +132,12 @@ function HowToProduce({ title }: { title: string }) {
 /** Suggests a command, unless the topic may have a schema: plain text could crash its consumers. */
 function ExampleCommand({ topic }: { topic: string }) {
   const subjects = useRegistry('subjects').data;
-  if (info().hasRegistry && subjects === undefined) return null;
+  if (getServerInfo().hasRegistry && subjects === undefined) return null;
   if (subjects?.includes(`${topic}-key`) || subjects?.includes(`${topic}-value`)) {
-    return <p>The topic {visible(topic)} has a schema, so use a serializer for it.</p>;
+    return <p>The topic {escapeInvisible(topic)} has a schema, so use a serializer for it.</p>;
   }
 
-  const command = ottlaCommand(['produce', topic, '{"id":1}']);
+  const command = buildOttlaCommand(['produce', topic, '{"id":1}']);
   return (
     <>
       <p>Or write one from a terminal:</p>

@@ -1,7 +1,7 @@
 /** The status line below the record list of the Messages view. */
-import { formatBytes, formatNumber, plural } from '../../../lib/format';
+import { formatBytes, formatNumber, pluralize } from '../../../lib/format';
 import { isNetworkError } from '../../../lib/hooks';
-import { isFlagSet, param, setParams } from '../../../lib/route';
+import { getParam, isFlagSet, setParams } from '../../../lib/route';
 import { Button, Checkbox } from '../../../ui';
 import { isLive, isOldestFirst, isSearchActive, turnPage } from '../query';
 import { formatRecordId } from '../record-id';
@@ -24,11 +24,11 @@ export function ListFooter({ stream }: { stream: FeedStream }) {
           class="number"
           title="They arrived too fast for the list. Choose Newest to page through all."
         >
-          Skipped {plural(feed.skippedCount, 'record')}
+          Skipped {pluralize(feed.skippedCount, 'record')}
         </span>
       )}
       <span class="spacer" />
-      {param('topic') === undefined && (
+      {getParam('topic') === undefined && (
         <Checkbox
           label="Internal topics"
           value={isFlagSet('internal')}
@@ -43,7 +43,7 @@ export function ListFooter({ stream }: { stream: FeedStream }) {
 function RowCount({ count }: { count: number }) {
   return (
     <span class="number">
-      {isSearchActive() ? plural(count, 'match', 'matches') : plural(count, 'record')}
+      {isSearchActive() ? pluralize(count, 'match', 'matches') : pluralize(count, 'record')}
       {isOldestFirst() && ', oldest first'}
     </span>
   );
@@ -81,7 +81,7 @@ function SearchStatus({ stream }: { stream: FeedStream }) {
 
 function formatAmountRead({ offsetsRead, offsets, bytesRead }: ProgressLine): string {
   const size = formatBytes(bytesRead);
-  return `${formatNumber(offsetsRead)} of ${plural(offsets, 'offset')} (${size})`;
+  return `${formatNumber(offsetsRead)} of ${pluralize(offsets, 'offset')} (${size})`;
 }
 
 function PageButtons({ feed }: { feed: Feed }) {

@@ -1,7 +1,7 @@
 /** The notices above the record list, which say why it may be incomplete. */
-import { plural, visible } from '../../../lib/format';
+import { escapeInvisible, pluralize } from '../../../lib/format';
 import { isNetworkError } from '../../../lib/hooks';
-import { hrefWith } from '../../../lib/route';
+import { buildHrefWith } from '../../../lib/route';
 import { ErrorBox, Notice, StaleNotice, TopicLink } from '../../../ui';
 import { formatRecordId } from '../record-id';
 import type { Feed } from './feed';
@@ -28,8 +28,8 @@ function UnreadablePartitionsNotice({ feed }: { feed: Feed }) {
   const { count, topic, partition, why: reason = '' } = problems;
   return (
     <Notice tone="warning">
-      <strong>Cannot read {plural(count, 'partition')}.</strong> Partition {partition} of{' '}
-      <TopicLink topic={topic} />: {visible(reason)}.
+      <strong>Cannot read {pluralize(count, 'partition')}.</strong> Partition {partition} of{' '}
+      <TopicLink topic={topic} />: {escapeInvisible(reason)}.
     </Notice>
   );
 }
@@ -40,10 +40,11 @@ function UndecodedRecordsNotice({ feed }: { feed: Feed }) {
   if (count === 0) return null;
 
   const example = pageUndecoded?.example ?? feed.liveUndecoded.example;
-  const exampleLink = example && hrefWith({ record: formatRecordId(example), pane: undefined });
+  const exampleLink =
+    example && buildHrefWith({ record: formatRecordId(example), pane: undefined });
   return (
     <Notice tone="warning">
-      <strong>The search could not check {plural(count, 'record')}.</strong> The key or the value
+      <strong>The search could not check {pluralize(count, 'record')}.</strong> The key or the value
       has a schema id, but cannot be decoded. {exampleLink && <a href={exampleLink}>See why</a>}
     </Notice>
   );

@@ -1,7 +1,7 @@
 /** The table of records in the Messages view. */
 import { useRef } from 'preact/hooks';
 import { formatNumber } from '../../../lib/format';
-import { param, setParams } from '../../../lib/route';
+import { getParam, setParams } from '../../../lib/route';
 import { Button, Table } from '../../../ui';
 import { isOldestFirst } from '../query';
 import { formatRecordId } from '../record-id';
@@ -19,7 +19,7 @@ interface RecordTableProps extends ColumnOptions {
 export function RecordTable({ stream, showsTopic, hasPane, onHold }: RecordTableProps) {
   const containerRef = useRef<HTMLDivElement>(null);
   const { rows, pendingCount } = stream.feed;
-  const openRecordId = param('record');
+  const openRecordId = getParam('record');
 
   const jumpToNewRows = () => {
     // The button is about to disappear, so the table takes over the focus.
@@ -45,8 +45,8 @@ export function RecordTable({ stream, showsTopic, hasPane, onHold }: RecordTable
         label="Records"
         rows={isOldestFirst() ? rows.toReversed() : rows}
         columns={buildColumns(rows, { showsTopic, hasPane })}
-        keyOf={formatRecordId}
-        selected={openRecordId}
+        getKey={formatRecordId}
+        selectedKey={openRecordId}
         onOpen={openRecord}
         onHold={onHold}
       />

@@ -1,6 +1,6 @@
 /** The inputs of the produce form for the key, the value and the headers. */
-import { visible } from '../../../lib/format';
-import { info } from '../../../lib/info';
+import { escapeInvisible } from '../../../lib/format';
+import { getServerInfo } from '../../../lib/info';
 import { Button, Name, Notice, Select, TextField } from '../../../ui';
 import type { Draft, DraftFormat, HeaderDraft } from './draft';
 import { SchemaFields } from './schema-fields';
@@ -21,7 +21,7 @@ export function PayloadFields({ editor }: { editor: PayloadEditor }) {
   const { source, draft, choice, message, sampleProblem, topicSubject } = editor;
   const { label, rows, nullTitle } = PAYLOAD_INPUTS[source];
   const formatTitles: TextByFormat = { ...FORMAT_TITLES, null: nullTitle };
-  if (info().hasRegistry) formatTitles.schema = 'Schema';
+  if (getServerInfo().hasRegistry) formatTitles.schema = 'Schema';
 
   return (
     <>
@@ -42,7 +42,7 @@ export function PayloadFields({ editor }: { editor: PayloadEditor }) {
       )}
       {sampleProblem !== undefined && (
         <Notice tone="warning">
-          ottla found no valid sample of the {source}. {visible(sampleProblem)}
+          ottla found no valid sample of the {source}. {escapeInvisible(sampleProblem)}
         </Notice>
       )}
       {topicSubject !== undefined && draft.format === 'text' && (

@@ -1,7 +1,7 @@
 /** The pane with the form that writes one record. */
 import { useState } from 'preact/hooks';
 import { useRegistry } from '../../../lib/registry';
-import { param } from '../../../lib/route';
+import { getParam } from '../../../lib/route';
 import { Button, Detail, Form, Loaded, Notice, TextField } from '../../../ui';
 import { closePane } from '../query';
 import { CreateTopicCheckbox, type Target, TargetTopicField } from '../target';
@@ -28,7 +28,7 @@ export function ProducePane({ copiedRecordId, initialTopic }: ProducePaneProps) 
       {copiedRecordId ? (
         <CopiedRecordForm recordId={copiedRecordId} />
       ) : (
-        <ProduceForm initialTopic={initialTopic} initialPartition={param('partition') ?? ''} />
+        <ProduceForm initialTopic={initialTopic} initialPartition={getParam('partition') ?? ''} />
       )}
     </Detail>
   );
@@ -75,7 +75,7 @@ function ProduceForm({ initialTopic, initialPartition, copiedRecord }: ProduceFo
 
   return (
     <Form
-      submit="Produce"
+      submitLabel="Produce"
       isDisabled={isLoading}
       onSubmit={() => produceRecord(formContent)}
       onCancel={closePane}

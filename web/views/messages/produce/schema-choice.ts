@@ -1,5 +1,5 @@
 /** The schema with which the produce form encodes a key or value, and its Protobuf message. */
-import { getRegistry, typeOf, useRegistry, type Version } from '../../../lib/registry';
+import { fetchFromRegistry, getSchemaType, useRegistry, type Version } from '../../../lib/registry';
 import { readBytesAfterSchemaId } from '../schema-prefix';
 import type { KeyOrValue, RecordDetail } from '../types';
 import { listMessages, readMessagePath } from './protobuf';
@@ -46,7 +46,7 @@ export function useMessageSelection(choice: SchemaChoice | undefined): MessageSe
 
 /** Fetches the chosen schema now, and looks up the message. Rejects if the request fails. */
 export async function fetchMessageSelection(choice: SchemaChoice): Promise<MessageSelection> {
-  const version = await getRegistry('version', buildVersionQuery(choice));
+  const version = await fetchFromRegistry('version', buildVersionQuery(choice));
   return selectMessage(choice, version);
 }
 
@@ -59,7 +59,7 @@ function selectMessage(
   choice: SchemaChoice | undefined,
   version: Version | undefined,
 ): MessageSelection {
-  const isProtobuf = version !== undefined && typeOf(version) === 'PROTOBUF';
+  const isProtobuf = version !== undefined && getSchemaType(version) === 'PROTOBUF';
   const messages = isProtobuf ? listMessages(version.schema) : [];
   const availableNames = messages.map(({ name }) => name);
   if (choice?.messagePath === undefined) {

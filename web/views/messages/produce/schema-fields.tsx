@@ -1,5 +1,5 @@
 /** The fields of the produce form that choose a subject, a version and a Protobuf message. */
-import { visible } from '../../../lib/format';
+import { escapeInvisible } from '../../../lib/format';
 import { useRegistry } from '../../../lib/registry';
 import { ComboBox, Field, Select } from '../../../ui';
 import type { KeyOrValue } from '../types';
@@ -91,7 +91,7 @@ function MessageField({ source, choice, message, onChange }: SchemaFieldsProps) 
       <Select<string>
         label={`Message of the ${source}`}
         value={selectedName ?? ''}
-        options={Object.fromEntries(availableNames.map((name) => [name, visible(name)]))}
+        options={Object.fromEntries(availableNames.map((name) => [name, escapeInvisible(name)]))}
         onChange={(messageName) => onChange({ subject, version, messageName })}
       />
     </Field>

@@ -4,7 +4,7 @@ import { errorMessage } from '../../../../src/base/system-error';
 import type { encodeJson } from '../../../../src/tools/console/schemas';
 import { post, RequestError, type ResponseOf } from '../../../lib/api';
 import { shellCommand } from '../../../lib/format';
-import { announce, ottlaCommand } from '../../../ui';
+import { announce, buildOttlaCommand } from '../../../ui';
 import { getSchemaHeaderName } from '../schema-prefix';
 import { produceLines, type Target } from '../target';
 import { type Draft, formatRecordLine, needsSchemaEncoding, type RecordDraft } from './draft';
@@ -54,7 +54,7 @@ export function buildProduceCommand(form: FormContent): string | undefined {
   args.push(...schemaEditors.flatMap(buildSchemaFlags));
   try {
     const line = formatRecordLine(toRecordDraft(form));
-    return `${shellCommand(['printf', '%s', line])} | ${ottlaCommand(args)}`;
+    return `${shellCommand(['printf', '%s', line])} | ${buildOttlaCommand(args)}`;
   } catch {
     // Drafts are often invalid while the user types. Submitting the form says what is wrong.
     return undefined;

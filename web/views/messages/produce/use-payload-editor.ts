@@ -6,8 +6,8 @@
 import { useState } from 'preact/hooks';
 import type { sampleJson } from '../../../../src/tools/console/schemas';
 import type { ResponseOf } from '../../../lib/api';
-import { isPending, NO_POLLING, type Read, useRead } from '../../../lib/hooks';
-import { info } from '../../../lib/info';
+import { isPending, NO_POLLING, type ReadState, useRead } from '../../../lib/hooks';
+import { getServerInfo } from '../../../lib/info';
 import { formatSchemaLines } from '../../schemas/text';
 import type { KeyOrValue, RecordDetail } from '../types';
 import { createDraft, type Draft, type DraftFormat } from './draft';
@@ -39,7 +39,7 @@ interface EditorContext {
   /** The topic that the form currently writes to. */
   readonly topic: string;
   /** All subjects of the registry. */
-  readonly subjects: Read<string[]>;
+  readonly subjects: ReadState<string[]>;
   readonly copiedRecord: RecordDetail | undefined;
 }
 
@@ -63,7 +63,8 @@ export function usePayloadEditor(
   const topicSubject = isRegistered(defaultSubject) ? defaultSubject : undefined;
 
   const format = resolveFormat(edits, source, topicSubject);
-  const isFormatLoading = edits.format === undefined && info().hasRegistry && isPending(subjects);
+  const isFormatLoading =
+    edits.format === undefined && getServerInfo().hasRegistry && isPending(subjects);
   const choice = format === 'schema' ? resolveChoice(edits, topic, defaultSubject) : undefined;
   const message = useMessageSelection(choice);
 

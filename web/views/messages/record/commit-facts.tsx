@@ -2,8 +2,8 @@
 import type { ComponentChildren } from 'preact';
 import type { commits } from '../../../../src/tools/console/messages';
 import type { ResponseOf } from '../../../lib/api';
-import { formatNumber, plural } from '../../../lib/format';
-import { type Read, useRead } from '../../../lib/hooks';
+import { formatNumber, pluralize } from '../../../lib/format';
+import { type ReadState, useRead } from '../../../lib/hooks';
 import { GroupLink, Unknown } from '../../../ui';
 import type { Row } from '../types';
 
@@ -31,7 +31,7 @@ export function useCommitFacts({
     'Committed by':
       groupsAhead.length > 0 ? <GroupLinks groups={groupsAhead} /> : <NoCommitsLabel read={read} />,
     'Not committed by': groupsBehind.length > 0 && <GroupLinks groups={groupsBehind} />,
-    'Not checked': uncheckedCount > 0 && plural(uncheckedCount, 'group'),
+    'Not checked': uncheckedCount > 0 && pluralize(uncheckedCount, 'group'),
   };
 }
 
@@ -48,8 +48,8 @@ function GroupLinks({ groups }: Pick<Commits, 'groups'>) {
 }
 
 /** Stands in for an empty list. It says "no group" only if the server has checked every group. */
-function NoCommitsLabel({ read }: { read: Read<Commits> }) {
-  if (read.error) return <Unknown why={read.error.message} />;
+function NoCommitsLabel({ read }: { read: ReadState<Commits> }) {
+  if (read.error) return <Unknown reason={read.error.message} />;
   if (read.data === undefined) return <span class="muted">…</span>;
   if (read.data.uncheckedCount > 0) return <Unknown />;
   return <span class="muted">no group</span>;

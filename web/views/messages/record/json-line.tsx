@@ -2,7 +2,7 @@
 import { invariant } from '../../../../src/base/invariant';
 import { isClosing, isOpening } from '../../../../src/base/json-tokens';
 import type { Field } from '../../../../src/base/record-filter';
-import { plural } from '../../../lib/format';
+import { pluralize } from '../../../lib/format';
 import { Icon } from '../../../ui';
 import { isAddressable } from '../filters/condition';
 import { FieldActions } from '../filters/field-actions';
@@ -54,7 +54,7 @@ export function JsonLine({
   const token = getToken(json.tree, index);
   const { key } = token;
   const indent = INDENT_CHARACTERS * Math.min(token.depth, MAX_INDENT_DEPTH);
-  const memberCount = json.tree.closers.get(index)?.memberCount ?? 0;
+  const memberCount = json.tree.closingBrackets.get(index)?.memberCount ?? 0;
   // `step` is the token's key or array index, which the root lacks.
   const foldTarget = token.step?.slice(0, MAX_LABEL_KEY_LENGTH) ?? 'everything';
   const isBracket = isOpening(token) || isClosing(token);
@@ -120,13 +120,13 @@ interface FoldedMembersProps extends TokenProps {
 
 /** Completes a folded line with the number of hidden members and the closing bracket. */
 function FoldedMembers({ json, index, onUnfold }: FoldedMembersProps) {
-  const closingBracket = json.tree.closers.get(index);
+  const closingBracket = json.tree.closingBrackets.get(index);
   invariant(closingBracket !== undefined, 'only an object or array can be folded');
   const openingToken = getToken(json.tree, index);
   const closingToken = getToken(json.tree, closingBracket.index);
 
   const { memberCount } = closingBracket;
-  const summary = plural(memberCount, openingToken.text === '[' ? 'item' : 'key');
+  const summary = pluralize(memberCount, openingToken.text === '[' ? 'item' : 'key');
   const hidesMatch = json.marks.some(
     ({ start, end }) => start < closingToken.at && end > openingToken.at,
   );

@@ -27,7 +27,7 @@ export function JsonViewer({ json, maxLines, onShowMore }: JsonViewerProps) {
     const { key = '', text } = getToken(tree, index);
     return Math.max(key.length, text.length) > maxTokenLength;
   });
-  const isNested = tree.closers.size > 1;
+  const isNested = tree.closingBrackets.size > 1;
   const offersFoldAll = isNested && tree.tokens.length >= MIN_LINES_FOR_FOLD_ALL;
 
   return (
@@ -69,7 +69,7 @@ function useFolding(tree: JsonTree): Folding {
   const [overrides, setOverrides] = useState<ReadonlyMap<number, boolean>>(new Map());
 
   const isFolded = (index: number) => {
-    const closingBracket = tree.closers.get(index);
+    const closingBracket = tree.closingBrackets.get(index);
     if (closingBracket === undefined) return false;
     // `{}` and `[]` always stay in one line.
     if (closingBracket.memberCount === 0) return true;
@@ -92,7 +92,7 @@ function findVisibleTokenIndexes(tree: JsonTree, folding: Folding, maxLines: num
   let index = ROOT_INDEX;
   while (index < tree.tokens.length && indexes.length < maxLines) {
     indexes.push(index);
-    const closingBracket = tree.closers.get(index);
+    const closingBracket = tree.closingBrackets.get(index);
     if (closingBracket && folding.isFolded(index)) index = closingBracket.index;
     index += 1;
   }

@@ -1,6 +1,6 @@
 /** The section of the record pane for the key or the value. */
 import { formatBytes } from '../../../lib/format';
-import { TYPE_TITLES } from '../../../lib/registry';
+import { SCHEMA_TYPE_TITLES } from '../../../lib/registry';
 import { Badge, Section, SubjectLink } from '../../../ui';
 import { FilterButton } from '../filters/field-actions';
 import type { KeyOrValue, LoadedRecord, Payload } from '../types';
@@ -82,7 +82,7 @@ function SchemaLine({ schema }: { schema: Payload['schema'] }) {
   const { id, type, subject, version } = schema;
   return (
     <p class="row schema-line">
-      {type && <Badge>{TYPE_TITLES[type]}</Badge>}
+      {type && <Badge>{SCHEMA_TYPE_TITLES[type]}</Badge>}
       {subject !== undefined && <SubjectLink subject={subject} version={version} />}
       <span class="muted">
         {version !== undefined && `version ${version}, `}

@@ -3,7 +3,7 @@
  * once would freeze the browser, so it starts with the first pages and offers "Show more".
  */
 import { useState } from 'preact/hooks';
-import { visible } from '../../../lib/format';
+import { escapeInvisible } from '../../../lib/format';
 import { Notice } from '../../../ui';
 import { type Mark, MarkedText } from '../marks';
 import { HexDump } from './hex-dump';
@@ -87,7 +87,7 @@ function DecodeErrorNotice({ record, payload }: Omit<PayloadProps, 'field'>) {
   if (schema === undefined) {
     return (
       <Notice tone="warning">
-        This does not fit the format {record.formats[format]}: {visible(decodeError)}.
+        This does not fit the format {record.formats[format]}: {escapeInvisible(decodeError)}.
       </Notice>
     );
   }
@@ -96,7 +96,7 @@ function DecodeErrorNotice({ record, payload }: Omit<PayloadProps, 'field'>) {
   const isSchemaUnknown = schema.type === undefined;
   return (
     <Notice tone="warning">
-      This cannot be decoded. {visible(decodeError)}
+      This cannot be decoded. {escapeInvisible(decodeError)}
       {isSchemaUnknown && ' If it has no schema, choose its format above.'}
     </Notice>
   );

@@ -2,7 +2,7 @@
 import { useMemo } from 'preact/hooks';
 import type { Field } from '../../../../src/base/record-filter';
 import { decodeUtf8, fromBase64 } from '../bytes';
-import { type JsonTree, treeOf } from '../json-tree';
+import { type JsonTree, parseJsonTree } from '../json-tree';
 import { type Mark, parseMarks } from '../marks';
 import type { LoadedRecord, Payload } from '../types';
 
@@ -53,7 +53,7 @@ function parseContent(payload: Payload): ParsedContent {
 
 function detectJson(text: string, { format, encoding }: Payload): JsonTree | undefined {
   if (format === 'text') return undefined;
-  const tree = treeOf(text);
+  const tree = parseJsonTree(text);
   if (!tree.isComplete) return undefined;
   // A lone number or `true` is valid JSON too, but is more likely meant as text.
   const isObjectOrArray = tree.tokens.length > 1;

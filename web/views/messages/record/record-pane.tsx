@@ -1,10 +1,11 @@
 /** The pane with one record: its value, headers, bytes and batch, and which groups have read it. */
 import { useLayoutEffect } from 'preact/hooks';
 import { formatNumber } from '../../../lib/format';
-import { info } from '../../../lib/info';
-import { href, param, setParams } from '../../../lib/route';
+import { getServerInfo } from '../../../lib/info';
+import { buildHref, getParam, setParams } from '../../../lib/route';
 import {
   Button,
+  buildOttlaCommand,
   CopyCommand,
   Detail,
   Facts,
@@ -12,7 +13,6 @@ import {
   Loaded,
   Notice,
   Num,
-  ottlaCommand,
   Tabs,
   TopicLink,
 } from '../../../ui';
@@ -53,7 +53,7 @@ function RecordActions({ record }: { record: LoadedRecord }) {
   if (isUncommitted(record)) args.push('--uncommitted');
   return (
     <>
-      <CopyCommand command={ottlaCommand(args)} />
+      <CopyCommand command={buildOttlaCommand(args)} />
       <IfWritable>
         <Button disabled={detail?.isCut} onClick={() => setParams({ pane: 'produce' })}>
           Produce again
@@ -94,7 +94,7 @@ interface RecordTabsProps {
 }
 
 function RecordTabs({ record, detail }: RecordTabsProps) {
-  const tab = TABS.find((name) => name === param('tab')) ?? 'value';
+  const tab = TABS.find((name) => name === getParam('tab')) ?? 'value';
   useLayoutEffect(scrollToFirstMatch, [tab]);
 
   const headersTitle = `Headers (${formatNumber(detail.headerCount)})`;
@@ -113,7 +113,7 @@ function RecordTabs({ record, detail }: RecordTabsProps) {
         onChange={(newTab) => setParams({ tab: newTab }, { replace: true })}
       />
       <TabContent tab={tab} record={record} detail={detail} />
-      {tab === 'value' && !info().hasRegistry && <RegistryHint detail={detail} />}
+      {tab === 'value' && !getServerInfo().hasRegistry && <RegistryHint detail={detail} />}
     </>
   );
 }
@@ -144,7 +144,7 @@ function RegistryHint({ detail }: { detail: RecordDetail }) {
   return (
     <Notice>
       These bytes may start with the id of a schema. To see their fields,{' '}
-      <a href={href('schemas')}>connect a schema registry</a>.
+      <a href={buildHref('schemas')}>connect a schema registry</a>.
     </Notice>
   );
 }

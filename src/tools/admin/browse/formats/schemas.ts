@@ -7,10 +7,10 @@ import { SchemaError, type SchemaType } from '../../../schemas/formats/format';
 import type * as Jobs from '../../../schemas/formats/jobs';
 import {
   type Frame,
-  framed,
+  getSchemaHeaderName,
   type Part,
+  parseFrame,
   type SchemaId,
-  schemaHeaderOf,
 } from '../../../schemas/frame';
 import type { KnownSchema, NoSchema } from '../../../schemas/records';
 import { type SearchableRecord, TOO_SLOW } from './format';
@@ -76,13 +76,13 @@ export class SchemaDecoder {
 
   /** Returns the schema id and the payload of a key or a value, or undefined if it has no id. */
   findFrame(record: SearchableRecord, part: Part): Frame | undefined {
-    const headerName = schemaHeaderOf(part);
+    const headerName = getSchemaHeaderName(part);
     // A record can have millions of headers. Only the last one with this name counts.
     let headers: BatchRecord['headers'] = [];
     for (const header of record.eachHeader()) {
       if (header.key === headerName) headers = [header];
     }
-    return framed(record[part], headers, part);
+    return parseFrame(record[part], headers, part);
   }
 
   /** Decodes a payload to JSON, or returns why it cannot. An unknown id can set `needsSchemas`. */
@@ -98,7 +98,7 @@ export class SchemaDecoder {
     const { source, subject, version } = entry;
     const schema = { id, type: source.type, subject, version };
     if (this.#isTooSlow) return { ...TOO_SLOW, schema };
-    const decodePayload = this.#decoders.get(id) ?? loadJobs().decoderOf(source);
+    const decodePayload = this.#decoders.get(id) ?? loadJobs().createSchemaDecoder(source);
     this.#decoders.set(id, decodePayload);
     return { ...decodePayload(payload), schema };
   }
