@@ -262,7 +262,7 @@ describe('emptying a compacted topic', () => {
       const error = new ApiError(Errors.TOPIC_AUTHORIZATION_FAILED, 'denied');
       return isUndo ? Promise.reject(error) : sendToAny(request, body);
     });
-    await expect(emptyTopic(client, 'interrupted')).rejects.toThrow(
+    await expect(emptyTopic(client, 'interrupted', undefined)).rejects.toThrow(
       'ottla configs set topic interrupted cleanup.policy=compact && ' +
         'ottla configs set topic interrupted retention.ms=1000 && ' +
         'ottla configs delete topic interrupted retention.bytes',
