@@ -105,6 +105,7 @@ export class LeaderMoves {
     return { topic, partition };
   }
 
+  /** Elects `move.to`, or else another in-sync replica. A single broker stays the leader. */
   #elect(topicPartition: TopicPartition, move: Move): Promise<NodeId> {
     const { nodes } = this;
     const { topic, partition } = topicPartition;

@@ -99,7 +99,7 @@ export interface HelperSettings {
 /** The omitted helpers have simpler types here: no overloads, and a fault id for a handle. */
 type PlainHelpers = Omit<TestHelpers, 'messages' | 'waitForMessages' | 'expectMessages' | 'inject'>;
 
-/** The helpers of one broker or cluster. `withHelpers` creates them on the first call. */
+/** The helpers of one broker or cluster. `LazyHelpers` creates them on the first call. */
 export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
   readonly clock: Clock;
   readonly waitTimeout: number;
@@ -130,6 +130,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     // A node's clock includes `advanceTime`. The real clock stands in while no node is running.
     const readBrokerTime = () => (cluster.running[0]?.services.clock ?? this.clock).wallMs();
     this.#duplicates = new Duplicates(this.#faults, settings.duplicateOptions, readBrokerTime);
+    // The cluster's traffic exists before the helpers are loaded, so it gets these hooks only now.
     traffic.append = (...args) => this.#duplicates.append(...args);
     traffic.countCopies = (...args) => this.#duplicates.countCopies(...args);
 
@@ -145,8 +146,10 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
 
   /** The helpers that find lost and repeated messages. Their code is loaded on first use. */
   get delivery(): Delivery {
-    const { Delivery }: typeof import('../delivery/delivery') = require('../delivery/delivery');
-    this.#delivery ??= new Delivery(this.cluster, this, this.#groupReader, this.#faults);
+    if (this.#delivery === undefined) {
+      const { Delivery }: typeof import('../delivery/delivery') = require('../delivery/delivery');
+      this.#delivery = new Delivery(this.cluster, this, this.#groupReader, this.#faults);
+    }
     return this.#delivery;
   }
 

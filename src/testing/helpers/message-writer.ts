@@ -20,7 +20,8 @@ export class MessageWriter {
 
   /**
    * Creates the topic if necessary, writes the messages, and returns their positions. Rejects with
-   * TimeoutError if a leader stays unavailable, and with OperatorError if it refuses a message.
+   * TimeoutError if a leader stays unavailable, and with OperatorError if it refuses a message or
+   * the topic may not be created automatically.
    */
   async write(
     topic: string,

@@ -129,7 +129,8 @@ export function* filterMessages(
 ): Steps<Message<Decoding>[]> {
   const { as: decoding, where = {} } = options;
   const toResult = (message: ReadMessage) => {
-    // A value that is not JSON must fail even if the caller wants the bytes.
+    // The control port sets KEEP_BYTES, because it encodes the result itself. Decoding still comes
+    // first, so that `as: 'json'` fails there too for a value that is not JSON.
     const decodedMessage = decodeMessage(topic, message, decoding);
     return KEEP_BYTES in options ? message : decodedMessage;
   };

@@ -127,6 +127,7 @@ export class Nodes {
     try {
       return await work(this.createClient(0));
     } catch (error) {
+      // A service may still create the missing topic or group.
       const canRecover = isRetriableError(error) || error instanceof NotFoundError;
       throw canRecover ? new NotReadyError(errorMessage(error)) : error;
     }
@@ -140,11 +141,13 @@ export class Nodes {
       isConsole: false,
       // A Produce request cannot be repeated, so it gets the whole time.
       timeoutMs: ({ name }) => (name === 'Produce' ? timeoutMs : RESPONSE_TIMEOUT_MS),
+      // Nothing cancels these requests. Each one ends at its timeout at the latest.
       pending: new Set(),
     };
     const transport: Transport = {
       bootstrap: [BOOTSTRAP_NODE],
       connect: async ({ id }) => localConnection(this.#resolveNode(id), options),
+      // Local connections have no socket, so callers need not close the client.
       close: () => undefined,
     };
     return new ClusterClient(this.cluster.platform, transport, timeoutMs);

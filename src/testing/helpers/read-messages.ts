@@ -4,7 +4,7 @@ import { OperatorError } from '../../base/operator-error';
 import { eachInTurns } from '../../base/steps';
 import { maxRecordMemoryBytes } from '../../platform/process/memory-limit';
 import type { BatchRecord } from '../../protocol/records/record';
-import type { ClusterClient } from '../../tools/admin/cluster-client';
+import { type ClusterClient, toPartitionName } from '../../tools/admin/cluster-client';
 import { consume } from '../../tools/admin/consumer';
 import type { Message } from '../../tools/admin/messages';
 import { decodeWithSchemas } from '../../tools/schemas/messages';
@@ -24,7 +24,8 @@ const MIB = 2 ** 20;
 /**
  * Reads the messages of a topic, sorted by partition and offset, and decodes those with a schema
  * id. Without a registry, `codec` is a sentence that becomes the reason why they cannot be decoded.
- * Throws NotReadyError if a later attempt may succeed, and OperatorError if memory runs out.
+ * Throws NotReadyError if a later attempt may succeed, and OperatorError if the reads of this
+ * process together exceed their memory limit.
  */
 export async function readMessages(
   nodes: Nodes,
@@ -62,8 +63,9 @@ function checkStartOffsets(nodes: Nodes, topic: string, { from }: ReadOptions): 
       );
     }
     if (offset > endOffset) {
+      const name = toPartitionName({ topic, partition: Number(partition) });
       throw new MissingPositionError(
-        `'from' is ${offset}, but ${topic}-${partition} ends at offset ${endOffset}`,
+        `'from' is ${offset}, but ${name} ends at offset ${endOffset}`,
       );
     }
   }
@@ -83,7 +85,8 @@ async function fetchRecords(
     isReadCommitted: isolation === 'read_committed',
     checkRecord: (record) => reservation.reserve(record),
     onOffsetOutOfRange: (partition, offset) => {
-      throw new NotReadyError(`${topic}-${partition} no longer has the offset ${offset}`);
+      const name = toPartitionName({ topic, partition });
+      throw new NotReadyError(`${name} no longer has the offset ${offset}`);
     },
   });
 

@@ -96,6 +96,7 @@ class MessageCollector {
     }
 
     if (this.#matches.length < this.count) throw new NotReadyError(this.#describeProgress());
+    // The sort is stable, so the offsets of each partition stay in order.
     return this.#matches.sort((left, right) => left.partition - right.partition);
   }
 
@@ -147,10 +148,11 @@ class MessageCollector {
   }
 
   *#describeFilterProblems(mismatches: readonly ReadMessage[]): Steps<readonly string[]> {
-    // One match proves that the filter works.
-    const evidence = this.#matches.length > 0 ? [] : mismatches;
-    const { mistake, warnings } = yield* diagnoseFilter(this.topic, evidence, this.options);
     const undecodable = yield* findUndecodable(this.topic, mismatches, this.options);
+    // One match proves that the filter has no mistake.
+    if (this.#matches.length > 0) return undecodable === undefined ? [] : [undecodable];
+
+    const { mistake, warnings } = yield* diagnoseFilter(this.topic, mismatches, this.options);
     const problem = undecodable ?? mistake;
     return problem === undefined ? warnings : [problem, ...warnings];
   }

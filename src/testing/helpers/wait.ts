@@ -30,8 +30,9 @@ export interface Wait {
 }
 
 /**
- * Calls `attempt` until it does not throw NotReadyError; `isLastAttempt` is true once the timeout
- * has expired. Polling keeps working when leaders move and nodes restart.
+ * Calls `attempt` until it does not throw NotReadyError. The first attempt that starts after the
+ * timeout is the last, and its NotReadyError becomes a TimeoutError. A running attempt is never
+ * interrupted. Polling keeps working when leaders move and nodes restart.
  */
 export async function waitFor<Result>(
   wait: Wait,
@@ -53,7 +54,7 @@ export async function waitFor<Result>(
       if (isLastAttempt) throw createTimeoutError(wait, error.text, await explain?.());
     }
 
-    // Sleep longer than the attempt took, so that clients in this process can also work.
+    // Up to a limit, sleep longer than the attempt took, so that clients in this process can work.
     const nowMs = clock.monotonicMs();
     const intervalMs = Math.max(nowMs - attemptStartMs + 1, BACKOFF_FRACTION * (nowMs - startMs));
     await clock.sleep(Math.min(intervalMs, MAX_POLL_INTERVAL_MS));

@@ -18,7 +18,7 @@ import { StallTimer } from './stall-timer';
 
 /** The error of a timeout has a diagnosis for at most this many groups. */
 const MAX_DIAGNOSED_GROUPS = 3;
-/** Warnings are remembered per group, and a shared broker can see any number of groups. */
+/** A shared broker can warn about any number of groups. Beyond this, old warnings may repeat. */
 const MAX_REMEMBERED_WARNINGS = 1000;
 const TURNED_OFF_WARNING: Text = (language) =>
   `ottla: ${language.formatName('waitForIdle')}() did not wait, because the option groups ` +
@@ -111,6 +111,7 @@ export class IdleWaits {
       const pollStartMs = clock.monotonicMs();
       try {
         await progress.update();
+        // Without a group, no service can react to a pending write or transaction.
         if (progress.state.groups.length > 0) progress.throwIfBusy();
       } catch (error) {
         if (!(error instanceof NotReadyError)) throw error;

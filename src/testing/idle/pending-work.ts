@@ -114,9 +114,11 @@ function findGroupRanges(context: PollContext, group: WatchedGroup): PendingReco
   const groupReads = cluster.traffic.reads.listPartitionReads(group.groupId, image);
   const readsByPartition = new Map(groupReads.map((reads) => [toPartitionName(reads), reads]));
   const inputs = group.manualAssignment ?? listPartitions(group.topics, image);
+  // A manual assignment can still name the partitions of a deleted topic.
+  const exists = ({ topic, partition }: InputPartition) =>
+    image.topicByName(topic)?.partitions.get(partition) !== undefined;
   return inputs
-    .filter(({ topic }) => !scope.ignoresTopic(topic))
-    .filter(({ topic, partition }) => image.topicByName(topic)?.partitions.get(partition))
+    .filter((input) => !scope.ignoresTopic(input.topic) && exists(input))
     .flatMap((input) =>
       findPartitionRanges(context, group, input, readsByPartition.get(toPartitionName(input))),
     );
@@ -177,6 +179,7 @@ async function dropEmptyRanges(
 ): Promise<PendingRecords[]> {
   // A new client learns the brokers' addresses from a Metadata request, which needs no topics.
   if (ranges.length > 0) await client.fetchMetadata([]);
+  // One committed record makes a range pending, so `rangeBytes: 0` stops each read there.
   const counter = new RecordCounter(client, { ...EXACT_ZERO_BUDGET, rangeBytes: 0 });
   const contents = await counter.count(ranges);
   if (counter.failure !== undefined) throw counter.failure;

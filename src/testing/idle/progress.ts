@@ -19,7 +19,7 @@ const SLOW_ROUND_MS = 1000;
 /** What a wait knows after its latest poll. */
 interface WaitState {
   readonly groups: readonly WatchedGroup[];
-  /** What was pending at the start of this round, and still is. */
+  /** What was pending at the start of this round, and still is. Empty after `MAX_ROUNDS`. */
   readonly work: readonly PendingWork[];
   readonly completedRounds: number;
   /** The topics to which the helper `produce()` has written in this test. */
@@ -37,13 +37,15 @@ export class Progress {
     producedTopics: new Set(),
     writtenTopics: new Set(),
   };
-  #roundStartMs = 0;
+  #roundStartMs: number;
 
   constructor(
     private readonly cluster: TestCluster,
     readonly scope: Scope,
     private readonly onSlowCommit: (records: PendingRecords) => void,
-  ) {}
+  ) {
+    this.#roundStartMs = cluster.platform.clock.monotonicMs();
+  }
 
   get state(): WaitState {
     return this.#state;
@@ -72,6 +74,7 @@ export class Progress {
     this.#state = { groups: poll.groups, work, completedRounds, producedTopics, writtenTopics };
   }
 
+  /** Allows `MAX_ROUNDS` rounds again. The current round continues. */
   resetRoundCount(): void {
     this.#state = { ...this.#state, completedRounds: 0 };
   }

@@ -1,16 +1,14 @@
 /** Validates the options of a test broker, in the same way at each entry point. */
 import { ArgumentError } from '../../base/argument-error';
-import { invariant } from '../../base/invariant';
 import { formatText, type Text } from '../../base/language';
 import {
   BOOLEAN,
-  check,
   checkFields,
+  checkObject,
   isArrayOf,
   isObject,
   MILLISECONDS,
   NAME,
-  OBJECT,
   oneOf,
   type Rule,
   rule,
@@ -67,8 +65,7 @@ const RULES_BY_TYPE: Readonly<Record<OptionType, Rule>> = {
 /** Checks each option by itself. Throws an ArgumentError if it is unknown, misplaced or invalid. */
 export function checkOptions(entryPoint: EntryPoint, options: unknown): void {
   const caller = chooseErrorPrefix(entryPoint);
-  check(caller, 'options', options, OBJECT);
-  invariant(isObject(options), 'the rule OBJECT accepts only objects');
+  checkObject(caller, 'options', options);
 
   for (const { name, entryPoints } of OPTIONS) {
     const isSet = Object.hasOwn(options, name);

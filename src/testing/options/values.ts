@@ -49,6 +49,7 @@ export function collectSettings(options: BrokerOptions): Properties {
       `Unknown broker setting '${name}'. The closest match is '${closestSetting(name)}'.`,
     );
   }
+  // Later sources win, so an option like `nodeId` overrides its entry in `settings`.
   return merge(buildRegistryDefaults(options), explicitSettings, deriveSettings(options));
 }
 
@@ -65,7 +66,8 @@ function buildRegistryDefaults({ registry, registryPort, host }: BrokerOptions):
 function deriveSettings(options: BrokerOptions): Properties {
   const settings = new Map<string, string>();
   for (const { name, setting } of OPTIONS) {
-    const value: unknown = Reflect.get(options, name);
+    // `BrokerOptions` is generated from the table, so it has each of these names.
+    const value = options[name as keyof BrokerOptions];
     if (setting !== undefined && value !== undefined) settings.set(setting, String(value));
   }
   return settings;

@@ -80,7 +80,7 @@ export async function stopCommands(): Promise<void> {
 /**
  * Starts a command, and resolves when its broker is ready. The command validates the options, and
  * combines them with those of `ottla exec`. It does not keep this process alive, and exits with it.
- * If it cannot start, rejects with the command's own message.
+ * If it cannot start, rejects with the command's own message, if it has printed one.
  */
 export async function startCommand(options: RunnerOptions, run: TestRun): Promise<BrokerCommand> {
   const child = spawn(process.execPath, buildArguments(options, run), {
@@ -98,9 +98,18 @@ export async function startCommand(options: RunnerOptions, run: TestRun): Promis
   child.unref();
 
   if (line === undefined) throw new Error('ottla: the broker exited as it started.');
-  const status: ReadyLine | FailureLine = JSON.parse(line);
+  const status = parseStatus(line);
   if (!status.ready) throw new Error(status.error);
   return { child, readyLine: status, isShared: options.shared === true };
+}
+
+/** The command belongs to this package, so the fields of its JSON need no validation. */
+function parseStatus(line: string): ReadyLine | FailureLine {
+  try {
+    return JSON.parse(line);
+  } catch (cause) {
+    throw new Error(`ottla: the broker printed an unexpected first line: ${line}`, { cause });
+  }
 }
 
 function buildArguments(options: RunnerOptions, run: TestRun): string[] {

@@ -1,6 +1,6 @@
 /** Shows the messages that came closest to the option `where`, for the error of a failed wait. */
 import type { Steps } from '../../../base/steps';
-import { sum } from '../../../base/sum';
+import { sumBy } from '../../../base/sum';
 import { isBinary } from '../contents';
 import type { ReadMessage } from '../decoded';
 import { formatMessageLine, formatValue } from '../format';
@@ -8,6 +8,7 @@ import type { MessagesOptions } from '../types';
 import { type Difference, findDifferences } from './compare';
 
 const MAX_SHOWN_MESSAGES = 3;
+/** The diff of a message is only a hint, so it omits further differences without a note. */
 const MAX_SHOWN_DIFFERENCES = 10;
 /** A tombstone differs in only one place, but is further away than a value with wrong fields. */
 const WHOLE_VALUE_DISTANCE = 10;
@@ -56,7 +57,7 @@ function* findClosest(
 }
 
 function measureDistance(differences: readonly Difference[]): number {
-  return sum(differences.map(({ path }) => (path === 'value' ? WHOLE_VALUE_DISTANCE : 1)));
+  return sumBy(differences, ({ path }) => (path === 'value' ? WHOLE_VALUE_DISTANCE : 1));
 }
 
 function formatDifference({ path, expected, actual, isNotJson }: Difference): string {

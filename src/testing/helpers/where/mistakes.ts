@@ -77,7 +77,9 @@ export function* findUndecodable(
   return undefined;
 }
 
+/** Runs the searches from the most specific to the most general, until one finds a mistake. */
 function* findPatternMistake(pattern: MessagePattern, context: SearchContext): MistakeSearch {
+  // `checkPattern` has rejected all other names.
   const names = Object.keys(pattern) as (keyof Message)[];
   return (
     (yield* findFirstMistake(names, (name) => findFieldMistake(name, pattern[name], context))) ??
@@ -136,8 +138,8 @@ function* findNonJsonMessage(
   for (const message of messages) {
     yield;
     const differences = findDifferences(message, pattern, decoding);
-    if (!differences.every(isMistake)) continue;
     const path = differences[0]?.path;
+    if (path === undefined || !differences.every(isMistake)) continue;
     const position = formatPosition(topic, message);
     return `the ${path} at ${position} is not JSON. Compare it with a string or with bytes`;
   }

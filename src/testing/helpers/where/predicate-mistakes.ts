@@ -65,13 +65,13 @@ function recordReads<Fields extends object>(
       if (key in fields) reads.present.add(path);
       else reads.missing.set(path, { name, siblings: Object.keys(fields) });
 
-      const value = Reflect.get(fields, key);
+      const value: unknown = Reflect.get(fields, key);
       return isObject(value) ? recordReads(value, reads, `${path}.`) : value;
     },
   });
 }
 
-/** Describes a key or a value whose fields the predicate needs, but which cannot be decoded. */
+/** Describes the first key or value that cannot be decoded, if the predicate needs its fields. */
 function findDecodeFailure(
   predicate: Predicate,
   reads: FieldReads,
@@ -122,7 +122,10 @@ function* findMatchingDecoding(
   return undefined;
 }
 
-/** Makes `toString` of a parsed value throw. A predicate that calls it is not meant for JSON. */
+/**
+ * Changes a parsed value in place, so that a call of its `toString` throws. A predicate that calls
+ * it is not meant for JSON.
+ */
 function forbidToString(message: Message<Decoding>): Message<Decoding> {
   const { value } = message;
   if (isObject(value) || Array.isArray(value)) {

@@ -26,6 +26,7 @@ export function canMatchForm(form: Form, pattern: unknown): boolean {
   if (Array.isArray(pattern)) return kind === 'array';
   if (isObject(pattern)) return kind === 'record' || kind === 'map';
 
+  // The pattern is a scalar. Forms that contain other types refer to them in `of` or `fields`.
   const isContainer = 'of' in form || 'fields' in form;
   return !isContainer && canHoldScalar(form, pattern);
 }

@@ -45,7 +45,10 @@ interface SchemaContext extends FieldContext {
   readonly schemas: readonly ValueType[];
 }
 
-/** Searches the pattern for a key or a value, which has a schema in at least one message. */
+/**
+ * Searches the pattern for a key or a value, which has a schema in at least one message. A conflict
+ * with the schemas is only a warning if the pattern suits the topic's messages without a schema.
+ */
 export function* findDecodedMistake(
   part: Part,
   pattern: unknown,
@@ -56,9 +59,9 @@ export function* findDecodedMistake(
 
   const records = yield* collectRecords(messages, part);
   const schemas = [...new Set(records.map(({ type }) => type))];
-  const expected = yield* parseIfJsonText(pattern, schemas);
-  const isJsonText = expected !== pattern;
-  if (isJsonText && !records.some(({ json }) => json === pattern)) {
+  const parsedPattern = yield* parseIfJsonText(pattern, schemas);
+  const expected = parsedPattern ?? pattern;
+  if (parsedPattern !== undefined && !records.some(({ json }) => json === pattern)) {
     // A string matches only the exact JSON. Show that JSON if a record has the same fields.
     const record = yield* finding(records, ({ json, type }) =>
       isMatch(parseDecodedJson(json), expected, [type]),
@@ -100,15 +103,14 @@ function* collectRecords(messages: readonly ReadMessage[], part: Part): Steps<De
   return records;
 }
 
-/** Parses a string that can only mean the JSON of a record. Returns other patterns unchanged. */
+/** Parses a string that can only mean the JSON of a record. Returns undefined otherwise. */
 function* parseIfJsonText(pattern: unknown, schemas: readonly ValueType[]): Steps<unknown> {
-  if (typeof pattern !== 'string') return pattern;
+  if (typeof pattern !== 'string') return undefined;
   const forms = yield* flatMapping(schemas, formsOf);
-  if (forms.some((form) => canMatchForm(form, pattern))) return pattern;
+  if (forms.some((form) => canMatchForm(form, pattern))) return undefined;
 
   const fields = tryGuess(() => parseDecodedJson(pattern));
-  if (typeof fields === 'string') return pattern;
-  return fields ?? pattern;
+  return typeof fields === 'string' || fields === null ? undefined : fields;
 }
 
 /** Lists the keys or values without a schema id with which the pattern can be compared. */
