@@ -3,6 +3,7 @@
  * SASL logins of brokers and tools there, in sections like `KafkaClient { Module required …; };`.
  */
 import { readFileSync } from 'node:fs';
+import { errorMessage } from '../../base/system-error';
 import type { Properties } from '../../settings/settings';
 import { ExitError, USAGE } from './output';
 
@@ -16,7 +17,7 @@ interface JaasSection {
 }
 
 /** Captures the path, which can follow `==`, a quote or `file:`. */
-const JAAS_OPTION = /-Djava\.security\.auth\.login\.config=+["']?(?:file:)?([^\s"']+)/;
+const JAAS_OPTION = /-Djava\.security\.auth\.login\.config=+["']?(?:file:)?([^\s"']+)/g;
 /** Captures strings, so that `//` in a password or URL does not start a comment. */
 const STRING_OR_COMMENT = /("(?:\\.|[^"\\])*")|\/\/.*|\/\*[\s\S]*?\*\//g;
 /** The body of a section ends at the first `}` outside of a string. */
@@ -29,7 +30,8 @@ const PLACEHOLDER = /\$\{([^{}:]+)\}/g;
 
 /** Returns the path of the JAAS file, if the options for Java in these variables name one. */
 export function findJaasPath(variables: Variables): string | undefined {
-  return JAAS_OPTION.exec(joinJavaOptions(variables))?.[1];
+  const matches = [...joinJavaOptions(variables).matchAll(JAAS_OPTION)];
+  return matches.at(-1)?.[1];
 }
 
 /**
@@ -48,14 +50,25 @@ export function parseJaasSections(text: string, name: string, variables: Variabl
   return sections;
 }
 
-/** Gives a SASL client without `sasl.jaas.config` the section `KafkaClient`, as Java does. */
+/**
+ * Gives a SASL client without `sasl.jaas.config` the section `KafkaClient`, as Java does. Throws
+ * ExitError if the file is unreadable, or if that section uses an undefined system property.
+ */
 export function addJaasLogin(properties: Properties, variables: Variables): Properties {
   const path = findJaasPath(variables);
   const usesSasl = /sasl/i.test(properties.get('security.protocol') ?? '');
   if (path === undefined || !usesSasl || properties.has('sasl.jaas.config')) return properties;
 
-  const [section] = parseJaasSections(readFileSync(path, 'utf8'), 'KafkaClient', variables);
+  const [section] = parseJaasSections(readJaasFile(path), 'KafkaClient', variables);
   return section ? new Map(properties).set('sasl.jaas.config', section.login) : properties;
+}
+
+function readJaasFile(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (error) {
+    throw new ExitError(USAGE, `ottla: cannot read the JAAS file ${path}: ${errorMessage(error)}`);
+  }
 }
 
 /** Replaces `${name}` with the value of the option `-Dname=value`, as Java does. */
@@ -75,6 +88,7 @@ function expandSystemProperties(login: string, variables: Variables): string {
   });
 }
 
+/** Joins the options in the order in which Java gets them. The last `-D` for a name wins. */
 function joinJavaOptions({ KAFKA_OPTS, EXTRA_ARGS, JAVA_TOOL_OPTIONS }: Variables): string {
-  return [KAFKA_OPTS, EXTRA_ARGS, JAVA_TOOL_OPTIONS].join(' ');
+  return [JAVA_TOOL_OPTIONS, KAFKA_OPTS, EXTRA_ARGS].join(' ');
 }
