@@ -41,8 +41,9 @@ export class Supervisor {
   }
 
   /**
-   * Starts a node and resolves when it accepts clients. If the node cannot start, kills all nodes
-   * and rejects with ExitError.
+   * Starts a node and resolves when it accepts clients. If the node exits before that, kills all
+   * nodes and rejects with ExitError. If it cannot be spawned, rejects with the system's error.
+   * A node that exits after `stop` does not reject, because this process is about to exit.
    */
   start(nodeId: NodeId, propertiesFile: string): Promise<ReadyNode> {
     return new Promise((resolve, reject) => {

@@ -43,7 +43,7 @@ export function createClusterClient(
   wrapTransport = (transport: Transport): Transport => transport,
 ): ClusterClient {
   const platform = nodePlatform({ keepsProcessAlive: false });
-  // By default, only the settings of brokers would be resolved.
+  // The filter selects every setting, because the default one skips those that only clients have.
   const properties = new ConfigProviders(settings, platform).resolveAll(settings, () => true);
   const servers = splitBootstrapServers(chooseBootstrapServers(args, properties));
   const transport = createNetworkTransport(platform, {

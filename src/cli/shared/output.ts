@@ -47,7 +47,10 @@ export function printError(line: string): void {
   process.stderr.write(`${line}\n`);
 }
 
-/** Prints an error and returns the exit code. Adds the stack trace only if users cannot fix it. */
+/**
+ * Reports an error and returns the exit code. `print` gets the message of an error that users can
+ * fix. Any other error goes to standard error, with its stack trace.
+ */
 export function reportFailure(error: unknown, print = printError): number {
   const message = formatOutput(getErrorText(error));
   if (error instanceof ExitError) {

@@ -70,6 +70,11 @@ export function writePrivateFile(file: string, text: string): void {
   // An existing file would keep its permissions, so a new one replaces it.
   const temporaryFile = `${file}.tmp`;
   rmSync(temporaryFile, { force: true });
-  writeFileSync(temporaryFile, text, { mode: 0o600, flag: 'wx' });
-  renameSync(temporaryFile, file);
+  try {
+    writeFileSync(temporaryFile, text, { mode: 0o600, flag: 'wx' });
+    renameSync(temporaryFile, file);
+  } catch (error) {
+    rmSync(temporaryFile, { force: true });
+    throw error;
+  }
 }

@@ -145,11 +145,8 @@ async function stopAndExit(node: StoppableNode): Promise<void> {
   let lastReportMs = Date.now();
   try {
     await node.stop((closedLogs, totalLogs) => {
-      if (
-        totalLogs <= MAX_LOGS_WITHOUT_PROGRESS ||
-        Date.now() - lastReportMs < PROGRESS_INTERVAL_MS
-      )
-        return;
+      if (totalLogs <= MAX_LOGS_WITHOUT_PROGRESS) return;
+      if (Date.now() - lastReportMs < PROGRESS_INTERVAL_MS) return;
       lastReportMs = Date.now();
       printError(`ottla: stopping, ${closedLogs} of ${totalLogs} logs closed`);
     });

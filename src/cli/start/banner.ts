@@ -36,6 +36,7 @@ export function formatBanner(options: BannerOptions): string {
 
 function formatFirstSteps(listener: ListenerConfig, { files, command }: BannerOptions): string[] {
   const address = hostAndPort(listener);
+  // The example needs only one login, so it takes the first file.
   const [configFile] = Object.values(files?.clientProperties ?? {}).map(shortenPath);
   const needsConfig = listener.protocol !== 'PLAINTEXT';
   const args = ['greetings'];

@@ -135,6 +135,7 @@ function planRegistry(plan: NodePlan, options: StartOptions): { plan: NodePlan; 
     parseSettingPairs(options.set ?? []).has(REGISTRY_PORT);
   if (isSetByFlag || !plan.settings.has(REGISTRY_PORT)) return { plan, notes: [] };
 
+  // A file without a schema registry does not pay for loading this code.
   const { listPasswordLogins }: typeof Access = require('../../tools/endpoints/registry-access');
   // The result is undefined if clients need no login, and empty if a password is not enough.
   const logins = listPasswordLogins({ settings: new Settings(toSettings(plan)), listeners: [] });
@@ -228,9 +229,9 @@ function applyClusterFlags(compose: Compose, options: StartOptions, dir: string)
     const { settings } = isBroker(plan) ? plan : withoutSettings(plan, [REGISTRY_PORT]);
     return { ...node, plan: { ...plan, settings: withOwnHttpPort(settings, usedHttpPorts) } };
   };
-  return compose.clusters.map(({ nodes, brokerCount: brokers }) => ({
+  return compose.clusters.map(({ nodes, brokerCount }) => ({
     nodes: nodes.map(applyFlags),
-    brokerCount: brokers,
+    brokerCount,
   }));
 }
 

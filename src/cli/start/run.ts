@@ -30,7 +30,8 @@ const loadEmbedded = (): typeof import('./run-embedded') => require('./run-embed
 
 /**
  * Starts the nodes of each cluster in this process. Only a test broker has `testOptions`.
- * Rejects with an ExitError or OperatorError that says which option or setting is wrong.
+ * Rejects with an ExitError or OperatorError that says which option or setting is wrong. The caller
+ * must then exit, because an HTTP port may already be open.
  */
 export async function runNodes(
   clusters: readonly (readonly NodeSetup[])[],
@@ -85,6 +86,7 @@ async function runStandalone(
   const prepareNode = async (node: KafkaNode): Promise<void> => {
     await loadInitialAccess(access, platform)?.applyTo(node);
     if (topics.length === 0) return;
+    // A start without topics does not pay for loading this code.
     const { createTopics }: typeof Topics = require('../../testing/embed/topics');
     await createTopics(node, topics);
   };

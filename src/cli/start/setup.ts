@@ -1,6 +1,8 @@
 /**
  * Turns the options of `ottla start` and `ottla exec` into the plan of a node. Each source
  * overrides those before it: defaults, file, environment, `--set`, flags.
+ *
+ * Every start loads this file, so it requires the code for rarer options only where they are used.
  */
 import { resolve } from 'node:path';
 import { nodeIdOf } from '../../broker/format/existing-dir';
@@ -114,6 +116,7 @@ function addSingleNodeDefaults(
 ): NodePlan {
   const { host = 'localhost', data: dataDir } = options;
   const port = options.port === undefined ? defaults.port : parsePort('--port', options.port);
+  // On another port, the node may run next to a broker that has the usual port for controllers.
   const hasUsualPorts = plan.listeners.length === 0 && port === DEFAULT_PORT;
   const firstId = dataDir === undefined ? 1 : nodeIdOf(nodeDisk(), dataDir);
   return completeSingleNode(withDefaultListener(plan, { host, port }), {

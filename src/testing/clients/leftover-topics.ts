@@ -19,6 +19,7 @@ import type { ClientRequest, Stage } from '../traffic/traffic';
 type CreateTopicsResponse = ResponseDraft<typeof CreateTopics>;
 type TopicResult = CreateTopicsResponse['topics'][number];
 
+/** Beyond this number, the oldest topic loses its explanation, or may get a second warning. */
 const MAX_TOPICS = 1000;
 
 /** Remembers the topics that a reset had to keep, and adds the reason to errors of CreateTopics. */
@@ -40,9 +41,7 @@ export class LeftoverTopics implements Stage {
     return this.#readerNamesByTopicId.has(topicId);
   }
 
-  /**
-   * Says which client made the topic exist, and what to do. Returns undefined for an unknown cause.
-   */
+  /** Says which client made the topic exist and what to do, if the cause is known. */
   explain(name: string): string | undefined {
     for (const { services } of this.listRunningNodes()) {
       const topic = services.image().topicByName(name);
@@ -54,9 +53,9 @@ export class LeftoverTopics implements Stage {
         );
       }
 
-      const { autoCreatedTopics, deletedTopics: deleted } = getObserver(services);
+      const { autoCreatedTopics, deletedTopics } = getObserver(services);
       const clientId = autoCreatedTopics.get(name);
-      if (clientId !== undefined && deleted.has(name)) {
+      if (clientId !== undefined && deletedTopics.has(name)) {
         return (
           `It was deleted, but then the client ${JSON.stringify(clientId)} asked for it, which ` +
           'created it automatically. If an earlier test left that client open, close it there. ' +

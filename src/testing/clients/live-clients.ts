@@ -40,7 +40,7 @@ export class LiveClients implements Stage {
    * are kept here because such a member may rejoin with a new id.
    */
   reconnectingTopicsAtReset: ReadonlyMap<string, ReadonlySet<string>> = new Map();
-  /** A reset sets this hook, which runs before each request to join a group. */
+  /** Runs before each request to join a group. `removeReconnectingOnJoin` replaces it. */
   onJoin: ((groupId: string) => void) | undefined;
   /** The latest connection of each transactional id to its coordinator. */
   readonly #producerConnections = new BoundedMap<string, Readonly<ConnectionStatus>>(MAX_PRODUCERS);

@@ -12,6 +12,7 @@ import {
   check,
   checkFields,
   checkObject,
+  isObject,
   MILLISECONDS,
   NAME,
   readTimeoutVariable,
@@ -76,6 +77,7 @@ interface Endpoint {
 /** The result of `/info` also has the options for KafkaJS, which only this client uses. */
 type InfoResponse = Info & { readonly security: ClientSecurity };
 
+/** No control port has answered. `runners/test-checks.ts` recognizes this error by its name. */
 class NoResponseError extends Error {
   override readonly name = 'NoResponseError';
 }
@@ -183,22 +185,31 @@ async function send(endpoint: Endpoint, method: MethodName, fields: Fields): Pro
   // Messages have been validated already, and can contain null and raw JSON.
   const json = method === 'produce' ? stringifyExactly(fields) : toJson(publicName, fields);
   const { status, body } = await postJson(endpoint, method, json);
+  // A method without a result responds with null.
+  if (status === 200) return body ?? undefined;
+
+  const message =
+    isObject(body) && typeof body.error === 'string'
+      ? body.error
+      : `${publicName}: ${endpoint.url} responded with status ${status}.`;
   switch (status) {
-    case 200:
-      // A method without a result responds with null.
-      return body ?? undefined;
     case STATUS.invalidArgument:
-      throw new TypeError(body.error);
+      throw new TypeError(message);
     case STATUS.timedOut:
-      throw new TimeoutError(body.error);
+      throw new TimeoutError(message);
     case STATUS.failed:
-      throw new RemoteError(body.error);
+      throw new RemoteError(message);
     default:
-      throw new Error(body.error);
+      throw new Error(message);
   }
 }
 
-async function postJson({ url, token }: Endpoint, method: MethodName, json: string) {
+/** A body that is not JSON counts as no response, because another server must have sent it. */
+async function postJson(
+  { url, token }: Endpoint,
+  method: MethodName,
+  json: string,
+): Promise<{ status: number; body: unknown }> {
   try {
     const { status, text } = await postLocally(`${url}/${method}`, token, json);
     return { status, body: JSON.parse(text) };

@@ -1,4 +1,5 @@
 /** The control port serves the test helpers as JSON over HTTP, to other processes and languages. */
+import { invariant } from '../../base/invariant';
 import { formatText, LANGUAGES, type Language } from '../../base/language';
 import { getErrorText } from '../../base/localized-error';
 import { inTurns } from '../../base/steps';
@@ -16,7 +17,8 @@ import { check, integer } from '../helpers/arguments';
 import type { ReadMessage } from '../helpers/decoded';
 import { isClusterFailure, isInvalidArgument } from '../helpers/failures';
 import { TimeoutError } from '../helpers/wait';
-import { PLUMBING } from '../plumbing';
+import { PLUMBING, type WithPlumbing } from '../plumbing';
+import type { Info } from './api';
 import { buildInfo, type Fields, LANGUAGE_HEADER, STATUS, toArguments } from './methods';
 import { parseRequest } from './requests';
 import { stringifyMessages } from './responses';
@@ -30,6 +32,9 @@ const NODE_METHODS: readonly MethodName[] = ['kill', 'restart', 'pause', 'resume
 const CHECK_GUARANTEE_ROUTE = createRoute('checkGuarantee', () => {
   throw new HttpError(404, 'Over HTTP, a check runs in steps. Call /startCheck.');
 });
+
+/** A broker or cluster. It gets its helpers only after the port has opened. */
+type ServedBroker = Pick<Info, 'bootstrapServers'> & Partial<WithPlumbing>;
 
 /** An open control port. */
 export interface ControlPort {
@@ -50,11 +55,10 @@ export interface ControlAddress {
 /**
  * Serves the methods of `broker`, which is what `startBroker` or `startCluster` returns, and offers
  * them to the web console. Without an `address`, it uses a free loopback port and a random token.
- * `broker` gets its helpers only after the port has opened, so each call looks them up by name.
  */
 export async function openControlPort(
   cluster: TestCluster,
-  broker: object,
+  broker: ServedBroker,
   address?: ControlAddress,
 ): Promise<ControlPort> {
   const { random, log } = cluster.platform;
@@ -102,7 +106,7 @@ function readLanguage(headers: RequestHeaders): Language {
 class ControlHandler {
   constructor(
     private readonly cluster: TestCluster,
-    private readonly broker: object,
+    private readonly broker: ServedBroker,
   ) {}
 
   /** Calls a method, and returns its result as JSON. Expected failures become HttpErrors. */
@@ -148,7 +152,8 @@ class ControlHandler {
       check(method, 'node', fields.node, integer(0, ' (the id of a node)'));
       return callMethod(cluster.node(Number(fields.node)), method, []);
     }
-    const target = isOnBroker ? broker : Reflect.get(broker, PLUMBING);
+    const target = isOnBroker ? broker : broker[PLUMBING];
+    invariant(target !== undefined, 'the broker has its helpers before the first request');
     return callMethod(target, method, args);
   }
 }

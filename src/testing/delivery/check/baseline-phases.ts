@@ -22,7 +22,9 @@ export async function measureOneInput(driver: CheckDriver): Promise<void> {
   await driver.requireCommit([]);
   await finishMeasurement(driver);
 
-  for (const sink of sinks) sink.effectsPerInput = await sink.countEffects(phase);
+  for (const sink of sinks) {
+    baseline.recordEffectsPerInput(sink.name, await sink.countEffects(phase));
+  }
   baseline.writes = phase.writes;
 
   const effects = sinks.map(

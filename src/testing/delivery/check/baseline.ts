@@ -2,11 +2,12 @@
  * How the service under a check behaves when nothing fails. `baseline-phases.ts` measures it, and
  * the later phases size their faults by it and compare the service with it.
  */
+import { invariant } from '../../../base/invariant';
 import { CLIENT_TRAITS, type Client, type ClientTraits } from './clients';
 import { computeHoldMs } from './durations';
 import type { Write } from './writes';
 
-/** The measurements of one check. Each has a neutral value until its phase has run. */
+/** The measurements of one check. Each public field has a neutral value until its phase has run. */
 export class Baseline {
   client: Client = 'other';
   /** The writes to all topics while the service processed the first input. */
@@ -21,6 +22,7 @@ export class Baseline {
   mergesInputs = false;
   /** The topics besides inputs, outputs and dead letters that get writes when nothing fails. */
   readonly #usualTopics = new Set<string>();
+  readonly #effectsPerInputBySink = new Map<string, number>();
 
   constructor(private readonly outputTopics: readonly string[]) {}
 
@@ -44,6 +46,17 @@ export class Baseline {
   /** Whether all `outputWrites` were in a transaction with the offsets. True if there are none. */
   get areOutputsAtomic(): boolean {
     return this.outputWrites.every(({ isAtomic }) => isAtomic);
+  }
+
+  /** Returns how many effects one input has in a sink that has been measured. */
+  getEffectsPerInput(sinkName: string): number {
+    const count = this.#effectsPerInputBySink.get(sinkName);
+    invariant(count !== undefined, 'the first input measures each sink before it is judged');
+    return count;
+  }
+
+  recordEffectsPerInput(sinkName: string, count: number): void {
+    this.#effectsPerInputBySink.set(sinkName, count);
   }
 
   isUsualTopic(topic: string): boolean {

@@ -36,7 +36,7 @@ const READ_UNCOMMITTED = 0;
 
 /** An accepted commit that advanced the group's offsets. */
 export interface Commit {
-  /** The new offsets of only those partitions that this commit advanced. */
+  /** Only those of its offsets that were ahead of the group's when the commit arrived. */
   readonly positions: readonly Position[];
   /** The highest offsets that the group has committed, including this commit. */
   readonly groupOffsets: Offsets;
@@ -162,6 +162,7 @@ export class CheckPhase implements Stage {
 
   handle(call: ClientRequest, next: () => unknown): unknown {
     const { api, groups, transactionalId } = call.entry;
+    // Commits and joins name exactly one group.
     const isFromGroup = groups[0] === this.options.group;
     switch (api) {
       case 'Produce':

@@ -34,9 +34,7 @@ export interface ClientTraits {
   readonly retriableErrors: number;
   /** Replaces `retriableErrors` while the client's backoff is below `maxBackoffMs`. */
   readonly fastRetries?: { readonly retriableErrors: number; readonly maxBackoffMs: number };
-  /**
-   * Whether the client's next idempotent write takes the sequence number of one that has failed.
-   */
+  /** Whether the client's next idempotent write takes the sequence number of a failed one. */
   readonly reusesFailedSequence: boolean;
 }
 

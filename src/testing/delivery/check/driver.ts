@@ -63,8 +63,8 @@ export class CheckDriver {
     const { cluster, redeliveries } = environment;
     this.clock = cluster.platform.clock;
     this.inputTopics = new InputTopics(cluster, settings.timeout);
-    this.sinks = createSinks(settings, this.callbacks, this.clock);
     this.baseline = new Baseline(settings.outputs);
+    this.sinks = createSinks(settings, this.baseline, this.callbacks, this.clock);
     this.summary = new Summary(settings);
     this.#quietPeriodMs = settings.outputs.length > 0 ? PRODUCER_QUIET_PERIOD_MS : QUIET_PERIOD_MS;
 
@@ -280,18 +280,22 @@ export class CheckDriver {
 
 function createSinks(
   { outputs, sink }: CheckSettings,
+  baseline: Baseline,
   callbacks: Callbacks,
   clock: Clock,
 ): CheckedSink[] {
-  const topicSinks = outputs.map((topic) => new TopicSink(topic));
-  return sink === undefined ? topicSinks : [new UserSink(callbacks, clock, sink), ...topicSinks];
+  const topicSinks = outputs.map((topic) => new TopicSink(topic, baseline));
+  if (sink === undefined) return topicSinks;
+  return [new UserSink(baseline, callbacks, clock, sink), ...topicSinks];
 }
 
 /** Whether the group has newly committed the offset of a last record, instead of the next one. */
 function hasCommittedOffByOne(earlierGroup: Group, group: Group): boolean {
-  return group.partitions.some(
-    ({ committedOffset, endOffset }, index) =>
-      committedOffset === endOffset - 1 &&
-      committedOffset !== earlierGroup.partitions[index]?.committedOffset,
-  );
+  return group.partitions.some(({ topic, partition, committedOffset, endOffset }) => {
+    const earlierPartition = earlierGroup.partitions.find(
+      (candidate) => candidate.topic === topic && candidate.partition === partition,
+    );
+    const isNewCommit = committedOffset !== earlierPartition?.committedOffset;
+    return isNewCommit && committedOffset === endOffset - 1;
+  });
 }

@@ -91,6 +91,7 @@ export class FailingWrite {
 
   /** The whole partition fails if nothing may overtake the write, or if it was unreadable. */
   #mustFail(attempt: Attempt, firstAttempt: Attempt): boolean {
+    // A client may batch its retry differently, so the first record stands for the write.
     const [failedContent] = firstAttempt.contents;
     const mustStayInOrder = firstAttempt.isIdempotent && !this.clientTraits.reusesFailedSequence;
     if (mustStayInOrder || failedContent === undefined) {

@@ -21,7 +21,7 @@ import type { DeadLetterFault } from './write-faults';
 export async function testFailedWrites(driver: CheckDriver): Promise<void> {
   const failuresWithDeadLetters: Failure[] = [];
   for (const sink of driver.sinks) {
-    const { failures, untested } = sink.planFailures(driver.baseline);
+    const { failures, untested } = sink.planFailures();
     if (failures.length > 0) await requireRunningService(driver, sink);
     for (const failure of failures) {
       await driver.runIfResumed(`a failure of ${failure.name}`, async () => {

@@ -69,9 +69,7 @@ export class InputTopics implements Stage {
     );
   }
 
-  /**
-   * Counts the messages from these offsets on, by `toPartitionName`. Omits partitions with none.
-   */
+  /** Counts the messages from these offsets on, by `toPartitionName`. Omits counts of 0. */
   countMessagesAfter(offsets: Offsets): Promise<Map<string, number>> {
     return this.#retry(async () => {
       const counts = new Map<string, number>();
@@ -91,7 +89,10 @@ export class InputTopics implements Stage {
     return counts.size > 0;
   }
 
-  /** Returns no input to consumers while `produce` runs, so that they get it all in one fetch. */
+  /**
+   * Returns no input to consumers while `produce` runs, so that they get it all in one fetch. The
+   * pause ends after `MAX_FETCH_PAUSE_MS` at the latest.
+   */
   async pauseFetchesDuring<T>(produce: () => Promise<T>): Promise<T> {
     this.#pausedUntilMs = this.#nodes.clock.monotonicMs() + MAX_FETCH_PAUSE_MS;
     try {

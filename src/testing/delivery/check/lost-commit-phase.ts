@@ -17,6 +17,7 @@ export async function testLostCommit(driver: CheckDriver): Promise<boolean> {
   const phase = await driver.startPhase();
   const earlierCount = redeliveries.countRedelivered(groupId);
 
+  // An error below ends the check, and `driver.end` then disables the redeliveries.
   redeliveries.enable(groupId);
   phase.timeline.add(`ottla will lose the next commit of ${groupId}, as in a crash`);
   await driver.produceInput();

@@ -3,7 +3,6 @@
  * a record in an output topic (`topic-sink.ts`), or a row or the like in the user's own store
  * (`user-sink.ts`).
  */
-import type { Baseline } from './baseline';
 import type { CheckPhase, Commit } from './check-phase';
 import type { Defect } from './suggested-fixes';
 
@@ -14,8 +13,8 @@ export interface CheckedSink {
   readonly name: string;
   /** The usual cause of a repeated effect. */
   readonly repeatDefect: Defect;
-  /** How many effects one input has. It is 0 until `measureOneInput` sets it. */
-  effectsPerInput: number;
+  /** How many effects one input has. Throws until `measureOneInput` has run. */
+  readonly effectsPerInput: number;
 
   /** Counts the effects that the inputs of this phase have had so far. */
   countEffects(phase: CheckPhase): Promise<number>;
@@ -24,18 +23,23 @@ export interface CheckedSink {
   /** Returns an upper bound of the effects that existed when the commit arrived. */
   countEffectsBefore(commit: Commit, phase: CheckPhase): Promise<number>;
 
-  /** Makes writes wait: in the user's sink until `restore`, and in a topic for a limited time. */
+  /**
+   * Delays the effects of the phase's first input. Call it before that input, and call `restore`
+   * before you count effects or wait for the commit. The delay is over at the latest when `restore`
+   * has returned and each held write has waited for `Baseline.holdMs`.
+   */
   block(phase: CheckPhase): Promise<void>;
   /** Lists the ways in which the check can make writes fail. */
-  planFailures(baseline: Baseline): FailurePlan;
+  planFailures(): FailurePlan;
   /** Ends a block or a failure that does not end by itself. Does nothing if there is none. */
   restore(phase: CheckPhase): Promise<void>;
 
   /**
-   * Finds out why a commit lacked effects, and may end the sink's fault to do so. Returns undefined
-   * as long as there is no evidence.
+   * Explains why a commit had fewer than `requiredEffects`, or returns undefined as long as there
+   * is no evidence. If the fault hides the evidence, this calls `restore` first, so use it only
+   * once the phase has failed.
    */
-  investigateMissingEffects(
+  restoreIfNeededAndExplain(
     commit: Commit,
     phase: CheckPhase,
     requiredEffects: number,

@@ -23,9 +23,15 @@ const OUTBOX_NOTE =
 export class TopicSink implements CheckedSink {
   readonly kind = 'topic';
   readonly repeatDefect = 'notAtomic';
-  effectsPerInput = 0;
 
-  constructor(readonly name: string) {}
+  constructor(
+    readonly name: string,
+    private readonly baseline: Baseline,
+  ) {}
+
+  get effectsPerInput(): number {
+    return this.baseline.getEffectsPerInput(this.name);
+  }
 
   async countEffects({ writes }: CheckPhase): Promise<number> {
     return countSuccessfulRecords(writes, this.name);
@@ -50,9 +56,9 @@ export class TopicSink implements CheckedSink {
   }
 
   /** Fails each write separately, because each can be a call site with its own error handling. */
-  planFailures(baseline: Baseline): FailurePlan {
+  planFailures(): FailurePlan {
     const topic = this.name;
-    const writeStarts = this.#findWriteStarts(baseline);
+    const writeStarts = this.#findWriteStarts();
     const laterRecordNumbers = new Set([
       ...writeStarts.slice(0, MAX_FAILED_WRITES),
       this.effectsPerInput,
@@ -78,7 +84,8 @@ export class TopicSink implements CheckedSink {
     phase.faults.stopFailingOutput();
   }
 
-  async investigateMissingEffects(
+  /** Never needs to restore the topic, because the recorded writes are the evidence. */
+  async restoreIfNeededAndExplain(
     commit: Commit,
     phase: CheckPhase,
   ): Promise<Explanation | undefined> {
@@ -127,7 +134,8 @@ export class TopicSink implements CheckedSink {
   }
 
   /** Returns the record number at the start of each write that one input message causes. */
-  #findWriteStarts({ outputWrites, messagesPerInput }: Baseline): number[] {
+  #findWriteStarts(): number[] {
+    const { outputWrites, messagesPerInput } = this.baseline;
     const effectsPerMessage = Math.ceil(this.effectsPerInput / messagesPerInput);
     const starts: number[] = [];
     let recordNumber = FIRST_RECORD_NUMBER;

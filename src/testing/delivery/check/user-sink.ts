@@ -7,6 +7,7 @@ import { invariant } from '../../../base/invariant';
 import { sum } from '../../../base/sum';
 import type { Clock } from '../../../platform/platform';
 import { formatPositions } from '../group-requests';
+import type { Baseline } from './baseline';
 import type { Callbacks } from './callbacks';
 import type { CheckPhase, Commit } from './check-phase';
 import type { CheckedSink, Explanation, Failure, FailurePlan } from './sink';
@@ -33,14 +34,18 @@ export class UserSink implements CheckedSink {
   readonly kind = 'user';
   readonly name = 'the sink';
   readonly repeatDefect = 'notIdempotent';
-  effectsPerInput = 0;
   #latestFault: SinkFault | undefined;
 
   constructor(
+    private readonly baseline: Baseline,
     private readonly callbacks: Callbacks,
     private readonly clock: Clock,
     private readonly options: { readonly canFail: boolean },
   ) {}
+
+  get effectsPerInput(): number {
+    return this.baseline.getEffectsPerInput(this.name);
+  }
 
   async countEffects(phase: CheckPhase): Promise<number> {
     return sum(await this.#countByInput(phase));
@@ -87,7 +92,7 @@ export class UserSink implements CheckedSink {
     await this.callbacks.call({ action: 'undo' });
   }
 
-  async investigateMissingEffects(
+  async restoreIfNeededAndExplain(
     commit: Commit,
     phase: CheckPhase,
     requiredEffects: number,

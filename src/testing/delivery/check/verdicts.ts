@@ -194,7 +194,7 @@ export class Verdicts {
       );
     }
 
-    const explain = () => sink.investigateMissingEffects(commit, this.phase, requiredEffects);
+    const explain = () => sink.restoreIfNeededAndExplain(commit, this.phase, requiredEffects);
     // The evidence, such as a late write, may still be on its way.
     let explanation = await explain();
     await this.context.waitUntil(async () => {
