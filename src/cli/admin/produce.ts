@@ -152,7 +152,8 @@ function createParser(args: ProduceArgs, choices: SchemaChoices): (line: Buffer)
     try {
       if (input === 'json') {
         const jsonLine = line.toString();
-        return prepareForSchemas(parseMessageJson(jsonLine, message, encoding), choices, jsonLine);
+        const parsedMessage = parseMessageJson(jsonLine, message, { defaultEncoding: encoding });
+        return prepareForSchemas(parsedMessage, choices, jsonLine);
       }
       if (keySeparator === undefined) return prepareForSchemas(message, choices);
       return prepareForSchemas({ ...message, ...splitLine(line, keySeparator) }, choices);

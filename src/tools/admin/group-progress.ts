@@ -208,7 +208,7 @@ export class ProgressReader {
     offsets: Map<PartitionState, Offset>,
   ): Promise<void> {
     const loadChunk = async (leader: NodeId, chunk: PartitionState[]): Promise<void> => {
-      const results = await listOffsetsOnLeader(this.client, leader, chunk, timestamp);
+      const results = await listOffsetsOnLeader(this.client, leader, chunk, { timestamp });
       for (const { partition, result } of results) {
         if (result.errorCode === Errors.NONE) {
           offsets.set(partition, result.offset);

@@ -96,7 +96,7 @@ export interface GroupListing {
   readonly state: string;
 }
 
-/** The description is empty if there is an error code. */
+/** The outcome for one group. `description` is valid only if `errorCode` is NONE. */
 interface DescribeResult {
   readonly errorCode: number;
   readonly errorMessage: string | null;
@@ -113,7 +113,7 @@ type ShareGroup = ResponseOf<typeof ShareGroupDescribe>['groups'][number];
 type StreamsGroup = ResponseOf<typeof StreamsGroupDescribe>['groups'][number];
 type TaskAssignment = StreamsGroup['members'][number]['assignment'];
 
-/** In all other states, a group is rebalancing or not ready. */
+/** The states in which a group is ready and is not rebalancing. */
 export const SETTLED_STATES: readonly string[] = ['Stable', 'Empty'];
 
 /** Each function describes groups of one type and one coordinator, with one request. */
@@ -212,9 +212,7 @@ export async function describeGroupOfType(
   group: string,
   type: GroupType,
 ): Promise<GroupDescription> {
-  const send: Send = (api, body) => client.sendToCoordinator('group', group, api, body);
-  const [result] = await GROUP_DESCRIBERS[type](send, [group]);
-  checkEnabled(type, result?.errorCode);
+  const result = await requestDescription(client, group, type);
   return checkResult(result, `group ${group}`).description;
 }
 
@@ -269,16 +267,26 @@ async function tryDescribe(
   group: string,
   type: GroupType,
 ): Promise<GroupDescription | undefined> {
-  const send: Send = (api, body) => client.sendToCoordinator('group', group, api, body);
   try {
-    const [result] = await GROUP_DESCRIBERS[type](send, [group]);
-    checkEnabled(type, result?.errorCode);
+    const result = await requestDescription(client, group, type);
     if (result !== undefined && WRONG_TYPE_ERRORS.includes(result.errorCode)) return undefined;
     return checkResult(result, `group ${group}`).description;
   } catch (error) {
     if (isUnsupportedApiError(error)) return undefined;
     throw error;
   }
+}
+
+/** Rejects if the type is disabled, and leaves all other error codes to the caller. */
+async function requestDescription(
+  client: ClusterClient,
+  group: string,
+  type: GroupType,
+): Promise<DescribeResult | undefined> {
+  const send: Send = (api, body) => client.sendToCoordinator('group', group, api, body);
+  const [result] = await GROUP_DESCRIBERS[type](send, [group]);
+  checkEnabled(type, result?.errorCode);
+  return result;
 }
 
 async function describeClassicGroups(send: Send, groupIds: string[]): Promise<DescribeResult[]> {

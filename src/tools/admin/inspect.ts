@@ -58,6 +58,7 @@ export async function inspect<Kind extends InspectionKind>(
   if (inspection === null) return undefined;
   const json = Buffer.from(inspection).toString();
   try {
+    // Only ottla sets this field, and it writes a `QueryResult`, so the shape is not checked.
     return JSON.parse(json);
   } catch {
     throw new ChannelError('malformed', `the response of broker ${nodeId} is not JSON`);

@@ -20,6 +20,13 @@ interface JsonHeader {
   readonly value: unknown;
 }
 
+interface ParseOptions {
+  /** The encoding of the strings in a line that names none. */
+  readonly defaultEncoding?: BufferEncoding | undefined;
+  /** Whether to use the line's `partition`. By default, it is ignored. */
+  readonly keepsPartition?: boolean;
+}
+
 const ENCODINGS = ['utf8', 'base64', 'hex'] as const;
 type Encoding = (typeof ENCODINGS)[number];
 
@@ -112,14 +119,12 @@ function encodeContent({ key, value, headers }: BatchRecord, encoding: Encoding)
 
 /**
  * Parses one line. A key or value that is not a string stands for its own JSON text. The headers of
- * `defaults` follow those of the line. The line's partition counts only with `keepsPartition`.
- * Throws if the line is invalid.
+ * `defaults` follow those of the line. Throws if the line is invalid.
  */
 export function parseMessageJson(
   line: string,
   defaults: Pick<NewMessage, 'key' | 'headers' | 'timestamp'>,
-  defaultEncoding: BufferEncoding = 'utf8',
-  { keepsPartition = false } = {},
+  { defaultEncoding = 'utf8', keepsPartition = false }: ParseOptions = {},
 ): NewMessage {
   const fields = parseFields(line);
   const { timestamp = defaults.timestamp, encoding = defaultEncoding } = fields;
@@ -148,6 +153,7 @@ export function parseMessageJson(
 const isEncoding = (value: unknown): value is Encoding => ENCODINGS.some((name) => name === value);
 const isSafeInteger = (value: unknown): value is number => Number.isSafeInteger(value);
 
+/** Returns the unchecked fields. The original bytes in `base64` replace their decoded forms. */
 function parseFields(line: string): Record<string, unknown> {
   // Spreading turns JSON that is not an object, such as null, into an object without our fields.
   const fields = { ...JSON.parse(line) };
@@ -240,10 +246,10 @@ export const parseLinesTask: OffloadTask<ParseLinesInput, ParseLinesOutput> = {
 function parseImportedLine(line: string, { timestamp, partitions }: ParseLinesInput): NewMessage {
   const defaults = { key: null, headers: [], timestamp };
   const keepsPartition = partitions !== undefined;
-  const message = parseMessageJson(line, defaults, 'utf8', { keepsPartition });
+  const message = parseMessageJson(line, defaults, { keepsPartition });
 
-  const { partition = 0, headers } = message;
-  if (keepsPartition && (partition < 0 || partition >= partitions)) {
+  const { partition, headers } = message;
+  if (keepsPartition && partition !== undefined && (partition < 0 || partition >= partitions)) {
     throw new Error(`the topic has no partition ${partition}`);
   }
   if (headers.length > MAX_IMPORTED_HEADERS) {

@@ -8,7 +8,8 @@ import { EXACT_ZERO_BUDGET, type LogRange, RecordCounter } from './record-counte
 
 /**
  * Counts the records in a range. It may leave a part of a large range `unseen`, but only after it
- * has found a record. Rejects if a request fails.
+ * has found a record. Offsets that cannot be fetched yet or decoded also stay `unseen`. Rejects if
+ * a request fails.
  */
 export async function countRange(client: ClusterClient, range: LogRange): Promise<Contents> {
   const counter = new RecordCounter(client, EXACT_ZERO_BUDGET);

@@ -30,14 +30,17 @@ import { type LogRange, POLLING_BUDGET, RecordCounter } from './record-counter';
 /** A value is null if the leader did not report it, for example because an ACL is missing. */
 export interface PartitionContents extends PartitionState {
   /** The log start offset. */
-  start: Offset | null;
+  readonly start: Offset | null;
   /** The high watermark. */
-  end: Offset | null;
+  readonly end: Offset | null;
   /** The size of the leader's log. */
-  bytes: number | null;
+  readonly bytes: number | null;
   /** Null unless the records are few enough to count them. */
-  counted: Contents | null;
+  readonly counted: Contents | null;
 }
+
+/** The contents of a partition while the reader fills them in. */
+type DraftRow = { -readonly [Field in keyof PartitionContents]: PartitionContents[Field] };
 
 /** Sums over several partitions. Each is null unless all its parts are known. */
 export interface ContentTotals {
@@ -87,7 +90,7 @@ export class ContentsReader {
   async read(partitions: readonly PartitionState[]): Promise<PartitionContents[]> {
     const allRows: PartitionContents[] = [];
     for (const chunk of chunksOf(partitions, PARTITIONS_PER_TURN)) {
-      const rows: PartitionContents[] = chunk.map((state) => ({ ...state, ...UNKNOWN_CONTENTS }));
+      const rows: DraftRow[] = chunk.map((state) => ({ ...state, ...UNKNOWN_CONTENTS }));
       const rowsByLeader = groupBy(rows.filter(hasLeader), ({ leader }) => leader);
       await Promise.all(
         Array.from(rowsByLeader, ([leader, leaderRows]) => this.#queryLeader(leader, leaderRows)),
@@ -98,7 +101,7 @@ export class ContentsReader {
     return allRows;
   }
 
-  async #queryLeader(leader: NodeId, rows: readonly PartitionContents[]): Promise<void> {
+  async #queryLeader(leader: NodeId, rows: readonly DraftRow[]): Promise<void> {
     // The start comes first, so that it is never after the end.
     await this.#tryRequest(leader, () => this.#fillOffsets(leader, rows, 'start'));
     await this.#tryRequest(leader, () => this.#fillOffsets(leader, rows, 'end'));
@@ -115,17 +118,17 @@ export class ContentsReader {
 
   async #fillOffsets(
     leader: NodeId,
-    rows: readonly PartitionContents[],
+    rows: readonly DraftRow[],
     field: 'start' | 'end',
   ): Promise<void> {
     const timestamp = field === 'start' ? EARLIEST : LATEST;
-    const results = await listOffsetsOnLeader(this.client, leader, rows, timestamp);
+    const results = await listOffsetsOnLeader(this.client, leader, rows, { timestamp });
     for (const { partition: row, result } of results) {
       if (result.errorCode === Errors.NONE) row[field] = result.offset;
     }
   }
 
-  async #fillSizes(leader: NodeId, rows: readonly PartitionContents[]): Promise<void> {
+  async #fillSizes(leader: NodeId, rows: readonly DraftRow[]): Promise<void> {
     const topics = nestByTopic(rows, ({ partition }) => partition);
     const { results } = await this.client.sendToBroker(leader, DescribeLogDirs, {
       topics: topics.map(({ name, partitions }) => ({ topic: name, partitions })),
@@ -142,11 +145,12 @@ export class ContentsReader {
   }
 
   /** Takes the counts of unchanged logs from the cache, and reads the other logs if small. */
-  async #fillCounts(rows: readonly PartitionContents[]): Promise<void> {
+  async #fillCounts(rows: readonly DraftRow[]): Promise<void> {
     const cache = getOrCreateCountCache(this.client);
+    // Nothing else removes the entries of deleted topics. Later polls refill the cache.
     if (cache.size > MAX_CACHED_COUNTS) cache.clear();
 
-    const ranges: (LogRange & { row: PartitionContents })[] = [];
+    const ranges: (LogRange & { row: DraftRow })[] = [];
     for (const row of rows) {
       row.counted = findCachedCounts(cache, row);
       if (row.counted !== null) continue;

@@ -2,6 +2,7 @@
 
 import { groupBy } from '../../base/group-by';
 import type { LeaderEpoch, NodeId, Offset, TopicPartition } from '../../base/ids';
+import { invariant } from '../../base/invariant';
 import type { ResponseOf } from '../../protocol/api';
 import { AlterPartitionReassignments } from '../../protocol/apis/alter-partition-reassignments';
 import { ElectLeaders } from '../../protocol/apis/elect-leaders';
@@ -42,6 +43,12 @@ export interface OffsetRange extends TopicPartition {
 }
 
 type ListOffsetsResult = ResponseOf<typeof ListOffsets>['topics'][number]['partitions'][number];
+
+interface OffsetQuery {
+  /** Milliseconds since 1970, or a special value such as `EARLIEST` or `LATEST`. */
+  readonly timestamp: number | bigint;
+  readonly visibility?: Visibility;
+}
 
 interface ResolveOptions {
   /** Returns the offset from which a relative position counts. */
@@ -130,11 +137,12 @@ export async function fetchPartitionStates(
 
   const partitions = toPartitionStates(checkResult(topics[0], `topic ${topic}`));
   if (onlyPartition === undefined) return partitions;
-  if (onlyPartition < partitions.length) return partitions.slice(onlyPartition, onlyPartition + 1);
+  const state = partitions.find(({ partition }) => partition === onlyPartition);
+  if (state !== undefined) return [state];
   throw new NotFoundError(`the topic ${topic} has the partitions 0 to ${partitions.length - 1}`);
 }
 
-/** Makes an in-sync replica the preferred leader, and elects it. */
+/** Makes `leader` the preferred leader, and elects it. It must be in `replicas`, and in sync. */
 export async function electLeader(
   client: ClusterClient,
   { topic, partition, replicas }: Omit<PartitionState, 'leader' | 'isr'>,
@@ -144,6 +152,7 @@ export async function electLeader(
 
   // Kafka cannot elect a named replica, only the first in the list. So the list is rotated.
   const leaderIndex = replicas.indexOf(leader);
+  invariant(leaderIndex >= 0, 'the caller has checked that the new leader is a replica');
   const newReplicas = [...replicas.slice(leaderIndex), ...replicas.slice(0, leaderIndex)];
   const reassignment = await client.sendToController(AlterPartitionReassignments, {
     topics: [{ name: topic, partitions: [{ partitionIndex: partition, replicas: newReplicas }] }],
@@ -168,7 +177,7 @@ export async function fetchOffsetRanges(
   partitions: readonly LeaderPartitionState[],
   { isReadCommitted = false } = {},
 ): Promise<Map<string, OffsetRange>> {
-  const visibility = isReadCommitted ? 'committed' : 'uncommitted';
+  const visibility = toVisibility({ isReadCommitted });
   const starts = await listOffsets(client, partitions, EARLIEST, visibility);
   const ends = await listOffsets(client, partitions, LATEST, visibility);
 
@@ -179,6 +188,10 @@ export async function fetchOffsetRanges(
     ranges.set(name, { topic, partition, start: starts.get(name) ?? 0, end: ends.get(name) ?? 0 });
   }
   return ranges;
+}
+
+function toVisibility({ isReadCommitted }: { readonly isReadCommitted: boolean }): Visibility {
+  return isReadCommitted ? 'committed' : 'uncommitted';
 }
 
 /**
@@ -202,7 +215,7 @@ export async function resolvePosition(
   const ranges = await fetchOffsetRanges(client, partitions, { isReadCommitted });
   let offsetsAtTime = new Map<string, Offset>();
   if (position.kind === 'timestampMs') {
-    const visibility = isReadCommitted ? 'committed' : 'uncommitted';
+    const visibility = toVisibility({ isReadCommitted });
     offsetsAtTime = await listOffsets(client, partitions, position.value, visibility);
   }
 
@@ -242,7 +255,7 @@ export async function listOffsets(
   const partitionsByLeader = groupBy(partitions, ({ leader }) => leader);
   const responses = await Promise.all(
     Array.from(partitionsByLeader, ([leader, leaderPartitions]) =>
-      listOffsetsOnLeader(client, leader, leaderPartitions, timestamp, visibility),
+      listOffsetsOnLeader(client, leader, leaderPartitions, { timestamp, visibility }),
     ),
   );
 
@@ -262,8 +275,7 @@ export async function listOffsetsOnLeader<
   client: ClusterClient,
   leader: NodeId,
   partitions: readonly Partition[],
-  timestamp: number | bigint,
-  visibility: Visibility = 'uncommitted',
+  { timestamp, visibility = 'uncommitted' }: OffsetQuery,
 ): Promise<{ partition: Partition; result: ListOffsetsResult }[]> {
   const { topics } = await client.sendToBroker(leader, ListOffsets, {
     ...VISIBILITIES[visibility],

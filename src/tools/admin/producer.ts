@@ -51,11 +51,11 @@ interface OpenOptions {
   readonly creationTimeoutMs?: number;
 }
 
-/** A message with its partition. Its offset is -1 until it has been written. */
+/** A message with its partition. It gets its offset when it has been written. */
 interface PendingMessage {
   readonly message: NewMessage;
   readonly partition: number;
-  offset: Offset;
+  offset: Offset | undefined;
 }
 
 const ACKS_ALL = -1;
@@ -78,8 +78,9 @@ export class Producer {
   readonly #partitions: readonly number[];
 
   /**
-   * Opens a producer with an id. All messages without a key go to one partition, so that they keep
-   * their order. Rejects with a NotFoundError if the topic or the partition does not exist.
+   * Opens a producer, with an id if the user's ACLs allow it. All messages without a key go to one
+   * partition, so that they keep their order. Rejects with a NotFoundError if the topic or the
+   * partition does not exist.
    */
   static async open(
     client: ClusterClient,
@@ -111,12 +112,15 @@ export class Producer {
     return summaries.sort((left, right) => left.partition - right.partition);
   }
 
-  /** Resolves with the messages' positions once they are replicated. Calls must not overlap. */
+  /**
+   * Resolves with the messages' positions once they are replicated. Calls must not overlap, because
+   * sequence numbers count the confirmed messages. If it rejects, some messages may be written.
+   */
   async send(messages: readonly NewMessage[]): Promise<MessagePosition[]> {
     const pendingMessages: PendingMessage[] = messages.map((message) => ({
       message,
       partition: this.#choosePartition(message),
-      offset: -1,
+      offset: undefined,
     }));
     const queues = groupBy(pendingMessages, ({ partition }) => partition);
 
@@ -126,7 +130,10 @@ export class Producer {
     );
     const failure = results.find((result) => result.status === 'rejected');
     if (failure !== undefined) throw failure.reason;
-    return pendingMessages.map(({ partition, offset }) => ({ partition, offset }));
+    return pendingMessages.map(({ partition, offset }) => {
+      invariant(offset !== undefined, 'without a failure, each message has been written');
+      return { partition, offset };
+    });
   }
 
   #choosePartition({ key, partition }: NewMessage): number {
@@ -168,6 +175,7 @@ export class Producer {
   ): Promise<Offset | 'too large'> {
     const summary = this.#summariesByPartition.get(partition);
     const previousCount = summary?.messages ?? 0;
+    // Sequence numbers start at 0 and wrap around.
     const baseSequence = incrementSequence(0, previousCount);
     const { identity, compression = 'none' } = this.options;
     const idempotenceFields = identity && { ...identity, baseSequence };

@@ -43,6 +43,7 @@ export interface CountResult extends Contents {
 /** A number of records, and the first of them. */
 interface Tally {
   readonly count: number;
+  /** Infinite without records, so that `mergeTallies` takes the other tally's first record. */
   readonly firstOffset: Offset;
   /** Negative if it is unknown. */
   readonly firstTimestampMs: number;
@@ -81,6 +82,7 @@ export class RangeCounter {
     return this.#nextOffset;
   }
 
+  /** The total size of the batches that `add` has received. */
   get bytesRead(): number {
     return this.#bytesRead;
   }

@@ -72,7 +72,10 @@ export class RecordCounter {
     return this.#fetchedBytes >= this.budget.bytes || this.#requestCount >= this.budget.requests;
   }
 
-  /** Returns a result for each range, in order. Reads equal ranges only once, also across calls. */
+  /**
+   * Returns a result for each range, in order. Ranges with the same partition and offsets share the
+   * result of the first one, also across calls, and even if that result is incomplete.
+   */
   async count(ranges: readonly LogRange[]): Promise<CountResult[]> {
     const counters: RangeCounter[] = [];
     const newCountersByLeader = new Map<NodeId, RangeCounter[]>();

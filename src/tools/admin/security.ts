@@ -38,7 +38,8 @@ const EXTENSION_PREFIX = 'extension_';
 
 /**
  * Creates the TLS and SASL options of a client's connections. `timeoutMs` limits each request for
- * an OAuth token. Throws an OperatorError that says which property or file is wrong.
+ * an OAuth token. Throws an OperatorError that says which property or store is wrong, or the file
+ * system's error if one of librdkafka's PEM files cannot be read.
  */
 export function createSecurityOptions(
   properties: Properties,

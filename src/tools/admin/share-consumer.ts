@@ -77,9 +77,10 @@ export class ShareConsumer {
   /** The partitions of the assignment, with their topic names and leaders. */
   #partitions: readonly AssignedPartition[] = [];
   readonly #sessions = new Map<NodeId, Session>();
+  /** Rotates the order in which the leaders share `maxRecords`. */
   #fetchCount = 0;
   #wasLastFetchEmpty = false;
-  #idleSinceMs = 0;
+  #idleSinceMs: number;
 
   constructor(
     private readonly client: ClusterClient,
@@ -87,6 +88,7 @@ export class ShareConsumer {
     private readonly topics: readonly string[],
   ) {
     this.memberId = client.platform.random.bytes(MEMBER_ID_BYTES).toString('base64url');
+    this.#idleSinceMs = client.platform.clock.monotonicMs();
   }
 
   /** How long the assigned partitions have returned no records. Errors and rebalances reset it. */
@@ -118,6 +120,7 @@ export class ShareConsumer {
     if (errors.length > 0) {
       // A heartbeat also looks up the leaders again.
       this.#nextHeartbeatMs = 0;
+      // Locked messages must reach the caller. An error that lasts recurs in a later fetch.
       if (deliveries.length === 0) throw errors[0];
     }
     return deliveries;

@@ -16,7 +16,7 @@ import { fetchCommittedOffsets } from './offsets';
 import { fetchOffsetRanges, fetchPartitionsOfTopics, type PartitionState } from './partitions';
 
 export interface SubscriberOptions {
-  /** One topic, or a pattern. A pattern never matches internal topics. */
+  /** One topic, or a pattern. A pattern needs a group, and never matches internal topics. */
   readonly topics: string | RegExp;
   /** Whether the cluster may create the topic if it does not exist. */
   readonly mayCreate: boolean;
@@ -97,7 +97,10 @@ export class Subscriber {
     this.#interruptPoll?.();
   }
 
-  /** Leaves the group. Without `commits`, the records since the last commit are read again. */
+  /**
+   * Leaves the group. Without `commits`, the records since the last commit are read again. If the
+   * commit fails, it rejects without leaving, and the member's session expires instead.
+   */
   async close(options: { readonly commits: boolean }): Promise<void> {
     this.stop();
     if (options.commits) await this.client.retry(() => this.#commit());
@@ -163,10 +166,9 @@ export class Subscriber {
 
   /** Lists the names of the subscribed topics, sorted. */
   async #listTopics(): Promise<string[]> {
-    const { topics: subscription, mayCreate } = this.options;
+    const subscription = this.options.topics;
     if (typeof subscription === 'string') {
-      const { topics } = await this.client.fetchMetadata([subscription], { mayCreate });
-      checkResult(topics[0], `topic ${subscription}`);
+      await this.#ensureTopicExists(subscription);
       return [subscription];
     }
 
@@ -178,6 +180,13 @@ export class Subscriber {
     return names.sort();
   }
 
+  /** Lets the cluster create the topic if that is allowed, and rejects while it is missing. */
+  async #ensureTopicExists(topic: string): Promise<void> {
+    const { mayCreate } = this.options;
+    const { topics } = await this.client.fetchMetadata([topic], { mayCreate });
+    checkResult(topics[0], `topic ${topic}`);
+  }
+
   /**
    * Returns the partitions to read, and stores their start offsets. A subscriber with a group joins
    * it to get them.
@@ -185,7 +194,9 @@ export class Subscriber {
   async #acquirePartitions(): Promise<TopicPartition[]> {
     const { source } = this.options;
     if ('partition' in source) {
-      const [topic = ''] = await this.#listTopics();
+      const topic = this.options.topics;
+      invariant(typeof topic === 'string', 'a single partition is never combined with a pattern');
+      await this.#ensureTopicExists(topic);
       const partition = { topic, partition: source.partition };
       this.#startOffsets.set(toPartitionName(partition), source.offset);
       return [partition];

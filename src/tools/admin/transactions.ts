@@ -98,7 +98,7 @@ export async function searchTransactions(
     // An id can expire between the two requests.
     .filter(({ errorCode }) => errorCode !== Errors.TRANSACTIONAL_ID_NOT_FOUND)
     .map((result) => toTransaction(checkResult(result, `transaction ${result.transactionalId}`)));
-  return { total: matches.length, transactions: transactions };
+  return { total: matches.length, transactions };
 }
 
 /** Finds the open transaction that began at `offset`. Returns undefined if it has ended. */
@@ -118,6 +118,7 @@ export async function findOpenTransaction(
   // The leader has only the producer id, which does not reveal the coordinator.
   const request = { ...NO_FILTERS, producerIdFilters: [BigInt(producer.producerId)] };
   const listResponses = await client.sendToAll(ListTransactions, request);
+  // A producer id belongs to at most one transactional id.
   const [listing] = listResponses.flatMap(toListings);
   if (listing === undefined) return { producerId: producer.producerId };
   return describeTransaction(client, listing.transactionalId);

@@ -186,12 +186,10 @@ export async function findMatchingTopics(
 /** Counts the messages in a range. 0 is certain, and a large number can be an upper bound. */
 export async function countMessages(
   client: ClusterClient,
-  partition: LeaderPartitionState,
-  range: Range,
-  logEnd: Offset,
+  range: LogRange,
   options: CountOptions = {},
 ): Promise<number> {
-  const contents = await countRange(client, { ...partition, ...range, logEnd });
+  const contents = await countRange(client, range);
   return toMessageCount(range, contents, options);
 }
 
@@ -199,13 +197,12 @@ export async function countMessages(
 export async function countPartitionMessages(
   client: ClusterClient,
   { topic, partition }: TopicPartition,
-  range: Range,
-  logEnd: Offset,
+  range: Range & { readonly logEnd: Offset },
   options: CountOptions = {},
 ): Promise<number> {
   const partitions = await fetchPartitionStates(client, topic);
   const state = partitions.find((candidate) => candidate.partition === partition);
-  return state === undefined ? 0 : countMessages(client, state, range, logEnd, options);
+  return state === undefined ? 0 : countMessages(client, { ...state, ...range }, options);
 }
 
 async function readPartitions(
@@ -307,6 +304,7 @@ function planGroup(
     }
     const name = toPartitionName(state);
     const context = {
+      // A partition for which the leader reports no offset counts as empty.
       logEnd: logEnds.get(name) ?? 0,
       readStart: startsByName.get(name),
       isShareGroup: type === 'share',

@@ -13,6 +13,11 @@ export type Source = URLSearchParams | Body;
 
 /** In UTF-8, this many characters always fit into a Kafka protocol string. */
 export const SAFE_STRING_LENGTH = 10_000;
+/**
+ * This admits every name that Kafka can have. A string that has more bytes than characters can
+ * still be too long for the protocol, and then fails its request with an EncodingError.
+ */
+const DEFAULT_MAX_LENGTH = MAX_STRING_BYTES;
 /** This exceeds Kafka's 249 characters, so that the broker gets to explain its own limit. */
 const MAX_TOPIC_ARGUMENT_LENGTH = 1_000;
 const MAX_INT32 = 2 ** 31 - 1;
@@ -50,7 +55,7 @@ export function readOptional<Limits extends unknown[], Value>(
 }
 
 /** Reads a string of at most `maxLength` characters, which may be empty. */
-export function readString(source: Source, name: string, maxLength = MAX_STRING_BYTES): string {
+export function readString(source: Source, name: string, maxLength = DEFAULT_MAX_LENGTH): string {
   const value = getRawValue(source, name);
   if (typeof value === 'string' && value.length <= maxLength) return value;
   throw createArgumentError(name, `a string of at most ${maxLength} characters`);

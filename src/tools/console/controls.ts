@@ -66,14 +66,14 @@ const controlCall = defineAction(
   { maxBodyBytes: MAX_BODY_BYTES },
 );
 
-/** Fetches the state of brokers and faults. Throws status 404 if the test controls are off. */
+/** Fetches the state of brokers and faults. Rejects with status 404 if the controls are off. */
 export function fetchControlStatus(context: ConsoleContext): Promise<ControlStatus> {
   return callControls(context, 'status');
 }
 
-function callControls<Result>(
+async function callControls<Result>(
   context: ConsoleContext,
-  method: string,
+  method: ControlMethod | 'faults' | 'status',
   args: Body = {},
 ): Promise<Result> {
   const call = context.controls;

@@ -1,6 +1,5 @@
 /** The endpoints that explain why a consumer gets no records. `tools/explain` finds the causes. */
 
-import type { ClusterClient } from '../admin/cluster-client';
 import { type Explanation, explainAll, explainGroup } from '../explain/explain';
 import { readString } from './arguments';
 import type { ConsoleContext } from './context';
@@ -60,18 +59,19 @@ class ProblemSearch {
     return this.#latestProblems;
   }
 
+  /** A failure is reused like a result, so that polling does not add load to a failing cluster. */
   runOrReuse(): Promise<Problems> {
     const hasExpired = this.context.platform.clock.monotonicMs() >= this.#expiresAtMs;
-    if (this.#result === undefined || hasExpired) this.#result = this.#run(this.context.client);
+    if (this.#result === undefined || hasExpired) this.#result = this.#run();
     return this.#result;
   }
 
-  async #run(client: ClusterClient): Promise<Problems> {
+  async #run(): Promise<Problems> {
     const { clock } = this.context.platform;
     const startMs = clock.monotonicMs();
     this.#expiresAtMs = Infinity;
     try {
-      const { explanations, unchecked } = await explainAll(client);
+      const { explanations, unchecked } = await explainAll(this.context.client);
       this.#latestProblems = explanations.filter(({ isProblem }) => isProblem);
       return { problems: this.#latestProblems, unchecked };
     } finally {

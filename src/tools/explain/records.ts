@@ -60,7 +60,8 @@ export async function mayHaveMessages(
 ): Promise<boolean> {
   if (from >= to) return false;
   if (to - from > MAX_READ_OFFSETS) return true;
-  const count = await catchRequestError(() => countMessages(client, partition, { from, to }, to));
+  const range = { ...partition, from, to, logEnd: to };
+  const count = await catchRequestError(() => countMessages(client, range));
   return isRequestError(count) || count > 0;
 }
 

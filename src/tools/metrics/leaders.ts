@@ -145,7 +145,7 @@ export class LeaderClient {
   ): Promise<void> {
     await nextTurn(this.client.platform.clock);
     const timestamp = field === 'startOffset' ? EARLIEST : LATEST;
-    const results = await listOffsetsOnLeader(this.client, leader, partitions, timestamp);
+    const results = await listOffsetsOnLeader(this.client, leader, partitions, { timestamp });
     if (deadline.hasPassed) return;
     for (const { partition, result } of results) {
       if (result.errorCode === Errors.NONE) partition[field] = result.offset;

@@ -131,7 +131,7 @@ export class InputTopics implements Stage {
     // A committed transaction looks open until its markers are written, but its records must count.
     const countsAborted = log.hasOpenTransaction;
     const storedCount = await this.#nodes.attempt((client) =>
-      countPartitionMessages(client, log, range, log.endOffset, { countsAborted }),
+      countPartitionMessages(client, log, { ...range, logEnd: log.endOffset }, { countsAborted }),
     );
     // Kafka Streams deletes records of its own topics, possibly since the offset was recorded.
     const deletedCount = range.from - offset;

@@ -131,7 +131,11 @@ export async function countRecordsInRange(
       if (log === undefined) return 0;
       const range = { from: Math.max(from, log.startOffset), to: Math.min(to, log.endOffset) };
       if (range.from >= range.to) return 0;
-      return await countPartitionMessages(client, { topic, partition }, range, log.endOffset);
+      return await countPartitionMessages(
+        client,
+        { topic, partition },
+        { ...range, logEnd: log.endOffset },
+      );
     });
   } catch (error) {
     // A client's commit or heartbeat must not fail because a leader of its input is down.

@@ -141,7 +141,7 @@ export async function lookUpOffsets(
 
   const sendRequest = async (leader: NodeId, chunk: readonly Source[]): Promise<void> => {
     await nextTurn(client.platform.clock);
-    const results = await listOffsetsOnLeader(client, leader, chunk, timestamp);
+    const results = await listOffsetsOnLeader(client, leader, chunk, { timestamp });
     for (const { partition: source, result } of results) {
       source.problem = result.errorCode === Errors.NONE ? undefined : errorName(result.errorCode);
       if (source.problem === undefined) onOffset(source, result.offset, result.timestamp);

@@ -9,7 +9,12 @@ import {
   listAcls,
   listSupportedOperations,
 } from '../../admin/acls';
-import { alterQuotas, listQuotas, type QuotaEntity } from '../../admin/quotas';
+import {
+  alterQuotas,
+  listQuotas,
+  type QuotaEntity,
+  type QuotaEntityType,
+} from '../../admin/quotas';
 import {
   type Body,
   createArgumentError,
@@ -98,7 +103,7 @@ export const quotaChange = defineAction('/cluster/quotas/set', async ({ client }
 /** Reads an entity such as `{"user": "alice"}`. The name null stands for the default entity. */
 function readQuotaEntity(body: Body): QuotaEntity {
   const fields = readObject(body, 'entity');
-  const entity: Record<string, string | null> = {};
+  const entity: Partial<Record<QuotaEntityType, string | null>> = {};
   for (const key of Object.keys(fields)) {
     // Wrapping the key makes an error name the argument `entity`.
     const type = readEnum({ entity: key }, 'entity', ['user', 'client-id', 'ip']);

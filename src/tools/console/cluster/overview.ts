@@ -1,8 +1,8 @@
 /** The endpoint for the overview of the cluster. It works even if nodes or the quorum are down. */
 import { MAX_TOPIC_LENGTH, type NodeId } from '../../../base/ids';
 import { invariant } from '../../../base/invariant';
-import { ChannelError, withResponseTimeout } from '../../../client/channel';
-import { isRetriableError } from '../../admin/cluster-client';
+import { withResponseTimeout } from '../../../client/channel';
+import { isRetriableError, isUnsupportedApiError } from '../../admin/cluster-client';
 import {
   assessPartitions,
   assessVoters,
@@ -182,7 +182,8 @@ async function fetchBrokerReport(
 ): Promise<BrokerReport | undefined> {
   const metadata = await client.fetchMetadata(null).catch((error: unknown) => {
     // With the test controls, the overview is useful without brokers, because it can start them.
-    if (controls === undefined || !isRetriableError(error)) throw error;
+    if (controls !== undefined && isRetriableError(error)) return undefined;
+    throw error;
   });
   if (metadata === undefined) return undefined;
 
@@ -207,9 +208,7 @@ async function refreshQuorumState(context: ConsoleContext): Promise<QuorumState>
     lastVoters.set(context, assessVoters(quorum));
     return { state: 'active', leaderId: quorum.leaderId, epoch: quorum.leaderEpoch };
   } catch (error) {
-    if (error instanceof ChannelError && error.failure === 'unsupported') {
-      return { state: 'absent' };
-    }
+    if (isUnsupportedApiError(error)) return { state: 'absent' };
     if (isRetriableError(error)) return { state: 'unresponsive' };
     return { state: 'failed', ...toFailure(error) };
   } finally {

@@ -19,7 +19,8 @@ const MAX_PARTITIONS_PER_ROW = 20;
 
 /**
  * Lists the transactions whose id contains `filter`. Open transactions come first, oldest first.
- * `failures` has the brokers that did not respond.
+ * Each broker contributes at most `MAX_ROWS`, which need not be its oldest, but `total` counts all
+ * matches. `failures` has the brokers whose requests failed.
  */
 export const transactions = defineRead('/cluster/transactions', async ({ client }, { query }) => {
   const filter = readOptional(query, 'filter', readString) ?? '';

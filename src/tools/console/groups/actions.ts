@@ -21,6 +21,7 @@ import {
 } from '../../admin/group-offsets';
 import { deleteGroup, findGroup, type GroupDescription } from '../../admin/groups';
 import { type NewOffset, type OffsetMove, planMoves } from '../../admin/offsets';
+import { PARTITIONS_PER_TURN } from '../../admin/partition-contents';
 import {
   fetchPartitionStates,
   fetchPartitionsOfTopics,
@@ -42,7 +43,6 @@ import { defineAction, defineRead } from '../endpoint';
 const MAX_MOVES = 10_000;
 const MAX_RESET_BODY_BYTES = 4 * 1024 * 1024;
 const TOPICS_PER_REQUEST = 200;
-const PARTITIONS_PER_TURN = 200;
 /** The length of the longest int64 in decimal, with its sign. */
 const MAX_OFFSET_TEXT_LENGTH = 20;
 
@@ -93,19 +93,20 @@ function readPosition(query: Source): Position {
   return { kind, value: readInteger(query, 'value', min, Number.MAX_SAFE_INTEGER) };
 }
 
-function readPartitionNumbers(query: Source): Set<number> {
-  const texts = readOptional(query, 'partitions', readString)?.split(',') ?? [];
+function readPartitionNumbers(query: Source): Set<number> | undefined {
+  const texts = readOptional(query, 'partitions', readString)?.split(',');
+  if (texts === undefined) return undefined;
   return new Set(texts.map((text) => readInteger({ partitions: text }, 'partitions')));
 }
 
-/** Fetches the partitions of a topic that have these numbers, or all if the set is empty. */
+/** Fetches the partitions of a topic that have these numbers, or all if there is no selection. */
 async function selectPartitions(
   client: ClusterClient,
   topic: string,
-  partitionNumbers: ReadonlySet<number>,
+  partitionNumbers: ReadonlySet<number> | undefined,
 ): Promise<PartitionState[]> {
   const partitions = await fetchPartitionStates(client, topic);
-  if (partitionNumbers.size === 0) return partitions;
+  if (partitionNumbers === undefined) return partitions;
   if ([...partitionNumbers].some((partition) => partition >= partitions.length)) {
     throw new NotFoundError(`the topic ${topic} has the partitions 0 to ${partitions.length - 1}`);
   }
@@ -218,8 +219,11 @@ async function checkPreviewIsCurrent(
     if (!existingNames.has(name)) throw new NotFoundError(`the partition ${name} does not exist`);
     const currentOffset = offsets.get(name)?.committed.toString();
     if (currentOffset === move.committed) continue;
-    const remedy = 'Nothing was reset. Check the new preview, and try again.';
-    throw new HttpError(409, `The offset of ${name} has changed since the preview. ${remedy}`);
+    throw new HttpError(
+      409,
+      `The offset of ${name} has changed since the preview. ` +
+        'Nothing was reset. Check the new preview, and try again.',
+    );
   }
 }
 

@@ -114,16 +114,16 @@ function buildHistory({ lagHistory, now }: ConsoleContext, group: string, unread
 }
 
 function findOldestUnreadMs(partitions: readonly PartitionLag[]): number | null {
-  let oldestMs = Infinity;
+  let oldestMs: number | null = null;
   for (const { unread, ahead } of partitions) {
     // `ahead.open` covers records of open transactions, which the group has yet to read.
     const isCaughtUp = unread?.count === 0 && !ahead?.open;
     if (isCaughtUp) continue;
     const timestampMs = ahead?.oldestMs ?? null;
     if (timestampMs === null) return null;
-    oldestMs = Math.min(oldestMs, timestampMs);
+    if (oldestMs === null || timestampMs < oldestMs) oldestMs = timestampMs;
   }
-  return Number.isFinite(oldestMs) ? oldestMs : null;
+  return oldestMs;
 }
 
 /** Lists the partitions with the most unread records first, up to the limit. */
@@ -151,7 +151,7 @@ async function toPartitionRows(
       isHeldBack: isHeldBack(partition, now()),
       /** The number of locked offsets. Null unless all locks are known. */
       locked: lockReport?.isComplete ? countLockedOffsets(locks) : null,
-      /** The members to which the partition is assigned, as indexes into `members`. */
+      /** The partition's owners, as indexes into `members`. Omits those that are not listed. */
       owners: owners.get(toOwnerKey(partition)) ?? [],
     };
   });
