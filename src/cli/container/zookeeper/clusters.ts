@@ -6,96 +6,76 @@
  * records of the clusters, so that no two brokers get the same id. The others copy them.
  */
 
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
-import { hostname } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import { invariant } from '../../../base/invariant';
 import { Mutex } from '../../../base/mutex';
 import { OperatorError } from '../../../base/operator-error';
 import { errorMessage } from '../../../base/system-error';
 import { randomUuid } from '../../../broker/format/random-uuid';
-import type { KafkaNode } from '../../../broker/node';
 import { FIRST_GENERATED_ID } from '../../../broker/plan/complete-plans';
-import { startNode } from '../../../broker/start-node';
 import { generateCertificate } from '../../../platform/crypto/generate-certificate';
-import type { Platform } from '../../../platform/platform';
-import { type Address, isWildcardAddress } from '../../../settings/listeners';
-import { createObserver } from '../../../tools/observer/observer';
-import { CLUSTERS_FILE, type EnsembleServer, type ZooKeeperConfig } from './config';
+import type { Address } from '../../../settings/listeners';
+import { ClusterStore } from './cluster-store';
+import type { EnsembleServer } from './config';
+import {
+  type ClusterOptions,
+  Controllers,
+  deriveNodePassword,
+  predatesSecret,
+  toVoter,
+} from './controllers';
 import {
   type Admission,
   type Cluster,
-  CONTROLLER_ID_BASE,
   type JoinRequest,
   type JoinResponse,
-  MAX_REQUEST_BYTES,
   type PendingPassword,
   sendRequest,
 } from './messages';
-import {
-  buildControllerProperties,
-  CONTROLLER_CERTIFICATE_NAME,
-  type Voter,
-} from './node-properties';
+import { CONTROLLER_CERTIFICATE_NAME } from './node-properties';
 import { storePasswords } from './pending-passwords';
-import { deriveKey, SET_SECRET_HINT } from './secret';
+import { SET_SECRET_HINT } from './secret';
 
-const MAX_CLUSTERS = 16;
-/** The limit for a cluster's JSON record. The records of all clusters must fit into one message. */
-const MAX_CLUSTER_BYTES = 60 * 1024;
 /** The distance between the ports of two clusters. Servers on one host often have adjacent ones. */
 const PORT_STEP = 10;
-/** An id can come from another server and names a directory, so it must not contain a path. */
-const SAFE_CLUSTER_ID = /^[\w-]+$/;
 const CREATED_WITHOUT_SECRET =
   'the cluster was created without a secret, so anybody could have changed it: start a ' +
   'broker that has data of that cluster, or delete the volume of the ZooKeeper service';
 
-interface ClustersOptions {
-  readonly config: ZooKeeperConfig;
-  /** The directory for the records and for the controllers' data. */
-  readonly dir: string;
-  /** The secret that the servers and brokers share, or undefined if anyone may join. */
-  readonly secret: string | undefined;
-  readonly platform: Platform;
-  /** Called if a controller has stopped permanently. */
-  readonly onFailure: (error: unknown) => void;
-}
-
-/** Stores the record of each cluster and runs its controller. Changes happen one at a time. */
+/** Decides how joining brokers and other servers change the clusters, one change at a time. */
 export class Clusters {
-  readonly #options: ClustersOptions;
-  readonly #clustersByChroot = new Map<string, Cluster>();
-  readonly #controllersByChroot = new Map<string, KafkaNode>();
+  readonly #options: ClusterOptions;
+  readonly #store: ClusterStore;
+  readonly #controllers: Controllers;
   /** The servers whose clusters this one knows. */
   readonly #syncedServers: Set<EnsembleServer>;
-  /** The passwords for chroot paths that have no controller yet. */
-  #pendingPasswords: { readonly chroot: string; readonly password: PendingPassword }[] = [];
   readonly #changeMutex = new Mutex();
-  #isStopped = false;
+  /** Set by the first call of `stop`. */
+  #shutdown: Promise<void> | undefined;
 
-  constructor(options: ClustersOptions) {
+  constructor(options: ClusterOptions) {
     this.#options = options;
+    this.#store = new ClusterStore(options.platform.disk, options.dir);
+    this.#controllers = new Controllers(options);
     this.#syncedServers = new Set([options.config.self]);
   }
 
   /** Starts the controllers of the stored clusters. Changes wait for that. */
   load(): Promise<void> {
     return this.#enqueue(async () => {
-      if (!existsSync(this.#file)) return;
-      const records: Cluster[] = JSON.parse(readFileSync(this.#file, 'utf8'));
+      this.#store.load();
+      const { records } = this;
       if (this.#options.secret === undefined && records.some(({ certificate }) => certificate)) {
         throw new OperatorError(
           `The cluster in ${this.#options.dir} requires its secret. ${SET_SECRET_HINT}`,
         );
       }
-      for (const cluster of records) this.#clustersByChroot.set(cluster.chroot, cluster);
-      for (const cluster of records) await this.#startController(cluster);
+      for (const cluster of records) await this.#controllers.start(cluster);
     });
   }
 
   get records(): readonly Cluster[] {
-    return [...this.#clustersByChroot.values()];
+    return this.#store.records;
   }
 
   /** Until a majority has responded, a cluster can exist that this server does not know. */
@@ -105,19 +85,15 @@ export class Clusters {
 
   /** Whether this server leads the first cluster, or would create it. */
   get isLeader(): boolean {
-    const [controller] = this.#controllersByChroot.values();
+    const controller = this.records
+      .map(({ chroot }) => this.#controllers.get(chroot))
+      .find(Boolean);
     if (controller === undefined) return this.#options.config.self === this.#firstServer;
     return controller.quorum.leaderId === controller.nodeId;
   }
 
-  /**
-   * Returns the id of the chroot's cluster, or null if it has none. Returns undefined while that is
-   * unknown, because too few servers have responded.
-   */
-  findClusterId(chroot: string): string | null | undefined {
-    const cluster = this.#clustersByChroot.get(chroot);
-    if (cluster !== undefined) return cluster.id;
-    return this.hasMajority ? null : undefined;
+  find(chroot: string): Cluster | undefined {
+    return this.#store.get(chroot);
   }
 
   /**
@@ -127,7 +103,7 @@ export class Clusters {
    */
   async join(request: JoinRequest, ownIp: string): Promise<JoinResponse> {
     // Another server may already have the cluster.
-    if (!this.#clustersByChroot.has(request.chroot)) await this.sync();
+    if (this.find(request.chroot) === undefined) await this.sync();
     const refusal = this.#findRefusal(request);
     if (refusal !== undefined) return refusal;
 
@@ -135,10 +111,10 @@ export class Clusters {
     // This spreads the changed record from the first server.
     await this.sync();
 
-    const cluster = this.#clustersByChroot.get(request.chroot);
+    const cluster = this.find(request.chroot);
     const isRegistered =
       cluster !== undefined && brokerId !== undefined && cluster.brokers[brokerId] !== undefined;
-    if (!isRegistered || this.#predatesSecret(cluster)) {
+    if (!isRegistered || predatesSecret(cluster, this.#options.secret)) {
       const reason = `a new broker needs the first server, ${this.#firstServer.host}`;
       return { kind: 'wait', reason };
     }
@@ -148,19 +124,9 @@ export class Clusters {
   /** Sets SCRAM passwords now, or when the first broker has joined. */
   async addPasswords(chroot: string, passwords: readonly PendingPassword[]): Promise<void> {
     // The queue makes this wait for a controller that is starting.
-    const controller = await this.#enqueue(async () => this.#controllersByChroot.get(chroot));
-    if (controller !== undefined) {
-      return storePasswords(controller, this.#options.platform, passwords);
-    }
-
-    const entries = [
-      ...this.#pendingPasswords,
-      ...passwords.map((password) => ({ chroot, password })),
-    ];
-    if (JSON.stringify(entries).length > MAX_REQUEST_BYTES) {
-      throw new OperatorError('Too many passwords are pending: start a broker first.');
-    }
-    this.#pendingPasswords = entries;
+    const controller = await this.#enqueue(async () => this.#controllers.get(chroot));
+    if (controller === undefined) this.#controllers.queuePasswords(chroot, passwords);
+    else await storePasswords(controller, this.#options.platform, passwords);
   }
 
   /** Exchanges the records with those other servers that are running. */
@@ -174,7 +140,7 @@ export class Clusters {
   adopt(clusters: readonly Cluster[]): Promise<void> {
     return this.#enqueue(async () => {
       for (const cluster of clusters) {
-        const current = this.#clustersByChroot.get(cluster.chroot);
+        const current = this.find(cluster.chroot);
         // An attacker must not plant a cluster that later looks protected by the secret.
         if (this.#options.secret === undefined && cluster.certificate) {
           throw new OperatorError(SET_SECRET_HINT);
@@ -186,10 +152,8 @@ export class Clusters {
 
   /** Stops the controllers after the queued changes. Later changes never settle. */
   stop(): Promise<void> {
-    return this.#enqueue(async () => {
-      this.#isStopped = true;
-      await Promise.all([...this.#controllersByChroot.values()].map((node) => node.stop()));
-    });
+    this.#shutdown ??= this.#enqueue(() => this.#controllers.stopAll());
+    return this.#shutdown;
   }
 
   get #firstServer(): EnsembleServer {
@@ -198,26 +162,10 @@ export class Clusters {
     return server;
   }
 
-  get #file(): string {
-    return `${this.#options.dir}/${CLUSTERS_FILE}`;
-  }
-
-  /** Whether the cluster was created before the secret was set. Its controller does not run. */
-  #predatesSecret({ certificate }: Cluster): boolean {
-    return this.#options.secret !== undefined && certificate === undefined;
-  }
-
-  /** The password is derived, not stored, so changing the secret revokes the old password. */
-  #deriveNodePassword({ id }: Cluster): string {
-    // Without a secret, anyone may join, so the password only tells nodes from anonymous clients.
-    return deriveKey(`nodes of ${id}`, this.#options.secret ?? '').toString('base64url');
-  }
-
   #enqueue<T>(change: () => Promise<T>): Promise<T> {
     // A request during shutdown gets no response, so that its broker retries.
-    return this.#changeMutex.run(() =>
-      this.#isStopped ? new Promise<never>(() => undefined) : change(),
-    );
+    if (this.#shutdown !== undefined) return new Promise(() => undefined);
+    return this.#changeMutex.run(change);
   }
 
   async #syncWith(server: EnsembleServer): Promise<void> {
@@ -235,13 +183,14 @@ export class Clusters {
   }
 
   #findRefusal({ chroot, clusterId }: JoinRequest): JoinResponse | undefined {
-    const currentId = this.findClusterId(chroot);
-    if (currentId === undefined) return { kind: 'wait', reason: 'the ensemble has no majority' };
-    const hasData = clusterId !== undefined;
-    if (hasData && clusterId !== currentId) return { kind: 'unknown-cluster' };
+    const cluster = this.find(chroot);
+    if (cluster === undefined && !this.hasMajority) {
+      return { kind: 'wait', reason: 'the ensemble has no majority' };
+    }
 
-    const cluster = this.#clustersByChroot.get(chroot);
-    if (!hasData && cluster !== undefined && this.#predatesSecret(cluster)) {
+    const hasData = clusterId !== undefined;
+    if (hasData && clusterId !== cluster?.id) return { kind: 'unknown-cluster' };
+    if (!hasData && cluster !== undefined && predatesSecret(cluster, this.#options.secret)) {
       return { kind: 'wait', reason: CREATED_WITHOUT_SECRET };
     }
     return undefined;
@@ -257,7 +206,7 @@ export class Clusters {
       clusterId: cluster.id,
       brokerId,
       isOnlyBroker: Object.keys(cluster.brokers).length === 1,
-      password: this.#deriveNodePassword(cluster),
+      password: deriveNodePassword(cluster, this.#options.secret),
       authority: cluster.certificate?.authority,
       controllers,
     };
@@ -279,18 +228,18 @@ export class Clusters {
   /** Adds the broker and its settings to the record of its cluster, and returns its id. */
   async #register({ chroot, brokerId, address, settings }: JoinRequest): Promise<number> {
     const { random, clock } = this.#options.platform;
-    const previous: Cluster = this.#clustersByChroot.get(chroot) ?? {
+    const previous: Cluster = this.find(chroot) ?? {
       chroot,
       id: randomUuid(random),
       version: 0,
-      portOffset: this.#clustersByChroot.size * PORT_STEP,
+      portOffset: this.records.length * PORT_STEP,
       settings,
       brokers: {},
     };
 
     const id = brokerId ?? chooseBrokerId(previous, address);
     const updated = { ...previous, settings, brokers: { ...previous.brokers, [id]: address } };
-    if (this.#predatesSecret(previous)) {
+    if (predatesSecret(previous, this.#options.secret)) {
       updated.certificate = generateCertificate([CONTROLLER_CERTIFICATE_NAME], clock.wallMs());
     }
     if (!isDeepStrictEqual(updated, previous)) {
@@ -301,72 +250,31 @@ export class Clusters {
 
   /** Restarts the controller if needed, then saves the record, so bad settings never persist. */
   async #applyRecord(cluster: Cluster): Promise<void> {
-    const previous = this.#clustersByChroot.get(cluster.chroot);
-    if (previous === undefined && this.#clustersByChroot.size >= MAX_CLUSTERS) {
-      throw new OperatorError(`At most ${MAX_CLUSTERS} chroot paths are supported.`);
-    }
-    if (Buffer.byteLength(JSON.stringify(cluster)) > MAX_CLUSTER_BYTES) {
-      throw new OperatorError(
-        'Too many brokers are registered: give each broker a fixed broker.id.',
-      );
-    }
+    const previous = this.find(cluster.chroot);
+    this.#store.checkLimits(cluster);
 
     const needsNewController =
       previous === undefined ||
       !isDeepStrictEqual(previous.settings, cluster.settings) ||
       !isDeepStrictEqual(previous.certificate, cluster.certificate);
-    if (needsNewController) await this.#replaceController(cluster, previous);
+    if (!needsNewController) return this.#store.save(cluster);
 
-    this.#clustersByChroot.set(cluster.chroot, cluster);
-    const content = Buffer.from(JSON.stringify(this.records));
-    await this.#options.platform.disk.replace(this.#file, content);
-  }
-
-  /** If the new controller cannot start, this restores the previous one and rejects. */
-  async #replaceController(cluster: Cluster, previous: Cluster | undefined): Promise<void> {
-    await this.#controllersByChroot.get(cluster.chroot)?.close();
+    await this.#controllers.close(cluster.chroot);
     try {
-      await this.#startController(cluster);
+      await this.#controllers.start(cluster);
+      await this.#store.save(cluster);
     } catch (error) {
-      if (previous !== undefined) {
-        await this.#startController(previous).catch(this.#options.onFailure);
-      }
+      await this.#restoreController(cluster.chroot).catch(this.#options.onFailure);
       throw new OperatorError(errorMessage(error), { cause: error });
     }
+    this.#controllers.flushPasswords(cluster.chroot);
   }
 
-  async #startController(cluster: Cluster): Promise<void> {
-    const { platform, config, dir, onFailure } = this.#options;
-    if (!SAFE_CLUSTER_ID.test(cluster.id)) throw new OperatorError('The cluster id is not valid.');
-    if (this.#predatesSecret(cluster)) return;
-
-    mkdirSync(dir, { recursive: true });
-    // The records contain passwords and keys.
-    platform.disk.makePrivate?.(dir);
-
-    const properties = buildControllerProperties(cluster, {
-      password: this.#deriveNodePassword(cluster),
-      self: toVoter(config.self, cluster),
-      controllers: config.ensemble.map((server) => toVoter(server, cluster)),
-      dataDir: `${dir}/${cluster.id}`,
-    });
-    const node = await startNode({ createObserver, platform, properties, localHost: hostname });
-    node.failed.catch(onFailure);
-    this.#controllersByChroot.set(cluster.chroot, node);
-    this.#flushPasswords(cluster.chroot, node);
-  }
-
-  #flushPasswords(chroot: string, controller: KafkaNode): void {
-    const passwords = this.#pendingPasswords
-      .filter((entry) => entry.chroot === chroot)
-      .map(({ password }) => password);
-    if (passwords.length === 0) return;
-    this.#pendingPasswords = this.#pendingPasswords.filter((entry) => entry.chroot !== chroot);
-
-    // Waiting would deadlock an ensemble, whose other controllers start only after this change.
-    storePasswords(controller, this.#options.platform, passwords).catch((error: unknown) =>
-      this.#options.platform.log.error('cannot store the passwords of kafka-configs', { error }),
-    );
+  /** Makes the controller match the stored record again, after a change has failed. */
+  async #restoreController(chroot: string): Promise<void> {
+    await this.#controllers.close(chroot);
+    const cluster = this.find(chroot);
+    if (cluster !== undefined) await this.#controllers.start(cluster);
   }
 }
 
@@ -384,15 +292,6 @@ function isNewer(candidate: Cluster, current: Cluster): boolean {
   const isCurrentSecured = current.certificate !== undefined;
   if (isCandidateSecured !== isCurrentSecured) return isCandidateSecured;
   return candidate.version > current.version;
-}
-
-function toVoter({ id, host, quorumPort }: EnsembleServer, { portOffset }: Cluster): Voter {
-  return {
-    id: CONTROLLER_ID_BASE + id,
-    // In the list of an ensemble, a server can call itself 0.0.0.0.
-    host: isWildcardAddress(host) ? hostname() : host,
-    port: quorumPort + portOffset,
-  };
 }
 
 function toElectionAddress({ host, electionPort }: EnsembleServer): Address {

@@ -67,7 +67,7 @@ export interface EnsembleServer {
   readonly host: string;
   /** The controller listens here. */
   readonly quorumPort: number;
-  /** The servers of an ensemble tell each other about their clusters here. */
+  /** The servers of an ensemble exchange their clusters here. A single server does not use it. */
   readonly electionPort: number;
 }
 
@@ -136,7 +136,8 @@ export function mayHaveLoginsOrAcls(variables: Variables): boolean {
 
 /**
  * Reads ZooKeeper's settings. `path` is a `zoo.cfg` or `zookeeper.properties`, which need not
- * exist. Throws an OperatorError if a number is malformed or the ensemble lacks this server.
+ * exist. Throws an OperatorError if a numeric setting is malformed or the ensemble lacks this
+ * server.
  */
 export function readZooKeeperConfig(variables: Variables, path?: string): ZooKeeperConfig {
   const file = readConfigFile(path);
@@ -184,6 +185,7 @@ function readServerId(sources: Sources, dataDir: string | undefined): number {
   if (id !== undefined) return id;
   if (dataDir === undefined) return DEFAULT_SERVER_ID;
   const idFile = `${dataDir}/myid`;
+  // A single server ignores its id. In an ensemble, `findOwnEntry` rejects a malformed one.
   return existsSync(idFile) ? Number(readFileSync(idFile, 'utf8')) : DEFAULT_SERVER_ID;
 }
 

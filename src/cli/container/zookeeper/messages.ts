@@ -196,7 +196,8 @@ function classifyError({ syscall, code }: NodeJS.ErrnoException): ProbeResult {
 
 /**
  * Sends a request, over TLS if there is a secret. Resolves with undefined if no substitute
- * responds. Rejects with an OperatorError if the request is too large or is refused.
+ * responds. Rejects with an OperatorError if the request is too large or is refused. The response
+ * is not validated, because callers trust the substitute, which also runs their controller.
  */
 export async function sendRequest<Kind extends keyof Exchanges>(
   address: Address,
@@ -241,11 +242,13 @@ export function exchange(
 ): Promise<string> {
   return new Promise((resolve, reject) => {
     let response = '';
+    let receivedBytes = 0;
     const socket = openSocket(address, secret).setEncoding('utf8');
     const timer = setTimeout(() => socket.destroy(new Error('no response')), timeoutMs);
     socket.on('data', (chunk) => {
       response += chunk;
-      if (response.length > MAX_MESSAGE_BYTES) {
+      receivedBytes += Buffer.byteLength(chunk);
+      if (receivedBytes > MAX_MESSAGE_BYTES) {
         socket.destroy(new Error('the response is too long'));
       }
     });

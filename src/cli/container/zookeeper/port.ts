@@ -127,7 +127,10 @@ class Connections {
 
   async #sendResponse(request: string, peer: Peer): Promise<void> {
     this.#pendingRequestCount++;
-    peer.socket.end(await this.#options.respond(request, peer));
-    this.#pendingRequestCount--;
+    try {
+      peer.socket.end(await this.#options.respond(request, peer));
+    } finally {
+      this.#pendingRequestCount--;
+    }
   }
 }

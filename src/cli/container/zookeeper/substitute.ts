@@ -11,12 +11,12 @@ import { OperatorError } from '../../../base/operator-error';
 import { errorMessage } from '../../../base/system-error';
 import type { MonotonicMs } from '../../../base/times';
 import type { Platform } from '../../../platform/platform';
+import { ApiError } from '../../../protocol/errors';
 import { Clusters } from './clusters';
 import { prepareSubstituteDir, type ZooKeeperConfig } from './config';
+import { type Mode, respondToFourLetterWord, respondToHttp } from './health-checks';
 import {
   ANNOUNCE_INTERVAL_MS,
-  CONTROLLER_ID_BASE,
-  type JoinRequest,
   type Listing,
   type ListRequest,
   MAX_MESSAGE_BYTES,
@@ -24,8 +24,8 @@ import {
   type Request,
   type Response,
   type RunningBroker,
-  VERSION_LINE,
 } from './messages';
+import { parseRequest } from './parse';
 import { COMMAND_LENGTH, createRequestServer, type Peer } from './port';
 import { readSecret, SET_SECRET_HINT } from './secret';
 
@@ -37,16 +37,9 @@ const PORT_LIMITS = {
   election: { maxConnections: 32, maxRequestBytes: MAX_MESSAGE_BYTES },
 };
 const MAX_ANNOUNCEMENTS = 100;
-const MAX_ANNOUNCEMENT_BYTES = 4096;
-/** Hashing is slow, and `kafka-configs` sends at most one password for each SCRAM mechanism. */
-const MAX_PASSWORDS_PER_REQUEST = 2;
 const SYNC_INTERVAL_MS = 250;
 /** A broker counts as running for this long after it has announced itself. */
 const ANNOUNCEMENT_TTL_MS = 3 * ANNOUNCE_INTERVAL_MS;
-const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests\n';
-const FOUR_LETTER_WORD = /^[a-z]{4}$/;
-/** Captures a supported command from the first line of a request to the AdminServer. */
-const ADMIN_COMMAND = /^\w+ \/commands\/(ruok|srvr|stats?|mntr|monitor|server_stats)\b/;
 
 interface Announcement {
   readonly chroot: string;
@@ -123,7 +116,7 @@ export class ZooKeeperSubstitute {
     const server = createRequestServer({
       ...PORT_LIMITS.client,
       secret: undefined,
-      respond: (text) => this.#respondToHttp(text),
+      respond: (text) => respondToHttp(text, this.#mode),
     });
     try {
       await this.#listen(server, port);
@@ -158,16 +151,18 @@ export class ZooKeeperSubstitute {
     const isJson = text.startsWith('{');
     if (!isJson) return this.#respondToCommand(text.slice(0, COMMAND_LENGTH), peer.socket);
 
-    const response = await this.#handleRequest(text, peer, portKind).catch((error: unknown) => ({
-      error: errorMessage(error),
-    }));
+    const response = await this.#handleRequest(text, peer, portKind).catch((error: unknown) => {
+      const isRefusal = error instanceof OperatorError || error instanceof ApiError;
+      if (!isRefusal) this.platform.log.recurring('error', 'cannot handle a request', { error });
+      return { error: errorMessage(error) };
+    });
     return `${JSON.stringify(response)}\n`;
   }
 
   /** Rejects if the request is malformed or not allowed. The peer then gets the message. */
   async #handleRequest(text: string, peer: Peer, portKind: PortKind): Promise<Response> {
     const request = this.#parseAndAuthorize(text, peer, portKind);
-    if (!isValidRequest(request, text, portKind)) {
+    if (request === undefined || (request.kind === 'sync' && portKind !== 'election')) {
       throw new OperatorError('The request is not valid.');
     }
 
@@ -185,13 +180,14 @@ export class ZooKeeperSubstitute {
     }
   }
 
-  #parseAndAuthorize(text: string, peer: Peer, portKind: PortKind): Request {
+  /** Throws if the peer needs the secret. Otherwise returns undefined for an invalid request. */
+  #parseAndAuthorize(text: string, peer: Peer, portKind: PortKind): Request | undefined {
     const isTrusted = this.secret === undefined || peer.hasSecret;
-    if (isTrusted) return JSON.parse(text);
+    if (isTrusted) return parseRequest(text);
 
     // The election port allows large requests, so an untrusted one is not even parsed there.
     if (portKind === 'client') {
-      const request: Request | null = JSON.parse(text);
+      const request = parseRequest(text);
       // As in ZooKeeper, everybody may read the addresses of the brokers.
       if (request?.kind === 'list' && request.self === undefined) return request;
     }
@@ -220,42 +216,28 @@ export class ZooKeeperSubstitute {
       .filter((announcement) => announcement.chroot === chroot)
       .map(({ broker }) => broker)
       .sort((left, right) => left.id - right.id);
-    return { clusterId: this.#clusters.findClusterId(chroot), brokers };
+    const cluster = this.#clusters.find(chroot);
+    if (cluster !== undefined) return { clusterId: cluster.id, brokers };
+    // Null tells brokers that their cluster is gone, which only a majority can know.
+    return this.#clusters.hasMajority ? { clusterId: null, brokers } : { brokers };
   }
 
+  /** At the limit, new brokers stay unlisted, so that a flood cannot displace the known ones. */
   #recordAnnouncement(announcement: Announcement): void {
     const key = `${announcement.chroot} ${announcement.broker.address}`;
     const hasRoom = this.#announcements.has(key) || this.#announcements.size < MAX_ANNOUNCEMENTS;
     if (hasRoom) this.#announcements.set(key, announcement);
   }
 
-  /** The state that health checks see. It is undefined while an ensemble has no majority. */
-  get #mode(): 'standalone' | 'leader' | 'follower' | undefined {
+  get #mode(): Mode {
     if (this.config.ensemble.length === 1) return 'standalone';
-    if (!this.#clusters.hasMajority) return undefined;
+    if (!this.#clusters.hasMajority) return 'no-majority';
     return this.#clusters.isLeader ? 'leader' : 'follower';
   }
 
-  /** Responds to ZooKeeper's four-letter commands, with only the fields that exist here. */
   #respondToCommand(word: string, { remoteAddress }: Socket): string {
-    const mode = this.#mode;
-    const isServing = mode !== undefined;
-    switch (word) {
-      case 'ruok':
-        return 'imok';
-      case 'isro':
-        return isServing ? 'rw' : 'null';
-      case 'srvr':
-      case 'stat':
-        return isServing ? `${VERSION_LINE}\nMode: ${mode}\n` : `${VERSION_LINE}\n${NOT_SERVING}`;
-      case 'mntr':
-        return isServing ? `zk_version\tottla\nzk_server_state\t${mode}\n` : NOT_SERVING;
-      case 'conf':
-        return `clientPort=${this.config.clientPort}\nserverId=${this.config.self.id}\n`;
-    }
-    if (FOUR_LETTER_WORD.test(word)) {
-      return `${word} is not executed because ottla does not support it.\n`;
-    }
+    const response = respondToFourLetterWord(word, this.#mode, this.config);
+    if (response !== undefined) return response;
 
     // Anything else is most likely ZooKeeper's binary protocol.
     this.platform.log.warnOncePerMinute('a client needs a real ZooKeeper, but this is ottla', {
@@ -264,67 +246,9 @@ export class ZooKeeperSubstitute {
     });
     return '';
   }
-
-  /** Responds as ZooKeeper's AdminServer. Only the first line of the request counts. */
-  #respondToHttp(request: string): string {
-    const command = ADMIN_COMMAND.exec(request)?.[1];
-    const mode = this.#mode;
-    // ZooKeeper reports success as `"error" : null`.
-    let error: string | null = null;
-    if (command === undefined) error = 'ottla does not support this command';
-    else if (mode === undefined && command !== 'ruok') error = NOT_SERVING.trim();
-
-    // Health checks search the text, so it has the spaces of ZooKeeper's JSON.
-    const json = JSON.stringify({ server_state: mode, command, error }, null, 2);
-    const body = json.replaceAll('": ', '" : ');
-    const status = command === undefined ? '404 Not Found' : '200 OK';
-    return [
-      `HTTP/1.1 ${status}`,
-      'Content-Type: application/json',
-      `Content-Length: ${body.length}`,
-      'Connection: close',
-      '',
-      request.startsWith('HEAD') ? '' : body,
-    ].join('\r\n');
-  }
 }
 
 /** A socket that has closed may have no address. */
 function formatIp(socketAddress: string | undefined): string {
   return plainAddress(socketAddress ?? '');
-}
-
-function isValidRequest(request: Request, text: string, portKind: PortKind): boolean {
-  switch (request.kind) {
-    case 'sync':
-      return portKind === 'election';
-    case 'join':
-      return isValidJoin(request);
-    case 'passwords':
-      return request.passwords.length <= MAX_PASSWORDS_PER_REQUEST;
-    case 'list':
-      return isValidList(request, text);
-    default:
-      // The request is untrusted JSON, so it can have any kind.
-      return false;
-  }
-}
-
-/** Checks the types in a join request, because it is untrusted JSON and gets stored. */
-function isValidJoin({ chroot, address, brokerId = 0, settings }: JoinRequest): boolean {
-  const strings = [chroot, address, ...Object.values(settings)];
-  const isValidId = Number.isInteger(brokerId) && brokerId >= 0 && brokerId < CONTROLLER_ID_BASE;
-  return isValidId && strings.every((text) => typeof text === 'string');
-}
-
-/** Checks the size and types of an announcement, because it is passed on to all brokers. */
-function isValidList({ chroot, self }: ListRequest, text: string): boolean {
-  if (self === undefined) return true;
-  const strings = [chroot, self.address, ...self.listeners.map(({ host }) => host)];
-  const numbers = [self.id, ...self.listeners.map(({ port }) => port)];
-  return (
-    text.length <= MAX_ANNOUNCEMENT_BYTES &&
-    strings.every((value) => typeof value === 'string') &&
-    numbers.every(Number.isInteger)
-  );
 }
