@@ -103,6 +103,7 @@ async function listFaults({ broker, unusedFaults }: FailedRun): Promise<string[]
   return [...events.map(({ description }) => description), ...unusedFaultLines];
 }
 
+/** If the number of unread records is unknown, a partition lags unless it was never written to. */
 async function findLaggingPartitions(broker: Broker) {
   const groups = await broker.groups();
   return groups.flatMap(({ groupId, state, partitions }) =>

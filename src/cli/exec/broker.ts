@@ -16,7 +16,7 @@ import { startNodes } from '../../testing/embed/start-cluster';
 import { planTopics } from '../../testing/embed/topics';
 import { checkCombination } from '../../testing/options/check';
 import type { BrokerOptions } from '../../testing/options/types';
-import { collectSettings, parseUsers } from '../../testing/options/values';
+import { ANY_FREE_PORT, collectSettings, parseUsers } from '../../testing/options/values';
 import { PLUMBING } from '../../testing/plumbing';
 import type { HelperOptions } from '../../testing/with-helpers';
 import { type ClientFiles, prepareClientAccess, writeClientFiles } from '../client-files';
@@ -76,6 +76,7 @@ export async function describeUnusedFaults(broker: TestBroker): Promise<string |
     await broker[PLUMBING].checkFaults();
     return undefined;
   } catch (error) {
+    // The check reports unused faults by rejecting. The user should see any other failure too.
     return formatOutput(getErrorText(error));
   }
 }
@@ -132,6 +133,7 @@ async function planAndStart(
   const { log, variables } = platform;
   let setups: NodeSetup[][];
   if (isComposeFile(flags.file)) {
+    // Most brokers have no compose file, and start faster without this module.
     const planner: typeof import('../start/compose') = require('../start/compose');
     const compose = await planner.readComposeFile(flags, variables, log);
     if (nodeCount !== undefined && (nodeCount > 1 || !compose.isSingleNode)) {
@@ -145,7 +147,7 @@ async function planAndStart(
       return startUniformCluster(options, flags, sources, platform);
     }
     const use = flags.memory ? 'tests with one broker in memory' : 'tests';
-    setups = [[{ plan: planNode(flags, sources, { use, port: 0 }), variables }]];
+    setups = [[{ plan: planNode(flags, sources, { use, port: ANY_FREE_PORT }), variables }]];
   }
 
   const { helpers, failed, access } = await runNodes(setups, flags, platform, options);

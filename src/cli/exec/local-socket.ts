@@ -40,9 +40,13 @@ export async function listenOrConnect(name: string): Promise<Server | Socket> {
       else if (!hasServerJustClosed) throw error;
     }
 
-    // A server that was killed leaves its file behind.
-    if (refusals >= MAX_REFUSALS) rmSync(path, { force: true });
-    else await sleep(RETRY_DELAY_MS);
+    if (refusals < MAX_REFUSALS) {
+      await sleep(RETRY_DELAY_MS);
+    } else {
+      // A server that was killed leaves its file behind.
+      rmSync(path, { force: true });
+      refusals = 0;
+    }
   }
 }
 

@@ -6,7 +6,12 @@ import { HTTP_PORT, REGISTRY_PORT } from '../../settings/http-port';
 import { merge, overridesSetting } from '../../settings/merge';
 import { OPTIONS } from '../../testing/options/table';
 import type { BrokerOptions } from '../../testing/options/types';
-import { collectSettings, parseUsers, stringifySettings } from '../../testing/options/values';
+import {
+  ANY_FREE_PORT,
+  collectSettings,
+  parseUsers,
+  stringifySettings,
+} from '../../testing/options/values';
 
 /**
  * Returns the options for a broker that a test suite starts under `ottla exec`. Those of `exec`
@@ -26,22 +31,29 @@ export function inheritOptions(
   const execSettings = collectSettings(execOptions);
   const freePortSettings: Record<string, number> = {};
   for (const name of [HTTP_PORT, REGISTRY_PORT]) {
-    // A port that is off is either negative or not set, which gives NaN.
-    const isOpen = Number(execSettings.get(name)) >= 0;
+    const portText = execSettings.get(name);
+    // A negative port turns the service off.
+    const isOpen = portText !== undefined && Number(portText) >= 0;
     if (!isOpen) continue;
     delete settings[name];
-    freePortSettings[name] = 0;
+    freePortSettings[name] = ANY_FREE_PORT;
   }
 
   // Inherited listeners would have the same port as the broker of `exec`.
-  const hasListeners =
-    execOptions.file !== undefined ||
-    'listeners' in settings ||
-    (execOptions.env && suiteOptions.file === undefined);
-  const defaults = hasListeners
-    ? { settings: freePortSettings, port: 0 }
+  const defaults = mayInheritListeners(suiteOptions, execOptions)
+    ? { settings: freePortSettings, port: ANY_FREE_PORT }
     : { settings: freePortSettings };
   return mergeOptions(mergeOptions(defaults, suiteOptions), { ...inheritedOptions, settings });
+}
+
+/** Listeners can come from the file, the settings or the environment variables of `exec`. */
+function mayInheritListeners(
+  suiteOptions: BrokerOptions,
+  { file, settings = {}, env = false }: BrokerOptions,
+): boolean {
+  if (file !== undefined || 'listeners' in settings) return true;
+  // A suite with its own file keeps the ports that it has chosen there.
+  return env && suiteOptions.file === undefined;
 }
 
 /**
@@ -50,9 +62,10 @@ export function inheritOptions(
  */
 export function mergeOptions(base: BrokerOptions, overrides: BrokerOptions): BrokerOptions {
   const options: Record<string, unknown> = { ...base, ...overrides };
+  const overridesByName: Record<string, unknown> = { ...overrides };
   const overridingSettings = stringifySettings('settings', overrides.settings);
   for (const { name, setting } of OPTIONS) {
-    if (setting === undefined || Reflect.get(overrides, name) !== undefined) continue;
+    if (setting === undefined || overridesByName[name] !== undefined) continue;
     // Otherwise `strict: true` would win against `--set ottla.strict=false`.
     if (overridesSetting(overridingSettings, setting)) delete options[name];
   }
@@ -61,11 +74,7 @@ export function mergeOptions(base: BrokerOptions, overrides: BrokerOptions): Bro
   for (const name of ['export', 'topics'] as const) {
     if (base[name] && overrides[name]) options[name] = [base[name], overrides[name]].flat();
   }
-  if (base.users && overrides.users) {
-    // `overrides` comes first because the application logs in as the first user, and again last
-    // so that its passwords win.
-    options.users = [overrides.users, base.users, overrides.users].flatMap(listUsers);
-  }
+  if (base.users && overrides.users) options.users = mergeUsers(base.users, overrides.users);
   if (base.settings && overrides.settings) {
     const baseSettings = stringifySettings('settings', base.settings);
     options.settings = Object.fromEntries(merge(baseSettings, overridingSettings));
@@ -73,5 +82,11 @@ export function mergeOptions(base: BrokerOptions, overrides: BrokerOptions): Bro
   return options;
 }
 
-const listUsers = (users: BrokerOptions['users']): string[] =>
-  Array.from(parseUsers(users), ([name, password]) => (password ? `${name}=${password}` : name));
+/** The users of `overrides` come first, because the application logs in as the first user. */
+function mergeUsers(base: BrokerOptions['users'], overrides: BrokerOptions['users']): string[] {
+  const passwords = parseUsers(overrides);
+  for (const [name, password] of parseUsers(base)) {
+    if (!passwords.get(name)) passwords.set(name, password);
+  }
+  return Array.from(passwords, ([name, password]) => (password ? `${name}=${password}` : name));
+}

@@ -137,7 +137,8 @@ function readLine(socket: Socket): Promise<string | undefined> {
 
 /**
  * Sends the ready line to each worker that connects. The broker outlives its own worker until all
- * of those have disconnected.
+ * of those have disconnected. The server is the lock on the broker's name, so it stays open until
+ * this process exits, even if the broker cannot start.
  */
 async function serveBroker(
   server: Server,

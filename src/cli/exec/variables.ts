@@ -66,6 +66,7 @@ export function buildCommandVariables(
   if (values.ca !== undefined) variables.KAFKA_SSL_CA_LOCATION = values.ca;
   if (values.properties !== undefined) variables.KAFKA_COMMAND_CONFIG = values.properties;
   for (const { name, template } of parseExports(options)) {
+    // `checkExports` sees only the options. A placeholder that still has no value stays as it is.
     variables[name] = template.replace(PLACEHOLDER, (match, key: string) => values[key] ?? match);
   }
   return variables;

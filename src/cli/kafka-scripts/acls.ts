@@ -197,13 +197,17 @@ async function runRemove(
 
   const inputLines = createInterface({ input: Readable.from(openInput()) });
   const answers = inputLines[Symbol.asyncIterator]();
-  for (const change of changes) {
-    await print(formatRemovalQuestion(change));
-    const answer = await answers.next();
-    if (answer.done) {
-      throw new ToolError('Cannot read a confirmation from standard input. Add --force.');
+  try {
+    for (const change of changes) {
+      await print(formatRemovalQuestion(change));
+      const answer = await answers.next();
+      if (answer.done) {
+        throw new ToolError('Cannot read a confirmation from standard input. Add --force.');
+      }
+      if (answer.value.toLowerCase() === 'y') await removeEntries(client, change);
     }
-    if (answer.value.toLowerCase() === 'y') await removeEntries(client, change);
+  } finally {
+    inputLines.close();
   }
 }
 

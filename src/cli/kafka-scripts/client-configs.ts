@@ -107,7 +107,10 @@ function formatQuotaOwner(type: QuotaEntityType, name: string | null | undefined
   return name ? `${label} '${name}'` : `the default ${label}`;
 }
 
-/** Imitates `Double.toString()`, which writes 1024 as `1024.0` and ten million as `1.0E7`. */
+/**
+ * Imitates `Double.toString()` for quotas, which are positive. It writes 1024 as `1024.0` and ten
+ * million as `1.0E7`.
+ */
 function formatJavaDouble(value: number): string {
   const addFraction = (digits: string): string => (digits.includes('.') ? digits : `${digits}.0`);
   const isInDecimalRange = value >= 1e-3 && value < 1e7;
@@ -178,9 +181,10 @@ async function changeQuotas(
   }
 
   const client = await connect();
+  // Every part of the entity has a name, so at most one quota matches.
   const [currentQuota] = await client.retry(() => listQuotas(client, entity));
   const deletedKeys = [...newValues.keys()].filter((key) => newValues.get(key) === null);
-  const unsetKeys = deletedKeys.filter((key) => !currentQuota?.values[key]);
+  const unsetKeys = deletedKeys.filter((key) => currentQuota?.values[key] === undefined);
   if (unsetKeys.length > 0) throw new ToolError(`Invalid config(s): ${unsetKeys.join(',')}`);
 
   await client.retry(() => alterQuotas(client, entity, newValues));

@@ -99,6 +99,7 @@ async function runDescribe(
   args: Arguments,
   context: ToolContext,
 ): Promise<void> {
+  // Only users and clients can be combined, so an entity with settings is the only one.
   const [{ type, name: selectedName }] = entities;
   if (!hasSettings(type)) return describeClients(entities, context);
 

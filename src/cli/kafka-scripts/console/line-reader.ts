@@ -26,6 +26,7 @@ interface SplitText {
 export class LineReader {
   /** The text that stands for a null key or value, or for a message without headers. */
   readonly #nullMarker: string | undefined;
+  /** As in Kafka, this is the only separator that is a regular expression. */
   readonly #headerSeparator: RegExp;
   #lineNumber = 0;
 
@@ -100,7 +101,7 @@ export class LineReader {
     throw new ToolError(`line ${this.#lineNumber} has no ${separatorName}: '${text}'`);
   }
 
-  #isEnabled(property: string): boolean {
+  #isEnabled(property: 'parse.headers' | 'parse.key' | 'ignore.error'): boolean {
     return getBooleanProperty(this.properties, property) ?? false;
   }
 

@@ -18,7 +18,7 @@ import { type ClientSyntax, resolveOptionName } from './options';
 const CLOSE_TIMEOUT_MS = 5_000;
 /** Node.js fires a timer with a longer delay at once. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
-/** This value of `--max-messages` or `--timeout-ms` turns the limit off. */
+/** This value turns `--max-messages` off. For `--timeout-ms`, every negative value does. */
 const NO_LIMIT = -1;
 
 export type Outcome = 'printed' | 'skipped';
