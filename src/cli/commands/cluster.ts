@@ -132,10 +132,27 @@ function readCluster(dir: string, options: ClusterOptions): LocalCluster | undef
   const file = join(dir, CLUSTER_FILE);
   if (!existsSync(file)) return undefined;
 
-  const cluster: LocalCluster = JSON.parse(readFileSync(file, 'utf8'));
+  const cluster = parseCluster(readFileSync(file, 'utf8'));
+  if (cluster === undefined) {
+    throw new ExitError(USAGE, `ottla: ${file} is corrupt: restore it, or use another directory.`);
+  }
   checkLayoutIsUnchanged(dir, cluster, options);
   const nodes = cluster.nodes.map((node) => ({ ...node, dataDir: getDataDir(dir, node.nodeId) }));
   return { ...cluster, nodes };
+}
+
+/**
+ * Returns undefined for a truncated file, or that of another program. It trusts the fields of the
+ * nodes, which `createCluster` has written.
+ */
+function parseCluster(json: string): LocalCluster | undefined {
+  try {
+    const { clusterId, nodes }: Record<string, unknown> = JSON.parse(json) ?? {};
+    return typeof clusterId === 'string' && Array.isArray(nodes) ? { clusterId, nodes } : undefined;
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
 }
 
 /** An existing cluster keeps its nodes and ports. */
