@@ -27,10 +27,12 @@ import type { Platform } from '../platform/platform';
 import { isWildcardAddress } from '../settings/listeners';
 import { type Properties, Settings } from '../settings/settings';
 import type { StartOptions } from './commands/start-options';
-import { ExitError, USAGE } from './shared/output';
+import { ExitError, isSystemError, USAGE } from './shared/output';
 import { readProperties, writePrivateFile, writeProperties } from './shared/properties-file';
 
-type CertificateModule = typeof import('../platform/crypto/generate-certificate');
+/** A start that generates no certificate does not pay for loading this code. */
+const loadGenerator = (): typeof import('../platform/crypto/generate-certificate') =>
+  require('../platform/crypto/generate-certificate');
 
 /** The paths that `writeClientFiles` has written. `--json` prints these fields. */
 export interface ClientFiles {
@@ -55,8 +57,8 @@ const STORE_SETTING = /\bssl\.(key|trust)store\./;
 
 /**
  * Chooses the passwords, ACLs and certificate that the options ask for, or returns undefined if
- * they ask for none. `getLocalHost` returns this machine's address. Throws ExitError if the options
- * contradict the plan, or if a file is unusable.
+ * they ask for none. `getLocalHost` returns this machine's address. Throws an ExitError or an
+ * OperatorError if the options are invalid or contradict the plan, or if a file is unusable.
  */
 export function prepareClientAccess(
   options: StartOptions,
@@ -79,17 +81,7 @@ export function prepareClientAccess(
   const nodePassword = randomPassword(platform.random);
   const access = { passwords, grants: parseGrants(acls, passwords), nodePassword, dir };
   if (!tls) return access;
-
-  const listenerHosts = [...plan.advertised, ...plan.listeners].map(({ host }) =>
-    isWildcardAddress(host) ? getLocalHost() : host,
-  );
-  const hosts = [...new Set([...listenerHosts, 'localhost', '127.0.0.1', '::1'])];
-  const {
-    generateCertificate,
-  }: CertificateModule = require('../platform/crypto/generate-certificate');
-  const certificate =
-    readReusableCertificate(dir, hosts) ?? generateCertificate(hosts, wallMs(Date.now()));
-  return { ...access, certificate };
+  return { ...access, certificate: chooseCertificate(dir, plan, getLocalHost) };
 }
 
 /**
@@ -194,6 +186,22 @@ function choosePasswords(
 
 const getUserFile = (dir: string, user: string): string => join(dir, `client-${user}.properties`);
 
+/** Reuses or generates a certificate for loopback and the hosts of all listeners. */
+function chooseCertificate(
+  dir: string,
+  plan: NodePlan,
+  getLocalHost: () => string,
+): GeneratedCertificate {
+  const listenerHosts = [...plan.advertised, ...plan.listeners].map(({ host }) =>
+    isWildcardAddress(host) ? getLocalHost() : host,
+  );
+  const hosts = [...new Set([...listenerHosts, 'localhost', '127.0.0.1', '::1'])];
+  return (
+    readReusableCertificate(dir, hosts) ??
+    loadGenerator().generateCertificate(hosts, wallMs(Date.now()))
+  );
+}
+
 /** Returns the certificate of an earlier start, unless it expires soon or lacks one of `hosts`. */
 function readReusableCertificate(
   dir: string,
@@ -203,18 +211,20 @@ function readReusableCertificate(
   const caFile = join(dir, CA_FILE);
   if (!existsSync(serverFile) || !existsSync(caFile)) return undefined;
 
-  const serverPem = readFileSync(serverFile, 'utf8');
-  const authority = readFileSync(caFile, 'utf8');
-  const keyEnd = serverPem.indexOf('-----BEGIN CERTIFICATE-----');
-  const certificate = serverPem.slice(keyEnd);
   try {
+    const serverPem = readFileSync(serverFile, 'utf8');
+    const authority = readFileSync(caFile, 'utf8');
+    const [key = ''] = serverPem.split('-----BEGIN CERTIFICATE-----');
+    // Without that line, the certificate is empty and fails to parse.
+    const certificate = serverPem.slice(key.length);
     const x509 = new X509Certificate(certificate);
     const isUsable =
       Date.parse(x509.validTo) > Date.now() + RENEWAL_MARGIN_MS &&
       hosts.every((host) => (isIP(host) ? x509.checkIP(host) : x509.checkHost(host))) &&
       x509.checkIssued(new X509Certificate(authority));
-    return isUsable ? { key: serverPem.slice(0, keyEnd), certificate, authority } : undefined;
-  } catch {
+    return isUsable ? { key, certificate, authority } : undefined;
+  } catch (error) {
+    if (isSystemError(error)) throw new ExitError(USAGE, `ottla: ${error.message}`);
     throw new ExitError(
       USAGE,
       `ottla: ${serverFile} or ${caFile} is corrupt: delete both to generate new ones.`,

@@ -56,12 +56,15 @@ export const CONSOLE: AdminCommand<ConsoleArgs> = {
 
     // The handler comes first, because a script may send its signal as soon as it sees the URL.
     const stopSignal = new Promise((resolve) => onStop(resolve));
-    await print(
-      { consoleUrl },
-      `Console for ${chooseBootstrapServers(args, clientSettings)}: ${consoleUrl}`,
-    );
-    await stopSignal;
-    await close();
+    try {
+      await print(
+        { consoleUrl },
+        `Console for ${chooseBootstrapServers(args, clientSettings)}: ${consoleUrl}`,
+      );
+      await stopSignal;
+    } finally {
+      await close();
+    }
   },
 };
 

@@ -165,8 +165,8 @@ export class MessageSelector {
       const reason = getDecodingProblem(message, part);
       if (reason === undefined || this.#decodingProblems.has(part)) continue;
       const name = toPartitionName({ topic: this.args.topic, partition });
-      const problem =
-        `the ${part} at offset ${offset} of ${name} ` + `cannot be decoded. ${formatCell(reason)}`;
+      const details = formatCell(reason);
+      const problem = `the ${part} at offset ${offset} of ${name} cannot be decoded. ${details}`;
       this.#decodingProblems.set(part, problem);
       // Many binary keys start with a zero byte like a schema id, so they get no warning.
       if (part === 'value') printError(`ottla: ${problem}`);

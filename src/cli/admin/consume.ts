@@ -41,7 +41,7 @@ interface ConsumeArgs extends FilterArgs {
 type ConsumedMessage = DecodedMessage & { readonly deliveryCount?: number };
 
 const NEWLINE = Buffer.from('\n');
-/** The widths are fixed, because later rows are not known yet. */
+/** The widths are fixed, because later rows are not known yet. The last column is unpadded. */
 const COLUMN_WIDTHS = { PARTITION: 9, OFFSET: 8, TIME: 24, KEY: 12, VALUE: 0 };
 
 export const CONSUME: AdminCommand<ConsumeArgs> = {

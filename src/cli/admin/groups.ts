@@ -196,19 +196,25 @@ function findGroup(client: ClusterClient, group: string): Promise<GroupDescripti
     if (description?.type !== 'share' && description?.type !== 'streams') return description;
 
     // These two types have their last rebalance only in the coordinator's timeline.
-    // The Metadata request names no topics, because it only refreshes the brokers' addresses.
-    await client.fetchMetadata([]);
-    const coordinator = await client.findCoordinator('group', group);
-    const timeline = await inspect(client, coordinator.id, { kind: 'rebalances', groupId: group });
-    const rebalance = timeline?.rebalances.at(-1);
-    if (rebalance === undefined) return description;
-    const { memberId = '', clientId = '', clientHost = '' } = rebalance.causedBy ?? {};
-    const { startMs: timestampMs, reason } = rebalance;
-    return {
-      ...description,
-      lastRebalance: { timestampMs, reason, memberId, clientId, clientHost },
-    };
+    const lastRebalance = await fetchLastRebalance(client, group);
+    return lastRebalance === null ? description : { ...description, lastRebalance };
   });
+}
+
+async function fetchLastRebalance(
+  client: ClusterClient,
+  group: string,
+): Promise<GroupDescription['lastRebalance']> {
+  // This request names no topics, because it only refreshes the brokers' addresses.
+  await client.fetchMetadata([]);
+  const coordinator = await client.findCoordinator('group', group);
+  const timeline = await inspect(client, coordinator.id, { kind: 'rebalances', groupId: group });
+  const rebalance = timeline?.rebalances.at(-1);
+  if (rebalance === undefined) return null;
+
+  const { memberId = '', clientId = '', clientHost = '' } = rebalance.causedBy ?? {};
+  const { startMs: timestampMs, reason } = rebalance;
+  return { timestampMs, reason, memberId, clientId, clientHost };
 }
 
 async function fetchPartitionRows(
@@ -284,6 +290,7 @@ function formatLastRebalance({ lastRebalance }: GroupDescription): string | unde
   if (lastRebalance === null) return undefined;
   const { timestampMs, reason, memberId, clientId, clientHost } = lastRebalance;
   const sentence = `Last rebalance at ${formatIsoTime(timestampMs)}: ${reason}.`;
+  // The member id is empty if the coordinator names no member as the cause.
   if (memberId === '') return formatCell(sentence);
   const member = formatMember({ clientId, host: toClientAddress(clientHost), memberId });
   return formatCell(`${sentence} Caused by ${member}.`);
@@ -369,8 +376,8 @@ async function resolveTopicOptions(
   client: ClusterClient,
   values: readonly string[],
 ): Promise<PartitionState[]> {
-  const lookups = parseTopicSelections(values).map(({ topic, partition: only }) =>
-    fetchPartitionStates(client, topic, only),
+  const lookups = parseTopicSelections(values).map(({ topic, partition }) =>
+    fetchPartitionStates(client, topic, partition),
   );
   const partitions = (await Promise.all(lookups)).flat();
   const partitionsByName = new Map(partitions.map((state) => [toPartitionName(state), state]));

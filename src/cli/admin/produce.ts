@@ -179,7 +179,7 @@ function prepareForSchemas(
   const result = { ...message };
   for (const part of PARTS) {
     if (choices[part] === undefined) continue;
-    if (jsonLine && JSON.parse(jsonLine).encoding) {
+    if (jsonLine && declaresEncoding(jsonLine)) {
       throw new Error('it contains raw bytes, which a schema cannot encode');
     }
     // A schema id in a header would override the new id.
@@ -189,6 +189,12 @@ function prepareForSchemas(
   return result;
 }
 
+/** The line must have passed `parseMessageJson`, so that it is known to be a JSON object. */
+function declaresEncoding(jsonLine: string): boolean {
+  const { encoding }: { encoding?: unknown } = JSON.parse(jsonLine);
+  return encoding !== undefined;
+}
+
 /** Returns the part as JSON. Plain text such as `abc` becomes a JSON string. */
 function toJsonPart(
   message: NewMessage,
@@ -196,6 +202,7 @@ function toJsonPart(
   jsonLine: string | undefined,
 ): NewMessage[Part] {
   // The original text of the member keeps its quotes, and all digits of its numbers.
+  // If the member is repeated, the last one counts, as in `JSON.parse`.
   const json = jsonLine && [...jsonAt(jsonLine, [part])].at(-1)?.text;
   if (json) return json === 'null' ? null : Buffer.from(json);
 

@@ -190,6 +190,7 @@ function formatUnknownSubject(subject: string, existingSubjects: readonly string
   return sentences.join(' ');
 }
 
+/** A server that responds with an array counts as a registry, whose items need no check. */
 async function fetchList<Item>(client: RegistryClient, path: string): Promise<Item[]> {
   const items = await client.request('GET', path);
   if (Array.isArray(items)) return items;

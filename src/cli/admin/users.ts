@@ -122,7 +122,11 @@ async function askForPassword(user: string): Promise<string> {
   // Without an output, readline does not show what the user types.
   const lines = createInterface({ input: process.stdin, terminal: true });
   printError(`Type the password of ${user}, and press Enter.`);
-  const { value = '' } = await lines[Symbol.asyncIterator]().next();
-  lines.close();
-  return value;
+  try {
+    // If the user ends the input instead, there is no line, and the password is empty.
+    const { value = '' } = await lines[Symbol.asyncIterator]().next();
+    return value;
+  } finally {
+    lines.close();
+  }
 }

@@ -144,6 +144,7 @@ async function reportResult(
     return;
   }
 
+  // A run that succeeds does not pay for loading the report's code.
   const { buildFailureReport }: typeof import('../failure-report') = require('../failure-report');
   printError(`\nottla: ${program} failed with exit code ${exitCode}.`);
   // Without TLS there is no certificate, and the path is not used.
@@ -285,6 +286,8 @@ function getUserVariables(): NodeJS.ProcessEnv {
 /** Runs the command, forwards signals to it, and resolves with the exit code that a shell gives. */
 async function runCommand(command: Command, env: NodeJS.ProcessEnv): Promise<number> {
   const isWindows = process.platform === 'win32';
+  // The handlers come first, so that a signal cannot end this process and orphan the command. They
+  // run in a later turn of the event loop, when `child` exists.
   const forwardSignal = (signal: NodeJS.Signals): void => {
     if (isWindows) killProcessTree(child);
     else child.kill(signal);

@@ -79,6 +79,7 @@ const COMMANDS: readonly Command[] = [
   },
 ];
 
+/** The admin commands pull in the code for schemas, which `ottla cluster` does not need. */
 const loadAdmin = (): typeof Admin => require('../admin');
 
 /** Parses the command line and runs its command. Rejects with ExitError if the line is invalid. */
@@ -94,7 +95,6 @@ export async function runWithYargs(
   for (const { usage, description, configure, run } of COMMANDS) {
     parser.command(usage, description, (subparser) => configure(subparser, args), run);
   }
-  // A cluster does not load these commands, which pull in the code for schemas.
   if (args[0] !== 'cluster') loadAdmin().addAdminCommands(parser, args);
 
   parser

@@ -2,10 +2,9 @@
 import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import type { Argv } from 'yargs';
-import { systemErrorCode } from '../../base/system-error';
 import { prepareZstd } from '../../protocol/records/compression/zstd';
 import type { DumpOptions } from '../log/dump';
-import { FAILED, printError, printLine } from '../shared/output';
+import { FAILED, isClosedPipe, printError, printLine } from '../shared/output';
 
 /** Declares the subcommands of `ottla log`. Each loads its code only when it runs. */
 export function addLogCommands(yargs: Argv): Argv {
@@ -68,7 +67,7 @@ async function runVerify(dir: string, options: { json: boolean | undefined }): P
 /** A reader such as `head` closes the pipe when it has seen enough, which is not a failure. */
 function exitOnClosedPipe(): void {
   process.stdout.on('error', (error) => {
-    if (systemErrorCode(error) === 'EPIPE') process.exit();
+    if (isClosedPipe(error)) process.exit();
     throw error;
   });
 }

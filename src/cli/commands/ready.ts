@@ -1,5 +1,6 @@
 /** `ottla ready`: waits for a broker that was started in the background. It need not be ottla. */
 import { connect, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { ApiVersions } from '../../protocol/apis/api-versions';
@@ -15,7 +16,7 @@ import {
   splitBootstrapServers,
 } from '../shared/connect';
 import { ExitError, FAILED, printLine } from '../shared/output';
-import { retryUntilTimeout } from '../shared/retry';
+import { RETRY_DELAY_MS } from '../shared/retry';
 
 export interface ReadyOptions {
   readonly bootstrapServer?: string;
@@ -57,22 +58,26 @@ export async function runReady(options: ReadyOptions): Promise<void> {
   const addresses = servers.map((name) => ({ name, ...parseAddress(name) }));
 
   const deadlineMs = performance.now() + 1000 * timeoutSeconds;
-  // Failed attempts are expected here, so only the last one is reported.
-  const ignoreWarning = () => undefined;
-  const isNotReady = (error: unknown) => error instanceof ExitError;
   for (const address of addresses) {
-    const checkReady = async (): Promise<void> => {
-      const { isReady, problem } = await probeBroker(address, deadlineMs);
-      if (isReady) return;
+    const { isReady, problem } = await waitForBroker(address, deadlineMs);
+    if (!isReady) {
       throw new ExitError(
         FAILED,
         `ottla: ${address.name} is not ready after ${timeoutSeconds} s (${problem}): check the ` +
           'output of the broker, or specify its address with --bootstrap-server.',
       );
-    };
-    await retryUntilTimeout(deadlineMs - performance.now(), ignoreWarning, checkReady, isNotReady);
+    }
   }
   printLine(`ready on ${servers.join(',')}`);
+}
+
+/** Probes until the broker is ready or the deadline has passed, and returns the last result. */
+async function waitForBroker(address: Address, deadlineMs: number): Promise<ProbeResult> {
+  for (;;) {
+    const result = await probeBroker(address, deadlineMs);
+    if (result.isReady || performance.now() >= deadlineMs) return result;
+    await sleep(RETRY_DELAY_MS);
+  }
 }
 
 async function probeBroker({ host, port }: Address, deadlineMs: number): Promise<ProbeResult> {

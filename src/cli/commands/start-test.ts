@@ -105,31 +105,41 @@ function startBroker(flags: Flags): Promise<ChildBroker> {
 
 /** Unlike an argument, a variable needs no quoting, and hides its passwords from other users. */
 function readOptions(variable: string, entryPoint: EntryPoint): BrokerOptions {
-  let options: BrokerOptions;
+  let options: unknown;
   try {
     options = JSON.parse(process.env[variable] || '{}');
   } catch {
     throw new ExitError(USAGE, `ottla: ${variable} must be JSON, like {"topics":["orders"]}.`);
   }
   checkOptions(entryPoint, options);
-  return options;
+  return options as BrokerOptions;
 }
 
 function parseCommandLine(args: readonly string[]): Flags {
+  const { values, positionals } = splitArgs(args);
+  const [file, extraFile] = values.file === undefined ? positionals : [values.file, ...positionals];
+  if (extraFile !== undefined) {
+    throw createUsageError(`there can be only one file, but '${extraFile}' follows`);
+  }
+  return { ...values, file };
+}
+
+function splitArgs(args: readonly string[]): { values: Flags; positionals: string[] } {
   try {
-    const { values, positionals }: { values: Flags; positionals: string[] } = parseArgs({
+    return parseArgs({
       args: args.filter((arg) => !IMPLIED_FLAGS.includes(arg)),
       options: TEST_OPTIONS,
       allowPositionals: true,
     });
-    const files = values.file === undefined ? positionals : [values.file, ...positionals];
-    if (files.length > 1) throw new Error(`there can be only one file, but '${files[1]}' follows`);
-    return { ...values, file: files[0] };
   } catch (error) {
     // After its first sentence, `parseArgs` gives general advice, which the help replaces.
-    const [problem] = errorMessage(error).split(SENTENCE_END);
-    throw new ExitError(USAGE, `ottla: ${problem}. See \`ottla start --test --help\`.`);
+    const [problem = ''] = errorMessage(error).split(SENTENCE_END);
+    throw createUsageError(problem);
   }
+}
+
+function createUsageError(problem: string): ExitError {
+  return new ExitError(USAGE, `ottla: ${problem}. See \`ottla start --test --help\`.`);
 }
 
 /**

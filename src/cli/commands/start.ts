@@ -64,6 +64,7 @@ async function planClusters(options: StartOptions, platform: Platform): Promise<
     const sources = await readSources(options, variables, platform.log);
     return [[{ plan: planNode(options, sources), variables }]];
   }
+  // A start without a compose file does not pay for loading this code.
   const planner: typeof import('../start/compose') = require('../start/compose');
   const compose = await planner.readComposeFile(options, variables, platform.log);
   return planner.planComposeNodes(compose, options, platform);

@@ -74,6 +74,7 @@ export function findBrokers(services: readonly Service[]): Service[] {
  */
 export function readNode(service: Service, variableOverrides: Variables, log: Logger): ComposeNode {
   return withServiceContext(service, () => {
+    // Any problem prevents the start, so the error names only the first.
     const [problem] = service.problems;
     if (problem !== undefined) throw new Error(problem);
 
@@ -178,6 +179,7 @@ function readKafkaService(
 ): ComposeNode {
   const referenceNotes = checkUnsetReferences(service);
   const calls = findCalls(service, service.command);
+  // A server runs until the container stops, so earlier matches count as setup scripts.
   const startCall = calls.filter(({ program }) => START_PROGRAM.test(program)).at(-1);
   const exported = separateUnknownValues(findKafkaExports(startCall));
 

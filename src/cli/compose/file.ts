@@ -305,7 +305,7 @@ function readNetworks({ networks = ['default'] }: Fields, { topLevel }: ComposeF
 function resolveExtends(name: string, file: ComposeFile, depth = 0): Fields {
   if (depth > MAX_DEPTH) throw new Error('it extends itself.');
   const definitions = findServiceDefinitions(file);
-  if (!(name in definitions)) {
+  if (!Object.hasOwn(definitions, name)) {
     throw new Error(`it refers to the service ${name}, which does not exist.`);
   }
   const fields = readMap('a service', definitions[name]);

@@ -117,6 +117,7 @@ function writeTemporaryFile(content: string): string {
     process.once('exit', () => rmSync(dir, { recursive: true, force: true }));
     temporaryDir = dir;
   }
+  // `mkdtemp` makes the path unique, and closes the directory to other users.
   const path = join(mkdtempSync(join(temporaryDir, 'file-')), 'content');
   writeFileSync(path, content);
   return path;

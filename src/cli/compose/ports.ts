@@ -76,10 +76,12 @@ export function findHostBindings(
     }));
 }
 
-/** Whether a mapping reserves this port of this machine. `ALL_PORTS` reserves none. */
+/** Whether a mapping reserves this port of this machine. */
 export function usesHostPort(mappings: readonly PortMapping[], hostPort: number): boolean {
-  return mappings.some(({ first, last, firstOnHost }) => {
-    if (firstOnHost === undefined || firstOnHost === ALL_PORTS.firstOnHost) return false;
+  // A container on the host's network could use any port, but Docker reserves none for it.
+  const explicitMappings = mappings.filter((mapping) => mapping !== ALL_PORTS);
+  return explicitMappings.some(({ first, last, firstOnHost }) => {
+    if (firstOnHost === undefined) return false;
     const lastOnHost = firstOnHost + last - first;
     return firstOnHost <= hostPort && hostPort <= lastOnHost;
   });
@@ -110,10 +112,13 @@ function readText(value: unknown, expand: Interpolator): string {
 
 function toMapping(entry: PortEntry, defaultAddress: string): PortMapping {
   const { first, last } = parseRange(entry.target, entry.sourceText);
-  // Docker chooses the port if the file omits it or says 0.
+  // Only the start of the published range matters. Either it is as long as the container's range,
+  // or it offers a choice for a single port, and then ottla takes the first.
   const hostPort = parseRange(entry.published || '0', entry.sourceText).first;
+  // Docker chooses the port if the file omits it or says 0.
+  const firstOnHost = hostPort === ANY_FREE_PORT ? undefined : hostPort;
   const address = (entry.address || defaultAddress).replace(IPV6_BRACKETS, '');
-  return { address, first, last, firstOnHost: hostPort === ANY_FREE_PORT ? undefined : hostPort };
+  return { address, first, last, firstOnHost };
 }
 
 function parseRange(text: string, sourceText: string): PortRange {

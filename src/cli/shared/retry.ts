@@ -2,7 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeConnectError, isRetriableConnectError } from '../../tools/admin/connect-errors';
 
-const RETRY_DELAY_MS = 100;
+/** The pause between two attempts to reach a service. */
+export const RETRY_DELAY_MS = 100;
 
 /**
  * Calls `attempt` until it succeeds, and warns once of each distinct reason why it fails. Rejects
