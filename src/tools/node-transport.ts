@@ -20,6 +20,8 @@ const RESPONSE_TIMEOUT_MS = 5_000;
 /** These transports find nodes by id alone. A negative id lets the transport choose a broker. */
 const ANY_BROKER: NodeAddress = { id: -1, host: '', port: 0 };
 
+const isAnyBroker = (id: NodeId): boolean => id < 0;
+
 /** The node in which the client runs. It must have started, and may be only a controller. */
 interface HostNode {
   readonly services: Services;
@@ -65,8 +67,9 @@ export function createNodeTransport(node: HostNode): Transport {
     async connect(address) {
       if (isClosed) throw createClosedError();
       const { id } = address;
-      if (isBroker && (id < 0 || id === services.nodeId)) return localTransport.connect(address);
-      if (id < 0) throw createNotRunningError(id);
+      const isLocal = isBroker && (isAnyBroker(id) || id === services.nodeId);
+      if (isLocal) return localTransport.connect(address);
+      if (isAnyBroker(id)) throw createNotRunningError(id);
       return extendTimeouts(await getOrCreateRemoteClient(id).channelTo(id));
     },
     close() {
@@ -103,7 +106,7 @@ export function createInProcessTransport(
       if (isClosed) throw createClosedError();
       // Prefer the newest metadata, because a node that is cut off from the others falls behind.
       const [node] = listRunningBrokers()
-        .filter(({ nodeId }) => id < 0 || nodeId === id)
+        .filter(({ nodeId }) => isAnyBroker(id) || nodeId === id)
         .sort((left, right) => right.image().offset - left.image().offset);
       if (node === undefined) throw createNotRunningError(id);
       return extendTimeouts(localConnection(node, options));
@@ -127,7 +130,7 @@ function createClosedError(): ChannelError {
 }
 
 function createNotRunningError(id: NodeId): ChannelError {
-  const message = id < 0 ? 'no broker is running' : `broker ${id} is not running`;
+  const message = isAnyBroker(id) ? 'no broker is running' : `broker ${id} is not running`;
   return new ChannelError('unreachable', message);
 }
 

@@ -148,7 +148,7 @@ export function checkDeletedRecords(facts: Facts): Finding | undefined {
 
 function hadUnreadRecords(partition: PartitionFacts): boolean {
   const offset = getOffsetAtAssignment(partition);
-  // Without a commit the offset is -1, which is below even the end of a log that was never written.
+  // The offset can be `NO_COMMITTED_OFFSET`, which is below even the end of an unused log.
   return offset !== null && offset < partition.highWatermark && partition.highWatermark > 0;
 }
 

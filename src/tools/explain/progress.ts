@@ -84,9 +84,12 @@ export async function checkBacklog(
     getFirstUnfinishedOffset(oldestPartition),
   );
   const totalLag = sum(laggingPartitions.map(getLag));
-  const lag = facts.isPartial ? 'unknown' : `up to ${pluralize(totalLag, 'record')}`;
+  const summary = facts.isPartial
+    ? msg`${describeGroup(description)} has not ${verb} ${record}, and its lag is unknown.`
+    : msg`${describeGroup(description)} has not ${verb} ${record}, and its lag is up to
+        ${pluralize(totalLag, 'record')}.`;
   const parts = joinSentences(
-    msg`${describeGroup(description)} has not ${verb} ${record}, and its lag is ${lag}.`,
+    summary,
     describeRecordAge(agesMs.get(oldestPartition)),
     describeReader(oldestPartition),
   );

@@ -101,10 +101,11 @@ export async function findUncommittedFetch(
   partitions = facts.partitions,
 ): Promise<UncommittedFetch | undefined> {
   for (const partition of selectUnfinishedPartitions(partitions)) {
-    const [newestFetch] = listUncommittedFetches(facts, partition);
-    if (newestFetch === undefined) continue;
-    const endOffset = Math.min(newestFetch.fetch.receivedUpTo, partition.stableOffset);
-    if (await mayHaveMessages(facts, partition, newestFetch.offset, endOffset)) return newestFetch;
+    // Each candidate costs a read of the log, so only the most current connection is checked.
+    const [candidate] = listUncommittedFetches(facts, partition);
+    if (candidate === undefined) continue;
+    const endOffset = Math.min(candidate.fetch.receivedUpTo, partition.stableOffset);
+    if (await mayHaveMessages(facts, partition, candidate.offset, endOffset)) return candidate;
   }
   return undefined;
 }
@@ -112,6 +113,7 @@ export async function findUncommittedFetch(
 /**
  * Lists the fetches of current and former members that reached the partition's first uncommitted
  * offset. A Fetch names no group, so a connection counts only if it can belong to no other group.
+ * Open connections come first, and then the newest.
  */
 export function listUncommittedFetches(
   { connections, description }: Facts,
@@ -207,7 +209,10 @@ function formatKey(key: Buffer): Named {
   return formatCode(isTruncated ? `${printable}…` : printable);
 }
 
-/** Fetches the age of the record at `getOffset(partition)`. It leaves out unknown ages. */
+/**
+ * Fetches the age of the record at `getOffset(partition)` in the first `MAX_READ_PARTITIONS`
+ * partitions. The result has no entry for the others, or where the leader reports no age.
+ */
 export async function fetchRecordAgesMs(
   { client }: Facts,
   partitions: readonly PartitionFacts[],

@@ -47,6 +47,7 @@ export async function checkTopology(facts: Facts): Promise<Finding | undefined> 
   return (await checkSourceTopics(facts)) ?? checkStatuses(facts) ?? checkNotReady(facts);
 }
 
+/** Reports a missing source topic. To stay cheap, it checks only the first `MAX_TOPICS`. */
 async function checkSourceTopics({ client, description }: Facts): Promise<Finding | undefined> {
   const { group, topology } = description;
   const sourceTopics = new Set(topology?.subtopologies.flatMap(({ sources }) => sources));
@@ -65,7 +66,8 @@ function checkStatuses({ connections, description }: Facts): Finding | undefined
   const { group, state } = description;
   if (state === 'Stable') return undefined;
 
-  // Only the newest member counts, because a status of an earlier run may be outdated.
+  // A status of an earlier run may be outdated, so only the first member counts: the list starts
+  // with the open connections, and then the newest.
   const newestTrace = connections.listGroupTraces(group).find(({ memberId }) => memberId !== null);
   const hasExited = state === 'Empty';
   for (const { code, detail } of newestTrace?.streamsStatuses ?? []) {

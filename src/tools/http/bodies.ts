@@ -37,7 +37,8 @@ export class Bodies {
   /**
    * Reads the body and passes it to `work`. The body counts against the memory limit until `work`
    * has ended, even if the client has disconnected. Rejects with status 413 if it has more than
-   * `maxBytes`, 429 if it does not fit, 408 if it stalls, and 400 if it is incomplete.
+   * `maxBytes`, 429 if it does not fit, 408 if it stalls while its memory is needed, and 400 if it
+   * is incomplete.
    */
   async use<Result>(
     response: ServerResponse,
@@ -95,7 +96,10 @@ export class Bodies {
     throw new HttpError(429, message, { headers: { 'retry-after': '1' } });
   }
 
-  /** Calls `makeRoom` after each chunk. If that throws, it discards the rest of the body. */
+  /**
+   * Calls `makeRoom` after each chunk. If that throws, it discards the rest of the body. It
+   * releases the bytes of a failed body, and the caller must release those of a complete one.
+   */
   #read(
     request: IncomingMessage,
     client: string,
@@ -105,6 +109,7 @@ export class Bodies {
     const chunks: Buffer[] = [];
     let receivedBytes = 0;
 
+    // This can run twice, because a client may disconnect after its body was rejected.
     const abort = (error: unknown): void => {
       request.off('data', onData);
       this.#partialBodies.delete(partialBody);

@@ -65,7 +65,7 @@ function toHostName(host: string): string {
   return host.replace(AROUND_HOST_NAME, '').toLowerCase();
 }
 
-/** IANA's top-level domains, loaded on first use. */
+/** IANA's top-level domains. They load on first use, because most servers never need them. */
 let publicTopLevelDomains: ReadonlySet<string> | undefined;
 
 /**

@@ -1,12 +1,12 @@
 /**
  * Wraps a socket to throttle the input of Node's HTTP server. On its own, that server parses all
- * that has arrived on all connections at once, which can take seconds, and nothing can interrupt
- * it.
+ * that has arrived on all connections at once, which can block the event loop for seconds.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import type { TakeTurn } from '../../base/shared-turns';
+import { sumBy } from '../../base/sum';
 import { isChunked } from './bodies';
 
 /** The most input per turn if it may be costly to parse. This can be 50 requests or 170 chunks. */
@@ -35,7 +35,7 @@ export class PacedSocket extends Duplex {
   #isServerCrowded = false;
   /** An estimate of the memory that the open requests take. */
   #requestBytes = 0;
-  /** At least this much of the input is still the body of the latest request. */
+  /** At least this much of the input is still the latest request's body. It can be negative. */
   #bodyBytesLeft = 0;
   #latestRequest: IncomingMessage | undefined;
   /** Whether the parser has asked for input, and no turn is scheduled to pass it on. */
@@ -90,6 +90,8 @@ export class PacedSocket extends Duplex {
   /** Records that the response to a request has ended, which can resume reading. */
   onResponded(request: IncomingMessage): void {
     this.#openRequests.delete(request);
+    // The bytes are not counted per request, so the estimate restarts once none is queued. Little
+    // of a remaining request has been read ahead: see `MAX_BYTES_AHEAD`.
     if (this.#openRequests.size <= 1) this.#requestBytes = 0;
     this.#offerInput();
   }
@@ -167,7 +169,7 @@ export class PacedSocket extends Duplex {
    * the connection right after its response to a malformed request.
    */
   async #send(chunks: readonly Buffer[]): Promise<void> {
-    const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
+    const bytes = sumBy(chunks, ({ length }) => length);
     this.onBytesHeld(bytes);
 
     // Joining small chunks sends the headers and the body in one write.
@@ -177,6 +179,7 @@ export class PacedSocket extends Duplex {
         if (this.socket.destroyed) return;
         const slice = buffer.subarray(start, start + MAX_COPIED_BYTES);
         this.socket.setTimeout(STALLED_MS);
+        // A failed write destroys the socket, whose listeners then close this stream.
         await new Promise((resolve) => this.socket.write(slice, resolve));
         this.socket.setTimeout(0);
         await this.takeTurn();

@@ -17,6 +17,7 @@ import {
   createJsonResponse,
   type Handler,
   HttpError,
+  type HttpRequest,
   type HttpResponse,
   type Mount,
   type Route,
@@ -49,6 +50,11 @@ export interface HttpServerOptions
 type Router = createRouter.Instance<createRouter.HTTPVersion.V1>;
 /** The server's own copy of a mount, which keeps its router once that is built. */
 type RoutedMount = Mount & { router?: Router };
+
+interface RouteMatch {
+  readonly route: Route;
+  readonly params: HttpRequest['params'];
+}
 
 /** What all requests of a server share. */
 interface ServerContext {
@@ -159,6 +165,7 @@ function checkHead({ url = '', rawHeaders, headers, httpVersion }: http.Incoming
 }
 
 function buildRouter({ prefix, routes }: Mount): Router {
+  // Loading the router on first use keeps start-up fast.
   const create: typeof createRouter = require('find-my-way');
   // The name of a topic can be longer than the router allows by default.
   const router = create({ maxParamLength: http.maxHeaderSize });
@@ -205,7 +212,7 @@ async function dispatch(
   );
 }
 
-function findRoute(mount: RoutedMount, method: Route['method'], path: string) {
+function findRoute(mount: RoutedMount, method: Route['method'], path: string): RouteMatch {
   mount.router ??= buildRouter(mount);
   const match = mount.router.find(method, path);
   if (match === null) throw createMissingRouteError(mount, mount.router, path);

@@ -6,6 +6,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
 import { urlToHttpOptions } from 'node:url';
+import { errorMessage } from '../../base/system-error';
 import type { Logger } from '../../platform/platform';
 
 /** A tunnel listens only on loopback, because its target cannot see who the client is. */
@@ -31,7 +32,10 @@ export async function openTunnel(
   chooseTarget: ChooseTarget,
 ): Promise<number> {
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) =>
-    forwardConnection(client, chooseTarget),
+    forwardConnection(client, chooseTarget).catch((error: unknown) => {
+      log.recurring('error', 'cannot handle HTTP request', { error }, errorMessage(error));
+      client.destroy();
+    }),
   );
   server.maxConnections = MAX_CONNECTIONS;
   server.listen({ host: TUNNEL_HOST, port, exclusive: true });

@@ -26,6 +26,7 @@ interface Family {
   text: string;
 }
 
+/** A metric's pending text is encoded once it has this many characters. */
 const CHUNK_LENGTH = 16 * 1024;
 /** A group id can have 32,767 bytes, and is repeated for each partition. */
 const MAX_LABEL_LENGTH = 1000;
@@ -46,7 +47,10 @@ export class Exposition {
     readonly options: {
       /** Whether to keep the series that have the label `partition`. */
       readonly includesPartitions: boolean;
-      /** Beyond this size, series with labels are left out. */
+      /**
+       * Beyond this size, series with labels are left out. Only complete chunks count, so the body
+       * can be larger by about one chunk for each metric.
+       */
       readonly maxBytes: number;
     },
   ) {}
@@ -89,7 +93,7 @@ export class Exposition {
     this.#write(family, `${name}_count`, labelText, count);
   }
 
-  /** Returns the whole body, in chunks of about 16 KiB. Call it once, after the last series. */
+  /** Returns the whole body, in chunks. Call it once, after the last series. */
   finish(): Buffer[] {
     this.add('ottla_scrape_truncated', this.isFull);
     return [...this.#families.values()].flatMap(({ chunks, text }) =>

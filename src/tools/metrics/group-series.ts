@@ -92,8 +92,9 @@ export function* addTransactionSeries(out: Exposition, { brokerRole, services }:
     for (const transaction of decider.context.state.all()) {
       const { status, startedAtMs } = transaction;
       const isOpen = status === 'Ongoing' || isEnding(transaction);
-      if (isOpen && startedAtMs !== NO_TIMESTAMP)
+      if (isOpen && startedAtMs !== NO_TIMESTAMP) {
         oldestStartMs = Math.min(oldestStartMs, startedAtMs);
+      }
       yield;
     }
   }

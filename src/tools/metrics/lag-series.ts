@@ -18,8 +18,6 @@ import type { ConsumedPartition } from './leaders';
 
 /** What kafka_exporter reports as the offset and the lag of a partition without a commit. */
 const NO_COMMIT = -1;
-/** NaN makes each sum or maximum unknown too. A partial lag would be too low and end an alert. */
-const UNKNOWN = Number.NaN;
 
 type Commit = Pick<GroupPosition, 'shareLag'> & { readonly committed: Offset };
 
@@ -33,23 +31,34 @@ interface TopicCommits {
   readonly partitions: ReadonlyMap<number, ConsumedPartition>;
 }
 
-/** The totals of a group over the partitions of a topic. All but `offsetSum` can be `UNKNOWN`. */
+/**
+ * The totals of a group over the partitions of a topic. A total is undefined if it is unknown for
+ * any partition, because a partial lag would be too low and could end an alert.
+ */
 interface TopicLag {
   offsetSum: number;
-  lagSum: number;
-  unreadSum: number;
-  maxAgeMs: number;
+  lagSum: number | undefined;
+  unreadSum: number | undefined;
+  maxAgeMs: number | undefined;
 }
 
 /** A copy of the committed offsets, because groups keep committing while leaders are queried. */
 export class CommitSnapshot {
-  readonly entries: TopicCommits[] = [];
+  readonly #entries: TopicCommits[] = [];
   /** The topics of each share group, by group id. Share coordinators have their offsets. */
   readonly #shareSubscriptions = new Map<string, ReadonlySet<string>>();
-  readonly partitionsByLeader = new Map<NodeId, ConsumedPartition[]>();
+  readonly #partitionsByLeader = new Map<NodeId, ConsumedPartition[]>();
   readonly #partitionsByTopic = new Map<Topic, Map<number, ConsumedPartition>>();
 
   constructor(private readonly image: MetadataImage) {}
+
+  get entries(): readonly TopicCommits[] {
+    return this.#entries;
+  }
+
+  get partitionsByLeader(): ReadonlyMap<NodeId, readonly ConsumedPartition[]> {
+    return this.#partitionsByLeader;
+  }
 
   get shareGroupIds(): string[] {
     return [...this.#shareSubscriptions.keys()];
@@ -82,7 +91,7 @@ export class CommitSnapshot {
     this.#shareSubscriptions.set(groupId, subscription);
   }
 
-  /** Adds the offsets that were fetched for `shareGroupIds`. */
+  /** Adds the offsets that were fetched for `shareGroupIds`. A group with an error gets no lag. */
   *addShareOffsets(groups: readonly GroupOffsets[]): Steps {
     for (const { groupId, errorCode, offsets } of groups) {
       if (errorCode !== Errors.NONE) continue;
@@ -109,7 +118,7 @@ export class CommitSnapshot {
       agesMs.set(commits.get(index)?.committed ?? 0, null);
     }
     const isShareGroup = this.#shareSubscriptions.has(groupId);
-    this.entries.push({ groupId, isShareGroup, topic, commits, partitions });
+    this.#entries.push({ groupId, isShareGroup, topic, commits, partitions });
   }
 
   *#getOrCreatePartitions(topic: Topic): Steps<ReadonlyMap<number, ConsumedPartition>> {
@@ -130,7 +139,7 @@ export class CommitSnapshot {
         agesMs: new Map(),
       };
       partitions.set(index, partition);
-      addTo(this.partitionsByLeader, leader, partition);
+      addTo(this.#partitionsByLeader, leader, partition);
     }
     this.#partitionsByTopic.set(topic, partitions);
     return partitions;
@@ -144,16 +153,17 @@ export function* addTopicLagSeries(out: Exposition, snapshot: CommitSnapshot): S
     const { offsetSum, lagSum, unreadSum, maxAgeMs } = yield* sumLag(entry);
     const labels = [groupId, topic.name] as const;
     const kind = isShareGroup ? 'sharegroup' : 'consumergroup';
+    const lagSeconds = maxAgeMs === undefined ? undefined : maxAgeMs / 1000;
     const uncommittedCount = topic.partitions.length - commits.size;
-    out.add(`ottla_${kind}_unread_offsets`, omitUnknown(unreadSum), ...labels);
-    out.add(`ottla_${kind}_lag_seconds`, omitUnknown(maxAgeMs / 1000), ...labels);
+    out.add(`ottla_${kind}_unread_offsets`, unreadSum, ...labels);
+    out.add(`ottla_${kind}_lag_seconds`, lagSeconds, ...labels);
     out.add('ottla_consumergroup_uncommitted_partitions', uncommittedCount, ...labels);
     if (commits.size === 0) continue;
 
     if (isShareGroup) {
-      out.add('ottla_sharegroup_lag', omitUnknown(lagSum), ...labels);
+      out.add('ottla_sharegroup_lag', lagSum, ...labels);
     } else {
-      out.add('kafka_consumergroup_lag_sum', omitUnknown(lagSum), ...labels);
+      out.add('kafka_consumergroup_lag_sum', lagSum, ...labels);
       out.add('kafka_consumergroup_current_offset_sum', offsetSum, ...labels);
     }
   }
@@ -186,13 +196,15 @@ function* sumLag(entry: TopicCommits): Steps<TopicLag> {
   for (let index = 0; index < entry.topic.partitions.length; index++) {
     const position = getPosition(entry, index);
     const offset = Number(position.committed ?? 0);
-    const unreadCount = computeUnread(position)?.count ?? UNKNOWN;
+    const unreadCount = computeUnread(position)?.count ?? null;
     totals.offsetSum += offset;
-    totals.unreadSum += unreadCount;
-    if (position.committed !== null) totals.lagSum += computePartitionLag(position) ?? UNKNOWN;
+    totals.unreadSum = addIfKnown(totals.unreadSum, unreadCount);
+    if (position.committed !== null) {
+      totals.lagSum = addIfKnown(totals.lagSum, computePartitionLag(position));
+    }
     if (unreadCount !== 0) {
-      const ageMs = entry.partitions.get(index)?.agesMs.get(offset) ?? UNKNOWN;
-      totals.maxAgeMs = Math.max(totals.maxAgeMs, ageMs);
+      const ageMs = entry.partitions.get(index)?.agesMs.get(offset) ?? null;
+      totals.maxAgeMs = maxIfKnown(totals.maxAgeMs, ageMs);
     }
     yield;
   }
@@ -210,5 +222,8 @@ function getPosition({ commits, partitions }: TopicCommits, index: number): Grou
   };
 }
 
-const omitUnknown = (value: number): number | undefined =>
-  Number.isNaN(value) ? undefined : value;
+const addIfKnown = (total: number | undefined, value: number | null): number | undefined =>
+  total === undefined || value === null ? undefined : total + value;
+
+const maxIfKnown = (maximum: number | undefined, value: number | null): number | undefined =>
+  maximum === undefined || value === null ? undefined : Math.max(maximum, value);

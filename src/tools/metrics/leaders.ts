@@ -189,10 +189,10 @@ function* batchUntilDeadline<Item>(
 ): Generator<Item[]> {
   let batch: Item[] = [];
   for (const item of items) {
+    if (deadline.hasPassed) return;
     batch.push(item);
     if (batch.length < batchSize) continue;
     yield batch;
-    if (deadline.hasPassed) return;
     batch = [];
   }
   if (batch.length > 0 && !deadline.hasPassed) yield batch;

@@ -1,5 +1,6 @@
 /** Lets simultaneous scrapes share one body, and limits the memory that slow readers hold. */
 import { nextTurn } from '../../base/next-turn';
+import { sumBy } from '../../base/sum';
 import { coalesceCalls } from '../../platform/disk/coalesce-calls';
 import type { Clock } from '../../platform/platform';
 import { HttpError } from '../http/types';
@@ -30,7 +31,7 @@ export class SharedScrapes {
   ) {
     const collectBody = async (): Promise<ScrapeBody> => {
       const chunks = await collect();
-      const bytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+      const bytes = sumBy(chunks, ({ length }) => length);
       return { chunks, bytes, readerCount: 0 };
     };
     // After a failed collection, the next scrape tries again.
@@ -69,7 +70,7 @@ export class SharedScrapes {
   /** Counts a body against the memory limit, and evicts older ones until the rest fits. */
   #hold(newest: ScrapeBody): void {
     this.#heldBodies.add(newest);
-    let heldBytes = [...this.#heldBodies].reduce((sum, body) => sum + body.bytes, 0);
+    let heldBytes = sumBy(this.#heldBodies, ({ bytes }) => bytes);
     for (const body of this.#heldBodies) {
       if (heldBytes <= this.maxHeldBytes || body === newest) return;
       body.chunks = undefined;

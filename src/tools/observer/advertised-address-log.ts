@@ -80,7 +80,10 @@ export class AdvertisedAddressLog {
     this.#closedOrigins.setNewest(formatOrigin(session), true);
   }
 
-  /** The broker to which the response directs the client, if the client needs to connect to one. */
+  /**
+   * Returns the broker to which the response directs the client, if any. The first coordinator or
+   * partition serves as a sample, so that a response adds at most one entry to the log.
+   */
   #findDestination(api: string, request: RequestNames, response: unknown): Destination | undefined {
     if (api === 'FindCoordinator') {
       return readCoordinator(response as ResponseDraft<typeof FindCoordinator>);
@@ -102,8 +105,11 @@ export class AdvertisedAddressLog {
 function readCoordinator(response: ResponseDraft<typeof FindCoordinator>): Destination | undefined {
   // Before version 4, the response has the fields of its only coordinator at the top level.
   // That is why they are optional, although a response without an error has them all.
-  const { errorCode, nodeId = -1, host = '', port = 0 } = response.coordinators?.[0] ?? response;
-  return errorCode ? undefined : { nodeId, host, port, topic: null };
+  const { errorCode, nodeId, host, port } = response.coordinators?.[0] ?? response;
+  if (errorCode || nodeId === undefined || host === undefined || port === undefined) {
+    return undefined;
+  }
+  return { nodeId, host, port, topic: null };
 }
 
 const formatOrigin = ({ listener, clientHost }: Session): string => `${listener} ${clientHost}`;

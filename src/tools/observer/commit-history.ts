@@ -19,10 +19,11 @@ import {
 
 /**
  * Memory is measured as a weight, in which a partition counts 1. Beyond this total, which is about
- * 20 MB, the oldest groups are evicted.
+ * 20 MB, groups are evicted in the order in which they were first seen, which spares each commit
+ * a reordering. An evicted group that is still active starts anew with its next commit.
  */
 const MAX_TOTAL_WEIGHT = 100_000;
-/** A group of this weight records no further partitions. */
+/** A group of this weight records no further partitions, so their history stays unknown. */
 const MAX_GROUP_WEIGHT = 5000;
 const MAX_GROUPS = 2000;
 const EMPTY_GROUP_WEIGHT = MAX_TOTAL_WEIGHT / MAX_GROUPS;
@@ -42,12 +43,16 @@ interface CommitRequest {
 interface PartitionCommits {
   /** -1, as in OffsetFetch, if the group has no offset. Null until a request has shown it. */
   offset: Offset | null;
-  /** The member that committed last. Empty for a client that is not a member. */
+  /** The member of the latest commit seen here. Empty if there is none, or it had no member. */
   memberId: string;
-  /** The value of `offset` before that member's first commit. */
+  /**
+   * Where that member started: `offset` before its first commit. If the offset changes without a
+   * commit seen here, this becomes the new offset, so the change is not credited to the member.
+   */
   previousOffset: Offset | null;
 }
 
+/** Only `CommitHistory` changes these fields. */
 class GroupCommits {
   /** The monotonic time of the latest commit. Null if this broker has seen none. */
   lastCommitMs: number | null = null;
@@ -63,6 +68,7 @@ class GroupCommits {
 /** The latest commits of the groups that this broker coordinates, within a memory limit. */
 export class CommitHistory {
   readonly #groups = new Map<string, GroupCommits>();
+  /** The sum of the weights in `#groups`. `#addWeight` and `#deleteGroup` maintain it. */
   #totalWeight = 0;
 
   constructor(private readonly getImage: () => MetadataImage) {}
@@ -83,9 +89,7 @@ export class CommitHistory {
   /** Removes the deleted groups. A response with errors can still have deleted some. */
   onGroupsDeleted({ results }: ResponseDraft<typeof DeleteGroups>): void {
     for (const { groupId, errorCode } of results) {
-      if (errorCode) continue;
-      this.#totalWeight -= this.#groups.get(groupId)?.weight ?? 0;
-      this.#groups.delete(groupId);
+      if (!errorCode) this.#deleteGroup(groupId);
     }
   }
 
@@ -111,7 +115,10 @@ export class CommitHistory {
     group.isByMember = memberId !== '';
   }
 
-  /** The response also reveals commits that this broker has not seen, and deleted offsets. */
+  /**
+   * The response also reveals commits that this broker has not seen, and deleted offsets. Only the
+   * first group is recorded, because a consumer asks for no group but its own.
+   */
   #onOffsetFetch({ body }: ObservedRequest, response: ResponseDraft<typeof OffsetFetch>): void {
     const [groupId] = getRequestGroups(body as RequestNames);
     const topics = getOffsetFetchTopics(response);
@@ -130,21 +137,32 @@ export class CommitHistory {
   }
 
   #getOrCreateGroup(groupId: string): GroupCommits {
+    // Evicting first keeps the returned group in the map. The total can therefore exceed its limit
+    // by one group until the next call.
     if (this.#totalWeight > MAX_TOTAL_WEIGHT) this.#evictOldest();
     let group = this.#groups.get(groupId);
     if (group !== undefined) return group;
 
     group = new GroupCommits();
-    group.weight = groupId.length > MAX_GROUP_ID_LENGTH ? MAX_GROUP_WEIGHT : EMPTY_GROUP_WEIGHT;
+    const weight = groupId.length > MAX_GROUP_ID_LENGTH ? MAX_GROUP_WEIGHT : EMPTY_GROUP_WEIGHT;
     this.#groups.set(groupId, group);
-    this.#totalWeight += group.weight;
+    this.#addWeight(group, weight);
     return group;
   }
 
+  #addWeight(group: GroupCommits, weight: number): void {
+    group.weight += weight;
+    this.#totalWeight += weight;
+  }
+
+  #deleteGroup(groupId: string): void {
+    this.#totalWeight -= this.#groups.get(groupId)?.weight ?? 0;
+    this.#groups.delete(groupId);
+  }
+
   #evictOldest(): void {
-    for (const [groupId, { weight }] of this.#groups) {
-      this.#groups.delete(groupId);
-      this.#totalWeight -= weight;
+    for (const groupId of this.#groups.keys()) {
+      this.#deleteGroup(groupId);
       if (this.#totalWeight <= MAX_TOTAL_WEIGHT) return;
     }
   }
@@ -165,8 +183,7 @@ export class CommitHistory {
     partitions ??= new Map();
     partitions.set(index, commits);
     group.topics.set(topic, partitions);
-    group.weight += 1;
-    this.#totalWeight += 1;
+    this.#addWeight(group, 1);
     return commits;
   }
 }

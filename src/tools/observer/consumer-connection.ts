@@ -5,6 +5,7 @@
  */
 import type { TopicPartition } from '../../base/ids';
 import { invariant } from '../../base/invariant';
+import { sumBy } from '../../base/sum';
 import type { RequestOf } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
 import { Errors } from '../../protocol/errors';
@@ -139,7 +140,7 @@ class FetchState {
   minBytes = 0;
   maxWaitMs = 0;
   isReadCommitted = false;
-  /** The time of the latest response, or 0 before the first. */
+  /** The time of the latest response. It starts at 0, which is before any request. */
   respondedMs = 0;
   /** Null if no response has been throttled. */
   throttledUntilMs: number | null = null;
@@ -159,6 +160,10 @@ class FetchState {
     this.state = 'idle';
     this.respondedMs = nowMs;
     if (throttleTimeMs) this.throttledUntilMs = nowMs + throttleTimeMs;
+  }
+
+  onClosed(): void {
+    this.state = 'idle';
   }
 }
 
@@ -195,7 +200,7 @@ export class ConsumerConnection {
   }
 
   get partitionCount(): number {
-    return [...this.topics.values()].reduce((sum, { size }) => sum + size, 0);
+    return sumBy(this.topics.values(), ({ size }) => size);
   }
 
   /** The topics for which its latest fetch got TOPIC_AUTHORIZATION_FAILED. */
@@ -223,10 +228,10 @@ export class ConsumerConnection {
   close(nowMs: number): void {
     invariant(this.isOpen, 'a connection closes only once');
     this.closedMs = nowMs;
-    this.fetches.state = 'idle';
+    this.fetches.onClosed();
   }
 
-  /** Clears the history. The connection keeps its group and its fetch session. */
+  /** Clears the history. The connection keeps its fetch session, and a member keeps its group. */
   reset(): void {
     for (const partitions of this.topics.values()) {
       for (const progress of partitions.values()) progress.reset(this.fetches.generation);

@@ -71,7 +71,7 @@ export class ConsumerTracker {
   #closedConsumers: ConsumerConnection[] = [];
   /** The closed connections that only fetched. In one list, they would evict rejected clients. */
   #closedFetchers: ConsumerConnection[] = [];
-  /** The sum of `partitionCount` over the open connections. */
+  /** The sum of `partitionCount` over `#open`. Each change of their `topics` must update it. */
   #partitionCount = 0;
 
   constructor(
@@ -102,6 +102,7 @@ export class ConsumerTracker {
       case 'FindCoordinator': {
         const { keyType, key, coordinatorKeys } = body as RequestOf<typeof FindCoordinator>;
         if (keyType !== GROUP_KEY_TYPE) break;
+        // A request can name several groups, but a consumer names only its own.
         this.#getOrCreateConsumer(request).membership.onGroupNamed(coordinatorKeys[0] ?? key);
         break;
       }
@@ -219,7 +220,7 @@ export class ConsumerTracker {
     if (history.length > MAX_CLOSED_CONNECTIONS) history.shift();
   }
 
-  /** Clears the history. The open connections keep their groups and their fetch sessions. */
+  /** Clears the history. Open connections keep their memberships and their fetch sessions. */
   reset(): void {
     this.#closedConsumers = [];
     this.#closedFetchers = [];
@@ -293,20 +294,16 @@ export class ConsumerTracker {
       consumer.hasAcquiredRecords ||= topic.partitions.some(
         ({ acquiredRecords }) => acquiredRecords.length > 0,
       );
-      // An ACL covers a whole topic, so it is enough to track one partition.
+      // An ACL covers a whole topic, so partition 0 stands for all of its partitions.
       const isDenied = topic.partitions[0]?.errorCode === Errors.TOPIC_AUTHORIZATION_FAILED;
       if (!isDenied && consumer.topics.size === 0) continue;
-      const progress = this.#getOrCreateProgress(
-        consumer,
-        resolveTopicName(topic, image),
-        0,
-        image,
-      );
+      const name = resolveTopicName(topic, image);
+      const progress = this.#getOrCreateProgress(consumer, name, 0, image);
       if (progress !== undefined) progress.isDenied = isDenied;
     }
   }
 
-  /** Remembers a lookup that failed for some topic, until a later lookup finds that topic. */
+  /** Remembers a failed lookup, until one without errors finds the first of its failed topics. */
   #onMetadata(request: ObservedRequest, { topics }: ResponseDraft<typeof Metadata>): void {
     if (topics.every(({ errorCode }) => errorCode === Errors.NONE)) {
       const consumer = this.#open.get(request.session);
@@ -361,11 +358,12 @@ export class ConsumerTracker {
     const image = this.getImage();
     for (const responseTopic of getOffsetFetchTopics(response)) {
       const topic = resolveTopicName(responseTopic, image);
-      // If the whole topic is missing, Infinity keeps its partitions from being reported as well.
-      const partitionCount = image.topicByName(topic)?.partitions.length ?? Infinity;
+      // If the whole topic is missing, its partitions are not reported as missing too.
+      const partitionCount = image.topicByName(topic)?.partitions.length;
       for (const result of responseTopic.partitions) {
         const { partitionIndex: partition, committedOffset, errorCode } = result;
-        if (partition >= partitionCount) consumer.missingPartition = { topic, partition };
+        const isMissing = partitionCount !== undefined && partition >= partitionCount;
+        if (isMissing) consumer.missingPartition = { topic, partition };
         if (errorCode || consumer.membership.memberId === null) continue;
         const progress = this.#getOrCreateProgress(consumer, topic, partition, image);
         progress?.onCommittedOffset(Number(committedOffset), nowMs);
@@ -383,12 +381,16 @@ export class ConsumerTracker {
     // Nothing would remove a closed connection, and unauthenticated clients must not use memory.
     const isKept =
       this.openSessions.has(session) && session.authenticator?.hasAuthenticated !== false;
-    if (isKept) this.#open.set(session, consumer);
-    else consumer.isComplete = false;
+    if (isKept) {
+      this.#open.set(session, consumer);
+    } else {
+      // An incomplete connection gets no partitions, so it cannot leak `#partitionCount`.
+      consumer.isComplete = false;
+    }
     return consumer;
   }
 
-  /** Returns undefined if the partition does not exist, or if `MAX_PARTITIONS` is reached. */
+  /** Returns undefined if the partition does not exist, or if it is new and a limit was reached. */
   #getOrCreateProgress(
     consumer: ConsumerConnection,
     topic: string,

@@ -1,6 +1,6 @@
 /**
  * Records the error codes that producers and consumers get, which members leave their groups, and
- * whether they have recovered since. A request that succeeds costs one lookup at most.
+ * whether they have recovered since. Most successful requests cost only a lookup or two.
  */
 import type { MetadataImage } from '../../metadata/image/image';
 import type { RequestOf } from '../../protocol/api';
@@ -47,6 +47,8 @@ const MAX_ENTRIES_PER_MS = 20;
  * below 1, because the client's timer may start a moment before the response to its join.
  */
 const POLL_TIMEOUT_RATIO = 0.9;
+/** The protocol's default for a request without a rebalance timeout. */
+const NO_POLL_INTERVAL = -1;
 
 /**
  * A log entry that later requests on the same connection can mark as recovered. The fields of an
@@ -83,7 +85,7 @@ interface FailedRequest {
 
 interface LastJoin {
   readonly joinedMs: number;
-  /** The member's `max.poll.interval.ms`, or the protocol's -1 if the request did not have it. */
+  /** The member's `max.poll.interval.ms`, or `NO_POLL_INTERVAL`. */
   readonly pollIntervalMs: number;
 }
 
@@ -94,6 +96,7 @@ export class FailureLog {
   readonly #entriesBySession = new Map<Session, Set<TrackedEntry>>();
   readonly #lastJoins = new WeakMap<Session, LastJoin>();
   readonly #rateLimit = new IncidentRateLimit(MAX_ENTRIES_PER_MS);
+  /** All connections share this. If it is overwritten too early, an entry loses its detail. */
   #lastInvalidBatch: { connectionId: number; code: number; reason: string } | undefined;
 
   constructor(
@@ -133,6 +136,7 @@ export class FailureLog {
     if (!isAdmitted) return;
 
     const { api, code, topic, body = {}, errorMessage } = request;
+    // A request can name several groups, but a consumer names only its own.
     const group = getRequestGroups(body)[0];
     const instanceId = body.groupInstanceId ?? body.instanceId;
     const failure = {
@@ -191,7 +195,7 @@ export class FailureLog {
       // Consumers send `max.poll.interval.ms` as their rebalance timeout.
       this.#lastJoins.set(session, {
         joinedMs: nowMs,
-        pollIntervalMs: body.rebalanceTimeoutMs ?? -1,
+        pollIntervalMs: body.rebalanceTimeoutMs ?? NO_POLL_INTERVAL,
       });
     } else if (api === 'LeaveGroup' || isLeaveEpoch(body.memberEpoch)) {
       this.#addDeparture(session, api, body, nowMs);
@@ -212,6 +216,7 @@ export class FailureLog {
       pollIntervalMs: join && hasPollIntervalElapsed(join, nowMs) ? join.pollIntervalMs : null,
     };
     const entry = this.departures.add(departure.group, departure, nowMs);
+    // A member that leaves by itself is the only one in its request.
     this.#trackRecovery(session, entry, body.members?.[0]?.reason);
   }
 

@@ -29,7 +29,7 @@ import type { PartitionProgress } from './partition-progress';
 import type { Sender } from './reports/fetch-senders';
 import { type NamedTopic, resolveTopicName } from './request-names';
 
-/** Beyond this number, the oldest group is evicted. */
+/** Beyond this number, the group that was seen first is evicted, even if it is still active. */
 const MAX_GROUPS = 10_000;
 
 export type PartitionId = Pick<Log, 'topic' | 'topicId' | 'partition'>;
@@ -67,7 +67,7 @@ export interface GroupPartition extends PartitionId {
   readonly groupId: string;
   /** Only `GroupAssignments` may set this, because it keeps an index of the owned partitions. */
   ownership: Ownership | undefined;
-  /** The lowest offset that the group may have fetched. */
+  /** The lowest offset that the group may have fetched. Undefined before its first Fetch. */
   startOffset: Offset | undefined;
   /** The offsets that no connection of the group can have received. */
   skipped: OffsetRanges;
@@ -295,6 +295,7 @@ export class GroupAssignments {
     this.#removeFormerMembers(groupId, subscriptions);
   }
 
+  /** Replaces a member's partitions. In those that it keeps, `receivedUpTo` carries over. */
   #assign(assignment: Assignment, consumer: ConsumerConnection, image: MetadataImage): void {
     const { groupId, memberId, topics, isRejoin } = assignment;
     const revoked = new Map<GroupPartition, Ownership>();

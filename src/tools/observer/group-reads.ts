@@ -30,6 +30,8 @@ import { getObserver } from './observer';
 import type { PartitionProgress } from './partition-progress';
 import { findPossibleGroups, hasSender, type Owner } from './reports/fetch-senders';
 
+const ALL_OFFSETS: OffsetRanges = [{ from: 0, to: Number.MAX_SAFE_INTEGER }];
+
 /** The state of the running coordinators. */
 export interface Coordinators {
   getCommittedOffset(groupId: string, topic: string, partition: number): Offset | undefined;
@@ -178,6 +180,7 @@ export class GroupReads {
     for (const { topic, partition, progress, position } of consumer.listFetchedPartitions()) {
       const log = services.replicas.get(topic, partition)?.log;
       if (log === undefined) continue;
+      // A Fetch for records that a reset has removed continues after them.
       const offset = Math.max(position.offset, session.removedUpTo?.(log) ?? 0);
       if (offset < log.startOffset || offset > log.endOffset) continue;
 
@@ -254,7 +257,7 @@ export class GroupReads {
       for (let partition = 0; partition < topic.partitions.length; partition++) {
         const id = { topic: name, topicId: topic.id, partition };
         const entry = this.#assignments.getOrCreatePartition(groupId, id);
-        entry.skipped = [{ from: 0, to: Number.MAX_SAFE_INTEGER }];
+        entry.skipped = ALL_OFFSETS;
       }
     }
   }
