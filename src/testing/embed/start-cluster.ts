@@ -16,6 +16,7 @@ import type { Platform } from '../../platform/platform';
 import { resolvePlaceholders } from '../../settings/config-providers';
 import { withFastDefaults } from '../../settings/differences';
 import { withOwnHttpPort } from '../../settings/http-port';
+import { hostAndPort } from '../../settings/listeners';
 import { type Properties, withNodeId } from '../../settings/settings';
 import { checkCombination, checkOptions, DEFAULT_CLUSTER_NODES } from '../options/check';
 import { NODE_ID_RANGE } from '../options/table';
@@ -188,7 +189,7 @@ function toRunningCluster(
   cluster: EmbeddedCluster,
   security: ClientSecurity,
 ): Omit<RunningCluster, keyof WithHelpers> {
-  const brokers = cluster.nodes.map(({ host, port }) => `${host}:${port}`);
+  const brokers = cluster.nodes.map(hostAndPort);
   return {
     clusterId: cluster.clusterId,
     brokers,

@@ -39,6 +39,16 @@ test('a broker returns the address it listens on and the advertised address', as
 });
 
 describe('a cluster in this process', () => {
+  test('puts an IPv6 host in brackets', async () => {
+    // This form of 127.0.0.1 also works on a machine that lacks the address ::1.
+    const host = '[::ffff:127.0.0.1]';
+    await using cluster = await startCluster({
+      nodes: 1,
+      settings: { listeners: `PLAINTEXT://${host}:0,CONTROLLER://localhost:0` },
+    });
+    expect(cluster.brokers).toEqual([`${host}:${cluster.node(1).port}`]);
+  });
+
   test('serves its topics on every broker, and stops', async () => {
     await using cluster = await startCluster({ topics: ['t', { topic: 'u', partitions: 6 }] });
     expect(cluster.brokers).toHaveLength(3);
