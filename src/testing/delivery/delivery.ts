@@ -91,7 +91,7 @@ export class Delivery implements DeliveryCalls {
   async waitForHeld(id: number, count = 1, options: WaitOptions = {}): Promise<JournalEntry[]> {
     check('waitForRequests', 'count', count, integer(1));
     checkFields('waitForRequests', 'options', options, WAIT_OPTIONS);
-    const { fault, heldRequests: heldRequests } = this.#getHold('waitForRequests', id);
+    const { fault, heldRequests } = this.#getHold('waitForRequests', id);
     const { timeout = this.helpers.waitTimeout } = options;
 
     const call = describeCall('waitForRequests', count);
@@ -129,7 +129,8 @@ export class Delivery implements DeliveryCalls {
     if (options.wait === false) {
       const [group] = await waitFor(wait, () => this.groups.describe(groupId));
       // A group outlives its members, unless a client deletes it at this very moment.
-      return group as Group;
+      if (group === undefined) throw new OperatorError(`${wait.call}: the group was deleted.`);
+      return group;
     }
 
     try {
@@ -245,19 +246,15 @@ export class Delivery implements DeliveryCalls {
 
   /** Waits for a running member, and removes all members. Returns how many were running. */
   async #removeMembers(groupId: string, wait: Wait): Promise<number> {
-    const {
-      coordinator,
-      runningMemberIds: runningIds,
-      disconnectedMemberIds: goneIds,
-    } = await waitFor(wait, () => {
+    const { coordinator, runningMemberIds, disconnectedMemberIds } = await waitFor(wait, () => {
       const group = findGroup(this.cluster, groupId);
       if (group !== undefined && group.runningMemberIds.length > 0) return group;
       throw new NotReadyError(`group ${groupId} has no running member`);
     });
-    const memberIds = [...runningIds, ...goneIds];
+    const memberIds = [...runningMemberIds, ...disconnectedMemberIds];
     await Promise.all(
       memberIds.map((memberId) => removeMember(coordinator, { groupId, memberId })),
     );
-    return runningIds.length;
+    return runningMemberIds.length;
   }
 }

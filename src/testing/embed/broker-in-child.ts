@@ -17,19 +17,20 @@ import type {
   SerializedError,
   StartedFields,
 } from './child-messages';
+import type { Running } from './start-common';
 
 /** The child needs the built file, even if this code runs from its TypeScript source in a test. */
 const DIST_DIR = __filename.endsWith('.js') ? __dirname : join(__dirname, '../../../dist');
 const CHILD_SCRIPT = join(DIST_DIR, 'testing/runners/broker-process.js');
 
 /**
- * Starts a broker in a child process. Resolves with the members of a `RunningBroker`, some of which
- * arrive as untyped JSON. If it rejects, the child has exited.
+ * Starts a broker in a child process. The result has all members of a `RunningBroker`, but its type
+ * names only those that this file implements. If it rejects, the child has exited.
  */
 export async function startBrokerInChild({
   onLog,
   ...otherOptions
-}: StartBrokerOptions): Promise<object> {
+}: StartBrokerOptions): Promise<Pick<Running, 'failed' | 'stop'>> {
   // `toJson` rejects the values that would silently get lost on the way to the child.
   const options: StartBrokerOptions = JSON.parse(toJson('startBroker', otherOptions));
   const brokerProcess = new BrokerProcess(onLog);
@@ -59,7 +60,8 @@ export async function startBrokerInChild({
 
   // The child always opens its control port, but this user has not asked to see it.
   const { OTTLA_URL, OTTLA_TOKEN, ...env } = remoteBroker.env;
-  return { ...broker, controlUrl: undefined, controlToken: undefined, env };
+  const withoutControlPort = { controlUrl: undefined, controlToken: undefined, env };
+  return { ...broker, ...withoutControlPort };
 }
 
 /** Spawns the child, and turns its messages and its exit into promises. */
@@ -91,8 +93,8 @@ class BrokerProcess {
     this.#stopping ??= keepProcessAlive(async () => {
       this.#child.send({ type: 'stop' });
       await this.#exited;
-      if (this.#endingMessage?.error !== undefined)
-        throw deserializeError(this.#endingMessage.error);
+      const error = this.#endingMessage?.error;
+      if (error !== undefined) throw deserializeError(error);
     });
     return this.#stopping;
   }

@@ -58,6 +58,7 @@ export class EmbeddedCluster implements TestCluster {
   readonly time: BrokerTime;
   readonly clients: LiveClients;
   readonly leftoverTopics = new LeftoverTopics(() => this.running);
+  // The control server and the helpers set these two hooks, as they are created later.
   controls: TestCluster['controls'];
   afterRestart: TestCluster['afterRestart'];
   readonly #networkPartitions = new NetworkPartitions();
@@ -312,7 +313,7 @@ export class EmbeddedCluster implements TestCluster {
     } finally {
       this.#memory?.close();
       await Promise.all(this.nodes.map(({ nodeHost }) => nodeHost.closePorts()));
+      await this.platform.offload.close();
     }
-    await this.platform.offload.close();
   }
 }

@@ -9,7 +9,7 @@ import type { NodeId } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import type { BoundListener } from '../../broker/bind-listener';
 import type { KafkaNode } from '../../broker/node';
-import { idOf, isController, type NodePlan, named, toSettings } from '../../broker/plan/node-plan';
+import { idOf, isController, type NodePlan, toSettings } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import type { Disk, Platform } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';
@@ -54,6 +54,12 @@ export interface ClusterContext {
   readonly onFailure: (error: unknown) => void;
 }
 
+/** Only a node that is starting or has started has a process of its own. */
+type Lifecycle =
+  | { readonly phase: 'stopped'; readonly nodeProcess?: never; readonly broker?: never }
+  | { readonly phase: 'starting'; readonly nodeProcess: VirtualProcess; readonly broker?: never }
+  | { readonly phase: 'started'; readonly nodeProcess: VirtualProcess; readonly broker: KafkaNode };
+
 /** A node across all of its restarts. `ClusterNode` documents the members that tests use. */
 export class EmbeddedNode implements ClusterNode {
   readonly nodeId: NodeId;
@@ -65,14 +71,18 @@ export class EmbeddedNode implements ClusterNode {
   readonly #disk: Disk;
   readonly #cluster: ClusterContext;
   #listeners: readonly BoundListener[] = [];
-  /** Set from the beginning of a start until a stop or a kill. */
-  #process: VirtualProcess | undefined;
-  /** The process before this one. Its ports may not be free yet. */
+
+  /** A stop or a kill resets this at once, while a shutdown continues in `#previousProcess`. */
+  #lifecycle: Lifecycle = { phase: 'stopped' };
+  /** The process that was last stopped or killed. Its ports may not be free yet. */
   #previousProcess: VirtualProcess | undefined;
-  /** Set from the end of a start until a stop or a kill. */
-  #broker: KafkaNode | undefined;
-  /** Whether the node is in its controlled shutdown, during which it still votes in the quorum. */
+  /** Whether `#previousProcess` is in its controlled shutdown, during which it still votes. */
   #isHandingOver = false;
+
+  // The remaining fields order overlapping calls: a start waits for an earlier stop, and a stop or
+  // a kill cancels an earlier start.
+
+  /** The stop in progress, which overlapping calls share. */
   #stopping: Promise<void> | undefined;
   /** Resolves when all starts so far have ended, including the cancelled ones. */
   #allStartsSettled = Promise.resolve();
@@ -118,18 +128,20 @@ export class EmbeddedNode implements ClusterNode {
 
   /** Why health checks and metrics must fail. A killed or paused node cannot say so itself. */
   get outageMessage(): string | undefined {
-    if (this.#process === undefined) return 'This node is stopped.';
-    return this.#process.isPaused ? 'This node is paused.' : undefined;
+    const { phase, nodeProcess } = this.#lifecycle;
+    if (phase === 'stopped') return 'This node is stopped.';
+    return nodeProcess.isPaused ? 'This node is paused.' : undefined;
   }
 
   /** The running instance, or undefined while the node is stopped. Each start creates a new one. */
   get broker(): KafkaNode | undefined {
-    return this.#broker;
+    return this.#lifecycle.broker;
   }
 
   get state(): ClusterNode['state'] {
-    if (this.#broker === undefined || this.#process === undefined) return 'stopped';
-    return this.#process.isPaused ? 'paused' : 'running';
+    const { phase, nodeProcess } = this.#lifecycle;
+    if (phase !== 'started') return 'stopped';
+    return nodeProcess.isPaused ? 'paused' : 'running';
   }
 
   /** Whether the node still votes in the quorum, if it is a controller. */
@@ -140,11 +152,10 @@ export class EmbeddedNode implements ClusterNode {
   kill(): void {
     this.#cancelStart();
     this.#cluster.beforeOutage(this.nodeId);
-    this.#previousProcess = this.#process ?? this.#previousProcess;
+    this.#previousProcess = this.#lifecycle.nodeProcess ?? this.#previousProcess;
     // This also ends a process that is still stopping.
     this.#previousProcess?.kill();
-    this.#process = undefined;
-    this.#broker = undefined;
+    this.#lifecycle = { phase: 'stopped' };
   }
 
   stop(): Promise<void> {
@@ -162,18 +173,17 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   async #stop(): Promise<void> {
-    const broker = this.#broker;
-    const nodeProcess = this.#process;
-    this.#broker = undefined;
-    this.#process = undefined;
+    const { phase, broker, nodeProcess } = this.#lifecycle;
+    this.#lifecycle = { phase: 'stopped' };
     // A paused node could not stop.
     nodeProcess?.resume();
     this.#previousProcess = nodeProcess ?? this.#previousProcess;
-    if (broker !== undefined && nodeProcess !== undefined) {
-      await this.#shutDown(broker, nodeProcess);
+    try {
+      if (phase === 'started') await this.#shutDown(broker, nodeProcess);
+    } finally {
+      // This aborts an unfinished start, and releases whatever the shutdown has left open.
+      nodeProcess?.kill();
     }
-    // This aborts an unfinished start, and releases whatever a clean shutdown has left open.
-    nodeProcess?.kill();
   }
 
   /** Hands the node's partitions over to other brokers, and then closes it. */
@@ -181,20 +191,20 @@ export class EmbeddedNode implements ClusterNode {
     // A killed process runs no callbacks, so neither step would ever finish after a kill.
     const killed = new Promise<void>((resolve) => nodeProcess.addListener({ onKill: resolve }));
     this.#isHandingOver = true;
-    await this.#cluster.shutdowns.join(() => Promise.race([killed, broker.controlledShutdown()]));
-    this.#isHandingOver = false;
+    try {
+      await this.#cluster.shutdowns.join(() => Promise.race([killed, broker.controlledShutdown()]));
+    } finally {
+      this.#isHandingOver = false;
+    }
     if (!nodeProcess.isKilled) await Promise.race([killed, broker.close()]);
   }
 
   /** Creates topics through this node. Fails with an OperatorError if the node stops first. */
-  createTopics(topics: TopicList, leftovers: LeftoverTopics): Promise<void> {
-    const broker = this.#broker;
-    const nodeProcess = this.#process;
-    if (broker === undefined || nodeProcess === undefined) {
-      throw new OperatorError(`Node ${this.nodeId} is not running.`);
-    }
+  async createTopics(topics: TopicList, leftovers: LeftoverTopics): Promise<void> {
+    const { phase, broker, nodeProcess } = this.#lifecycle;
+    if (phase !== 'started') throw new OperatorError(`Node ${this.nodeId} is not running.`);
     const message = `Node ${this.nodeId} was stopped before it had created the topics.`;
-    return keepProcessAlive(() =>
+    await keepProcessAlive(() =>
       nodeProcess.runUntilKilled(() => createTopics(broker, topics, leftovers), message),
     );
   }
@@ -230,7 +240,7 @@ export class EmbeddedNode implements ClusterNode {
 
   async #stopAndStart(): Promise<void> {
     // Without a process there is nothing to stop, but an earlier stop may still be in progress.
-    const stopping = this.#process === undefined ? this.#stopping : this.stop();
+    const stopping = this.#lifecycle.phase === 'stopped' ? this.#stopping : this.stop();
     // The count is read after our own stop, so that only a later one cancels this start.
     const stopCount = this.#stopCount;
     if (stopping !== undefined) await stopping;
@@ -250,7 +260,7 @@ export class EmbeddedNode implements ClusterNode {
     const nodeProcess = new VirtualProcess(this.#cluster.platform.clock);
     // The new node keeps the variables of this scope alive, so none may refer to the old process.
     const portsReleased = this.#previousProcess?.waitForPendingListens();
-    this.#process = nodeProcess;
+    this.#lifecycle = { phase: 'starting', nodeProcess };
 
     try {
       const broker = await nodeProcess.runUntilKilled(async () => {
@@ -262,13 +272,13 @@ export class EmbeddedNode implements ClusterNode {
     } catch (error) {
       nodeProcess.kill();
       this.#previousProcess = nodeProcess;
-      if (this.#process === nodeProcess) this.#process = undefined;
+      if (this.#lifecycle.nodeProcess === nodeProcess) this.#lifecycle = { phase: 'stopped' };
       throw error;
     }
   }
 
   #onStarted(broker: KafkaNode, nodeProcess: VirtualProcess): void {
-    this.#broker = broker;
+    this.#lifecycle = { phase: 'started', nodeProcess, broker };
     this.#listeners = broker.listeners.filter(({ isForControllers }) => !isForControllers);
     // The reference would keep the whole previous node in memory.
     if (this.#previousProcess?.isKilled) this.#previousProcess = undefined;
@@ -284,7 +294,8 @@ export class EmbeddedNode implements ClusterNode {
     // A listener keeps the free port that it had before, so that clients find the node.
     const listeners = plan.listeners.map((listener) => {
       if (listener.port !== ANY_FREE_PORT) return listener;
-      return { ...listener, port: named(this.#listeners, listener.name)?.port ?? ANY_FREE_PORT };
+      const boundListener = this.#listeners.find(({ name }) => name === listener.name);
+      return { ...listener, port: boundListener?.port ?? ANY_FREE_PORT };
     });
     const platform = createProcessPlatform(
       { ...this.#cluster.platform, disk: this.#disk },
@@ -305,11 +316,11 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   pause(): void {
-    this.#process?.pause();
+    this.#lifecycle.nodeProcess?.pause();
   }
 
   resume(): void {
-    this.#process?.resume();
+    this.#lifecycle.nodeProcess?.resume();
   }
 
   partition(...from: readonly NodeId[]): void {
@@ -333,7 +344,7 @@ export class EmbeddedNode implements ClusterNode {
   #onFailure(nodeProcess: VirtualProcess, error: unknown): void {
     // After a kill, the node's work fails because it has lost its disk. That is not a bug.
     if (nodeProcess.isKilled) return;
-    if (this.#process === nodeProcess) this.kill();
+    if (this.#lifecycle.nodeProcess === nodeProcess) this.kill();
     this.#cluster.onFailure(error);
   }
 }

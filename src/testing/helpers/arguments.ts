@@ -182,6 +182,6 @@ export function toJson(method: string, fields: object): string {
 function checkSerializable(method: string, fields: object): void {
   for (const [name, value] of Object.entries(fields)) {
     check(method, name, value, SERIALIZABLE);
-    if (typeof value === 'object') checkSerializable(method, value);
+    if (isObject(value) || Array.isArray(value)) checkSerializable(method, value);
   }
 }

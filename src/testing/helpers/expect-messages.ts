@@ -12,6 +12,7 @@ import { TimeoutError } from './wait';
 import { waitForMessages } from './wait-for-messages';
 
 const METHOD = 'expectMessages';
+/** An error states the number of all matches, but lists only this many. */
 const MAX_SHOWN_MESSAGES = 5;
 const DEFAULT_DURING_MS = 500;
 /** A smaller value is probably meant as seconds, and so short that the test would always pass. */

@@ -1,5 +1,5 @@
 /** The writes that a check observes: how it reads them from Produce requests, and counts them. */
-import { sum } from '../../../base/sum';
+import { sumBy } from '../../../base/sum';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import type { Produce } from '../../../protocol/apis/produce';
 import { BATCH_OVERHEAD, recordCount } from '../../../protocol/records/batch';
@@ -53,7 +53,7 @@ export function readBatches({ request, services, entry }: ClientRequest): Produc
   return batches;
 }
 
-/** Whether a Produce response has no error for the write. With acks=0, there is no response. */
+/** Whether a Produce response has no error for the write. No response (acks=0) is a success. */
 export function isAcknowledged(call: ClientRequest, response: unknown, write: Write): boolean {
   const { responses = [] } = (response ?? {}) as Partial<ResponseDraft<typeof Produce>>;
   const topicResponse = responses.find(
@@ -70,7 +70,7 @@ export function isUnfinished({ state }: Write): boolean {
 
 /** Counts the records of the writes, whatever their state. */
 export function countRecords(writes: readonly Write[]): number {
-  return sum(writes.map((write) => write.recordCount));
+  return sumBy(writes, (write) => write.recordCount);
 }
 
 /** Counts the records of the successful writes to a topic. */

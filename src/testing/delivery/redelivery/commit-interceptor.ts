@@ -86,8 +86,9 @@ export class CommitInterceptor {
     const { body, handler, apiVersion } = call.request;
     const committer = body as Committer;
     const commits: PartitionCommit[] = [];
-    for (const position of readPositions(call))
+    for (const position of readPositions(call)) {
       commits.push(await this.#analyzeCommit(call, position));
+    }
 
     if (commits.some(mustBeRejected)) {
       for (const commit of commits) this.#onRejected(committer, commit);

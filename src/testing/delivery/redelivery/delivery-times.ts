@@ -44,10 +44,7 @@ export class DeliveryTimes {
   /** Allows the group time, at most `limitMs`, for a range that it has just fetched again. */
   onRedelivery(groupId: string, range: LostRange, limitMs: number): void {
     const times = this.#getOrCreate(groupId);
-    const { firstDeliveryStartMs, lastCommitMs } = times;
-    const isMeasured = firstDeliveryStartMs !== undefined && lastCommitMs !== undefined;
-    const measuredMs = isMeasured ? lastCommitMs - firstDeliveryStartMs : 0;
-    const expectedMs = range.isRewound ? REWOUND_REDELIVERY_MS : SLOWDOWN_FACTOR * measuredMs;
+    const expectedMs = range.isRewound ? REWOUND_REDELIVERY_MS : estimateRedeliveryMs(times);
     const endMs = this.clock.monotonicMs() + Math.min(expectedMs, limitMs);
 
     times.redeliveryEndMs = Math.max(times.redeliveryEndMs ?? endMs, endMs);
@@ -76,6 +73,12 @@ export class DeliveryTimes {
     }
     return times;
   }
+}
+
+function estimateRedeliveryMs({ firstDeliveryStartMs, lastCommitMs }: GroupTimes): number {
+  // The first range of a redelivery uses up the measurement, so the others add no time.
+  if (firstDeliveryStartMs === undefined || lastCommitMs === undefined) return 0;
+  return SLOWDOWN_FACTOR * (lastCommitMs - firstDeliveryStartMs);
 }
 
 /** Returns how long a group with default settings may take for its next commit. */

@@ -5,14 +5,14 @@
  */
 
 import type { Offset, Uuid } from '../../../base/ids';
-import { sum } from '../../../base/sum';
+import { sumBy } from '../../../base/sum';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import type { ShareFetch } from '../../../protocol/apis/share-fetch';
 import { Errors } from '../../../protocol/errors';
 import type { ClientRequest, Stage } from '../../traffic/traffic';
 import type { RedeliveryContext } from './context';
 
-/** The values of `acknowledgeTypes` that matter here. */
+/** The codes in `acknowledgeTypes` that this stage reads or writes (KIP-932). */
 const AcknowledgeType = { ACCEPT: 1, RELEASE: 2, REJECT: 3 } as const;
 /** A request that names more records passes unchanged, so that it cannot stall the broker. */
 const MAX_ACKNOWLEDGED_RECORDS = 100_000;
@@ -75,7 +75,7 @@ export class ExpiredLocks implements Stage {
     const batches = topics
       .flatMap(({ partitions }) => partitions)
       .flatMap(({ acknowledgementBatches }) => acknowledgementBatches);
-    if (sum(batches.map(countOffsets)) > MAX_ACKNOWLEDGED_RECORDS) return changedKeys;
+    if (sumBy(batches, countOffsets) > MAX_ACKNOWLEDGED_RECORDS) return changedKeys;
 
     for (const { topicId, partitions } of topics) {
       for (const { partitionIndex, acknowledgementBatches } of partitions) {

@@ -96,23 +96,23 @@ export class LostCommits implements Stage {
     );
   }
 
-  /**
-   * Loses the commits that the group has already made in this test, unless `countOnly` is set.
-   * Returns the number of their records.
-   */
-  async rewind(group: Group, { countOnly }: { readonly countOnly: boolean }): Promise<number> {
-    const { groupId, members } = group;
+  /** Returns the ranges that the group has committed in this test, and that contain records. */
+  async findCommittedRanges(group: Group): Promise<OffsetRange[]> {
     const ranges: OffsetRange[] = [];
-    let recordCount = 0;
     for (const range of this.#listCommitsOfTest(group)) {
       const count = await countRecordsInRange(this.#nodes, range);
       if (count > 0) ranges.push(range);
-      recordCount += count;
     }
-    // The input is still to come, but a Fetch that is already waiting may not pass this stage.
-    if (recordCount === 0) this.#times.onFirstDelivery(groupId);
-    if (countOnly) return recordCount;
+    return ranges;
+  }
 
+  /** Times the first delivery from now, as a Fetch that already waits may not pass this stage. */
+  expectInput(groupId: string): void {
+    this.#times.onFirstDelivery(groupId);
+  }
+
+  /** Loses commits that the group has already made. */
+  rewind({ groupId, members }: Group, ranges: readonly OffsetRange[]): void {
     // This loop must not await, because a heartbeat in between would end the session twice.
     for (const range of ranges) {
       const owner = members.find(({ assignment }) =>
@@ -120,7 +120,6 @@ export class LostCommits implements Stage {
       );
       this.ranges.add({ groupId, memberId: owner?.memberId ?? '' }, range, { isRewound: true });
     }
-    return recordCount;
   }
 
   /**
@@ -223,10 +222,8 @@ export class LostCommits implements Stage {
 
   async #hasUncommittedRecords(groupId: string): Promise<boolean> {
     const { coordinators, reads } = this.cluster.traffic;
-    for (const { topic, partition, offset } of reads.listPartitionReads(
-      groupId,
-      this.#nodes.image,
-    )) {
+    const partitionReads = reads.listPartitionReads(groupId, this.#nodes.image);
+    for (const { topic, partition, offset } of partitionReads) {
       const from = coordinators.getCommittedOffset(groupId, topic, partition) ?? offset;
       if (from === undefined) continue;
       const range = { topic, partition, from, to: Infinity };

@@ -43,20 +43,30 @@ export class RedeliverHelper {
 
     const canRollBack = this.#canRollBack(group);
     redeliveries.enable(groupId);
-    const committedCount = await redeliveries.rewind(group, { countOnly: !canRollBack });
-    const hasHadInput = committedCount > 0 || group.unread !== 0;
+    const committedRanges = await redeliveries
+      .findCommittedRanges(group)
+      .catch((error: unknown) => {
+        redeliveries.disable(groupId);
+        throw error;
+      });
+    const hasCommitted = committedRanges.length > 0;
+    if (!hasCommitted) redeliveries.expectInput(groupId);
+
+    const hasHadInput = hasCommitted || group.unread !== 0;
     if (!hasHadInput) {
+      // Redelivery stays enabled for the rest of the test.
       this.#countsAtCall.set(groupId, countAtCall);
       return;
     }
 
     try {
+      if (canRollBack) redeliveries.rewind(group, committedRanges);
       await redeliveries.waitForGroup(group, { timeoutMs });
     } finally {
       redeliveries.disable(groupId);
       redeliveries.markAwaited(groupId);
     }
-    if (committedCount > 0 && !canRollBack) throw createTooLateError(group);
+    if (hasCommitted && !canRollBack) throw createTooLateError(group);
     this.#requireRedelivery(groupId, countAtCall);
   }
 
@@ -72,8 +82,7 @@ export class RedeliverHelper {
     for (const [groupId] of calls) this.#countsAtCall.delete(groupId);
 
     try {
-      // Only the wait matters here, so there is nothing to read.
-      await this.redeliveries.readWhenSettled(async () => undefined, DELIVERY_TIMEOUT_MS);
+      await this.redeliveries.waitUntilSettled(DELIVERY_TIMEOUT_MS);
     } catch (error) {
       // A test may end with its nodes down. Nothing is delivered then.
       if (!(error instanceof NotReadyError)) throw error;

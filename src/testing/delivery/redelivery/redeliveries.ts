@@ -20,9 +20,9 @@ import type { RedeliveryContext } from './context';
 import { getCommitTimeoutMs } from './delivery-times';
 import { ExpiredLocks } from './expired-locks';
 import { LostCommits } from './lost-commits';
-import { type LostRange, wasRejected } from './lost-ranges';
+import { type LostRange, type OffsetRange, wasRejected } from './lost-ranges';
 
-/** A read waits this often, because one group can feed the next. Endless traffic needs a limit. */
+/** A wait has several rounds, because one group can feed the next. Endless traffic needs a cap. */
 const MAX_ROUNDS = 5;
 /** After a rejected transaction, a service gets this long to replace its consumer. */
 const RESTART_TIMEOUT_MS = 10_000;
@@ -85,9 +85,19 @@ export class Redeliveries implements RedeliveryContext {
     return this.#enabledGroups.has(groupId);
   }
 
-  /** Redelivers what the group has committed in this test, or only counts it. Returns the count. */
-  rewind(group: Group, options: { readonly countOnly: boolean }): Promise<number> {
-    return this.#lostCommits.rewind(group, options);
+  /** Returns the records that the group has committed in this test. */
+  findCommittedRanges(group: Group): Promise<OffsetRange[]> {
+    return this.#lostCommits.findCommittedRanges(group);
+  }
+
+  /** Redelivers records that the group has already committed. */
+  rewind(group: Group, ranges: readonly OffsetRange[]): void {
+    this.#lostCommits.rewind(group, ranges);
+  }
+
+  /** Starts to time the first delivery to a group that has committed nothing in this test. */
+  expectInput(groupId: string): void {
+    this.#lostCommits.expectInput(groupId);
   }
 
   /** Counts the group's redelivered records since the start. A reset does not change this. */
@@ -144,16 +154,31 @@ export class Redeliveries implements RedeliveryContext {
     this.#lostCommits.reinstate();
   }
 
-  /** Repeats `read` until no redelivery has happened in the meantime or is pending. */
+  /** Waits until no redelivery is pending, but for at most `MAX_ROUNDS` of them. */
+  async waitUntilSettled(timeoutMs: number): Promise<void> {
+    if (this.#enabledGroups.size === 0) return;
+
+    const runningGroups = this.#findConnectedGroups();
+    for (let round = 0; round < MAX_ROUNDS; round++) {
+      const earlierTotal = this.#redeliveredTotal;
+      const hasWaited = await this.#waitForEnabledGroups(runningGroups, timeoutMs);
+      if (!hasWaited && this.#redeliveredTotal === earlierTotal) return;
+    }
+  }
+
+  /**
+   * Repeats `read` until no redelivery has happened in the meantime or is pending. After
+   * `MAX_ROUNDS`, it returns the next result in any case.
+   */
   async readWhenSettled<T>(read: () => Promise<T>, timeoutMs: number): Promise<T> {
     if (this.#enabledGroups.size === 0) return await read();
 
     const runningGroups = this.#findConnectedGroups();
     for (let round = 0; round < MAX_ROUNDS; round++) {
-      const earlierTotal = sum(this.#redeliveredCounts.values());
+      const earlierTotal = this.#redeliveredTotal;
       const result = await read();
       const hasWaited = await this.#waitForEnabledGroups(runningGroups, timeoutMs);
-      if (!hasWaited && sum(this.#redeliveredCounts.values()) === earlierTotal) return result;
+      if (!hasWaited && this.#redeliveredTotal === earlierTotal) return result;
     }
     return await read();
   }
@@ -209,6 +234,10 @@ export class Redeliveries implements RedeliveryContext {
     if (this.#findConnectedGroups().has(groupId) || this.#mayRejoin(groupId)) return true;
     // Between two sessions, a client may have only its connections to the leaders.
     return this.#lostCommits.ranges.hasGroup(groupId) && this.#hasFetchConnection(groupId);
+  }
+
+  get #redeliveredTotal(): number {
+    return sum(this.#redeliveredCounts.values());
   }
 
   /** Waits for each group with redelivery turned on. Returns whether any was unfinished. */

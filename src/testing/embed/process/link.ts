@@ -11,8 +11,8 @@ export class ProcessLink implements Link, LinkOwner {
   #base: Link | undefined;
   /** The node's handler. Undefined before it has accepted the link, and after the close. */
   #owner: LinkOwner | undefined;
-  /** The destination of an outgoing link until `#base` exists. Incoming links never read it. */
-  #remote = { address: '', port: 0 };
+  /** The destination of an outgoing link until `#base` exists. Undefined for an incoming one. */
+  #destination: Pick<ConnectOptions, 'host' | 'port'> | undefined;
   /** The calls and events that were queued while the link was blocked. */
   #queuedActions: (() => void)[] = [];
   /**
@@ -37,7 +37,7 @@ export class ProcessLink implements Link, LinkOwner {
     owner: LinkOwner,
     openBase: (owner: LinkOwner) => Link,
   ): void {
-    this.#remote = { address: host, port };
+    this.#destination = { host, port };
     this.#owner = owner;
     this.#runWhenUnblocked(() => {
       this.#base = openBase(this);
@@ -77,14 +77,14 @@ export class ProcessLink implements Link, LinkOwner {
     this.onRelease();
   }
 
-  // The node calls the following members of `Link`.
+  // The node calls the following members of `Link`. An unknown address is '' with port 0.
 
   get remoteAddress(): string {
-    return this.#base?.remoteAddress ?? this.#remote.address;
+    return this.#base?.remoteAddress ?? this.#destination?.host ?? '';
   }
 
   get remotePort(): number {
-    return this.#base?.remotePort ?? this.#remote.port;
+    return this.#base?.remotePort ?? this.#destination?.port ?? 0;
   }
 
   get localAddress(): string {

@@ -69,7 +69,7 @@ export class ProcessNetwork implements Network {
     });
     // A kill during the wait above could not close this socket yet.
     if (nodeProcess.isKilled) await socket.close();
-    this.#listeningSockets.add(socket);
+    else this.#listeningSockets.add(socket);
 
     const close = async (): Promise<void> => {
       this.#listeningSockets.delete(socket);

@@ -44,9 +44,9 @@ export class VirtualProcess {
    * rejects the result with an OperatorError that has this `message`.
    */
   runUntilKilled<T>(work: () => Promise<T>, message: string): Promise<T> {
+    if (this.#isKilled) return Promise.reject(new OperatorError(message));
     return new Promise((resolve, reject) => {
       const listener = { onKill: () => reject(new OperatorError(message)) };
-      if (this.#isKilled) listener.onKill();
       this.#listeners.add(listener);
       const removeListener = () => this.#listeners.delete(listener);
       work().then(resolve, reject).finally(removeListener);
