@@ -1,6 +1,7 @@
 /**
  * Completes the object that `startBroker` and `startCluster` return: adds the test helpers, the
- * control port, the environment variables and `stop`.
+ * control port, the environment variables and `stop`. To keep the start fast, it loads the code
+ * that only some tests need with `require`.
  */
 import { invariant } from '../base/invariant';
 import { keepProcessAlive } from '../platform/clock/keep-alive';
@@ -114,7 +115,6 @@ export async function withHelpers<Broker extends ClientAccess>(
 
 function attachHelpers(cluster: TestCluster, options: HelperOptions): LazyHelpers {
   const helpers = new LazyHelpers(cluster, readHelperSettings(cluster, options));
-  cluster.traffic.onReset = () => helpers.loaded?.onReset();
   if (cluster.nodes.length > 1) {
     cluster.afterRestart = (nodeId) => keepProcessAlive(() => helpers.load().waitForIsrs(nodeId));
   }
@@ -185,9 +185,7 @@ async function stopAll(
   helpers?.releaseSnapshots();
 }
 
-/**
- * Warns of clients that the test has left connected, and stops those that are KafkaJS consumers.
- */
+/** Warns of clients that the test has left connected, and stops the KafkaJS consumers. */
 async function handleConnectedClients(
   cluster: TestCluster,
   { dataDir }: HelperOptions,

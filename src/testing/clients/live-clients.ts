@@ -7,6 +7,7 @@ import { BoundedMap } from '../../base/bounded-map';
 import { deferred } from '../../base/deferred';
 import type { NodeId, Offset } from '../../base/ids';
 import { whenReady } from '../../base/when-ready';
+import { JOIN_EPOCH } from '../../group/epochs/sessions';
 import type { Clock, LogId } from '../../platform/platform';
 import type { ResponseDraft } from '../../protocol/api';
 import type { DeleteGroups } from '../../protocol/apis/delete-groups';
@@ -25,8 +26,6 @@ export interface MembershipRequest extends MemberIds {
   readonly memberEpoch?: number;
 }
 
-/** The `memberEpoch` of a heartbeat that joins a group. */
-export const JOIN_EPOCH = 0;
 /** Beyond this number, the transactional id that was used first is forgotten. */
 const MAX_PRODUCERS = 10_000;
 /** How long a ShareFetch may delay an injected fault. Clients let it wait for 500 ms. */
@@ -141,8 +140,8 @@ export class LiveClients implements Stage {
 
   #trackWrite({ entry }: ClientRequest, result: unknown): unknown {
     if (!types.isPromise(result)) return result;
-    this.traffic.pendingWrites.add(entry);
-    return result.finally(() => this.traffic.pendingWrites.delete(entry));
+    this.traffic.onWriteStarted(entry);
+    return result.finally(() => this.traffic.onWriteEnded(entry));
   }
 
   #handleMembership(call: ClientRequest, next: () => unknown): unknown {
@@ -150,7 +149,7 @@ export class LiveClients implements Stage {
     const body = request.body as MembershipRequest;
     const { groupId, memberEpoch } = body;
     const connection = call.connection.status;
-    this.traffic.lastMemberRequests.set(groupId, { timeMs: this.clock.monotonicMs(), connection });
+    this.traffic.onMemberRequest(groupId, { timeMs: this.clock.monotonicMs(), connection });
     if (entry.api === 'JoinGroup' || memberEpoch === JOIN_EPOCH) this.onJoin?.(groupId);
 
     const hasJoined = memberEpoch !== undefined && memberEpoch > JOIN_EPOCH;
@@ -165,7 +164,7 @@ export class LiveClients implements Stage {
 
   #onGroupsDeleted(response: DeleteGroupsResponse): DeleteGroupsResponse {
     for (const { groupId, errorCode } of response.results) {
-      if (!errorCode) this.traffic.lastMemberRequests.delete(groupId);
+      if (!errorCode) this.traffic.onGroupDeleted(groupId);
     }
     return response;
   }

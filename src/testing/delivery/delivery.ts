@@ -113,7 +113,7 @@ export class Delivery implements DeliveryCalls {
   async release(id: number, options: { readonly drop?: boolean } = {}): Promise<void> {
     checkFields('release', 'options', options, { drop: BOOLEAN });
     const hold = this.#getHold('release', id);
-    if (options.drop) hold.dropsHeld = true;
+    if (options.drop) hold.dropOnRemove();
     this.faults.remove(id);
   }
 

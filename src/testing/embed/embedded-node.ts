@@ -284,7 +284,7 @@ export class EmbeddedNode implements ClusterNode {
     if (this.#previousProcess?.isKilled) this.#previousProcess = undefined;
 
     const { settings } = broker.services;
-    this.#cluster.traffic.journal.limit = settings.get('ottla.request.journal.size');
+    this.#cluster.traffic.journal.setLimit(settings.get('ottla.request.journal.size'));
     broker.failed.catch((error: unknown) => this.#onFailure(nodeProcess, error));
   }
 

@@ -11,7 +11,7 @@ import type { JournalEntry, RequestFilter } from './types';
 /** Returns the matching requests, oldest first. Throws if the result cannot be trusted. */
 export function findRequests(cluster: TestCluster, filter: RequestFilter): JournalEntry[] {
   const { journal } = cluster.traffic;
-  if (journal.limit === 0) {
+  if (!journal.isEnabled) {
     throw new OperatorError(
       'The request journal is off. Set ottla.request.journal.size, e.g. to 10000.',
     );

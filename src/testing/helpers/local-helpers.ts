@@ -131,8 +131,11 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     const readBrokerTime = () => (cluster.running[0]?.services.clock ?? this.clock).wallMs();
     this.#duplicates = new Duplicates(this.#faults, settings.duplicateOptions, readBrokerTime);
     // The cluster's traffic exists before the helpers are loaded, so it gets these hooks only now.
-    traffic.append = (...args) => this.#duplicates.append(...args);
-    traffic.countCopies = (...args) => this.#duplicates.countCopies(...args);
+    traffic.attachHelpers({
+      duplicates: this.#duplicates,
+      listFaults: () => this.#faults.listStatuses(),
+      reset: () => this.onReset(),
+    });
 
     this.idle = new IdleWaits(cluster, settings.idleDefaults, {
       waitTimeout: this.waitTimeout,
@@ -161,16 +164,16 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     const wait = this.#createWait(`produce('${topic}')`, options);
 
     // The wait for idle must know about this write, even if the test does not await it.
-    const { producedTopics, pendingWrites } = this.cluster.traffic;
+    const { traffic } = this.cluster;
     const pendingWrite = { topics: [topic] };
-    if (messages.length > 0) producedTopics.add(topic);
-    pendingWrites.add(pendingWrite);
+    if (messages.length > 0) traffic.addProducedTopic(topic);
+    traffic.onWriteStarted(pendingWrite);
     try {
       if (schemas !== undefined) records = await schemas.encode(choices, records, wait.timeout);
       const positions = await this.#writer.write(topic, records, wait);
       return this.#duplicates.appliesTo(topic) ? toFirstCopyPositions(positions) : positions;
     } finally {
-      pendingWrites.delete(pendingWrite);
+      traffic.onWriteEnded(pendingWrite);
     }
   }
 
@@ -285,7 +288,8 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
   }
 
   async removeFaults(id?: number) {
-    if (id !== undefined) check('removeFaults', 'id', id, FAULT_ID);
+    if (id === undefined) return this.#faults.removeAll();
+    check('removeFaults', 'id', id, FAULT_ID);
     this.#faults.remove(id);
   }
 
@@ -328,9 +332,10 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
 
     // A leftover topic belongs to an earlier test, so a reset deletes it once its consumer closes.
     const topics = [...this.#nodes.image.topics()].filter(({ id }) => !leftoverTopics.wasKept(id));
-    traffic.topicsBeforeTest = new Set(topics.map(({ name }) => name));
+    const topicNames = new Set(topics.map(({ name }) => name));
     const logs = new RunningNodes(() => running, this.clock).usedTopicLogs;
-    traffic.endsBeforeTest = new Map(logs.map((log) => [toPartitionName(log), log.endOffset]));
+    const endOffsets = new Map(logs.map((log) => [toPartitionName(log), log.endOffset]));
+    traffic.setStateBeforeTest(topicNames, endOffsets);
   }
 
   /**

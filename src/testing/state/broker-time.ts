@@ -34,8 +34,7 @@ type OffsetRange = LogId & { readonly startOffset: Offset; readonly endOffset: O
 export class BrokerTime implements TimeShift {
   /** The clock for the nodes. Its timers and its monotonic time are the real ones. */
   readonly clock: Clock;
-  /** A reset or a restore replaces the state as a whole. */
-  state = REAL_TIME;
+  #state = REAL_TIME;
 
   constructor(realClock: Clock) {
     this.clock = {
@@ -46,11 +45,19 @@ export class BrokerTime implements TimeShift {
   }
 
   get aheadMs(): number {
-    return this.state.aheadMs;
+    return this.#state.aheadMs;
+  }
+
+  save(): TimeState {
+    return this.#state;
+  }
+
+  restore(state: TimeState): void {
+    this.#state = state;
   }
 
   listPeriods(partition: LogId): readonly Period[] {
-    return this.state.periodsByPartition.get(toPartitionKey(partition)) ?? [];
+    return this.#state.periodsByPartition.get(toPartitionKey(partition)) ?? [];
   }
 
   /** Converts the timestamp of the record at `offset` to the time of the brokers. */
@@ -89,7 +96,7 @@ export class BrokerTime implements TimeShift {
       if (hasNewRecords) periods.push({ endOffset, aheadMs, endedAtMs });
       periodsByPartition.set(toPartitionKey(log), periods);
     }
-    this.state = { aheadMs: aheadMs + durationMs, periodsByPartition };
+    this.#state = { aheadMs: aheadMs + durationMs, periodsByPartition };
   }
 }
 

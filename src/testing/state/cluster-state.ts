@@ -28,6 +28,7 @@ import {
   type TopicFilter,
 } from './part';
 import { createParts } from './parts';
+import { formatReplica } from './parts/logs';
 import { type Blocker, RunningNodes } from './running-nodes';
 import type { AdvanceTimeOptions, ResetOptions, Snapshot, StateHelpers } from './types';
 
@@ -147,13 +148,14 @@ export class ClusterState implements StateHelpers {
     // All replicas get their new logs in the same turn, so every node must take part.
     await this.cluster.repair();
     // This removes the faults and holds, which could keep a service from finishing or rejoining.
-    traffic.onReset?.();
+    traffic.resetHelpers();
     await this.#nodes.waitUntilReady(() => describeFencedNode(this.#nodes) ?? this.#findBlocker());
     await this.idle.beforeReset(plan.quietPeriodMs);
     if (plan.snapshot !== undefined) {
       this.#checkMemory('restore', plan.snapshot.replicatedBytes - this.#countReplicatedBytes());
     }
 
+    // This resets the helpers again, because the test may have called one during the waits.
     traffic.reset();
     await this.#replaceStateDuringRejoin(plan);
     // The next test must not find the requests that clients have sent in the meantime.
@@ -296,8 +298,8 @@ function describeFencedNode({ brokers, image }: RunningNodes): Blocker {
 }
 
 function describeLaggingReplica(nodes: RunningNodes): Blocker {
-  const partition = nodes.replicas.find(
+  const replica = nodes.replicas.find(
     ({ registration }) => registration?.isr.length !== registration?.replicas.length,
   );
-  return partition && `a replica of ${partition.topic}-${partition.index} is not in sync`;
+  return replica && `a replica of ${formatReplica(replica)} is not in sync`;
 }

@@ -154,8 +154,9 @@ export function findReadersByTopic(
   for (const [groupId, topics] of cluster.clients.reconnectingTopicsAtReset) {
     addReader('group', groupId, topics);
   }
-  for (const { groupId, topics } of listCoordinatedGroups(nodes, cluster))
+  for (const { groupId, topics } of listCoordinatedGroups(nodes, cluster)) {
     addReader('group', groupId, topics);
+  }
   return readersByTopic;
 }
 
@@ -179,6 +180,7 @@ export function removeReconnectingOnJoin(
     for (const memberId of group.runningMemberIds) {
       const key = toMemberKey({ groupId, memberId });
       if (reconnecting.has(key) && !connected.has(key)) {
+        // The join need not wait until the removal is committed.
         void removeMember(group.coordinator, { groupId, memberId });
       }
     }
@@ -206,6 +208,7 @@ function hasMembers(group: Group): boolean {
   return group.type === 'classic' && (group as ClassicGroup).pendingMembers.size > 0;
 }
 
+/** Kafka Streams offers only one assignor, so the first protocol of a member is enough. */
 function hasStreamsAssignor(group: ClassicGroup | undefined): boolean {
   if (group === undefined) return false;
   return [...group.members.values()].some(
@@ -214,6 +217,7 @@ function hasStreamsAssignor(group: ClassicGroup | undefined): boolean {
 }
 
 function readSubscription(group: ClassicGroup, memberId: string): readonly string[] {
+  // A consumer sends the same topics with each of its assignors.
   const protocol = group.members.get(memberId)?.protocols[0];
   if (group.protocolType !== CONSUMER_PROTOCOL_TYPE || protocol === undefined) return [];
   try {

@@ -3,12 +3,14 @@
  * state stores. Only `restore`, and a reset with Kafka Streams, need this.
  */
 import { deferred } from '../../base/deferred';
+import { JOIN_EPOCH } from '../../group/epochs/sessions';
 import type { Clock } from '../../platform/platform';
 import { printWarning } from '../../platform/process/host-process';
 import { Errors } from '../../protocol/errors';
 import { type MemberIds, toMemberKey } from '../../tools/observer/consumer-connection';
 import type { GroupReads } from '../../tools/observer/group-reads';
-import { JOIN_EPOCH, type MembershipRequest } from '../clients/live-clients';
+import type { MembershipRequest } from '../clients/live-clients';
+import { pollUntil } from '../poll-until';
 import type { ClientRequest, Stage } from '../traffic/traffic';
 import { type CoordinatedGroup, removeMember } from './coordinated-groups';
 
@@ -63,10 +65,13 @@ export class ForcedRejoin implements Stage {
     }
   }
 
-  /** Calls `replaceState` while the members wait in their joins. Resolves when they read again. */
+  /**
+   * Calls `replaceState` while the members wait in their joins, and then waits until they read
+   * again. After a timeout, it continues without the members that are late.
+   */
   async run(replaceState: () => Promise<void>): Promise<void> {
     try {
-      await this.#pollUntil(JOIN_TIMEOUT_MS, () =>
+      await this.#waitUntil(JOIN_TIMEOUT_MS, () =>
         this.#pendingMembersInGroups.every(({ isJoining }) => isJoining),
       );
       await replaceState();
@@ -132,7 +137,7 @@ export class ForcedRejoin implements Stage {
 
   async #waitForAssignments(): Promise<void> {
     const listUnsettledGroups = () => this.groups.filter((group) => !this.#isSettled(group));
-    await this.#pollUntil(ASSIGNMENT_TIMEOUT_MS, () => listUnsettledGroups().length === 0);
+    await this.#waitUntil(ASSIGNMENT_TIMEOUT_MS, () => listUnsettledGroups().length === 0);
     for (const { groupId } of listUnsettledGroups()) {
       printWarning(
         `ottla: the reset continued without group ${groupId}, ` +
@@ -143,7 +148,7 @@ export class ForcedRejoin implements Stage {
 
   #waitForFirstFetches(): Promise<void> {
     // A Fetch names no group. Counting that of another group only ends this wait early.
-    return this.#pollUntil(FIRST_FETCH_TIMEOUT_MS, () =>
+    return this.#waitUntil(FIRST_FETCH_TIMEOUT_MS, () =>
       this.groups.every(({ groupId }) =>
         this.reads.haveAllFetched(groupId, { acceptsAmbiguousFetch: true }),
       ),
@@ -157,11 +162,9 @@ export class ForcedRejoin implements Stage {
   }
 
   /** Also resolves after the timeout, or when the coordinators have stopped. */
-  async #pollUntil(timeoutMs: number, isDone: () => boolean): Promise<void> {
-    const deadlineMs = this.clock.monotonicMs() + timeoutMs;
+  #waitUntil(timeoutMs: number, isDone: () => boolean): Promise<void> {
     const isRunning = ({ coordinator }: CoordinatedGroup) => coordinator.runner.phase !== 'closed';
-    while (!isDone() && this.groups.some(isRunning) && this.clock.monotonicMs() < deadlineMs) {
-      await this.clock.sleep(POLL_INTERVAL_MS);
-    }
+    const canStop = () => isDone() || !this.groups.some(isRunning);
+    return pollUntil(this.clock, canStop, { timeoutMs, intervalMs: POLL_INTERVAL_MS });
   }
 }

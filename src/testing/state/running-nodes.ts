@@ -125,7 +125,7 @@ export class RunningNodes {
     return this.runWhenReady(findBlocker, () => undefined);
   }
 
-  /** Waits for tasks of the nodes. Rejects if a node stops or pauses, as its tasks never end. */
+  /** Waits for the tasks. Rejects if a node stops or pauses, because its tasks would never end. */
   async waitForTasks(tasks: readonly Promise<unknown>[]): Promise<void> {
     if (tasks.length === 0) return;
     const initialNodes = this.brokers;

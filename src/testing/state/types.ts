@@ -20,7 +20,7 @@ export interface StateHelpers {
   /**
    * Saves topics, records, committed offsets, settings, ACLs, quotas, users and the clock.
    * Open transactions are saved as aborted. The last 100 snapshots that were used are kept, as long
-   * as they have at most 1 GiB together.
+   * as they have at most 1 GiB together, and at most a quarter of the broker's memory limit.
    *
    * @example
    * await broker.produce('customers', [{ key: 'alice', value: { plan: 'free' } }]);
@@ -29,7 +29,8 @@ export interface StateHelpers {
   snapshot(): Promise<Snapshot>;
   /**
    * Returns to a snapshot, which can be restored many times. Running members join their groups
-   * again, and the promise resolves when they read from the restored offsets.
+   * again, and the promise resolves when they read from the restored offsets. A member that does
+   * not rejoin in time is removed from its group, with a warning.
    *
    * @example
    * beforeEach(() => broker.restore(snapshot));

@@ -54,15 +54,10 @@ export class ActiveFault {
   readonly effect: keyof FaultEffects;
   /** The effect with its value, for example `latency 200`. */
   readonly name: string;
-  /** Counts the requests that match the filter, even if `nth` or `probability` spares them. */
-  matchCount = 0;
-  hitCount = 0;
-  /** Whether `checkFaults()` has already thrown because this fault has hit nothing. */
-  hasFailedCheck = false;
-  /** The requests that a hold has hit. */
-  readonly heldRequests: JournalEntry[] = [];
-  /** Whether the end of a hold drops its requests instead of letting them through. */
-  dropsHeld = false;
+  #matchCount = 0;
+  #hitCount = 0;
+  readonly #heldRequests: JournalEntry[] = [];
+  #dropsHeld = false;
   #remainingHits: number;
   #inFlightCount = 0;
   #isRemoved = false;
@@ -83,6 +78,21 @@ export class ActiveFault {
     this.#remainingHits = fault.times ?? defaultTimes;
   }
 
+  /** Counts the requests that match the filter, even if `nth` or `probability` spares them. */
+  get matchCount(): number {
+    return this.#matchCount;
+  }
+
+  /** Counts the requests that the fault has hit, or for the effect `duplicate`, the records. */
+  get hitCount(): number {
+    return this.#hitCount;
+  }
+
+  /** The first `MAX_HELD_ENTRIES` requests that a hold has hit. It holds later ones too. */
+  get heldRequests(): readonly JournalEntry[] {
+    return this.#heldRequests;
+  }
+
   /** Whether the fault was removed, or has finished with the last request that it may hit. */
   get isOver(): boolean {
     if (this.#isRemoved) return true;
@@ -93,13 +103,22 @@ export class ActiveFault {
   get isFailingAll(): boolean {
     const { nth, times, probability = 1 } = this.fault;
     const hitsEveryMatch = nth === undefined && times === undefined && probability === 1;
-    return hitsEveryMatch && this.hitCount > 0 && FAILING_EFFECTS.includes(this.effect);
+    return hitsEveryMatch && this.#hitCount > 0 && FAILING_EFFECTS.includes(this.effect);
   }
 
   /** Ends the fault, and releases the requests that it delays or holds. */
   remove(): void {
     this.#isRemoved = true;
     for (const endDelay of this.#pendingDelays) endDelay();
+  }
+
+  /** Makes the end of a hold drop its requests instead of letting them through. */
+  dropOnRemove(): void {
+    this.#dropsHeld = true;
+  }
+
+  onDuplicated(recordCount: number): void {
+    this.#hitCount += recordCount;
   }
 
   /** Counts the request if it matches, and returns whether the fault hits it. */
@@ -111,11 +130,11 @@ export class ActiveFault {
     const isClaimed = this.context.claimRequest?.(call) ?? true;
     if (!isClaimed) return false;
 
-    this.matchCount += 1;
-    if (this.matchCount < nth || this.#drawRandom() >= probability) return false;
+    this.#matchCount += 1;
+    if (this.#matchCount < nth || this.#drawRandom() >= probability) return false;
 
     this.#remainingHits -= 1;
-    this.hitCount += 1;
+    this.#hitCount += 1;
     return true;
   }
 
@@ -129,7 +148,7 @@ export class ActiveFault {
 
   /** Returns a number in [0, 1) that depends on the seed and the count, not on other faults. */
   #drawRandom(): number {
-    const hash = createHash('sha256').update(`${this.seed} ${this.matchCount}`).digest();
+    const hash = createHash('sha256').update(`${this.seed} ${this.#matchCount}`).digest();
     return hash.readUInt32BE() / UINT32_RANGE;
   }
 
@@ -194,12 +213,12 @@ export class ActiveFault {
 
   async #hold(call: ClientRequest, next: Next): Promise<unknown> {
     const { request, entry, traffic } = call;
-    if (this.heldRequests.length < MAX_HELD_ENTRIES) this.heldRequests.push(entry);
+    if (this.#heldRequests.length < MAX_HELD_ENTRIES) this.#heldRequests.push(entry);
     copyBuffers(request.body);
     await this.#delay(call, Infinity);
 
     const isConnected = traffic.connections.has(request.session);
-    if (isConnected && !this.dropsHeld) return runToResponse(call, next);
+    if (isConnected && !this.#dropsHeld) return runToResponse(call, next);
     if (runsBeforeFaults(call)) discardResponse(call, await runToResponse(call, next));
     return this.#dropConnection(call);
   }
@@ -253,8 +272,9 @@ export function runsBeforeFaults({ entry }: ClientRequest): boolean {
 }
 
 /**
- * Runs `next`, and turns what it throws into an error response. It calls `next` synchronously,
- * because the records of a request are in the connection's read buffer, which is reused.
+ * Runs `next`, and turns what it throws into an error response, unless the error must close the
+ * connection. It calls `next` synchronously, because the records of a request are in the
+ * connection's read buffer, which is reused.
  */
 export async function runToResponse(
   { request, services }: ClientRequest,

@@ -48,12 +48,8 @@ export interface ConnectionStatus {
 
 /** A connection on which a client has sent a request. */
 export class ClientConnection {
-  /**
-   * By group id, the partitions, such as `orders-0`, whose offsets the client has read or committed
-   * without being a member.
-   */
-  readonly usedOffsets = new BoundedMap<string, Set<string>>(MAX_GROUPS);
   readonly status: ConnectionStatus = { isOpen: true, wasDropped: false };
+  readonly #usedOffsets = new BoundedMap<string, Set<string>>(MAX_GROUPS);
   #isShareSessionTrimmed = false;
   /** The partitions that the client believes to be in its share session, by `toPartitionKey`. */
   readonly #shareSession = new Map<string, SharePartition>();
@@ -70,17 +66,27 @@ export class ClientConnection {
     return this.consumerTracker.get(this.session);
   }
 
+  /**
+   * By group id, the partitions, such as `orders-0`, whose offsets the client has read or committed
+   * without being a member. Beyond `MAX_GROUPS`, the oldest group is forgotten.
+   */
+  get usedOffsets(): ReadonlyMap<string, ReadonlySet<string>> {
+    return this.#usedOffsets;
+  }
+
   /** Adds the partitions of an OffsetFetch or an OffsetCommit to `usedOffsets`. */
   onOffsetRequest(request: RequestNames, image: MetadataImage): void {
+    // Only admin clients ask for several groups at once. A consumer names just its own.
     const [groupId] = getRequestGroups(request);
     if (groupId === undefined || this.consumer?.membership.state !== 'non-member') return;
 
-    const partitionNames = this.usedOffsets.get(groupId) ?? new Set<string>();
-    this.usedOffsets.set(groupId, partitionNames);
+    const partitionNames = this.#usedOffsets.get(groupId) ?? new Set<string>();
+    this.#usedOffsets.set(groupId, partitionNames);
     for (const topic of getRequestTopics(request) as readonly OffsetTopic[]) {
       const name = resolveTopicName(topic, image);
       const partitionCount = image.topicByName(name)?.partitions.length ?? 0;
       for (const index of listPartitionIndexes(topic)) {
+        // Importing `toPartitionName` would load the admin client at every start.
         if (index >= 0 && index < partitionCount) partitionNames.add(`${name}-${index}`);
       }
     }

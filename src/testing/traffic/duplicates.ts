@@ -90,20 +90,24 @@ function duplicateRecords(bytes: Buffer): Buffer {
     return [record, record];
   });
 
+  const compression = batch.compression(bytes, 0) ?? 'none';
   const isLogAppendTime = batch.timestampType(bytes, 0) === 'LogAppendTime';
-  const options = {
-    compression: batch.compression(bytes, 0) ?? 'none',
-    ...(isLogAppendTime && { logAppendTimeMs: batch.maxTimestamp(bytes, 0) }),
-  };
-  const producer = batch.hasProducerId(bytes, 0) && {
-    producerId: batch.exactProducerId(bytes, 0),
-    producerEpoch: batch.producerEpoch(bytes, 0),
-    baseSequence: batch.baseSequence(bytes, 0),
-  };
+  const options = isLogAppendTime
+    ? { compression, logAppendTimeMs: batch.maxTimestamp(bytes, 0) }
+    : { compression };
 
   const half = records.length / 2;
   return Buffer.concat([
     buildBatch(records.slice(0, half), options),
-    buildBatch(records.slice(half), { ...options, ...producer }),
+    buildBatch(records.slice(half), { ...options, ...readProducer(bytes) }),
   ]);
+}
+
+function readProducer(bytes: Buffer) {
+  if (!batch.hasProducerId(bytes, 0)) return undefined;
+  return {
+    producerId: batch.exactProducerId(bytes, 0),
+    producerEpoch: batch.producerEpoch(bytes, 0),
+    baseSequence: batch.baseSequence(bytes, 0),
+  };
 }

@@ -17,7 +17,7 @@ import {
   runsBeforeFaults,
   runToResponse,
 } from './active-fault';
-import type { ClientRequest, Stage, Traffic } from './traffic';
+import type { ClientRequest, FaultStatus, Stage, Traffic } from './traffic';
 
 const MAX_FAULTS = 1000;
 const MAX_TRACKED_IDS = 10_000;
@@ -32,6 +32,8 @@ export class Faults implements Stage {
   #faults: ActiveFault[] = [];
   /** The latest faults that tests have injected. A test can query the hits of an ended one. */
   readonly #testFaultsById = new Map<number, ActiveFault>();
+  /** The faults for which `checkUsed` has already thrown. */
+  readonly #reportedFaults = new WeakSet<ActiveFault>();
   /** Ids are never reused, so that the handle of an earlier test removes nothing. */
   #lastId = 0;
   #lastIdBeforeReset = 0;
@@ -40,15 +42,7 @@ export class Faults implements Stage {
   constructor(
     private readonly traffic: Traffic,
     private readonly seed: number,
-  ) {
-    traffic.listFaults = () =>
-      this.#listTestFaults().map(({ id, fault, hitCount, isOver }) => ({
-        id,
-        fault,
-        hits: hitCount,
-        isOver,
-      }));
-  }
+  ) {}
 
   /** The latest events, oldest first. */
   get events(): readonly FaultEvent[] {
@@ -68,6 +62,16 @@ export class Faults implements Stage {
   /** Whether a fault has failed a request, and will fail each retry too. */
   get isFailingAll(): boolean {
     return this.#faults.some((fault) => fault.isFailingAll);
+  }
+
+  /** Describes the test's faults, oldest first. Those that are over may be missing. */
+  listStatuses(): FaultStatus[] {
+    return this.#listTestFaults().map(({ id, fault, hitCount, isOver }) => ({
+      id,
+      fault,
+      hits: hitCount,
+      isOver,
+    }));
   }
 
   /** Injects a test's fault, and returns its id. Throws OperatorError if there are too many. */
@@ -90,25 +94,30 @@ export class Faults implements Stage {
     this.#activate({ ...options, times: remainingConnections.size }, { claimRequest });
   }
 
-  /** Removes a fault. Without an id, removes all, and warns of those that have hit no request. */
-  remove(id?: number): void {
-    if (id === undefined) this.printUnused();
-    for (const fault of this.#faults) {
-      if (id === undefined || fault.id === id) fault.remove();
-    }
+  /** Removes the fault with this id, if it still exists. */
+  remove(id: number): void {
+    this.#faults.find((fault) => fault.id === id)?.remove();
     this.#faults = this.#faults.filter(({ isOver }) => !isOver);
     if (this.#faults.length === 0) this.traffic.removeStage(this);
   }
 
+  /** Removes all faults, and warns of those that have hit no request. */
+  removeAll(): void {
+    this.printUnused();
+    for (const fault of this.#faults) fault.remove();
+    this.#faults = [];
+    this.traffic.removeStage(this);
+  }
+
   /** Removes all faults, and clears the history. */
   reset(): void {
-    this.remove();
+    this.removeAll();
     this.#events.length = 0;
     this.#lastIdBeforeReset = this.#lastId;
   }
 
   /** Returns the hold with this id, or undefined if there is none. */
-  findHold(id: number): Pick<ActiveFault, 'fault' | 'heldRequests' | 'dropsHeld'> | undefined {
+  findHold(id: number): Pick<ActiveFault, 'fault' | 'heldRequests' | 'dropOnRemove'> | undefined {
     const fault = this.#testFaultsById.get(id);
     return fault?.effect === 'hold' ? fault : undefined;
   }
@@ -125,7 +134,7 @@ export class Faults implements Stage {
   /** Counts each record as a hit of the faults that duplicate the topic. */
   onDuplicated(topic: string, recordCount: number, timestamp: number): void {
     for (const fault of this.#listDuplicatingFaults(topic)) {
-      fault.hitCount += recordCount;
+      fault.onDuplicated(recordCount);
       const description = `duplicate: ${pluralize(recordCount, 'record')} in ${topic}`;
       this.record({ timestamp, id: fault.id, description });
     }
@@ -138,7 +147,7 @@ export class Faults implements Stage {
   checkUsed(id?: number): void {
     const faults = this.#listUnusedFaults().filter((fault) => id === undefined || fault.id === id);
     for (const fault of faults) {
-      fault.hasFailedCheck = true;
+      this.#reportedFaults.add(fault);
       this.remove(fault.id);
     }
     if (faults.length === 0) return;
@@ -156,7 +165,7 @@ export class Faults implements Stage {
     this.#lastWarnedId = this.#lastId;
   }
 
-  /** Adds an event to the history. */
+  /** Adds an event to the history, and drops the oldest one beyond `MAX_EVENTS`. */
   record(event: FaultEvent): void {
     this.#events.push(event);
     if (this.#events.length > MAX_EVENTS) this.#events.shift();
@@ -221,10 +230,9 @@ export class Faults implements Stage {
   }
 
   #listUnusedFaults(): ActiveFault[] {
-    return [...this.#testFaultsById.values()].filter(
-      ({ fault, hitCount, hasFailedCheck }) =>
-        hitCount === 0 && !hasFailedCheck && fault.optional !== true,
-    );
+    return [...this.#testFaultsById.values()]
+      .filter(({ fault, hitCount }) => hitCount === 0 && fault.optional !== true)
+      .filter((fault) => !this.#reportedFaults.has(fault));
   }
 }
 

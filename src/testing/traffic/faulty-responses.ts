@@ -16,6 +16,7 @@ import { NO_BYTES, type Part } from '../../protocol/schema';
 import { EncodedResponse } from '../../server/forwarding/encoded-response';
 import { type FileSlice, takeBytes } from '../../storage/segment/data-file';
 import { type NamedTopic, resolveTopicName } from '../../tools/observer/request-names';
+import type { JournalEntry } from '../helpers/types';
 import type * as ShareMessages from './share-messages';
 import type { TopicFailure } from './share-messages';
 import type { ClientRequest } from './traffic';
@@ -37,7 +38,7 @@ const LENGTH_BYTES = 4;
 const UNKNOWN_OFFSET = -1;
 
 /** The APIs whose requests can be split, so that one topic fails and the others succeed. */
-const TOPIC_FIELDS: Readonly<Record<string, TopicFields>> = {
+const TOPIC_FIELDS: { readonly [Api in JournalEntry['api']]?: TopicFields } = {
   Produce: { requestField: 'topicData', responseField: 'responses' },
   ListOffsets: { requestField: 'topics', responseField: 'topics' },
   OffsetCommit: { requestField: 'topics', responseField: 'topics' },
@@ -71,6 +72,7 @@ export async function failRequest(
     return failFetch(call, (await runHandler()) as FetchResponse, failure);
   }
   if (api.name === 'ShareFetch' || api.name === 'ShareAcknowledge') {
+    // Few tests use share groups, so this code loads on first use.
     const { failShareRequest }: typeof ShareMessages = require('./share-messages');
     return failShareRequest(call, runHandler, failure);
   }
@@ -78,7 +80,7 @@ export async function failRequest(
   if (api.name === 'Metadata' && errorCode !== Errors.REBOOTSTRAP_REQUIRED) {
     return failMetadata((await runHandler()) as MetadataResponse, failure);
   }
-  const fields = TOPIC_FIELDS[api.name];
+  const fields = TOPIC_FIELDS[call.entry.api];
   if (fields === undefined || call.entry.topics.every(isHit)) {
     return api.errorResponse(body, errorCode, apiVersion, ERROR_MESSAGE);
   }
@@ -185,7 +187,7 @@ export function truncateResponse(call: ClientRequest, response: unknown): Encode
 export function copyBuffers(body: unknown): void {
   if (typeof body !== 'object' || body === null) return;
   for (const [name, value] of Object.entries(body)) {
-    if (types.isUint8Array(value)) Reflect.set(body, name, Buffer.from(value));
+    if (types.isUint8Array(value)) Object.assign(body, { [name]: Buffer.from(value) });
     else copyBuffers(value);
   }
 }

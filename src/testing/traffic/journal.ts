@@ -31,8 +31,7 @@ export type OpenEntry = { -readonly [field in keyof JournalEntry]: JournalEntry[
  * can tell whether the result of a search may be incomplete.
  */
 export class Journal {
-  /** The maximum weight of all entries, from the setting `ottla.request.journal.size`. */
-  limit = 0;
+  #maxWeight = 0;
   /** The entries before `#startIndex` have been dropped. */
   #entries: JournalEntry[] = [];
   #startIndex = 0;
@@ -45,11 +44,21 @@ export class Journal {
   /** The latest idle request for each combination of names. All of them are in `#entries`. */
   readonly #idleByKey = new Map<string, JournalEntry>();
 
+  /** Whether the journal keeps entries. It keeps none until it gets a limit above 0. */
+  get isEnabled(): boolean {
+    return this.#maxWeight > 0;
+  }
+
+  /** Limits the weight of all entries. A node passes its `ottla.request.journal.size`. */
+  setLimit(maxWeight: number): void {
+    this.#maxWeight = maxWeight;
+  }
+
   /** Appends an entry, and drops the oldest ones beyond the limit. */
   add(entry: JournalEntry): void {
     this.#entries.push(entry);
     this.#totalWeight += weighEntry(entry);
-    while (this.#totalWeight > this.limit) this.#dropOldest();
+    while (this.#totalWeight > this.#maxWeight) this.#dropOldest();
 
     if (this.#startIndex >= this.#entries.length * MAX_DROPPED_SHARE) {
       this.#entries = this.#entries.slice(this.#startIndex);

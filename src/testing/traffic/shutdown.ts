@@ -3,9 +3,9 @@
  * and stops those that would keep the test runner from exiting.
  */
 import { groupBy } from '../../base/group-by';
-import { nextTurn } from '../../base/next-turn';
 import type { Clock } from '../../platform/platform';
 import { Errors } from '../../protocol/errors';
+import { pollUntil } from '../poll-until';
 import { type ClientConnection, formatClients } from './client-connection';
 import { failRequest } from './faulty-responses';
 import type { Traffic } from './traffic';
@@ -13,9 +13,8 @@ import type { Traffic } from './traffic';
 /** A client that has just disconnected may still look connected for a moment. */
 const CLOSE_TIMEOUT_MS = 30;
 const LEAVE_GROUP_TIMEOUT_MS = 1000;
-/** A wait checks in this many turns of the event loop before it sleeps. That is usually enough. */
-const EAGER_TURNS = 10;
-const POLL_INTERVAL_MS = 1;
+/** A few turns of the event loop are usually enough, so most waits never sleep. */
+const POLLING = { eagerTurns: 10, intervalMs: 1 };
 const CONSUMER_APIS = ['Fetch', 'Heartbeat', 'JoinGroup', 'SyncGroup', 'OffsetCommit'];
 
 /**
@@ -26,8 +25,9 @@ export async function describeConnectedClients(
   traffic: Traffic,
   clock: Clock,
 ): Promise<string | undefined> {
-  await pollUntil(clock, CLOSE_TIMEOUT_MS, () => traffic.connections.size === 0);
-  if (traffic.connections.size === 0) return undefined;
+  const haveAllClosed = () => traffic.connections.size === 0;
+  await pollUntil(clock, haveAllClosed, { ...POLLING, timeoutMs: CLOSE_TIMEOUT_MS });
+  if (haveAllClosed()) return undefined;
 
   const connectionsByClient = groupBy(traffic.connections.values(), ({ clientId }) => clientId);
   const clients = Array.from(connectionsByClient, ([clientId, connections]) =>
@@ -60,6 +60,7 @@ export async function stopKafkaJsConsumers(traffic: Traffic, clock: Clock): Prom
     .map(({ clientId }) => clientId);
   const mayBeKafkaJs = ({ clientId }: ClientConnection) => !nonKafkaJsClientIds.includes(clientId);
 
+  // The stage is never removed, because the broker stops next.
   traffic.addStage({
     type: 'fault',
     handle(call, next) {
@@ -71,12 +72,5 @@ export async function stopKafkaJsConsumers(traffic: Traffic, clock: Clock): Prom
   const isKafkaJsMember = (connection: ClientConnection) =>
     mayBeKafkaJs(connection) && connection.consumer?.membership.state === 'classic-member';
   const haveAllLeft = () => ![...traffic.connections.values()].some(isKafkaJsMember);
-  await pollUntil(clock, LEAVE_GROUP_TIMEOUT_MS, haveAllLeft);
-}
-
-/** Also resolves after the timeout, because no client may keep the broker from stopping. */
-async function pollUntil(clock: Clock, timeoutMs: number, isDone: () => boolean): Promise<void> {
-  const deadlineMs = clock.monotonicMs() + timeoutMs;
-  for (let turn = 0; turn < EAGER_TURNS && !isDone(); turn++) await nextTurn(clock);
-  while (!isDone() && clock.monotonicMs() < deadlineMs) await clock.sleep(POLL_INTERVAL_MS);
+  await pollUntil(clock, haveAllLeft, { ...POLLING, timeoutMs: LEAVE_GROUP_TIMEOUT_MS });
 }

@@ -10,6 +10,7 @@ import type { RequestOf } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
 import type { ShareFetch } from '../../protocol/apis/share-fetch';
 import { ApiError, errorName } from '../../protocol/errors';
+import type { AppendOutcome, Partition } from '../../replication/partition/partition';
 import type { InFlightRequest } from '../../server/connection/in-flight-request';
 import { handleRequest, type RequestInterceptor } from '../../server/dispatch';
 import { RemovedVersionWarnings } from '../../server/removed-versions';
@@ -51,11 +52,19 @@ interface PendingWrite {
   readonly node?: NodeId;
 }
 
-interface FaultStatus {
+/** An injected fault, as the web console shows it. */
+export interface FaultStatus {
   readonly id: number;
   readonly fault: Fault;
   readonly hits: number;
   readonly isOver: boolean;
+}
+
+/** What `Traffic` needs from the test helpers. */
+interface HelperHooks {
+  readonly duplicates: AppendInterceptor;
+  listFaults(): readonly FaultStatus[];
+  reset(): void;
 }
 
 /** The order in which a request passes through the stages. */
@@ -76,35 +85,17 @@ export class Traffic implements RequestInterceptor {
   readonly journal = new Journal();
   readonly removedVersions = new RemovedVersionWarnings('stderr');
   readonly reads: GroupReads;
-  /** The open connections on which a client has sent a request. */
-  readonly connections = new Map<Session, ClientConnection>();
   readonly consumers: ActiveConsumers;
-  /** The topics to which clients have sent records in this test, even if the write failed. */
-  readonly writtenTopics = new Set<string>();
-  /** The topics to which `produce()` has written in this test. */
-  readonly producedTopics = new Set<string>();
-  /** The calls of `produce()` and the Produce requests that have not finished. */
-  readonly pendingWrites = new Set<PendingWrite>();
-  /** The latest membership request, such as a join or a heartbeat, by group id. */
-  readonly lastMemberRequests = new BoundedMap<string, MemberRequest>(MAX_GROUPS);
-  /**
-   * The topics at the last `startTest()`, except those that an earlier reset could not delete.
-   * A reset does not change this set.
-   */
-  topicsBeforeTest: ReadonlySet<string> = new Set();
-  /** By `toPartitionName`, where the partitions ended at the last `startTest()`. */
-  endsBeforeTest: ReadonlyMap<string, Offset> = new Map();
 
-  // The helpers load on first use, so they connect to this class by replacing these hooks.
-  /** Lists the injected faults for the web console. */
-  listFaults: () => readonly FaultStatus[] = () => [];
-  /** Lets the fault `duplicate` take over the append of a batch. */
-  append: AppendInterceptor['append'] = () => undefined;
-  /** Returns how often `append` will write each record of a batch. */
-  countCopies: AppendInterceptor['countCopies'] = () => 1;
-  /** Resets the helpers, which removes their faults and holds. */
-  onReset: (() => void) | undefined;
-
+  readonly #connections = new Map<Session, ClientConnection>();
+  readonly #writtenTopics = new Set<string>();
+  readonly #producedTopics = new Set<string>();
+  readonly #pendingWrites = new Set<PendingWrite>();
+  readonly #lastMemberRequests = new BoundedMap<string, MemberRequest>(MAX_GROUPS);
+  #topicsBeforeTest: ReadonlySet<string> = new Set();
+  #endsBeforeTest: ReadonlyMap<string, Offset> = new Map();
+  /** The helpers load on first use. Until then, there are no faults. */
+  #helpers: HelperHooks | undefined;
   readonly #idleRequests = new IdleRequests();
   /** Replaced on each change, because requests in flight still use the old list. */
   #stages: readonly Stage[] = [
@@ -113,7 +104,68 @@ export class Traffic implements RequestInterceptor {
 
   constructor(readonly coordinators: Coordinators) {
     this.reads = new GroupReads(coordinators);
-    this.consumers = new ActiveConsumers(this.connections, this.reads);
+    this.consumers = new ActiveConsumers(this.#connections, this.reads);
+  }
+
+  /** The open connections on which a client has sent a request. */
+  get connections(): ReadonlyMap<Session, ClientConnection> {
+    return this.#connections;
+  }
+
+  /** The topics to which clients have sent records in this test, even if the write failed. */
+  get writtenTopics(): ReadonlySet<string> {
+    return this.#writtenTopics;
+  }
+
+  /** The topics to which `produce()` has sent records in this test. */
+  get producedTopics(): ReadonlySet<string> {
+    return this.#producedTopics;
+  }
+
+  /** The calls of `produce()` and the Produce requests that have not finished. */
+  get pendingWrites(): ReadonlySet<PendingWrite> {
+    return this.#pendingWrites;
+  }
+
+  /** By group id, the latest join, heartbeat or the like of the newest `MAX_GROUPS` groups. */
+  get lastMemberRequests(): ReadonlyMap<string, MemberRequest> {
+    return this.#lastMemberRequests;
+  }
+
+  /**
+   * The topics at the last `startTest()`, except those that an earlier reset could not delete.
+   * A reset does not change this set.
+   */
+  get topicsBeforeTest(): ReadonlySet<string> {
+    return this.#topicsBeforeTest;
+  }
+
+  /** By `toPartitionName`, where the partitions ended at the last `startTest()`. */
+  get endsBeforeTest(): ReadonlyMap<string, Offset> {
+    return this.#endsBeforeTest;
+  }
+
+  attachHelpers(helpers: HelperHooks): void {
+    this.#helpers = helpers;
+  }
+
+  /** Resets only the helpers, which removes their faults and holds. */
+  resetHelpers(): void {
+    this.#helpers?.reset();
+  }
+
+  listFaults(): readonly FaultStatus[] {
+    return this.#helpers?.listFaults() ?? [];
+  }
+
+  /** Lets the fault `duplicate` append the batch. On undefined, the caller must append it. */
+  append(partition: Partition, batch: Buffer, isAllAcks: boolean): AppendOutcome | undefined {
+    return this.#helpers?.duplicates.append(partition, batch, isAllAcks);
+  }
+
+  /** Returns how often each record of the batch will be written. */
+  countCopies(topic: string, batch: Buffer): number {
+    return this.#helpers?.duplicates.countCopies(topic, batch) ?? 1;
   }
 
   /** Adds a stage, which runs before the others of its type. No stage is in the chain twice. */
@@ -130,7 +182,7 @@ export class Traffic implements RequestInterceptor {
 
   /** Returns the response to a request, or a promise of it. Requests of nodes skip the stages. */
   handle(request: InFlightRequest, services: Services): unknown {
-    let connection = this.connections.get(request.session);
+    let connection = this.#connections.get(request.session);
     if (connection === undefined) {
       if (isFromNode(request)) {
         return handleRequest(request.handler, request.body, request, services);
@@ -153,37 +205,63 @@ export class Traffic implements RequestInterceptor {
     );
   }
 
+  addProducedTopic(topic: string): void {
+    this.#producedTopics.add(topic);
+  }
+
+  /** Counts the write as pending until `onWriteEnded` gets the same object, or its node ends. */
+  onWriteStarted(write: PendingWrite): void {
+    this.#pendingWrites.add(write);
+  }
+
+  onWriteEnded(write: PendingWrite): void {
+    this.#pendingWrites.delete(write);
+  }
+
+  onMemberRequest(groupId: string, request: MemberRequest): void {
+    this.#lastMemberRequests.set(groupId, request);
+  }
+
+  onGroupDeleted(groupId: string): void {
+    this.#lastMemberRequests.delete(groupId);
+  }
+
+  setStateBeforeTest(topics: ReadonlySet<string>, endOffsets: ReadonlyMap<string, Offset>): void {
+    this.#topicsBeforeTest = topics;
+    this.#endsBeforeTest = endOffsets;
+  }
+
   /** Forgets what the previous test has written, and the groups whose consumers it has closed. */
   onNextTest(): void {
-    this.writtenTopics.clear();
-    this.producedTopics.clear();
+    this.#writtenTopics.clear();
+    this.#producedTopics.clear();
 
     const consumersByStatus = new Map(
-      Array.from(this.connections.values(), ({ status, consumer }) => [status, consumer]),
+      Array.from(this.#connections.values(), ({ status, consumer }) => [status, consumer]),
     );
     // Many tests have their own consumers. The next test must not wait for those to come back.
-    for (const [groupId, { connection }] of this.lastMemberRequests) {
+    for (const [groupId, { connection }] of this.#lastMemberRequests) {
       const memberId = consumersByStatus.get(connection)?.membership.memberId;
       const isMember = memberId && this.coordinators.mayHaveMember(groupId, memberId);
-      if (!isMember) this.lastMemberRequests.delete(groupId);
+      if (!isMember) this.#lastMemberRequests.delete(groupId);
     }
   }
 
   /** Removes the faults, and forgets the requests and writes of earlier tests. */
   reset(): void {
-    this.onReset?.();
+    this.resetHelpers();
     this.onNextTest();
-    this.endsBeforeTest = new Map();
+    this.#endsBeforeTest = new Map();
     this.journal.clear();
     this.#idleRequests.reset();
   }
 
   /** Forgets the writes and connections of a node, because a killed node reports no closes. */
   onNodeEnded(nodeId: NodeId): void {
-    for (const write of this.pendingWrites) {
-      if (write.node === nodeId) this.pendingWrites.delete(write);
+    for (const write of this.#pendingWrites) {
+      if (write.node === nodeId) this.#pendingWrites.delete(write);
     }
-    for (const connection of this.connections.values()) {
+    for (const connection of this.#connections.values()) {
       if (connection.nodeId !== nodeId) continue;
       connection.consumerTracker.onClosed(connection.session);
       this.#removeConnection(connection);
@@ -220,13 +298,13 @@ export class Traffic implements RequestInterceptor {
     const clientId = request.clientId ?? '';
     const { consumers } = getObserver(services);
     const connection = new ClientConnection(session, clientId, services.nodeId, consumers);
-    this.connections.set(session, connection);
+    this.#connections.set(session, connection);
     request.onClosed(() => this.#removeConnection(connection));
     return connection;
   }
 
   #removeConnection({ session, status }: ClientConnection): void {
-    this.connections.delete(session);
+    this.#connections.delete(session);
     status.isOpen = false;
   }
 
@@ -239,7 +317,7 @@ export class Traffic implements RequestInterceptor {
     this.consumers.onRequest(connection);
     this.journal.add(entry);
     if (entry.api === 'Produce') {
-      for (const topic of entry.topics) this.writtenTopics.add(topic);
+      for (const topic of entry.topics) this.#writtenTopics.add(topic);
     }
   }
 

@@ -43,7 +43,7 @@ export function ottla(options: RunnerOptions = {}): {
   };
 }
 
-function buildTestConfig(options: RunnerOptions, { test = {} }: UserConfig): object {
+function buildTestConfig(options: RunnerOptions, { test = {} }: UserConfig) {
   const waitTimeoutMs = predictWaitTimeout(options, { ...process.env, ...test.env });
   return {
     // Otherwise the projects of Vitest 5 miss these settings, even with `extends: true`.
@@ -59,7 +59,7 @@ function buildTestConfig(options: RunnerOptions, { test = {} }: UserConfig): obj
 
 /**
  * Returns the longest `waitTimeout` that the brokers can have, in milliseconds. Vitest needs it
- * before any broker runs. The value is not validated here, because a broker does that as it starts.
+ * before any broker runs. An invalid value can result in NaN, but a broker rejects it as it starts.
  */
 function predictWaitTimeout(options: RunnerOptions, env: NodeJS.ProcessEnv): number {
   const defaultMs = options.strict ? STRICT_WAIT_TIMEOUT_MS : WAIT_TIMEOUT_MS;

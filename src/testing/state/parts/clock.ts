@@ -15,11 +15,11 @@ export class ClockPart implements StatePart<TimeState> {
   ) {}
 
   save(): TimeState {
-    return this.cluster.time.state;
+    return this.cluster.time.save();
   }
 
   restore(state: TimeState): void {
-    this.cluster.time.state = state;
+    this.cluster.time.restore(state);
   }
 
   advance(stepMs: number): void {

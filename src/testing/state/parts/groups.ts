@@ -168,8 +168,10 @@ function abortOffsetTransactions(nodes: RunningNodes): Promise<unknown>[] {
 function clearGroup(group: CoordinatedGroup): Promise<void>[] {
   const { coordinator, groupId } = group;
   const { decider } = coordinator;
-  for (const memberId of group.disconnectedMemberIds)
+  for (const memberId of group.disconnectedMemberIds) {
+    // A part must make all its changes in one turn, so this cannot wait for the commit.
     void removeMember(coordinator, { groupId, memberId });
+  }
 
   const writes = writeRecords(coordinator, removeAllOffsets(decider.state.offsets, groupId));
   if (!group.hasRunningMembers) {

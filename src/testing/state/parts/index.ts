@@ -18,9 +18,10 @@ import { ShareStatePart } from './share-state';
 import { TransactionsPart } from './transactions';
 
 /**
- * The order matters. The clock comes first, because other parts read it. A transaction must time
- * out before its offsets can expire, and before its records can be compacted. Groups come
- * after the logs, because they look at the new logs.
+ * The order matters:
+ * - The clock comes first, because other parts read it.
+ * - A transaction must time out before its records can be compacted and its offsets can expire.
+ * - The groups come after the logs, because they look at the new logs.
  */
 const PARTS = {
   clock: (nodes, cluster) => new ClockPart(nodes, cluster),

@@ -14,6 +14,7 @@ import { ANY_CHANGE, Change } from '../../../replication/purgatory';
 import { StorageError } from '../../../storage/errors';
 import type { ActiveProducer, Log } from '../../../storage/log/log';
 import type { ProducerStateEntry } from '../../../storage/producers/state-manager';
+import { toPartitionName } from '../../../tools/admin/cluster-client';
 import type { TestCluster } from '../../cluster';
 import { toPartitionKey } from '../broker-time';
 import { findReadersByTopic } from '../coordinated-groups';
@@ -59,10 +60,10 @@ export class LogsPart implements StatePart<SavedLogs> {
 
   findBlocker(): Blocker {
     const { brokers, image } = this.nodes;
-    for (const { name, partitions } of image.topics()) {
-      for (let index = 0; index < partitions.length; index++) {
-        const hasLeader = brokers.some(({ replicas }) => replicas.get(name, index)?.isLeader);
-        if (!hasLeader) return `${name}-${index} has no running leader`;
+    for (const { name: topic, partitions } of image.topics()) {
+      for (let partition = 0; partition < partitions.length; partition++) {
+        const hasLeader = brokers.some(({ replicas }) => replicas.get(topic, partition)?.isLeader);
+        if (!hasLeader) return `${toPartitionName({ topic, partition })} has no running leader`;
       }
     }
     return undefined;
@@ -72,7 +73,7 @@ export class LogsPart implements StatePart<SavedLogs> {
     const replica = this.nodes.replicas.find(
       ({ log }) => log !== undefined && log.reportedEndOffset < log.endOffset,
     );
-    return replica && `${replica.topic}-${replica.index} is being written`;
+    return replica && `${formatReplica(replica)} is being written`;
   }
 
   save(): SavedLogs {
@@ -197,13 +198,18 @@ function freeRecords({ replicas }: RunningNodes): void {
   }
 }
 
+/** Returns the name of a replica's partition, such as `orders-0`. */
+export function formatReplica({ topic, index }: Partition): string {
+  return toPartitionName({ topic, partition: index });
+}
+
 function toReplicaKey({ topicId, index }: Partition): string {
   return toPartitionKey({ topicId, partition: index });
 }
 
 /** Whether the producer has an open transaction in the log that this entry comes from. */
 export function isInTransaction({ currentTxnFirstOffset }: ActiveProducer): boolean {
-  return currentTxnFirstOffset >= 0;
+  return currentTxnFirstOffset > NO_TRANSACTION;
 }
 
 /** Gives the selected replicas their saved log, or else an empty one that starts at offset 0. */
@@ -238,7 +244,7 @@ function continueLog(
   timestampMs: WallMs,
 ): void {
   const { log, leaderEpoch } = replica;
-  if (log === undefined) throw new StorageError(`${replica.topic}-${replica.index} is offline`);
+  if (log === undefined) throw new StorageError(`${formatReplica(replica)} is offline`);
 
   const { settings } = log;
   // By default, the files of deleted segments stay for a minute. They would fill the memory.

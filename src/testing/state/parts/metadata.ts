@@ -104,6 +104,7 @@ export class MetadataPart implements StatePart<SavedMetadata> {
 
   /** A topic with readers stays as it is, as clients take minutes to notice a re-created one. */
   #chooseTopics(saved: SavedMetadata, shouldKeepTopic: TopicFilter): TopicChoice {
+    // `save` always returns a new object, so only a reset passes this one.
     const isReset = saved === this.initial;
     const readersByTopic = findReadersByTopic(this.nodes, this.cluster);
     const topicsByName = new Map(saved.topics.map((topic) => [topic.name, topic]));
@@ -193,7 +194,9 @@ function buildDeletionRecords(current: MetadataImage, topics: readonly Topic[]):
 
 /** Returns a string such as `1,2 2,3`, which does not depend on the order of the replicas. */
 function formatAssignment({ partitions }: Topic): string {
-  const replicaLists = Array.from(partitions.entries(), ([, { replicas }]) => [...replicas].sort());
+  const replicaLists = Array.from(partitions.entries(), ([, { replicas }]) =>
+    [...replicas].sort((a, b) => a - b),
+  );
   return replicaLists.map((replicas) => replicas.join(',')).join(' ');
 }
 
