@@ -13,7 +13,10 @@ export interface ResetRow extends NewOffset {
   readonly group: string;
 }
 
-/** Matches a quoted field, in which `""` stands for a quote, or else all up to the next comma. */
+/**
+ * Matches a quoted field, in which `""` stands for a quote, or else all up to the next comma. An
+ * empty field does not match, so it counts as omitted.
+ */
 const FIELD = /"(?:[^"]|"")*"|[^,]+/g;
 
 /** Kafka's CSV library quotes every longer value. */
@@ -35,9 +38,11 @@ export function formatResetCsv(rows: readonly ResetRow[], args: Arguments): stri
 export function readResetCsv(args: Arguments): ResetRow[] {
   const file = args.getRequired('from-file');
   const defaultGroup = findSingleGroup(args);
-  return readNonEmptyLines(file).map((line, index) =>
-    parseLine(line, `line ${index + 1} of ${file}`, defaultGroup),
-  );
+  const rows: ResetRow[] = [];
+  for (const [index, line] of readLines(file).entries()) {
+    if (line !== '') rows.push(parseLine(line, `line ${index + 1} of ${file}`, defaultGroup));
+  }
+  return rows;
 }
 
 function findSingleGroup(args: Arguments): string | undefined {
@@ -45,9 +50,9 @@ function findSingleGroup(args: Arguments): string | undefined {
   return groups.length === 1 ? groups[0] : undefined;
 }
 
-function readNonEmptyLines(file: string): string[] {
+function readLines(file: string): string[] {
   try {
-    return readFileSync(file, 'utf8').split(/\r?\n/).filter(Boolean);
+    return readFileSync(file, 'utf8').split(/\r?\n/);
   } catch (error) {
     throw new UsageError(`--from-file cannot be read: ${errorMessage(error)}`);
   }
