@@ -11,7 +11,7 @@ type MainModule = typeof import('./main');
 const SAVE_AFTER_MS = 1000;
 const HELP_OR_VERSION = /^(-h|-v|--help|--version)$/;
 /** Matches the scripts of Kafka and ZooKeeper, Confluent's `cub`, `dub` and `ub`, and `rpk`. */
-const TOOL_NAME = /^(kafka-.*|z.*|[cd]?ub|rpk)$/;
+const TOOL_NAME = /^(kafka-.*|zookeeper-.*|zk.*|[cd]?ub|rpk)$/;
 
 /** Each of these functions writes a cache. One listener for `exit` serves them all. */
 const pendingSaves = new Set<() => void>();

@@ -24,8 +24,8 @@ export interface Topic {
 interface TopicSettings {
   /** The settings that do not come from a default, as `name=value`. */
   readonly overrides: readonly string[];
-  /** The value of `min.insync.replicas`. */
-  readonly minIsr: number;
+  /** The value of `min.insync.replicas`, or undefined if the broker does not report it. */
+  readonly minIsr: number | undefined;
 }
 
 interface TopicDescription extends Topic, TopicSettings {
@@ -43,14 +43,14 @@ interface Partition extends PartitionDetails {
 }
 
 type FieldValue = string | number | readonly (string | number)[];
-type PartitionFilter = (partition: Partition, minIsr: number) => boolean;
+type PartitionFilter = (partition: Partition, minIsr: number | undefined) => boolean;
 
 const FILTERS_BY_OPTION: Readonly<Record<string, PartitionFilter>> = {
   'under-replicated-partitions': (partition) =>
     partition.isrNodes.length < getReplicationFactor(partition),
   'unavailable-partitions': (partition) => !hasLeader(partition),
   'under-min-isr-partitions': (partition, minIsr) =>
-    !hasLeader(partition) || partition.isrNodes.length < minIsr,
+    !hasLeader(partition) || (minIsr !== undefined && partition.isrNodes.length < minIsr),
   'at-min-isr-partitions': (partition, minIsr) => partition.isrNodes.length === minIsr,
 };
 
@@ -87,8 +87,8 @@ async function fetchSettings(client: ClusterClient, topic: string): Promise<Topi
   const overrides = sortLikeHashMap(configs, ({ name }) => javaHash(name))
     .filter(({ source }) => source !== 'default')
     .map(({ name, value }) => `${name}=${value}`);
-  const minIsr = Number(configs.find(({ name }) => name === 'min.insync.replicas')?.value);
-  return { overrides, minIsr };
+  const minIsrText = configs.find(({ name }) => name === 'min.insync.replicas')?.value;
+  return { overrides, minIsr: minIsrText ? Number(minIsrText) : undefined };
 }
 
 function formatTopic(topic: TopicDescription, args: Arguments): string[] {
@@ -108,6 +108,7 @@ function formatTopic(topic: TopicDescription, args: Arguments): string[] {
 }
 
 function formatSummary({ name, topicId, partitions, overrides }: TopicDescription): string {
+  // As in Kafka, the replication factor of a topic is that of its first partition.
   const [firstPartition] = partitions;
   return formatFields({
     Topic: name,

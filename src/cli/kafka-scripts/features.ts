@@ -40,8 +40,6 @@ const MAX_LEVEL = 2 ** 15 - 1;
 const FEATURE_WIDTH = 40;
 const LEVEL_WIDTH = 15;
 
-const PAST_PARTICIPLES = { upgrade: 'upgraded', downgrade: 'downgraded', disable: 'disabled' };
-
 const COMMAND_OPTIONS = {
   'node-id': defineValue('with describe: the broker to query'),
   feature: defineValue('name=level, or for disable only the name; can be repeated'),
@@ -201,20 +199,30 @@ function formatOutcome(
   feature: string,
   error: RequestError | undefined,
 ): string {
-  const target = command === 'disable' ? '' : ` to ${levels.get(feature)}`;
+  const level = levels.get(feature);
   if (error === undefined) {
+    if (command === 'disable') {
+      return isDryRun ? `${feature} can be disabled.` : `${feature} was disabled.`;
+    }
+    const participle = command === 'upgrade' ? 'upgraded' : 'downgraded';
     return isDryRun
-      ? `${feature} can be ${PAST_PARTICIPLES[command]}${target}.`
-      : `${feature} was ${PAST_PARTICIPLES[command]}${target}.`;
+      ? `${feature} can be ${participle} to ${level}.`
+      : `${feature} was ${participle} to ${level}.`;
   }
 
   const reason = formatJavaMessage(error, 'updateFeatures');
+  if (command === 'disable') {
+    return isDryRun
+      ? `Can not disable ${feature}. ${reason}`
+      : `Could not disable ${feature}. ${reason}`;
+  }
   return isDryRun
-    ? `Can not ${command} ${feature}${target}. ${reason}`
-    : `Could not ${command} ${feature}${target}. ${reason}`;
+    ? `Can not ${command} ${feature} to ${level}. ${reason}`
+    : `Could not ${command} ${feature} to ${level}. ${reason}`;
 }
 
 function parseLevels(command: UpdateCommand, args: Arguments): Map<string, number> {
+  // Level 0 disables a feature, which an upgrade must not do.
   const minLevel = command === 'upgrade' ? 1 : 0;
   const release = args.get('release-version');
   if (release !== undefined) {

@@ -69,6 +69,7 @@ export const GET_OFFSETS: Tool = {
 async function fetchTopicNames(client: ClusterClient, args: Arguments): Promise<string[]> {
   const includesInternal = !args.has('exclude-internal-topics');
   const { topics } = await client.retry(() => client.fetchMetadata(null));
+  // A name is null only in the response to a request by topic id.
   return topics
     .filter(({ isInternal }) => includesInternal || !isInternal)
     .map(({ name }) => name ?? '');

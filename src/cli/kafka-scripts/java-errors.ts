@@ -16,7 +16,7 @@ export class ToolError extends Error {
 export const ERRORS_PACKAGE = 'org.apache.kafka.common.errors';
 
 /** The Java client uses these if the response has only an error code. */
-const DEFAULT_MESSAGES: Readonly<Record<number, string>> = {
+const DEFAULT_MESSAGES: Readonly<Partial<Record<number, string>>> = {
   [Errors.UNKNOWN_TOPIC_OR_PARTITION]: 'This server does not host this topic-partition.',
   [Errors.TOPIC_AUTHORIZATION_FAILED]: 'Topic authorization failed.',
   [Errors.GROUP_AUTHORIZATION_FAILED]: 'Group authorization failed.',
@@ -68,7 +68,8 @@ export function formatExecutionException(error: unknown, adminCall: string): str
 
 function getExceptionClass(error: unknown): string {
   if (!(error instanceof ApiError)) {
-    // No broker responded: the client either ran out of time or could not log in.
+    // No broker responded: retriable failures end in a timeout. All others get the class of the
+    // usual one, a failed login, and only their message tells them apart.
     return isRetriableError(error) ? 'TimeoutException' : 'SaslAuthenticationException';
   }
   if (error.code === Errors.NON_EMPTY_GROUP) return 'GroupNotEmptyException';

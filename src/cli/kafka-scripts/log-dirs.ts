@@ -65,7 +65,8 @@ interface StorageReport {
 
 /**
  * Formats the log directories of the node that `properties` configure. Rejects with an ExitError
- * if the flags contradict each other or a password file is unreadable.
+ * if the flags contradict each other or a password file is unreadable, and with an OperatorError if
+ * they do not fit the node's settings.
  */
 export async function formatStorage(
   flags: FormatFlags,
@@ -75,6 +76,7 @@ export async function formatStorage(
   const providers = new ConfigProviders(properties, platform);
   const settings = resolveWithoutPasswords(properties, providers);
   const dirs = logDirs(platform.disk, settings);
+  // Only the initial voters use this name.
   const [controllerListenerName = ''] = settings.get('controller.listener.names');
 
   return formatDirs(platform, {
@@ -144,6 +146,7 @@ function parseInitialVoters(flags: FormatFlags, settings: Settings): FormatOptio
   // A listener without a host name is recorded as `localhost`.
   const listeners = readListeners(settings, () => 'localhost');
   const controllerListener = listeners.find((listener) => listener.isForControllers);
+  // A plain broker has no such listener. `formatDirs` rejects it before it uses the address.
   const { host = 'localhost', port = 0 } = controllerListener?.advertised ?? {};
   return { kind: 'standalone', host, port };
 }

@@ -101,12 +101,11 @@ function parseCommandLine(args: string[]): { flags: Flags; words: string[] } {
     const result = parseArgs({ args, options: RPK_OPTIONS, allowPositionals: true });
     return { flags: result.values, words: result.positionals };
   } catch (error) {
+    // The options are constant, so only the user's arguments can make `parseArgs` throw.
     const message = errorMessage(error);
-    if (!message.startsWith('Unknown')) throw new UsageError(message);
-
-    // Node.js names the option only in its message: "Unknown option '--name'".
-    const option = /'(-[^' ]+)/.exec(message)?.[1];
-    throw new UsageError(`ottla does not support ${option}`);
+    // Node.js names an unknown option only in its message.
+    const unknownOption = /^Unknown option '(-[^' ]+)/.exec(message)?.[1];
+    throw new UsageError(unknownOption ? `ottla does not support ${unknownOption}` : message);
   }
 }
 

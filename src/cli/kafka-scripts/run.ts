@@ -91,6 +91,7 @@ class Invocation {
       terminal.warn(`${name}: unexpected arguments are ignored. Are quotes missing?`);
     }
 
+    // The path serves only for advice, so a repeated option must not fail here.
     this.#commandConfigPath = args.getAll('command-config')[0];
     const exitCode = await tool.run(args, this.#createContext(args));
     return exitCode ?? 0;
@@ -128,6 +129,7 @@ class Invocation {
       return client;
     };
     const connect = async (properties?: Properties): Promise<ClusterClient> => {
+      // Tools delete data with these options, so the address of the brokers must not be guessed.
       const isDestructive = args.hasAny('delete', 'remove');
       const servers =
         zookeeperAddress &&

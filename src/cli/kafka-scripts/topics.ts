@@ -4,7 +4,11 @@
  */
 import { type NodeId, type Uuid, ZERO_UUID } from '../../base/ids';
 import { ApiError, Errors } from '../../protocol/errors';
-import type { ClusterClient } from '../../tools/admin/cluster-client';
+import {
+  type ClusterClient,
+  isRequestError,
+  NotFoundError,
+} from '../../tools/admin/cluster-client';
 import { addPartitions, createTopics, deleteTopic, type NewTopic } from '../../tools/admin/topics';
 import { retryUntilTimeout } from '../shared/retry';
 import { type Arguments, defineFlag, defineValue, UsageError } from './arguments';
@@ -165,11 +169,12 @@ async function changeTopics(
   args: Arguments,
   change: (name: string) => Promise<unknown>,
 ): Promise<void> {
-  const errors: unknown[] = [];
+  const errors: Error[] = [];
   for (const { name } of await selectByPattern(client, args)) {
     try {
       await client.retry(() => change(name));
     } catch (error) {
+      if (!(isRequestError(error) || error instanceof NotFoundError)) throw error;
       errors.push(error);
     }
   }
@@ -231,6 +236,7 @@ async function fetchTopics(
   const pattern = compileTopicPattern(patternText);
   const includesInternal = !args.has('exclude-internal');
   const { topics } = await client.retry(() => client.fetchMetadata(null));
+  // A name is null only in the response to a request by topic id.
   return topics
     .filter(({ isInternal }) => includesInternal || !isInternal)
     .map(({ name, topicId }) => ({ name: name ?? '', topicId }))

@@ -164,7 +164,7 @@ function printListeners({ print }: ToolContext, advertisedListeners: string): Pr
   return print(advertisedListeners.replace(LISTENER_HOST, '://0.0.0.0:'));
 }
 
-/** Repeats a check while it throws a ToolError. A UsageError ends the wait at once. */
+/** Repeats a check while it throws a ToolError. A malformed port or URL ends the wait at once. */
 function retryCheck(seconds: string, warn: Warn, check: () => Promise<void>): Promise<void> {
   const timeoutMs = parseTimeoutMs(seconds);
   return retryUntilTimeout(timeoutMs, warn, check, (error) => error instanceof ToolError);

@@ -111,7 +111,7 @@ async function printStatus(
   await print(`Client port found: ${port}. Client address: localhost.`, modeLine);
 }
 
-/** Runs the command in the arguments, or else each line of standard input. */
+/** Runs the command in the arguments, or else each line of standard input except `quit`. */
 async function runShell(
   address: string | undefined,
   commandWords: readonly string[],
@@ -136,6 +136,7 @@ async function runLs(
   context: ToolContext,
 ): Promise<readonly string[]> {
   const path = LS_COMMAND.exec(command)?.[1];
+  // This comes first, so that every command of a health check fails if no server responds.
   const registry = await fetchBrokerRegistry(address, context.env);
   // For a real ZooKeeper, ottla lists only `/zookeeper`, which always exists.
   if (path === ROOT_PATH) return registry?.hasCluster ? ['brokers', 'zookeeper'] : ['zookeeper'];
@@ -150,6 +151,7 @@ async function runLs(
   // Only the brokers know the topics, and the broker ids if there is no registry.
   const { brokers, topics } = await fetchMetadata(address, context);
   if (path === '/brokers/ids') return brokers.map(({ nodeId }) => String(nodeId));
+  // A name is null only in the response to a request by topic id.
   return topics.map(({ name }) => name ?? '').sort();
 }
 

@@ -30,7 +30,7 @@ export interface DumpOptions {
   readonly json?: boolean | undefined;
   /** Shows the headers of batches instead of their records. */
   readonly batches?: boolean | undefined;
-  /** By default, the name of the file's directory says which topic it is. */
+  /** The topic of a segment, which decides how to decode it. By default, its directory tells. */
   readonly topic?: string | undefined;
 }
 
@@ -119,6 +119,7 @@ function* readUntilCorruption(
 
 function readOffsetCheckpoint(path: string): Entry[] {
   return Array.from(decodeOffsets(disk.readFile(path)), ([key, offset]) => {
+    // The key is `topic partition`.
     const [topic, partition] = key.split(' ');
     return { topic, partition: Number(partition), offset };
   });
@@ -205,6 +206,7 @@ function* formatTables(entries: Iterable<Entry>): Generator<string> {
 
 /** Formats a table with the columns of its widest row, except those that no row has a value for. */
 function formatRows(rows: readonly Row[]): string {
+  // Only segments mix shapes: the rows of empty and legacy batches lack some of the columns.
   let columns: string[] = [];
   for (const rowColumns of rows.map(Object.keys)) {
     if (rowColumns.length > columns.length) columns = rowColumns;

@@ -37,6 +37,7 @@ export interface TimeIndexEntry {
   readonly offset: Offset;
 }
 
+/** CorruptLogError is an OperatorError. A SyntaxError comes from a file with invalid JSON. */
 const CORRUPTION_ERRORS = [OperatorError, CorruptRecordError, MalformedFrameError, SyntaxError];
 const TRANSACTION_ENTRY_VERSION = 0;
 const INT32_BYTES = 4;
@@ -58,6 +59,7 @@ export function* readBatches(path: string): Generator<StoredBatch> {
     const fileSize = file.length();
     const header = Buffer.alloc(BATCH_OVERHEAD);
     for (let position = 0; position < fileSize; ) {
+      // Near the end, this fills only a part of `header`. `batchSizeAt` is told how much remains.
       file.read(header, 0, header.length, position);
       const size = batchSizeAt(header, 0, fileSize - position);
       if (size === TORN || size === CORRUPT) {

@@ -52,6 +52,7 @@ function createCoordinatorDecoder(table: RecordTable): Decoder {
   const codec = recordCodec(table);
   return (record) => {
     const decoded = codec.decode(record.key, record.value);
+    // A newer release can write types of records that this one does not know.
     return decoded.kind === 'record' ? (decoded.record as RecordContents) : keepBytes(record);
   };
 }
@@ -95,6 +96,8 @@ export function decodeBatch(storedBytes: Buffer, topic: string | undefined): Dec
       minOffsetDelta = offsetDelta + 1;
     }
   } catch (error) {
+    // Bytes with a wrong CRC can make a decoder fail in any way. With a valid CRC,
+    // `describeReadError` rethrows the errors that are bugs.
     return { records, problem: crcProblem ?? `has an invalid record: ${describeReadError(error)}` };
   }
   return { records, problem: crcProblem };

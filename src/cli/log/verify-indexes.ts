@@ -26,8 +26,7 @@ interface IndexedSegment {
 
 /**
  * Checks the indexes of one segment. Pass each batch to `checkBatch`, and then call `finish`. The
- * batches
- * confirm the entries of each index in order, so the first entry that remains is wrong.
+ * batches confirm the entries of each index in order, so the first entry that remains is wrong.
  */
 export class IndexCheck {
   readonly #offsetIndex: IndexCursor<OffsetIndexEntry>;
@@ -115,6 +114,8 @@ export class IndexCheck {
         isPlausible(entry.firstOffset, abort.firstOffset) &&
         isPlausible(entry.lastStableOffset, abort.lastStableOffset),
     );
+    // A broker indexes only transactions that have records in this partition. Without a first
+    // offset, the transaction had none or they were before a gap, so no entry can be demanded.
     if (!isIndexed && abort.firstOffset !== undefined) this.#unindexedAbortOffset ??= markerOffset;
   }
 
@@ -126,6 +127,10 @@ export class IndexCheck {
     );
   }
 
+  /**
+   * Reports a missing entry, unless recovery will rebuild the index, or the index has already been
+   * reported as unreadable or wrong. After a wrong entry, all later ones would seem missing.
+   */
   #reportMissing(index: IndexCursor<unknown>, problem: string): void {
     const hasOtherProblem = index.entries === undefined || index.nextEntry !== undefined;
     if (this.segment.hasCompleteIndexes && !hasOtherProblem) this.findings.add(index.file, problem);

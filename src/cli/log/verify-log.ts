@@ -28,7 +28,7 @@ interface LogToVerify {
   readonly onRecord: (record: DecodedRecord) => void;
 }
 
-/** Adds a log's problems to `findings`. Returns its end offset, unless its end is corrupt. */
+/** Adds a log's problems to `findings`. Returns its end offset, unless the end is unreadable. */
 export function verifyLog(findings: Findings, log: LogToVerify): Offset | undefined {
   findings.countChecked('logs');
   return findings.readOrReport(log.path, () => new LogCheck(findings, log).run());
@@ -43,6 +43,7 @@ class LogCheck {
   /** Where the next batch should begin. Undefined before the first segment and after corruption. */
   #nextOffset: Offset | undefined;
   #previousEpoch = NO_LEADER_EPOCH;
+  /** True while the check is in the part of the log that compaction can have reached. */
   #mayHaveGaps: boolean;
 
   constructor(
@@ -125,11 +126,12 @@ class LogCheck {
     );
   }
 
-  /** Leaves out the files with a temporary suffix, such as `.deleted`. */
+  /** Lists in ascending order, without the files that have a suffix such as `.deleted`. */
   #listBaseOffsets(suffix: SegmentSuffix): Offset[] {
     return this.#files
       .filter((file) => file.suffix === suffix && file.state === '')
-      .map((file) => file.offset);
+      .map((file) => file.offset)
+      .sort((left, right) => left - right);
   }
 
   #checkSegment(baseOffset: Offset, indexes: IndexCheck | undefined): void {

@@ -16,9 +16,7 @@ export interface AbortMarker {
   readonly producerId: ProducerId;
   /** The transaction's first offset since the last gap, or undefined if it has no record there. */
   readonly firstOffset: Offset | undefined;
-  /**
-   * Where the oldest open transaction since that gap begins, or else the offset after the marker.
-   */
+  /** The start of the oldest open transaction since that gap, or else the marker's offset + 1. */
   readonly lastStableOffset: Offset;
   /** No batch is missing from here on. A transaction can begin earlier without being seen. */
   readonly gapEndOffset: Offset;
@@ -36,6 +34,7 @@ export class ProducerCheck {
   readonly #producers = new Map<ProducerId, Producer>();
   /** The first known offset of each open transaction, oldest first. */
   readonly #transactionStartOffsets = new Map<ProducerId, Offset>();
+  readonly #uncheckedSnapshotOffsets: Set<Offset>;
   /** Where the last gap ends. Undefined until a batch follows that gap. */
   #gapEndOffset: Offset | undefined;
 
@@ -43,8 +42,10 @@ export class ProducerCheck {
     private readonly findings: Findings,
     private readonly partitionDir: string,
     /** In ascending order. */
-    private uncheckedSnapshotOffsets: readonly Offset[],
-  ) {}
+    snapshotOffsets: readonly Offset[],
+  ) {
+    this.#uncheckedSnapshotOffsets = new Set(snapshotOffsets);
+  }
 
   /** Forgets all producers at a gap in the log, because any of them can have lost batches there. */
   reset(): void {
@@ -84,7 +85,7 @@ export class ProducerCheck {
   /** Checks the remaining snapshots. `endOffset` is undefined if the end of the log is corrupt. */
   finish(endOffset: Offset | undefined): void {
     this.#checkSnapshotsUpTo(endOffset ?? Number.POSITIVE_INFINITY);
-    for (const offset of this.uncheckedSnapshotOffsets) {
+    for (const offset of this.#uncheckedSnapshotOffsets) {
       const file = segmentPath(this.partitionDir, offset, '.snapshot');
       this.findings.add(file, `the producer snapshot is after the end of the log, ${endOffset}`);
     }
@@ -116,10 +117,10 @@ export class ProducerCheck {
   }
 
   #checkSnapshotsUpTo(maxOffset: Offset): void {
-    for (const offset of this.uncheckedSnapshotOffsets) {
+    for (const offset of this.#uncheckedSnapshotOffsets) {
       if (offset > maxOffset) return;
       this.#checkSnapshot(segmentPath(this.partitionDir, offset, '.snapshot'));
-      this.uncheckedSnapshotOffsets = this.uncheckedSnapshotOffsets.slice(1);
+      this.#uncheckedSnapshotOffsets.delete(offset);
     }
   }
 
@@ -153,8 +154,9 @@ export class ProducerCheck {
     if (state.producerEpoch !== epoch) {
       return `producer ${id} has epoch ${epoch} in the log, but ${state.producerEpoch} here`;
     }
-    const savedSequence = lastSequenceOf(state) ?? lastSequence;
-    if (lastSequence === undefined || savedSequence === lastSequence) return undefined;
+    const savedSequence = lastSequenceOf(state);
+    if (lastSequence === undefined || savedSequence === undefined) return undefined;
+    if (savedSequence === lastSequence) return undefined;
     return `producer ${id} has sequence ${lastSequence} in the log, but ${savedSequence} here`;
   }
 }

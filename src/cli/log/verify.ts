@@ -39,7 +39,7 @@ const CHECKPOINT_FILES = [
 
 /**
  * Verifies all logs in `path`, which is a partition's directory, a log directory, or the parent of
- * log directories. Throws ExitError if it is none of these.
+ * log directories. Throws ExitError if it is none of these, and a system error if it is unreadable.
  */
 export function verify(path: string): Findings {
   const findings = new Findings();
@@ -181,6 +181,7 @@ class LogDirCheck {
       const offset = this.#findCheckpointedOffset(fileName, partition) ?? 0;
       if (offset <= endOffset) continue;
       this.findings.add(path, `the log ends at offset ${endOffset}, but ${fileName} has ${offset}`);
+      // The other checkpoints would report the same loss.
       return;
     }
   }

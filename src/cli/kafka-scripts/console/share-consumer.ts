@@ -112,7 +112,7 @@ class ShareReader implements Reader<Delivery> {
   readonly #consumer: ShareConsumer;
   /** These are sent before the next fetch, or when the reader closes. */
   #pendingAcknowledgements = new Map<Acknowledgement, Delivery[]>();
-  /** `stop` ends a `poll` without waiting for its fetch, but `close` must wait for it. */
+  /** `stop` ends a `poll` without waiting for its fetch, but `close` must. Never rejects. */
   #lastFetch: Promise<unknown> = Promise.resolve();
   #interruptPoll: (() => void) | undefined;
   #isStopped = false;
@@ -133,7 +133,8 @@ class ShareReader implements Reader<Delivery> {
       this.#lastFetch = this.#acknowledgeAndFetch(maxMessages).then(result.resolve, result.reject);
 
       const deliveries = await result.promise;
-      // The broker acquires whole batches, so it can deliver more than was requested.
+      // The broker acquires whole batches, so it can deliver more than was requested. The tool
+      // exits after `maxMessages`, and `close` then releases the surplus.
       if (deliveries.length > 0) return deliveries.slice(0, maxMessages);
     }
     return [];
@@ -152,8 +153,11 @@ class ShareReader implements Reader<Delivery> {
   /** Leaves the group. The broker then releases the messages that were not settled. */
   async close(): Promise<void> {
     await this.#lastFetch;
-    await this.#sendAcknowledgements();
-    await this.#consumer.close();
+    try {
+      await this.#sendAcknowledgements();
+    } finally {
+      await this.#consumer.close();
+    }
   }
 
   /** After a temporary failure, this resolves with no messages, so that `poll` tries again. */

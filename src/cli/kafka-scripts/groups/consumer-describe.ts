@@ -36,8 +36,6 @@ interface OffsetRow extends TopicPartition {
   readonly leaderEpoch: LeaderEpoch | undefined;
   /** The member to which the partition is assigned. */
   readonly member: Member | undefined;
-  /** The position of that member in the table. Without a member, it is past the last one. */
-  readonly memberRank: number;
 }
 
 /** Prints a table for each group. If a group is missing, it rejects and prints nothing. */
@@ -125,9 +123,11 @@ async function fetchOffsetRows(
   const members = [...description.members].sort(
     (left, right) => right.assignment.length - left.assignment.length,
   );
-  const ranksByPartition = new Map<string, number>();
-  for (const [rank, { assignment }] of members.entries()) {
-    for (const partition of assignment) ranksByPartition.set(toPartitionName(partition), rank);
+  const membersByPartition = new Map<string, Member>();
+  for (const member of members) {
+    for (const partition of member.assignment) {
+      membersByPartition.set(toPartitionName(partition), member);
+    }
   }
 
   // The leader epochs cost a request of their own, and only `--verbose` shows them.
@@ -140,20 +140,22 @@ async function fetchOffsetRows(
   const rows: OffsetRow[] = [];
   for (const { topic, partition, committed, end } of partitions) {
     const name = toPartitionName({ topic, partition });
-    if (committed === null && !ranksByPartition.has(name)) continue;
-    const memberRank = ranksByPartition.get(name) ?? members.length;
+    const member = membersByPartition.get(name);
+    if (committed === null && member === undefined) continue;
     rows.push({
       topic,
       partition,
       committedOffset: committed === null ? null : Number(committed),
       endOffset: end,
       leaderEpoch: omitNegative(commits?.get(name)?.leaderEpoch),
-      member: members[memberRank],
-      memberRank,
+      member,
     });
   }
+
+  const getRank = ({ member }: OffsetRow): number =>
+    member === undefined ? members.length : members.indexOf(member);
   return rows.sort(
-    (left, right) => left.memberRank - right.memberRank || comparePartitions(left, right),
+    (left, right) => getRank(left) - getRank(right) || comparePartitions(left, right),
   );
 }
 

@@ -1,6 +1,7 @@
 /**
- * `--delete` and `--delete-offsets` of the group tools. A failure of one group or partition does
- * not stop the others. The messages are Kafka's, which differ slightly between the three tools.
+ * `--delete` and `--delete-offsets` of the group tools. If a broker refuses one group or
+ * partition, the others are still deleted, but a timeout ends the command. The messages are
+ * Kafka's, which differ slightly between the three tools.
  */
 import type { TopicPartition } from '../../../base/ids';
 import { Errors } from '../../../protocol/errors';
@@ -83,9 +84,7 @@ export async function deleteGroups(
   const deletedGroups: string[] = [];
   const failureLines: string[] = [];
   for (const group of sortNamesLikeHashMap(groups)) {
-    let reason = undeletableGroups?.get(group);
-    if (reason === undefined) reason = await tryDeleteGroup(client, group);
-
+    const reason = undeletableGroups?.get(group) ?? (await tryDeleteGroup(client, group));
     if (reason === undefined) deletedGroups.push(group);
     else failureLines.push(`* Group '${group}' could not be deleted due to: ${reason}`);
   }
@@ -119,8 +118,8 @@ function formatGroupDeletion(
 
   const lines = [formatError(`Deletion of some ${kind} groups failed:`), ...failureLines];
   if (deletedGroups.length > 0) {
-    const period = kind === 'streams' ? '.' : '';
-    lines.push('', `These ${kind} groups were deleted successfully: ${names}${period}`);
+    const summary = `These ${kind} groups were deleted successfully: ${names}`;
+    lines.push('', kind === 'streams' ? `${summary}.` : summary);
   }
   return lines;
 }
@@ -203,6 +202,7 @@ export async function deleteStartOffsets(
     .catch(toResponseError);
 
   const formatStatus = (topic: string): string => {
+    // Unless the whole request fails, the broker responds with a result for each topic.
     const error =
       outcome instanceof ResponseError
         ? outcome

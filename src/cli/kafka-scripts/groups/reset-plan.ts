@@ -58,10 +58,7 @@ function createFilePlanner(rows: readonly ResetRow[], print: Print): Planner {
 }
 
 async function planTopicFromFile(client: ClusterClient, rows: readonly ResetRow[]): Promise<Plan> {
-  const selections = rows.map(
-    ({ topic, partition }): TopicSelection => ({ topic, partition: partition }),
-  );
-  const partitions = await fetchSelectedPartitions(client, selections);
+  const partitions = await fetchSelectedPartitions(client, rows);
   const values = Object.fromEntries(rows.map(({ partition, newOffset }) => [partition, newOffset]));
   // The offsets in a file are absolute, so the current ones need not be fetched.
   const currentOffsets: OffsetsByPartition = new Map();
@@ -138,6 +135,7 @@ async function warnOfEmptyPartitions(plan: Plan, print: Print): Promise<void> {
   }
 }
 
+/** `reset.ts` has checked that the options name exactly one target. */
 function parsePosition(args: Arguments): Position {
   const offset = args.getInteger('to-offset');
   if (offset !== undefined) return { kind: 'offset', value: offset };
@@ -162,10 +160,12 @@ function toTimePosition(timestampMs: number): Position {
 
 function parseDateTimeMs(text: string): number {
   const { localTime, zone = 'Z' } = DATE_TIME.exec(text)?.groups ?? {};
-  // Unlike Java, `Date.parse` needs the minutes of the zone.
-  const fullZone = zone.length === '+hh'.length ? `${zone}:00` : zone;
-  const timestampMs = localTime ? Date.parse(localTime + fullZone) : Number.NaN;
-  if (!Number.isNaN(timestampMs)) return timestampMs;
+  if (localTime !== undefined) {
+    // Unlike Java, `Date.parse` needs the minutes of the zone.
+    const fullZone = zone.length === '+hh'.length ? `${zone}:00` : zone;
+    const timestampMs = Date.parse(localTime + fullZone);
+    if (!Number.isNaN(timestampMs)) return timestampMs;
+  }
   throw new UsageError(`--to-datetime needs a time such as 2026-01-31T12:00:00.000, not '${text}'`);
 }
 
@@ -189,6 +189,7 @@ async function fetchSelectedPartitions(
     for (const state of partitions) {
       if (isWholeTopic || indexes.has(state.partition)) selectedPartitions.push(state);
     }
+    // The partitions of a topic are numbered from 0 without gaps.
     for (const index of indexes) {
       if (index !== undefined && index >= partitions.length) {
         missingNames.push(toPartitionName({ topic, partition: index }));

@@ -93,6 +93,7 @@ function formatReason(error: unknown, args: Arguments): string {
   return formatJavaMessage(error, 'listGroups');
 }
 
+/** Unlike the other group tools, this one resets a single group, so it needs `--group`. */
 function createResetAction(args: Arguments, print: Print): GroupAction {
   const group = args.getRequired('group');
   const resetGroup = createResetter('share', args, print);

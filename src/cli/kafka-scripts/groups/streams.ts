@@ -137,9 +137,7 @@ async function selectInputPartitions(
   group: string,
 ): Promise<TopicSelection[]> {
   const offsets = await client.retry(() => fetchInputOffsets(client, group));
-  return [...offsets.values()].map(
-    ({ topic, partition }): TopicSelection => ({ topic, partition: partition }),
-  );
+  return [...offsets.values()];
 }
 
 function createResetAction(args: Arguments, print: Print): GroupAction {
@@ -272,8 +270,8 @@ async function deleteTopics(
   const failures: TopicFailure[] = [];
   for (const topic of topics) {
     const outcome = await catchRequestError(() => client.retry(() => deleteTopic(client, topic)));
-    const isMissing = outcome === false;
-    if (isMissing) {
+    // `deleteTopic` resolves with false if the topic does not exist.
+    if (outcome === false) {
       failures.push({ topic });
     } else if (isRequestError(outcome)) {
       failures.push({ topic, exception: formatJavaException(outcome, 'deleteTopics') });
