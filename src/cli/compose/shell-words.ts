@@ -23,8 +23,10 @@ const ESCAPED_CHARACTER = /\\(.)/gs;
 const LITERAL_INDEX = /^([@*]|\d+)$/;
 /** Matches the operators that supply a default: `-`, `:-`, `=` and `:=`. */
 const DEFAULT_OPERATOR = /[-=]/;
-/** Matches the globs for all text before or after a separator, such as `*:` and `:*`. */
-const SEPARATOR_GLOB = /^(\*[:,;=|]|[:,;=|]\*)$/;
+/** Matches a glob for all text up to a separator, such as `*:`. */
+const PREFIX_GLOB = /^\*[:,;=|]$/;
+/** Matches a glob for all text from a separator on, such as `:*`. */
+const SUFFIX_GLOB = /^[:,;=|]\*$/;
 
 /** Splits a `command` as Docker Compose does. It handles quotes, but not variables or operators. */
 export function splitWords(command: string): string[] {
@@ -122,11 +124,13 @@ function replaceSeparator(value: string, pattern: string, replacement: string): 
 
 /** `%` removes the shortest suffix and `#` the shortest prefix. Doubled, they are greedy. */
 function cutAtSeparator(value: string, operator: string, glob: string): string {
-  if (!SEPARATOR_GLOB.test(glob)) return UNKNOWN;
+  const removesSuffix = operator.startsWith('%');
+  const supportedGlob = removesSuffix ? SUFFIX_GLOB : PREFIX_GLOB;
+  if (!supportedGlob.test(glob)) return UNKNOWN;
 
   const separator = glob.replace('*', '');
   const cutsAtFirst = operator === '%%' || operator === '#';
   const position = cutsAtFirst ? value.indexOf(separator) : value.lastIndexOf(separator);
   if (position < 0) return value;
-  return operator.startsWith('%') ? value.slice(0, position) : value.slice(position + 1);
+  return removesSuffix ? value.slice(0, position) : value.slice(position + 1);
 }

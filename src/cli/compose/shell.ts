@@ -4,11 +4,12 @@
  * of a condition is unknown, so it visits each branch once and marks its calls, and a variable that
  * a branch changes becomes unknown. It assumes that the script does not fail.
  */
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { posix } from 'node:path';
 import { types } from 'node:util';
 import type * as Bash from 'unbash' with { 'resolution-mode': 'import' };
 import { unreachable } from '../../base/invariant';
+import { systemErrorCode } from '../../base/system-error';
 import type { Service } from './file';
 import { findHostPath } from './mounts';
 import {
@@ -25,6 +26,7 @@ import {
 } from './shell-scope';
 import { UNKNOWN } from './shell-words';
 
+// The types of this ES module need `resolution-mode`, which only a type import can have.
 const { forEachChild, parse }: typeof Bash = require('unbash');
 
 /** One invocation of a program. */
@@ -127,6 +129,7 @@ export function findCalls(service: Service, command: readonly string[]): readonl
 class CallCollector {
   readonly #calls: Call[] = [];
   #stepCount = 0;
+  /** The jumps whose script, function or loop has not ended yet, oldest first. */
   #pendingJumps: Jump[] = [];
   /** After `cd`, a relative path could lead to the wrong file. */
   #hasChangedDir = false;
@@ -208,13 +211,7 @@ class CallCollector {
 
     const { mounts, workingDir } = this.service;
     const hostPath = findHostPath(mounts, posix.resolve(workingDir, path));
-    if (hostPath === undefined || !existsSync(hostPath)) return undefined;
-    const stats = statSync(hostPath);
-    if (!stats.isFile() || stats.size > MAX_SCRIPT_BYTES) return undefined;
-
-    const text = readFileSync(hostPath, 'utf8').replaceAll('\r\n', '\n');
-    const isBinary = text.includes('\0');
-    return isBinary || NON_SHELL_SHEBANG.test(text) ? undefined : text;
+    return hostPath === undefined ? undefined : readShellScript(hostPath);
   }
 
   #visitScript(text: string, scope: Scope, { isSourced = false } = {}): void {
@@ -234,7 +231,7 @@ class CallCollector {
     }
   }
 
-  /** Returns the calls that the statements add. */
+  /** Returns the calls that the statements add, or none once MAX_STEPS ends the evaluation. */
   #visitStatements(statements: readonly Bash.Statement[], scope: Scope): Call[] {
     const firstCallIndex = this.#calls.length;
     for (const { command } of statements) {
@@ -265,8 +262,8 @@ class CallCollector {
         const previousCallCount = this.#calls.length;
         if (condition === undefined) this.#visitCommand(command, scope);
         else this.#visitConditionalCommand(command, condition, scope);
-        if (this.#calls.length > previousCallCount && isTest(this.#calls.at(-1)))
-          followsTest = true;
+        const hasAddedCall = this.#calls.length > previousCallCount;
+        if (hasAddedCall && isTest(this.#calls.at(-1))) followsTest = true;
       }
     }
   }
@@ -419,7 +416,9 @@ class CallCollector {
   #recordJump(program: string, args: readonly string[], scope: Scope): void {
     const isLoopJump = program === 'break' || program === 'continue';
     const isFailure = !isLoopJump && NONZERO_STATUS.test(args[0] ?? '');
-    if (isFailure || this.#pendingJumps.length >= MAX_JUMPS) return;
+    if (isFailure) return;
+    // At the limit, the pending jumps already mark the next calls as conditional.
+    if (this.#pendingJumps.length >= MAX_JUMPS) return;
 
     // `break 2` leaves more than its own loop, so it counts for the rest of the script.
     const keyword = isLoopJump && args.length > 0 ? 'exit' : program;
@@ -434,6 +433,21 @@ class CallCollector {
     this.#pendingJumps = this.#pendingJumps.filter(
       ({ keyword }, index) => index < outerJumpCount || !keywords.includes(keyword),
     );
+  }
+}
+
+/** Returns undefined if the file is missing, unreadable, too large or not a shell script. */
+function readShellScript(path: string): string | undefined {
+  try {
+    const stats = statSync(path);
+    if (!stats.isFile() || stats.size > MAX_SCRIPT_BYTES) return undefined;
+
+    const text = readFileSync(path, 'utf8').replaceAll('\r\n', '\n');
+    const isBinary = text.includes('\0');
+    return isBinary || NON_SHELL_SHEBANG.test(text) ? undefined : text;
+  } catch (error) {
+    if (systemErrorCode(error) === undefined) throw error;
+    return undefined;
   }
 }
 

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import fs, { existsSync } from 'node:fs';
 import { ComposeFiles, withKafka } from './files';
 
 const place = new ComposeFiles();
@@ -100,6 +100,7 @@ test.each([
   'CREATE --topic %(cat name)',
   'CREATE --topic a --partitions `nproc`',
   'CREATE --topic %UNSET',
+  't=a:b; CREATE --topic %{t#:*}',
   'CREATE --topic a{1,2}',
   'for i in %(seq %UNSET); do CREATE --topic t%i; done',
   'for i in %(seq -w 10); do CREATE --topic t%i; done',
@@ -141,6 +142,21 @@ test.each([
   const { topics, notes } = await readScript(script);
   expect(topics).toEqual([]);
   expect(notes[0]).toMatch(/^service init: ottla does not understand .* Use --topics\.$/);
+});
+
+test('an unreadable script causes only a note', async () => {
+  const path = place.file(`${CREATE} --topic a`, 'scripts/private.sh');
+  // File permissions would not stop root.
+  const { readFileSync } = fs;
+  const spy = jest.spyOn(fs, 'readFileSync').mockImplementation((file, options) => {
+    if (file === path) throw Object.assign(new Error('permission denied'), { code: 'EACCES' });
+    return readFileSync(file, options);
+  });
+  const { notes } = await readWith({
+    volumes: ['./scripts:/scripts'],
+    command: ['sh', '-c', 'kafka-topics --list; /scripts/private.sh'],
+  }).finally(() => spy.mockRestore());
+  expect(notes).toEqual([expect.stringContaining('cannot read its script /scripts/private.sh')]);
 });
 
 test('a script is read up to its first syntax error, and a note reports the rest', async () => {
