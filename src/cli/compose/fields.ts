@@ -22,12 +22,6 @@ export function readList(field: string, value: unknown): readonly unknown[] {
   throw new Error(`${field} must be a list: start each item with a dash.`);
 }
 
-/** Reads a field that holds either one item or a list. A missing field counts as empty. */
-export function toList(value: unknown): readonly unknown[] {
-  if (value === undefined || value === null) return [];
-  return Array.isArray(value) ? value : [value];
-}
-
 /** Reads any scalar as a string. A missing field counts as empty. */
 export function readString(field: string, value: unknown): string {
   if (Array.isArray(value)) throw new Error(`${field} must be a string or a number, not a list.`);

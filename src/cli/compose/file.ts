@@ -6,6 +6,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, posix, resolve } from 'node:path';
 import { splitList } from '../../base/split-list';
 import { errorMessage } from '../../base/system-error';
+import { toList } from '../shared/values';
 import {
   type Fields,
   isMap,
@@ -14,7 +15,6 @@ import {
   readMap,
   readNames,
   readString,
-  toList,
 } from './fields';
 import { type Mount, readMounts } from './mounts';
 import { ALL_PORTS, type PortMapping, readPorts } from './ports';

@@ -4,6 +4,7 @@
  */
 import { isLoopback } from '../../base/addresses';
 import { SCHEMAS_TOPIC } from '../../base/ids';
+import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
 import { splitList } from '../../base/split-list';
 import { isBroker, withoutSettings, withSettings } from '../../broker/plan/node-plan';
@@ -63,12 +64,13 @@ function planRegistry(
 ): { broker: PlacedNode; settings: RegistrySettings; notes: string[] } {
   const registry = readRegistryService(service.variables);
   const { client, listeners, compatibility, topic } = registry;
-  const servers = client.get('bootstrap.servers') ?? client.get('connection.url') ?? '';
+  const servers = client.get('bootstrap.servers') ?? client.get('connection.url');
+  invariant(servers !== undefined, 'validated settings name the brokers or ZooKeeper');
   const broker = findBroker(service, servers, nodes);
   if (broker === undefined) throw new OperatorError(`No broker of the file is at ${servers}.`);
 
-  const [binding] = listeners.flatMap(({ port }) => findHostBindings(service.ports, port));
-  const settings = toAddressSettings(binding);
+  const ports = listeners.map(({ port }) => port);
+  const settings = toAddressSettings(findFirstBinding(service, ports));
   if (compatibility !== undefined) settings.set(REGISTRY_COMPATIBILITY, compatibility);
 
   const notes = [...registry.notes];
@@ -99,9 +101,14 @@ function findBroker(
 
 /** A registry in the broker's own container runs if the file publishes its port or asks for it. */
 function planBuiltInRegistry({ service, registryPorts, plan }: PlacedNode): RegistrySettings {
-  const [binding] = registryPorts.flatMap((port) => findHostBindings(service.ports, port));
+  const binding = findFirstBinding(service, registryPorts);
   if (binding === undefined && !plan.settings.has(REGISTRY_PORT)) return new Map();
   return toAddressSettings(binding);
+}
+
+/** The settings have room for one address, so further published ports stay closed. */
+function findFirstBinding(service: Service, ports: readonly number[]): HostBinding | undefined {
+  return ports.flatMap((port) => findHostBindings(service.ports, port))[0];
 }
 
 function toAddressSettings(binding: HostBinding | undefined): RegistrySettings {

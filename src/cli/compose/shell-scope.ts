@@ -5,6 +5,7 @@
 import type * as Bash from 'unbash' with { 'resolution-mode': 'import' };
 import { expandToFields, expandToString, type Lookup, UNKNOWN } from './shell-words';
 
+// The types of this ES module need `resolution-mode`, which only a type import can have.
 const { parse }: typeof Bash = require('unbash');
 
 /** The variables that are visible at one point of a script. */
@@ -14,7 +15,7 @@ export interface VariableScope {
   readonly exportedNames: Set<string>;
   /** The outer values of the current function's `local` variables, undefined if they were unset. */
   readonly shadowedValues: Map<string, readonly string[] | undefined>;
-  /** `$0`, `$1` and so on. */
+  /** `$0`, `$1` and so on. `shift` changes them in place. */
   readonly args: string[];
 }
 
@@ -29,7 +30,7 @@ const SEQ_SUBSTITUTION = /^(?:\$\(|`)(seq \S+(?: \S+)?)[)`]$/;
 /** Matches 0 to 999, without leading zeros. */
 const RANGE_BOUND = /^(0|[1-9]\d{0,2})$/;
 
-/** Copies a scope for a child process, which cannot change the variables of its parent. */
+/** Copies the values and exports for a child process. All other fields stay shared. */
 export function forkScope<Scope extends VariableScope>(scope: Scope): Scope {
   return { ...scope, values: new Map(scope.values), exportedNames: new Set(scope.exportedNames) };
 }
@@ -89,7 +90,10 @@ export function expandWord(word: Bash.Word, scope: VariableScope): string[] {
   return fields.join('').length > MAX_VALUE_LENGTH ? [UNKNOWN] : fields;
 }
 
-/** Returns the numbers of `{1..3}`, `$(seq 3)` or `$(seq 1 $N)`, and undefined for other words. */
+/**
+ * Returns the numbers of `{1..3}`, `$(seq 3)` or `$(seq 1 $N)`. Returns undefined for other words,
+ * and for a range that descends or has a bound that does not match RANGE_BOUND.
+ */
 export function expandRange({ text }: Bash.Word, scope: VariableScope): string[] | undefined {
   const bounds = BRACE_RANGE.exec(text)?.slice(1) ?? expandSeqArguments(text, scope);
   // With one argument, `seq` starts at 1.

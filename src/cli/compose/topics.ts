@@ -3,10 +3,13 @@
  * else their commands could do to a cluster.
  */
 import { isDeepStrictEqual, parseArgs } from 'node:util';
+import { invariant } from '../../base/invariant';
+import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
 import type { PlannedTopic } from '../../broker/plan/node-plan';
 import { RPK_OPTIONS } from '../container/redpanda/rpk-options';
 import { splitRpkArgs } from '../container/redpanda/settings';
+import { ExitError } from '../shared/output';
 import { parseSettingPairs } from '../shared/values';
 import { hasKafkaImage, START_PROGRAM } from './brokers';
 import type { Service } from './file';
@@ -113,8 +116,9 @@ export function findCreatedTopics(
       if (command !== undefined) collector.add(toTopics(command), call.conditions);
       else if (canChangeCluster(call)) notes.add(describeSkippedCall(call));
     } catch (error) {
+      if (!(error instanceof OperatorError || error instanceof ExitError)) throw error;
       // The cluster can start without this topic, so the failure is only a warning.
-      notes.add(describeRejectedCall(call, error));
+      notes.add(describeRejectedCall(call, error.message));
     }
   }
   return { service, topics: collector.topics, notes: [...notes] };
@@ -137,7 +141,7 @@ class TopicCollector {
     const previousCount = this.#ambiguousKeys.size;
     for (const topic of topics) this.#addTopic(topic, conditions);
     if (this.#ambiguousKeys.size > previousCount) {
-      throw new Error('it depends on a condition that is known only at run time');
+      throw new OperatorError('it depends on a condition that is known only at run time');
     }
   }
 
@@ -188,18 +192,18 @@ function parseCreateCommand({ program, args }: Call): CreateCommand | undefined 
   // The entry point of Redpanda's image is rpk, so a command can also start with `topic`.
   const rpkArgs = words[0] === 'rpk' ? words.slice(1) : words;
   if (program === 'rpk' || rpkArgs[0] === 'topic') return parseRpkTopicCreate(rpkArgs);
-  throw new Error('it cannot tell how that command is run');
+  throw new OperatorError('it cannot tell how that command is run');
 }
 
 function parseKafkaTopics(args: string[]): CreateCommand | undefined {
   if (args.includes('--alter') || args.includes('--delete')) {
-    throw new Error('ottla only creates topics');
+    throw new OperatorError('ottla only creates topics');
   }
   if (!args.includes('--create')) return undefined;
 
   const { values, positionals } = parseOptions(args, KAFKA_TOPICS_OPTIONS);
   if (positionals.length > 0 || values.topic === undefined) {
-    throw new Error('it has unexpected arguments');
+    throw new OperatorError('it has unexpected arguments');
   }
   return {
     names: [values.topic],
@@ -230,21 +234,23 @@ function parseOptions<Options extends typeof KAFKA_TOPICS_OPTIONS | typeof RPK_O
     return parseArgs({ args, options, allowPositionals: true });
   } catch (error) {
     // Node.js appends advice about its own syntax, which does not apply to these tools.
-    throw new Error(errorMessage(error).replace(AFTER_FIRST_SENTENCE, ''));
+    throw new OperatorError(errorMessage(error).replace(AFTER_FIRST_SENTENCE, ''), {
+      cause: error,
+    });
   }
 }
 
 function toTopics(command: CreateCommand): CreatedTopic[] {
   const { names, partitions, replicas, settings, servers = '' } = command;
   if ([...names, partitions, replicas, ...settings].some((value) => value?.includes(UNKNOWN))) {
-    throw new Error('one of its values is known only at run time');
+    throw new OperatorError('one of its values is known only at run time');
   }
 
   const kafkaSettings = [...parseSettingPairs(settings, '--config')].filter(
     ([name]) => !VENDOR_SETTING.test(name),
   );
   return names.map((topic) => {
-    if (!TOPIC_NAME.test(topic)) throw new Error('the topic name is invalid');
+    if (!TOPIC_NAME.test(topic)) throw new OperatorError('the topic name is invalid');
     return {
       topic,
       ...(partitions !== undefined && { partitions: parseCount(partitions) }),
@@ -258,7 +264,7 @@ function toTopics(command: CreateCommand): CreatedTopic[] {
 
 function parseCount(text: string): number {
   if (/^[1-9]\d{0,3}$/.test(text)) return Number(text);
-  throw new Error(`'${text}' is not a number from 1 to 9999`);
+  throw new OperatorError(`'${text}' is not a number from 1 to 9999`);
 }
 
 /** Returns `a` for `PLAINTEXT://a:9092,b:9092`. */
@@ -310,14 +316,14 @@ function describeSkippedCall({ program, path, args }: Call): string {
 /** Keeps only words such as `acl user create`, because the others can contain a password. */
 function formatRpkSubcommand(args: readonly string[]): string {
   const verbIndex = args.findIndex((arg) => RPK_WRITE_VERB.test(arg));
+  invariant(verbIndex >= 0, 'only an rpk command that writes is reported as skipped');
   const subcommands = args.slice(0, verbIndex).filter((arg) => RPK_SUBCOMMAND.test(arg));
   return [...subcommands, args[verbIndex]].join(' ');
 }
 
-function describeRejectedCall({ program, args }: Call, error: unknown): string {
+function describeRejectedCall({ program, args }: Call, reason: string): string {
   const commandLine = [program, ...args].join(' ').replaceAll(UNKNOWN, '…').replace(/\s+/g, ' ');
   // Quote only the topic, because the rest of the command can contain a password.
   const topic = TOPIC_ARGUMENT.exec(commandLine)?.[0] ?? 'a topic';
-  const reason = errorMessage(error);
   return `ottla does not understand the command with ${topic}: ${reason}. Use --topics.`;
 }

@@ -12,6 +12,7 @@ import { findBrokerSetting } from '../../settings/broker-synonyms';
 import { isSettingProblem, parseSetting } from '../../settings/definition';
 import { readListeners } from '../../settings/listeners';
 import { type Properties, Settings } from '../../settings/settings';
+import { STORE_LOCATION } from '../container/tls';
 import { translateVariables } from '../container/variables';
 import type { Service } from './file';
 
@@ -21,7 +22,6 @@ const NONESSENTIAL_REPLICATION_SETTINGS = [
   'share.coordinator.state.topic.replication.factor',
   'default.replication.factor',
 ];
-const TLS_STORE_SETTING = /\bssl\.(key|trust)store\.location$/;
 /** Matches a word with its inner dots and dashes, such as the name of a setting. */
 const DOTTED_WORD = /\w+(?:[.-]\w+)*/g;
 
@@ -101,7 +101,7 @@ export function toServiceError(service: Service, cause: unknown): OperatorError 
 
 function checkTlsStoresExist(properties: Properties): void {
   for (const [name, value] of properties) {
-    if (TLS_STORE_SETTING.test(name) && !existsSync(value)) {
+    if (STORE_LOCATION.test(name) && !existsSync(value)) {
       throw new Error(`${name} is ${value}, but no volume has that file.`);
     }
   }
@@ -110,7 +110,7 @@ function checkTlsStoresExist(properties: Properties): void {
 function checkReplicationFactors(properties: Properties, brokerCount: number): string[] {
   const brokers = brokerCount === 1 ? 'one broker' : `${brokerCount} brokers`;
   const readFactor = (name: string) => Number(properties.get(name));
-  const isTooHigh = (name: string) => readFactor(name) > brokerCount;
+  const isTooHigh = (name: string) => properties.has(name) && readFactor(name) > brokerCount;
   const formatProblem = (name: string) =>
     `${name} is ${readFactor(name)}, but the file has only ${brokers}: lower it.`;
 

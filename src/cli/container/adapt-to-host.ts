@@ -30,7 +30,7 @@ export async function adaptToHost(plan: NodePlan, log: Logger): Promise<NodePlan
     return plan;
   }
 
-  // A node whose only bootstrap controller is the node itself has no cluster to join.
+  // At most one controller is named here. If that is the node itself, it has no cluster to join.
   const [controller] = plan.bootstrapServers;
   const isOwnController = controller !== undefined && (await isOwnAddress(controller, plan));
   const bootstrapServers = isOwnController ? [] : plan.bootstrapServers;

@@ -5,8 +5,9 @@ import { type NodePlan, named } from '../../broker/plan/node-plan';
 import { isThisMachine } from '../../platform/network/host-names';
 import type { Logger } from '../../platform/platform';
 import { hostAndPort } from '../../settings/listeners';
+import { DEFAULT_PORT } from '../shared/values';
 import type { Variables } from './container';
-import { DEFAULT_KAFKA_PORT, listensOnPort } from './listeners';
+import { listensOnPort } from './listeners';
 import { isForBitnami } from './variables';
 
 /**
@@ -43,7 +44,7 @@ export function warnOfBitnamiPort(plan: NodePlan, variables: Variables, log: Log
   if (!isImageAmbiguous || !isListenerDerived || plan.advertised.length > 1) return;
 
   const port = named(plan.advertised, 'PLAINTEXT')?.port;
-  if (port === undefined || port === DEFAULT_KAFKA_PORT) return;
+  if (port === undefined || port === DEFAULT_PORT) return;
   log.warn('the node listens on the advertised port, as cp-kafka does', {
     port,
     fix: 'for port 9092, as in bitnami/kafka, set KAFKA_LISTENERS=PLAINTEXT://:9092',

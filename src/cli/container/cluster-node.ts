@@ -5,6 +5,7 @@
 
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { invariant } from '../../base/invariant';
 import { type FormatOptions, parseInitialControllers } from '../../broker/format/format';
 import { formatController, logDirs } from '../../broker/format/log-dirs';
 import { bootstrapServers } from '../../broker/node-settings';
@@ -52,9 +53,10 @@ export async function prepareClusterNode(
     const controllerListener = readListeners(settings, getLocalHost).find(
       (listener) => listener.isForControllers,
     );
+    invariant(controllerListener !== undefined, 'readListeners requires a controller listener');
     const initialVoters: InitialVoters = initialControllers
       ? { kind: 'initial', controllers: parseInitialControllers(initialControllers) }
-      : await waitToBootstrapOrJoin(settings, controllerListener?.advertised.port, platform);
+      : await waitToBootstrapOrJoin(settings, controllerListener.advertised.port, platform);
     await formatController(platform, settings, initialVoters);
   }
 
@@ -69,13 +71,12 @@ export async function prepareClusterNode(
  */
 async function waitToBootstrapOrJoin(
   settings: Settings,
-  ownPort: number | undefined,
+  ownPort: number,
   { clock, log }: Platform,
 ): Promise<InitialVoters> {
   const servers = bootstrapServers(settings);
-  // Without bootstrap servers, this controller is the first. Port 0 is only a placeholder for
-  // invalid settings, in which a controller has no listener.
-  const firstServer = servers[0] ?? { host: 'localhost', port: ownPort ?? 0 };
+  // Without bootstrap servers, this controller is the first.
+  const firstServer = servers[0] ?? { host: 'localhost', port: ownPort };
   const isFirstServer = firstServer.port === ownPort && (await isThisMachine(firstServer.host));
   const peers = isFirstServer ? servers.slice(1) : servers;
 

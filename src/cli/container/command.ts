@@ -74,6 +74,7 @@ export async function runContainer(
   const parsedArgs = parseArguments(args);
 
   if (args.length === 0 && isRegistry(environment, [hostname()])) {
+    // Loading the registry only here keeps the startup of brokers fast.
     const { runRegistry }: typeof import('./registry/command') = require('./registry/command');
     return runRegistry(environment);
   }

@@ -20,9 +20,9 @@ import {
 import { nodeDisk } from '../../platform/disk/node-disk';
 import type { Logger } from '../../platform/platform';
 import { readMetaProperties } from '../../storage/log-dir/meta-properties';
+import { DEFAULT_PORT } from '../shared/values';
 import { isOwnAddress } from './adapt-to-host';
 import { chooseDataDir, prepareDataDirs } from './data-dir';
-import { DEFAULT_KAFKA_PORT } from './listeners';
 import { readMounts } from './volumes';
 
 interface CompletionOptions {
@@ -79,7 +79,7 @@ async function completeCombinedNode(
   // In ZooKeeper mode, CONTROLLER was an ordinary name, which a listener for clients may have.
   const isNameTaken = hadZooKeeper && named(partialPlan.listeners, 'CONTROLLER') !== undefined;
   const controllerName = isNameTaken ? 'OTTLA_CONTROLLER' : 'CONTROLLER';
-  const listeningPlan = withDefaultListener(partialPlan, { host: '', port: DEFAULT_KAFKA_PORT });
+  const listeningPlan = withDefaultListener(partialPlan, { host: '', port: DEFAULT_PORT });
   const plan = withDefaults(listeningPlan, [['controller.listener.names', controllerName]]);
 
   const [bootstrapServer] = plan.bootstrapServers;

@@ -131,9 +131,7 @@ function getKafkaNode(cluster: EmbeddedCluster): KafkaNode {
   return broker;
 }
 
-/**
- * Tests run outside the container, so they need the advertised address instead of the bound one.
- */
+/** Tests run outside the container, so they need the advertised address, not the bound one. */
 function listBootstrapServers(cluster: EmbeddedCluster, plan: NodePlan): string[] {
   const { listeners } = cluster.runningNode;
   const endpoints = listeners.map(({ name, advertised }) => ({ ...advertised, name }));

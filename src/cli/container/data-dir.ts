@@ -117,6 +117,7 @@ export function prepareDataDirs(
   const usableDirs = ensureUsableDirs(preferredDirs, log);
   for (const dir of usableDirs) removeMountPointsIn(dir);
 
+  // Both steps return one directory for each configured one, in the same order.
   const replacements = new Map(configuredDirs.map((dir, index) => [dir, usableDirs[index]]));
   for (const name of settings) {
     const dirs = splitList(properties.get(name)).map((dir) => replacements.get(dir));

@@ -129,6 +129,7 @@ export function formatChownCommand(
   mountSources = readMountSources(),
 ): string {
   const rootPrefix = formatRootPrefix(dirs, mountSources);
+  // Only Windows lacks `getuid`, and the image runs on Linux.
   const formatCommand = (program: string, paths: readonly string[]): string =>
     [rootPrefix, program, process.getuid?.(), shellCommand(paths)].join(' ');
   const existingDirs = dirs.filter((dir) => existsSync(dir));

@@ -15,10 +15,9 @@ import { localHost } from '../../platform/network/local-host';
 import { listenerPrefix } from '../../settings/listener-settings';
 import type { Endpoint } from '../../settings/listeners';
 import { isKnownSetting, type Properties } from '../../settings/settings';
-import { parsePort } from '../shared/values';
+import { DEFAULT_PORT, parsePort } from '../shared/values';
 import { takeSetting } from './container';
 
-export const DEFAULT_KAFKA_PORT = 9092;
 /** As in Kafka's `listeners`, an empty host binds all network interfaces. */
 export const ALL_INTERFACES = '';
 
@@ -99,7 +98,7 @@ function deriveListeners(
   const plaintextListener = {
     name: 'PLAINTEXT',
     host: host ?? ALL_INTERFACES,
-    port: port ?? DEFAULT_KAFKA_PORT,
+    port: port ?? DEFAULT_PORT,
   };
   if (plan.advertised.length === 0) {
     const hasLegacySettings = Boolean(host ?? port ?? advertisedHost ?? advertisedPort);
@@ -124,6 +123,7 @@ function deriveAdvertisedListeners(
   const listener = named(listeners, 'PLAINTEXT');
   const hasLegacySettings = Boolean(advertisedHost ?? advertisedPort);
   if (listener === undefined || !hasLegacySettings) return [];
+  // The node fills in an empty advertised host at startup.
   return [
     { ...listener, host: advertisedHost ?? host ?? '', port: advertisedPort ?? listener.port },
   ];

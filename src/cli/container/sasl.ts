@@ -108,6 +108,7 @@ export function translateSasl(
     userSettings.set('sasl.enabled.mechanisms', ['PLAIN', ...SCRAM_NAMES].join());
   }
 
+  // Where both have a setting, the JAAS file wins over the variables.
   applyDefaults(properties, new Map([...providers.resolveAll(userSettings), ...fileSettings]));
   dropKerberos(properties, log);
 }

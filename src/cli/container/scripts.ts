@@ -66,6 +66,7 @@ async function runHostnameCommand(environment: Variables, log: Logger): Promise<
   return 'localhost';
 }
 
+/** Returns what the command prints. Only that counts, whatever its exit status is. */
 async function runCommandInVariable(variable: string, environment: Variables): Promise<string> {
   const command = environment[variable];
   invariant(command !== undefined, 'the caller has checked that the variable is set');

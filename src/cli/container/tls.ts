@@ -16,7 +16,7 @@ import { isForBitnami } from './variables';
 const SECRETS_DIR = '/etc/kafka/secrets';
 const BITNAMI_CERTS_DIR = '/opt/bitnami/kafka/config/certs';
 /** Matches the setting for the path of a key store or trust store, also that of a listener. */
-const STORE_LOCATION = /(^|\.)ssl\.(key|trust)store\.location$/;
+export const STORE_LOCATION = /(^|\.)ssl\.(key|trust)store\.location$/;
 
 /** The values of bitnami/kafka's variables for its stores. */
 interface BitnamiStores {

@@ -128,6 +128,7 @@ function translateClusterId(
   plan: NodePlan,
   variables: Variables,
 ): void {
+  // The first id that is not blank wins. Both settings are removed, because Kafka has neither.
   const candidates = [
     takeSetting(properties, 'kraft.cluster.id'),
     takeSetting(properties, 'cluster.id'),

@@ -34,7 +34,8 @@ export function readMountSources(mountInfoPath = '/proc/self/mountinfo'): MountS
   if (!existsSync(mountInfoPath)) return sources;
 
   for (const line of readFileSync(mountInfoPath, 'utf8').split('\n')) {
-    // proc(5) describes the fields.
+    // proc(5) describes the fields. Escapes such as `\040` for a space stay undecoded, so such
+    // a mount point matches no directory. The paths of the images need no escapes.
     const [_mountId, _parentId, _device, source, mountPoint] = line.split(' ');
     if (source === undefined || mountPoint === undefined || mountPoint === '/') continue;
     sources.set(mountPoint, source);

@@ -1,4 +1,4 @@
-/** Parses the option and environment values that several commands share. */
+/** Parses the option, environment and YAML values that several commands share. */
 
 import { MAX_PORT } from '../../base/addresses';
 import type { Properties } from '../../settings/settings';
@@ -35,6 +35,12 @@ export function parseOptionalInteger(flag: string, text?: string, min = 0): numb
 
 /** Like `parseInteger`, for a flag that takes a TCP port. */
 export const parsePort = (flag: string, text: string): number => parseInteger(flag, text, MAX_PORT);
+
+/** Reads a YAML value that can be missing, a single item or a list. */
+export function toList(value: unknown): readonly unknown[] {
+  if (value === undefined || value === null) return [];
+  return Array.isArray(value) ? value : [value];
+}
 
 export interface TopicSelection {
   readonly topic: string;

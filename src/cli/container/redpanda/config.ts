@@ -9,6 +9,7 @@ import { OperatorError } from '../../../base/operator-error';
 import { splitList } from '../../../base/split-list';
 import { errorMessage } from '../../../base/system-error';
 import type { Endpoint } from '../../../settings/listeners';
+import { toList } from '../../shared/values';
 import type { Container, Variables } from '../container';
 
 /** Redpanda's properties by name, or another YAML mapping. The values are not validated. */
@@ -46,7 +47,8 @@ const ADDRESS = /^(?:([\w-]+):\/\/)?(?:\[(.+)\]|([\w.-]*))(?::(\d{1,5}))?(?:\|(\
 
 /**
  * Merges the properties of the mounted files, of `--set` and of `--node-id`. Throws an
- * OperatorError for invalid YAML, and if `--set` changes only a part of a listener.
+ * OperatorError for invalid YAML, and if `--set` changes only a part of a listener. An unreadable
+ * file causes the error of the file system. Only the first `--config` counts.
  */
 export function readConfig(flags: readonly string[], locate: Container['locate']): Config {
   const overrides = readOverrides(flags);
@@ -69,6 +71,7 @@ function readOverrides(flags: readonly string[]): Config {
   const overrides = new Map<string, unknown>();
   for (const assignment of readFlagValues(flags, '--set')) {
     const { name, value } = ASSIGNMENT.exec(assignment)?.groups ?? {};
+    // Other sections, such as `pandaproxy` and `rpk`, configure nothing that ottla serves.
     if (name === undefined || value === undefined) continue;
     // Such a path usually sets the listener's security, so ignoring it would be unsafe.
     if (LISTENER_PART.test(name)) {
@@ -107,7 +110,9 @@ function parseYaml(source: string, text: string): unknown {
   try {
     return parse(text, { intAsBigInt: true, logLevel: 'error' });
   } catch (error) {
-    throw new OperatorError(`${source} is not valid YAML: ${errorMessage(error)}`);
+    throw new OperatorError(`${source} is not valid YAML: ${errorMessage(error)}`, {
+      cause: error,
+    });
   }
 }
 
@@ -122,9 +127,7 @@ export function readAddresses(
   return splitList(unquotedList).map((text) => parseAddress(flag, text, defaultPort));
 }
 
-/**
- * Parses one address of `redpanda.yaml`, or a list. An OperatorError names `label` as its source.
- */
+/** Parses one YAML address or a list. An OperatorError names `label` as their source. */
 export function parseYamlAddresses(
   label: string,
   value: unknown,
@@ -166,12 +169,6 @@ export function isTrue(value: unknown): boolean {
 /** Whether a property such as `kafka_api_tls` enables TLS for any listener. */
 export function hasTls(listeners: unknown): boolean {
   return toList(listeners).some((listener) => isTrue(toMapping(listener).enabled));
-}
-
-/** Reads a YAML value that can be missing, a single item or a list. */
-export function toList(value: unknown): unknown[] {
-  if (value === undefined || value === null) return [];
-  return Array.isArray(value) ? value : [value];
 }
 
 /** Makes it safe to read fields of any YAML value. A missing value becomes an empty mapping. */

@@ -8,8 +8,8 @@ import { type NodePlan, planOf } from '../../../broker/plan/node-plan';
 import { STANDARD_AUTHORIZER } from '../../../security/authorizer/create-authorizer';
 import { DEFAULT_REGISTRY_PORT } from '../../../settings/http-port';
 import { type Endpoint, isWildcardAddress } from '../../../settings/listeners';
+import { DEFAULT_PORT, toList } from '../../shared/values';
 import type { Container, Variables } from '../container';
-import { DEFAULT_KAFKA_PORT } from '../listeners';
 import {
   type AddressSource,
   type Config,
@@ -20,7 +20,6 @@ import {
   type RedpandaListener,
   readAddresses,
   readConfig,
-  toList,
 } from './config';
 
 /** A Redpanda node in Kafka's terms, before its place in a cluster is decided. */
@@ -54,7 +53,7 @@ const DEFAULT_RPC_PORT = 33_145;
 const DEFAULT_LISTENER: RedpandaListener = {
   name: 'PLAINTEXT',
   host: '0.0.0.0',
-  port: DEFAULT_KAFKA_PORT,
+  port: DEFAULT_PORT,
   authentication: undefined,
 };
 /** Matches `name:password[:mechanism]`. The password can contain colons. */
@@ -85,13 +84,13 @@ const ADDRESS_SOURCES = {
     flag: '--kafka-addr',
     variable: 'REDPANDA_KAFKA_ADDRESS',
     property: 'kafka_api',
-    defaultPort: DEFAULT_KAFKA_PORT,
+    defaultPort: DEFAULT_PORT,
   },
   advertisedKafka: {
     flag: '--advertise-kafka-addr',
     variable: 'REDPANDA_ADVERTISE_KAFKA_ADDRESS',
     property: 'advertised_kafka_api',
-    defaultPort: DEFAULT_KAFKA_PORT,
+    defaultPort: DEFAULT_PORT,
   },
   rpc: {
     flag: '--rpc-addr',
@@ -165,6 +164,7 @@ export function readRedpandaNode(
   return {
     plan,
     seeds: readAddresses(input, ADDRESS_SOURCES.seeds),
+    // Redpanda has only one address for RPC.
     rpcPort: readAddresses(input, ADDRESS_SOURCES.rpc)[0]?.port ?? DEFAULT_RPC_PORT,
     advertisedRpc: readAddresses(input, ADDRESS_SOURCES.advertisedRpc)[0],
     adminAddresses: parseYamlAddresses(
@@ -192,6 +192,11 @@ function buildPlan(input: RedpandaInput): NodePlan {
     advertised = advertised.map((endpoint) => ({ ...endpoint, name: firstListener.name }));
   }
 
+  if (hasTls(config.kafka_api_tls)) {
+    throw new OperatorError(
+      "kafka_api_tls is not supported: use Kafka's settings for TLS instead.",
+    );
+  }
   const protocols = listeners.map((listener) => ({
     name: listener.name,
     protocol: chooseProtocol(listener, config),
@@ -215,11 +220,6 @@ function translateEquivalentSettings(config: Config): Map<string, string> {
 
 /** A listener must never be more open than in Redpanda, so unsupported security is an error. */
 function chooseProtocol({ name, authentication }: RedpandaListener, config: Config): string {
-  if (hasTls(config.kafka_api_tls)) {
-    throw new OperatorError(
-      "kafka_api_tls is not supported: use Kafka's settings for TLS instead.",
-    );
-  }
   const defaultMethod = isTrue(config.enable_sasl) ? 'sasl' : 'none';
   const method = authentication ?? defaultMethod;
   if (method === 'none') return 'PLAINTEXT';

@@ -162,6 +162,7 @@ function isSecured({ protocols, settings }: NodePlan): boolean {
 
 /**
  * Redpanda assigns node ids, but KRaft needs one up front. A hash of the host survives restarts.
+ * If the hashes of two hosts collide, the user has to set `--node-id`.
  */
 function deriveBrokerId(host: string): number {
   let hash = 0;

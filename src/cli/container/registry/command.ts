@@ -91,7 +91,9 @@ async function waitForKafka(client: ClusterClient, servers: string, warn: Warn):
       retryUntilTimeout(Infinity, warn, () => client.fetchMetadata([])),
     );
   } catch (error) {
-    throw new OperatorError(`The registry cannot use Kafka at ${servers}: ${errorMessage(error)}`);
+    throw new OperatorError(`The registry cannot use Kafka at ${servers}: ${errorMessage(error)}`, {
+      cause: error,
+    });
   }
 }
 
@@ -114,7 +116,10 @@ function openPorts(
     listeners.map(({ host, port }) =>
       openRegistry({ ...options, host, port }).catch((error: unknown) => {
         const address = hostAndPort({ host, port });
-        throw new OperatorError(`The registry cannot listen on ${address}: ${errorMessage(error)}`);
+        throw new OperatorError(
+          `The registry cannot listen on ${address}: ${errorMessage(error)}`,
+          { cause: error },
+        );
       }),
     ),
   );

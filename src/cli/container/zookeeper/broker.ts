@@ -83,6 +83,8 @@ export class ZooKeeperBroker {
   /** When the broker last had a sign of its controller. */
   #lastContactMs: MonotonicMs;
   readonly #failure = deferred<never>();
+
+  // Only `#start` writes the next four fields, which describe the latest startup.
   #currentNode: KafkaNode | undefined;
   #properties: Properties = new Map();
   #isStandalone = false;
@@ -91,7 +93,10 @@ export class ZooKeeperBroker {
    * whether anything was stored since. It is undefined after any other startup.
    */
   #initialMetadataOffset: Offset | undefined;
+
+  /** Restarts never overlap, because only the loop in `#watch` begins them, and awaits each. */
   #lastRestart: Promise<void> = Promise.resolve();
+  /** Ends that loop, so that no restart begins after `stop`. */
   #isStopped = false;
 
   private constructor(options: ZooKeeperBrokerOptions, standalonePlan: NodePlan) {
@@ -136,7 +141,7 @@ export class ZooKeeperBroker {
     return this.#properties;
   }
 
-  /** Stops the node, after any restart that is in progress. */
+  /** Stops the node, after any restart in progress. Rejects if that restart fails. */
   async stop(progress?: StopProgress): Promise<void> {
     this.#isStopped = true;
     await this.#lastRestart;
@@ -161,8 +166,10 @@ export class ZooKeeperBroker {
     }
 
     await storeQueuedPasswords(this.node, platform);
-    const isUnused = this.#isStandalone && storedData === undefined;
-    this.#initialMetadataOffset = isUnused ? this.node.quorum.raftClient.endOffset : undefined;
+    const isNewStandalone = this.#isStandalone && storedData === undefined;
+    this.#initialMetadataOffset = isNewStandalone
+      ? this.node.quorum.raftClient.endOffset
+      : undefined;
   }
 
   async #prepareStandalone(storedData: StoredData | undefined): Promise<Properties> {
