@@ -120,7 +120,8 @@ function callEndpoint(
 
 /**
  * Waits for the first item, so that an early error can still set the status. Calls `onEnd` when the
- * stream has ended, but not after such an early error.
+ * stream has ended, but not after such an early error. That relies on the HTTP server, which starts
+ * to read each body even if the client has disconnected.
  */
 async function startStream(
   items: AsyncIterable<unknown>,

@@ -25,6 +25,8 @@ import type { ConsoleContext } from './context';
 import { defineAction, defineRead, type Endpoint } from './endpoint';
 
 const MAX_BODY_BYTES = 3 * 1024 * 1024;
+/** A schema or value may fill the whole body, in which each character takes at least one byte. */
+const MAX_TEXT_LENGTH = MAX_BODY_BYTES;
 /**
  * The limit for the total length of the subjects in a list. A full registry can have ten times as
  * much, and a response takes three copies in memory.
@@ -147,7 +149,7 @@ export const checkSchema = defineAction(
     const subject = encodeURIComponent(readSubject(body));
     const path = `/compatibility/subjects/${subject}/versions?verbose=true`;
     const schema = {
-      schema: readString(body, 'schema', MAX_BODY_BYTES),
+      schema: readString(body, 'schema', MAX_TEXT_LENGTH),
       schemaType: readString(body, 'schemaType'),
       references: readList(body, 'references', readObject).map((reference) => ({
         name: readString(reference, 'name'),
@@ -173,7 +175,7 @@ export const encodeJson = defineAction(
   '/schemas/encode',
   (context, body) => {
     const choice = readSchemaChoice(body);
-    const json = readString(body, 'json', MAX_BODY_BYTES);
+    const json = readString(body, 'json', MAX_TEXT_LENGTH);
     return withCodec(context, async (codec) => {
       const [bytes] = await codec.encode(choice, [json]);
       invariant(bytes !== undefined, 'The codec returns one result for each value.');

@@ -32,8 +32,8 @@ export function startNodeConsole(
     closeSignal,
     RETRY_TIMEOUT_MS,
   );
-  const now = () => embedded?.now() ?? platform.clock.wallMs();
-  const lagHistory = new LagHistory(platform, now);
+  const getTimeMs = () => embedded?.now() ?? platform.clock.wallMs();
+  const lagHistory = new LagHistory(platform, getTimeMs);
   closeSignal.addEventListener('abort', () => lagHistory.stop());
 
   const getExternalRegistry = createRegistryLookup(platform, options.properties);
@@ -43,7 +43,7 @@ export function startNodeConsole(
     },
     createClient,
     platform,
-    now,
+    now: getTimeMs,
     lagHistory,
     isInBroker: true,
     isReadOnly,

@@ -15,7 +15,8 @@ export type PortOptions = Omit<HttpPortOptions, 'getNode'>;
 
 /**
  * Runs a node together with its HTTP port and its schema registries. The ports can open before the
- * node starts, and stay open while it restarts. Opening a port rejects with an OperatorError.
+ * node starts, and stay open while it restarts. The methods that open them reject with an
+ * OperatorError if a setting is invalid or a port cannot open.
  */
 export class NodeHost {
   #httpPort: HttpPort | undefined;
@@ -38,16 +39,28 @@ export class NodeHost {
     this.#httpPort ??= await openHttpPort(this.#completeOptions(options));
   }
 
-  /** Opens a schema registry for each candidate that sets a port, unless any is already open. */
+  /**
+   * Opens a schema registry for each candidate that sets a port, unless any is already open. If one
+   * fails to open, none stays open.
+   */
   async openRegistries(...candidates: readonly PortOptions[]): Promise<void> {
     const enabledPorts = candidates.filter(({ properties }) => properties.has(REGISTRY_PORT));
     if (enabledPorts.length === 0 || this.#registries.length > 0) return;
 
     const { openRegistryPort }: typeof import('./registry') = require('./registry');
-    const registries = await Promise.all(
+    const results = await Promise.allSettled(
       enabledPorts.map((options) => openRegistryPort(this.#completeOptions(options))),
     );
-    this.#registries = registries.filter((registry) => registry !== undefined);
+    const registries = results
+      .filter((result) => result.status === 'fulfilled')
+      .map(({ value }) => value)
+      .filter((registry) => registry !== undefined);
+    const failure = results.find((result) => result.status === 'rejected');
+    if (failure !== undefined) {
+      await Promise.all(registries.map((registry) => registry.close()));
+      throw failure.reason;
+    }
+    this.#registries = registries;
   }
 
   /** Starts a node. The ports switch to it as soon as it is created, before it is ready. */

@@ -95,8 +95,8 @@ const TOKEN_VARIABLES = {
 
 /** Reads the settings of the HTTP port. Throws an OperatorError if one is invalid. */
 export function readPortSettings(options: HttpPortOptions): PortSettings {
-  const { platform, properties, getNode: node, embedded } = options;
-  const address = readAddressSettings(properties, node);
+  const { platform, properties, getNode, embedded } = options;
+  const address = readAddressSettings(properties, getNode);
   const consoleToken = readToken(options, address, 'ottla.console.token');
   const metricsToken = readToken(options, address, 'ottla.metrics.token');
   if (consoleToken !== undefined && consoleToken === metricsToken) {

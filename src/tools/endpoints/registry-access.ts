@@ -95,15 +95,17 @@ async function authenticate(
     : 'a schema registry client has too many concurrent login attempts';
   platform.log.recurring('warn', event, { clientHost }, clientHost);
   await platform.clock.sleep(node.settings.get('connection.failed.authentication.delay.ms'));
-  if (isWrong)
+  if (isWrong) {
     throw new HttpError(401, 'The user or the password is wrong.', { headers: CHALLENGE_HEADERS });
+  }
   const message = 'Too many password checks are pending. Try again.';
   throw new HttpError(429, message, { headers: { 'retry-after': '1' } });
 }
 
 /** Parses HTTP Basic credentials (RFC 7617). Throws status 401 if they are missing or malformed. */
 function parseCredentials({ authorization }: RequestHeaders): { user: string; password: string } {
-  const base64 = BASIC_AUTHORIZATION.exec(String(authorization))?.[1] ?? '';
+  const header = typeof authorization === 'string' ? authorization : '';
+  const base64 = BASIC_AUTHORIZATION.exec(header)?.[1] ?? '';
   const credentials = Buffer.from(base64, 'base64').toString();
   const [, user, password] = USER_AND_PASSWORD.exec(credentials) ?? [];
   if (user === undefined || password === undefined) {

@@ -133,6 +133,7 @@ function watchNode(clock: Clock, probeUrl: string, requestSignal: AbortSignal): 
     else controller.abort();
   };
   clock.setTimer(PROBE_INTERVAL_MS, probe);
+  // If the request has ended already, this event never fires, but the first probe notices.
   requestSignal.addEventListener('abort', () => controller.abort());
   return controller.signal;
 }
@@ -141,6 +142,7 @@ async function replaceBootstrapServers(
   { body }: ForwardedResponse,
   bootstrapServers: string,
 ): Promise<HttpResponse> {
+  // The nodes run this same program, so their response needs no validation.
   const nodeInfo = (await json(body)) as Info;
   return createJsonResponse(JSON.stringify({ ...nodeInfo, bootstrapServers }));
 }

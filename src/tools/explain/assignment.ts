@@ -107,17 +107,17 @@ export function checkIdleMembers(facts: Facts): Finding | undefined {
   if (idleMembers.length === 0 || idleMembers.length === members.length) return undefined;
 
   const names = formatList(idleMembers, (member) => formatMember(member, description));
-  const verb = idleMembers.length === 1 ? 'gets' : 'get';
+  const outcome = idleMembers.length === 1 ? msg`${names} gets nothing` : msg`${names} get nothing`;
   const memberCount = pluralize(members.length, 'member');
   const partitionCount = pluralize(partitionStates.length, 'partition');
   const parts =
     members.length > partitionStates.length
       ? msg`The group ${formatGroup(group)} has ${memberCount} but only ${partitionCount}, so
-        ${names} ${verb} nothing: unless that is meant as a standby, add partitions to
+        ${outcome}: unless that is meant as a standby, add partitions to
         ${formatTopics(partitionStates)}, or give each consumer its own group if all need every
         record.`
-      : msg`The group ${formatGroup(group)} has ${memberCount} and ${partitionCount}, but ${names}
-        ${verb} nothing from the assignor ${formatCode(assignor)}: unless that is meant as a
-        standby, choose an assignor that balances across topics.`;
+      : msg`The group ${formatGroup(group)} has ${memberCount} and ${partitionCount}, but ${outcome}
+        from the assignor ${formatCode(assignor)}: unless that is meant as a standby, choose an
+        assignor that balances across topics.`;
   return { cause: 'idle-members', isProblem: false, parts };
 }

@@ -3,10 +3,10 @@
  * faults, and advertised addresses that it cannot reach. The checks decide whether that client has
  * anything to do with their group.
  */
-import { Errors, errorName, isRetriable } from '../../protocol/errors';
+import { type ErrorName, Errors, errorName, isRetriable } from '../../protocol/errors';
 import { suggestRemedy } from '../admin/denials';
 import type { Trace } from '../observer/reports/consumer-traces';
-import type { AdvertisedAddress, Failure } from '../observer/reports/evidence';
+import { type AdvertisedAddress, type Failure, formatOrigin } from '../observer/reports/evidence';
 import type { ClientFacts } from './client-facts';
 import { isRecent } from './connections';
 import type { Finding } from './finding';
@@ -36,7 +36,7 @@ const TRANSIENT_ERRORS: readonly number[] = [
 
 const FENCING_REMEDY = 'give each producer its own transactional.id, and end transactions in time';
 /** What to do about an error, by its name. */
-const REMEDIES: Readonly<Partial<Record<string, string>>> = {
+const REMEDIES: Readonly<Partial<Record<ErrorName, string>>> = {
   MESSAGE_TOO_LARGE: 'send smaller records, or raise max.message.bytes of the topic',
   INVALID_RECORD: 'correct the records or the settings of the topic',
   CORRUPT_MESSAGE: 'correct the records or the settings of the topic',
@@ -133,22 +133,35 @@ export function explainUnreachableAddress(
   );
   if (unreachableAddress === undefined) return undefined;
 
-  const { clientId, host, nodeId, address, localAddress, listener, group } = unreachableAddress;
-  const bootstrapClause =
-    localAddress === null ? '' : msg` reached the broker at ${formatCode(localAddress)} and`;
-  const caveat = group === null ? 'unless it is a tool that only looks up brokers, ' : '';
-  const parts = msg`The client ${formatClient(clientId)} at ${host}${bootstrapClause} was told to
-    connect to broker ${nodeId} at ${formatCode(address)}, but no request from its host followed:
-    ${caveat}set ${formatCode('advertised.listeners')} for ${formatCode(listener)} to an address
-    that the client can reach.`;
+  const evidence = describeUnusedAddress(unreachableAddress);
+  const parts = msg`${evidence}: ${suggestAddressRemedy(unreachableAddress)}.`;
   return { cause: 'unreachable-address', isProblem: true, parts };
+}
+
+function describeUnusedAddress(advertised: AdvertisedAddress): Phrase {
+  const { clientId, host, nodeId, address, localAddress } = advertised;
+  if (localAddress === null) {
+    return msg`The client ${formatClient(clientId)} at ${host} was told to connect to broker
+      ${nodeId} at ${formatCode(address)}, but no request from its host followed`;
+  }
+  return msg`The client ${formatClient(clientId)} at ${host} reached the broker at
+    ${formatCode(localAddress)} and was told to connect to broker ${nodeId} at
+    ${formatCode(address)}, but no request from its host followed`;
+}
+
+function suggestAddressRemedy({ listener, group }: AdvertisedAddress): Phrase {
+  const remedy = msg`set ${formatCode('advertised.listeners')} for ${formatCode(listener)} to an
+    address that the client can reach`;
+  return group === null ? msg`unless it is a tool that only looks up brokers, ${remedy}` : remedy;
 }
 
 /** Whether no client from that host has got past bootstrapping on the advertised broker. */
 function isUnreachable({ activeOrigins }: ClientFacts, address: AdvertisedAddress): boolean {
   const { nodeId, listener, host, localAddress, count, firstAgoMs } = address;
   const origins = activeOrigins.get(nodeId);
-  if (origins === undefined || origins.includes(`${listener} ${host}`)) return false;
+  // A broker that sent no report may well have been reached.
+  if (origins === undefined) return false;
+  if (origins.includes(formatOrigin({ listener, clientHost: host }))) return false;
 
   const isRepeated = count >= MIN_FAILED_ATTEMPTS;
   const isOverdue = firstAgoMs >= MIN_FAILURE_DURATION_MS;

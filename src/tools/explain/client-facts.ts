@@ -23,7 +23,7 @@ export interface ClientFacts extends Omit<Evidence, 'nowMs' | 'activeOrigins' | 
    * commit.
    */
   readonly traceSnapshotAgeMs: number;
-  /** For each broker, the origins (`LISTENER host`) of the clients that got past bootstrapping. */
+  /** For each broker, the origins (see `formatOrigin`) of clients that got past bootstrapping. */
   readonly activeOrigins: ReadonlyMap<NodeId, readonly string[]>;
   /** The latest write to each topic. */
   readonly writes: ReadonlyMap<string, TopicWrite>;
@@ -38,6 +38,7 @@ export async function collectClientFacts(
   const connections = await Connections.query(client, { ...query, clientIds });
   const { reports } = await inspectAll(client, { ...query, kind: 'evidence' });
   const evidence = reports.map(({ report }) => report);
+  // `connections.nowMs` also comes from the first broker that reported.
   const evidenceTimeMs = evidence[0]?.nowMs ?? connections.nowMs;
 
   return {
@@ -77,6 +78,9 @@ function findLatestWrites(evidence: readonly Evidence[]): Map<string, TopicWrite
 /** Former coordinators of the group still report their history, so the latest commit decides. */
 function findLatestCommits(evidence: readonly Evidence[]): CommitReport | null {
   const histories = evidence.map((report) => report.commits).filter((commits) => commits !== null);
-  histories.sort((a, b) => (a.lastAgoMs ?? Infinity) - (b.lastAgoMs ?? Infinity));
-  return histories[0] ?? null;
+  const datedHistories = histories.filter(
+    (history): history is CommitReport & { lastAgoMs: number } => history.lastAgoMs !== null,
+  );
+  const [latestHistory] = datedHistories.sort((a, b) => a.lastAgoMs - b.lastAgoMs);
+  return latestHistory ?? histories[0] ?? null;
 }

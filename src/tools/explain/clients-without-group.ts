@@ -24,9 +24,7 @@ import {
 
 /** After this time, a failed client is unlikely to be the one that somebody is waiting for. */
 const MAX_FAILURE_AGE_MS = 2 * 60_000;
-/**
- * Explaining a missing ACL or topic takes requests, so only this many connections are explained.
- */
+/** Explaining a missing ACL or topic takes requests, so further connections are left out. */
 const MAX_REJECTED_TRACES = 5;
 const MAX_HINTS = 2;
 
@@ -35,7 +33,7 @@ type Rejection = ClientFacts['rejections'][number];
 interface FailureFilter {
   /** Includes clients that may only have wanted to look up brokers, as health checks do. */
   readonly includeBrokerLookups?: boolean;
-  /** Leaves out failures that are at least this old. */
+  /** Leaves out failures that are at least this old. It is capped at `MAX_FAILURE_AGE_MS`. */
   readonly maxAgeMs?: number;
 }
 

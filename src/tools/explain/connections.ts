@@ -64,6 +64,7 @@ export class Connections {
       .filter(({ memberId, clientId }) => memberId !== null || !TOOL_CLIENT_IDS.test(clientId))
       .sort(compareOpenAndNewestFirst);
 
+    // The reason becomes part of a sentence, so one failure stands for all.
     const [failure] = failures;
     const isTruncated =
       query.clientIds.length > MAX_CLIENT_IDS || reports.some(({ report }) => !report.isComplete);
@@ -76,6 +77,7 @@ export class Connections {
       whyIncomplete = 'there are too many consumers';
     }
 
+    // A test can move the brokers' time, so the local clock is only a fallback.
     const nowMs = reports[0]?.report.nowMs ?? client.platform.clock.wallMs();
     return new Connections(traces, nowMs, whyIncomplete);
   }
@@ -85,7 +87,10 @@ export class Connections {
     return this.whyIncomplete === undefined;
   }
 
-  /** One connection to a coordinator for each member of any group. */
+  /**
+   * One connection to a coordinator for each member of any group. Members that have a closed
+   * connection come first, and then the others, from the oldest to the newest.
+   */
   get memberTraces(): Iterable<Trace> {
     return this.#tracesByMemberId.values();
   }
@@ -133,6 +138,7 @@ export class Connections {
     const clientTraces = this.traces.filter((trace) => isSameClient(trace, coordinatorTrace));
     const openTraces = clientTraces.filter(isOpen);
     // The fetches can be those of a member of another group, unless this client commits too.
+    // A member id is empty until the coordinator assigns one.
     const isMember = openTraces.some(({ memberId }) => memberId !== null && memberId !== '');
     if (isMember && !coordinatorTrace.hasCommitted) return [];
 
@@ -163,9 +169,7 @@ export function isRecent(trace: Trace): boolean {
   return getLastSeenAgoMs(trace) < RECENT_MS;
 }
 
-/**
- * Whether two clients look the same. Different programs on one host do if they share a client id.
- */
+/** Whether two clients look the same, as two programs on one host with one client id can. */
 export function isSameClient(a: ClientName, b: ClientName): boolean {
   return a.clientId === b.clientId && a.host === b.host && a.principal === b.principal;
 }

@@ -1,7 +1,7 @@
 /** The checks for a group that has no members, or does not exist. */
 import { isTypo } from '../../base/closest';
 import { listGroupsUnsorted } from '../admin/groups';
-import type { Trace } from '../observer/reports/consumer-traces';
+import type { FetchTrace, Trace } from '../observer/reports/consumer-traces';
 import { explainInjectedFault, explainUnreachableAddress, isAwaitingTopic } from './client-errors';
 import { explainClientsWithoutGroup, formatHints } from './clients-without-group';
 import { getLastSeenAgoMs, isOpen, isRecent } from './connections';
@@ -107,10 +107,8 @@ export async function checkLeftWithoutCommit(facts: Facts): Promise<Finding | un
   const { partition, offset, trace, fetch } = uncommittedFetch;
 
   // A Fetch that is still waiting when its member leaves can return a record that nobody reads.
-  const leftAgoMs = (facts.departures[0]?.lastAgoMs ?? 0) - facts.traceSnapshotAgeMs;
-  const hasOutlivedMember = fetch.idleMs < leftAgoMs && leftAgoMs <= fetch.firstFetchAgoMs;
   const isOnlyInLastFetch = fetch.offset === offset && fetch.redelivery === null;
-  if (hasOutlivedMember && isOnlyInLastFetch) return undefined;
+  if (isOnlyInLastFetch && hasOutlivedLastMember(facts, fetch)) return undefined;
 
   // A tool may have rewound the group to records that the member had committed.
   const externalCommit = findExternalCommit(facts);
@@ -126,6 +124,13 @@ export async function checkLeftWithoutCommit(facts: Facts): Promise<Finding | un
     describeLastDeparture(facts),
   );
   return { cause: 'no-members', isProblem: true, parts };
+}
+
+function hasOutlivedLastMember(facts: Facts, fetch: FetchTrace): boolean {
+  const [latestDeparture] = facts.departures;
+  if (latestDeparture === undefined) return false;
+  const leftAgoMs = latestDeparture.lastAgoMs - facts.traceSnapshotAgeMs;
+  return fetch.idleMs < leftAgoMs && leftAgoMs <= fetch.firstFetchAgoMs;
 }
 
 /** Says as much as is known about a group in which no other check has found a problem. */
@@ -196,7 +201,7 @@ function checkEarlyFailure(facts: Facts, clientFindings: readonly Finding[]): Fi
 
 function adviseToStartConsumer(facts: Facts, clientFindings: readonly Finding[]): Finding {
   const { whyIncomplete } = facts.connections;
-  const caveat = whyIncomplete ? ` (whether one was rejected is unknown: ${whyIncomplete})` : '';
+  const caveat = whyIncomplete ? `whether one was rejected is unknown: ${whyIncomplete}` : null;
   const externalCommit = findExternalCommit(facts);
   const lastActivity = externalCommit
     ? msg`Its offsets were set by the client ${formatClient(externalCommit.clientId)}.`
@@ -204,7 +209,7 @@ function adviseToStartConsumer(facts: Facts, clientFindings: readonly Finding[])
 
   const parts = joinSentences(
     msg`${describeEmptyGroup(facts)}: start a consumer with this group id, or check the address,
-      login and log of the one that should be running${caveat}.`,
+      login and log of the one that should be running${formatDetail(caveat)}.`,
     lastActivity,
     formatHints(clientFindings),
   );
@@ -226,9 +231,7 @@ function describeLastDeparture({ departures }: Facts): Phrase | undefined {
   return msg`The client ${client} left the group ${time}${formatDetail(detail)}.`;
 }
 
-/**
- * Returns the group's last commit if it came from a client that was not a member, such as a tool.
- */
+/** Returns the group's last commit if it came from a non-member, such as a tool. */
 function findExternalCommit({ commits }: Facts): { clientId: string; agoMs: number } | undefined {
   if (commits === null || commits.lastAgoMs === null || commits.isByMember) return undefined;
   return { clientId: commits.lastClientId, agoMs: commits.lastAgoMs };

@@ -61,8 +61,8 @@ const EXPLAINED_PROTOCOLS = [CONSUMER_PROTOCOL_TYPE, 'share', 'streams'];
 
 /**
  * Explains a group, even one that does not exist. It changes nothing in the cluster. Rejects with a
- * ChannelError or an ApiError if a broker does not respond, or rejects the request to describe the
- * group.
+ * ChannelError or an ApiError if a broker does not respond, or rejects a request that the
+ * explanation needs.
  */
 export function explainGroup(client: ClusterClient, group: string): Promise<Explanation> {
   return explainWithRetries(client, group, MAX_RETRIES);
@@ -74,13 +74,13 @@ async function explainWithRetries(
   group: string,
   retriesLeft: number,
 ): Promise<Explanation> {
-  const description =
-    (await catchRequestError(() => findGroup(client, group))) ?? createDeadGroup(group);
-  if (description instanceof ApiError && description.code === Errors.COORDINATOR_NOT_AVAILABLE) {
+  const result = await catchRequestError(() => findGroup(client, group));
+  if (result instanceof ApiError && result.code === Errors.COORDINATOR_NOT_AVAILABLE) {
     return explainMissingCoordinator(group);
   }
-  if (isRequestError(description)) throw description;
+  if (isRequestError(result)) throw result;
 
+  const description = result ?? createDeadGroup(group);
   const hasMembers = description.members.length > 0;
   if (hasMembers && !EXPLAINED_PROTOCOLS.includes(description.protocol)) {
     return explainOtherProtocol(description);
@@ -132,7 +132,8 @@ function explainOtherProtocol({ group, protocol }: GroupDescription): Explanatio
 
 /**
  * Explains the groups that have consumers or a problem, and the failing clients without a group.
- * It explains `expectedGroups` even if they do not exist.
+ * It explains `expectedGroups` even if they do not exist, and they come first if there are more
+ * than `MAX_GROUPS`. Findings about clients beyond `MAX_CLIENT_FINDINGS` are dropped.
  */
 export async function explainAll(
   client: ClusterClient,

@@ -109,6 +109,7 @@ export class MemberFetches {
       const use = connections.findPartitionTrace(trace, partition);
       if (use === undefined) continue;
       const hasLookedUp = use.offsetRequestedAgoMs !== null || use.lookedUpOffset !== null;
+      // Newer members come later, and replace the older ones of their group.
       if (hasLookedUp) ownersByGroup.set(trace.consumerGroup, createOwner(trace, use));
     }
     return ownersByGroup.values();

@@ -25,6 +25,9 @@ const RECENT_DEPARTURE_MS = 60_000;
 /** The removal of a member that timed out is reported for this long. */
 const RECENT_TIMEOUT_MS = 2 * 60_000;
 
+/** Part of the reason that the Java client gives when it leaves after a late poll (KIP-800). */
+const JAVA_LATE_POLL_REASON = 'poll timeout';
+
 /** What a rebalance can be waiting for a member to do. */
 const AWAITED_ACTIONS = {
   rejoin: 'rejoin',
@@ -94,7 +97,7 @@ export async function checkPollInterval(facts: Facts): Promise<Finding | undefin
 
 /** Java reports why it leaves. Other clients keep leaving after the interval and rejoining. */
 function isCausedByLatePoll({ detail, pollIntervalMs, recurrences }: Departure): boolean {
-  if (detail) return detail.includes('poll timeout');
+  if (detail) return detail.includes(JAVA_LATE_POLL_REASON);
   return pollIntervalMs !== null && recurrences > 0;
 }
 
@@ -124,7 +127,8 @@ export async function checkSessionTimeout(facts: Facts): Promise<Finding | undef
   if (timeouts.length === 1 && hasCommittedSince) return undefined;
   if (description.members.length > 0 && !(await mayHaveUnfinishedMessages(facts))) return undefined;
 
-  // The other timeout is that of a rebalance, which clients set to their poll interval.
+  // Only the text of the reason tells the session timeout from the rebalance timeout, which
+  // clients set to their poll interval.
   const isSessionTimeout = reason.includes('session');
   const setting = isSessionTimeout ? 'session.timeout.ms' : 'max.poll.interval.ms';
   const parts = msg`The coordinator of ${formatGroup(description.group)} removed the client

@@ -142,9 +142,13 @@ function describeWrite(write: TopicWrite, groupTopics: readonly string[]): Phras
 function describeFailedRequest(failure: Failure): Phrase {
   const { clientId, api, code, topic, count, lastAgoMs, hasRecovered } = failure;
   const request = topic === null ? api : msg`${api} in ${formatTopic(topic)}`;
-  const error = msg`The client ${formatClient(clientId)} got ${errorName(code)} for ${request}
-    ${formatTimes(count)}, most recently ${formatAgo(lastAgoMs)}`;
-  return hasRecovered ? msg`${error}, and has succeeded since.` : msg`${error}.`;
+  const client = formatClient(clientId);
+  if (hasRecovered) {
+    return msg`The client ${client} got ${errorName(code)} for ${request} ${formatTimes(count)},
+      most recently ${formatAgo(lastAgoMs)}, and has succeeded since.`;
+  }
+  return msg`The client ${client} got ${errorName(code)} for ${request} ${formatTimes(count)},
+    most recently ${formatAgo(lastAgoMs)}.`;
 }
 
 function describeCompletedChecks({ description, connections }: Facts): Phrase | undefined {

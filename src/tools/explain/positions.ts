@@ -63,12 +63,14 @@ function explainInvalidOffset(
   const hasResetToStart = hasReset && fetch.offset <= startOffset;
   if (hasResetToStart || hasReceivedRecords(partition)) return undefined;
 
-  const verb = hasReset ? 'jumped to the end from' : 'is at';
+  const situation = hasReset
+    ? msg`${describeGroup(description)} jumped to the end from offset ${offset}`
+    : msg`${describeGroup(description)} is at offset ${offset}`;
   const contents = isEmpty(partition)
     ? 'no records'
     : `only offsets ${startOffset} to ${highWatermark - 1}`;
-  const parts = msg`${describeGroup(description)} ${verb} offset ${offset}, which is out of range
-    because ${formatPartition(partition)} has ${contents}: stop its consumers and run
+  const parts = msg`${situation}, which is out of range because ${formatPartition(partition)} has
+    ${contents}: stop its consumers and run
     ${formatResetCommand(description.group, partition.topic)}.`;
   return { cause: 'out-of-range', isProblem: true, parts };
 }
@@ -93,6 +95,7 @@ export function checkThrottling({ description, partitions }: Facts): Finding | u
 
 /** Reports an open transaction that hides records from a consumer with `read_committed`. */
 export async function checkOpenTransaction(facts: Facts): Promise<Finding | undefined> {
+  // Each partition can cost several requests, so only the first few are examined.
   const unstablePartitions = facts.partitions
     .filter(({ stableOffset, highWatermark }) => stableOffset < highWatermark)
     .slice(0, MAX_READ_PARTITIONS);
@@ -155,6 +158,7 @@ export function checkStartAtLatest({ description, partitions }: Facts): Finding 
 
   const setting = msg`${formatCode('auto.offset.reset=earliest')}
     (${formatCode('fromBeginning: true')} in KafkaJS)`;
+  // If several topics were skipped, the command for the first serves as an example.
   const resetCommand = formatResetCommand(description.group, firstPartition.topic);
   // The setting has no effect once the group has committed.
   const remedy = skippedPartitions.some(({ committedOffset }) => committedOffset !== undefined)

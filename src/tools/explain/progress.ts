@@ -1,6 +1,7 @@
 /** The checks for a group that has uncommitted records: it is stuck, or it has a backlog. */
 import type { Offset } from '../../base/ids';
 import { sum } from '../../base/sum';
+import { isOriginOfHost } from '../observer/reports/evidence';
 import { isOpen } from './connections';
 import type { Facts } from './facts';
 import type { Finding } from './finding';
@@ -122,9 +123,8 @@ function describeLastFetch(facts: Facts, partition: PartitionFacts): Phrase {
   }
 
   const sentences = [msg`The ${reader} is not fetching this partition.`];
-  // An origin has the form `LISTENER host`.
   const leaderOrigins = facts.activeOrigins.get(leader);
-  if (leaderOrigins?.every((origin) => !origin.endsWith(` ${coordinatorTrace.host}`))) {
+  if (leaderOrigins?.every((origin) => !isOriginOfHost(origin, coordinatorTrace.host))) {
     sentences.push(msg`No request from its host has reached the leader, broker ${leader}.`);
   }
   if (partition.committedOffset === undefined) {

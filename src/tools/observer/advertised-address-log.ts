@@ -12,7 +12,7 @@ import { EncodedResponse } from '../../server/forwarding/encoded-response';
 import type { Session } from '../../server/session';
 import { hostAndPort, isSameAddress } from '../../settings/listeners';
 import { IncidentLog, shorten, toClientName } from './incident-log';
-import type { AdvertisedAddress, Occurrences } from './reports/evidence';
+import { type AdvertisedAddress, formatOrigin, type Occurrences } from './reports/evidence';
 import { getRequestGroups, type RequestNames } from './request-names';
 
 const MAX_ORIGINS = 1000;
@@ -111,5 +111,3 @@ function readCoordinator(response: ResponseDraft<typeof FindCoordinator>): Desti
   }
   return { nodeId, host, port, topic: null };
 }
-
-const formatOrigin = ({ listener, clientHost }: Session): string => `${listener} ${clientHost}`;

@@ -28,10 +28,13 @@ const MAX_DELAY_MS = 60_000;
 /** A group's samples, oldest first. Two arrays of numbers take less memory than many objects. */
 interface GroupHistory {
   readonly timesMs: number[];
-  /** The unread records at each time. NaN means unknown, and leaves a gap in the chart. */
+  /**
+   * The unread records at each time. NaN means unknown, and leaves a gap in the chart. Unlike null,
+   * it lets V8 store the array as plain numbers.
+   */
   readonly counts: number[];
-  /** The time of the latest count that was only an upper bound. -Infinity if all were exact. */
-  lastInexactMs: number;
+  /** The time of the latest count that was only an upper bound. Missing if all were exact. */
+  lastInexactMs?: number;
 }
 
 /** Keeps the number of unread records of each group for the last 15 minutes, in memory. */
@@ -44,7 +47,7 @@ export class LagHistory {
 
   constructor(
     private readonly platform: Pick<Platform, 'clock' | 'log'>,
-    private readonly now: () => number,
+    private readonly getTimeMs: () => number,
   ) {}
 
   /**
@@ -64,7 +67,7 @@ export class LagHistory {
     });
   }
 
-  /** Stops sampling and drops all samples. */
+  /** Stops sampling for good, and drops all samples. */
   stop(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
@@ -92,7 +95,7 @@ export class LagHistory {
     if (history === undefined) return { points: [], isExact: true };
 
     const { timesMs, counts, lastInexactMs } = history;
-    const windowStartMs = this.now() - WINDOW_MS;
+    const windowStartMs = this.getTimeMs() - WINDOW_MS;
     const stride = Math.max(1, Math.ceil(timesMs.length / maxPoints));
     const points: LagPoint[] = [];
     // Going backwards ensures that the newest sample is among the points.
@@ -103,7 +106,8 @@ export class LagHistory {
       if (timeMs < windowStartMs) break;
       points.push([timeMs, Number.isNaN(count) ? null : count]);
     }
-    return { points: points.reverse(), isExact: lastInexactMs < windowStartMs };
+    const isExact = lastInexactMs === undefined || lastInexactMs < windowStartMs;
+    return { points: points.reverse(), isExact };
   }
 
   /** Runs one round, which samples each group. A group that it cannot read gets a gap. */
@@ -144,12 +148,8 @@ export class LagHistory {
   }
 
   #addSample(group: string, unread: Count | null): void {
-    const nowMs = this.now();
-    const history = this.#groups.get(group) ?? {
-      timesMs: [],
-      counts: [],
-      lastInexactMs: -Infinity,
-    };
+    const nowMs = this.getTimeMs();
+    const history = this.#groups.get(group) ?? { timesMs: [], counts: [] };
     this.#groups.set(group, history);
     const { timesMs, counts } = history;
 
@@ -164,6 +164,7 @@ export class LagHistory {
     counts.push(unread?.count ?? Number.NaN);
     if (unread?.isExact === false) history.lastInexactMs = nowMs;
 
+    // The new sample is within the window, so the search always succeeds.
     const expiredCount = timesMs.findIndex((timeMs) => timeMs >= nowMs - WINDOW_MS);
     timesMs.splice(0, expiredCount);
     counts.splice(0, expiredCount);

@@ -26,6 +26,7 @@ export interface GroupRow {
 }
 
 export interface GroupList {
+  /** The first rows in the requested order, up to `MAX_ROWS` and `MAX_NAME_CHARACTERS`. */
   readonly groups: readonly GroupRow[];
   /** How many groups match the search. */
   readonly total: number;
@@ -95,6 +96,7 @@ function hasProblems({ failure, summary }: GroupRow): boolean {
   return failure !== undefined || (summary !== undefined && summary.problems.length > 0);
 }
 
+/** Names are unique, so no two rows are equal. */
 function compareByName(a: GroupRow, b: GroupRow): number {
   return a.group < b.group ? -1 : 1;
 }

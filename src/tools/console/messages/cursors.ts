@@ -53,7 +53,8 @@ function parseNumberCursor(text: string): Cursor | undefined {
 function parseRowCursor(text: string): Cursor | undefined {
   const [, topic, partition, offset, time] = ROW_CURSOR.exec(text) ?? [];
   if (topic === undefined || time === undefined) return undefined;
-  // 19 digits can exceed an int64, which the protocol could not encode.
+  // 19 digits can exceed an int64, which the protocol could not encode. Only a cursor that was
+  // edited by hand has such a timestamp, so it may simply wrap around.
   const timestamp = BigInt.asIntN(64, BigInt(time));
   return { kind: 'row', topic, partition: Number(partition), offset: Number(offset), timestamp };
 }

@@ -22,7 +22,13 @@ import {
   refreshRanges,
   type Selection,
 } from '../../admin/browse/sources';
-import { type ClusterClient, NotFoundError, toPartitionName } from '../../admin/cluster-client';
+import {
+  type ClusterClient,
+  catchRequestError,
+  isRequestError,
+  NotFoundError,
+  toPartitionName,
+} from '../../admin/cluster-client';
 import { listGroupsUnsorted } from '../../admin/groups';
 import { parseLinesTask } from '../../admin/message-json';
 import { fetchCommittedOffsets } from '../../admin/offsets';
@@ -56,6 +62,8 @@ const MAX_LARGE_RECORDS = 4;
 const LARGE_RECORD_CHARACTERS = 256 * 1024;
 /** A record of 2 MiB in base64, and the rest of its line. */
 const MAX_PRODUCE_BYTES = 3 * 1024 * 1024;
+/** A line may fill the whole body, in which each character takes at least one byte. */
+const MAX_LINE_LENGTH = MAX_PRODUCE_BYTES;
 /** A worker parses larger input, so that it does not stall the event loop. */
 const MAX_INLINE_CHARACTERS = 32 * 1024;
 
@@ -150,6 +158,7 @@ async function* followTail(tail: LiveTail, clock: Clock, signal: AbortSignal) {
   let previousStatus: string | undefined;
   while (!signal.aborted) {
     // A failure is only another line, so that the stream survives an outage of all brokers.
+    // `toFailure` rethrows bugs.
     const line = await tail
       .poll()
       .catch((error: unknown) => ({ kind: 'failed' as const, ...toFailure(error) }));
@@ -264,11 +273,8 @@ export const commits = defineRead('/messages/commits', async ({ client }, { quer
   for (const { group } of candidates.slice(0, MAX_CHECKED_GROUPS)) {
     await nextTurn(client.platform.clock);
     if (signal.aborted) break;
-    const offsets = await fetchCommittedOffsets(client, group, target).catch(
-      describeRequestFailure,
-    );
-    // A failed request yields its description in place of the offsets.
-    if (typeof offsets === 'string') continue;
+    const offsets = await catchRequestError(() => fetchCommittedOffsets(client, group, target));
+    if (isRequestError(offsets)) continue;
 
     checkedCount += 1;
     const committed = offsets.get(toPartitionName(target))?.offset;
@@ -286,7 +292,7 @@ export const produce = defineAction(
   async (context, body) => {
     const { client, platform } = context;
     const topic = readString(body, 'topic', MAX_TOPIC_LENGTH);
-    const readLine = (source: Source, name: string) => readString(source, name, MAX_PRODUCE_BYTES);
+    const readLine = (source: Source, name: string) => readString(source, name, MAX_LINE_LENGTH);
     const lines = readList(body, 'lines', readLine, MAX_PRODUCE_LINES);
     const keepsPartitions = readFlag(body, 'keepsPartitions');
     if (readFlag(body, 'createsTopic')) await createTopics(client, [{ topic, ifNotExists: true }]);

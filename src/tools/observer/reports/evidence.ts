@@ -27,7 +27,7 @@ export interface Evidence {
   /** The rejected connections, without clients that have connected successfully since then. */
   readonly rejections: readonly (Omit<Rejection, 'firstMs' | 'lastMs'> & Occurrences)[];
   readonly advertisedAddresses: readonly AdvertisedAddress[];
-  /** Each listener and client host, as `LISTENER host`, where a client got past bootstrapping. */
+  /** The origins (see `formatOrigin`) from which a client got past bootstrapping. */
   readonly activeOrigins: readonly string[];
   /** The latest write to each topic of the query, and to a few other recently written topics. */
   readonly writes: readonly TopicWrite[];
@@ -121,4 +121,14 @@ export interface PartitionCommit extends TopicPartition {
   readonly memberId: string;
   /** The offset before that member's first commit: -1 if there was none, null if it is unknown. */
   readonly previousOffset: Offset | null;
+}
+
+/** Returns the key for all connections from one client host to one listener. */
+export function formatOrigin(source: { listener: string; clientHost: string }): string {
+  return `${source.listener} ${source.clientHost}`;
+}
+
+/** Whether a result of `formatOrigin` names this client host, on any listener. */
+export function isOriginOfHost(origin: string, clientHost: string): boolean {
+  return origin.endsWith(` ${clientHost}`);
 }
