@@ -1,6 +1,7 @@
 /**
  * The HTTP client for the endpoints in src/tools/console. Each `path` is the part of the URL after
  * `/api`. Components mostly read through the hooks in `hooks.ts`, which add polling and retries.
+ * The page and the endpoints ship together, so responses are not validated.
  */
 import { signal } from '@preact/signals';
 import type { Action, Read, Stream } from '../../src/tools/console/endpoint';
@@ -25,8 +26,6 @@ export type ResponseOf<Endpoint> =
       ? Json<Data>
       : never;
 
-/** The `status` of a RequestError if the server did not respond. */
-export const NO_RESPONSE = 0;
 const OK = 200;
 const UNAUTHORIZED = 401;
 
@@ -34,8 +33,8 @@ const UNAUTHORIZED = 401;
 export class RequestError extends Error {
   constructor(
     message: string,
-    /** The HTTP status, or `NO_RESPONSE`. */
-    readonly status: number,
+    /** The HTTP status, if the server responded. */
+    readonly status: number | 'no-response',
     /** Kafka's name for the error, if it has one. */
     readonly kafkaError?: string,
   ) {
@@ -132,11 +131,18 @@ async function awaitOrMarkOffline<T>(
     const isCancelled = abortSignal?.aborted && abortSignal.reason?.name !== 'TimeoutError';
     if (isCancelled) throw error;
     isOffline.value = true;
-    throw new RequestError('The server is not responding. Check that it is running.', NO_RESPONSE);
+    throw new RequestError(
+      'The server is not responding. Check that it is running.',
+      'no-response',
+    );
   }
 }
 
-/** Parses newline-delimited JSON, and yields the lines that each network chunk completes. */
+/**
+ * Parses newline-delimited JSON, and yields the lines that each network chunk completes. The server
+ * ends every line with a newline, so text after the last one is incomplete and is dropped. A line
+ * that is not JSON is a bug in the server, and throws a SyntaxError.
+ */
 async function* parseLines<Line>(
   { body }: Response,
   abortSignal?: AbortSignal,

@@ -4,17 +4,20 @@
  */
 import { useEffect, useState } from 'preact/hooks';
 import { asError } from '../../src/base/system-error';
-import { actionCount, get, NO_RESPONSE, RequestError, streamLines } from './api';
+import { actionCount, get, RequestError, streamLines } from './api';
 import { formatQuery, type Params } from './route';
 import { useLatest } from './use-latest';
 import { isTabVisible } from './window';
 
 /** The interval for `useRead` that turns polling off. */
-export const NO_POLLING = 0;
+export const NO_POLLING = 'no-polling';
 const DEFAULT_POLL_INTERVAL_MS = 2000;
 const RETRY_DELAY_MS = 1000;
 /** A frozen server keeps its connections open, so only a timeout detects it. */
 const READ_TIMEOUT_MS = 45_000;
+
+const NOT_FOUND = 404;
+const MIN_SERVER_ERROR_STATUS = 500;
 
 /** State with the URL that it belongs to, so that a hook can ignore it after the URL changes. */
 type WithUrl<State> = State & { readonly url: string };
@@ -29,14 +32,14 @@ export interface ReadState<T> {
 
 /**
  * Reads an endpoint now, after every action, and `intervalMs` after each response. Reads nothing
- * while `path` is undefined.
+ * while `path` is undefined. It retries after a network error even with `NO_POLLING`.
  */
 export function useRead<T>(
   path: string | undefined,
   query: Params = {},
-  intervalMs = DEFAULT_POLL_INTERVAL_MS,
+  intervalMs: number | typeof NO_POLLING = DEFAULT_POLL_INTERVAL_MS,
 ): ReadState<T> {
-  const url = `${path}${formatQuery(query)}`;
+  const url = `${path ?? ''}${formatQuery(query)}`;
   const [state, setState] = useState<WithUrl<ReadState<T>>>();
 
   const reportFailure = (error: Error) =>
@@ -92,7 +95,7 @@ export function useStream<Line>(
   query: Params,
   onLines: (lines: Line[]) => void,
 ): StreamHandle {
-  const url = `${path}${formatQuery(query)}`;
+  const url = `${path ?? ''}${formatQuery(query)}`;
   const latestOnLines = useLatest(onLines);
   const [lastOutcome, setLastOutcome] = useState<WithUrl<StreamOutcome>>();
   const outcome = lastOutcome?.url === url ? lastOutcome : undefined;
@@ -123,7 +126,7 @@ export function useStream<Line>(
 }
 
 interface ActionHandle<Args extends unknown[]> {
-  /** Runs the action unless it is already running. It never rejects, but sets `error`. */
+  /** Runs the action unless `isBusy` is true. It never rejects, but sets `error`. */
   readonly run: (...args: Args) => Promise<void>;
   readonly clearError: () => void;
   readonly isBusy: boolean;
@@ -156,16 +159,17 @@ export function useAction<Args extends unknown[]>(
 
 /** Tells whether a request failed because the server did not respond. */
 export function isNetworkError(error: unknown): boolean {
-  return error instanceof RequestError && error.status === NO_RESPONSE;
+  return error instanceof RequestError && error.status === 'no-response';
 }
 
 /** Tells whether a request failed because the resource does not exist. */
 export function isNotFoundError(error: unknown): boolean {
-  return error instanceof RequestError && error.status === 404;
+  return error instanceof RequestError && error.status === NOT_FOUND;
 }
 
 function isServerError(error: unknown): boolean {
-  return error instanceof RequestError && error.status >= 500;
+  if (!(error instanceof RequestError) || error.status === 'no-response') return false;
+  return error.status >= MIN_SERVER_ERROR_STATUS;
 }
 
 /**

@@ -31,7 +31,7 @@ export function Icon({ name }: { name: IconName }) {
   );
 }
 
-type ButtonProps = ButtonHTMLAttributes<HTMLButtonElement> & {
+type ButtonProps = Omit<ButtonHTMLAttributes<HTMLButtonElement>, 'class' | 'className'> & {
   /** `primary` and `danger` are filled, and `quiet` has no border. The default is outlined. */
   kind?: 'primary' | 'danger' | 'quiet' | undefined;
   /** A button with only an icon needs an `aria-label`. */
@@ -132,7 +132,7 @@ interface SelectProps<Value extends string> {
   /** The accessible name. A surrounding `Field` already provides one. */
   label?: string;
   value: Value;
-  /** The values to offer, each with its text. */
+  /** The values to offer, each with its text. To hide a value, omit its key. */
   options: Readonly<Partial<Record<Value, string>>>;
   onChange: (value: Value) => void;
 }

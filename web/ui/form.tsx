@@ -33,7 +33,7 @@ export interface FormProps {
 
 /** A form for one action. Below the fields, it shows the effect, any error and the buttons. */
 export function Form({
-  submitLabel: submit,
+  submitLabel,
   onSubmit,
   onCancel,
   effect,
@@ -68,7 +68,7 @@ export function Form({
     <form
       ref={formRef}
       class="form"
-      aria-label={submit}
+      aria-label={submitLabel}
       onSubmit={handleSubmit}
       onInput={action.clearError}
       onKeyDown={onCancel && createEscapeHandler(onCancel)}
@@ -83,7 +83,7 @@ export function Form({
           disabled={isDisabled}
           aria-busy={action.isBusy}
         >
-          {submit}
+          {submitLabel}
         </Button>
         {onCancel && (
           <Button name="cancel" onClick={onCancel}>

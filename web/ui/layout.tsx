@@ -141,9 +141,9 @@ export function Facts({ facts }: { facts: Readonly<Record<string, ComponentChild
 interface TabsProps<Tab extends string> {
   /** The accessible name of the tab list. */
   label: string;
-  /** The title of each tab. */
+  /** The title of each tab, from left to right. */
   tabs: Readonly<Partial<Record<Tab, ComponentChildren>>>;
-  /** The selected tab. */
+  /** The selected tab. It must be a key of `tabs`, or the Tab key cannot reach the row. */
   value: Tab;
   onChange: (tab: Tab) => void;
 }

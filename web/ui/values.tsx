@@ -21,9 +21,9 @@ interface UnknownProps {
 }
 
 /** Stands for an unknown value, which is not the same as 0. */
-export function Unknown({ reason: why }: UnknownProps) {
+export function Unknown({ reason }: UnknownProps) {
   return (
-    <span class="muted" title={why}>
+    <span class="muted" title={reason}>
       unknown
     </span>
   );
@@ -49,8 +49,8 @@ interface AmountProps extends UnknownProps {
 }
 
 /** Shows a number of records, with "up to" if the count is only an upper bound. */
-export function Amount({ value, reason: why }: AmountProps) {
-  if (value == null) return <Unknown reason={why} />;
+export function Amount({ value, reason }: AmountProps) {
+  if (value == null) return <Unknown reason={reason} />;
   if (value.isExact) return <Num value={value.count} />;
   return (
     <span title={UPPER_BOUND_EXPLANATION}>

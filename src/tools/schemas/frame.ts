@@ -39,6 +39,7 @@ export function parseFrame(
 ): Frame | undefined {
   if (bytes === null) return undefined;
   const headerName = getSchemaHeaderName(part);
+  // If a header is repeated, the last one counts, as with `lastHeader` in Kafka's Java client.
   const headerValue = headers.filter(({ key }) => key === headerName).at(-1)?.value;
   // Serializers write a GUID only into a header.
   if (!headerValue) return readIdPrefix(bytes);
@@ -65,6 +66,7 @@ export function getSchemaHeaderName(part: Part): string {
 function readIdPrefix(bytes: Buffer): Frame | undefined {
   if (bytes[0] !== ID_MAGIC || bytes.length < ID_PREFIX_BYTES) return undefined;
   const id = bytes.readInt32BE(MAGIC_BYTES);
+  // Registries count ids from 1, so anything lower is other binary data.
   return id > 0 ? { id, payload: bytes.subarray(ID_PREFIX_BYTES) } : undefined;
 }
 

@@ -32,7 +32,8 @@ interface MessageFrame<Message> extends Frame {
 
 /**
  * Returns the messages, with the field `decoded` added to those that have a schema id. Without a
- * registry, pass a sentence that says so in place of the codec. It becomes each part's problem.
+ * registry, pass a sentence that says so in place of the codec. It becomes the problem of each
+ * part with a schema id. A part that looks like a plain JSON object never gets a problem.
  */
 export async function decodeWithSchemas<Message extends MessageContents>(
   clock: StepClock,

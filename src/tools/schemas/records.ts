@@ -17,8 +17,8 @@ import { SchemaWorker } from './schema-worker';
 export type { KnownSchema };
 
 /** Binary keys that only look as if they had an id can name any number of unknown schemas. */
-const MAX_UNKNOWN_IDS = 100;
-/** Limits the characters of all cached schemas. */
+const MAX_REFUSED_IDS = 100;
+/** Limits the characters of all cached schemas. A schema that does not fit empties the cache. */
 const MAX_CACHED_LENGTH = 16 * 1024 * 1024;
 /** A few bytes can decode to megabytes, so the JSON of one call has a budget in characters. */
 const BASE_JSON_BUDGET = 64 * 1024 * 1024;
@@ -139,10 +139,10 @@ export class RecordCodec {
     return results;
   }
 
-  /** Looks up each id. It stops fetching if the registry is unreachable or lacks too many ids. */
+  /** Looks up each id. It stops fetching if the registry is unreachable or refuses too many. */
   async #lookUpSchemas(ids: Iterable<SchemaId>): Promise<Map<SchemaId, KnownSchema | NoSchema>> {
     const schemas = new Map<SchemaId, KnownSchema | NoSchema>();
-    let unknownCount = 0;
+    let refusedCount = 0;
     let abortResult: NoSchema | undefined;
     for (const id of ids) {
       try {
@@ -152,11 +152,12 @@ export class RecordCodec {
       } catch (error) {
         if (!(error instanceof OperatorError)) throw error;
         schemas.set(id, explainMissingSchema(id, error));
-        if (error instanceof RegistryError) unknownCount += 1;
+        // An error response concerns only this id. Any other failure ends the fetching.
+        if (error instanceof RegistryError) refusedCount += 1;
         else abortResult = { problem: error.message };
       }
-      if (unknownCount === MAX_UNKNOWN_IDS) {
-        abortResult ??= { problem: `ottla gave up after ${MAX_UNKNOWN_IDS} ids without a schema.` };
+      if (refusedCount === MAX_REFUSED_IDS) {
+        abortResult ??= { problem: `ottla gave up after ${MAX_REFUSED_IDS} ids without a schema.` };
       }
     }
     return schemas;
@@ -191,7 +192,8 @@ function computeJsonBudget(frames: readonly Frame[]): number {
 
 /**
  * Returns a function that replaces later copies of a schema's types with the first one. Each job of
- * the worker returns its own copy, and a search would otherwise examine all of them.
+ * the worker returns its own copy, and a search would otherwise examine all of them. Use it for
+ * only one schema, because it assumes that all tables are equal.
  */
 function createTypeInterner(): (type: ValueType) => ValueType {
   const typesByRow: ValueType[] = [];

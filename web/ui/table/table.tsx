@@ -41,7 +41,7 @@ interface TableProps<Row> {
 
 /** A sortable table with keyboard navigation, which hides columns when space is short. */
 export function Table<Row>(props: TableProps<Row>) {
-  const { label, getKey: getKey, selectedKey: selectedKey, sortParam, maxRows, empty } = props;
+  const { label, getKey, selectedKey, sortParam, maxRows, empty } = props;
   const { onOpen, onHold, onRange, rowClass } = props;
   const tableId = useId();
   const containerRef = useRef<HTMLDivElement>(null);
@@ -63,6 +63,7 @@ export function Table<Row>(props: TableProps<Row>) {
   useTabStopsInCursorRow(containerRef);
 
   const isHeld = isHovered || viewport.isScrolled;
+  // The callbacks are not dependencies, because callers may create new ones in each render.
   useEffect(() => {
     onHold?.(isHeld);
   }, [isHeld]);

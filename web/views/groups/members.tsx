@@ -10,10 +10,11 @@ const STATIC_LEAVE_EPOCH = -2;
 export function Members({ group }: { group: Group }) {
   const { members, summary, protocol } = group;
   if (summary.members === 0) {
-    const reason =
-      protocol === ''
-        ? 'Its clients choose their partitions themselves, and only store offsets here.'
-        : 'Members appear here when they join.';
+    // A group gets its protocol from the first member that joins.
+    const hasNeverHadMembers = protocol === '';
+    const reason = hasNeverHadMembers
+      ? 'Its clients choose their partitions themselves, and only store offsets here.'
+      : 'Members appear here when they join.';
     return <p class="muted">The group has no members. {reason}</p>;
   }
 
@@ -193,6 +194,7 @@ function isStableConsumerGroup({ protocol, state }: Group): boolean {
   return protocol === 'consumer' && state === 'Stable';
 }
 
+/** The order of keys and items matters, so this suits only values that the server builds alike. */
 function isSameJson(left: unknown, right: unknown): boolean {
   return JSON.stringify(left) === JSON.stringify(right);
 }

@@ -108,6 +108,7 @@ interface CellProps {
 
 function OwnersCell({ row, group }: CellProps) {
   // The owners are the members to which the partition is assigned, as indexes into `members`.
+  // The server omits owners that are not in that list.
   const [firstOwner, ...otherOwners] = row.owners.map((index) => group.members[index]);
   if (firstOwner === undefined) {
     const isMemberListTruncated = group.members.length < group.summary.members;
@@ -140,9 +141,12 @@ function TimeLagCell({ row, group }: CellProps) {
   if (isCaughtUp) return <span class="muted">caught up</span>;
   if (backlog?.oldestMs == null) return <Unknown reason="The time of the record was not read." />;
 
+  const age = formatDuration(Math.max(0, group.nowMs - backlog.oldestMs));
+  const firstUnreadOffset = committed ?? start;
+  if (firstUnreadOffset === null) return age;
   return (
-    <OffsetLink topic={topic} partition={partition} offset={String(committed ?? start)}>
-      {formatDuration(Math.max(0, group.nowMs - backlog.oldestMs))}
+    <OffsetLink topic={topic} partition={partition} offset={String(firstUnreadOffset)}>
+      {age}
     </OffsetLink>
   );
 }

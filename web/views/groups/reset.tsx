@@ -90,8 +90,7 @@ export function ResetForm({ group, onClose }: ResetFormProps) {
   const { data: preview, error } = usePreview(groupId, draft);
   const isPreviewCurrent = preview !== undefined && error === undefined;
   const moves = isPreviewCurrent ? preview.moves : [];
-  // A partition's first commit has no distance (null), and also counts as a change.
-  const hasChanges = moves.some((move) => getDistance(move) !== 0n);
+  const hasChanges = moves.some((move) => isFirstCommit(move) || getDistance(move) !== 0n);
   const memberCount = preview?.members ?? group.summary.members;
 
   const commitOffsets = async () => {
@@ -269,6 +268,7 @@ function buildResetCommand(groupId: string, draft: Draft): string | undefined {
   return buildGroupCommand('reset', groupId, [...options, '--execute']);
 }
 
+/** The draft must be complete, so that only `earliest` and `latest` have no value. */
 function formatTargetOption(draft: Draft): string {
   const value = parseValue(draft);
   if (value === undefined) return draft.target;
@@ -276,6 +276,10 @@ function formatTargetOption(draft: Draft): string {
   // The sign distinguishes a shift from an offset.
   if (draft.target === 'relative' && value >= 0) return `+${value}`;
   return String(value);
+}
+
+function isFirstCommit({ committed }: Move): boolean {
+  return committed === null;
 }
 
 /** Returns the signed number of offsets to move, or null if the partition has no offset yet. */
@@ -289,7 +293,7 @@ function describeMoves(moves: readonly Move[]): string {
   const distances = moves.map(getDistance).filter((distance) => distance !== null);
   const rewinds = distances.filter((distance) => distance < 0n).map((distance) => -distance);
   const skips = distances.filter((distance) => distance > 0n);
-  const firstCommitCount = moves.length - distances.length;
+  const firstCommitCount = moves.filter(isFirstCommit).length;
 
   const sentences: string[] = [];
   if (rewinds.length > 0) {

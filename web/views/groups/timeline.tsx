@@ -29,7 +29,7 @@ export function Timeline({ group }: { group: Group }) {
 
   const { rebalances, total, waitingFor } = timeline;
   const getDurationMs = ({ startMs, endMs }: Rebalance) => Math.max(0, (endMs ?? nowMs) - startMs);
-  const longestDurationMs = Math.max(1, ...rebalances.map(getDurationMs));
+  const longestDurationMs = Math.max(0, ...rebalances.map(getDurationMs));
   // Counting the rebalances that the coordinator has discarded keeps the keys stable.
   const discardedCount = total - rebalances.length;
   const entries = rebalances.map((rebalance, index) => (
@@ -114,12 +114,12 @@ function RebalanceEntry({
 
 interface DurationBarProps {
   durationMs: number;
-  /** The duration that gets a bar of full width. It must not be 0. */
+  /** The duration that gets a bar of full width. */
   longestDurationMs: number;
 }
 
 function DurationBar({ durationMs, longestDurationMs }: DurationBarProps) {
-  const widthPx = (MAX_BAR_WIDTH_PX * durationMs) / longestDurationMs;
+  const widthPx = durationMs === 0 ? 0 : (MAX_BAR_WIDTH_PX * durationMs) / longestDurationMs;
   return (
     <span class="cell">
       <i class="group-bar" style={{ width: `${widthPx}px` }} />
@@ -133,6 +133,7 @@ function AwaitedMember({ rebalance }: { rebalance: Rebalance }) {
   const { waitedFor, left } = rebalance;
   if (!waitedFor) return null;
 
+  // The coordinator names only the first members that left, so a later one gets no remark.
   const wasRemoved = left.first.some(({ memberId }) => memberId === waitedFor.memberId);
   return (
     <LabeledLine label="Waited for">

@@ -34,14 +34,17 @@ export interface JsonTree {
 export function parseJsonTree(source: string): JsonTree {
   const { tokens, isComplete } = readTokens(source);
   const parentIndexes: (number | undefined)[] = [];
-  const closers = new Map<number, Bracket>();
+  const closingBrackets = new Map<number, Bracket>();
   const openBrackets: Bracket[] = [];
 
   for (const [index, token] of tokens.entries()) {
     const enclosingBracket = openBrackets.at(-1);
     if (isClosing(token)) {
       invariant(enclosingBracket !== undefined, 'the tokenizer only closes brackets that are open');
-      closers.set(enclosingBracket.index, { index, memberCount: enclosingBracket.memberCount });
+      closingBrackets.set(enclosingBracket.index, {
+        index,
+        memberCount: enclosingBracket.memberCount,
+      });
       openBrackets.pop();
     } else if (enclosingBracket !== undefined) {
       enclosingBracket.memberCount += 1;
@@ -49,7 +52,7 @@ export function parseJsonTree(source: string): JsonTree {
     parentIndexes.push(openBrackets.at(-1)?.index);
     if (isOpening(token)) openBrackets.push({ index, memberCount: 0 });
   }
-  return { tokens, parentIndexes, closingBrackets: closers, isComplete };
+  return { tokens, parentIndexes, closingBrackets, isComplete };
 }
 
 /** Returns the token at an index that came from the same tree. */

@@ -12,10 +12,12 @@ import { getSchemaType, SCHEMA_TYPE_TITLES, type Version } from '../../lib/regis
 import { Button, Form, Notice, Select, TextField } from '../../ui';
 import { formatSchemaLines } from './text';
 
+// A large schema can cause very many and very long reasons, so the verdict cuts off the rest.
 const MAX_REASONS = 100;
 const MAX_REASON_LENGTH = 2000;
 
-const LEVEL_DESCRIPTIONS: Readonly<Record<string, string>> = {
+/** Another vendor's registry can report a level that is not listed here. */
+const LEVEL_DESCRIPTIONS: Readonly<Record<string, string | undefined>> = {
   BACKWARD: 'The new schema must read records of the latest version.',
   BACKWARD_TRANSITIVE: 'The new schema must read records of all versions.',
   FORWARD: 'The latest version must read records of the new schema.',

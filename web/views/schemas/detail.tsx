@@ -51,7 +51,7 @@ export function SubjectDetail({ subject, onClose }: SubjectDetailProps) {
   const { data: history, error: historyError } = useVersionHistory(subject);
   const configRead = useRegistry('config', { subject });
   const topic = useSubjectTopic(subject);
-  const selectedNumber = Number(getParam('version')) || history?.latestNumber;
+  const selectedNumber = getVersionParam('version') ?? history?.latestNumber;
   const versionRead = useLastLoadedVersion(subject, selectedNumber);
   // The content needs the history too, so until that arrives the pane shows its progress or error.
   const contentRead = history ? versionRead : { data: undefined, error: historyError };
@@ -95,6 +95,11 @@ export function SubjectDetail({ subject, onClose }: SubjectDetailProps) {
       </Loaded>
     </Detail>
   );
+}
+
+/** Returns undefined if the URL parameter is missing, 0 or not a number. */
+function getVersionParam(name: 'version' | 'with'): number | undefined {
+  return Number(getParam(name)) || undefined;
 }
 
 interface VersionHistory {
@@ -243,8 +248,9 @@ function ChangesTab({ version, history }: VersionProps) {
   );
   const defaultNumber =
     candidates.findLast((versionNumber) => versionNumber < selectedNumber) ?? candidates[0];
-  const requestedNumber = Number(getParam('with'));
-  const otherNumber = requestedNumber > 0 ? requestedNumber : defaultNumber;
+  const requestedNumber = getVersionParam('with');
+  const otherNumber =
+    requestedNumber !== undefined && requestedNumber > 0 ? requestedNumber : defaultNumber;
   const otherRead = useVersion(subject, otherNumber);
   if (candidates.length === 0 || otherNumber === undefined) {
     return <p class="muted">This subject has only one version.</p>;

@@ -185,7 +185,7 @@ function buildColumns(summaries: SummariesBySubject): Column<string>[] {
 /**
  * Fetches and caches a summary for each of `subjects`. The registry's only bulk request would also
  * return all schemas, so this asks for each subject separately. Whenever `refreshTrigger` changes,
- * it fetches the expired summaries again.
+ * it fetches the expired summaries again. Summaries are small, so they stay until the view closes.
  */
 function useSummaries(subjects: readonly string[], refreshTrigger: unknown): SummariesBySubject {
   const [summaries, setSummaries] = useState<SummariesBySubject>(new Map());

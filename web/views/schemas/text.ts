@@ -15,7 +15,7 @@ const MAX_INDENT_LEVELS = 40;
  * its keys. Any other text, such as Protobuf, keeps its own lines.
  */
 export function formatSchemaLines(schema: string): string[] {
-  const { tokens, closingBrackets: closers, isComplete: isJson } = parseJsonTree(schema);
+  const { tokens, closingBrackets, isComplete: isJson } = parseJsonTree(schema);
   if (!isJson) return schema.trimEnd().split(/\r?\n/);
 
   const lines: string[] = [];
@@ -23,7 +23,7 @@ export function formatSchemaLines(schema: string): string[] {
   for (const [index, token] of tokens.entries()) {
     if (index < nextUnprintedIndex) continue;
 
-    const closingIndex = closers.get(index)?.index;
+    const closingIndex = closingBrackets.get(index)?.index;
     // Each token has at least one character, so counting them rules out large values cheaply.
     const mayFitInLine = closingIndex !== undefined && closingIndex - index < MAX_INLINE_LENGTH;
     if (mayFitInLine && !isAlwaysExpanded(token)) {

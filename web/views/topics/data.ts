@@ -117,6 +117,7 @@ function buildTopicList(
   const topics = chunks.flatMap(({ topics: rows, atMs, countedBy }) =>
     rows.map((row) => buildTopicRow({ ...row, atMs, countedBy }, previousByName.get(row.topic))),
   );
+  // Names are unique, so there are no ties.
   topics.sort((left, right) => (left.topic < right.topic ? -1 : 1));
   // Each chunk repeats the failures of the earlier ones.
   return { topics, failures: chunks.at(-1)?.failures ?? [] };
@@ -172,6 +173,7 @@ function buildReaders(chunks: readonly ReadersChunk[], previous: Readers | undef
   return { byTopic, lagTrends, isComplete: chunks.every((chunk) => chunk.isComplete) };
 }
 
+/** Adds a point at the browser's current time, and drops the oldest one if the trend is full. */
 function extendTrend(trend: readonly Point[], value: number | null): Point[] {
   const point: Point = [Date.now(), value];
   return [...trend, point].slice(-MAX_TREND_POINTS);

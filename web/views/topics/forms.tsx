@@ -108,6 +108,7 @@ async function createTopic({
   });
 }
 
+/** Throws if the line is malformed. The form shows the message of the error. */
 function parseSetting(line: string): { name: string; value: string } {
   const { name, value } = SETTING_LINE.exec(line)?.groups ?? {};
   if (name === undefined || value === undefined) {
@@ -168,7 +169,7 @@ export function AddPartitionsForm({ topic, currentCount, onClose }: AddPartition
 interface EmptyTopicFormProps {
   topic: string;
   summary: MessageCounts & Pick<Topic, 'partitions'>;
-  /** The server truncates this list for a very large topic. */
+  /** The index is the partition. The server truncates this list for a very large topic. */
   countsByPartition: readonly MessageCounts[];
   /** Runs when the user cancels, and after success. */
   onClose: () => void;

@@ -219,7 +219,7 @@ const OPTIONAL_NUMBER_COLUMN = { isNumber: true, isOptional: true };
 
 function buildColumns(topics: readonly Topic[], readers: Readers | undefined): Column<Topic>[] {
   // Only ottla's brokers count traffic. With others, `countedBy` is null for every topic.
-  const hasTraffic = topics[0]?.countedBy !== null;
+  const hasTraffic = topics.length === 0 || topics.some(({ countedBy }) => countedBy !== null);
   const columns: Column<Topic>[] = [
     {
       title: 'Topic',

@@ -185,6 +185,7 @@ function isOverride({ source }: Setting): boolean {
 
 /** Restates a duration or size, such as `7 d` for 604800000. Returns undefined for other values. */
 function humanizeValue(name: string, value: string | null): string | undefined {
+  if (value === null) return undefined;
   const isDuration = name.endsWith('.ms');
   if (!isDuration && !name.endsWith('.bytes')) return undefined;
 
@@ -205,8 +206,9 @@ function describeDataLoss({ name, value }: Setting, newValue: string | null): st
     return 'The new policy also applies to existing messages, and may delete some.';
   }
 
+  if (value === null || newValue === '') return undefined;
   const newLimit = Number(newValue);
-  if (newValue === '' || !isStricterLimit(newLimit, Number(value))) return undefined;
+  if (Number.isNaN(newLimit) || !isStricterLimit(newLimit, Number(value))) return undefined;
   if (name === 'retention.ms') {
     return (
       'Unless the topic is only compacted, this deletes messages that are older than ' +

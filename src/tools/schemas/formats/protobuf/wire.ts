@@ -68,7 +68,8 @@ function readOccurrence(reader: BinaryReader): Occurrence {
   const tagSize = reader.pos - start;
   let body =
     wireType === WireType.LengthDelimited ? reader.bytes() : reader.skip(wireType, fieldNumber);
-  // Skipping a group includes its end tag, which is as long as its start tag.
+  // Skipping a group includes its end tag. The two tags differ only in their lowest three bits, so
+  // they are equally long, provided that the writer does not pad its varints.
   if (wireType === WireType.StartGroup) body = body.subarray(0, -tagSize);
   return { fieldNumber, wireType, body, start, end: reader.pos };
 }
