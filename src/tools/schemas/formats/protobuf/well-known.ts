@@ -92,8 +92,8 @@ const FIELD_MASK: ShortForm = {
   kind: 'string',
   description: 'paths such as "user.displayName,photo"',
   shorten(fields) {
-    const value = fields.get('paths');
-    const paths = Array.isArray(value) ? value.map(String) : [String(value)];
+    const paths = fields.get('paths');
+    if (!Array.isArray(paths) || !paths.every((path) => typeof path === 'string')) return undefined;
     return paths.every(isReversiblePath) ? paths.map(protoCamelCase).join(',') : undefined;
   },
   expand(json) {
@@ -165,9 +165,7 @@ export const SHORT_FORMS: ReadonlyMap<string, ShortForm> = new Map([
   ['confluent.type.Decimal', DECIMAL],
 ]);
 
-/**
- * Whether an `Any` has this message under the key `value`, instead of its fields beside `@type`.
- */
+/** Whether an `Any` has this message under `value`, instead of its fields beside `@type`. */
 export function isBoxedInAny({ typeName }: DescMessage): boolean {
   return typeName === ANY_TYPE_NAME || SHORT_FORMS.has(typeName);
 }

@@ -157,3 +157,10 @@ describe('records in Protobuf', () => {
     expect(() => schema.decode(record('1200'.repeat(17_000)))).toThrow('too large to decode');
   });
 });
+
+test('a redefined FieldMask without paths shows its fields', () => {
+  const schema = parse(
+    'syntax = "proto3"; package google.protobuf; message FieldMask { int32 n = 1; }',
+  );
+  expect(schema.decode(record('0801'))).toBe('{"n":1}');
+});
