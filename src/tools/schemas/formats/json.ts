@@ -11,7 +11,10 @@ import {
   unquoted,
 } from '../../../base/json-tokens';
 
-/** Limits the nesting of schemas and records, so that no format runs out of stack. */
+/**
+ * Limits the nesting of schemas and records, so that no format runs out of stack. The content of
+ * the innermost container counts as a level even if it is empty, so `[1]` and `[]` both have two.
+ */
 export const MAX_DEPTH = 200;
 
 /** A number, exactly as it was written. */

@@ -21,6 +21,7 @@ const DRAFT_BY_PATH = new Map<string, Draft>([
 const KEYWORD_DRAFTS = new Map<string, { first: Draft; last?: Draft }>([
   ['id', { first: 4, last: 4 }],
   ['additionalItems', { first: 4, last: 2019 }],
+  // Later drafts have `$id` too, but its type is not checked there.
   ['$id', { first: 6, last: 7 }],
   ['const', { first: 6 }],
   ['contains', { first: 6 }],
@@ -58,7 +59,7 @@ export function isModernDraft(draft: Draft): boolean {
   return draft >= 2019;
 }
 
-/** Whether only other drafts have this keyword, so that it counts as unknown in `draft`. */
+/** Whether the keyword is checked only in other drafts, so that the loader skips it in `draft`. */
 export function belongsToOtherDraft(keyword: string, draft: Draft): boolean {
   const range = KEYWORD_DRAFTS.get(keyword);
   if (range === undefined) return false;

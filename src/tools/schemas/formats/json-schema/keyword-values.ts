@@ -19,7 +19,7 @@ export function readBoolean(json: Json, path: string): boolean {
   throw new SchemaError(`The value at ${path} must be true or false.`);
 }
 
-/** Reads a number exactly. It rejects an exponent of more than four digits. */
+/** Reads a number exactly. With an exponent of more than four digits, it counts as no number. */
 export function readNumber(json: Json, path: string): Decimal {
   const decimal = json instanceof JsonNumber ? parseDecimal(json.text) : undefined;
   if (decimal !== undefined) return decimal;

@@ -82,7 +82,10 @@ class Loader {
     return { root, patterns: this.#patterns };
   }
 
-  /** Returns the node of a subschema. A new node is empty until the queue reaches it. */
+  /**
+   * Returns the node of a subschema. A new node is empty until the queue reaches it. This is an
+   * arrow function, because `readList` and `readMap` take it as a callback.
+   */
   readonly #getOrQueueNode = (json: Json, path: string): SchemaNode => {
     if (!isObject(json) && typeof json !== 'boolean') {
       throw new SchemaError(`The value at ${path} must be an object, true or false.`);

@@ -44,6 +44,7 @@ export class UriIndex {
   /** Indexes a document whose own address is `baseUri`. Throws a SchemaError for a huge URI. */
   addDocument(root: Json, draft: Draft, baseUri: string): Document {
     const document: Document = { root, draft, schemasById: new Map() };
+    // As with ids, the first schema that claims a URI keeps it.
     if (!this.#schemasByUri.has(baseUri)) this.#schemasByUri.set(baseUri, root);
     this.#visit(root, { document, baseUri, isInDefinitions: false });
     return document;

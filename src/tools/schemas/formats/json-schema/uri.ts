@@ -67,7 +67,10 @@ export function resolveUri(uri: string, baseUri: string): string {
   return checkNameLength(origin + path) + relative.query + relative.fragment;
 }
 
-/** Splits a URI at `#`. The fragment does not include that character, and is empty without it. */
+/**
+ * Splits a URI at `#`. The fragment does not include that character, and is empty without it. A
+ * second `#`, which `isUri` rejects, ends the fragment.
+ */
 export function splitFragment(uri: string): { resource: string; fragment: string } {
   const [resource = '', fragment = ''] = uri.split('#');
   return { resource, fragment };

@@ -16,6 +16,7 @@ const MAX_EVALUATION_DEPTH = 4 * MAX_DEPTH;
 const MIN_EVALUATIONS_TO_CACHE = 32;
 /** For a value that fits no branch, the message gives the reasons of this many branches. */
 const MAX_REPORTED_BRANCHES = 3;
+/** Summaries quote those of nested branches, so each is cut off after this many characters. */
 const MAX_SUMMARY_LENGTH = 1000;
 
 /** The application of one schema to one value. */
@@ -39,6 +40,7 @@ export function validate(root: SchemaNode, value: Json): void {
 
 /** Validates one record. Each `check…` method returns the first failure, if there is one. */
 class Validator {
+  /** An exception does not restore this, because it ends the use of the validator. */
   #depth = 0;
   #evaluationCount = 0;
   /** References can lead to a schema in many ways, whose number doubles with each level. */
@@ -59,8 +61,8 @@ class Validator {
     this.#depth += 1;
     evaluation.failure = this.#checkKeywords(evaluation);
     this.#depth -= 1;
-    if (this.#evaluationCount - initialCount >= MIN_EVALUATIONS_TO_CACHE)
-      this.#addToCache(evaluation);
+    const nestedCount = this.#evaluationCount - initialCount;
+    if (nestedCount >= MIN_EVALUATIONS_TO_CACHE) this.#addToCache(evaluation);
     return evaluation;
   }
 

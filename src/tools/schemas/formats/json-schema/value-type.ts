@@ -51,6 +51,7 @@ function listAlternatives(node: SchemaNode): RowSource[] {
     if (subschema && constrainsType(subschema)) alternatives.push(subschema);
   }
 
+  // If a schema has both keywords, a value must fit both, so either one covers all values.
   const branches = node.anyOf ?? node.oneOf ?? [];
   if (alternatives.length === 0) return branches;
   // Beside other types, a branch that names none only adds a condition.

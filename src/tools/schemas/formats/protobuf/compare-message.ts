@@ -58,21 +58,21 @@ interface FieldChange {
 }
 
 /** Scalar types with the same encoding can read each other. Floats and doubles each stand alone. */
-const SHARED_ENCODINGS: Readonly<Record<string, string>> = {
-  bool: 'varint',
-  int32: 'varint',
-  int64: 'varint',
-  uint32: 'varint',
-  uint64: 'varint',
-  sint32: 'zigzag',
-  sint64: 'zigzag',
-  fixed32: 'fixed32',
-  sfixed32: 'fixed32',
-  fixed64: 'fixed64',
-  sfixed64: 'fixed64',
-  string: 'bytes',
-  bytes: 'bytes',
-};
+const SHARED_ENCODINGS = new Map([
+  ['bool', 'varint'],
+  ['int32', 'varint'],
+  ['int64', 'varint'],
+  ['uint32', 'varint'],
+  ['uint64', 'varint'],
+  ['sint32', 'zigzag'],
+  ['sint64', 'zigzag'],
+  ['fixed32', 'fixed32'],
+  ['sfixed32', 'fixed32'],
+  ['fixed64', 'fixed64'],
+  ['sfixed64', 'fixed64'],
+  ['string', 'bytes'],
+  ['bytes', 'bytes'],
+]);
 
 /** Returns the problems of the pair itself, and the other pairs on which its verdict depends. */
 export function compareMessages(pair: MessagePair, context: ComparisonContext): ComparisonResult {
@@ -85,20 +85,17 @@ class MessageComparison {
   readonly #reader: Definition;
   readonly #writer: Definition;
   readonly #context: ComparisonContext;
-  /** The fields by number. `#compareOneofs` removes those that the reader has in a oneof. */
-  readonly #plainWriterFields: Map<number, Field>;
 
   constructor({ reader, writer }: MessagePair, context: ComparisonContext) {
     this.#reader = reader;
     this.#writer = writer;
     this.#context = context;
-    this.#plainWriterFields = indexFieldsByNumber(writer.block);
   }
 
   run(): ComparisonResult {
     if (this.#writer.block.kind === 'file') this.#comparePackages();
-    this.#compareOneofs();
-    this.#comparePlainFields();
+    const unmovedWriterFields = this.#compareOneofs();
+    this.#comparePlainFields(unmovedWriterFields);
     this.#compareNestedMessages();
     return { problems: this.#problems, dependencies: this.#dependencies };
   }
@@ -112,26 +109,19 @@ class MessageComparison {
     this.#report('PACKAGE_CHANGED', '', reason);
   }
 
-  #compareOneofs(): void {
+  /** Returns the writer's plain fields by number, except those that the reader has in a oneof. */
+  #compareOneofs(): Map<number, Field> {
+    const plainWriterFields = indexFieldsByNumber(this.#writer.block);
     const writerOneofs = indexChildrenByName(this.#writer.block, 'oneof');
     const writerOneofFields = [...writerOneofs.values()].flatMap((oneof) => oneof.fields);
     const writerOneofNumbers = new Set(writerOneofFields.map((field) => field.number));
     for (const readerOneof of listChildren(this.#reader.block, 'oneof')) {
-      const movedNames = this.#takeMovedFields(readerOneof);
+      const movedNames = takeMovedFields(readerOneof, plainWriterFields);
       this.#checkMovedFields(readerOneof, movedNames, writerOneofNumbers);
       const writerOneof = writerOneofs.get(readerOneof.name);
       if (writerOneof !== undefined) this.#compareOneofFields(readerOneof, writerOneof);
     }
-  }
-
-  /** Removes the fields of a reader's oneof from `#plainWriterFields`, and returns their names. */
-  #takeMovedFields(oneof: Block): string[] {
-    const movedNames: string[] = [];
-    for (const { name, number } of oneof.fields) {
-      const hasMoved = this.#plainWriterFields.delete(number);
-      if (hasMoved) movedNames.push(name);
-    }
-    return movedNames;
+    return plainWriterFields;
   }
 
   /** A reader keeps one field of a oneof, so it loses data if the writer can set two of them. */
@@ -171,10 +161,10 @@ class MessageComparison {
     }
   }
 
-  #comparePlainFields(): void {
+  #comparePlainFields(writerFields: ReadonlyMap<number, Field>): void {
     const { roles } = this.#context;
     const readerFields = indexFieldsByNumber(this.#reader.block);
-    for (const [number, writerField] of this.#plainWriterFields) {
+    for (const [number, writerField] of writerFields) {
       const readerField = readerFields.get(number);
       if (readerField !== undefined) {
         this.#compareField(readerField, writerField, String(number));
@@ -187,7 +177,7 @@ class MessageComparison {
     }
 
     for (const [number, readerField] of readerFields) {
-      if (readerField.label !== 'required' || this.#plainWriterFields.has(number)) continue;
+      if (readerField.label !== 'required' || writerFields.has(number)) continue;
       const reason =
         `The required field ${this.#formatField(readerField)} is in ${roles.reader}, ` +
         `but not in ${roles.writer}.`;
@@ -267,6 +257,16 @@ class MessageComparison {
   }
 }
 
+/** Removes the fields of a reader's oneof from `plainWriterFields`, and returns their names. */
+function takeMovedFields(oneof: Block, plainWriterFields: Map<number, Field>): string[] {
+  const movedNames: string[] = [];
+  for (const { name, number } of oneof.fields) {
+    const hasMoved = plainWriterFields.delete(number);
+    if (hasMoved) movedNames.push(name);
+  }
+  return movedNames;
+}
+
 function findFieldChange(reader: ResolvedField, writer: ResolvedField): FieldChange | undefined {
   if (reader.isGroup !== writer.isGroup) {
     return {
@@ -327,7 +327,7 @@ function getMessage(type: FieldType): Definition | undefined {
 
 function getEncoding({ name, definition }: FieldType): string {
   if (definition?.block.kind === 'enum') return 'varint';
-  return SHARED_ENCODINGS[name] ?? name;
+  return SHARED_ENCODINGS.get(name) ?? name;
 }
 
 function getKeyEncoding({ keyType }: FieldType): string | undefined {

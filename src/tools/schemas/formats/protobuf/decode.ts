@@ -73,7 +73,10 @@ export function decode(registry: FileRegistry, message: DescMessage, bytes: Uint
   return printJson(new Decoder(registry).decodeMessage(message, bytes, ''));
 }
 
-/** Each `path` is the place of a value for error messages, for example `items[0].price`. */
+/**
+ * Decodes a single record, so an error need not restore the depth or the budget. Each `path` is the
+ * place of a value for error messages, for example `items[0].price`.
+ */
 class Decoder {
   #depth = 0;
   #budget = MAX_DECODED_LENGTH;

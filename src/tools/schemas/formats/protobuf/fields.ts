@@ -20,6 +20,7 @@ type FieldTable = ReadonlyMap<number | string, RecordField>;
 /** The JSON key for the bytes of all fields that the schema lacks. No field can have this name. */
 export const UNKNOWN_FIELDS_KEY = '$unknown';
 
+/** Each registry creates its own descriptors, so the message alone is enough as a key. */
 const fieldTables = new WeakMap<DescMessage, FieldTable>();
 
 /** Returns the fields and extensions of a message, by their numbers and by all their names. */

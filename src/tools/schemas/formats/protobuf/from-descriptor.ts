@@ -142,7 +142,7 @@ class DescriptorPrinter {
       ? field.label !== Label.REPEATED
       : hasAttribute(field, 'oneofIndex');
     if (isImplied && !field.proto3Optional) return '';
-    return checkWord(Label[field.label]).toLowerCase();
+    return toKeyword(Label[field.label]);
   }
 
   #printFieldOptions(field: FieldDescriptorProto): string[] {
@@ -255,7 +255,7 @@ function restoreMetaLists(meta: MessageValue): MessageValue {
 
 function printFieldType(field: FieldDescriptorProto): string {
   const isScalar = field.typeName === '' && hasAttribute(field, 'type');
-  return isScalar ? checkWord(Type[field.type]).toLowerCase() : checkWord(field.typeName);
+  return isScalar ? toKeyword(Type[field.type]) : checkWord(field.typeName);
 }
 
 /** A descriptor has the default of a string as it is, and that of bytes with escapes. */
@@ -299,11 +299,16 @@ function indexMessages(messages: readonly DescriptorProto[]): PendingMessages {
   throw new SchemaError('The descriptor has two messages with the same name.');
 }
 
+/** Spells a label or a type. One with an unknown number has no name, and is rejected as empty. */
+function toKeyword(enumName: string | undefined): string {
+  return checkWord(enumName ?? '').toLowerCase();
+}
+
 /**
  * Returns the text if it is a single word. The descriptor is untrusted, and any other text could
- * inject statements. A label or type with an unknown number has no text, and fails too.
+ * inject statements.
  */
-function checkWord(text = ''): string {
+function checkWord(text: string): string {
   if (SAFE_WORD.test(text)) return text;
   const quotedText = quote(text.slice(0, MAX_QUOTED_NAME_LENGTH));
   throw new SchemaError(`The descriptor has the invalid name ${quotedText}.`);

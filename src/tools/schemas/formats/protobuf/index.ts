@@ -11,7 +11,7 @@ import {
   toBinary,
 } from '@bufbuild/protobuf';
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
-import { invariant } from '../../../../base/invariant';
+import { InvariantError, invariant } from '../../../../base/invariant';
 import { errorMessage } from '../../../../base/system-error';
 import type { ValueType } from '../../../../base/value-types';
 import {
@@ -74,6 +74,8 @@ function parseTextOrDescriptor(text: string, references: References): File {
   try {
     return parseDescriptor(Buffer.from(text, 'base64'), references);
   } catch (error) {
+    // The library has no error class for malformed bytes, so only ottla's own bugs stand out.
+    if (error instanceof InvariantError) throw error;
     // A location would refer to generated text, which the user has never seen.
     const reason = errorMessage(error).replace(ERROR_LOCATION, '').replace(FINAL_PERIOD, '').trim();
     throw new SchemaError(`The schema is neither a .proto file nor a valid descriptor: ${reason}.`);

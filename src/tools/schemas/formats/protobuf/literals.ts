@@ -39,9 +39,7 @@ const OCTAL_INTEGER = /^0[0-7]{0,32}$/;
 const DECIMAL_INTEGER = /^[1-9]\d*$/;
 const NUMBER_START = /^\.?\d/;
 
-/**
- * Returns a literal in double quotes. Bytes beyond ASCII are escaped unless all are valid UTF-8.
- */
+/** Returns a literal in double quotes. It escapes bytes beyond ASCII unless all are UTF-8. */
 export function quote(content: string | Uint8Array): string {
   const bytes = Buffer.from(content);
   const text = isUtf8(bytes) ? escapeMatches(bytes, UNSAFE_IN_UTF8) : escapeToAscii(bytes);
@@ -61,7 +59,11 @@ function escapeMatches(bytes: Buffer, unsafeBytes: RegExp): string {
   return Buffer.from(latin1, 'latin1').toString();
 }
 
-/** Returns the bytes of a literal in quotes. Throws a SchemaError for an invalid escape. */
+/**
+ * Returns the bytes of a literal in quotes. An unknown escape stands for its character, and an
+ * octal one keeps its lowest 8 bits. Throws a SchemaError for a `\x` without digits, or for a code
+ * point beyond Unicode.
+ */
 export function unquote(literal: string): Buffer {
   const latin1 = Buffer.from(literal.slice(1, -1)).toString('latin1');
   return Buffer.from(latin1.replace(ESCAPE_SEQUENCE, decodeEscape), 'latin1');

@@ -34,16 +34,14 @@ export function listMessages(file: DescFile): DescMessage[] {
  */
 export function selectMessage(file: DescFile, name: string | undefined): DescMessage {
   const messages = listMessages(file);
-  if (name === undefined) {
-    const [firstMessage] = messages;
-    if (firstMessage !== undefined) return firstMessage;
-    throw new DataError('The schema has no message at all. It has: none.');
-  }
+  const [firstMessage] = messages;
+  if (firstMessage === undefined) throw new DataError('The schema has no message at all.');
+  if (name === undefined) return firstMessage;
 
   const fullName = `${file.proto.package}.${name}`;
   const message = messages.find(({ typeName }) => typeName === name || typeName === fullName);
   if (message !== undefined) return message;
-  const typeNames = messages.map(({ typeName }) => typeName).join(', ') || 'none';
+  const typeNames = messages.map(({ typeName }) => typeName).join(', ');
   throw new DataError(`The schema has no message ${name}. It has: ${typeNames}.`);
 }
 
@@ -57,6 +55,7 @@ export function splitPayload(file: DescFile, payload: Buffer): PayloadParts {
     const message = readIndexes(file, reader);
     return { message, body: payload.subarray(reader.pos) };
   } catch (error) {
+    if (!(error instanceof DataError)) throw error;
     // @kafkajs/confluent-schema-registry writes no indexes, but starts with a field's tag.
     const tag = guardRead(ROOT_PATH, () => new BinaryReader(payload).uint32());
     const fieldNumber = tag >>> WIRE_TYPE_BITS;

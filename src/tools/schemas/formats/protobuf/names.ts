@@ -48,7 +48,8 @@ export class Names {
 
   /**
    * `files` is keyed by import path. Lookups turn to `fallback` for the paths and names that these
-   * files lack. Throws a SchemaError if one file defines a type twice.
+   * files lack. If several files define a name, the last one counts. Throws a SchemaError if one
+   * file defines a type twice.
    */
   constructor(
     private readonly files: ReadonlyMap<string, File>,
@@ -81,9 +82,7 @@ export class Names {
     );
   }
 
-  /**
-   * Like `resolveType`, but gives the same result for `map<K, V>` and for an explicit map entry.
-   */
+  /** Like `resolveType`, but treats `map<K, V>` and an explicit map entry alike. */
   resolveFieldType(block: Block, field: Field): FieldType {
     const type = this.resolveType(block, field.type);
     if (field.keyType !== undefined) return { ...type, keyType: field.keyType };
@@ -124,8 +123,9 @@ export class Names {
       }
       this.#types.set(block.scope, definition);
     }
-    for (const child of listChildrenAndGroups(block))
+    for (const child of listChildrenAndGroups(block)) {
       this.#register({ ...definition, block: child });
+    }
   }
 
   #search<Entry>(

@@ -95,6 +95,7 @@ function normalizeChildren(block: Block, names: Names): Block[] {
 
   // Only oneofs are sorted. Messages keep their order, because records name them by their index.
   oneofs.sort((a, b) => a.lowestNumber - b.lowestNumber);
+  // Map entries are dropped last, so that an unknown type in one of them is still an error.
   const otherBlocks = [...declarations, ...extendBlocks.values()]
     .map((child) => normalizeBlock(child, names))
     .filter((child) => !isMapEntry(child));
@@ -160,9 +161,7 @@ export function normalizeOptions(options: readonly Option[], block: Block, names
     .sort((a, b) => compareText(getSortKey(a), getSortKey(b)));
 }
 
-/**
- * Sets an option. A message or a field adds to an earlier value, and any other value replaces it.
- */
+/** Sets an option. A message or a field adds to an earlier value, and all else replaces it. */
 function mergeOption(mergedValues: MessageValue, { path, value }: Option): void {
   const [name, ...keys] = path;
   if (keys.length > 0) {

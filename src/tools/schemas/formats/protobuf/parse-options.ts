@@ -92,6 +92,7 @@ function parseMessage(scanner: Scanner, opening: string, closing: string): Messa
 function parseKey(scanner: Scanner): string {
   const hasBrackets = scanner.accept('[');
   let key = hasBrackets ? '[' : '';
+  // A type URL such as `example.com/shop.Order` has several names with slashes between them.
   do {
     key += scanner.readDottedName();
     if (scanner.accept('/')) key += '/';

@@ -135,9 +135,11 @@ function printOptionStatements(block: Block): string[] {
 /** Prints a space and the options in brackets, or nothing if there are none. */
 function printOptionList(options: readonly Option[]): string {
   if (options.length === 0) return '';
-  // Ordinary options all have the rank -1, so the stable sort only moves the others to the end.
-  const getRank = (option: Option) => PSEUDO_OPTIONS.indexOf(option.path[0]);
-  const items = [...options].sort((a, b) => getRank(a) - getRank(b)).map(printOption);
+  const ordinaryOptions = options.filter(({ path }) => !PSEUDO_OPTIONS.includes(path[0]));
+  const pseudoOptions = PSEUDO_OPTIONS.flatMap((name) =>
+    options.filter(({ path }) => path[0] === name),
+  );
+  const items = [...ordinaryOptions, ...pseudoOptions].map(printOption);
   return items.length === 1 ? ` [${items[0]}]` : ` [${joinItems(items)}]`;
 }
 

@@ -31,6 +31,7 @@ const INTEGER = /^-?(\d+|0x[\da-f]+)$/i;
 /**
  * A cursor with one token of lookahead. The `accept` methods consume the token only if it matches.
  * `expect` and the `read` methods throw a SchemaError with the line and column if it does not.
+ * After an error, the scanner cannot be used any more.
  */
 export class Scanner {
   #token = '';
@@ -131,6 +132,7 @@ export class Scanner {
     if (this.#token.toLowerCase().startsWith('-0x')) this.noteRejected(REJECTED.hexNumber);
     const sign = this.readDetachedSign();
     const number = Number(sign + normalizeNumber(this.#token));
+    // A token that is no number gives NaN, which fails here. One like `1.5` fails in `read`.
     const isInRange = number >= MIN_INT32 && number <= MAX_INT32;
     if (!isInRange) this.failExpecting('a 32-bit integer');
     this.read(INTEGER, 'an integer');
@@ -166,9 +168,7 @@ export class Scanner {
     this.expect(';');
   }
 
-  /**
-   * Keeps the first syntax that Confluent's parser rejects in `confluentError`. Parsing goes on.
-   */
+  /** Sets `confluentError` unless an earlier construct has set it. Parsing goes on. */
   noteRejected(syntax: RejectedSyntax, position = this.#position): void {
     this.#confluentError ??= formatRejection(syntax, this.formatLocation(position));
   }

@@ -125,6 +125,11 @@ class DescriptorBuilder {
     return proto;
   }
 
+  /** Whether the descriptor is meant for clients, as opposed to `buildRegistry`. */
+  get #isForClients(): boolean {
+    return this.registry !== undefined;
+  }
+
   /** Leaves out duplicates, and the imports of files that do not exist. */
   #addDeclaredImports(proto: wkt.FileDescriptorProto): void {
     const modifiers = new Map(this.file.imports.map(({ path, modifier }) => [path, modifier]));
@@ -243,7 +248,7 @@ class DescriptorBuilder {
 
     const jsonName = findOption(field.options, 'json_name');
     if (typeof jsonName === 'string') proto.jsonName = toDescriptorText(jsonName, Type.STRING);
-    else if (this.registry === undefined) proto.jsonName = toCamelCase(field.name);
+    else if (!this.#isForClients) proto.jsonName = toCamelCase(field.name);
 
     const defaultValue = findOption(field.options, 'default');
     if (typeof defaultValue === 'string') {
@@ -316,7 +321,8 @@ class DescriptorBuilder {
         const bytes = toBinary(schema, fromText(schema, text, { registry: this.registry }));
         message = mergeFromBinary(schema, message ?? create(schema), bytes);
       } catch {
-        // The text may have options that are unknown or do not fit. A descriptor cannot hold them.
+        // The parser accepts options that are unknown or have the wrong type, but a descriptor
+        // cannot hold them, so they are left out. The library has no error class for these cases.
       }
     }
     return message;
@@ -324,7 +330,7 @@ class DescriptorBuilder {
 
   #canEncode({ path: [name] }: Option): boolean {
     const isCustom = name.startsWith('(');
-    return isCustom ? this.registry !== undefined : !PSEUDO_OPTIONS.includes(name);
+    return isCustom ? this.#isForClients : !PSEUDO_OPTIONS.includes(name);
   }
 
   #toTextFormat(option: Option, block: Block): string {

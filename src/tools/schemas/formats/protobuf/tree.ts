@@ -1,7 +1,7 @@
 /**
  * The syntax tree of a .proto file, which the registry prints and compares. A descriptor cannot
  * take its place, because the stored text keeps relative names, the order of options, and options
- * that no file defines.
+ * that no file defines. Only the parser assigns the mutable fields. Other code works on copies.
  */
 import { invariant } from '../../../../base/invariant';
 
@@ -12,7 +12,10 @@ export const SCALAR_TYPE = /^(double|float|bool|string|bytes|([su]?int|s?fixed)(
 /** A map is a list of entries, each of which is a message with these two field numbers. */
 export const MAP_KEY_NUMBER = 1;
 export const MAP_VALUE_NUMBER = 2;
-/** These are written like options, but a descriptor has them as attributes of the field. */
+/**
+ * These are written like options, but a descriptor has them as attributes of the field. They are
+ * printed in this order, after the real options.
+ */
 export const PSEUDO_OPTIONS: readonly string[] = ['default', 'json_name'];
 
 export interface File extends Block {
