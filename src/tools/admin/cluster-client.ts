@@ -35,6 +35,7 @@ export class ResponseError extends ApiError {
   ) {
     const name = errorName(code);
     const text = brokerMessage && brokerMessage !== name ? `${brokerMessage} (${name})` : name;
+    // A newer broker can send a code that `ErrorCode` lacks. The error keeps it unchanged.
     super(code as ErrorCode, `${subject}: ${text}`);
   }
 }
@@ -58,7 +59,7 @@ const RETRIABLE_CHANNEL_FAILURES: readonly ChannelError['failure'][] = [
 ];
 
 /**
- * Sends requests to the nodes of one cluster. All methods reject with a ChannelError or an
+ * Sends requests to the nodes of one cluster. A failed request rejects with a ChannelError or an
  * ApiError. Wrap a call in `retry` to wait for a leader or coordinator.
  */
 export class ClusterClient {
@@ -139,7 +140,7 @@ export class ClusterClient {
         firstError ??= error;
       }
     }
-    throw firstError;
+    throw firstError ?? new ChannelError('unreachable', 'there is no broker to connect to');
   }
 
   /** Sends to a broker of the latest Metadata response. `maxVersion` overrides `MAX_VERSIONS`. */
@@ -258,10 +259,8 @@ export function checkPartitionResults(
   results: readonly { readonly partitionIndex: number; readonly errorCode: number }[],
 ): void {
   for (const result of results) {
-    checkResult(
-      result,
-      `partition ${toPartitionName({ topic, partition: result.partitionIndex })}`,
-    );
+    const name = toPartitionName({ topic, partition: result.partitionIndex });
+    checkResult(result, `partition ${name}`);
   }
 }
 

@@ -103,10 +103,10 @@ export async function probeBrokers(
     waitForResponse(client, client.sendToAny(DescribeCluster, createDescribeBrokersRequest)),
   ]);
   if (cluster === undefined) return brokers;
+  checkResult(cluster, 'cluster');
 
   const probedIds = new Set(brokers.map(({ id }) => id));
-  for (const { brokerId: id, host, port, rack, isFenced } of checkResult(cluster, 'cluster')
-    .brokers) {
+  for (const { brokerId: id, host, port, rack, isFenced } of cluster.brokers) {
     if (probedIds.has(id)) continue;
     brokers.push({ id, address: `${host}:${port}`, rack, state: isFenced ? 'fenced' : 'running' });
   }
@@ -205,7 +205,7 @@ function* countPartitions(
   }
 
   const worstRows = CONDITIONS.flatMap((condition) => rows[condition]).slice(0, limit);
-  return { counts, byBroker, followers, matchCount: matchCount, matches: worstRows };
+  return { counts, byBroker, followers, matchCount, matches: worstRows };
 }
 
 function classifyPartition(

@@ -62,6 +62,7 @@ export async function emptyTopic(
     // The leaders get the new settings a moment later, and refuse until then.
     await client.retry(tryDelete, isPolicyViolation);
   } finally {
+    // If this fails too, its error wins, because it tells the user how to restore the settings.
     await restoreOverrides(client, topic, originalOverrides);
   }
 }

@@ -25,9 +25,7 @@ export interface Cursor extends TopicPartition {
 export interface FetcherOptions {
   /** Lists the partitions to read. The fetcher calls it periodically, and after each failure. */
   listPartitions(): Promise<PartitionState[]>;
-  /**
-   * Returns a cursor for each of these partitions, which are new, or whose offset was out of range.
-   */
+  /** Returns a cursor for each of these partitions, which are new or were out of range. */
   createCursors(partitions: readonly PartitionState[]): Promise<readonly Cursor[]>;
   /** Called if the next offset no longer exists. */
   onOffsetOutOfRange(partition: TopicPartition, offset: Offset): void;
@@ -52,13 +50,15 @@ const MAX_PARTITION_BYTES = 1024 * 1024;
 const MAX_RESPONSE_BYTES = 16 * MAX_PARTITION_BYTES;
 /** How often to check for new partitions. */
 const METADATA_MAX_AGE_MS = 5_000;
+/** A deadline that has always passed. */
+const IMMEDIATELY = -Infinity;
 
 /** Reads in two steps: `fetch` gets the bytes, and `advance` decodes them and moves a cursor. */
 export class Fetcher {
   readonly #cursors = new Map<string, Cursor>();
   #partitions: PartitionState[] = [];
-  /** The monotonic time at which to look up the partitions again. 0 forces a look-up. */
-  #refreshAtMs = 0;
+  /** The monotonic time at which to look up the partitions again. */
+  #refreshAtMs = IMMEDIATELY;
 
   constructor(
     private readonly client: ClusterClient,
@@ -85,14 +85,18 @@ export class Fetcher {
     return this.#fetchAll({ maxWaitMs, isReadCommitted: this.options.isReadCommitted });
   }
 
-  /** Yields the new records in a result of `fetch`, and then moves the cursor past them. */
+  /**
+   * Yields the new records in a result of `fetch`, and then moves the cursor past them. To stop
+   * early, pass `maxRecords`: leaving the loop does not move the cursor. A cursor that is out of
+   * range is dropped, and the next `fetch` creates a new one.
+   */
   *advance(result: FetchResult, maxRecords = Infinity): Generator<BatchRecord> {
     const cursor = this.#findCursor(result);
     if (cursor === undefined) return;
     if (result.errorCode === Errors.OFFSET_OUT_OF_RANGE) {
       this.options.onOffsetOutOfRange(result, cursor.offset);
       this.#cursors.delete(toPartitionName(result));
-      this.#refreshAtMs = 0;
+      this.#refreshAtMs = IMMEDIATELY;
       return;
     }
 
@@ -159,7 +163,7 @@ export class Fetcher {
       return (await Promise.all(fetches)).flat();
     } catch (error) {
       // A leader may have changed.
-      this.#refreshAtMs = 0;
+      this.#refreshAtMs = IMMEDIATELY;
       throw error;
     }
   }

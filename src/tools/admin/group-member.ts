@@ -21,7 +21,10 @@ import { fetchPartitionsOfTopics } from './partitions';
 export interface Membership {
   readonly group: string;
   readonly sessionTimeoutMs: number;
-  /** Lists the subscription. Each heartbeat calls it, because a pattern can match new topics. */
+  /**
+   * Lists the subscription, in a stable order. Each heartbeat compares it with the list at the last
+   * join, because a pattern can match new topics.
+   */
   listTopics(): Promise<readonly string[]>;
 }
 
@@ -113,6 +116,7 @@ export class GroupMember {
   async leave(): Promise<void> {
     const { groupId, memberId } = this.#identity;
     if (memberId === NO_MEMBER_ID) return;
+    // An error code needs no handling, because the session timeout removes the member anyway.
     await this.client.sendToCoordinator('group', groupId, LeaveGroup, (version) =>
       version < BATCH_LEAVE_VERSION ? { groupId, memberId } : { groupId, members: [{ memberId }] },
     );

@@ -107,7 +107,8 @@ async function fetchConsumerOffsets(
 ): Promise<GroupOffsets[]> {
   const groups = groupIds.map((groupId) => ({ groupId, topics: ALL_TOPICS }));
   const offsets: GroupOffsets[] = [];
-  // A recent broker answers for all groups in the first pass. Older ones need a request for each.
+  // The version is known only once a request is being sent. From `MULTI_GROUP_VERSION` on, the
+  // first request covers all groups and ends the loop. Before, each group needs its own.
   for (const group of groups) {
     const createRequest = (version: number) =>
       version >= MULTI_GROUP_VERSION ? { groups } : group;
@@ -117,6 +118,7 @@ async function fetchConsumerOffsets(
       createRequest,
       MULTI_GROUP_VERSION,
     );
+    // An older response has its one result at the top level, without the group's id.
     const results = response.groups.length > 0 ? response.groups : [{ ...group, ...response }];
     const newOffsets = await inTurns(client.platform.clock, convertOffsetFetchResults(results));
     offsets.push(...newOffsets);
@@ -285,10 +287,8 @@ export async function listSharePartitions(
 
   return topics.flatMap(({ topicName: topic, partitions }) =>
     partitions.map((result) => {
-      const { partitionIndex, startOffset, leaderEpoch, lag } = checkResult(
-        result,
-        `topic ${topic}`,
-      );
+      checkResult(result, `topic ${topic}`);
+      const { partitionIndex, startOffset, leaderEpoch, lag } = result;
       return { topic, partition: partitionIndex, offset: startOffset, leaderEpoch, lag };
     }),
   );

@@ -46,12 +46,15 @@ import {
 } from './partitions';
 import { type CountResult, type LogRange, POLLING_BUDGET, RecordCounter } from './record-counter';
 
-/** How far a group is behind in one partition. */
+/**
+ * How far a group is behind in one partition. The offsets give a first estimate, and counting the
+ * records then updates `unread` and `ahead` in place.
+ */
 export interface PartitionLag extends TopicPartition, GroupPosition {
   readonly committed: bigint | null;
   /** `NO_LEADER` if the partition is offline. Null if the partition does not exist. */
   readonly leader: NodeId | null;
-  /** The lag as Kafka defines it. */
+  /** The lag as Kafka defines it. Null if it is unknown. */
   readonly lag: number | null;
   /** The records that the group still has to process. Null if that is unknown. */
   unread: Count | null;
@@ -89,8 +92,9 @@ const PARTITIONS_PER_TURN = 250;
 const TOPICS_PER_TURN = 50;
 
 /**
- * Reads the progress of one group. Offsets that cannot be read are null, and `failure` says why.
- * Without `readsLogs`, it fetches no records, and `unread` is only an upper bound.
+ * Reads the progress of one group. Rejects if its committed offsets cannot be read. Log offsets
+ * that cannot be read are null, and `failure` says why. Without `readsLogs`, it fetches no records,
+ * and `unread` is only an upper bound.
  */
 export async function readGroupProgress(
   client: ClusterClient,
@@ -150,7 +154,7 @@ export class ProgressReader {
     });
   }
 
-  /** Returns the progress of each group, in order. Rejects only if no broker sends metadata. */
+  /** Returns the progress of each group, in order. Rejects if no broker sends metadata. */
   async read(snapshots: readonly GroupSnapshot[]): Promise<GroupProgress[]> {
     const groups: IndexedGroup[] = [];
     for (const snapshot of snapshots) groups.push(await this.#indexGroup(snapshot));
@@ -348,6 +352,7 @@ function toPartitionLag(
 ): PartitionLag {
   const { topic, partition, leader, start, end } = log;
   const committed = commit?.committed ?? null;
+  // Only a share group has a `shareLag`, which is null if the broker does not know it.
   const shareLag = type === 'share' ? (commit?.lag ?? null) : undefined;
   const position = { topic, partition, leader, committed, start, end, shareLag };
   return {

@@ -19,7 +19,7 @@ import type { SearchableRecord } from './formats/format';
 import {
   type Content,
   isKeyOrValue,
-  MAX_DECODED_BYTES,
+  MAX_DECODED_CHARACTERS,
   type RecordPart,
   type TopicFormats,
   toDisplayText,
@@ -57,6 +57,8 @@ interface FieldValue {
   /** The logical type of a string value, if the schema declares one. */
   readonly kind?: LogicalKind | 'string' | undefined;
 }
+
+type Order = 'less' | 'equal' | 'greater' | 'incomparable';
 
 /** A null key, value or header value. Its identity distinguishes it from a null inside JSON. */
 const NULL_PART: FieldValue = { encoding: 'json', text: 'null', start: 0 };
@@ -192,7 +194,7 @@ export class Matcher {
   #hasOnlyOtherValues(record: SearchableRecord, condition: Condition): boolean {
     let hasValue = false;
     for (const value of this.#readValues(record, condition.field)) {
-      if (compareWithOperand(value, condition) === 0) return false;
+      if (compareWithOperand(value, condition) === 'equal') return false;
       hasValue = true;
     }
     return hasValue;
@@ -251,7 +253,7 @@ function* findValues(content: Content, path: JsonPath): Generator<FieldValue> {
     yield { encoding, text, start: 0, kind };
     return;
   }
-  const isReadable = isDecoded || (encoding === 'text' && text.length <= MAX_DECODED_BYTES);
+  const isReadable = isDecoded || (encoding === 'text' && text.length <= MAX_DECODED_CHARACTERS);
   if (!isReadable || !OBJECT_OR_ARRAY_START.test(text)) return;
 
   // The text may turn out not to be JSON, so nothing is yielded before its end. There can be
@@ -282,35 +284,41 @@ function matchesValue(value: FieldValue, condition: Condition): boolean {
     return operand === '' || findOccurrences(content, operand).length > 0;
   }
   const order = compareWithOperand(value, condition);
-  if (Number.isNaN(order)) return false;
-  if (order < 0) return operator === '<' || operator === '<=';
-  if (order > 0) return operator === '>' || operator === '>=';
+  if (order === 'incomparable') return false;
+  if (order === 'less') return operator === '<' || operator === '<=';
+  if (order === 'greater') return operator === '>' || operator === '>=';
   return operator === '=' || operator === '<=' || operator === '>=';
 }
 
 /**
- * Orders a value and an operand like a comparator, or returns NaN if they cannot be compared. A
- * number also compares with a numeric string, because headers are strings, and many programs write
- * 64-bit numbers in quotes.
+ * Orders a value relative to an operand. A number also compares with a numeric string, because
+ * headers are strings, and many programs write 64-bit numbers in quotes.
  */
-function compareWithOperand(value: FieldValue, { operator, operand, isQuoted }: Condition): number {
+function compareWithOperand(value: FieldValue, { operator, operand, isQuoted }: Condition): Order {
   const isString = value.encoding !== 'json' || value.text.startsWith('"');
   const text = toPlainText(value);
   const kind = isString ? value.kind : undefined;
   if (kind !== undefined && kind !== 'string') {
-    const order = compareNumbers(numberOf(kind, text), numberOf(kind, operand));
-    if (!Number.isNaN(order)) return order;
+    const order = orderNumbers(numberOf(kind, text), numberOf(kind, operand));
+    if (order !== 'incomparable') return order;
   }
 
   // If the schema declares a string, 1.1 and 1.10 are not equal.
   const isTextEquality = kind === 'string' && (operator === '=' || operator === '!=');
-  if (!isQuoted && !isTextEquality && isJsonNumber(operand)) return compareNumbers(text, operand);
-  if (!isString) return !isQuoted && text === operand ? 0 : Number.NaN;
-  if (!isQuoted && operand === 'null') return Number.NaN;
+  if (!isQuoted && !isTextEquality && isJsonNumber(operand)) return orderNumbers(text, operand);
+  if (!isString) return !isQuoted && text === operand ? 'equal' : 'incomparable';
+  if (!isQuoted && operand === 'null') return 'incomparable';
 
   const operandText = toContentText(operand, value.encoding);
-  if (text === operandText) return 0;
-  return text < operandText ? -1 : 1;
+  if (text === operandText) return 'equal';
+  return text < operandText ? 'less' : 'greater';
+}
+
+function orderNumbers(left: string, right: string): Order {
+  const sign = compareNumbers(left, right);
+  if (Number.isNaN(sign)) return 'incomparable';
+  if (sign === 0) return 'equal';
+  return sign < 0 ? 'less' : 'greater';
 }
 
 function toPlainText({ encoding, text }: FieldValue): string {

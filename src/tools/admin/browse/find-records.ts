@@ -51,7 +51,10 @@ const RECORD_BATCH_MAGIC = 2;
 
 /**
  * Yields the records that match, or all records without a `matcher`. It advances `progress` before
- * it yields, so that the caller can stop after any record.
+ * it yields, so that the caller can stop after any record. It ends early at `MAX_SCAN_BYTES`.
+ *
+ * An unreadable batch is yielded as an error. A corrupt transaction marker throws its
+ * CorruptRecordError instead, because the outcomes of other batches depend on it.
  */
 export function* findRecords(
   range: BatchRange,

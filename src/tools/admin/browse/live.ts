@@ -59,11 +59,13 @@ export const ROUND_MS = 200;
 const PARTITIONS_PER_ROUND = 700;
 /** Checking an idle partition reads a whole batch, so most rounds skip it. */
 const ROUNDS_PER_IDLE_CHECK = 5;
+/** Beyond this, the partition that got a row least recently is no longer checked for changes. */
 const MAX_VISIBLE_PARTITIONS = 500;
+/** Beyond this, the rows of the oldest batch keep the outcome that they show. */
 const MAX_PENDING_BATCHES_PER_PARTITION = 1000;
 /** A Fetch returns the first batch even if it exceeds the limit, so this asks for exactly one. */
 const ONE_BATCH_BYTES = 1;
-/** The most that one round reads. The rest is skipped. */
+/** A round ends with the Fetch that exceeds this size, and skips the rest. */
 const MAX_ROUND_BYTES = 16 * 1024 * 1024;
 
 const isPending = (outcome: Outcome | undefined) => outcome === 'open' || outcome === 'unknown';
@@ -106,11 +108,15 @@ export class LiveTail {
       this.#visiblePartitions.set(name, partition);
     }
 
+    // A BoundedMap could evict a partition, with its pending rows, just before its next row.
     const oldestNames = [...this.#visiblePartitions.keys()].slice(0, -MAX_VISIBLE_PARTITIONS);
     for (const name of oldestNames) this.#visiblePartitions.delete(name);
   }
 
-  /** Polls for changes. Call it every `ROUND_MS`. Rejects only if no broker lists the topics. */
+  /**
+   * Polls for changes. Call it every `ROUND_MS`, after the last call has settled. It rejects if the
+   * topics cannot be listed, but reports a failed request for a partition in `problems`.
+   */
   async poll(): Promise<LiveChanges> {
     const changes: LiveChanges = {
       kind: 'live',
@@ -255,12 +261,9 @@ export class LiveTail {
     );
 
     let bytesRead = 0;
-    // A round cannot show more partitions than rows.
-    for await (const step of mergePartitions(
-      this.reader,
-      scanners.slice(-MAX_PAGE_ROWS),
-      'older',
-    )) {
+    // A round cannot show more partitions than rows. `finishScan` counts the others as skipped.
+    const mergedScanners = scanners.slice(-MAX_PAGE_ROWS);
+    for await (const step of mergePartitions(this.reader, mergedScanners, 'older')) {
       if (step.kind === 'row') changes.rows.push(step.row);
       else bytesRead += step.bytesRead;
       if (bytesRead > MAX_ROUND_BYTES) break;

@@ -85,8 +85,9 @@ function insertSorted(
 }
 
 function isOlder(left: PartitionScanner, right: PartitionScanner): boolean {
-  if (left.nextTimestampMs === right.nextTimestampMs)
+  if (left.nextTimestampMs === right.nextTimestampMs) {
     return precedesOnTie(left.source, right.source);
+  }
   return left.nextTimestampMs < right.nextTimestampMs;
 }
 
@@ -118,6 +119,7 @@ export class PartitionScanner {
   readonly startOffset: Offset;
   readonly #stopOffset: Offset;
   readonly #direction: Direction;
+  /** Infinite without an estimate, so that the merge reads this partition before any row. */
   #expectedTimestampMs: number;
   /** Rows that were read but not taken. The next one is last. */
   #rows: Row[] = [];
@@ -185,6 +187,7 @@ export class PartitionScanner {
    * supplied more. Returns the scanned bytes. A failed request becomes the source's `problem`.
    */
   async read(reader: Reader, rowsPerPartition: number): Promise<number> {
+    invariant(this.#rows.length === 0, 'a scanner reads only after all its rows were taken');
     const limit = Math.min(MAX_PAGE_ROWS, Math.max(rowsPerPartition, this.#rowsTaken));
     const maxBytes = this.#maxBytes;
     this.#maxBytes = Math.min(MAX_FETCH_BYTES, FETCH_GROWTH_FACTOR * maxBytes);
@@ -217,7 +220,8 @@ export class PartitionScanner {
       return result.scannedBytes;
     }
 
-    // The next span grows or shrinks toward the size that fills one Fetch or one scan.
+    // The next span grows or shrinks toward the size that fills one scan or the next Fetch,
+    // for which `read` has already raised `#maxBytes`.
     const fill = Math.max(result.usedBytes / this.#maxBytes, result.scannedBytes / MAX_SCAN_BYTES);
     const growthFactor = Math.min(MAX_SPAN_GROWTH_FACTOR, TARGET_FILL / fill);
     this.#span = Math.ceil((to - result.from) * growthFactor);

@@ -91,12 +91,8 @@ export async function* readPage(
   { cursor, direction, signal }: { cursor: Cursor; direction: Direction; signal: AbortSignal },
 ): AsyncGenerator<PageProgress | PageEnd> {
   const { clock } = reader.client.platform;
-  const scanners = await createScanners(
-    reader.client,
-    sources.filter(hasRecords),
-    cursor,
-    direction,
-  );
+  const readableSources = sources.filter(hasRecords);
+  const scanners = await createScanners(reader.client, readableSources, cursor, direction);
   const offsets = sumBy(scanners, (scanner) => scanner.offsetsLeft);
   const rows: Row[] = [];
   let sentRowCount = 0;
@@ -134,7 +130,8 @@ export async function* readPage(
 /**
  * Yields the matching records as lines of JSON, one partition after another. Like a consumer of
  * committed records, it ends each partition before its first open transaction. Throws an
- * OperatorError at the first partition or record that it cannot read.
+ * OperatorError at a source with a `problem` or at a record that it cannot export, and passes on
+ * the error of a failed Fetch.
  */
 export async function* exportLines(
   reader: Reader,
@@ -195,6 +192,7 @@ async function createScanners(
   });
 }
 
+/** Omits the partitions whose lookup fails. `sources` must have no `problem`, as this clears it. */
 async function fetchMaxTimestamps(
   client: ClusterClient,
   sources: readonly Source[],

@@ -46,6 +46,7 @@ export interface Reader {
   readonly schemas?: SchemaLookup | undefined;
 }
 
+/** A partition to fetch. `fetchBatches` updates its `leader` in place. */
 type FetchTarget = Pick<Source, 'topic' | 'partition' | 'leader'>;
 
 interface FetchRange {
@@ -190,6 +191,7 @@ async function runOnce<Input extends ScanInput, Output>(
   return mutex.run(() => runOffloaded(offload, task, { ...input, bytes }));
 }
 
+/** Drops the batches that start after `to`, to copy less. The scan applies the exact range. */
 function trimToRange({ bytes, to, aborted }: ScanInput): Uint8Array {
   // Without a list of aborted transactions, the markers after the range show how they ended.
   if (aborted === undefined) return bytes;
@@ -235,6 +237,7 @@ async function runOffloaded<Input extends ScanInput, Output>(
 async function copyToSharedMemory(reader: Reader, bytes: Uint8Array): Promise<Uint8Array> {
   let memory = sharedMemory.get(reader);
   if (memory === undefined || memory.length < bytes.length) {
+    // The spare room saves another allocation if a later batch is somewhat larger.
     memory = new Uint8Array(new SharedArrayBuffer(2 * bytes.length));
     sharedMemory.set(reader, memory);
   }

@@ -117,6 +117,7 @@ export function toRow(
   return { ...row, kind: 'record', key, value, header, fields };
 }
 
+/** Searches only as many headers as a detail can show. A later match gets no preview. */
 function findMatchingHeader(matcher: Matcher, record: BatchRecord): Row['header'] {
   if (!matcher.isFiltering) return undefined;
   let headerCount = 0;
@@ -180,6 +181,7 @@ class DetailBuilder {
   #takeHeaders(): RecordDetail['headers'] {
     const headers = [];
     for (const { key, value: bytes } of this.record.eachHeader()) {
+      // A name is sent as text, so each of its characters counts as one byte.
       this.#bytesLeft -= key.length;
       if (this.#bytesLeft < 0 || headers.length === MAX_DETAIL_HEADERS) break;
       const marks = this.#takeMarks(this.matcher.markHeaderName(key).marks);

@@ -23,7 +23,7 @@ export interface ScanInput extends BatchRange {
 }
 
 export interface RecordSelection extends RowOptions {
-  /** The maximum number of rows. */
+  /** The maximum number of rows, at least 1. */
   readonly limit: number;
   /** Which rows to return if there are more than `limit`. */
   readonly keeps: 'first' | 'last';
@@ -54,6 +54,8 @@ export interface ExportedLines extends ScanOutput {
 }
 
 const MAX_EXPORTED_HEADERS = 100_000;
+/** A larger record is refused without the cost of formatting it. */
+const MAX_EXPORTED_RECORD_BYTES = 8 * 1024 * 1024;
 const MAX_LINE_CHARACTERS = 8 * 1024 * 1024;
 /** An export task ends with the line that exceeds this length. */
 const MAX_EXPORT_CHARACTERS = 1024 * 1024;
@@ -72,11 +74,8 @@ function scanRows(input: ScanInput & RecordSelection, matcher: Matcher): Scanned
   const progress = { nextOffset: input.from, scannedBytes: 0 };
   const matches: RecordMatch[] = [];
   let matchCount = 0;
-  for (const match of findRecords(
-    input,
-    progress,
-    input.includesNonMatching ? undefined : matcher,
-  )) {
+  const selectingMatcher = input.includesNonMatching ? undefined : matcher;
+  for (const match of findRecords(input, progress, selectingMatcher)) {
     matchCount += 1;
     matches.push(match);
     if (matches.length === limit && keeps === 'first') break;
@@ -125,7 +124,7 @@ function exportRecord(
   if (record.headerCount > MAX_EXPORTED_HEADERS) {
     return { problem: `more than ${MAX_EXPORTED_HEADERS} headers` };
   }
-  if (record.sizeInBytes > MAX_LINE_CHARACTERS) return LINE_TOO_LONG;
+  if (record.sizeInBytes > MAX_EXPORTED_RECORD_BYTES) return LINE_TOO_LONG;
   const line = formatLine(partition, matcher, record);
   return line.length > MAX_LINE_CHARACTERS ? LINE_TOO_LONG : { line };
 }

@@ -4,13 +4,17 @@
  */
 import { OperatorError } from '../../../base/operator-error';
 import type { Clock } from '../../../platform/platform';
-import { type RegistryClient, RegistryError, type Version } from '../../schemas/client';
+import { type RegistryClient, RegistryError } from '../../schemas/client';
 import { PARTS, type Part, type SchemaId } from '../../schemas/frame';
 import { explainMissingSchema, type KnownSchema, type NoSchema } from '../../schemas/records';
 import type { NeededIds, Schemas } from './formats/schemas';
 
-/** An item of a list of ids or versions. The response is not validated, so it can be null. */
-type ListEntry = Omit<Version, 'schema'> | null;
+/** An item of the registry's list of ids or versions. A missing or invalid field is undefined. */
+interface ListEntry {
+  readonly id: number | undefined;
+  readonly subject: string | undefined;
+  readonly version: number | undefined;
+}
 
 interface TopicState {
   /** The schemas that the topic needed last. */
@@ -77,6 +81,7 @@ export class SchemaLookup {
         if (schema === undefined) continue;
         schemas.set(id, schema);
         characters += JSON.stringify(schema).length;
+        // This ends only the current part, so the next still gets its most frequent schema.
         if (characters > MAX_SCHEMA_CHARACTERS) break;
       }
     }
@@ -106,7 +111,7 @@ export class SchemaLookup {
       if (schema.subject !== undefined) return schema;
       // The response for a GUID names no subject, and neither does that of an older registry.
       const versions = await this.#listVersions(id);
-      const bestVersion = versions.find((version) => version?.subject === subject) ?? versions[0];
+      const bestVersion = versions.find((version) => version.subject === subject) ?? versions[0];
       return { ...schema, subject: bestVersion?.subject, version: bestVersion?.version };
     } catch (error) {
       if (!(error instanceof OperatorError)) throw error;
@@ -121,19 +126,28 @@ export class SchemaLookup {
   async #listVersions(id: SchemaId): Promise<ListEntry[]> {
     if (typeof id === 'number') return this.#fetchList(`/schemas/ids/${id}/versions`);
     const [entry] = await this.#fetchList(`/schemas/guids/${id}/ids`);
-    return entry && Number.isInteger(entry.id) ? this.#listVersions(entry.id) : [];
+    return entry?.id === undefined ? [] : this.#listVersions(entry.id);
   }
 
   async #fetchList(path: string): Promise<ListEntry[]> {
     try {
       const entries = await this.registry.request('GET', path);
-      return Array.isArray(entries) ? entries : [];
+      return Array.isArray(entries) ? entries.map(parseListEntry) : [];
     } catch (error) {
       // A user may be allowed to read schemas but not subjects. The records still decode.
       if (error instanceof RegistryError) return [];
       throw error;
     }
   }
+}
+
+function parseListEntry(json: unknown): ListEntry {
+  const { id, subject, version }: Partial<Record<keyof ListEntry, unknown>> = json ?? {};
+  return {
+    id: typeof id === 'number' && Number.isInteger(id) ? id : undefined,
+    subject: typeof subject === 'string' ? subject : undefined,
+    version: typeof version === 'number' ? version : undefined,
+  };
 }
 
 function canFetch({ failureCounts }: TopicState, part: Part): boolean {

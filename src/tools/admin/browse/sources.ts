@@ -68,8 +68,7 @@ const MAX_PARTITIONS_PER_TIME_LOOKUP = 50;
 
 /**
  * Lists the selected partitions, whose ranges are empty until `refreshRanges` sets them.
- * `listedCount`
- * is the number of partitions in the Metadata response, which shows how costly this call is.
+ * `listedCount` counts all partitions in the Metadata response, as a measure of this call's cost.
  */
 export async function listSources(
   client: ClusterClient,
@@ -160,7 +159,7 @@ export async function lookUpOffsets(
   await Promise.all(lookups);
 }
 
-/** Sets `start` and `end`. A partition with a problem keeps its old range. */
+/** Sets `start` and `end`. A failed lookup sets `problem`, and the range may then be outdated. */
 export async function refreshRanges(
   client: ClusterClient,
   sources: readonly Source[],

@@ -10,6 +10,7 @@ import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../../../.
 import { jsonTokens, NotJsonError } from '../../../../base/json-tokens';
 import { type Field, parseField } from '../../../../base/record-filter';
 import type { ValueType } from '../../../../base/value-types';
+import { UUID_BYTES } from '../../../../protocol/uuid';
 import { searchInChunks } from '../../chunked-search';
 import { isText } from '../../message-json';
 import {
@@ -24,11 +25,12 @@ import type * as InternalTopics from './internal-topics';
 import { decodeMessagePack } from './message-pack';
 import type { SchemaDecoder, SchemaName } from './schemas';
 
-/** Larger values are not decoded, and have no fields. */
-export const MAX_DECODED_BYTES = 4 * 1024 * 1024;
+/** The largest input that a format of `FORMATS` decodes. */
+const MAX_ENCODED_BYTES = 4 * 1024 * 1024;
+/** The longest JSON that a schema may produce, and the longest plain text that has fields. */
+export const MAX_DECODED_CHARACTERS = 4 * 1024 * 1024;
 /** The magic byte 0 and the schema id. */
 const SCHEMA_PREFIX_BYTES = 5;
-const UUID_BYTES = 16;
 /** Matches `topic:part=format`. */
 const FORMAT_CHOICE = /^([\w.-]+):(.+)=([\w-]+)$/s;
 
@@ -169,7 +171,7 @@ export class TopicFormats {
 
     const { decode, isJson }: Format = FORMATS[format];
     try {
-      if (bytes.length > MAX_DECODED_BYTES) throw new FormatError('ottla decodes at most 4 MiB');
+      if (bytes.length > MAX_ENCODED_BYTES) throw new FormatError('ottla decodes at most 4 MiB');
       const text = decode(bytes, { isKey: part.source === 'key', recordKey: record.key });
       return { encoding: isJson ? 'json' : 'text', text, format, isDecoded: true };
     } catch (error) {
@@ -194,7 +196,7 @@ export class TopicFormats {
     const { schema, ...result } = this.schemas.decode(frame, source);
     if ('problem' in result) return readUndecoded({ schema, decodeError: result.problem });
     const { json, type } = result;
-    if (json.length > MAX_DECODED_BYTES) {
+    if (json.length > MAX_DECODED_CHARACTERS) {
       return readUndecoded({ schema, decodeError: 'The decoded data exceeds 4 MiB.' });
     }
     return { encoding: 'json', text: json, type, format, schema, isDecoded: true };

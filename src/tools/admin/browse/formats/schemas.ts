@@ -37,7 +37,7 @@ export interface SchemaName {
 }
 
 const MAX_IDS_PER_PART = 1000;
-/** Limits the memory for counting, because a batch can have a million different ids. */
+/** A batch can have a million different ids. To limit memory, those after this many are ignored. */
 const MAX_COUNTED_IDS = 100 * MAX_IDS_PER_PART;
 const TOO_MANY_IDS = {
   problem: 'The records have too many schema ids, so ottla did not fetch this schema.',
@@ -68,6 +68,7 @@ export class SchemaDecoder {
     try {
       return loadJobs().withTimeLimit(scan);
     } catch (error) {
+      // `withTimeLimit` reports a timeout or an overflow as a SchemaError.
       if (!(error instanceof SchemaError)) throw error;
       this.#isTooSlow = true;
       return scan();
