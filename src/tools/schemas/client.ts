@@ -134,12 +134,15 @@ export class RegistryClient {
   ): Promise<{ id: number; version: number }> {
     const path = toSubjectPath(subject);
     const query = normalize ? '?normalize=true' : '';
-    let registered = await this.request<Partial<Version>>('POST', `${path}/versions${query}`, body);
-    // Older registries respond only with the id, so a lookup has to find the version.
-    if (!registered.version) registered = await this.request<Version>('POST', path + query, body);
+    const post = (target: string) =>
+      this.request<{ id?: unknown; version?: unknown } | null>('POST', target + query, body);
 
-    const { id, version } = registered;
-    if (id !== undefined && version !== undefined) return { id, version };
+    let registered = await post(`${path}/versions`);
+    // Older registries respond only with the id, so a lookup has to find the version.
+    if (!registered?.version) registered = await post(path);
+
+    const { id, version } = registered ?? {};
+    if (typeof id === 'number' && typeof version === 'number') return { id, version };
     throw new RegistryError(BAD_GATEWAY, 'The schema registry sent no id. Check its URL.');
   }
 
@@ -224,7 +227,7 @@ function parseRegistryUrl(text: string): URL {
 
 /** Returns the JSON of a successful response. Throws a RegistryError for any other response. */
 function parseResponse({ status, body }: HttpResponse): unknown {
-  let json: { error_code?: number; message?: unknown } | null;
+  let json: { error_code?: unknown; message?: unknown } | null;
   try {
     json = JSON.parse(body);
   } catch {
@@ -236,7 +239,7 @@ function parseResponse({ status, body }: HttpResponse): unknown {
   }
   if (status === OK) return json;
 
-  const code = json?.error_code ?? status;
+  const code = typeof json?.error_code === 'number' ? json.error_code : status;
   const rawMessage = json?.message ?? `The schema registry responded with status ${status}.`;
   const message = simplifyMessage(String(rawMessage));
   const hint = HINTS_BY_CODE.get(code);

@@ -81,3 +81,9 @@ test('tiny records do not decode to any amount of JSON', async () => {
   expect(results[0]).toHaveProperty('json');
   expect(Object.keys(results[999] ?? {})).toEqual(['problem']);
 });
+
+test('an encoding error does not quote a huge key in full', async () => {
+  const value = JSON.stringify({ ['k'.repeat(100_000)]: 1 });
+  const encoding = work.encode(source(record('R', ['int'])), [value]);
+  await expect(encoding).rejects.toThrow(/^There is no field k{1,2000}…$/);
+});

@@ -198,3 +198,11 @@ describe('a registry over HTTP', () => {
     );
   });
 });
+
+test.each(['null', '{"id":"a","version":"b"}'])(
+  'a registration rejects the response %s',
+  async (body) => {
+    const client = new RegistryClient(async () => ({ status: 200, body }));
+    await expect(client.register('orders', { schema: '"int"' })).rejects.toThrow('sent no id');
+  },
+);

@@ -1,7 +1,7 @@
 /**
  * Everything that a worker process does with schemas. Schemas and records are untrusted, so the
- * event loop never parses one, but asks for these jobs through `SchemaWorker`. Each job limits the
- * size of its result, because the event loop has to receive that in one piece.
+ * event loop never parses one, but asks for these jobs through `SchemaWorker`. The jobs limit the
+ * texts in their results, because the event loop has to receive a result in one piece.
  */
 import { createHash } from 'node:crypto';
 import { types } from 'node:util';
@@ -71,6 +71,7 @@ export const JOBS = {
     };
   },
 
+  /** Lists up to MAX_INCOMPATIBILITIES reasons why `reader` cannot read the data of `writer`. */
   findIncompatibilities(
     reader: SchemaSource,
     writer: SchemaSource,
@@ -112,7 +113,7 @@ export const JOBS = {
       }
       return { payloads };
     } catch (error) {
-      if (error instanceof DataError) return { payloads, problem: error.message };
+      if (error instanceof DataError) return { payloads, problem: limitMessage(error.message) };
       if (!(error instanceof NotJsonError)) throw error;
       return { payloads, problem: `The value is not JSON: ${error.message}.` };
     }
@@ -121,6 +122,7 @@ export const JOBS = {
   /** Creates a sample, and encodes it once to find out whether the user must correct it. */
   sample(source: SchemaSource, messageName?: string): Sample {
     const schema = schemaCache.getOrParse(source);
+    // If only the encoding fails, the user gets the value together with its problem.
     let json = '';
     try {
       const value = schema.sample(messageName);
@@ -163,7 +165,8 @@ export function withTimeLimit<Result>(work: () => Result): Result {
     return isWorkerProcess() ? work() : runInterruptibly(work);
   } catch (error) {
     const isTimeout = systemErrorCode(error) === 'ERR_SCRIPT_EXECUTION_TIMEOUT';
-    // The error can come from another V8 context, so `instanceof` would miss it.
+    // V8 gives its overflows no code, so any RangeError counts, and the message quotes it. It can
+    // come from another context, where `instanceof` would miss it.
     const isOverflow = types.isNativeError(error) && error.name === 'RangeError';
     if (!isTimeout && !isOverflow) throw error;
 
@@ -180,7 +183,12 @@ export function withTimeLimit<Result>(work: () => Result): Result {
  */
 function runInterruptibly<Result>(work: () => Result): Result {
   workContext.work = work;
-  return workScript.runInContext(workContext, { timeout: TASK_TIME_LIMIT_MS });
+  try {
+    return workScript.runInContext(workContext, { timeout: TASK_TIME_LIMIT_MS });
+  } finally {
+    // The closure would keep the job's input in memory.
+    workContext.work = undefined;
+  }
 }
 
 function decodePayload(schema: Schema, bytes: Uint8Array): Decoded {
