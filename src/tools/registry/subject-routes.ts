@@ -26,6 +26,17 @@ import {
 import type { State } from './state';
 import { requireVersion, requireVersions } from './subjects';
 
+/** A caller that may not read schemas gets only the id. */
+type RegistrationResponse =
+  | Pick<VersionResponse, 'id'>
+  | (Omit<VersionResponse, 'subject'> & { readonly guid: string });
+
+interface CompatibilityResponse {
+  readonly is_compatible: boolean;
+  /** The reasons, if the request has `verbose=true`. */
+  readonly messages: readonly string[] | undefined;
+}
+
 /** Lists the names of subjects. A subject counts as deleted if all its versions are. */
 export async function listSubjects(call: Call): Promise<string[]> {
   const isListed = createDeletionFilter(call);
@@ -48,6 +59,7 @@ export async function listVersionNumbers(call: Call): Promise<number[]> {
   const includeDeleted = hasFlag(call, 'deleted') || hasFlag(call, 'deletedOnly');
   const versions = requireVersions(state, subject, { includeDeleted });
 
+  // This flag lists all versions. The other two then only decide whether the subject is found.
   if (hasFlag(call, 'deletedAsNegative')) {
     const page = paginate(call, state.listVersions(subject, { includeDeleted: true }));
     return page.map(({ version, deleted }) => (deleted ? -version : version));
@@ -109,7 +121,7 @@ export async function listReferrerIds(call: Call): Promise<number[]> {
 }
 
 /** Adds a schema to a subject unless it already has it, and returns that version. */
-export async function registerSchema(call: Call) {
+export async function registerSchema(call: Call): Promise<RegistrationResponse> {
   const { store, schemas, mayRead } = call;
   const request = readSchemaRequest(call);
   const subject = readSubject(call);
@@ -145,7 +157,7 @@ export async function lookUpSchema(call: Call): Promise<VersionResponse> {
 }
 
 /** Says whether a schema may follow the versions of a subject, or the one version in the path. */
-export async function testCompatibility(call: Call) {
+export async function testCompatibility(call: Call): Promise<CompatibilityResponse> {
   const { store, schemas, params } = call;
   const request = readSchemaRequest(call);
   const subject = readSubject(call);

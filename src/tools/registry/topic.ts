@@ -28,6 +28,7 @@ const ELECTION_PROTOCOL = 'sr';
 export interface Leadership {
   readonly topicId: Uuid;
   readonly partitionCount: number;
+  /** NO_LEADER while the partition has none. */
   readonly leader: NodeId;
   readonly leaderEpoch: LeaderEpoch;
   readonly replicas: readonly NodeId[];
@@ -136,9 +137,11 @@ export async function fetchOffsetRange(
 /**
  * Finds the leader, and has other brokers confirm it. A broker that was frozen or cut off can still
  * act as the leader while its successor accepts records. That successor is a replica, so this
- * queries the running replicas until `confirmations` of them, or all, know no newer leader. Without
- * replicas, it queries all brokers. Resolves with undefined if the topic does not exist, and
- * rejects with a retriable error if too few brokers confirm.
+ * queries the running replicas until `confirmations` of them (at least 1), or all, know no newer
+ * leader. Without replicas, it queries all brokers.
+ *
+ * Resolves with undefined if the topic does not exist. If too few brokers confirm, it rejects with
+ * the error of one that did not, which is FENCED_LEADER_EPOCH if that broker disagrees.
  */
 export async function findLeader(
   client: ClusterClient,
@@ -191,6 +194,7 @@ function waitForSuccesses(attempts: readonly Promise<void>[], minCount: number):
   });
 }
 
+/** Reads the response to a request for `topic` alone. Returns undefined if it does not exist. */
 function toLeadership(metadata: ClusterMetadata, topic: string): Leadership | undefined {
   const [topicMetadata] = metadata.topics;
   if (topicMetadata?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION) return undefined;

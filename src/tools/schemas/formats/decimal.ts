@@ -13,8 +13,8 @@ export interface Decimal {
 }
 
 /** Limits decimals in records, because converting digits to bytes takes more than linear time. */
-export const MAX_DIGITS = 2000;
-/** A text may have `MAX_DIGITS` on either side of the point. */
+const MAX_DIGITS = 2000;
+/** This leaves room for about `MAX_DIGITS` on either side of the point. */
 const MAX_TEXT_LENGTH = 2 * MAX_DIGITS;
 /** Java's BigDecimal prints smaller numbers with an exponent. */
 const MIN_PLAIN_EXPONENT = -6;
@@ -41,7 +41,10 @@ export function readDecimalJson(value: Json): Decimal | undefined {
   return parseDecimal(text);
 }
 
-/** Reads a value as a multiple of 10^-`scale`. Returns undefined if it is not such a number. */
+/**
+ * Reads a value as a multiple of 10^-`scale`. Returns undefined if it is not such a number, or if
+ * its text or the scale is too large to compute with.
+ */
 export function readUnscaledJson(value: Json, scale: number): bigint | undefined {
   if (scale > MAX_DIGITS) return undefined;
   const decimal = readDecimalJson(value);
@@ -98,7 +101,10 @@ export function formatDecimalBytes(bytes: Buffer, scale: number): string | undef
   return scale < 0 ? `${unscaled}E+${-scale}` : printPlain({ unscaled, scale });
 }
 
-/** Encodes an integer in big-endian two's complement, by default with as few bytes as possible. */
+/**
+ * Encodes an integer in big-endian two's complement, by default with as few bytes as possible. A
+ * caller that gives `byteCount` must have checked that the integer fits, or it loses its high bits.
+ */
 export function toTwosComplement(unscaled: bigint, byteCount = countBytes(unscaled)): Buffer {
   const hex = BigInt.asUintN(8 * byteCount, unscaled).toString(16);
   return Buffer.from(hex.padStart(2 * byteCount, '0'), 'hex');

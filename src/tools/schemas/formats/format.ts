@@ -33,7 +33,10 @@ export interface Schema {
    * DataError if the bytes do not fit.
    */
   decode(payload: Buffer): string;
-  /** Returns the type of a payload that `decode` accepts. All results share one table. */
+  /**
+   * Describes the JSON to which a valid payload decodes, so that a search knows what its fields
+   * mean. All results for one schema have the same `ValueType.table`.
+   */
   getValueType(payload: Buffer): ValueType;
   /**
    * Converts JSON to a payload. `messageName` selects a Protobuf message, by default the first.
@@ -65,7 +68,8 @@ export interface NamedSchema {
 
 /**
  * A way to print a schema. `stored` and `normalized` are the texts that Confluent's registry keeps.
- * The others are values of its parameter `format`. A format that lacks a form prints `stored`.
+ * The others are values of its query parameter `format`. A schema type that does not support a form
+ * prints `stored` instead.
  */
 export type Form = 'stored' | 'normalized' | 'serialized' | 'resolved' | 'ignore_extensions';
 

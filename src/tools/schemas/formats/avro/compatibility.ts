@@ -41,8 +41,8 @@ interface Location {
 }
 
 /**
- * Returns the reasons why `reader` cannot read all data of `writer`, or an empty list if it can.
- * Throws a SchemaError if the schemas are nested too deeply.
+ * Returns up to MAX_PROBLEMS reasons why `reader` cannot read all data of `writer`, or an empty
+ * list if it can. Throws a SchemaError if the schemas are nested too deeply.
  */
 export function findIncompatibilities(reader: Type, writer: Type, roles: Roles): Incompatibility[] {
   const problems = new Comparison(roles).compare(reader, writer, {
@@ -86,7 +86,10 @@ class Comparison {
     );
   }
 
-  /** It is enough that one branch of the reader can read the data. */
+  /**
+   * It is enough that one branch of the reader can read the data. Otherwise the union counts as a
+   * single problem, which borrows the first reason of the last branch that was tried.
+   */
   #compareReaderUnion(reader: UnionType, writer: Type, location: Location): Incompatibility[] {
     let branchProblem: Incompatibility | undefined;
     for (const branch of reader.branches) {

@@ -26,7 +26,10 @@ export class DefaultValidator {
   /** A default that contains itself is infinite, and therefore invalid. */
   readonly #recordVerdicts = new PairCache<RecordType, Json, boolean>({ resultOnCycle: false });
 
-  /** Whether the value fits. Like Java, this ignores an enum's symbols and the size of a fixed. */
+  /**
+   * Whether the value fits, and has at most MAX_DEPTH levels. Like Java, this ignores an enum's
+   * symbols and the size of a fixed.
+   */
   isValid(type: Type, json: Json, depth = 0): boolean {
     if (depth > MAX_DEPTH) return false;
     switch (type.kind) {
@@ -77,6 +80,7 @@ export class DefaultValidator {
  */
 export function normalizeDefault(declaredType: Type, json: Json): Json | undefined {
   const type = declaredType.kind === 'union' ? declaredType.branches[0] : declaredType;
+  // An empty union has no type to convert to.
   if (type === undefined) return json;
 
   if (Array.isArray(json)) return json.map((item, index) => normalizeMember(type, item, index));

@@ -51,7 +51,10 @@ interface Location {
   readonly isDefault: boolean;
 }
 
-/** Returns the bytes of the value. Throws a DataError that names the field which does not fit. */
+/**
+ * Returns the bytes of the value. Throws a DataError if a field does not fit, or if the value is
+ * too deep or too large.
+ */
 export function encode(root: Type, json: Json): Buffer {
   const result = new Encoder(root).encode(root, json, { path: '', depth: 0, isDefault: false });
   if (isFailure(result)) throw result.createError();
@@ -60,6 +63,7 @@ export function encode(root: Type, json: Json): Buffer {
 
 class Encoder {
   readonly #unionResults = new PairCache<UnionType, Json, Result>();
+  /** Each default is encoded once, so an invalid one is reported with the path of its first use. */
   readonly #defaultResults = new Map<Field, Result>();
   #copiedBytes = 0;
 
@@ -195,6 +199,7 @@ function descend({ path, depth, isDefault }: Location, key: string | number): Lo
   return { path: appendPath(path, key), depth: depth + 1, isDefault };
 }
 
+/** Throws instead of returning a Failure, because no other branch could take such a key. */
 function encodeKey(key: string, { path }: Location): Encoded {
   const encodedKey = encodeString(key);
   if (encodedKey === undefined) throw new DataError(`The key of ${path} is not valid Unicode.`);

@@ -25,8 +25,7 @@ import { toValueType } from './value-type';
  * Parses a schema with its references, and throws a SchemaError if that is impossible.
  *
  * Invalid names and defaults do not throw here, because older registries accepted them and their
- * records must stay readable. As in Confluent's registry, they only rule out a new schema, so
- * `identify` and `print` report them.
+ * records must stay readable. `identify` reports them.
  */
 export function parseAvro(source: SchemaSource): Schema {
   return new AvroSchema(source);
@@ -37,10 +36,10 @@ class AvroSchema implements Schema {
   readonly #root: Type;
   /** The top-level types of the references, which the printed schema uses without defining them. */
   readonly #referencedNames: readonly string[];
-  /** Why the schema cannot be registered as a new one. */
-  readonly #validationError: string | undefined;
-  /** Why Confluent's registry would reject the schema even in a lookup. */
-  readonly #confluentError: string | undefined;
+  /** An invalid name or default, which rules out registering. `identify` returns it. */
+  readonly #registrationError: string | undefined;
+  /** A name for which Confluent's registry rejects even a lookup. `identify` throws it. */
+  readonly #lookupError: string | undefined;
   #valueType: ValueType | undefined;
 
   constructor(source: SchemaSource) {
@@ -49,10 +48,11 @@ class AvroSchema implements Schema {
     this.#source = source;
     this.#referencedNames = referencedTypes.filter(isNamed).map(({ name }) => name);
     this.#root = parser.parse(source.text);
-    this.#validationError = parser.validationError;
-    this.#confluentError = parser.confluentError;
+    this.#registrationError = parser.registrationError;
+    this.#lookupError = parser.lookupError;
   }
 
+  /** Throws a SchemaError for an invalid name or default, except in the form `resolved`. */
   print(form: Form): string {
     // Without `#referencedNames`, the text defines the referenced types itself.
     if (form === 'resolved') return printSchema(this.#root, 'stored');
@@ -62,13 +62,13 @@ class AvroSchema implements Schema {
   }
 
   identify(form: Form): SchemaIdentity {
-    if (this.#confluentError !== undefined) throw new SchemaError(this.#confluentError);
+    if (this.#lookupError !== undefined) throw new SchemaError(this.#lookupError);
     const style = form === 'normalized' ? 'normalized' : 'stored';
     const text = printSchema(this.#root, style, this.#referencedNames);
 
     // Parsing the printed text keeps schemas out of the registry that it could not read back.
     const reparsed = new AvroSchema({ ...this.#source, text });
-    const validationError = this.#validationError ?? reparsed.#validationError;
+    const validationError = this.#registrationError ?? reparsed.#registrationError;
     if (style === 'stored') return { text, identity: computeIdentity(this.#root), validationError };
 
     // The registry stores the result of normalization like any other schema.

@@ -7,7 +7,6 @@ import { formatUuid, UUID_PATTERN } from '../../../../base/format-uuid';
 import type { ScalarForm } from '../../../../base/value-types';
 import {
   formatDecimalBytes,
-  MAX_DIGITS,
   printDigits,
   readDecimalJson,
   readUnscaledJson,
@@ -34,6 +33,8 @@ const SECONDS_PER_DAY = 86_400n;
 const FRACTION_DIGITS = { seconds: 0, millis: 3, micros: 6, nanos: 9 };
 type TimeUnit = keyof typeof FRACTION_DIGITS;
 
+/** A hostile schema could otherwise have a small decimal padded to gigabytes. */
+const MAX_FIXED_DECIMAL_BYTES = 2000;
 const UUID_BYTES = 16;
 const UINT32_BYTES = 4;
 const MAX_UINT32 = 2 ** 32 - 1;
@@ -177,8 +178,7 @@ function createDecimalType(
     description: `a decimal with at most ${precision} digits, ${scale} of them after the point`,
     toJson: (bytes) => formatDecimalBytes(bytes, scale),
     fromJson(json) {
-      // A hostile schema could otherwise have a small number padded to gigabytes.
-      if (fixedSize !== undefined && fixedSize > MAX_DIGITS) return undefined;
+      if (fixedSize !== undefined && fixedSize > MAX_FIXED_DECIMAL_BYTES) return undefined;
       const unscaled = readUnscaledJson(json, scale);
       if (unscaled === undefined || printDigits(unscaled).length > precision) return undefined;
       return toTwosComplement(unscaled, fixedSize);

@@ -65,23 +65,26 @@ export class Parser {
   readonly #forwardReferences = new Map<string, NamedType>();
   #defaultsToRecheck: FieldDefault[] = [];
   #defaultValidator = new DefaultValidator();
-  #validationError: string | undefined;
-  #confluentError: string | undefined;
+  #registrationError: string | undefined;
+  #lookupError: string | undefined;
 
   /**
-   * Describes the first invalid name or default. The parser does not throw for those, because older
-   * registries accepted them, and so records with such schemas exist.
+   * Describes the first invalid name or default, which rules out registering the schema. The parser
+   * does not throw for those, because older registries accepted them, and so such records exist.
    */
-  get validationError(): string | undefined {
-    return this.#validationError;
+  get registrationError(): string | undefined {
+    return this.#registrationError;
   }
 
   /** Describes the first invalid name that Confluent's registry rejects even in a lookup. */
-  get confluentError(): string | undefined {
-    return this.#confluentError;
+  get lookupError(): string | undefined {
+    return this.#lookupError;
   }
 
-  /** Returns the top-level type. Throws a SchemaError if the text is not a schema. */
+  /**
+   * Returns the top-level type. Throws a SchemaError if the text is not a schema. Discard the
+   * parser in that case, because it keeps the types that it has read so far.
+   */
   parse(text: string): Type {
     const json = parseSchemaJson(blankOutComments(text.trimEnd()));
     const type = this.#parseType(json, '', 'The schema');
@@ -142,9 +145,9 @@ export class Parser {
       qualifyName(alias, getNamespace(name)),
     );
     this.#noteInvalidNames([stripNamespace(name)], subject);
-    // A lookup accepts any namespace and any alias, so these never set `confluentError`.
+    // A lookup accepts any namespace and any alias, so these never set `lookupError`.
     const otherNames = [...name.split('.'), ...aliases.map(stripNamespace)];
-    this.#validationError ??= findNameError(otherNames, ASCII_NAME, subject);
+    this.#registrationError ??= findNameError(otherNames, ASCII_NAME, subject);
 
     const declaration: Declaration = {
       name,
@@ -260,15 +263,16 @@ export class Parser {
   }
 
   #noteInvalidNames(names: readonly string[], subject: string): void {
-    this.#validationError ??= findNameError(names, ASCII_NAME, subject);
-    this.#confluentError ??= findNameError(names, UNICODE_NAME, subject);
+    this.#registrationError ??= findNameError(names, ASCII_NAME, subject);
+    this.#lookupError ??= findNameError(names, UNICODE_NAME, subject);
   }
 
   #noteInvalidDefault({ type, value, subject }: FieldDefault): void {
-    if (this.#validationError !== undefined || this.#defaultValidator.isValid(type, value)) return;
+    if (this.#registrationError !== undefined) return;
+    if (this.#defaultValidator.isValid(type, value)) return;
     const text = printJson(value).slice(0, MAX_QUOTED_DEFAULT_LENGTH);
     const message = `${subject} has the default ${text}, which does not fit ${formatType(type)}.`;
-    this.#validationError = message;
+    this.#registrationError = message;
   }
 }
 

@@ -1,7 +1,7 @@
 /**
  * Finds the keywords of a JSON Schema that have a clear meaning, but that Confluent's registry
  * rejects. ottla refuses to register them too, so that a test does not pass with a schema that
- * fails in production. Each function returns a message, or undefined if it finds nothing.
+ * fails in production. The `find` functions return a message, or undefined if all is well.
  */
 import { parseDecimal } from '../decimal';
 import { isObject, type Json, JsonNumber, type JsonObject } from '../json';

@@ -72,6 +72,7 @@ export class Documents {
    */
   resolveRef(ref: string, referrer: JsonObject): Json | undefined {
     const scope = this.#index.findScope(referrer);
+    // An object that is not in the index has no base URI against which to resolve.
     if (scope === undefined) return undefined;
     this.noteConfluentError(isUri(ref) ? scope.document.idError : describeInvalidUri('$ref', ref));
 
@@ -142,6 +143,7 @@ export class Documents {
     }
 
     const target = this.#resolveAsSpecified(ref, scope, parseJavaPointer);
+    // A target without a scope, such as the schema `true`, counts as part of the root.
     const targetRoot = this.#index.findScope(target)?.document.root ?? this.root;
     const { resource } = splitFragment(ref);
     const spellings = [resource, stripDotSlash(resource), resolveUri(resource, scope.baseUri)];

@@ -57,9 +57,8 @@ function* compareBranches(
   writer: Combination,
   findConflict: FindConflict,
 ): Findings {
-  const { unmatchedWriter, unmatchedReaders } = new BranchMatching(reader, findConflict).matchAll(
-    writer,
-  );
+  const matching = new BranchMatching(reader, findConflict);
+  const { unmatchedWriter, unmatchedReaders } = matching.matchAll(writer);
   if (unmatchedWriter === undefined || unmatchedReaders.length === 0) return;
 
   const family = getFamily(unmatchedWriter);

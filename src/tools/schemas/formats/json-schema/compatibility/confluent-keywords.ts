@@ -7,7 +7,7 @@ import { parseDecimal } from '../../decimal';
 import { isObject, JsonNumber, type JsonObject } from '../../json';
 import { isModernDraft } from '../drafts';
 import { toJavaEqualityKey } from '../equality';
-import { getRawKeyword, LIMIT_TARGETS, type SchemaNode } from '../nodes';
+import { getRawKeyword, LIMIT_TARGETS, type LimitTarget, type SchemaNode } from '../nodes';
 
 /** The kinds that keywords can give a schema without a `type`, in the order of comparison. */
 const IMPLIED_KINDS = [
@@ -46,7 +46,7 @@ const KEYWORDS_BY_KIND: Record<ImpliedKind, (keyof SchemaNode)[]> = {
 };
 
 /** The inverse of `KEYWORDS_BY_KIND`, with the limits added. */
-const KIND_BY_KEYWORD = new Map<string, string>(Object.entries(LIMIT_TARGETS));
+const KIND_BY_KEYWORD = new Map<string, ImpliedKind | LimitTarget>(Object.entries(LIMIT_TARGETS));
 for (const kind of IMPLIED_KINDS) {
   for (const keyword of KEYWORDS_BY_KIND[kind]) KIND_BY_KEYWORD.set(keyword, kind);
 }
@@ -110,6 +110,7 @@ function findDetachedKinds(node: SchemaNode, typeFamilies: readonly string[]): s
   const keywords = READING_ORDER.filter((keyword) => getRawKeyword(node, keyword) !== undefined);
   // A keyword without a kind, such as `allOf`, stands for itself, and so matches no type.
   const kinds = keywords.map((keyword) => getConstrainedKind(keyword) ?? keyword);
+  // The schema has a list of types, so `type` is among its keywords.
   const typeIndex = keywords.indexOf('type');
 
   const kindsBefore = kinds.slice(0, typeIndex);
@@ -121,7 +122,7 @@ function findDetachedKinds(node: SchemaNode, typeFamilies: readonly string[]): s
 }
 
 /** Returns the kind that a keyword constrains from draft 2019 on, where `format` is only a note. */
-function getConstrainedKind(keyword: string): string | undefined {
+function getConstrainedKind(keyword: string): ImpliedKind | LimitTarget | undefined {
   return keyword === 'format' ? undefined : KIND_BY_KEYWORD.get(keyword);
 }
 

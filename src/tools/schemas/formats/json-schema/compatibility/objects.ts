@@ -108,7 +108,10 @@ function hasDefault(property: SchemaNode): boolean {
   return defaultValue !== null || !isModernDraft(property.draft);
 }
 
-/** Returns what `node` allows for a property that it does not declare. */
+/**
+ * Returns what `node` allows for a property that it does not declare. A content model is a single
+ * schema, so only the first of several matching patterns counts.
+ */
 function getModelForProperty(node: SchemaNode, name: string): ContentModel {
   const { patternProperties = [] } = node;
   const match = patternProperties.find(({ pattern }) => pattern.isFoundIn(name));

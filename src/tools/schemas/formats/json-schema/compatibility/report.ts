@@ -25,7 +25,10 @@ interface Visit {
   readonly parentEntry?: Entry | undefined;
 }
 
-/** Lists the violations in and below `root`. Each pair appears once, with its shortest path. */
+/**
+ * Lists the violations in and below `root`, the shallowest first, up to MAX_INCOMPATIBILITIES. Each
+ * pair appears once, with its shortest path.
+ */
 export function reportFindings(root: Pair, roles: Roles): Incompatibility[] {
   return collectEntries(root, roles).map(({ errorType, schemaPath, summary, detail }) => ({
     errorType,

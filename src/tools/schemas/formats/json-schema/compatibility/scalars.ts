@@ -74,6 +74,7 @@ function classifyDivisorChange(reader: Decimal, writer: Decimal | undefined): st
     return isMultiple(reader, writer) ? 'MULTIPLE_OF_EXPANDED' : 'MULTIPLE_OF_CHANGED';
   }
   if (readerInt % writerInt === 0) return 'MULTIPLE_OF_EXPANDED';
+  // A `readerInt` of zero has returned above, because zero is a multiple of any int.
   return writerInt % readerInt === 0 ? undefined : 'MULTIPLE_OF_CHANGED';
 }
 
@@ -81,6 +82,7 @@ function classifyDivisorChange(reader: Decimal, writer: Decimal | undefined): st
 export function* compareEnums(reader: Shape, writer: Shape): Findings {
   const readerValues = getEnumValues(reader);
   const writerValues = getEnumValues(writer);
+  // One example is enough for the message.
   const [removedValue] = subtract(writerValues, readerValues);
   if (removedValue === undefined) return;
 
