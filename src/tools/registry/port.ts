@@ -122,7 +122,7 @@ function createMount({ authorize, hosts = {} }: RegistryOptions, loadApi: () => 
     routes: [],
     accept,
     headers: { 'x-content-type-options': 'nosniff' },
-    toErrorResponse: toErrorResponse,
+    toErrorResponse,
   };
 }
 
@@ -131,7 +131,7 @@ function createInProcessSender(loadApi: () => Api): Send {
     const [path = ''] = url.split('?', 1);
     const query = new URLSearchParams(url.slice(path.length));
     try {
-      if (body.length > MAX_BODY_BYTES) {
+      if (Buffer.byteLength(body) > MAX_BODY_BYTES) {
         throw new HttpError(413, `The body is too large. Send at most ${MAX_BODY_BYTES} bytes.`);
       }
       return { value: await loadApi().call({ method, path, query, body }) };

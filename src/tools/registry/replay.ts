@@ -10,7 +10,7 @@ import * as batch from '../../protocol/records/batch';
 import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
 import { type BatchRecord, readRecords } from '../../protocol/records/record';
 import { FIRST_PRODUCER_ID } from './changes';
-import { isTooComplex, type JsonFields } from './json';
+import { isJsonObject, isTooComplex, type JsonFields } from './json';
 import { isInt32AtLeast } from './model';
 import { BadRecordError, RegistryFullError, State, type Writer } from './state';
 
@@ -86,6 +86,7 @@ export class Replay {
     this.#hasGaps = true;
   }
 
+  /** Call this after the first read from the start, whose gaps cannot have left stale entries. */
   forgetGaps(): void {
     this.#hasGaps = false;
   }
@@ -100,6 +101,7 @@ export class Replay {
   *applyBatches(bytes: Uint8Array, positions: readonly number[]): Steps {
     for (const position of positions) {
       const endOffset = batch.lastOffset(bytes, position) + 1;
+      // Fewer records than offsets mean that compaction has removed some, in or before this batch.
       if (batch.recordCount(bytes, position) < endOffset - this.#nextOffset) this.#hasGaps = true;
 
       const writer = batch.producerId(bytes, position) >= FIRST_PRODUCER_ID ? 'registry' : 'other';
@@ -188,13 +190,13 @@ function* parseFields(bytes: Buffer | null): Steps<JsonFields> {
   const text = bytes.toString();
   if (yield* isTooComplex(text)) throw new BadRecordError('too many values');
 
-  let fields: JsonFields | null;
+  let fields: unknown;
   try {
     fields = JSON.parse(text);
   } catch (error) {
     throw new BadRecordError(errorMessage(error));
   }
-  if (typeof fields === 'object' && fields !== null) return fields;
+  if (isJsonObject(fields)) return fields;
   throw new BadRecordError('expected a JSON object');
 }
 

@@ -95,3 +95,7 @@ test('requires write access for each change, and only for a change', async () =>
     headers: { 'www-authenticate': 'Basic' },
   });
 });
+
+test('limits the body of an in-process request in bytes, not in characters', async () => {
+  expect((await registry.send('POST', '/', '€'.repeat(1024 * 1024))).status).toBe(413);
+});

@@ -191,6 +191,7 @@ describe('the replay', () => {
       schemaEntry('deep', 2, { metadata: JSON.parse('['.repeat(1000) + ']'.repeat(1000)) }),
       schemaEntry('wide', 2, { metadata: Array(20_000).fill({}) }),
       schemaEntry('tagged', 2, { metadata: { tags: { a: 'PII' } } }),
+      [{ keytype: 'CONFIG', magic: 0 }, '[]'],
       schemaEntry('invalid', 4, { schema: '{' }),
       schemaEntry('thrift', 5, { schemaType: 'THRIFT' }),
       schemaEntry('z', 6),
@@ -200,7 +201,7 @@ describe('the replay', () => {
     expect(await first.ask('GET /schemas/ids/5?format=resolved')).toBe(42201);
     expect(await first.ask('POST /subjects/invalid/versions', A)).toBe(42201);
     expect(first.lines.map(({ offset }) => offset)).toEqual([
-      1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13,
+      1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14,
     ]);
   });
 
