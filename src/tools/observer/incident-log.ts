@@ -21,7 +21,7 @@ const MAX_INCIDENTS = 500;
 /** Keeps one source, such as a client or a group, from evicting the incidents of all others. */
 const MAX_INCIDENTS_PER_SOURCE = 100;
 /** Every valid topic name fits into this length. */
-const MAX_STRING_BYTES = 300;
+const MAX_TEXT_BYTES = 300;
 
 /** An incident with the number and the times of its occurrences. */
 type Counted<Incident> = Incident & Repetitions;
@@ -45,7 +45,8 @@ export class IncidentLog<Incident extends object> {
 
   /**
    * Counts an occurrence and returns the stored incident. `source` says who caused it, and must be
-   * the same for equal incidents. The caller must `shorten` the strings in `incident`.
+   * the same for equal incidents. The caller must `shorten` the strings in `incident`, and always
+   * list its fields in the same order, because incidents are compared as JSON.
    */
   add(source: string, incident: Incident, nowMs: number): Counted<Incident> {
     const key = JSON.stringify(incident);
@@ -73,6 +74,7 @@ export class IncidentLog<Incident extends object> {
     this.#keysBySource.clear();
   }
 
+  /** `keys` belongs to a collection that is over its limit, so it is never empty. */
   #removeOldest(keys: Iterator<string>): void {
     this.#remove(keys.next().value);
   }
@@ -105,7 +107,7 @@ export class IncidentRateLimit {
 
 /** Limits the length of a string that a client has chosen. A shortened string ends with `…`. */
 export function shorten(text: string): string {
-  const prefix = truncate(text, MAX_STRING_BYTES);
+  const prefix = truncate(text, MAX_TEXT_BYTES);
   return prefix.length < text.length ? `${prefix}…` : prefix;
 }
 

@@ -2,6 +2,8 @@
  * Records what clients do on one node, for `explain`, the console and the test helpers. The broker
  * calls the observer for every connection and request, and the observer passes each event on to the
  * logs and trackers in this directory. The handlers in `queries/` read them.
+ *
+ * The request log, the commit history and the queries load on first use, to keep start-up fast.
  */
 import { BoundedMap } from '../../base/bounded-map';
 import { invariant } from '../../base/invariant';
@@ -45,8 +47,8 @@ export const createObserver = (node: ObservedNode): ClientObserver => new Observ
 
 /** Returns the observer of a node, or of its services. The node must use `createObserver`. */
 export function getObserver({ observer }: { observer: ClientObserver | undefined }): Observer {
-  // `instanceof` would fail if a test runner has loaded this file again (`jest.resetModules()`).
   invariant(observer !== undefined, 'the node was started with createObserver');
+  // `instanceof` would fail if a test runner has loaded this file again (`jest.resetModules()`).
   return observer as Observer;
 }
 
@@ -65,7 +67,7 @@ export class Observer implements ClientObserver {
   readonly autoCreatedTopics = new BoundedMap<string, string>(MAX_AUTO_CREATED_TOPICS);
   /** The topics that were most recently deleted. They may exist again. */
   readonly deletedTopics = new BoundedMap<string, true>(MAX_DELETED_TOPICS);
-  /** Undefined until a client first commits or fetches offsets, which keeps start-up fast. */
+  /** Undefined until a client first commits or fetches offsets. */
   commits: CommitHistory | undefined;
   /** `reset` calls this, so that the console can clear its own history. */
   onReset: (() => void) | undefined;
@@ -164,7 +166,7 @@ export class Observer implements ClientObserver {
       lastWrite = { lastMs: receivedAtMs, lastClientId: session.clientId };
       this.writes.set(topic, lastWrite);
     }
-    // A request that has waited may have been overtaken by a later one.
+    // This client appended last, but its request may have waited, and the time must not go back.
     lastWrite.lastMs = Math.max(lastWrite.lastMs, receivedAtMs);
     lastWrite.lastClientId = session.clientId;
     this.failures.onSuccess(session, 'Produce', topic);
@@ -182,6 +184,7 @@ export class Observer implements ClientObserver {
     for (const topic of topics) this.autoCreatedTopics.set(topic, shorten(clientId));
   }
 
+  /** Records a denial, unless it exceeds the limit per request or per millisecond. */
   onDenied(session: Session, operation: AclOperation, { type, name }: Resource): void {
     this.#denialCounts ??= new WeakMap();
     const count = this.#denialCounts.get(session) ?? 0;

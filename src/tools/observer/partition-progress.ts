@@ -34,7 +34,7 @@ export class FetchPosition {
   seekOffset: Offset | null = null;
   /** When a Fetch last named the partition, or removed it from the fetch session. */
   lastFetchMs: number;
-  /** The high watermark in the latest response with records. No later record was received. */
+  /** All received records are below this offset. Each response with records updates it. */
   receivedUpTo: Offset = 0;
   /** The latest offset from which it received records more than once, and how often. */
   redelivery: FetchTrace['redelivery'] = null;
@@ -103,7 +103,7 @@ export class FetchPosition {
   }
 }
 
-/** The results of OffsetFetch and ListOffsets. Once a field is set, it keeps its value. */
+/** The results of OffsetFetch and ListOffsets. Each field changes at most once. */
 class OffsetLookups {
   /** When a member first requested the committed offset. */
   requestedMs: number | null = null;
@@ -125,6 +125,7 @@ export class PartitionProgress {
    * The state only advances in this order, except that `reset` can go back to `positioned`.
    */
   #state: 'unknown' | 'positioned' | FetchPosition = 'unknown';
+  /** Only this class writes to it. `reset` replaces the object, so do not keep a reference. */
   lookups = new OffsetLookups();
   /** Whether the latest Fetch or ShareFetch response was TOPIC_AUTHORIZATION_FAILED. */
   isDenied = false;

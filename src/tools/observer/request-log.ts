@@ -57,7 +57,7 @@ const EXPECTED_ERRORS: ReadonlySet<number> = new Set([
   Errors.UNKNOWN_SUBSCRIPTION_ID,
 ]);
 /** A client tries these requests first, and after this error it sends an older one. */
-const FALLBACK_ERRORS: Readonly<Record<string, number>> = {
+const FALLBACK_ERRORS: Readonly<Record<string, number | undefined>> = {
   ApiVersions: Errors.UNSUPPORTED_VERSION,
   ConsumerGroupDescribe: Errors.GROUP_ID_NOT_FOUND,
 };
@@ -141,8 +141,8 @@ class ConnectionLog {
         other.group === group &&
         other.topics[0] === topics[0],
     );
-    const failure = this.failures[index] ?? entry;
-    if (index >= 0) this.failures.splice(index, 1);
+    const equalFailure = index === -1 ? undefined : this.failures.splice(index, 1)[0];
+    const failure = equalFailure ?? entry;
     this.failures.push(failure);
     if (this.failures.length > MAX_FAILURES_PER_CONNECTION) this.failures.shift();
     return failure;
@@ -165,8 +165,10 @@ export class RequestLog {
   readonly #open = new Map<Session, ConnectionLog>();
   readonly #closed: LoggedConnection[] = [];
   readonly #closedWithProblem: LoggedConnection[] = [];
+  /** The number of logs in `#open` with `isDetailed`. */
   #detailedCount = 0;
-  #requestCount = 0;
+  /** Numbers the logged requests. An entry's `id` is the number of its first request. */
+  #nextSequence = 0;
   #cachedWallMs = 0;
   /** The monotonic time at which `#cachedWallMs` was read. */
   #wallReadAtMs = -Infinity;
@@ -247,7 +249,7 @@ export class RequestLog {
     if (!log.isDetailed) return;
 
     const entry = this.#findOrAddEntry(log, request, response, error, isFailure, nowMs);
-    entry.sequence = this.#requestCount++;
+    entry.sequence = this.#nextSequence++;
     entry.count += 1;
     entry.lastMs = nowMs;
     entry.durationMs = monotonicMs - request.receivedAtMs;
@@ -281,8 +283,7 @@ export class RequestLog {
 
   /**
    * Returns the entry of earlier, equivalent requests, or adds a new one whose counters the caller
-   * fills in. The parameters are positional, because an object would cost an allocation per
-   * request.
+   * fills in. The parameters are positional, which saves an allocation per request.
    */
   #findOrAddEntry(
     log: ConnectionLog,
@@ -312,7 +313,7 @@ export class RequestLog {
       connectionId: session.connectionId,
       api: api.name,
       version: apiVersion,
-      id: this.#requestCount,
+      id: this.#nextSequence,
       sequence: 0,
       count: 0,
       firstMs: nowMs,
@@ -394,6 +395,7 @@ function summarizeConnection(
   return {
     connectionId: session.connectionId,
     clientId: shorten(session.clientId),
+    // As in Kafka, the name is `unknown` until the client reports it in ApiVersions.
     software: name === 'unknown' ? null : `${shorten(name)} ${shorten(version)}`,
     principal: isLoggedIn ? shorten(formatPrincipal(session.principal)) : null,
     host: session.clientHost,

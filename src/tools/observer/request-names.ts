@@ -59,6 +59,7 @@ const NO_NAMES: readonly never[] = [];
 
 /** Returns the topics in a request. */
 export function getRequestTopics(request: RequestNames): readonly NamedTopic[] {
+  // `topics` is empty in the versions of an API that use another field instead.
   if (request.topics?.length) return request.topics;
   const topics = request.topicData ?? request.topicNames ?? request.v3AndBelowTopics;
   return topics ?? request.groups?.flatMap(getGroupTopics) ?? NO_NAMES;
@@ -77,7 +78,10 @@ export function getRequestTransactionalId(request: RequestNames): string | null 
   return transactionalId || getCoordinatorKeys(request, TRANSACTION_KEY_TYPE)[0] || null;
 }
 
-/** Returns the topics of the first group. From version 8 on, a response can have several groups. */
+/**
+ * Returns the topics of the first group. From version 8 on, a response can have several groups, but
+ * a consumer asks only about its own.
+ */
 export const getOffsetFetchTopics = (response: ResponseDraft<typeof OffsetFetch>) =>
   response.groups?.[0]?.topics ?? response.topics ?? NO_NAMES;
 

@@ -65,8 +65,9 @@ interface PendingRequest {
   reservedBytes: number;
 }
 
-/** Confluent's REST API without an HTTP server. Its methods reject with an HttpError. */
+/** Confluent's REST API without an HTTP server. Each expected failure is an HttpError. */
 export class Api {
+  /** Undefined until `options.client` first succeeds. */
   #store: Store | undefined;
   readonly #registrations = new Registrations();
   readonly #listMutex = new Mutex();
@@ -125,7 +126,10 @@ export class Api {
     );
   }
 
-  /** Rejects all pending requests, because the clock of a stopped node may never wake them. */
+  /**
+   * Rejects all pending requests, because the clock of a stopped node may never wake them. A write
+   * that was already sent may still be stored.
+   */
   close(): void {
     this.#store?.close();
     const error = new HttpError(503, 'The schema registry has stopped.');
@@ -156,6 +160,7 @@ export class Api {
     }
   }
 
+  /** Throws status 429 over the limit. Even then, the bytes count until the request ends. */
   #reserveBytes(request: PendingRequest, addedBytes: number): void {
     request.reservedBytes += addedBytes;
     let totalBytes = 0;

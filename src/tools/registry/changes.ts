@@ -14,7 +14,8 @@ export const FIRST_PRODUCER_ID = 2 ** 52;
  * records from replacing it when the log is compacted.
  */
 const RECEIPT_KEY = '{"keytype":"NOOP", "magic":0}';
-// Changes that exceed these total lengths are written in several batches.
+// Changes that exceed these total lengths, in UTF-16 code units, are written in several batches.
+// They only keep batches small. `Store` checks the size of the encoded batch in bytes.
 const MAX_KEYS_LENGTH = 32 * 1024;
 const MAX_VALUES_LENGTH = 256 * 1024;
 

@@ -36,11 +36,12 @@ export function parseMetadata(
   const tags = parseMap(json.tags ?? {}, 'metadata.tags', parseSet);
   const properties = parseMap(json.properties ?? {}, 'metadata.properties', parseString);
   const sensitive = parseSet(json.sensitive ?? [], 'metadata.sensitive');
-  return {
-    ...(tags.size > 0 && { tags: Object.fromEntries(tags) }),
-    ...(properties.size > 0 && { properties: Object.fromEntries(properties) }),
-    ...(sensitive.length > 0 && { sensitive }),
-  };
+
+  let metadata: Metadata = {};
+  if (tags.size > 0) metadata = { tags: Object.fromEntries(tags) };
+  if (properties.size > 0) metadata = { ...metadata, properties: Object.fromEntries(properties) };
+  if (sensitive.length > 0) metadata = { ...metadata, sensitive };
+  return metadata;
 
   function parseMap<Item>(
     value: unknown,
@@ -60,8 +61,9 @@ export function parseMetadata(
   function parseString(value: unknown, path: string): string {
     // Numbers and booleans are converted, except for a number that JSON.parse may have rounded.
     const isExactNumber = typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER;
-    if (typeof value === 'string' || typeof value === 'boolean' || isExactNumber)
+    if (typeof value === 'string' || typeof value === 'boolean' || isExactNumber) {
       return String(value);
+    }
     throw createError(`the values in '${path}' must be strings`);
   }
 }

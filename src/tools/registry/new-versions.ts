@@ -49,11 +49,8 @@ export async function planRegistration(
   const completeRequest = { ...request, schemaType, references, schema };
   const candidate = await schemas.toCandidate(state, subject, completeRequest);
   if (!reusesLatest) {
-    const match = await schemas.findMatch(
-      state,
-      selectRequestedVersions(liveVersions, request),
-      candidate,
-    );
+    const requestedVersions = selectRequestedVersions(liveVersions, request);
+    const match = await schemas.findMatch(state, requestedVersions, candidate);
     if (match !== undefined) return { changes: [], result: match };
   }
 
@@ -85,6 +82,7 @@ function selectRequestedVersions(
   request: SchemaRequest,
 ): readonly Version[] {
   if (isExplicitNumber(request.version)) {
+    // Only a repeated import can match. A number without an id always asks for a new version.
     return versions.filter(({ id, version }) => version === request.version && id === request.id);
   }
   const candidates = request.version === LATEST_VERSION ? versions.slice(-1) : versions;
@@ -164,6 +162,7 @@ function chooseVersionNumber(state: State, { subject, request }: Registration): 
   const { id, version } = request;
   if (!isExplicitNumber(version)) return nextNumber;
 
+  // `checkIdFitsMode` has ensured that a request has an id only in IMPORT mode.
   const isImport = id !== undefined;
   if (isImport || version === nextNumber) return version;
   throw new SchemaError(`The next version of '${subject}' is ${nextNumber}, not ${version}.`);

@@ -33,6 +33,10 @@ export class Registrations {
   }
 }
 
+/**
+ * The attempts have no limit, because only a concurrent change of the topic causes another one. A
+ * timeout of the store, or its closing, ends the loop with an error.
+ */
 async function retryUntilRegistered(store: Store, registration: Registration): Promise<NewVersion> {
   for (;;) {
     const version = await tryRegister(store, registration);

@@ -85,6 +85,7 @@ export function readString(body: JsonFields, name: string): string | undefined {
   throw new HttpError(400, `'${name}' must be a string. Put JSON into a string, with escapes.`);
 }
 
+/** Reads an id or a version number. Both can be -1, which is NO_ID or LATEST_VERSION. */
 function readInteger(body: JsonFields, name: string, absentValue: number): number | undefined {
   const text = readString(body, name);
   if (text === undefined) return undefined;

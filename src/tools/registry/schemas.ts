@@ -48,10 +48,10 @@ export type Candidate = Content & Partial<Pick<SchemaIdentity, 'identity' | 'val
 export type ReserveMemory = (value: unknown) => void;
 
 /**
- * A fingerprint is a hash that is equal for equivalent schemas, or undefined for an invalid schema.
+ * A fingerprint is a hash that is equal for equivalent schemas, or null for an invalid schema.
  * All requests share those of stored versions, so that each version is parsed only once.
  */
-const fingerprints = new WeakMap<Version, string | undefined>();
+const fingerprints = new WeakMap<Version, string | null>();
 
 /** Parses and compares schemas for one request. It rejects with an HttpError or a SchemaError. */
 export class Schemas {
@@ -122,7 +122,7 @@ export class Schemas {
     if (identicalVersion !== undefined) return identicalVersion;
 
     const fingerprint = await this.#computeFingerprint(state, candidate);
-    if (fingerprint === undefined) return undefined;
+    if (fingerprint === null) return undefined;
     for (const [index, stored] of newestFirst.entries()) {
       if ((index + 1) % VERSIONS_PER_TURN === 0) await nextTurn(this.clock);
       if (!mayBeEquivalent(stored, candidate)) continue;
@@ -165,11 +165,8 @@ export class Schemas {
     oldVersion: Version,
   ): Promise<string[]> {
     try {
-      return await this.#compareSources(
-        level,
-        newSource,
-        await this.#loadSource(state, oldVersion),
-      );
+      const oldSource = await this.#loadSource(state, oldVersion);
+      return await this.#compareSources(level, newSource, oldSource);
     } catch (error) {
       if (!(error instanceof SchemaError)) throw error;
       // Anybody who may write to the topic can store a schema that is not valid.
@@ -206,9 +203,9 @@ export class Schemas {
     );
   }
 
-  async #computeFingerprint(state: State, candidate: Candidate): Promise<string | undefined> {
+  async #computeFingerprint(state: State, candidate: Candidate): Promise<string | null> {
     const identity = candidate.identity ?? (await this.#tryIdentify(state, candidate));
-    if (identity === undefined) return undefined;
+    if (identity === undefined) return null;
     const metadataKey = toComparisonKey(candidate.metadata);
     return createHash('sha256').update(identity).update(metadataKey).digest('base64');
   }

@@ -56,6 +56,7 @@ function planConfigUpdate(state: State, scope: Scope, body: JsonFields): Plan<Co
   if ('compatibility' in body) config.compatibilityLevel = level;
   if ('normalize' in body) {
     const text = readString(body, 'normalize');
+    // An empty string removes the field, as null does. Any other text but `true` means false.
     config.normalize = text ? text.toLowerCase() === 'true' : undefined;
   }
   return { changes: [createScopeChange('CONFIG', scope, config)], result: config };

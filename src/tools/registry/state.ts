@@ -65,6 +65,7 @@ export class State {
   // With these two, the deletion of a subject visits only the versions that it changes.
   readonly #liveVersions = new VersionLists();
   readonly #deletedBySubject = new VersionIndex<string>();
+  /** The sum of the estimates for all versions and settings, and for the text of each id. */
   #sizeInBytes = 0;
   #maxId: number;
 
@@ -300,6 +301,7 @@ function parseVersionKey(scope: Scope, { version }: JsonFields): SubjectVersion 
   return { subject: scope, version };
 }
 
+/** Validates only the level, and keeps the other fields as their writer has stored them. */
 function parseConfig(value: JsonFields | null): Config | undefined {
   if (value === null) return undefined;
   const { subject, ...config } = value;

@@ -60,7 +60,7 @@ const SIZE_ERRORS: readonly number[] = [Errors.MESSAGE_TOO_LARGE, Errors.RECORD_
 /** The point in the log at which changes were planned. They may be appended only there. */
 type WriteBase = Readonly<Pick<Replay, 'state' | 'turn' | 'topicId'>>;
 
-/** Keeps the state of a registry in step with its topic. Its methods reject with an HttpError. */
+/** Keeps the state of a registry in step with its topic. Kafka's errors become HttpErrors. */
 export class Store {
   #replay: Replay;
   /** Undefined before the first read, and while the topic does not exist. */
@@ -106,6 +106,7 @@ export class Store {
     return new Promise((resolve) => {
       const finish = () => resolve(this.cachedState);
       const timer = this.platform.clock.setTimer(QUICK_READ_TIMEOUT_MS, finish);
+      // The error is ignored here. If its cause lasts, the next `read` reports it.
       void Promise.allSettled([this.#catchUp()]).then(() => {
         timer.cancel();
         finish();
@@ -147,6 +148,7 @@ export class Store {
     createPlan: (state: State) => Promise<Plan<Result>> | Plan<Result>,
   ): Promise<Result> {
     const { clock } = this.platform;
+    // The wait for the mutex counts, so that a long queue times out. Each batch renews the time.
     let deadlineMs = clock.monotonicMs() + this.client.timeoutMs;
     return this.#writeMutex.run(async () => {
       let firstWrittenPlan: Plan<Result> | undefined;
@@ -284,6 +286,7 @@ export class Store {
       if (!isSameTopic) this.#replay = replay.createSuccessor();
       return;
     }
+    // A known topic is checked again only if somebody has added partitions to it.
     if (!isSameTopic || leadership.partitionCount !== 1) {
       await ensureUsableTopic(client, topic, this.platform.log);
     }

@@ -40,6 +40,7 @@ export const reportClients: QueryHandler<'clients'> = (_query, context) => {
 /** Reports the connections of one client id, and their latest requests, the failed ones first. */
 export const reportRequests: QueryHandler<'requests'> = (query, { session, observer }) => {
   const clientId = requireString(query, 'clientId');
+  // This needs no validation, because a value that is not a number matches no connection.
   const connectionId = query.connectionId ?? null;
   authorizeRequestLog(session);
   const connections = [...observer.enableRequestLog().listConnections()]
@@ -88,6 +89,7 @@ function recheckDenial(denial: DeniedOperation & Repetitions, { authorizer }: Se
   const client = { principal: parsePrincipal(denial.principal), clientHost: denial.host };
   const { operation } = denial;
   const resource = { type: denial.resourceType, name: denial.name };
+  // A broker without an authorizer allows everything.
   const isAllowedNow = authorizer?.isAllowed(client, operation, resource) ?? true;
   const acl = authorizer?.denyingAcl(client, operation, resource);
   if (acl === undefined) return { ...denial, isAllowedNow, deniedBy: null };

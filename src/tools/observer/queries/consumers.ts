@@ -26,7 +26,10 @@ import {
 } from './query';
 
 const MAX_TRACES = 1000;
-/** The limit for connections that a result includes only because a request of theirs failed. */
+/**
+ * The limit for connections that a result includes only because a request of theirs failed. The
+ * query did not select them, so a result that reaches this limit still counts as complete.
+ */
 const MAX_PROBLEM_TRACES = 50;
 const MAX_PARTITIONS = 5000;
 const MAX_DENIALS_PER_TRACE = 5;
@@ -37,7 +40,7 @@ const THROTTLE_GRACE_MS = 2000;
 
 type ConnectionTrace = Omit<Trace, 'partitions'>;
 
-/** Reports the connections that the query selects. The limits leave out the oldest ones. */
+/** Reports the connections that the query selects, the newest first, as far as they fit. */
 export const reportConsumers: QueryHandler<'consumers'> = async (query, context) => {
   const { session, services, observer } = context;
   const collector = new TraceCollector(query, authorizeClientQuery(session), services);
@@ -218,7 +221,9 @@ function traceFetch(
   const { firstOffset, offset, hasReceived, receivedUpTo, redelivery, seekOffset } = position;
   const isInSession = position.generation === fetches.generation;
   // An incremental Fetch covers all partitions of its session without naming them (KIP-227).
-  const fetchedMs = Math.max(position.lastFetchMs, isInSession ? fetches.respondedMs : 0);
+  const fetchedMs = isInSession
+    ? Math.max(position.lastFetchMs, fetches.respondedMs)
+    : position.lastFetchMs;
   return {
     firstOffset,
     firstFetchAgoMs: nowMs - position.firstFetchMs,

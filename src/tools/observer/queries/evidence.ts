@@ -30,6 +30,7 @@ import {
 
 /** The limit for each list of incidents or groups in the result. */
 const MAX_ENTRIES = 50;
+/** Further topics in a query are ignored, which bounds the ACL checks and the result's size. */
 const MAX_QUERY_TOPICS = 200;
 /** The limit for recently written topics that the query did not name. */
 const MAX_OTHER_TOPICS = 3;
@@ -118,6 +119,7 @@ function listDepartures({ matches, nowMs }: Scope, { observer }: QueryContext): 
 
 /** Leaves out the clients that have connected successfully since their rejection. */
 function listRejections({ observer, services }: QueryContext): Evidence['rejections'] {
+  // The sessions are in the order in which they opened, so each client's newest one wins.
   const openedMsByClient = new Map<string, number>();
   for (const [{ listener, clientHost, clientId, isBootstrapping }, openedMs] of observer.sessions) {
     if (isBootstrapping) continue;
@@ -130,7 +132,8 @@ function listRejections({ observer, services }: QueryContext): Evidence['rejecti
   const nowMs = services.clock.wallMs();
   return selectRecent(observer.rejections.list(), nowMs).filter((rejection) => {
     const { listener, host, clientId, reason, lastAgoMs } = rejection;
-    // A producer with acks=0 is already among the failures, together with its topic.
+    // A producer with acks=0 is already among the failures, together with its topic. Only the
+    // reason, which server/handlers/records/produce.ts writes, identifies its rejection.
     if (reason.includes('acks=0')) return false;
     const openedMs = openedMsByClient.get(toClientKey(listener, host, clientId));
     const hasReconnected = openedMs !== undefined && openedMs >= nowMs - lastAgoMs;

@@ -34,7 +34,8 @@ export const reportRecordAges: QueryHandler<'recordAges'> = async ({ positions }
 };
 
 function isLogPosition(value: unknown): value is LogPosition {
-  const { topic, partition, offset } = (value ?? {}) as Partial<LogPosition>;
+  if (typeof value !== 'object' || value === null) return false;
+  const { topic, partition, offset }: Partial<Record<keyof LogPosition, unknown>> = value;
   return typeof topic === 'string' && [partition, offset].every(Number.isSafeInteger);
 }
 

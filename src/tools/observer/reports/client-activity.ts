@@ -24,7 +24,7 @@ export interface Denial extends Readonly<Repetitions> {
   readonly name: string;
   /** Whether the ACLs have changed since then, so that they now allow the operation. */
   readonly isAllowedNow: boolean;
-  /** The ACL that forbids it. Null if there is none, or if the caller may not read ACLs. */
+  /** The Deny ACL that now forbids it. Null if no such ACL is known. */
   readonly deniedBy: {
     readonly name: string;
     readonly patternType: 'literal' | 'prefixed';

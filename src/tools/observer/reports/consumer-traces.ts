@@ -13,8 +13,8 @@ export const MAX_TRACED_ID_LENGTH = 200;
 export const RECENT_MS = 10 * 60_000;
 
 /**
- * Selects connections by group and by client id. The result also has connections that met an ACL
- * denial, a missing topic or an injected fault, whatever their group is.
+ * Selects connections by group and by client id. The result also has some connections that met an
+ * ACL denial, a missing topic or an injected fault, whatever their group is.
  */
 export interface TracesQuery {
   /** Selects the connections with this `requestedGroup`. Null selects none by group. */
@@ -30,7 +30,7 @@ export interface TracesReport {
   /** The broker's time, in milliseconds since 1970. */
   readonly nowMs: number;
   readonly traces: readonly Trace[];
-  /** False if a limit has left something out. Then a missing fetch proves nothing. */
+  /** False if connections or partitions did not fit. Then a missing fetch proves nothing. */
   readonly isComplete: boolean;
 }
 
@@ -55,7 +55,7 @@ export interface Trace extends ClientName {
   readonly consumerGroup: string | null;
   /** Null if the connection has never tried to join. Empty until the coordinator assigns an id. */
   readonly memberId: string | null;
-  /** The operations that the broker denied and that the ACLs still do not allow. */
+  /** The first few operations that the broker denied and that the ACLs still do not allow. */
   readonly denials: readonly ConsumerDenial[];
   /** The broker denied it access to the group, but the ACLs have changed since then. */
   readonly isGroupDenialLifted: boolean;
@@ -77,7 +77,10 @@ export interface Trace extends ClientName {
   readonly fault: { readonly name: string; readonly api: string } | null;
   /** Whether a ShareFetch has given it records. */
   readonly hasAcquiredRecords: boolean;
-  /** The latest statuses that the coordinator sent to a streams group member (KIP-1071). */
+  /**
+   * The latest statuses that the coordinator sent to a streams group member (KIP-1071). Empty
+   * unless the caller may see the names of all topics.
+   */
   readonly streamsStatuses: readonly StreamsStatus[];
   readonly partitions: readonly PartitionTrace[];
 }

@@ -8,7 +8,7 @@ import type { Rejection } from './client-activity';
 
 /** The group and the topics to explain. */
 export interface EvidenceQuery {
-  /** Null asks about the clients of all groups, and those without one. */
+  /** Null asks about clients without a group, and about all groups if the caller may see all. */
   readonly group: string | null;
   /** An empty list matches the incidents of all topics. */
   readonly topics: readonly string[];
@@ -16,7 +16,8 @@ export interface EvidenceQuery {
 
 /**
  * What one broker knows. An incident is a failure, a departure, a rejection or an advertised
- * address. Each list of incidents covers the last ten minutes, the latest first.
+ * address. Each list of incidents has a limited number of entries from the last `RECENT_MS`, the
+ * latest first. The result leaves out the topics and groups that the caller may not describe.
  */
 export interface Evidence {
   /** The time from which all ages count, in milliseconds since 1970. */
@@ -24,7 +25,10 @@ export interface Evidence {
   /** The errors about the group or the topics, and those about neither a group nor a topic. */
   readonly failures: readonly Failure[];
   readonly departures: readonly Departure[];
-  /** The rejected connections, without clients that have connected successfully since then. */
+  /**
+   * The rejected connections, without clients that have connected successfully since then. Empty
+   * unless the caller may see the names of all topics and groups.
+   */
   readonly rejections: readonly (Omit<Rejection, 'firstMs' | 'lastMs'> & Occurrences)[];
   readonly advertisedAddresses: readonly AdvertisedAddress[];
   /** The origins (see `formatOrigin`) from which a client got past bootstrapping. */

@@ -39,8 +39,8 @@ function findPossibleOwners(offset: Offset, owners: readonly Owner[]): Owner[] {
     // All owners fetch already, but the leader may have moved. A member then opens a new connection
     // and continues at its position.
     return owners.filter(
-      ({ lookedUpOffset, committedOffset: committed }) =>
-        offset >= Math.max(lookedUpOffset ?? 0, committed ?? 0),
+      ({ lookedUpOffset, committedOffset }) =>
+        offset >= Math.max(lookedUpOffset ?? 0, committedOffset ?? 0),
     );
   }
 

@@ -4,6 +4,7 @@
  * See docs/decisions/last-rebalance-field.md.
  */
 import type { Offset, TopicPartition } from '../../../base/ids';
+import { sumBy } from '../../../base/sum';
 import type { RebalanceTimeline } from '../../../protocol/rebalances';
 import type { ClientsReport, ConnectionSummary, LoggedRequest } from './client-activity';
 import type { TracesQuery, TracesReport } from './consumer-traces';
@@ -89,7 +90,7 @@ export interface ArchivedRecords extends TopicPartition {
 }
 
 export const countLockedOffsets = (locks: readonly ShareLock[]): number =>
-  locks.reduce((sum, { firstOffset, lastOffset }) => sum + lastOffset - firstOffset + 1, 0);
+  sumBy(locks, ({ firstOffset, lastOffset }) => lastOffset - firstOffset + 1);
 
 /** What one topic has received from producers and sent to consumers on this broker. */
 export interface TopicTraffic {
