@@ -3,6 +3,9 @@
 /** The highest TCP port. */
 export const MAX_PORT = 65_535;
 
+/** A listener with this port gets whichever port is free. */
+export const ANY_FREE_PORT = 0;
+
 export const isLoopback = (host: string): boolean =>
   /^(localhost|(::ffff:)?127\.[\d.]+|[0:]*:0*1)$/i.test(host);
 

@@ -8,16 +8,11 @@
  * partitions for each fetch of a follower took 60 ms.)
  */
 import { type LeaderEpoch, MAX_TOPIC_LENGTH, type Offset, type Uuid, ZERO_UUID } from '../base/ids';
+import { MAX_INT32 } from '../base/limits';
 import type { MonotonicMs } from '../base/times';
 import type { Random } from '../platform/platform';
 import { Errors } from '../protocol/errors';
-import {
-  FINAL_EPOCH,
-  INITIAL_EPOCH,
-  INVALID_SESSION_ID,
-  MAX_INT32,
-  nextEpoch,
-} from './fetch-session-epochs';
+import { FINAL_EPOCH, INITIAL_EPOCH, INVALID_SESSION_ID, nextEpoch } from './fetch-session-epochs';
 import type { Changes, Purgatory, Watchers } from './purgatory';
 
 /** Names a partition by topic id from Fetch version 13 on, before that by topic name. */

@@ -1,4 +1,5 @@
 /** Session ids and epochs of incremental fetch sessions (KIP-227), for the leader and followers. */
+import { MAX_INT32 } from '../base/limits';
 
 /** The session id for "no session". */
 export const INVALID_SESSION_ID = 0;
@@ -6,6 +7,5 @@ export const INVALID_SESSION_ID = 0;
 export const INITIAL_EPOCH = 0;
 /** A request with this epoch closes the session that it names and is handled without one. */
 export const FINAL_EPOCH = -1;
-export const MAX_INT32 = 0x7fff_ffff;
 
 export const nextEpoch = (epoch: number): number => (epoch === MAX_INT32 ? 1 : epoch + 1);

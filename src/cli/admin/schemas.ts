@@ -3,12 +3,13 @@ import { readFileSync } from 'node:fs';
 import { extname } from 'node:path';
 import { closest } from '../../base/closest';
 import { reasonsIn } from '../../base/incompatibility-reasons';
+import { MAX_INT32 } from '../../base/limits';
 import { errorMessage } from '../../base/system-error';
 import { decodeTextFile } from '../../settings/text-file';
 import { type RegistryClient, RegistryError, toSubjectPath } from '../../tools/schemas/client';
 import { SCHEMA_TYPES, type SchemaType } from '../../tools/schemas/formats/format';
 import { ExitError, FAILED, USAGE } from '../shared/output';
-import { MAX_INT32, parseInteger, parseOptionalInteger } from '../shared/values';
+import { parseInteger, parseOptionalInteger } from '../shared/values';
 import {
   type AdminCommand,
   defineFlag,

@@ -1,4 +1,6 @@
 /** `ottla topics`: lists, describes, creates, extends, empties and deletes topics. */
+
+import { MAX_INT32, MAX_REPLICATION_FACTOR } from '../../base/limits';
 import { ApiError, Errors } from '../../protocol/errors';
 import type { ClusterClient } from '../../tools/admin/cluster-client';
 import { describeConfigs } from '../../tools/admin/configs';
@@ -14,11 +16,9 @@ import {
 } from '../../tools/admin/topics';
 import { parseTopicLists } from '../commands/start-options';
 import { ExitError, FAILED, printError } from '../shared/output';
-import { MAX_INT32, parseInteger, parseOptionalInteger, parseSettingPairs } from '../shared/values';
+import { parseInteger, parseOptionalInteger, parseSettingPairs } from '../shared/values';
 import { type AdminCommand, defineFlag, defineList, defineOption, formatTable } from './command';
 
-/** The replication factor is an int16 in the protocol. */
-const MAX_REPLICATION_FACTOR = 2 ** 15 - 1;
 /** Makes CreateTopics use the broker's `default.replication.factor`. */
 const DEFAULT_REPLICATION_FACTOR = -1;
 

@@ -4,14 +4,14 @@
  * Docker.
  */
 import { isIP } from 'node:net';
-import { isLoopback } from '../../base/addresses';
+import { ANY_FREE_PORT, isLoopback } from '../../base/addresses';
 import { withDefaultListener } from '../../broker/plan/complete-plans';
 import { interBrokerName, type NodePlan, named } from '../../broker/plan/node-plan';
 import { addressesOf, isThisMachine } from '../../platform/network/host-names';
 import { type Endpoint, isWildcardAddress } from '../../settings/listeners';
 import type { ComposeNode } from './brokers';
 import type { Service } from './file';
-import { ANY_FREE_PORT, findHostBindings, type HostBinding, usesHostPort } from './ports';
+import { findHostBindings, type HostBinding, usesHostPort } from './ports';
 import { toServiceError } from './validation';
 
 /** A node whose plan has addresses of this machine instead of the container's. */

@@ -3,7 +3,7 @@
  * container. ottla listens at the same place, so that clients need no change.
  */
 
-import { MAX_PORT } from '../../base/addresses';
+import { ANY_FREE_PORT, MAX_PORT } from '../../base/addresses';
 import { type Fields, isMap, readList, readString } from './fields';
 import type { Interpolator } from './variables';
 
@@ -39,8 +39,6 @@ interface PortEntry {
   readonly sourceText: string;
 }
 
-/** A listener with this port gets a free one. */
-export const ANY_FREE_PORT = 0;
 /** Matches `9092` or `9092-9094`. */
 const PORT_RANGE = /^(\d+)(?:-(\d+))?$/;
 const IPV6_BRACKETS = /[[\]]/g;

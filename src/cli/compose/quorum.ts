@@ -2,6 +2,8 @@
  * Forms a cluster on this machine from the nodes of a compose file: gives them a common cluster id,
  * fixed ports and a quorum of controllers, also if the file uses ZooKeeper or Redpanda.
  */
+
+import { ANY_FREE_PORT } from '../../base/addresses';
 import { invariant } from '../../base/invariant';
 import { complete, FIRST_GENERATED_ID } from '../../broker/plan/complete-plans';
 import {
@@ -16,7 +18,6 @@ import {
 } from '../../broker/plan/node-plan';
 import { DEFAULT_CLUSTER_ID } from '../container/translate';
 import { type PlacedNode, restrictToLoopback } from './addresses';
-import { ANY_FREE_PORT } from './ports';
 import { withServiceContext } from './validation';
 
 interface ClusterResources {

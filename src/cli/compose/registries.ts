@@ -2,7 +2,7 @@
  * Replaces the schema registries of a compose file with the one that is built into ottla. A broker
  * of the registry's cluster serves it, on the port that Docker would publish.
  */
-import { isLoopback } from '../../base/addresses';
+import { ANY_FREE_PORT, isLoopback } from '../../base/addresses';
 import { SCHEMAS_TOPIC } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
@@ -13,7 +13,7 @@ import { readRegistryService } from '../container/registry/settings';
 import type { PlacedNode } from './addresses';
 import { groupIntoClusters, runsRegistry } from './brokers';
 import type { Service } from './file';
-import { ANY_FREE_PORT, findHostBindings, type HostBinding } from './ports';
+import { findHostBindings, type HostBinding } from './ports';
 
 type RegistrySettings = Map<string, string>;
 

@@ -1,5 +1,6 @@
 /** Creates the topics in `KAFKA_CREATE_TOPICS` at startup, as wurstmeister/kafka does. */
 
+import { MAX_REPLICATION_FACTOR } from '../../base/limits';
 import type { KafkaNode } from '../../broker/node';
 import type { PlannedTopic } from '../../broker/plan/node-plan';
 import type { Logger, Platform } from '../../platform/platform';
@@ -7,8 +8,6 @@ import { ApiError, Errors } from '../../protocol/errors';
 import { MAX_PARTITIONS, parseInteger } from '../shared/values';
 import type { Variables } from './container';
 
-/** The protocol has the replication factor as an int16. */
-const MAX_REPLICATION_FACTOR = 2 ** 15 - 1;
 const CREATE_TIMEOUT_MS = 60_000;
 const RETRY_MS = 250;
 /** Matches `--config ` and `--config=`, with the white space around them. */

@@ -5,12 +5,13 @@
 import { resolve } from 'node:path';
 import { InvariantError, invariant } from '../../base/invariant';
 import { toKebabCase } from '../../base/kebab-case';
+import { MAX_INT32 } from '../../base/limits';
 import { splitList } from '../../base/split-list';
 import { listOptions, type OptionDefinition, type OptionType } from '../../testing/options/table';
 import type { BrokerOptions } from '../../testing/options/types';
 import { parseTopicLists } from '../commands/start-options';
 import { ExitError, USAGE } from '../shared/output';
-import { MAX_INT32, parseInteger, parsePort, parseSettingPairs } from '../shared/values';
+import { parseInteger, parsePort, parseSettingPairs } from '../shared/values';
 
 /** Both `parseArgs` and yargs, which prints the help, understand this. */
 interface Flag {

@@ -2,16 +2,13 @@
  * Merges the options that a test broker gets from its runner, its suite and `ottla exec`. All test
  * runners and languages share these rules of precedence (docs/reference/options.md).
  */
+
+import { ANY_FREE_PORT } from '../../base/addresses';
 import { HTTP_PORT, REGISTRY_PORT } from '../../settings/http-port';
 import { merge, overridesSetting } from '../../settings/merge';
 import { OPTIONS } from '../../testing/options/table';
 import type { BrokerOptions } from '../../testing/options/types';
-import {
-  ANY_FREE_PORT,
-  collectSettings,
-  parseUsers,
-  stringifySettings,
-} from '../../testing/options/values';
+import { collectSettings, parseUsers, stringifySettings } from '../../testing/options/values';
 
 /**
  * Returns the options for a broker that a test suite starts under `ottla exec`. Those of `exec`

@@ -3,6 +3,7 @@
  * of its ToolErrors are Kafka's, word for word. `describe-topics.ts` formats `--describe`.
  */
 import { type NodeId, type Uuid, ZERO_UUID } from '../../base/ids';
+import { MAX_REPLICATION_FACTOR } from '../../base/limits';
 import { ApiError, Errors } from '../../protocol/errors';
 import {
   type ClusterClient,
@@ -44,8 +45,6 @@ const TOO_FEW_BROKERS_CODES: readonly number[] = [
   Errors.INVALID_REPLICATION_FACTOR,
   Errors.INVALID_REPLICA_ASSIGNMENT,
 ];
-/** The replication factor is an int16 in the protocol. */
-const MAX_REPLICATION_FACTOR = 32_767;
 /** Nine digits always fit into an int32. */
 const BROKER_ID = /^\d{1,9}$/;
 

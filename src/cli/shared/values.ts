@@ -1,12 +1,12 @@
 /** Parses the option, environment and YAML values that several commands share. */
 
 import { MAX_PORT } from '../../base/addresses';
+import { MAX_INT32 } from '../../base/limits';
 import type { Properties } from '../../settings/settings';
 import { ExitError, USAGE } from './output';
 
 /** The most partitions that a list of topics, such as `orders:6`, can give one topic. */
 export const MAX_PARTITIONS = 10_000;
-export const MAX_INT32 = 2 ** 31 - 1;
 /** Kafka's usual port for clients. */
 export const DEFAULT_PORT = 9092;
 

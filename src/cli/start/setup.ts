@@ -5,6 +5,7 @@
  * Every start loads this file, so it requires the code for rarer options only where they are used.
  */
 import { resolve } from 'node:path';
+import { MAX_INT32 } from '../../base/limits';
 import { nodeIdOf } from '../../broker/format/existing-dir';
 import { completeSingleNode, withDefaultListener } from '../../broker/plan/complete-plans';
 import {
@@ -29,13 +30,7 @@ import type * as Translate from '../container/translate';
 import type * as Variables from '../container/variables';
 import { ExitError, USAGE } from '../shared/output';
 import { readProperties } from '../shared/properties-file';
-import {
-  DEFAULT_PORT,
-  MAX_INT32,
-  parseInteger,
-  parsePort,
-  parseSettingPairs,
-} from '../shared/values';
+import { DEFAULT_PORT, parseInteger, parsePort, parseSettingPairs } from '../shared/values';
 
 /** The path of the data on the disk in memory. */
 export const MEMORY_DIR = '/ottla';

@@ -1,6 +1,7 @@
 /** AlterClientQuotas: changes the quotas of users, client ids and IP addresses (KIP-546). */
 import { normalizedIp } from '../../base/ip-address';
 import { inHashMapOrder, tableSize } from '../../base/java-hash-map';
+import { MAX_INT32 } from '../../base/limits';
 import {
   type QuotaEntityPart,
   quotaEntityHash,
@@ -23,7 +24,6 @@ interface QuotaType {
   readonly greatest: number;
 }
 
-const MAX_INT32 = 2 ** 31 - 1;
 const MAX_INT64 = 2 ** 63;
 const USER_AND_CLIENT_QUOTAS: ReadonlyMap<string, QuotaType> = new Map([
   ['producer_byte_rate', { isInteger: true, greatest: MAX_INT64 }],

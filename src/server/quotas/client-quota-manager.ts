@@ -1,4 +1,6 @@
 /** One quota type, such as `producer_byte_rate`: the limits, and what each client uses. */
+
+import { MAX_INT32 } from '../../base/limits';
 import type { Clock } from '../../platform/platform';
 import type { Meter, QuotaWindows } from './rate';
 
@@ -16,8 +18,6 @@ interface Quota {
   /** Clients with the same key share the quota. */
   readonly key: string;
 }
-
-const MAX_INT32 = 2 ** 31 - 1;
 
 export class ClientQuotaManager {
   /** By user, then by client id. */

@@ -5,12 +5,13 @@
 import { ArgumentError } from '../../base/argument-error';
 import { describeCall, formatText, type Language, type Text } from '../../base/language';
 import { OperatorError } from '../../base/operator-error';
+import { pluralize } from '../../base/pluralize';
 import { printWarning } from '../../platform/process/host-process';
 import type { TestCluster } from '../cluster';
 import { BOOLEAN, check, checkFields, integer, NAME, WAIT_OPTIONS } from '../helpers/arguments';
 import type { GroupReader } from '../helpers/groups';
 import type { Group, JournalEntry, WaitOptions } from '../helpers/types';
-import { NotReadyError, pluralize, TimeoutError, type Wait, waitFor } from '../helpers/wait';
+import { NotReadyError, TimeoutError, type Wait, waitFor } from '../helpers/wait';
 import { findGroup, removeMember } from '../state/coordinated-groups';
 import type { Faults } from '../traffic/faults';
 import { DELIVERY_TIMEOUT_MS } from '../wait-timeout';

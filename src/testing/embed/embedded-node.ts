@@ -4,6 +4,7 @@
  * Tests need not await these calls, so a stop or a kill can arrive at any point of a start.
  */
 import { inspect } from 'node:util';
+import { ANY_FREE_PORT } from '../../base/addresses';
 import { ArgumentError } from '../../base/argument-error';
 import type { NodeId } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
@@ -15,7 +16,6 @@ import type { Disk, Platform } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';
 import { NodeHost } from '../../tools/endpoints/node-host';
 import type { LeftoverTopics } from '../clients/leftover-topics';
-import { ANY_FREE_PORT } from '../options/values';
 import type { Traffic } from '../traffic/traffic';
 import type { ClusterNode } from '../types';
 import type { ControlledShutdowns } from './controlled-shutdowns';

@@ -1,5 +1,6 @@
 /** `startBroker`: a broker in the process of a test, by default in memory and on a free port. */
 import { resolve } from 'node:path';
+import { ANY_FREE_PORT } from '../../base/addresses';
 import { ArgumentError } from '../../base/argument-error';
 import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
 import { nodeIdOf } from '../../broker/format/existing-dir';
@@ -14,7 +15,7 @@ import { advertisedAddresses, hostAndPort } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';
 import { checkCombination, checkOptions } from '../options/check';
 import type { StartBrokerOptions } from '../options/types';
-import { ANY_FREE_PORT, collectSettings, listPorts } from '../options/values';
+import { collectSettings, listPorts } from '../options/values';
 import type { ClientSecurity } from '../types';
 import { JOURNAL_SIZE_SETTING, type WithHelpers, withHelpers } from '../with-helpers';
 import { createClientAccess, toClientSecurity } from './client-security';

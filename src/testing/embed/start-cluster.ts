@@ -4,6 +4,7 @@
  */
 
 import { resolve } from 'node:path';
+import { ANY_FREE_PORT } from '../../base/addresses';
 import type { NodeId } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
@@ -21,7 +22,7 @@ import { type Properties, withNodeId } from '../../settings/settings';
 import { checkCombination, checkOptions, DEFAULT_CLUSTER_NODES } from '../options/check';
 import { NODE_ID_RANGE } from '../options/table';
 import type { StartClusterOptions } from '../options/types';
-import { ANY_FREE_PORT, collectSettings, listPorts } from '../options/values';
+import { collectSettings, listPorts } from '../options/values';
 import type { ClientSecurity, ClusterNode } from '../types';
 import {
   type HelperOptions,

@@ -1,6 +1,7 @@
 /** Reads a whole topic from the nodes in this process, for the helpers that return messages. */
 import { nextTurn } from '../../base/next-turn';
 import { OperatorError } from '../../base/operator-error';
+import { pluralize } from '../../base/pluralize';
 import { eachInTurns } from '../../base/steps';
 import { maxRecordMemoryBytes } from '../../platform/process/memory-limit';
 import type { BatchRecord } from '../../protocol/records/record';
@@ -14,7 +15,7 @@ import type { ReadMessage } from './decoded';
 import type { ReadOptions } from './messages';
 import { MissingPositionError, type Nodes } from './nodes';
 import { waitForWrites } from './pending-writes';
-import { NotReadyError, pluralize } from './wait';
+import { NotReadyError } from './wait';
 
 /** The approximate memory that the objects for a message and for a header take. */
 const MESSAGE_OVERHEAD_BYTES = 400;

@@ -1,6 +1,7 @@
 /** The helper `waitForMessages`, and the explanation that it gives when it times out. */
 import { ArgumentError } from '../../base/argument-error';
 import { describeCall } from '../../base/language';
+import { pluralize } from '../../base/pluralize';
 import { inTurns, mapping, type Steps } from '../../base/steps';
 import { summarizeExplanations } from '../../tools/explain/summary';
 import { check, integer } from './arguments';
@@ -20,7 +21,6 @@ import {
   ignoreUnavailable,
   NotReadyError,
   onOwnLine,
-  pluralize,
   summarizeGroup,
   waitFor,
 } from './wait';

@@ -1,6 +1,7 @@
 /** The polling loop behind the helpers' waits, and the parts of their timeout errors. */
 import { formatText, type Text } from '../../base/language';
 import { LocalizedError } from '../../base/localized-error';
+import { pluralize } from '../../base/pluralize';
 import type { Clock } from '../../platform/platform';
 import type { FaultEvent, Group, PartitionLag } from './types';
 
@@ -129,11 +130,6 @@ function formatUnread({ unread, partitions }: Group): string {
 
 function formatPartition({ topic, partition }: PartitionLag): string {
   return `${topic}-${partition}`;
-}
-
-/** Formats a count with a regular noun: `1 member`, `2 members`. */
-export function pluralize(count: number, noun: string): string {
-  return count === 1 ? `1 ${noun}` : `${count} ${noun}s`;
 }
 
 /** Joins the first few items, and says how many more there are. */

@@ -1,4 +1,6 @@
 /** Validates the options of a test broker, in the same way at each entry point. */
+
+import { ANY_FREE_PORT } from '../../base/addresses';
 import { ArgumentError } from '../../base/argument-error';
 import { formatText, type Text } from '../../base/language';
 import {
@@ -23,7 +25,7 @@ import {
   PORT_RANGE,
 } from './table';
 import type { BrokerOptions } from './types';
-import { ANY_FREE_PORT, listPorts } from './values';
+import { listPorts } from './values';
 
 /** How errors and the generated documents refer to each entry point. */
 export const ENTRY_POINT_NAMES: Readonly<Record<EntryPoint, string>> = {

@@ -2,6 +2,8 @@
  * Users can write some options in several ways, such as `users` as a list or as an object. These
  * functions convert them to the one form with which the library and the commands start a broker.
  */
+
+import { ANY_FREE_PORT } from '../../base/addresses';
 import { ArgumentError } from '../../base/argument-error';
 import { OperatorError } from '../../base/operator-error';
 import { closestSetting } from '../../settings/closest-setting';
@@ -11,9 +13,6 @@ import { isKnownSetting, type Properties } from '../../settings/settings';
 import { check, rule } from '../helpers/arguments';
 import { OPTIONS } from './table';
 import type { BrokerOptions } from './types';
-
-/** The port number that asks for whichever port is free. */
-export const ANY_FREE_PORT = 0;
 
 const SETTING_VALUE = rule('a string, a number, true or false', (value) =>
   ['string', 'number', 'bigint', 'boolean'].includes(typeof value),

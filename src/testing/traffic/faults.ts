@@ -5,10 +5,10 @@
  */
 import type { Language } from '../../base/language';
 import { OperatorError } from '../../base/operator-error';
+import { pluralize } from '../../base/pluralize';
 import { printWarning } from '../../platform/process/host-process';
 import { getObserver } from '../../tools/observer/observer';
 import type { Fault, FaultEvent, JournalEntry } from '../helpers/types';
-import { pluralize } from '../helpers/wait';
 import {
   ActiveFault,
   EFFECTS,

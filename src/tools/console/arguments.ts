@@ -3,6 +3,7 @@
  * HttpError with status 400 if the argument is invalid, or if it is required and missing.
  */
 
+import { MAX_INT32 } from '../../base/limits';
 import { MAX_STRING_BYTES } from '../../protocol/truncate';
 import { HttpError } from '../http/types';
 
@@ -20,7 +21,6 @@ export const SAFE_STRING_LENGTH = 10_000;
 const DEFAULT_MAX_LENGTH = MAX_STRING_BYTES;
 /** This exceeds Kafka's 249 characters, so that the broker gets to explain its own limit. */
 const MAX_TOPIC_ARGUMENT_LENGTH = 1_000;
-const MAX_INT32 = 2 ** 31 - 1;
 const DEFAULT_MAX_LIST_ITEMS = 10_000;
 const DECIMAL_INTEGER = /^-?\d+$/;
 

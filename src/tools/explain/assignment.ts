@@ -1,4 +1,6 @@
 /** The checks of what the members of a group subscribe to, and which partitions they get. */
+
+import { pluralize } from '../../base/pluralize';
 import type { GroupDescription, Member } from '../admin/groups';
 import { hasLeader } from '../admin/partitions';
 import type { Facts } from './facts';
@@ -13,7 +15,6 @@ import {
   formatPartition,
   formatTopics,
   msg,
-  pluralize,
 } from './sentence';
 
 /** Reports members that subscribe to different topics, as two services with one group id do. */

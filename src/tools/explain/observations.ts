@@ -2,6 +2,8 @@
  * Puts the facts about a group into sentences, without drawing conclusions. Every explanation lists
  * them, so that a reader can find a cause that no check proves.
  */
+
+import { pluralize } from '../../base/pluralize';
 import { errorName } from '../../protocol/errors';
 import type { GroupDescription, Member } from '../admin/groups';
 import { formatPartitionsByTopic } from '../admin/partitions';
@@ -21,7 +23,6 @@ import {
   joinSentences,
   msg,
   type Phrase,
-  pluralize,
 } from './sentence';
 
 const MAX_SENTENCES_PER_LIST = 5;

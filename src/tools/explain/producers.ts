@@ -1,5 +1,6 @@
 /** The checks for records that never reach the topics of a group, or cannot be read there. */
 import { isTypo } from '../../base/closest';
+import { pluralize } from '../../base/pluralize';
 import { Errors } from '../../protocol/errors';
 import type { ClusterClient } from '../admin/cluster-client';
 import type { Trace } from '../observer/reports/consumer-traces';
@@ -32,7 +33,6 @@ import {
   formatTopic,
   formatTopics,
   msg,
-  pluralize,
 } from './sentence';
 
 /** An invalid batch is reported for this long, even if later batches were accepted. */

@@ -1,5 +1,6 @@
 /** The checks for a group that has uncommitted records: it is stuck, or it has a backlog. */
 import type { Offset } from '../../base/ids';
+import { pluralize } from '../../base/pluralize';
 import { sum } from '../../base/sum';
 import { isOriginOfHost } from '../observer/reports/evidence';
 import { isOpen } from './connections';
@@ -24,7 +25,6 @@ import {
   joinSentences,
   msg,
   type Phrase,
-  pluralize,
 } from './sentence';
 
 /** A group is stuck once it has fetched the same uncommitted record this often. */

@@ -129,11 +129,6 @@ export function describeMember(member: Member, description: GroupDescription): P
   return msg`The member ${formatMember(member, description)} of ${formatGroup(description.group)}`;
 }
 
-/** Counts things that have a regular plural, as in "2 records". */
-export function pluralize(count: number, noun: string): string {
-  return count === 1 ? `1 ${noun}` : `${count} ${noun}s`;
-}
-
 /** Rounds a duration down to seconds, or to minutes or hours if it has at least two of them. */
 export function formatDuration(durationMs: number): string {
   const seconds = Math.floor(durationMs / 1000);

@@ -4,6 +4,7 @@
  */
 import { groupBy } from '../../base/group-by';
 import { SHARE_STATE_TOPIC } from '../../base/ids';
+import { pluralize } from '../../base/pluralize';
 import { sum } from '../../base/sum';
 import { toPartitionName } from '../admin/cluster-client';
 import { inspectAll } from '../admin/inspect';
@@ -26,7 +27,6 @@ import {
   formatTopics,
   msg,
   type Phrase,
-  pluralize,
 } from './sentence';
 
 interface ShareFacts extends Facts {

@@ -6,6 +6,7 @@
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { formatUuid } from '../../base/format-uuid';
+import { MAX_INT32 } from '../../base/limits';
 import type { SchemaType } from '../schemas/formats/format';
 import type { Reference } from '../schemas/references';
 import { isJsonObject } from './json';
@@ -17,8 +18,6 @@ export const MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT'] as
 export type Mode = (typeof MODES)[number];
 export const DEFAULT_MODE: Mode = 'READWRITE';
 
-/** Ids and version numbers are 32-bit integers. */
-export const MAX_INT32 = 2 ** 31 - 1;
 /** This version number stands for the latest version that is not deleted. */
 export const LATEST_VERSION = -1;
 /** V8 does not hash very long keys of a Map, so each lookup would compare all of them. */

@@ -2,6 +2,8 @@
  * The rules of Confluent's registry for a registration: whether the subject already has the schema,
  * whether it may get it, and which metadata, version number and id the new version gets.
  */
+
+import { MAX_INT32 } from '../../base/limits';
 import { SchemaError } from '../schemas/formats/format';
 import { createVersionChange, createVersionTombstone, type Plan } from './changes';
 import { RegistryError } from './errors';
@@ -11,7 +13,6 @@ import {
   computeGuid,
   isIdentical,
   LATEST_VERSION,
-  MAX_INT32,
   type Mode,
   type NewVersion,
   type Version,

@@ -2,6 +2,8 @@
  * Parses the bodies, subjects and version numbers of requests, as leniently as Confluent's registry
  * does. Each function throws an HttpError for invalid input.
  */
+
+import { MAX_INT32 } from '../../base/limits';
 import type { Steps } from '../../base/steps';
 import { errorMessage } from '../../base/system-error';
 import { HttpError } from '../http/types';
@@ -16,7 +18,6 @@ import {
   isInt32AtLeast,
   isReference,
   LATEST_VERSION,
-  MAX_INT32,
   MAX_SUBJECT_LENGTH,
 } from './model';
 import { rejectUnsupportedFields } from './unsupported';

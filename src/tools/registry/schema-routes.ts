@@ -1,4 +1,6 @@
 /** The handlers of the routes under `/schemas`, which find schemas regardless of their subjects. */
+
+import { MAX_INT32 } from '../../base/limits';
 import { eachInTurns } from '../../base/steps';
 import { HttpError } from '../http/types';
 import {
@@ -13,7 +15,7 @@ import {
   type VersionResponse,
 } from './call';
 import { RegistryError } from './errors';
-import { DEFAULT_CONTEXT, MAX_INT32, type SubjectVersion, type Version } from './model';
+import { DEFAULT_CONTEXT, type SubjectVersion, type Version } from './model';
 import { stripContext } from './requests';
 import type { State } from './state';
 import type { Store } from './store';

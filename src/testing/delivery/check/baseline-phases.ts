@@ -3,8 +3,9 @@
  * how soon the service commits it, so that the later phases know what to expect.
  */
 import { invariant } from '../../../base/invariant';
+import { pluralize } from '../../../base/pluralize';
 import { sum } from '../../../base/sum';
-import { formatList, pluralize } from '../../helpers/wait';
+import { formatList } from '../../helpers/wait';
 import type { CheckDriver } from './driver';
 import { GRACE_PERIOD_MS } from './durations';
 import type { CheckedSink } from './sink';

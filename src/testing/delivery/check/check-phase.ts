@@ -4,6 +4,7 @@
  */
 import { deferred } from '../../../base/deferred';
 import type { Offset } from '../../../base/ids';
+import { pluralize } from '../../../base/pluralize';
 import type { Clock } from '../../../platform/platform';
 import type { RequestOf } from '../../../protocol/api';
 import type { EndTxn } from '../../../protocol/apis/end-txn';
@@ -11,7 +12,7 @@ import type { Fetch } from '../../../protocol/apis/fetch';
 import { errorName } from '../../../protocol/errors';
 import { CloseConnection } from '../../../server/close-connection';
 import { toPartitionName } from '../../../tools/admin/cluster-client';
-import { formatList, pluralize } from '../../helpers/wait';
+import { formatList } from '../../helpers/wait';
 import { copyBuffers, failRequest } from '../../traffic/faulty-responses';
 import type { ClientRequest, Stage } from '../../traffic/traffic';
 import {

@@ -5,8 +5,8 @@
  */
 import { formatText, type Text } from '../../../base/language';
 import { OperatorError } from '../../../base/operator-error';
+import { pluralize } from '../../../base/pluralize';
 import { sum } from '../../../base/sum';
-import { pluralize } from '../../helpers/wait';
 import { formatPositions } from '../group-requests';
 import type { Baseline } from './baseline';
 import type { CheckPhase, Commit } from './check-phase';

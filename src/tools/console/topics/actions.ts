@@ -1,4 +1,6 @@
 /** The actions of the Topics view, which create, change, empty and delete topics. */
+
+import { MAX_REPLICATION_FACTOR } from '../../../base/limits';
 import { checkResult, NotFoundError } from '../../admin/cluster-client';
 import { alterConfigs } from '../../admin/configs';
 import { emptyTopic } from '../../admin/empty-topic';
@@ -16,8 +18,6 @@ import {
 import { defineAction } from '../endpoint';
 
 const MAX_SETTINGS = 200;
-/** The protocol has an int16 for this field. */
-const MAX_REPLICATION_FACTOR = 2 ** 15 - 1;
 
 /** Creates `topic`, with optional `partitions`, `replicas` and `settings` (`[{name, value}]`). */
 export const topicCreation = defineAction('/topics/create', async ({ client }, body) => {

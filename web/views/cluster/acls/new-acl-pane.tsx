@@ -83,7 +83,7 @@ function changeResourceType(
   validOperations: readonly Operation[],
 ): Acl {
   // The form fills in the cluster's name itself, so that name does not carry over to other types.
-  const enteredName = acl.name.replace(CLUSTER_RESOURCE_NAME, '');
+  const enteredName = acl.resourceType === 'cluster' ? '' : acl.name;
   const name = resourceType === 'cluster' ? CLUSTER_RESOURCE_NAME : enteredName;
 
   const [defaultOperation] = validOperations;

@@ -3,6 +3,8 @@
  * rejects. ottla refuses to register them too, so that a test does not pass with a schema that
  * fails in production. The `find` functions return a message, or undefined if all is well.
  */
+
+import { MAX_INT32 } from '../../../../base/limits';
 import { parseDecimal } from '../decimal';
 import { isObject, type Json, JsonNumber, type JsonObject } from '../json';
 import type { Documents } from './documents';
@@ -11,7 +13,6 @@ import { describeInvalidUri, isUri } from './uri';
 
 const COUNT_KEYWORD = /^(max|min)(Length|Items|Properties)$/;
 const MIN_INT32 = -(2 ** 31);
-const MAX_INT32 = 2 ** 31 - 1;
 
 /** Finds the first rejected keyword of the schema at `path`. It does not look into subschemas. */
 export function findKeywordError(json: JsonObject, draft: Draft, path: string): string | undefined {

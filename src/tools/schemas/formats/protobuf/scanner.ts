@@ -1,4 +1,6 @@
 /** Splits a .proto file into tokens, and reads names and literals for the parser. */
+
+import { MAX_INT32 } from '../../../../base/limits';
 import { checkNameLength, SchemaError } from '../format';
 import { normalizeNumber, unquote } from './literals';
 import {
@@ -7,7 +9,6 @@ import {
   REJECTED,
   type RejectedSyntax,
 } from './rejected-syntax';
-import { MAX_INT32 } from './tree';
 
 /** Each level indents all lines inside it, so deep nesting would inflate the printed text. */
 const MAX_NESTING = 100;

@@ -15,6 +15,7 @@ import {
 import { fromText } from '@bufbuild/protobuf/txtpb';
 import * as wkt from '@bufbuild/protobuf/wkt';
 import { invariant } from '../../../../base/invariant';
+import { MAX_INT32 } from '../../../../base/limits';
 import { errorMessage } from '../../../../base/system-error';
 import { SchemaError } from '../format';
 import { escapeToAscii, normalizeNumber, unquote } from './literals';
@@ -32,7 +33,6 @@ import {
   MAP_KEY_NUMBER,
   MAP_VALUE_NUMBER,
   MAX_FIELD_NUMBER,
-  MAX_INT32,
   nestValue,
   type Option,
   PSEUDO_OPTIONS,

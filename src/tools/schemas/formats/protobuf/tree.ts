@@ -4,9 +4,9 @@
  * that no file defines. Only the parser assigns the mutable fields. Other code works on copies.
  */
 import { invariant } from '../../../../base/invariant';
+import { MAX_INT32 } from '../../../../base/limits';
 
 export const MAX_FIELD_NUMBER = 2 ** 29 - 1;
-export const MAX_INT32 = 2 ** 31 - 1;
 /** Matches the names of Protobuf's scalar types. */
 export const SCALAR_TYPE = /^(double|float|bool|string|bytes|([su]?int|s?fixed)(32|64))$/;
 /** A map is a list of entries, each of which is a message with these two field numbers. */
