@@ -86,6 +86,7 @@ const alsoAllowed = {
   'cli/shared': ['broker/node'],
   'testing/embed': ['tools/registry/port'],
   'cli/container': [
+    'security/(sasl/scram-credentials|authorizer/create-authorizer)',
     'storage/log-dir/meta-properties',
     'tools/registry/port',
     'testing/embed/(client-security|embedded-cluster|start-broker)',

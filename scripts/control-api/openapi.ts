@@ -22,9 +22,10 @@ const ERRORS = {
 };
 
 const LANGUAGE_PARAMETER = {
-name: LANGUAGE_HEADER, in: 'header',
-description: 'The programming language whose names and units the message of an error uses.',
-schema: { type: 'string', enum: [...LANGUAGES.keys()], default: 'node' },
+  name: LANGUAGE_HEADER,
+  in: 'header',
+  description: 'The programming language whose names and units the message of an error uses.',
+  schema: { type: 'string', enum: [...LANGUAGES.keys()], default: 'node' },
 };
 
 type Schema = Record<string, unknown>;
@@ -53,7 +54,7 @@ export function describeWithOpenApi({ checker, methods, readyLine }: ControlApi)
     components: {
       securitySchemes: { token: { type: 'http', scheme: 'bearer' } },
       parameters: { language: LANGUAGE_PARAMETER },
-responses: mapValues(ERRORS, (description) => ({
+      responses: mapValues(ERRORS, (description) => ({
         description,
         content: toContent(toReference('Error')),
       })),

@@ -3,10 +3,16 @@
  * first use, so that they do not slow down the start of a broker.
  */
 import { claimProcess } from '../base/own-process';
+import type * as Commands from './commands';
 import type { ImportYargs } from './commands';
+import type * as Exec from './commands/exec';
 import { runStart } from './commands/start';
 import { parseStartArgs } from './commands/start-options';
+import type * as StartTest from './commands/start-test';
+import type * as Container from './container/command';
+import type * as Redpanda from './container/redpanda/start';
 import { KAFKA_TOOLS } from './kafka-scripts';
+import type * as Scripts from './kafka-scripts/run';
 import { reportFailure } from './shared/output';
 
 // image/build/layout.sh creates a link for each tool.
@@ -26,38 +32,38 @@ export async function main(args: readonly string[], importYargs: ImportYargs): P
 async function dispatch(args: readonly string[], importYargs: ImportYargs): Promise<void> {
   const [command = '', ...commandArgs] = args;
   const runYargs = (yargsArgs: readonly string[]): Promise<void> => {
-    const commands: typeof import('./commands') = require('./commands');
-    return commands.runWithYargs(yargsArgs, importYargs);
+    const { runWithYargs }: typeof Commands = require('./commands');
+    return runWithYargs(yargsArgs, importYargs);
   };
 
   if (command === 'start' && args.includes('--test')) {
     if (args.includes('-h') || args.includes('--help')) return runYargs(args);
-    const startTest: typeof import('./commands/start-test') = require('./commands/start-test');
-    return startTest.runStartTest(commandArgs);
+    const { runStartTest }: typeof StartTest = require('./commands/start-test');
+    return runStartTest(commandArgs);
   }
   if (command === 'start') {
     const options = parseStartArgs(commandArgs);
     return options === undefined ? runYargs(args) : runStart(options);
   }
   if (command === 'exec') {
-    const exec: typeof import('./commands/exec') = require('./commands/exec');
-    const infoFlag = exec.findHelpOrVersion(commandArgs);
-    return infoFlag === undefined ? exec.runExec(commandArgs) : runYargs(['exec', infoFlag]);
+    const { findHelpOrVersion, runExec }: typeof Exec = require('./commands/exec');
+    const infoFlag = findHelpOrVersion(commandArgs);
+    return infoFlag === undefined ? runExec(commandArgs) : runYargs(['exec', infoFlag]);
   }
   if (command === 'container') {
     if (commandArgs[0] === '-v' || commandArgs[0] === '--version') return runYargs(['-v']);
-    const container: typeof import('./container/command') = require('./container/command');
-    return container.runContainer(commandArgs);
+    const { runContainer }: typeof Container = require('./container/command');
+    return runContainer(commandArgs);
   }
   if (command === 'rpk') {
-    const rpk: typeof import('./container/redpanda/start') = require('./container/redpanda/start');
-    const isHandled = await rpk.startAsRedpanda(args);
+    const { startAsRedpanda }: typeof Redpanda = require('./container/redpanda/start');
+    const isHandled = await startAsRedpanda(args);
     if (isHandled) return;
   }
 
   const toolName = command.replace(/\.sh$/, '');
   const loadTool = Object.hasOwn(KAFKA_TOOLS, toolName) ? KAFKA_TOOLS[toolName] : undefined;
   if (loadTool === undefined) return runYargs(args);
-  const scripts: typeof import('./kafka-scripts/run') = require('./kafka-scripts/run');
-  return scripts.runToolAndExit(toolName, loadTool(), commandArgs);
+  const { runToolAndExit }: typeof Scripts = require('./kafka-scripts/run');
+  return runToolAndExit(toolName, loadTool(), commandArgs);
 }

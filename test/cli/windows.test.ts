@@ -64,13 +64,16 @@ test.each([
   expect(isSafeForBatchFile(args)).toBe(isSafe);
 });
 
-test.each(['build.cmd', 'build.BAT', 'build.exe.cmd'])('%s gets no unsafe argument', (program) => {
-  const sandbox = new Sandbox();
-  try {
-    writeFileSync(sandbox.path(program), '', { mode: 0o755 });
-    const env = { Path: sandbox.path('.') };
-    expect(() => spawnOnWindows(program, ['a"&calc'], { env })).toThrow('would misread');
-  } finally {
-    sandbox.end();
-  }
-});
+test.each(['build.cmd', 'build.BAT', 'build.exe.cmd'])(
+  '%s gets no unsafe argument',
+  async (program) => {
+    const sandbox = new Sandbox();
+    try {
+      writeFileSync(sandbox.path(program), '', { mode: 0o755 });
+      const env = { Path: sandbox.path('.') };
+      expect(() => spawnOnWindows(program, ['a"&calc'], { env })).toThrow('would misread');
+    } finally {
+      await sandbox.end();
+    }
+  },
+);

@@ -7,7 +7,6 @@ import { BoundedMap } from '../../base/bounded-map';
 import { deferred } from '../../base/deferred';
 import type { NodeId, Offset } from '../../base/ids';
 import { whenReady } from '../../base/when-ready';
-import { JOIN_EPOCH } from '../../group/epochs/sessions';
 import type { Clock, LogId } from '../../platform/platform';
 import type { ResponseDraft } from '../../protocol/api';
 import type { DeleteGroups } from '../../protocol/apis/delete-groups';
@@ -17,6 +16,9 @@ import type { RequestNames } from '../../tools/observer/request-names';
 import { toPartitionKey } from '../state/broker-time';
 import type { ConnectionStatus } from '../traffic/client-connection';
 import type { ClientRequest, Stage, Traffic } from '../traffic/traffic';
+
+/** The member epoch of a heartbeat with which a member joins its group (KIP-848). */
+const JOIN_EPOCH = 0;
 
 type DeleteGroupsResponse = ResponseDraft<typeof DeleteGroups>;
 
