@@ -2,14 +2,18 @@
  * Computes the CRC-32C (Castagnoli, RFC 3720 appendix B.4) of record batches and snapshots.
  *
  * Short inputs are computed in JavaScript with slicing-by-8. Longer ones use the native module
- * `@node-rs/crc32`, which is loaded when needed. Without it, JavaScript computes everything.
+ * `@node-rs/crc32`, which is loaded when needed. Without it, JavaScript computes everything. Very
+ * long inputs are first folded into short ones (`crc32c-folding.ts`).
  */
+import { type Fold, loadFolding } from './crc32c-folding';
 
 /** Returns the unsigned CRC of `bytes`. */
 export type Crc32cFunction = (bytes: Uint8Array) => number;
 
 /** Below this size, calling a native module is slower than JavaScript. */
 const NATIVE_FROM_BYTES = 200;
+/** Below this size, folding saves nothing. */
+export const FOLD_FROM_BYTES = 16 * 1024;
 
 /** Loading a native module takes longer than JavaScript needs for the few batches at startup. */
 let bytesUntilLoading = 64 * 1024;
@@ -21,7 +25,7 @@ export function crc32c(buffer: Uint8Array, start = 0, end = buffer.length): numb
   if (longRuns === undefined) {
     bytesUntilLoading -= end - start;
     if (bytesUntilLoading > 0) return crc32cInJavaScript(buffer, start, end);
-    longRuns = loadNativeCrc32c() ?? ((bytes) => crc32cInJavaScript(bytes, 0, bytes.length));
+    longRuns = withFolding(loadNativeCrc32c() ?? ((all) => crc32cInJavaScript(all, 0, all.length)));
   }
   return longRuns(buffer.subarray(start, end));
 }
@@ -80,4 +84,14 @@ function createTable(): Int32Array {
     table[at] = (table[before & 0xff] as number) ^ (before >>> 8);
   }
   return table;
+}
+
+/** Compiles the code for folding with the first input that is long enough. */
+function withFolding(compute: Crc32cFunction): Crc32cFunction {
+  let fold: Fold | undefined;
+  return (bytes) => {
+    if (bytes.length < FOLD_FROM_BYTES) return compute(bytes);
+    fold ??= loadFolding() ?? ((whole) => whole);
+    return compute(fold(bytes));
+  };
 }

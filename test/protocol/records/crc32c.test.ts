@@ -4,8 +4,10 @@ import {
   type Crc32cFunction,
   crc32c,
   crc32cInJavaScript,
+  FOLD_FROM_BYTES,
   loadNativeCrc32c,
 } from '../../../src/protocol/records/crc32c';
+import { loadFolding } from '../../../src/protocol/records/crc32c-folding';
 
 fc.configureGlobal({ seed: 24 });
 
@@ -68,7 +70,47 @@ test('the CRC of a range does not depend on the bytes around it', () => {
   }
 });
 
-test('a range that is long enough to load the native module has the same CRC', () => {
-  const noise = createHash('shake256', { outputLength: 100_000 }).digest();
-  expect(crc32c(noise, 21, 99_000)).toBe(slowly(noise.subarray(21, 99_000)));
+describe('folding', () => {
+  const noise = createHash('shake256', { outputLength: 1_100_000 }).digest();
+
+  test('keeps the CRC for all sizes and alignments, whatever was folded before', () => {
+    const fold = loadFolding();
+    // The last piece of the input is a little shorter or longer than a whole one.
+    const aroundPieces = fc
+      .tuple(fc.integer({ min: 1, max: 3 }), fc.integer({ min: -70, max: 70 }))
+      .map(([pieces, more]) => 5275 + pieces * 48 * 1024 + more);
+    const sizes = fc.oneof(fc.integer({ min: 5279, max: 200_000 }), aroundPieces);
+    fc.assert(
+      fc.property(sizes, fc.nat({ max: 99 }), (size, start) => {
+        const bytes = noise.subarray(start, start + size);
+        const folded = fold?.(bytes) ?? new Uint8Array();
+        expect([folded.length, native(folded)]).toEqual([5275, native(bytes)]);
+      }),
+      { numRuns: 500, examples: [[5279, 0]] },
+    );
+  });
+
+  test.each([FOLD_FROM_BYTES - 1, FOLD_FROM_BYTES, 1_048_588])(
+    'the CRC of %d bytes is right, and they do not change',
+    (size) => {
+      const bytes = noise.subarray(21, 21 + size);
+      const expected = native(bytes);
+      // So many bytes end the time in which JavaScript computes everything.
+      crc32c(noise);
+      expect([crc32c(noise, 21, 21 + size), native(bytes)]).toEqual([expected, expected]);
+    },
+  );
+
+  test('is left out if WebAssembly is not available', () => {
+    const missing = jest.replaceProperty(globalThis as { WebAssembly?: unknown }, 'WebAssembly', 0);
+    try {
+      expect(loadFolding()).toBeUndefined();
+      jest.isolateModules(() => {
+        const fresh = require('../../../src/protocol/records/crc32c');
+        expect(fresh.crc32c(noise)).toBe(native(noise));
+      });
+    } finally {
+      missing.restore();
+    }
+  });
 });
