@@ -36,14 +36,21 @@ test.each(['(a', 'a)', '[z-a]', 'a{2,1}', 'a**', '(?P<n>a)'])(
   },
 );
 
-test.each(['(?i)a', 'a++', '(?>a)', '\\Aa\\z', '\\Q(\\E', '[^\\p{Alnum}]', '[\\w-.]\\p{L}'])(
-  '%s can be registered, but no value passes it unchecked',
-  (pattern) => {
-    expect(() => parse({ pattern }).identify('stored')).not.toThrow();
-    expect(() => parse({ pattern }).encode('a')).toThrow(CANNOT_RUN);
-    expect(() => parse({ not: { pattern } }).encode('a')).toThrow(CANNOT_RUN);
-  },
-);
+test.each([
+  '(?i)a',
+  '^[^]]+$',
+  '[]a]',
+  'a++',
+  '(?>a)',
+  '\\Aa\\z',
+  '\\Q(\\E',
+  '[^\\p{Alnum}]',
+  '[\\w-.]\\p{L}',
+])('%s can be registered, but no value passes it unchecked', (pattern) => {
+  expect(() => parse({ pattern }).identify('stored')).not.toThrow();
+  expect(() => parse({ pattern }).encode('a')).toThrow(CANNOT_RUN);
+  expect(() => parse({ not: { pattern } }).encode('a')).toThrow(CANNOT_RUN);
+});
 
 test.each(['^.*$', '^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==)?$', '\\w+$'])(
   '%s can search a string of 1 MB',

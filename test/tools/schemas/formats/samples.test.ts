@@ -102,6 +102,8 @@ describe('a sample of JSON Schema', () => {
     [{ type: ['integer', 'null'] }, null],
     [{ enum: ['a', 2] }, 'a'],
     [{ const: 7 }, 7],
+    [{ allOf: [{ required: ['a'] }, { required: ['b'] }] }, { a: 'text', b: 'text' }],
+    [{ type: 'object', oneOf: [{ required: ['a'] }, { required: ['b'] }] }, { a: 'text' }],
     [object({ a: { type: 'boolean' }, optional: {} }, { required: ['a'] }), { a: true }],
     [{ anyOf: [{ $ref: '#' }, { type: 'integer' }] }, 1],
     [{ oneOf: [{ $ref: '#' }, { type: 'null' }] }, null],

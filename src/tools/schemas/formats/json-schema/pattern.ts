@@ -20,6 +20,8 @@ const RUNS_FROM_SOURCES = __filename.endsWith('.ts');
 const JAVA_OPERATOR = /\(\?[idmsuxU>-]|[*+?}]\+/;
 /** Matches escapes such as `\A` and `\p{L}`, which `RegExp` without `u` takes for plain letters. */
 const MISREAD_ESCAPE = /\\(?:[aAeGhHNpPQRVXzZ]|x\{)/;
+/** Matches the start of `[]a]` and `[^]]`. In Java, that `]` is a member and not the end. */
+const MISREAD_CLASS = /(?<!\\)\[\^?\]/;
 
 /** A regular expression of a schema. It compiles on first use, so any process can create one. */
 export class Pattern {
@@ -33,7 +35,7 @@ export class Pattern {
 
   /** Throws a SchemaError if the pattern is invalid, unless Java's syntax may be the reason. */
   checkSyntax(): void {
-    if (JAVA_OPERATOR.test(this.text) || hasMisreadEscape(this.text)) return;
+    if (JAVA_OPERATOR.test(this.text) || hasMisreadSyntax(this.text)) return;
     try {
       compile(this.text);
     } catch (error) {
@@ -72,12 +74,12 @@ function compile(pattern: string): RegExp {
     return new RegExp(pattern, 'u');
   } catch (error) {
     // Without the flag, such a pattern would compile, but match the wrong strings.
-    if (hasMisreadEscape(pattern)) throw error;
+    if (hasMisreadSyntax(pattern)) throw error;
     return new RegExp(pattern);
   }
 }
 
-function hasMisreadEscape(pattern: string): boolean {
+function hasMisreadSyntax(pattern: string): boolean {
   const withoutEscapedBackslashes = pattern.replaceAll('\\\\', '');
-  return MISREAD_ESCAPE.test(withoutEscapedBackslashes);
+  return [MISREAD_ESCAPE, MISREAD_CLASS].some((syntax) => syntax.test(withoutEscapedBackslashes));
 }

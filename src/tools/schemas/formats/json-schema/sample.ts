@@ -3,7 +3,7 @@
  * values. It ignores constraints such as `minimum` and `pattern`. If the sample violates one, the
  * validator names the field that the user must correct.
  */
-import { type Json, type JsonObject, parseJson } from '../json';
+import { isObject, type Json, type JsonObject, parseJson } from '../json';
 import { SAMPLE_NUMBER, SAMPLE_STRING, type SampleLimits } from '../sample';
 import type { SchemaNode, Type } from './nodes';
 
@@ -24,8 +24,11 @@ export function createSample(node: SchemaNode, limits: SampleLimits): Json | und
     if (literal !== undefined) return parseJson(literal);
 
     const type = chooseType(node);
-    if (type === undefined) return createFromSubschemas(node, limits);
-    return type === 'object' ? createObject(node, limits) : PLAIN_VALUES[type];
+    if (type !== undefined && type !== 'object') return PLAIN_VALUES[type];
+
+    const parts = createFromSubschemas(node, limits);
+    if (type === 'object') parts.unshift(createObject(node, limits));
+    return mergeSamples(parts);
   });
 }
 
@@ -36,17 +39,30 @@ function chooseType({ type, properties, required }: SchemaNode): Type | undefine
   return type;
 }
 
-/** Follows a `$ref`, or takes the first branch that has a sample. */
-function createFromSubschemas(node: SchemaNode, limits: SampleLimits): Json | undefined {
-  if (node.$ref) return createSample(node.$ref, limits);
+/** Creates a sample for `$ref`, for each branch of `allOf`, and for one of the alternatives. */
+function createFromSubschemas(node: SchemaNode, limits: SampleLimits): (Json | undefined)[] {
+  const samples = (node.allOf ?? []).map((branch) => createSample(branch, limits));
+  if (node.$ref) samples.push(createSample(node.$ref, limits));
+  const alternatives = node.anyOf ?? node.oneOf;
+  if (alternatives) samples.push(createFirstSample(alternatives, limits));
+  return samples;
+}
 
-  const branches = node.anyOf ?? node.oneOf ?? node.allOf;
-  if (branches === undefined) return SAMPLE_STRING;
-  for (const branch of branches) {
-    const sample = createSample(branch, limits);
+function createFirstSample(nodes: readonly SchemaNode[], limits: SampleLimits): Json | undefined {
+  for (const node of nodes) {
+    const sample = createSample(node, limits);
     if (sample !== undefined) return sample;
   }
   return undefined;
+}
+
+/** Combines the samples of schemas that all apply to one value. Objects add up their properties. */
+function mergeSamples(samples: readonly (Json | undefined)[]): Json | undefined {
+  if (samples.length === 0) return SAMPLE_STRING;
+  if (samples.includes(undefined)) return undefined;
+  const objects = samples.filter(isObject);
+  if (objects.length === 0) return samples[0];
+  return new Map(objects.flatMap((object) => [...object]));
 }
 
 function createObject(node: SchemaNode, limits: SampleLimits): JsonObject | undefined {
