@@ -149,9 +149,9 @@ function parseCluster(json: string): LocalCluster | undefined {
   try {
     const { clusterId, nodes }: Record<string, unknown> = JSON.parse(json) ?? {};
     return typeof clusterId === 'string' && Array.isArray(nodes) ? { clusterId, nodes } : undefined;
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
+  } catch {
+    // Only JSON.parse can throw here. The caller names the file.
+    return undefined;
   }
 }
 

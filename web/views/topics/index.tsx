@@ -56,10 +56,10 @@ export default function Topics() {
 
   const filter = readFilterFromUrl();
   const { search, showsInternal, showsOnlyProblems } = filter;
-  const unhiddenTopics = topics.filter(({ isInternal }) => showsInternal || !isInternal);
+  const listedTopics = topics.filter(({ isInternal }) => showsInternal || !isInternal);
   const unhealthyTopics = topics.filter(isUnhealthy);
   const rows = useMemo(
-    () => searchTopics(showsOnlyProblems ? unhealthyTopics : unhiddenTopics, search),
+    () => searchTopics(showsOnlyProblems ? unhealthyTopics : listedTopics, search),
     // The table may be sorted by lag, so new readers must give it a new array to sort.
     [topicsRead.data, readersRead.data, search, showsInternal, showsOnlyProblems],
   );
@@ -81,7 +81,7 @@ export default function Topics() {
                 <strong>Statistics from node {nodeId} are missing.</strong> {escapeInvisible(error)}
               </Notice>
             ))}
-            {unhiddenTopics.length === 0 && !showsOnlyProblems ? (
+            {listedTopics.length === 0 && !showsOnlyProblems ? (
               <NoTopics />
             ) : (
               <Table
@@ -92,7 +92,7 @@ export default function Topics() {
                 selectedKey={getParam('topic')}
                 onOpen={(row) => selectTopic(row.topic)}
                 sortParam="sort"
-                empty={`None of the ${pluralize(unhiddenTopics.length, 'topic')} matches the search.`}
+                empty={`None of the ${pluralize(listedTopics.length, 'topic')} matches the search.`}
               />
             )}
           </>
