@@ -93,6 +93,7 @@ async function main() {
       ...common,
       entryPoints: [
         'src/testing/runners/**/*.ts',
+        'src/base/language.ts',
         'src/platform/process/child-isolation.ts',
         'src/platform/process/host-process.ts',
         'src/testing/options/exec-context.ts',
