@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type EachMessagePayload, Kafka, logLevel } from 'kafkajs';
+import { freePort } from '../../../compat-tests/support/free-port';
 import {
   type RunningBroker,
   type StartBrokerOptions,
@@ -257,8 +258,7 @@ describe('startBroker() rejects with an explanation and leaves nothing open', ()
   });
 
   test('if a topic cannot be created', async () => {
-    const { port } = await start();
-    await started.pop()?.stop();
+    const port = await freePort();
     const topics = [{ topic: 'odd', settings: { 'cleanup.policy': 'sometimes' } }];
     expect(await errorOf({ port, topics })).toMatch(/odd was not created: .*cleanup\.policy/);
     expect(await errorOf({ port, topics: ['no/slash'] })).toMatch(/no\/slash was not created/);
