@@ -16,20 +16,24 @@ export type Interpolator = (text: string) => string;
  */
 type UnsetListener = (name: string, requiredMessage: string | undefined) => void;
 
-/**
- * Matches `$$`, `$NAME`, `${NAME}`, and forms with an operator, such as `${NAME:-operand}`. The
- * operand can contain one more level of braces.
- */
-const REFERENCE = /\$(?:\$|([a-z_]\w*)|\{(\w+)(?:(:?)([-+?])((?:\{[^}]*\}|[^{}])*))?\})/gi;
-/** Matches `[export] NAME=`. It captures the name, and a single quote that opens the value. */
-const DEFINITION = /^\s*(?:export\s+)?([\w.-]+)\s*=[ \t]*(')?/gm;
+/** Matches the `:-operand` of `${NAME:-operand}`. The operand can contain one level of braces. */
+const MODIFIER = /(?<colon>:?)(?<operator>[-+?])(?<operand>(?:\{[^}]*\}|[^{}])*)/;
+/** Matches `$$`, `$NAME`, and `${NAME}` with or without a modifier. */
+const REFERENCE = new RegExp(
+  String.raw`\$(?:\$|(?<bareName>[a-z_]\w*)|\{(?<bracedName>\w+)(?:${MODIFIER.source})?\})`,
+  'gi',
+);
+/** Matches `[export] NAME=value`. A value in quotes can have several lines. */
+const DEFINITION =
+  /^\s*(?:export\s+)?(?<name>[\w.-]+)\s*=[ \t]*(?:(?<quote>['"`])[\s\S]*?\k<quote>)?.*/gm;
 
 /** Replaces the references in `text`. An unset variable without a default becomes empty. */
 export function interpolate(text: string, variables: Variables, onUnset?: UnsetListener): string {
-  return text.replace(REFERENCE, (reference, ...captures) => {
+  return text.replace(REFERENCE, (reference, ...args) => {
     if (reference === '$$') return '$';
 
-    const [bareName, bracedName, colon, operator, operand = ''] = captures;
+    // `replace` passes the named groups last.
+    const { bareName, bracedName, colon, operator, operand = '' } = args.at(-1);
     const name = bareName ?? bracedName;
     const value = variables[name];
     // With a colon before the operator, an empty value counts as unset.
@@ -49,14 +53,15 @@ export function interpolate(text: string, variables: Variables, onUnset?: UnsetL
  */
 export function readEnvFile(path: string, hostVariables: Variables): Variables {
   const text = readFileSync(path, 'utf8');
-  const rawValues = parseEnv(text);
 
-  // The result of parseEnv tells neither the order of the lines nor their quotes.
+  // For a whole file, parseEnv would lose the order, the quotes and all but a name's last value.
   const variables: Variables = {};
-  for (const [, name = '', singleQuote] of text.matchAll(DEFINITION)) {
-    const value = rawValues[name];
+  for (const definition of text.matchAll(DEFINITION)) {
+    const { name = '', quote } = definition.groups ?? {};
+    const value = parseEnv(definition[0])[name];
     if (value === undefined) continue;
-    variables[name] = singleQuote ? value : interpolate(value, { ...variables, ...hostVariables });
+    variables[name] =
+      quote === "'" ? value : interpolate(value, { ...variables, ...hostVariables });
   }
   return variables;
 }
