@@ -16,8 +16,8 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 };
 
-/** Matches an Accept-Encoding header that names gzip, unless it refuses it with `q=0`. */
-const ACCEPTS_GZIP = /\bgzip\b(?!; *q=0(?![.\d]))/;
+/** Matches an Accept-Encoding header that names gzip, unless it refuses it with a weight of 0. */
+const ACCEPTS_GZIP = /\bgzip\b(?!\s*;\s*q=0(?:\.0*)?(?![.\d]))/i;
 
 /**
  * Creates a route for each file of a known type in `dir`. The path of index.html is `/`. Returns no
