@@ -3,7 +3,7 @@
  * control port, the environment variables and `stop`. To keep the start fast, it loads the code
  * that only some tests need with `require`.
  */
-import { invariant } from '../base/invariant';
+import { OperatorError } from '../base/operator-error';
 import { keepProcessAlive } from '../platform/clock/keep-alive';
 import { printWarning } from '../platform/process/host-process';
 import type { TestCluster } from './cluster';
@@ -129,7 +129,7 @@ function attachHelpers(cluster: TestCluster, options: HelperOptions): LazyHelper
  */
 function readHelperSettings(cluster: TestCluster, options: HelperOptions): HelperSettings {
   const node = cluster.running[0] ?? cluster.nodes[0]?.broker;
-  invariant(node !== undefined, 'the cluster has started');
+  if (node === undefined) throw new OperatorError('All brokers have stopped during startup.');
   const { settings } = node.services;
   const defaultTimeoutMs = settings.get('ottla.strict') ? STRICT_WAIT_TIMEOUT_MS : WAIT_TIMEOUT_MS;
   return {

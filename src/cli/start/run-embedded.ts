@@ -3,12 +3,14 @@
  * this file only if there are several nodes in the process, or if they need the test helpers.
  */
 import { invariant } from '../../base/invariant';
+import { OperatorError } from '../../base/operator-error';
 import type { KafkaNode } from '../../broker/node';
 import { interBrokerName, mainListener, named, withDefaults } from '../../broker/plan/node-plan';
 import { localHost } from '../../platform/network/local-host';
 import type { Platform } from '../../platform/platform';
 import { enablesHttpPort } from '../../settings/http-port';
 import { hostAndPort } from '../../settings/listeners';
+import type { BrokerInfo } from '../../testing/control/methods';
 import { toClientSecurity } from '../../testing/embed/client-security';
 import { EmbeddedCluster } from '../../testing/embed/embedded-cluster';
 import type { EmbeddedNode } from '../../testing/embed/embedded-node';
@@ -34,7 +36,7 @@ export interface RunningNode extends Pick<KafkaNode, 'nodeId' | 'clusterId' | 'l
 }
 
 /** The test helpers of a broker or cluster, with its addresses. */
-export type TestBroker = WithHelpers & { readonly bootstrapServers: string };
+export type TestBroker = WithHelpers & BrokerInfo;
 
 /** All nodes that a command runs in its process. */
 export interface Deployment extends Pick<KafkaNode, 'failed' | 'stop'> {
@@ -128,7 +130,10 @@ async function startCluster(
 }
 
 function toRunningNode(node: EmbeddedNode, setup: NodeSetup): RunningNode {
-  invariant(node.broker !== undefined, 'the node has started');
+  // A node can fail while the others are still starting.
+  if (node.broker === undefined) {
+    throw new OperatorError(`Node ${node.nodeId} has stopped during startup.`);
+  }
   const { nodeId, clusterId, listeners } = node.broker;
   // A client can use only one listener, because listeners may differ in their security.
   const endpoints = node.listeners.map(({ name, advertised }) => ({ ...advertised, name }));

@@ -16,22 +16,19 @@ export const LANGUAGE_HEADER = 'Ottla-Language';
 /** The HTTP status for each way in which a method can reject. */
 export const STATUS = { invalidArgument: 400, failed: 409, timedOut: 504 } as const;
 
-/** The parsed body of a request. */
+/** The parsed body of a request. Symbols are internal options that we add, such as KEEP_BYTES. */
 export type Fields = Record<string | symbol, unknown>;
 
 /** A client's error for `STATUS.failed`: the broker cannot do that in its current state. */
 export class RemoteError extends Error {}
 
-const BROKER_INFO_FIELDS: readonly (keyof Info)[] = [
-  'brokers',
-  'bootstrapServers',
-  'clusterId',
-  'security',
-  'env',
-  'consoleUrl',
-  'registryUrl',
-  'waitTimeout',
-];
+/** The properties of a broker or cluster that `/info` reports. */
+export interface BrokerInfo
+  extends Pick<Info, 'bootstrapServers' | 'clusterId' | 'security' | 'env' | 'waitTimeout'> {
+  readonly brokers: readonly string[];
+  readonly consoleUrl?: string | undefined;
+  readonly registryUrl?: string | undefined;
+}
 
 /**
  * Turns the fields of a request into the arguments of its method. The fields that name no
@@ -54,8 +51,20 @@ export function toArguments(method: MethodName, fields: Fields): unknown[] {
 }
 
 /** Builds the result of `/info` from what `startBroker` or `startCluster` has returned. */
-export function buildInfo(broker: object): Info {
+export function buildInfo(broker: BrokerInfo): Info {
   const { version }: { version: string } = require('../../../package.json');
-  const entries = BROKER_INFO_FIELDS.map((field) => [field, Reflect.get(broker, field)]);
-  return { apiVersion: API_VERSION, version, ...Object.fromEntries(entries) };
+  const { brokers, bootstrapServers, clusterId, security, env, waitTimeout } = broker;
+  const info: Info = {
+    apiVersion: API_VERSION,
+    version,
+    brokers: [...brokers],
+    bootstrapServers,
+    clusterId,
+    security,
+    env,
+    waitTimeout,
+  };
+  if (broker.consoleUrl !== undefined) info.consoleUrl = broker.consoleUrl;
+  if (broker.registryUrl !== undefined) info.registryUrl = broker.registryUrl;
+  return info;
 }

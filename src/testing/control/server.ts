@@ -1,7 +1,7 @@
 /** The control port serves the test helpers as JSON over HTTP, to other processes and languages. */
-import { invariant } from '../../base/invariant';
 import { formatText, LANGUAGES, type Language } from '../../base/language';
 import { getErrorText } from '../../base/localized-error';
+import { OperatorError } from '../../base/operator-error';
 import { inTurns } from '../../base/steps';
 import { rejectOrigins, rejectWebPages, requireToken } from '../../tools/http/guards';
 import { startHttpServer } from '../../tools/http/server';
@@ -19,7 +19,14 @@ import { isClusterFailure, isInvalidArgument } from '../helpers/failures';
 import { TimeoutError } from '../helpers/wait';
 import { PLUMBING, type WithPlumbing } from '../plumbing';
 import type { Info } from './api';
-import { buildInfo, type Fields, LANGUAGE_HEADER, STATUS, toArguments } from './methods';
+import {
+  type BrokerInfo,
+  buildInfo,
+  type Fields,
+  LANGUAGE_HEADER,
+  STATUS,
+  toArguments,
+} from './methods';
 import { parseRequest } from './requests';
 import { stringifyMessages } from './responses';
 
@@ -143,6 +150,7 @@ class ControlHandler {
 
   #call(method: MethodName, fields: Fields): unknown {
     const { cluster, broker } = this;
+    if (!hasHelpers(broker)) throw new OperatorError('The broker is still starting. Try again.');
     const args = toArguments(method, fields);
     if (method === 'info') return buildInfo(broker);
 
@@ -153,9 +161,13 @@ class ControlHandler {
       return callMethod(cluster.node(Number(fields.node)), method, []);
     }
     const target = isOnBroker ? broker : broker[PLUMBING];
-    invariant(target !== undefined, 'the broker has its helpers before the first request');
     return callMethod(target, method, args);
   }
+}
+
+/** `withHelpers` adds the plumbing and the missing fields of `BrokerInfo` in one step. */
+function hasHelpers(broker: ServedBroker): broker is BrokerInfo & WithPlumbing {
+  return PLUMBING in broker;
 }
 
 /** Returns an unexpected error unchanged, so that the server reports a bug with status 500. */

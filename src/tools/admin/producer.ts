@@ -88,7 +88,8 @@ export class Producer {
     options: OpenOptions = {},
   ): Promise<Producer> {
     const leaders = await waitForTopic(client, topic, options);
-    const keylessIndex = client.platform.random.below(leaders.length);
+    // Metadata can list a topic without partitions, which `send` reports.
+    const keylessIndex = client.platform.random.below(Math.max(leaders.length, 1));
     const identity = await client.retry(() => requestProducerId(client));
     return new Producer(client, topic, leaders, {
       chooseKeylessIndex: () => keylessIndex,
@@ -142,8 +143,8 @@ export class Producer {
       const index =
         key === null ? this.options.chooseKeylessIndex() % count : partitionOfKey(key, count);
       const chosenPartition = this.#partitions[index];
-      invariant(chosenPartition !== undefined, 'a producer has at least one partition');
-      return chosenPartition;
+      if (chosenPartition !== undefined) return chosenPartition;
+      throw new NotFoundError(`the topic ${this.topic} has no partitions`);
     }
     if (this.#partitions.includes(partition)) return partition;
 

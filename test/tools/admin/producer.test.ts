@@ -70,3 +70,8 @@ test.each<[string, Failure]>([
 ])('a producer without an id sends a batch again if the broker %s', async (_, failure) => {
   expect(await send(failure)).toEqual(REPEATED);
 });
+
+test.each([null, Buffer.from('k')])('a topic without partitions rejects key %s', async (key) => {
+  const producer = new Producer({} as ClusterClient, 't', [], { chooseKeylessIndex: () => 0 });
+  await expect(producer.send([{ ...MESSAGE, key }])).rejects.toThrow('topic t has no partitions');
+});

@@ -1,0 +1,39 @@
+/** Events between the start of the nodes and that of the helpers cause ordinary errors. */
+import { planOf } from '../../../src/broker/plan/node-plan';
+import { workerFile } from '../../../src/broker/worker-file';
+import { runEmbedded } from '../../../src/cli/start/run-embedded';
+import type { NodeSetup } from '../../../src/cli/start/setup';
+import { nodePlatform } from '../../../src/platform/node';
+import { openControlPort } from '../../../src/testing/control/server';
+import { toClientSecurity } from '../../../src/testing/embed/client-security';
+import { EmbeddedCluster } from '../../../src/testing/embed/embedded-cluster';
+import { EmbeddedNode } from '../../../src/testing/embed/embedded-node';
+import { withHelpers } from '../../../src/testing/with-helpers';
+
+const platform = nodePlatform({ level: 'error', write: () => undefined, workerFile });
+const broker = { bootstrapServers: '', security: toClientSecurity(undefined) };
+
+afterEach(() => jest.restoreAllMocks());
+
+test('a command names the node that is no longer running', async () => {
+  jest.spyOn(EmbeddedNode.prototype, 'start').mockResolvedValue();
+  jest.spyOn(EmbeddedCluster.prototype, 'start').mockResolvedValue();
+  const setup = { plan: planOf(new Map([['node.id', '2']])) } as NodeSetup;
+  const starting = runEmbedded([[setup]], {} as never, platform, { testOptions: undefined });
+  await expect(starting).rejects.toThrow('Node 2 has stopped during startup.');
+});
+
+test('the helpers need a running broker', async () => {
+  const starting = withHelpers(new EmbeddedCluster(platform, []), {}, broker);
+  await expect(starting).rejects.toMatchObject({ name: 'OperatorError' });
+});
+
+test('a call from the console fails with 409 until the helpers are attached', async () => {
+  const cluster = new EmbeddedCluster(platform, []);
+  const port = await openControlPort(cluster, broker);
+  try {
+    await expect(cluster.controls?.('reset', {})).rejects.toMatchObject({ status: 409 });
+  } finally {
+    await port.close();
+  }
+});
