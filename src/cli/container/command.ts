@@ -129,7 +129,7 @@ function readContainer(
     locate: (path) => path,
     // Kafka reads only the file that its command names. So that file replaces the mounted ones, and
     // overrides the variables.
-    file: hasFile ? new Map() : undefined,
+    ignoresMountedSettings: hasFile,
     overrides: merge(fileProperties, overrides),
   };
 }
@@ -159,7 +159,10 @@ function hasControlPort({ OTTLA_CONTROL_PORT: port = '' }: Variables): boolean {
   return port !== '' && !port.includes(':');
 }
 
-/** Starts the node with a control port for tests. Such a node serves at most one registry. */
+/**
+ * Starts the node with a control port for tests. Such a node opens its registry from its settings,
+ * which hold one address. So it ignores further ones, which only Redpanda's config can list.
+ */
 function startWithHelpers(
   setup: NodeSetup,
   [registryAddress]: readonly Address[],

@@ -18,6 +18,8 @@ export interface Container {
   readonly locate: (path: string) => string | undefined;
   /** Settings that the variables override. By default, those of a mounted `server.properties`. */
   readonly file?: Properties | undefined;
+  /** Whether to skip the mounted properties files even though there is no `file`. */
+  readonly ignoresMountedSettings?: boolean;
   /** Settings that override the variables. */
   readonly overrides?: Properties | undefined;
 }

@@ -92,8 +92,8 @@ export function translate(
  */
 function mergeSources(container: Container, variableSettings: Properties): Properties {
   const { variables, file, overrides = new Map() } = container;
-  if (file !== undefined) {
-    return merge(file, translateHttpVariables(variables), variableSettings, overrides);
+  if (file !== undefined || container.ignoresMountedSettings) {
+    return merge(file ?? new Map(), translateHttpVariables(variables), variableSettings, overrides);
   }
 
   const baseFiles = merge(

@@ -14,11 +14,13 @@ import { UsageError } from './arguments';
 import { ToolError } from './java-errors';
 import type { Environment, Tool, ToolContext } from './tool';
 
-interface BrokerRegistry {
-  /** Whether the substitute knows a cluster or a broker. Only then does `/brokers` exist. */
-  readonly hasCluster: boolean;
-  readonly brokerIds: readonly string[];
-}
+/** What a server reveals about its brokers. */
+type BrokerRegistry =
+  /** The server is a real ZooKeeper, or a substitute that has not returned its list. */
+  | { readonly kind: 'unreadable' }
+  /** The substitute knows neither a cluster nor a broker, so `/brokers` does not exist. */
+  | { readonly kind: 'empty' }
+  | { readonly kind: 'cluster'; readonly brokerIds: readonly string[] };
 
 const STATUS_TIMEOUT_MS = 5_000;
 const SHELL_SUMMARY = 'supports `ls` for /, /brokers, /brokers/ids and /brokers/topics';
@@ -138,47 +140,41 @@ async function runLs(
   const path = LS_COMMAND.exec(command)?.[1];
   // This comes first, so that every command of a health check fails if no server responds.
   const registry = await fetchBrokerRegistry(address, context.env);
-  // For a real ZooKeeper, ottla lists only `/zookeeper`, which always exists.
-  if (path === ROOT_PATH) return registry?.hasCluster ? ['brokers', 'zookeeper'] : ['zookeeper'];
+  // Without a known cluster, ottla lists only `/zookeeper`, which always exists.
+  if (path === ROOT_PATH) {
+    return registry.kind === 'cluster' ? ['brokers', 'zookeeper'] : ['zookeeper'];
+  }
 
   if (path === undefined || !BROKER_PATHS.includes(path)) {
     throw new ToolError(`ottla has no ZooKeeper data, so it cannot run '${command}'`);
   }
-  if (registry && !registry.hasCluster) throw new ToolError(`Node does not exist: ${path}`);
+  if (registry.kind === 'empty') throw new ToolError(`Node does not exist: ${path}`);
   if (path === '/brokers') return ['ids', 'topics'];
-  if (path === '/brokers/ids' && registry) return registry.brokerIds;
+  if (path === '/brokers/ids' && registry.kind === 'cluster') return registry.brokerIds;
 
-  // Only the brokers know the topics, and the broker ids if there is no registry.
+  // Only the brokers know the topics, and the broker ids if the registry is unreadable.
   const { brokers, topics } = await fetchMetadata(address, context);
   if (path === '/brokers/ids') return brokers.map(({ nodeId }) => String(nodeId));
   // A name is null only in the response to a request by topic id.
   return topics.map(({ name }) => name ?? '').sort();
 }
 
-/**
- * Asks the substitute for its brokers. Resolves with undefined if it returns no list, or if the
- * server is a real ZooKeeper.
- */
-async function fetchBrokerRegistry(
-  address: string,
-  env: Environment,
-): Promise<BrokerRegistry | undefined> {
+/** Asks the substitute for its brokers. Rejects with a ToolError if no server responds. */
+async function fetchBrokerRegistry(address: string, env: Environment): Promise<BrokerRegistry> {
   const { servers } = parseConnect(address);
   const serverKinds = await Promise.all(servers.map(probe));
   const substitute = servers.find((_server, index) => serverKinds[index] === 'substitute');
   if (substitute === undefined) {
-    if (serverKinds.includes('zookeeper')) return undefined;
+    if (serverKinds.includes('zookeeper')) return { kind: 'unreadable' };
     throw new ToolError(`no response from ${address}`);
   }
 
   const listing = await listBrokers(substitute, address, env);
-  if (listing === undefined) return undefined;
+  if (listing === undefined) return { kind: 'unreadable' };
 
   const { clusterId, brokers } = listing;
-  return {
-    hasCluster: Boolean(clusterId) || brokers.length > 0,
-    brokerIds: brokers.map(({ id }) => String(id)),
-  };
+  if (!clusterId && brokers.length === 0) return { kind: 'empty' };
+  return { kind: 'cluster', brokerIds: brokers.map(({ id }) => String(id)) };
 }
 
 async function fetchMetadata(

@@ -4,6 +4,7 @@
  */
 import type { ClassicGroup } from '../../group/classic/group';
 import type { ConsumerGroup } from '../../group/consumer/group';
+import type { EpochGroup } from '../../group/epochs/group';
 import type { Group } from '../../group/group';
 import type { StreamsGroup } from '../../group/streams/group';
 import { sessionTimer } from '../../group/timers';
@@ -25,8 +26,11 @@ export class CoordinatedGroup {
   readonly runningMemberIds: readonly string[];
   /** The ids of the members whose clients have disconnected without leaving the group. */
   readonly disconnectedMemberIds: readonly string[];
-  /** The topics that the running members subscribe to. They need not exist. */
-  readonly subscribedTopics: readonly string[] = [];
+  /**
+   * The topics that the members subscribe to, which need not exist. Empty if no member is running.
+   * Otherwise, only a classic group leaves out the topics of its disconnected members.
+   */
+  readonly subscribedTopics: readonly string[];
   /** The subscribed topics, and the changelogs of a streams group. */
   readonly topics: readonly string[];
   /** The regular expressions that its members subscribe to (KIP-848). */
@@ -52,31 +56,25 @@ export class CoordinatedGroup {
       const isNew = classicGroup?.members.get(memberId)?.isNew === true;
       return isNew || runningMemberKeys.has(toMemberKey({ groupId, memberId }));
     };
-    const members = (classicGroup ?? epochGroup)?.members;
-    const pendingIds = classicGroup?.pendingMembers.keys() ?? [];
-    const memberIds = members === undefined ? [] : [...members.keys(), ...pendingIds];
+    const memberIds = listMemberIds(classicGroup ?? epochGroup);
     this.runningMemberIds = memberIds.filter(isRunning);
     this.disconnectedMemberIds = memberIds.filter((memberId) => !isRunning(memberId));
+
+    const runningEpochGroup = this.hasRunningMembers ? epochGroup : undefined;
+    this.subscribedTopics = classicGroup
+      ? listClassicTopics(classicGroup, this.runningMemberIds)
+      : [...(runningEpochGroup?.subscribedTopics.keys() ?? [])];
+    this.patterns = isConsumerGroup(epochGroup) ? epochGroup.regexes.keys() : [];
+
+    // Kafka Streams uses either a streams group or a classic one.
+    const runsTopology = isStreamsGroup(runningEpochGroup);
+    this.topics = runsTopology ? runningEpochGroup.topology.topics : this.subscribedTopics;
+    this.isKafkaStreams = runsTopology || hasStreamsAssignor(classicGroup);
+
+    // These apply only to classic groups.
     this.hasPendingMember = this.runningMemberIds.some((id) =>
       classicGroup?.pendingMembers.has(id),
     );
-
-    if (classicGroup !== undefined) {
-      const topics = this.runningMemberIds.flatMap((memberId) =>
-        readSubscription(classicGroup, memberId),
-      );
-      this.subscribedTopics = [...new Set(topics)];
-    } else if (epochGroup !== undefined && this.hasRunningMembers) {
-      this.subscribedTopics = [...epochGroup.subscribedTopics.keys()];
-    }
-    // `instanceof` would load the code of streams groups, which must wait until its first use.
-    const runsTopology = this.type === 'streams' && this.hasRunningMembers;
-    this.topics = runsTopology
-      ? (epochGroup as StreamsGroup).topology.topics
-      : this.subscribedTopics;
-    this.patterns = this.type === 'consumer' ? (epochGroup as ConsumerGroup).regexes.keys() : [];
-
-    this.isKafkaStreams = runsTopology || hasStreamsAssignor(classicGroup);
     this.isKafkaJs = classicGroup?.protocolName === KAFKAJS_ASSIGNOR;
   }
 
@@ -203,9 +201,20 @@ export function removeMember(
   );
 }
 
+// `instanceof` would load the code of each group type, which must wait until its first use.
+const isClassicGroup = (group?: Group): group is ClassicGroup => group?.type === 'classic';
+const isConsumerGroup = (group?: Group): group is ConsumerGroup => group?.type === 'consumer';
+const isStreamsGroup = (group?: Group): group is StreamsGroup => group?.type === 'streams';
+
+function listMemberIds(group: ClassicGroup | EpochGroup | undefined): string[] {
+  if (group === undefined) return [];
+  const pendingIds = isClassicGroup(group) ? group.pendingMembers.keys() : [];
+  return [...group.members.keys(), ...pendingIds];
+}
+
 function hasMembers(group: Group): boolean {
   if (group.members.size > 0) return true;
-  return group.type === 'classic' && (group as ClassicGroup).pendingMembers.size > 0;
+  return isClassicGroup(group) && group.pendingMembers.size > 0;
 }
 
 /** Kafka Streams offers only one assignor, so the first protocol of a member is enough. */
@@ -214,6 +223,10 @@ function hasStreamsAssignor(group: ClassicGroup | undefined): boolean {
   return [...group.members.values()].some(
     ({ protocols }) => protocols[0]?.name === STREAMS_ASSIGNOR,
   );
+}
+
+function listClassicTopics(group: ClassicGroup, memberIds: readonly string[]): string[] {
+  return [...new Set(memberIds.flatMap((memberId) => readSubscription(group, memberId)))];
 }
 
 function readSubscription(group: ClassicGroup, memberId: string): readonly string[] {

@@ -18,7 +18,7 @@ export interface Range {
 }
 
 /** What a range of a log contains. Transaction markers are in none of these numbers. */
-export interface Contents {
+export interface RecordCounts {
   /** The records that were written without a transaction, or in one that has committed. */
   readonly records: number;
   /** The records of transactions that have aborted. */
@@ -49,7 +49,7 @@ export interface CountOptions {
   readonly countsAborted?: boolean | undefined;
 }
 
-export const EMPTY_CONTENTS: Contents = { records: 0, aborted: 0, open: 0, unseen: 0 };
+export const ZERO_COUNTS: RecordCounts = { records: 0, aborted: 0, open: 0, unseen: 0 };
 
 /**
  * Computes the lag as Kafka defines it, which includes deleted records and transaction markers.
@@ -85,13 +85,13 @@ export function getUnreadRange({ committed, start, end }: GroupPosition): Range 
  */
 export function computeUnread(
   position: GroupPosition,
-  contents?: Contents,
+  contents?: RecordCounts,
   { countsAborted = false }: CountOptions = {},
 ): Count | null {
   const range = getUnreadRange(position);
   if (range === null) return null;
 
-  const rangeContents = contents ?? { ...EMPTY_CONTENTS, unseen: range.to - range.from };
+  const rangeContents = contents ?? { ...ZERO_COUNTS, unseen: range.to - range.from };
   let count = rangeContents.records + rangeContents.unseen;
   if (countsAborted) count += rangeContents.aborted + rangeContents.open;
   if (count === 0) return { count, isExact: true };

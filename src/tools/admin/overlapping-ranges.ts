@@ -3,7 +3,7 @@ import { groupBy } from '../../base/group-by';
 import type { Offset } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import { type ClusterClient, toPartitionName } from './cluster-client';
-import { type Contents, EMPTY_CONTENTS } from './lag';
+import { type RecordCounts, ZERO_COUNTS } from './lag';
 import { EXACT_ZERO_BUDGET, type LogRange, RecordCounter } from './record-counter';
 
 /**
@@ -11,7 +11,7 @@ import { EXACT_ZERO_BUDGET, type LogRange, RecordCounter } from './record-counte
  * has found a record. Offsets that cannot be fetched yet or decoded also stay `unseen`. Rejects if
  * a request fails.
  */
-export async function countRange(client: ClusterClient, range: LogRange): Promise<Contents> {
+export async function countRange(client: ClusterClient, range: LogRange): Promise<RecordCounts> {
   const counter = new RecordCounter(client, EXACT_ZERO_BUDGET);
   const [contents] = await counter.count([range]);
   if (counter.failure !== undefined) throw counter.failure;
@@ -26,8 +26,8 @@ export async function countRange(client: ClusterClient, range: LogRange): Promis
 export async function countRanges(
   client: ClusterClient,
   ranges: readonly LogRange[],
-): Promise<Map<LogRange, Contents>> {
-  const contentsByRange = new Map<LogRange, Contents>();
+): Promise<Map<LogRange, RecordCounts>> {
+  const contentsByRange = new Map<LogRange, RecordCounts>();
   const nonEmptyRanges = ranges.filter(({ from, to }) => from < to);
   for (const partitionRanges of groupBy(nonEmptyRanges, toPartitionName).values()) {
     const prefixSums = await readPrefixSums(client, partitionRanges);
@@ -48,13 +48,13 @@ export async function countRanges(
 async function readPrefixSums(
   client: ClusterClient,
   ranges: readonly LogRange[],
-): Promise<Map<Offset, Contents>> {
+): Promise<Map<Offset, RecordCounts>> {
   const boundaries = ranges
     .flatMap((range) => [range.from, range.to].map((offset) => ({ offset, range })))
     .sort((left, right) => left.offset - right.offset);
 
-  const prefixSums = new Map<Offset, Contents>();
-  let sum = EMPTY_CONTENTS;
+  const prefixSums = new Map<Offset, RecordCounts>();
+  let sum = ZERO_COUNTS;
   let pieceStart = 0;
   // This is the highest end of the ranges that have started so far.
   let coveredEnd = 0;
@@ -70,14 +70,14 @@ async function readPrefixSums(
   return prefixSums;
 }
 
-const add = (left: Contents, right: Contents): Contents => ({
+const add = (left: RecordCounts, right: RecordCounts): RecordCounts => ({
   records: left.records + right.records,
   aborted: left.aborted + right.aborted,
   open: left.open + right.open,
   unseen: left.unseen + right.unseen,
 });
 
-const subtract = (left: Contents, right: Contents): Contents => ({
+const subtract = (left: RecordCounts, right: RecordCounts): RecordCounts => ({
   records: left.records - right.records,
   aborted: left.aborted - right.aborted,
   open: left.open - right.open,

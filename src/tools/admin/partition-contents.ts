@@ -17,7 +17,7 @@ import {
   type RequestError,
   toPartitionName,
 } from './cluster-client';
-import type { Contents } from './lag';
+import type { RecordCounts } from './lag';
 import {
   EARLIEST,
   hasLeader,
@@ -36,7 +36,7 @@ export interface PartitionContents extends PartitionState {
   /** The size of the leader's log. */
   readonly bytes: number | null;
   /** Null unless the records are few enough to count them. */
-  readonly counted: Contents | null;
+  readonly counts: RecordCounts | null;
 }
 
 /** The contents of a partition while the reader fills them in. */
@@ -56,12 +56,12 @@ export interface ContentTotals {
 }
 
 /** Counts by partition name. An entry is valid while the log has the same offsets and size. */
-type CountCache = Map<string, { readonly fingerprint: string; readonly counts: Contents }>;
+type CountCache = Map<string, { readonly fingerprint: string; readonly counts: RecordCounts }>;
 
 /** This many partitions fit into one turn of the event loop, here and on the broker. */
 export const PARTITIONS_PER_TURN = 200;
 
-const UNKNOWN_CONTENTS = { start: null, end: null, bytes: null, counted: null };
+const UNKNOWN_CONTENTS = { start: null, end: null, bytes: null, counts: null };
 /**
  * A log with at most this many offsets is counted whatever its size. The size includes deleted
  * records for a while, and not every user may request it.
@@ -152,8 +152,8 @@ export class ContentsReader {
 
     const ranges: (LogRange & { row: DraftRow })[] = [];
     for (const row of rows) {
-      row.counted = findCachedCounts(cache, row);
-      if (row.counted !== null) continue;
+      row.counts = findCachedCounts(cache, row);
+      if (row.counts !== null) continue;
       const range = getCountableRange(row);
       if (range !== undefined) ranges.push({ ...range, row });
     }
@@ -163,7 +163,7 @@ export class ContentsReader {
       const counts = results[index];
       const isComplete = counts?.unseen === 0;
       if (!isComplete) continue;
-      row.counted = counts;
+      row.counts = counts;
       if (isCacheable(counts, to - from)) {
         cache.set(toPartitionName(row), { fingerprint: toFingerprint(row), counts });
       }
@@ -184,10 +184,10 @@ export function sumContents(partitions: readonly PartitionContents[]): ContentTo
   }
 
   return {
-    messages: sumIfKnown(({ counted }) =>
-      counted === null ? null : counted.records + counted.aborted + counted.open,
+    messages: sumIfKnown(({ counts }) =>
+      counts === null ? null : counts.records + counts.aborted + counts.open,
     ),
-    aborted: sumIfKnown(({ counted }) => counted?.aborted ?? null),
+    aborted: sumIfKnown(({ counts }) => counts?.aborted ?? null),
     offsets: sumIfKnown(({ start, end }) => (start === null || end === null ? null : end - start)),
     end: sumIfKnown(({ end }) => end),
     bytes: sumIfKnown(({ bytes }) => bytes),
@@ -209,13 +209,17 @@ function getOrCreateCountCache(client: ClusterClient): CountCache {
   return cache;
 }
 
-function findCachedCounts(cache: CountCache, row: PartitionContents): Contents | null {
+function findCachedCounts(cache: CountCache, row: PartitionContents): RecordCounts | null {
   // Offsets alone do not show whether compaction has removed records.
   if (row.bytes === null) return null;
   const entry = cache.get(toPartitionName(row));
   return entry?.fingerprint === toFingerprint(row) ? entry.counts : null;
 }
 
+/**
+ * A `PartitionState` has no topic id, so a recreated topic with exactly the same offsets and size
+ * gets the old counts until it changes. `isCacheable` excludes the logs where that is likely.
+ */
 function toFingerprint({ start, end, bytes }: PartitionContents): string {
   return `${start} ${end} ${bytes}`;
 }
@@ -224,6 +228,6 @@ function toFingerprint({ start, end, bytes }: PartitionContents): string {
  * Excludes short logs that may have transactions. After a test broker is reset, the next test can
  * write a log with the same fingerprint whose transactions end differently.
  */
-function isCacheable(counts: Contents, offsetCount: number): boolean {
+function isCacheable(counts: RecordCounts, offsetCount: number): boolean {
   return offsetCount > SHORT_LOG_OFFSETS || counts.records >= offsetCount;
 }

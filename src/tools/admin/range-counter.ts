@@ -19,7 +19,7 @@ import {
 } from '../../protocol/records/record';
 import { NO_BYTES } from '../../protocol/schema';
 import type { FetchResult } from './fetcher';
-import type { Contents, Range } from './lag';
+import type { Range, RecordCounts } from './lag';
 import { ISOLATION_LEVELS, type LeaderPartitionState } from './partitions';
 
 /** The offsets to count in a partition. */
@@ -30,7 +30,7 @@ export interface LogRange extends LeaderPartitionState, Range {
   readonly isSmall?: boolean;
 }
 
-export interface CountResult extends Contents {
+export interface CountResult extends RecordCounts {
   /**
    * The time of the first record that is not aborted, or of the first in its batch if that is
    * compressed. Null if there is none, or if it is unknown.

@@ -24,12 +24,12 @@ import {
   SETTLED_STATES,
 } from './groups';
 import {
-  type Contents,
   type CountOptions,
   computeUnread,
   type GroupPosition,
   getUnreadRange,
   type Range,
+  type RecordCounts,
   sumLags,
 } from './lag';
 import { countRange, countRanges } from './overlapping-ranges';
@@ -358,7 +358,10 @@ function listRanges({ skippedRanges, unread }: PartitionPlan): readonly LogRange
   return unread.kind === 'count' ? [...skippedRanges, unread.range] : skippedRanges;
 }
 
-function toBacklog(groupPlan: GroupPlan, contents: ReadonlyMap<LogRange, Contents>): GroupBacklog {
+function toBacklog(
+  groupPlan: GroupPlan,
+  contents: ReadonlyMap<LogRange, RecordCounts>,
+): GroupBacklog {
   const { description, readsAborted } = groupPlan.group;
   const partitions = groupPlan.partitions.map((plan) =>
     toPartitionProgress(plan, contents, { countsAborted: readsAborted }),
@@ -378,7 +381,7 @@ function toBacklog(groupPlan: GroupPlan, contents: ReadonlyMap<LogRange, Content
 
 function toPartitionProgress(
   { state, unread, skippedRanges }: PartitionPlan,
-  contents: ReadonlyMap<LogRange, Contents>,
+  contents: ReadonlyMap<LogRange, RecordCounts>,
   options: CountOptions,
 ): PartitionProgress {
   const { topic, partition, lag } = state;
@@ -403,7 +406,7 @@ function toPartitionProgress(
 /** Counts a range as if it were a whole log, with a group at its start. */
 function toMessageCount(
   { from, to }: Range,
-  contents: Contents | undefined,
+  contents: RecordCounts | undefined,
   options: CountOptions,
 ): number {
   // Clipping can leave `from` after `to`. Such a range has no count, and is empty.

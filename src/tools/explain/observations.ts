@@ -101,28 +101,41 @@ function describePartition(partition: PartitionFacts): Phrase {
 function describeOffsets(partition: PartitionFacts): Phrase {
   const { startOffset, stableOffset, highWatermark } = partition;
   const name = formatPartition(partition);
-  const range = isEmpty(partition)
-    ? msg`The ${name} is empty at offset ${highWatermark}`
-    : msg`The ${name} has offsets ${startOffset} to ${highWatermark - 1}`;
-  if (stableOffset >= highWatermark) return msg`${range}.`;
-  return msg`${range}, with an open transaction from ${stableOffset}.`;
+  const hasOpenTransaction = stableOffset < highWatermark;
+  if (isEmpty(partition)) {
+    if (!hasOpenTransaction) return msg`The ${name} is empty at offset ${highWatermark}.`;
+    return msg`The ${name} is empty at offset ${highWatermark}, with an open transaction from
+      ${stableOffset}.`;
+  }
+  const lastOffset = highWatermark - 1;
+  if (!hasOpenTransaction) return msg`The ${name} has offsets ${startOffset} to ${lastOffset}.`;
+  return msg`The ${name} has offsets ${startOffset} to ${lastOffset}, with an open transaction from
+    ${stableOffset}.`;
 }
 
 function describePosition(partition: PartitionFacts): Phrase {
-  const { committedOffset, fetch, member, shareLag, areFetchesKnown } = partition;
-  const commit =
-    committedOffset === undefined
-      ? 'Nothing is committed'
-      : `The group is at offset ${committedOffset}`;
-
+  const { committedOffset: offset, fetch, member, shareLag, areFetchesKnown } = partition;
   if (fetch !== undefined) {
     const time = formatAgo(fetch.idleMs);
-    return msg`${commit}, and its member last fetched ${time}, at ${fetch.offset}.`;
+    return offset === undefined
+      ? msg`Nothing is committed, and its member last fetched ${time}, at ${fetch.offset}.`
+      : msg`The group is at offset ${offset}, and its member last fetched ${time}, at
+        ${fetch.offset}.`;
   }
   // The members of a share group have no fetch positions.
-  if (member === undefined || shareLag !== null) return msg`${commit}.`;
-  if (areFetchesKnown) return msg`${commit}, and its member does not fetch it.`;
-  return msg`${commit}, and its fetches are unknown.`;
+  if (member === undefined || shareLag !== null) {
+    return offset === undefined
+      ? msg`Nothing is committed.`
+      : msg`The group is at offset ${offset}.`;
+  }
+  if (areFetchesKnown) {
+    return offset === undefined
+      ? msg`Nothing is committed, and its member does not fetch it.`
+      : msg`The group is at offset ${offset}, and its member does not fetch it.`;
+  }
+  return offset === undefined
+    ? msg`Nothing is committed, and its fetches are unknown.`
+    : msg`The group is at offset ${offset}, and its fetches are unknown.`;
 }
 
 function describeLastCommit({ commits }: Facts): Phrase | undefined {
@@ -133,11 +146,14 @@ function describeLastCommit({ commits }: Facts): Phrase | undefined {
 }
 
 function describeWrite(write: TopicWrite, groupTopics: readonly string[]): Phrase {
-  const name = formatTopic(write.topic);
-  const isGroupTopic = groupTopics.includes(write.topic);
-  const topic = isGroupTopic ? name : msg`${name}, which the group does not read,`;
-  return msg`The topic ${topic} got its last record ${formatAgo(write.lastAgoMs)} from the client
-    ${formatClient(write.lastClientId)}.`;
+  const topic = formatTopic(write.topic);
+  const time = formatAgo(write.lastAgoMs);
+  const client = formatClient(write.lastClientId);
+  if (groupTopics.includes(write.topic)) {
+    return msg`The topic ${topic} got its last record ${time} from the client ${client}.`;
+  }
+  return msg`The topic ${topic}, which the group does not read, got its last record ${time} from the
+    client ${client}.`;
 }
 
 function describeFailedRequest(failure: Failure): Phrase {

@@ -185,6 +185,7 @@ export class GroupAssignments {
 
   /** Updates the group, and returns the member's new assignment if the response has one. */
   #applyResponse({ handler, body }: ObservedRequest, response: unknown): Assignment | undefined {
+    // Each of these APIs must be in OBSERVED_APIS of `group-reads.ts`.
     switch (handler.api.name) {
       case 'SyncGroup':
         return this.#onSync(

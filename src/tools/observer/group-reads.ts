@@ -32,6 +32,19 @@ import { findPossibleGroups, hasSender, type Owner } from './reports/fetch-sende
 
 const ALL_OFFSETS: OffsetRanges = [{ from: 0, to: Number.MAX_SAFE_INTEGER }];
 
+/** The APIs whose responses this file or `GroupAssignments.onResponse` reads. */
+const OBSERVED_APIS: ReadonlySet<string> = new Set([
+  'JoinGroup',
+  'SyncGroup',
+  'LeaveGroup',
+  'DeleteGroups',
+  'ConsumerGroupHeartbeat',
+  'StreamsGroupHeartbeat',
+  'ShareGroupHeartbeat',
+  'ShareFetch',
+  'AlterShareGroupOffsets',
+]);
+
 /** The state of the running coordinators. */
 export interface Coordinators {
   getCommittedOffset(groupId: string, topic: string, partition: number): Offset | undefined;
@@ -76,8 +89,7 @@ export class GroupReads {
     }
 
     const result = handleRequest(handler, body, request, services);
-    const isGroupApi = name.includes('Group') || name === 'ShareFetch';
-    if (!isGroupApi) return result;
+    if (!OBSERVED_APIS.has(name)) return result;
     return whenReady(result, (response) => {
       this.#onResponse(request, response, services);
       return response;
@@ -103,6 +115,7 @@ export class GroupReads {
   /**
    * Whether each member has fetched all the partitions that it now owns. This is always true for a
    * share group. With `acceptsAmbiguousFetch`, a Fetch that may be from another group counts too.
+   * It also revokes the partitions that it checks from members of other groups that have left.
    */
   haveAllFetched(groupId: string, { acceptsAmbiguousFetch = false } = {}): boolean {
     if (this.#assignments.hasJoiningMember(groupId)) return false;
@@ -202,7 +215,7 @@ export class GroupReads {
     }
   }
 
-  /** Records a Fetch. Offsets before it that were neither received nor committed are skipped. */
+  /** Records that the group fetches the partition at `offset`. */
   #recordRead(entry: GroupPartition, fetcher: Fetcher, log: Log, offset: Offset): void {
     const { groupId, ownership } = entry;
     entry.startOffset = Math.min(entry.startOffset ?? offset, offset);
@@ -222,11 +235,14 @@ export class GroupReads {
     const { receivedUpTo } = ownership;
     if (offset <= receivedUpTo) return;
     ownership.receivedUpTo = offset;
-    if (!isConclusive) return;
+    if (isConclusive) this.#recordSkipped(entry, Math.max(receivedUpTo, log.startOffset), offset);
+  }
 
-    const from = Math.max(receivedUpTo, this.#getCommittedOffset(entry) ?? 0, log.startOffset);
-    if (from >= offset) return;
-    entry.skipped = [...truncateRanges(entry.skipped, from), { from, to: offset }];
+  /** Marks the offsets that a Fetch has jumped over as skipped, except for committed ones. */
+  #recordSkipped(entry: GroupPartition, expectedOffset: Offset, fetchOffset: Offset): void {
+    const from = Math.max(expectedOffset, this.#getCommittedOffset(entry) ?? 0);
+    if (from >= fetchOffset) return;
+    entry.skipped = [...truncateRanges(entry.skipped, from), { from, to: fetchOffset }];
   }
 
   /** Drops the partition's owners that have left. Returns the others that have this client id. */

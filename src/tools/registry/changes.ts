@@ -37,7 +37,7 @@ export interface Plan<Result> {
 
 interface BatchOptions {
   /** The offset after the last batch of any ottla registry. Only one batch can win a turn. */
-  readonly turn: Offset;
+  readonly turnOffset: Offset;
   /** A random string by which the writer recognizes its batch in the log. */
   readonly receipt: string;
   /** The highest schema id before this batch. */
@@ -100,7 +100,7 @@ export function takeFirstBatch(changes: readonly Change[]): readonly Change[] {
 
 /** Encodes changes as a record batch that ends with a receipt. */
 export function encodeBatch(changes: readonly Change[], options: BatchOptions): Buffer {
-  const { turn, receipt, timestampMs } = options;
+  const { turnOffset, receipt, timestampMs } = options;
   // The receipt has the highest id, so that compaction does not free the ids of deleted schemas.
   const newIds = changes.map(({ value }) => value?.id).filter((id) => typeof id === 'number');
   const maxId = Math.max(options.maxId, ...newIds);
@@ -112,6 +112,6 @@ export function encodeBatch(changes: readonly Change[], options: BatchOptions): 
     timestamp: timestampMs,
   }));
   // Writers with the same turn send the same producer id and sequence, so only one is appended.
-  const producerId = FIRST_PRODUCER_ID + turn;
+  const producerId = FIRST_PRODUCER_ID + turnOffset;
   return buildBatch(records, { producerId, producerEpoch: 0, baseSequence: 0 });
 }

@@ -36,8 +36,13 @@ export class RegistryError extends HttpError {
 
 /** The request needs a feature of Confluent's registry that ottla lacks. */
 export class UnsupportedError extends RegistryError {
-  constructor(feature: string) {
-    super('notPermitted', `ottla's schema registry does not support ${feature}.`);
+  /** `usage` names the field that needs the feature, and its owner, such as "the request". */
+  constructor(feature: string, usage?: { readonly owner: string; readonly field: string }) {
+    const problem = `ottla's schema registry does not support ${feature}`;
+    super(
+      'notPermitted',
+      usage ? `${problem}, but ${usage.owner} has '${usage.field}'.` : `${problem}.`,
+    );
   }
 }
 

@@ -46,7 +46,7 @@ interface ReplayOptions {
 /** One pass over the topic from its start, which continues as the topic grows. */
 export class Replay {
   #nextOffset: Offset;
-  #turn: Offset;
+  #turnOffset: Offset;
   #hasGaps = false;
   #hasOtherWriters = false;
 
@@ -58,7 +58,7 @@ export class Replay {
     readonly startOffset: Offset = 0,
   ) {
     this.#nextOffset = startOffset;
-    this.#turn = startOffset;
+    this.#turnOffset = startOffset;
   }
 
   get nextOffset(): Offset {
@@ -66,8 +66,8 @@ export class Replay {
   }
 
   /** The end of the last batch that a registry of ottla wrote. It decides the next producer id. */
-  get turn(): Offset {
-    return this.#turn;
+  get turnOffset(): Offset {
+    return this.#turnOffset;
   }
 
   /** Whether compaction has removed records before they were read. */
@@ -109,11 +109,13 @@ export class Replay {
         yield* this.#applyRecords(decodeBatch(bytes, position), writer);
       } catch (error) {
         if (!isBadData(error)) throw error;
+        // Unlike a skipped record, the undecoded part of a batch reserves no ids, because we have
+        // no values to search. An id in it may therefore be assigned again.
         this.#logSkippedRecord(this.#nextOffset, error);
       }
 
       this.#nextOffset = endOffset;
-      if (writer === 'registry') this.#turn = endOffset;
+      if (writer === 'registry') this.#turnOffset = endOffset;
       else this.#hasOtherWriters = true;
     }
   }

@@ -58,7 +58,7 @@ const LOST_RACE_ERRORS: readonly number[] = [
 const SIZE_ERRORS: readonly number[] = [Errors.MESSAGE_TOO_LARGE, Errors.RECORD_LIST_TOO_LARGE];
 
 /** The point in the log at which changes were planned. They may be appended only there. */
-type WriteBase = Readonly<Pick<Replay, 'state' | 'turn' | 'topicId'>>;
+type WriteBase = Readonly<Pick<Replay, 'state' | 'turnOffset' | 'topicId'>>;
 
 /** Keeps the state of a registry in step with its topic. Kafka's errors become HttpErrors. */
 export class Store {
@@ -154,10 +154,10 @@ export class Store {
       let firstWrittenPlan: Plan<Result> | undefined;
       while (clock.monotonicMs() < deadlineMs) {
         await this.read();
-        const { state, turn, topicId } = this.#replay;
+        const { state, turnOffset, topicId } = this.#replay;
         const plan = await createPlan(state);
         const changes = takeFirstBatch(plan.changes);
-        const isWritten = await this.#tryWrite(changes, { state, turn, topicId });
+        const isWritten = await this.#tryWrite(changes, { state, turnOffset, topicId });
         if (!isWritten) continue;
 
         firstWrittenPlan ??= plan;
@@ -191,7 +191,7 @@ export class Store {
     const { clock, random } = this.platform;
     const receipt = random.bytes(RECEIPT_BYTES).toString('hex');
     const records = encodeBatch(changes, {
-      turn: base.turn,
+      turnOffset: base.turnOffset,
       receipt,
       maxId: base.state.maxId,
       timestampMs: clientWallMs(clock),
@@ -239,8 +239,8 @@ export class Store {
       : new ApiError(Errors.REQUEST_TIMED_OUT, 'it is not readable');
   }
 
-  #isStillAt({ state, turn }: WriteBase): boolean {
-    return this.#replay.state === state && this.#replay.turn === turn;
+  #isStillAt({ state, turnOffset }: WriteBase): boolean {
+    return this.#replay.state === state && this.#replay.turnOffset === turnOffset;
   }
 
   async #produce(records: Buffer): Promise<void> {

@@ -35,19 +35,23 @@ export function hasUnsupportedField(fields: object): boolean {
 export function rejectUnsupportedFields(fields: object, owner: string): void {
   const field = findUnsupportedField(fields);
   if (field === undefined) return;
-  throw new UnsupportedError(`${field.feature}, but ${owner} has '${field.name}'`);
+  throw new UnsupportedError(field.feature, { owner, field: field.name });
 }
 
 function findUnsupportedField(fields: object): { name: string; feature: string } | undefined {
   for (const [name, feature] of Object.entries(UNSUPPORTED_FIELDS)) {
-    if (!isEmpty(Reflect.get(fields, name))) return { name, feature };
+    if (enablesFeature(Reflect.get(fields, name))) return { name, feature };
   }
   return undefined;
 }
 
-/** Whether a value turns nothing on. An empty string inside an object or a list is content. */
-function isEmpty(value: unknown, depth = 0): boolean {
-  if (!value) return true;
-  if (typeof value !== 'object' || depth >= MAX_EMPTY_DEPTH) return false;
-  return Object.values(value).every((child) => child !== '' && isEmpty(child, depth + 1));
+/**
+ * Clients send unused fields as null, false, "", or as objects and lists without content. Inside
+ * those, an empty string is content, as in `{"properties":{"owner":""}}`.
+ */
+function enablesFeature(value: unknown, depth = 0): boolean {
+  if (value === '') return depth > 0;
+  if (!value) return false;
+  if (typeof value !== 'object' || depth >= MAX_EMPTY_DEPTH) return true;
+  return Object.values(value).some((child) => enablesFeature(child, depth + 1));
 }

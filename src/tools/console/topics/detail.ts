@@ -27,7 +27,7 @@ export const topicDetail = defineRead('/topics/detail', async ({ client }, { que
 
 function toPartitionRow(contents: PartitionContents) {
   // The page knows the topic, and gets the totals in place of the raw counts.
-  const { topic: _topic, counted: _counted, ...fields } = contents;
+  const { topic: _topic, counts: _counts, ...fields } = contents;
   return { ...fields, ...sumContents([contents]) };
 }
 

@@ -27,8 +27,8 @@ export class DefaultValidator {
   readonly #recordVerdicts = new PairCache<RecordType, Json, boolean>({ resultOnCycle: false });
 
   /**
-   * Whether the value fits, and has at most MAX_DEPTH levels. Like Java, this ignores an enum's
-   * symbols and the size of a fixed.
+   * Whether the value fits. It does not if the check recurses more than MAX_DEPTH levels. Like
+   * Java, this ignores an enum's symbols and the size of a fixed.
    */
   isValid(type: Type, json: Json, depth = 0): boolean {
     if (depth > MAX_DEPTH) return false;
@@ -64,6 +64,8 @@ export class DefaultValidator {
   }
 
   #areFieldsValid(record: RecordType, json: JsonObject, depth: number): boolean {
+    // The key omits the depth, whose limit only protects the stack: a cached verdict needs no
+    // recursion. So near the limit, the depth of a value's first check decides.
     return this.#recordVerdicts.getOrCompute(record, json, () =>
       [...record.fields.values()].every((field) => {
         // An explicit null overrides the field's default, so `??` would be wrong.
@@ -108,6 +110,7 @@ function findMemberType(parent: Type, key: string | number): Type | undefined {
 
 function normalizeNumber({ kind }: Type, json: JsonNumber): Json | undefined {
   if (kind === 'int' || kind === 'long') {
+    // An int keeps a default beyond 32 bits here. Checking its range is up to DefaultValidator.
     return parseInteger(json, 'long') === undefined ? undefined : json;
   }
   // Java reads `-0` as an integer, which has no negative zero.
