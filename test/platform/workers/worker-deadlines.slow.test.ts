@@ -15,7 +15,7 @@ const testWithProc = skipWithoutProc.test;
 const UNRESPONSIVE = /did not respond for \d+ seconds and was killed/;
 const TASKS = `
   import { existsSync, writeFileSync } from 'node:fs';
-  import { serveOffload } from './src/platform/offload-worker';
+  import { serveOffload } from './src/platform/workers/offload-worker';
   serveOffload(Object.entries({
     echo: (input) => input,
     sleep: () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0),

@@ -14,7 +14,7 @@ const testOnLinux = skipWithoutProc.test;
 const IDLE_MS = 123_456;
 const TASKS = `
   import { appendFileSync, existsSync } from 'node:fs';
-  import { serveOffload } from './src/platform/offload-worker';
+  import { serveOffload } from './src/platform/workers/offload-worker';
   const kept = [];
   const keep = (mib) => kept.push(new Array(mib * 131072).fill(0.5));
   serveOffload(Object.entries({
