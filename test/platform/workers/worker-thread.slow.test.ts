@@ -10,7 +10,7 @@ import { ROOT } from '../../support/root';
 const PROGRAM = `
   import { once } from 'node:events';
   import { isMainThread, parentPort, Worker } from 'node:worker_threads';
-  import { nodeDisk } from './src/platform/node-disk';
+  import { nodeDisk } from './src/platform/disk/node-disk';
 
   async function startAndEnd() {
     const worker = new Worker(__filename);

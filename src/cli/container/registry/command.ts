@@ -105,7 +105,7 @@ function openPorts(
 ): Promise<RegistryPort[]> {
   const hosts = {
     allowed: splitList(variables.OTTLA_HTTP_ALLOWED_HOSTS),
-    ownHosts: () => [
+    listOwnHosts: () => [
       ...splitList(variables.SCHEMA_REGISTRY_HOST_NAME),
       ...listeners.map(({ host }) => host),
     ],

@@ -14,7 +14,7 @@ import { ClockPart } from './clock';
 import { GroupsPart } from './groups';
 import { LogsPart } from './logs';
 import { MetadataPart } from './metadata';
-import { ShareStatePart } from './share-state';
+import { ShareStatePart } from './record-states';
 import { TransactionsPart } from './transactions';
 
 /**
