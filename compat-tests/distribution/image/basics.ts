@@ -58,7 +58,11 @@ export const cases: readonly ImageCase[] = [
       ok(added > 0 && added <= MAX_ADDED_BYTES, `ottla adds ${added} bytes`);
       // Each native library must have survived the removal of unused files.
       const { dependencies } = require('../../../package.json');
-      const load = Object.keys(dependencies).map((name) => `require('${name}')`);
+      const lock = 'fs-native-extensions';
+      // Of that package, ottla loads only the binary.
+      const lockBinary = `${lock}/prebuilds/linux-${process.arch}/${lock}.node`;
+      const modules = Object.keys(dependencies).map((name) => (name === lock ? lockBinary : name));
+      const load = modules.map((name) => `require('${name}')`);
       await shell.sh(`cd /usr/lib/ottla && node -e "${load.join(';')}"`);
     },
   },
