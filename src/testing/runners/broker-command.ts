@@ -21,6 +21,7 @@ const JSON_TYPE_TAGS = new Set(
 
 /** One invocation of a test runner, with all of its workers. */
 export interface TestRun {
+  /** The test runner that starts the broker, for messages about its workers. */
   readonly runner: 'jest' | 'vitest' | 'node:test';
   /** All workers of a run have the same id, by which they find a shared broker. */
   readonly id: string;
