@@ -76,7 +76,7 @@ function isInUserMount(dir: string, { userPaths, anonymousPaths }: Mounts): bool
 
 /**
  * Appends a hint to an OperatorError that names a path in an anonymous volume, because users who
- * mounted no volume do not expect old data. Returns the same error.
+ * mounted no volume do not expect old data. Returns any other error as it is.
  */
 export function explainVolume(error: unknown, mounts = readMounts()): unknown {
   if (!(error instanceof OperatorError)) return error;
@@ -86,10 +86,9 @@ export function explainVolume(error: unknown, mounts = readMounts()): unknown {
     .filter((path) => !isInUserMount(path, mounts))
     .map((path) => findMountPoint(path, mounts.anonymousPaths))
     .find((mountPoint) => mountPoint !== undefined);
-  if (volume !== undefined) {
-    error.message +=
-      ` ${volume} is an anonymous volume, which Compose passes on to each new container. To ` +
-      'start without its data, run `docker compose up --renew-anon-volumes`.';
-  }
-  return error;
+  if (volume === undefined) return error;
+  const hint =
+    `${volume} is an anonymous volume, which Compose passes on to each new container. To ` +
+    'start without its data, run `docker compose up --renew-anon-volumes`.';
+  return new OperatorError(`${error.message} ${hint}`, { cause: error });
 }

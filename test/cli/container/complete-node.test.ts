@@ -5,6 +5,7 @@ import { planOf, toSettings } from '../../../src/broker/plan/node-plan';
 import { completeNode } from '../../../src/cli/container/complete-node';
 import { chooseDataDir, prepareDirInUserVolume } from '../../../src/cli/container/data-dir';
 import { explainVolume, readMounts } from '../../../src/cli/container/volumes';
+import { reportFailure } from '../../../src/cli/shared/output';
 import { silentLogger } from '../../../src/platform/logging/logger';
 import { readListeners } from '../../../src/settings/listeners';
 import { Settings } from '../../../src/settings/settings';
@@ -100,7 +101,9 @@ test.each([
 ])('the error "%s" says how to renew the anonymous volume: %s', (message, isExplained) => {
   const mounts = { userPaths: ['/kafka/own'], anonymousPaths: ['/kafka'] };
   const explained = explainVolume(new OperatorError(message), mounts);
-  expect(String(explained).includes('--renew-anon-volumes')).toBe(isExplained);
+  const lines: string[] = [];
+  reportFailure(explained, (line) => lines.push(line));
+  expect(lines.join().includes('--renew-anon-volumes')).toBe(isExplained);
 });
 
 const ID = '0f'.repeat(32);
