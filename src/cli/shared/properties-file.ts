@@ -28,8 +28,9 @@ export function readProperties(file: string): Properties {
   const properties = new Map<string, string>();
   for (const line of parseLines(text, /* ast */ true)) {
     if (!(line instanceof Pair)) continue;
-    const [, , valueStart, valueEnd] = line.range;
-    if (PATH_SETTING.test(line.key) && hasSingleBackslash(text.slice(valueStart, valueEnd))) {
+    // The range has the start and the end of the key, and then those of the value.
+    const rawValue = text.slice(...line.range.slice(2));
+    if (PATH_SETTING.test(line.key) && hasSingleBackslash(rawValue)) {
       throw new ExitError(
         USAGE,
         `ottla: ${line.key} in ${file} has a single backslash, which is an escape in a ` +
