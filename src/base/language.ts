@@ -106,7 +106,7 @@ export function formatOutput(text: Text): string {
   return formatText(text, outputLanguage);
 }
 
-/** Formats a text in a language, by default for Node.js. */
+/** Formats a message in a language, by default for Node.js. */
 export function formatText(text: Text, language = NODE): string {
   return typeof text === 'string' ? text : text(language);
 }

@@ -208,7 +208,7 @@ export function parseSignedInteger(label: string, text: string): number {
   return Number(text);
 }
 
-/** Splits a text at its first equals sign. Without one, the whole text is the key. */
+/** Splits a string at its first equals sign. Without one, the whole string is the key. */
 export function splitKeyValue(text: string): { key: string; value?: string } {
   const index = text.indexOf('=');
   if (index < 0) return { key: text };

@@ -155,7 +155,7 @@ function suggestAddressRemedy({ listener, group }: AdvertisedAddress): Phrase {
   return group === null ? msg`unless it is a tool that only looks up brokers, ${remedy}` : remedy;
 }
 
-/** Whether no client from that host has got past bootstrapping on the advertised broker. */
+/** Whether no client from that host has proceeded past bootstrapping on the advertised broker. */
 function isUnreachable({ activeOrigins }: ClientFacts, address: AdvertisedAddress): boolean {
   const { nodeId, listener, host, localAddress, count, firstAgoMs } = address;
   const origins = activeOrigins.get(nodeId);

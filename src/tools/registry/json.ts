@@ -16,7 +16,7 @@ export function isJsonObject(value: unknown): value is JsonFields {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** Whether a text has too many values or levels to be parsed safely. It need not be valid JSON. */
+/** Whether a string has too many values or levels to parse safely. It need not be valid JSON. */
 export function* isTooComplex(text: string): Steps<boolean> {
   let valueCount = 0;
   let depth = 0;

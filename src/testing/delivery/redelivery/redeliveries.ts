@@ -38,7 +38,7 @@ interface GroupWaitOptions {
   readonly wasRunning?: boolean;
 }
 
-/** How far a group has got with the records that a wait covers. */
+/** A group's progress through the records that a wait covers. */
 interface GroupProgress {
   readonly isDone: boolean;
   /** The records that the group still has to commit a second time. */

@@ -45,7 +45,7 @@ export function* findValueMistake(pattern: unknown, context: FieldContext): Mist
 
 /**
  * Finds the expected time in another notation. Without a schema that declares a time, a Date only
- * matches its text in JSON. The packages for other languages send their times as such a text.
+ * matches its text in JSON. The packages for other languages send their times in that form.
  */
 export function* findTimeMistake(expected: string, { path, values }: FieldContext): MistakeSearch {
   const expectedSeconds = numberOf('timestamp', expected);

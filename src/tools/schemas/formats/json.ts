@@ -56,7 +56,7 @@ export function parseJson(text: string): Json {
   }
 
   const [root] = topLevel;
-  invariant(root !== undefined, 'the tokenizer rejects a text without a value');
+  invariant(root !== undefined, 'the tokenizer rejects input without a value');
   return root;
 }
 

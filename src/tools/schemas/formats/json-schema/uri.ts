@@ -38,7 +38,7 @@ export function isUri(text: string): boolean {
   return !SQUARE_BRACKET.test(authority.replace(IPV6_HOST_AND_PORT, '') + path);
 }
 
-/** Returns the error message for a text that `isUri` rejects. */
+/** Returns the error message for a string that `isUri` rejects. */
 export function describeInvalidUri(
   role: 'id' | 'anchor' | '$ref' | 'name of the reference',
   text: string,
