@@ -411,6 +411,16 @@ test('the server yields after 10 ms of slow requests', async () => {
   expect(yields).toEqual([2, 4, 6]);
 });
 
+test('queued requests wait while the network accepts a burst of connections', async () => {
+  const { world, node, executed, yields, connect } = await setUp();
+  const client = await connect();
+  Object.defineProperty(node.network, 'isAccepting', { get: () => yields.length < 3 });
+  client.link.write(Buffer.concat(Array(150).fill(heartbeatBytes('g', 1))));
+  await world.advance(1000);
+  expect(executed).toHaveLength(150);
+  expect(yields).toEqual([64, 64, 64, 128]);
+});
+
 test('closing the server closes all connections', async () => {
   const { world, server, connect } = await setUp();
   const clients = [await connect(), await connect()];

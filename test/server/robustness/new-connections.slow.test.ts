@@ -1,69 +1,84 @@
 /**
- * A busy broker responds to new connections soon. The unit is the round trip of an old connection,
- * which a busy machine slows down as much as everything else.
+ * A busy broker responds to new connections soon. The broker and its clients share one event loop,
+ * so the round trips of an established connection count turns of that loop and not time.
+ * `npm run bench -- --hostile` measures the same between processes.
  */
-import { once } from 'node:events';
-import type { Socket } from 'node:net';
+import { connect as connectPlain, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import { type RunningBroker, startBroker } from '../../../src';
 import { SaslAuthenticate } from '../../../src/protocol/apis/sasl-authenticate';
 import { SaslHandshake } from '../../../src/protocol/apis/sasl-handshake';
-import { Sandbox } from '../../cli/command';
-import {
-  API_VERSIONS,
-  getsResponse,
-  type ListenerName,
-  ListenersProcess,
-} from '../support/listeners-process';
+import { AUTHORITY, SERVER } from '../../support/certificates';
+import { API_VERSIONS, getsResponse } from '../support/listeners-process';
 import { requestBytes } from '../support/raw-client';
 
-const place = new Sandbox();
-let broker: ListenersProcess;
-beforeAll(async () => {
-  broker = await ListenersProcess.start(place);
-});
-afterAll(() => place.end());
-
+const HOST = '127.0.0.1';
 const LOGIN = [
   requestBytes(SaslHandshake, 1, { mechanism: 'PLAIN' }),
   requestBytes(SaslAuthenticate, 1, { authBytes: Buffer.from('\0alice\0secret') }),
 ];
 
-async function use(socket: Socket, listener: ListenerName): Promise<void> {
-  for (const request of [...(listener.startsWith('SASL') ? LOGIN : []), API_VERSIONS]) {
+let broker: RunningBroker;
+const sockets: Socket[] = [];
+
+beforeEach(() => {
+  // A burst of accepts also ends after some CPU time, which depends on the machine.
+  // accept-bursts.test.ts covers that limit.
+  jest.spyOn(process, 'cpuUsage').mockReturnValue({ user: 0, system: 0 });
+});
+
+afterEach(async () => {
+  for (const socket of sockets.splice(0)) socket.destroy();
+  await broker.stop();
+  jest.restoreAllMocks();
+});
+
+function createSettings(protocol: string): Record<string, string> {
+  return {
+    listeners: `${protocol}://${HOST}:0`,
+    'ssl.keystore.type': 'PEM',
+    'ssl.keystore.key': SERVER.key,
+    'ssl.keystore.certificate.chain': SERVER.cert,
+    'sasl.enabled.mechanisms': 'PLAIN',
+    [`listener.name.${protocol.toLowerCase()}.plain.sasl.jaas.config`]:
+      'PlainLoginModule required user_alice="secret";',
+  };
+}
+
+/** Resolves when the connection has logged in, and the broker has answered one more request. */
+async function connect(protocol: string): Promise<Socket> {
+  const options = { host: HOST, port: broker.port, ca: AUTHORITY };
+  const socket = protocol.endsWith('SSL') ? connectTls(options) : connectPlain(options);
+  sockets.push(socket.setNoDelay());
+  const login = protocol.startsWith('SASL') ? LOGIN : [];
+  for (const request of [...login, API_VERSIONS]) {
     expect(await getsResponse(socket, request)).toBe(true);
   }
+  return socket;
 }
 
-/** So many that the broker is busier than this process, which plays all clients. */
-const REQUESTS_PER_TRIP = 50;
-
-/** Sends requests as soon as the last responses arrive. The result counts the round trips. */
-async function keepBusy(socket: Socket): Promise<() => number> {
-  socket.write(API_VERSIONS);
-  const [response] = (await once(socket, 'data')) as [Buffer];
-  const requests = Buffer.concat(Array(REQUESTS_PER_TRIP).fill(API_VERSIONS));
-  const bytesPerTrip = REQUESTS_PER_TRIP * response.length;
-  let bytes = 0;
-  socket.on('data', ({ length }) => {
-    bytes += length;
-    if (bytes % bytesPerTrip === 0) socket.write(requests);
+/** Sends a request after each response. The returned function counts the round trips so far. */
+function keepBusy(socket: Socket): () => number {
+  let roundTrips = 0;
+  socket.on('data', () => {
+    roundTrips += 1;
+    socket.write(API_VERSIONS);
   });
-  socket.write(requests);
-  return () => Math.floor(bytes / bytesPerTrip);
+  socket.write(API_VERSIONS);
+  return () => roundTrips;
 }
 
-// The broker usually needs 3 to 9 round trips, and more than 100 if it accepts one connection in
-// each turn. The count depends on when the system runs each process, so the limit is in between.
-test.each(['PLAINTEXT', 'REQUESTED', 'SASL_PLAINTEXT', 'SASL_SSL'] as const)(
-  'next to 40 busy connections, 100 new ones to %s are answered within 30 round trips',
-  async (listener) => {
-    const open = (count: number) => Array.from({ length: count }, () => broker.connect(listener));
-    const old = open(40);
-    await Promise.all(old.map((socket) => use(socket, listener)));
-    const trips = await Promise.all(old.map(keepBusy));
-    const added = open(100);
-    await Promise.all(added.map((socket) => use(socket, listener)));
-    for (const socket of [...old, ...added]) socket.destroy();
-    const most = Math.max(...trips.map((count) => count()));
-    expect(most).toBeLessThanOrEqual(30);
+test.each(['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'])(
+  'next to 40 busy connections, 100 new ones to %s are answered within 10 round trips',
+  async (protocol) => {
+    broker = await startBroker({ settings: createSettings(protocol) });
+    const connectMany = (count: number) =>
+      Promise.all(Array.from({ length: count }, () => connect(protocol)));
+    const counters = (await connectMany(40)).map(keepBusy);
+
+    await connectMany(100);
+
+    const roundTrips = counters.map((countRoundTrips) => countRoundTrips());
+    expect(Math.max(...roundTrips)).toBeLessThanOrEqual(10);
   },
 );

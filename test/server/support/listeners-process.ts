@@ -1,4 +1,4 @@
-/** A real process with a listener of each kind, and a small client for it. */
+/** A real process with a TLS listener of each kind, and a small client for it. */
 import { connect as connectPlain, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls';
 import type { Server } from '../../../compat-tests/support/process';
@@ -8,15 +8,8 @@ import { AUTHORITY, SERVER } from '../../support/certificates';
 import { requestBytes } from './raw-client';
 
 /** REQUESTED and REQUIRED are named after `ssl.client.auth`. No rule of UNMAPPED matches a name. */
-const PROTOCOLS = {
-  PLAINTEXT: 'PLAINTEXT',
-  REQUESTED: 'SSL',
-  REQUIRED: 'SSL',
-  UNMAPPED: 'SSL',
-  SASL_PLAINTEXT: 'SASL_PLAINTEXT',
-  SASL_SSL: 'SASL_SSL',
-} as const;
-export type ListenerName = keyof typeof PROTOCOLS;
+const LISTENERS = ['REQUESTED', 'REQUIRED', 'UNMAPPED'] as const;
+export type ListenerName = (typeof LISTENERS)[number];
 
 const HOST = '127.0.0.1';
 export const API_VERSIONS = requestBytes(ApiVersions, 0, {});
@@ -24,15 +17,12 @@ export const API_VERSIONS = requestBytes(ApiVersions, 0, {});
 export class ListenersProcess {
   private constructor(readonly server: Server) {}
 
-  /** The user alice has the password `secret`. */
   static async start(place: Sandbox): Promise<ListenersProcess> {
     place.write('server.pem', `${SERVER.key}\n${SERVER.cert}\n`);
     place.write('ca.pem', `${AUTHORITY}\n`);
-    const listeners = Object.entries(PROTOCOLS);
-    const users = 'PlainLoginModule required user_alice="secret";';
     const settings = Object.entries({
-      listeners: listeners.map(([name]) => `${name}://${HOST}:0`).join(),
-      'listener.security.protocol.map': listeners.map((pair) => pair.join(':')).join(),
+      listeners: LISTENERS.map((name) => `${name}://${HOST}:0`).join(),
+      'listener.security.protocol.map': LISTENERS.map((name) => `${name}:SSL`).join(),
       'ssl.keystore.type': 'PEM',
       'ssl.keystore.location': place.path('server.pem'),
       'ssl.truststore.type': 'PEM',
@@ -40,21 +30,12 @@ export class ListenersProcess {
       'ssl.client.auth': 'requested',
       'listener.name.required.ssl.client.auth': 'required',
       'listener.name.unmapped.ssl.principal.mapping.rules': 'RULE:^CN=nobody$/nobody/',
-      'sasl.enabled.mechanisms': 'PLAIN',
-      'listener.name.sasl_plaintext.plain.sasl.jaas.config': users,
-      'listener.name.sasl_ssl.plain.sasl.jaas.config': users,
     }).flatMap(([key, value]) => ['--set', `${key}=${value}`]);
     return new ListenersProcess(await place.start('--memory', '--json', ...settings));
   }
 
   port(listener: ListenerName): number {
     return readyOf(this.server).listeners.find(({ name }) => name === listener)?.port ?? 0;
-  }
-
-  /** Errors only close the socket. */
-  connect(listener: ListenerName): Socket {
-    if (PROTOCOLS[listener].endsWith('SSL')) return this.connectTls(listener);
-    return this.connectPlain(listener);
   }
 
   connectPlain(listener: ListenerName): Socket {
@@ -67,6 +48,7 @@ export class ListenersProcess {
   }
 }
 
+/** Errors only close the socket. */
 function prepared<S extends Socket>(socket: S): S {
   return socket.setNoDelay().on('error', () => socket.destroy());
 }
