@@ -3,8 +3,7 @@ import { createTopic, type Setup, setUp, unexpected, unique } from './support';
 
 let setup: Setup;
 beforeAll(async () => {
-  const interval = 'transaction.abort.timed.out.transaction.cleanup.interval.ms';
-  setup = await setUp({ settings: { [interval]: 500 } });
+  setup = await setUp();
 });
 afterAll(() => setup.stop());
 afterEach(() => {
@@ -146,8 +145,9 @@ test('a new producer fences the previous one with the same transactional id', as
 test('a transaction is aborted after its timeout', async () => {
   const topic = unique('slow');
   await createTopic(setup, topic);
-  const one = await producer(unique('tx'), { transactionTimeout: 1_000 });
+  const one = await producer(unique('tx'), { transactionTimeout: 600_000 });
   await send(await one.transaction(), topic, 'slow');
+  await setup.broker.advanceTime('11m');
   // After the abort, consumers can read beyond it.
   expect(await readUpToNow(topic)).toEqual([]);
 });

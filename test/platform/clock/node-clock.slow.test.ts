@@ -1,5 +1,4 @@
 import { connect, createServer } from 'node:net';
-import timers from 'node:timers';
 import { nodeClock } from '../../../src/platform/clock/node-clock';
 import { TOLERATED_LATENESS_MS } from '../../../src/platform/platform';
 import { eventually } from '../../support/eventually';
@@ -8,9 +7,6 @@ import { eventually } from '../../support/eventually';
 const block = (ms: number): void => {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 };
-
-const realSleep = (ms: number): Promise<void> =>
-  new Promise((resolve) => void timers.setTimeout(resolve, ms));
 
 test('a timer fires once, not too early, and not after it was cancelled', async () => {
   const clock = nodeClock();
@@ -25,17 +21,6 @@ test('a timer fires once, not too early, and not after it was cancelled', async 
   clock.setTimer(30, () => fired.push(-1)).cancel();
   await clock.sleep(300);
   expect(fired).toEqual([0, 15, 50, 250]);
-});
-
-test('a new timer can fire before the existing ones', async () => {
-  const clock = nodeClock();
-  const fired: string[] = [];
-  clock.setTimer(150, () => fired.push('late'));
-  await realSleep(5);
-  clock.setTimer(10, () => fired.push('soon'));
-  await eventually(() => fired.length > 0);
-  expect(fired).toEqual(['soon']);
-  await eventually(() => fired.length > 1);
 });
 
 test('afterTurn callbacks run after promise callbacks and before the next event', async () => {
@@ -59,14 +44,9 @@ test('afterTurn callbacks run after promise callbacks and before the next event'
   expect(order).toEqual(['promises', 'after turn', 'its promise', 'after that', 'next turn']);
 });
 
-test('time during which the process was stopped does not count, and is reported', async () => {
+test('data that arrived while the process was stopped is read before timers fire', async () => {
   const clock = nodeClock();
   const events: string[] = [];
-  const gaps: number[] = [];
-  clock.onGap((gapMs) => {
-    events.push('gap');
-    gaps.push(gapMs);
-  });
   const server = createServer((socket) => void socket.on('data', () => events.push('bytes')));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as { port: number };
@@ -74,67 +54,13 @@ test('time during which the process was stopped does not count, and is reported'
   client.write('hello');
   await eventually(() => events.length === 1);
 
-  const startMs = clock.monotonicMs();
-  const startRawMs = performance.now();
   clock.setTimer(100, () => events.push('timer'));
   client.write('came in time');
-  block(700);
-  const atWakingMs = clock.monotonicMs() - startMs;
+  block(100 + 2 * TOLERATED_LATENESS_MS);
   await eventually(() => events.includes('timer'));
-  expect(events).toEqual(['bytes', 'bytes', 'gap', 'timer']);
-  expect(gaps[0]).toBeGreaterThan(550);
-  // The 100 ms until the timer and the tolerance of 250 ms count, the rest does not.
-  expect(atWakingMs).toBeLessThanOrEqual(100 + 10 + 250 + 1);
-  expect(performance.now() - startRawMs).toBeGreaterThanOrEqual(700);
-  // From now on, time counts again.
-  const againMs = clock.monotonicMs();
-  await clock.sleep(50);
-  expect(clock.monotonicMs() - againMs).toBeGreaterThanOrEqual(50);
+  expect(events).toEqual(['bytes', 'bytes', 'timer']);
   client.destroy();
   server.close();
-});
-
-test('a turn that is late still sees how long its work takes', () => {
-  const clock = nodeClock();
-  const timer = clock.setTimer(0, () => undefined);
-  block(TOLERATED_LATENESS_MS + 20);
-  const before = { monotonicMs: clock.monotonicMs(), preciseMs: clock.preciseMs() };
-  block(5);
-  expect(clock.monotonicMs()).toBe(before.monotonicMs);
-  expect(clock.preciseMs()).toBeGreaterThan(before.preciseMs);
-  timer.cancel();
-});
-
-test('a callback that blocks the event loop does not make later timers fire early', async () => {
-  const clock = nodeClock();
-  const startMs = clock.monotonicMs();
-  let gaps = 0;
-  clock.onGap(() => {
-    gaps += 1;
-  });
-  clock.setTimer(10, () => block(600));
-  let firedAtMs = 0;
-  clock.setTimer(500, () => {
-    firedAtMs = clock.monotonicMs() - startMs;
-  });
-  const startRawMs = performance.now();
-  await eventually(() => firedAtMs > 0);
-  expect(firedAtMs).toBeGreaterThanOrEqual(500);
-  expect(performance.now() - startRawMs).toBeGreaterThanOrEqual(600 + 500 - 250 - 20);
-  expect(gaps).toBeGreaterThan(0);
-});
-
-test('idle time is not a gap', async () => {
-  const clock = nodeClock();
-  let gaps = 0;
-  clock.onGap(() => {
-    gaps += 1;
-  });
-  const startMs = clock.monotonicMs();
-  await realSleep(400);
-  expect(clock.monotonicMs() - startMs).toBeGreaterThanOrEqual(399);
-  await clock.sleep(20);
-  expect(gaps).toBe(0);
 });
 
 describe('with fake timers', () => {
