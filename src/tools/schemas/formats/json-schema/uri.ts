@@ -63,7 +63,7 @@ export function resolveUri(uri: string, baseUri: string): string {
 
   let directory = base.path.slice(0, base.path.lastIndexOf('/') + 1);
   if (directory === '' && origin !== '') directory = '/';
-  const path = removeDotSegments(directory + relative.path);
+  const path = normalizePath(directory + relative.path);
   return checkNameLength(origin + path) + relative.query + relative.fragment;
 }
 
@@ -88,14 +88,18 @@ function isOpaque({ scheme, authority, path }: UriComponents): boolean {
   return scheme !== '' && authority === '' && !path.startsWith('/');
 }
 
-/** Like Java, this keeps a `..` that has no directory left to remove. */
-function removeDotSegments(path: string): string {
+/** Removes `.`, `..` and repeated slashes. Like Java, it keeps a `..` that cannot go up. */
+function normalizePath(path: string): string {
   const segments: string[] = [];
-  for (const segment of path.split('/')) {
+  let needsTrailingSlash = false;
+  for (const segment of path.split(/\/+/)) {
     const previous = segments.at(-1);
     const canGoUp = previous !== undefined && previous !== '' && previous !== '..';
-    if (segment === '..' && canGoUp) segments.pop();
+    const goesUp = segment === '..' && canGoUp;
+    if (goesUp) segments.pop();
     else if (segment !== '.') segments.push(segment);
+    needsTrailingSlash = goesUp || segment === '.';
   }
+  if (needsTrailingSlash) segments.push('');
   return segments.join('/');
 }
