@@ -77,7 +77,7 @@ function rejectUnsupportedConfig(body: JsonFields): void {
   }
 }
 
-/** Removes the config of a scope, and returns what it was. */
+/** Removes the config of a scope, and returns what it was if the client may read. */
 export function deleteConfig(call: Call): Promise<Config> {
   const scope = readScope(call);
   return call.store.write((state) => {
@@ -131,10 +131,10 @@ function* planModeUpdate(call: Call, state: State, scope: Scope): Steps<Plan<Mod
 }
 
 /**
- * Removes the mode of a scope, and returns what it was. For the whole registry, the parameter
- * `recursive` also removes the modes of all subjects.
+ * Removes the mode of a scope, and returns what it was if the client may read. For the whole
+ * registry, the parameter `recursive` also removes the modes of all subjects.
  */
-export function deleteMode(call: Call): Promise<{ mode: Mode }> {
+export function deleteMode(call: Call): Promise<{ mode?: Mode }> {
   const scope = readScope(call);
   const isRecursive = scope === GLOBAL_SCOPE && hasFlag(call, 'recursive');
   return call.store.write((state) => {
@@ -144,7 +144,7 @@ export function deleteMode(call: Call): Promise<{ mode: Mode }> {
     const changes = [...state.modes.keys()]
       .filter((modeScope) => isRecursive || modeScope === scope)
       .map((modeScope) => createScopeTombstone('MODE', modeScope));
-    return { changes, result: { mode: mode ?? DEFAULT_MODE } };
+    return { changes, result: call.mayRead ? { mode: mode ?? DEFAULT_MODE } : {} };
   });
 }
 

@@ -189,6 +189,8 @@ test('a user with only Write can register, but no response shows it a stored sch
   await owner('PUT /config/r', { compatibility: 'FULL' });
   expect((await bob('PUT /config/r', { normalize: true })).body).toEqual({ normalize: true });
   expect((await bob('DELETE /config/r')).body).toEqual({});
+  await owner('PUT /mode/r', { mode: 'READONLY' });
+  expect((await bob('DELETE /mode/r')).body).toEqual({});
   expect((await owner('POST /subjects/r/versions', {})).body.schema).toContain('secret');
 });
 
