@@ -117,7 +117,7 @@ export function explainInjectedFault(traces: readonly Trace[]): Finding | undefi
         ? msg`A hold is blocking the ${fault.api} requests of the client ${client}: end it with
           ${formatCode('release()')}.`
         : msg`The injected fault ${formatCode(fault.name)} affects the ${fault.api} requests of the
-          client ${client}: remove it with ${formatCode('removeFaults()')}.`;
+          client ${client}: remove the fault.`;
     return { cause: 'injected-fault', isProblem: true, parts };
   }
   return undefined;

@@ -329,7 +329,7 @@ const SCENARIOS: Record<string, [(fixture: Fixture) => Promise<unknown>, ...Expe
     },
     'injected-fault',
     true,
-    /fault latency 600000 affects the Fetch requests of the client shop/,
+    /fault latency 600000 affects the Fetch requests of the client shop: remove the fault\./,
   ],
   'a consumer that has read everything': [
     (fixture) => fixture.consume('orders'),
