@@ -11,6 +11,7 @@ jest.doMock('node:perf_hooks', () => ({ performance: { now: () => nowMs } }));
 jest.doMock('node:timers', () => ({
   setImmediate,
   setTimeout(callback: () => void, delayMs: number) {
+    expect(nativeTimer).toBeUndefined();
     nativeTimer = { dueMs: nowMs + delayMs, callback };
     return { unref: jest.fn() };
   },
@@ -67,8 +68,9 @@ test('time during which the process was stopped does not count, and is reported'
   const countedMs = 100 + TOLERATED_LATENESS_MS;
   expect(clock.monotonicMs()).toBe(countedMs);
 
+  setImmediate(() => events.push('sockets are read'));
   await runUntil(750);
-  expect(events).toEqual(['gap of 600', 'timer at 700']);
+  expect(events).toEqual(['sockets are read', 'gap of 600', 'timer at 700']);
   expect(clock.monotonicMs()).toBe(countedMs + 50);
 });
 

@@ -61,6 +61,26 @@ test('a socket with much data does not block other sockets', async () => {
   expect(mostBytesOfTurn).toBeLessThan(READ_BUDGET_BYTES + 256 * 1024);
 });
 
+test('the network is accepting from the turn after a new connection until none follows', async () => {
+  const states: (boolean | undefined)[] = [];
+  const recordThreeTurns = (): void => {
+    states.push(network.isAccepting);
+    if (states.length < 3) setImmediate(recordThreeTurns);
+  };
+  // CPU time could end the burst earlier.
+  const cpuUsage = jest.spyOn(process, 'cpuUsage').mockReturnValue({ user: 0, system: 0 });
+  const listening = await network.listen({ host: HOST, port: 0 }, () => {
+    recordThreeTurns();
+    return new Recorder();
+  });
+  const socket = await rawSocket(listening.port);
+  await eventually(() => states.length === 3);
+  socket.resetAndDestroy();
+  await listening.close();
+  cpuUsage.mockRestore();
+  expect(states).toEqual([false, true, false]);
+});
+
 test('a connection reset is reported to the owner and not thrown', async () => {
   const owner = new Recorder();
   const listening = await network.listen({ host: HOST, port: 0 }, (link) => {

@@ -1,7 +1,7 @@
 /**
  * A busy broker responds to new connections soon. The broker and its clients share one event loop,
  * so the round trips of an established connection count turns of that loop and not time.
- * `npm run bench -- --hostile` measures the same between processes.
+ * `npm run bench -- --hostile` measures plaintext connections between processes.
  */
 import { connect as connectPlain, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
