@@ -75,15 +75,13 @@ function checkType(node: SchemaNode, value: Json, path: string): Failure | undef
   if (node.type === undefined) return undefined;
   const types = listTypes(node);
   if (types.some((type) => hasType(value, type, path))) return undefined;
-  return {
-    path,
-    toError: () => createMismatchError(path, `of the type ${types.join(' or ')}`, value),
-  };
+  return createMismatch(path, value, () => `of the type ${types.join(' or ')}`);
 }
 
 function hasType(value: Json, type: Type, path: string): boolean {
   if (value === null) return type === 'null';
   if (Array.isArray(value)) return type === 'array';
+  // For strings, booleans and objects, `typeof` gives the same names as JSON Schema.
   if (!(value instanceof JsonNumber)) return type === typeof value;
   if (type === 'integer') return rescale(requireDecimal(value, path), 0) !== undefined;
   return type === 'number';
@@ -92,13 +90,10 @@ function hasType(value: Json, type: Type, path: string): boolean {
 function checkLiterals(node: SchemaNode, value: Json, path: string): Failure | undefined {
   const { const: constant, enum: choices } = node;
   if (constant !== undefined && constant !== toCanonicalJson(value)) {
-    return { path, toError: () => createMismatchError(path, constant, value) };
+    return createMismatch(path, value, () => constant);
   }
   if (choices !== undefined && !choices.has(toCanonicalJson(value))) {
-    return {
-      path,
-      toError: () => createMismatchError(path, `one of ${formatList([...choices])}`, value),
-    };
+    return createMismatch(path, value, () => `one of ${formatList([...choices])}`);
   }
   return undefined;
 }
@@ -110,9 +105,9 @@ function checkString(node: SchemaNode, value: string, path: string): Failure | u
     if (failure) return failure;
   }
 
-  if (node.pattern === undefined || node.pattern.isFoundIn(value)) return undefined;
-  const expected = `a string with the pattern ${node.pattern.text}`;
-  return { path, toError: () => createMismatchError(path, expected, value) };
+  const { pattern } = node;
+  if (pattern === undefined || pattern.isFoundIn(value)) return undefined;
+  return createMismatch(path, value, () => `a string with the pattern ${pattern.text}`);
 }
 
 function checkNumber(node: SchemaNode, value: JsonNumber, path: string): Failure | undefined {
@@ -126,9 +121,13 @@ function checkNumber(node: SchemaNode, value: JsonNumber, path: string): Failure
     );
   }
 
-  if (node.multipleOf === undefined || isMultiple(decimal, node.multipleOf)) return undefined;
-  const expected = `a multiple of ${printDecimal(node.multipleOf)}`;
-  return { path, toError: () => createMismatchError(path, expected, value) };
+  const { multipleOf } = node;
+  if (multipleOf === undefined || isMultiple(decimal, multipleOf)) return undefined;
+  return createMismatch(path, value, () => `a multiple of ${printDecimal(multipleOf)}`);
+}
+
+function createMismatch(path: string, value: Json, describeExpected: () => string): Failure {
+  return { path, toError: () => createMismatchError(path, describeExpected(), value) };
 }
 
 function requireDecimal(value: JsonNumber, path: string): Decimal {

@@ -22,7 +22,7 @@ const NON_EMPTY_FRAGMENT = /#./;
 /** The root has no address unless it declares an id. */
 const NO_BASE_URI = '';
 
-/** A schema and its references, parsed as JSON. */
+/** Resolves the `$ref`s of a schema and its references, and notes what Confluent would reject. */
 export class Documents {
   readonly root: Json;
   readonly #rootDraft: Draft;
@@ -39,6 +39,7 @@ export class Documents {
     this.root = parseSchemaJson(text);
     this.#rootDraft = findDeclaredDraft(this.root) ?? DEFAULT_DRAFT;
     const { idError } = this.#index.addDocument(this.root, this.#rootDraft, NO_BASE_URI);
+    // Up to draft 7, this error counts only once `resolveRef` needs the ids.
     if (this.#isModern) this.noteConfluentError(idError);
     for (const reference of references) this.#addReference(reference.name, reference.text);
   }
@@ -74,6 +75,7 @@ export class Documents {
     const scope = this.#index.findScope(referrer);
     // An object that is not in the index has no base URI against which to resolve.
     if (scope === undefined) return undefined;
+    // Resolving needs the ids of the document, so an invalid one now counts in any draft.
     this.noteConfluentError(isUri(ref) ? scope.document.idError : describeInvalidUri('$ref', ref));
 
     const target = this.#isModern
@@ -117,11 +119,13 @@ export class Documents {
     const uri = resolveUri(ref, baseUri);
     const { resource, fragment } = splitFragment(uri);
     const root = ref.startsWith('#') ? document.root : this.#legacyTargets.get(resource);
+    // A reference that is the schema `false` has no fragments, and is itself the target.
     const target =
       document.schemasById.get(uri) ??
       (root && this.#findLegacyFragment(root, fragment)) ??
       this.#legacyTargets.get(uri);
 
+    // A later `$ref` can reach this target by its full URI, even from another document.
     const hasResourceAndFragment = resource !== '' && uri !== resource;
     if (target !== undefined && hasResourceAndFragment) this.#legacyTargets.set(uri, target);
     return target;

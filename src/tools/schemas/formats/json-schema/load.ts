@@ -31,7 +31,7 @@ import {
 import { Pattern } from './pattern';
 
 /** The graph does not keep these keywords, but their values must have the right type. */
-const STRING_ANNOTATIONS = [
+const DISCARDED_STRINGS = [
   'title',
   'description',
   'id',
@@ -40,7 +40,7 @@ const STRING_ANNOTATIONS = [
   '$dynamicRef',
   '$dynamicAnchor',
 ];
-const BOOLEAN_ANNOTATIONS = ['readOnly', 'writeOnly', 'deprecated'];
+const DISCARDED_BOOLEANS = ['readOnly', 'writeOnly', 'deprecated'];
 
 export interface LoadedSchema {
   readonly root: SchemaNode;
@@ -113,12 +113,12 @@ class Loader {
       if (isModern && isIgnoredInModernDraft(json, keyword)) continue;
       this.#readKeyword(node, keyword, value, `${path}/${keyword}`);
     }
-    // `additionalItems` has no effect if `items` is a single schema.
+    // Beside a single schema in `items`, `"additionalItems": false` forbids nothing.
     if (node.items && node.additionalItems?.json === false) delete node.additionalItems;
 
     if (isModern) {
       this.documents.noteConfluentError(findDynamicRefError(this.documents, json, path));
-      if (json === this.documents.root) this.#checkDefinitions(json);
+      if (json === this.documents.root) this.#queueDefinitions(json);
       normalizeModernArray(node);
     } else {
       this.#readDependencies(pending);
@@ -136,6 +136,7 @@ class Loader {
         `${path}/$ref points to ${ref}, which is not in the schema or its references.`,
       );
     }
+    // The target's own path is unknown here, so messages about it start with the `$ref`.
     node.$ref = this.#getOrQueueNode(target, ref);
   }
 
@@ -200,7 +201,7 @@ class Loader {
   }
 
   /** Confluent's registry takes the root's `definitions` for `$defs`, so it checks unused ones. */
-  #checkDefinitions(root: JsonObject): void {
+  #queueDefinitions(root: JsonObject): void {
     const definitions = root.get('definitions');
     if (isObject(definitions)) readMap(definitions, '#/definitions', this.#getOrQueueNode);
   }
@@ -217,8 +218,8 @@ function readPlainKeyword(node: SchemaNode, keyword: string, value: Json, path: 
   else if (keyword === 'uniqueItems') node.uniqueItems = readBoolean(value, path);
   else if (keyword === 'required') node.required = readNames(value, path);
   else if (keyword === 'dependentRequired') node[keyword] = readMap(value, path, readNames);
-  else if (STRING_ANNOTATIONS.includes(keyword)) readString(value, path);
-  else if (BOOLEAN_ANNOTATIONS.includes(keyword)) readBoolean(value, path);
+  else if (DISCARDED_STRINGS.includes(keyword)) readString(value, path);
+  else if (DISCARDED_BOOLEANS.includes(keyword)) readBoolean(value, path);
 }
 
 function readLimit(node: SchemaNode, keyword: Limit, value: Json, path: string): void {
@@ -235,7 +236,10 @@ function isIgnoredInModernDraft(json: JsonObject, keyword: string): boolean {
   return isContainsLimit && !(json.get(keyword) instanceof JsonNumber);
 }
 
-/** Adds the default of `minContains`, and turns `items` after a tuple into `additionalItems`. */
+/**
+ * Adds the default of `minContains`, and turns `items` after a tuple into `additionalItems`. A
+ * boolean `items` without a tuple counts as following an empty one.
+ */
 function normalizeModernArray(node: SchemaNode): void {
   if (node.contains && !node.limits.has('minContains')) {
     node.limits.set('minContains', fromInteger(1));

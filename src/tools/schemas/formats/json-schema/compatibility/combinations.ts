@@ -23,9 +23,10 @@ export function* compareCombinations(
 
 function hasCompatibleKeyword(reader: Combination, writer: Combination): boolean {
   if (reader.kind === writer.kind || reader.kind === 'anyOf') return true;
-  // With a single branch, all three keywords mean the same.
-  if (writer.writtenCount === 1) return reader.writtenCount === 1 || reader.kind === 'oneOf';
-  return reader.writtenCount === 1 && writer.kind === 'allOf';
+  // With a single branch, all three keywords mean the same. The reader may then add choices to it,
+  // or may have dropped the writer's other conditions.
+  if (writer.hasSingleBranch) return reader.hasSingleBranch || reader.kind === 'oneOf';
+  return reader.hasSingleBranch && writer.kind === 'allOf';
 }
 
 function* compareBranchCounts(reader: Combination, writer: Combination): Findings {
@@ -72,7 +73,7 @@ function* compareBranches(
   };
 }
 
-/** The branches that have found no partner. Of the writer's, it has only the first. */
+/** The writer's first branch without a partner, and all such branches of the reader. */
 interface Leftovers {
   readonly unmatchedWriter: Shape | undefined;
   readonly unmatchedReaders: readonly Shape[];
@@ -101,6 +102,7 @@ class BranchMatching {
     for (const [index, branch] of changedBranches.entries()) {
       if (this.#freeReaders.size === 0) break;
       const remainingCount = changedBranches.length - index;
+      // Each remaining branch takes at most one free reader, so both sides will have leftovers.
       if (unmatchedWriter && this.#freeReaders.size > remainingCount) break;
 
       const isMatched = this.#augment(branch, new Set());

@@ -51,6 +51,8 @@ for (const kind of IMPLIED_KINDS) {
   for (const keyword of KEYWORDS_BY_KIND[kind]) KIND_BY_KEYWORD.set(keyword, kind);
 }
 
+const CONTAINS_LIMITS = ['minContains', 'maxContains'] as const;
+
 const splitWords = (text: string): string[] => text.trim().split(/\s+/);
 
 /** The order in which Confluent's registry reads keywords from draft 2019 on. */
@@ -104,6 +106,8 @@ function hasEffectiveKeyword(node: SchemaNode, keyword: keyof SchemaNode): boole
  * From draft 2019 on, a list of types absorbs only the keywords that are read next to it: those of
  * a single listed type before it, and those of any listed type after it. Once anything else has
  * come between, the remaining kinds are conditions of their own. This returns those kinds.
+ * For example, `"type": ["string", "null"]` absorbs `maxLength`, but not if the schema also has an
+ * `enum`, which is between the two in `READING_ORDER`.
  */
 function findDetachedKinds(node: SchemaNode, typeFamilies: readonly string[]): string[] {
   if (!isModernDraft(node.draft) || !Array.isArray(node.type)) return [];
@@ -114,7 +118,9 @@ function findDetachedKinds(node: SchemaNode, typeFamilies: readonly string[]): s
   const typeIndex = keywords.indexOf('type');
 
   const kindsBefore = kinds.slice(0, typeIndex);
-  if (kindsBefore.some((kind) => kind !== kinds[0] || !typeFamilies.includes(kind))) return kinds;
+  const absorbsKindsBefore =
+    new Set(kindsBefore).size <= 1 && kindsBefore.every((kind) => typeFamilies.includes(kind));
+  if (!absorbsKindsBefore) return kinds;
 
   const kindsAfter = kinds.slice(typeIndex + 1);
   const firstDetachedIndex = kindsAfter.findIndex((kind) => !typeFamilies.includes(kind));
@@ -149,21 +155,31 @@ function pickKeywords({ json }: SchemaNode, isWanted: (keyword: string) => boole
 
 /**
  * Returns a schema as Confluent's comparison sees it. The registry stores `unevaluated…`,
- * `minContains` and `maxContains` among the keywords that it does not recognize. So it sees those
- * limits even up to draft 7. From draft 2019 on, `$defs` or an unknown keyword replaces them all.
+ * `minContains` and `maxContains` among the keywords that it does not recognize.
  */
 export function toComparedNode(node: SchemaNode): SchemaNode {
-  const isModern = isModernDraft(node.draft);
-  const keywords = isObject(node.json) ? [...node.json.keys()] : [];
-  if (isModern && keywords.every((keyword) => RECOGNIZED_KEYWORDS.has(keyword))) return node;
+  return isModernDraft(node.draft) ? dropOverwrittenKeywords(node) : addContainsLimits(node);
+}
 
+/** From draft 2019 on, `$defs` or an unknown keyword overwrites the keywords stored that way. */
+function dropOverwrittenKeywords(node: SchemaNode): SchemaNode {
+  const keywords = isObject(node.json) ? [...node.json.keys()] : [];
+  if (keywords.every((keyword) => RECOGNIZED_KEYWORDS.has(keyword))) return node;
+
+  const copy = { ...node, limits: new Map(node.limits) };
+  delete copy.unevaluatedItems;
+  delete copy.unevaluatedProperties;
+  for (const keyword of CONTAINS_LIMITS) copy.limits.delete(keyword);
+  return copy;
+}
+
+/** The drafts up to 7 do not have these limits, so the loader has skipped them. */
+function addContainsLimits(node: SchemaNode): SchemaNode {
   const limits = new Map(node.limits);
-  for (const keyword of ['minContains', 'maxContains'] as const) {
+  for (const keyword of CONTAINS_LIMITS) {
     const json = getRawKeyword(node, keyword);
-    const limit = !isModern && json instanceof JsonNumber ? parseDecimal(json.text) : undefined;
-    if (limit === undefined) limits.delete(keyword);
-    else limits.set(keyword, limit);
+    const limit = json instanceof JsonNumber ? parseDecimal(json.text) : undefined;
+    if (limit !== undefined) limits.set(keyword, limit);
   }
-  const { unevaluatedItems, unevaluatedProperties, ...keptKeywords } = node;
-  return { ...keptKeywords, limits };
+  return { ...node, limits };
 }

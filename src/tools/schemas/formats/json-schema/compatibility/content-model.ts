@@ -33,6 +33,7 @@ export function getContentModel(
   additional: SchemaNode | undefined,
   unevaluated: SchemaNode | undefined,
 ): ContentModel {
+  // Unlike an empty `unevaluated…`, an empty `additional…` counts as partially open.
   if (additional !== undefined && additional.json !== true) {
     return additional.json === false ? 'closed' : additional;
   }

@@ -19,7 +19,10 @@ import {
 import { compareLimits } from './scalars';
 import { getShape } from './shapes';
 
-/** Yields the reasons why `reader` could reject an object that `writer` allows. */
+/**
+ * Yields the reasons why `reader` could reject an object that `writer` allows. As in Confluent's
+ * registry, a name in `required` counts only if the reader also has it in `properties`.
+ */
 export function* compareObjects(
   reader: SchemaNode,
   writer: SchemaNode,
@@ -72,9 +75,7 @@ function* checkAddedProperties(
     if (writer.properties?.has(name)) continue;
     const location = locateProperty('properties', name);
     const writerModel = getModelForProperty(writer, name);
-    const kind = reader.required?.has(name)
-      ? classifyRequiredProperty(schema)
-      : 'OPTIONAL_PROPERTY';
+    const kind = classifyAddedProperty(reader, name, schema);
     if (writerModel === 'open') {
       yield* checkAddedMember({ kind, schema, location }, writerModel, findConflict);
       continue;
@@ -94,7 +95,12 @@ function* checkAddedProperties(
   }
 }
 
-function classifyRequiredProperty(property: SchemaNode): Member['kind'] {
+function classifyAddedProperty(
+  reader: SchemaNode,
+  name: string,
+  property: SchemaNode,
+): Member['kind'] {
+  if (!reader.required?.has(name)) return 'OPTIONAL_PROPERTY';
   return hasDefault(property) ? 'REQUIRED_PROPERTY_WITH_DEFAULT' : 'REQUIRED_PROPERTY';
 }
 

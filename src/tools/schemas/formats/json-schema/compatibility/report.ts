@@ -48,15 +48,15 @@ function collectEntries(root: Pair, roles: Roles): Entry[] {
       let entry = visit.parentEntry;
 
       // A finding without an error type only leads to a nested pair, which has the violations.
-      if ('errorType' in finding) {
-        if (entry === undefined) {
-          if (entries.length === MAX_INCOMPATIBILITIES) return entries;
-          const summary = finding.describe(formatSubject(position), roles);
-          entry = { errorType: finding.errorType, schemaPath: position.schemaPath, summary };
-          entries.push(entry);
-        } else if (finding.cause === undefined) {
-          entry.detail ??= finding.describe(formatSubject(position), roles);
-        }
+      const isViolation = 'errorType' in finding;
+      if (isViolation && entry === undefined) {
+        if (entries.length === MAX_INCOMPATIBILITIES) return entries;
+        const summary = finding.describe(formatSubject(position), roles);
+        entry = { errorType: finding.errorType, schemaPath: position.schemaPath, summary };
+        entries.push(entry);
+      } else if (isViolation && entry !== undefined && finding.cause === undefined) {
+        // A violation with a cause is no good detail, because that cause is more specific.
+        entry.detail ??= finding.describe(formatSubject(position), roles);
       }
 
       if (finding.cause !== undefined && !visits.has(finding.cause)) {

@@ -3,8 +3,8 @@
  * reduced to one kind. Its family is that kind, except that integers count as numbers.
  *
  * The verdicts and the error types are those of Confluent's registry, so that a change that passes
- * here passes there. Like it, the rules do not look into `if`, `contains`, `propertyNames` and
- * `patternProperties`, and do not compare `format`.
+ * here passes there. Like it, the rules do not compare `if`, `contains`, `propertyNames` or
+ * `format`, and use `patternProperties` only for a property that one side declares.
  */
 import { invariant } from '../../../../../base/invariant';
 import { getRawKeyword, type SchemaNode } from '../nodes';
@@ -92,12 +92,13 @@ function* compareAcrossFamilies(
   // Kafka Connect has changed the type with which it writes decimals.
   if (isConnectBytes(reader) && isConnectBytes(writer)) return;
 
-  const conflicts = tryEachBranch(reader, writer, findConflict);
-  const hasCompatibleBranch = conflicts.includes(undefined);
+  const candidates = listBranchPairs(reader, writer);
+  const conflicts = candidates.flatMap((pair) => findConflict(pair.reader, pair.writer) ?? []);
+  const hasCompatibleBranch = conflicts.length < candidates.length;
   if (hasCompatibleBranch) return;
   yield {
     errorType: 'TYPE_CHANGED',
-    cause: conflicts.find((pair) => pair && getFamily(pair.reader) === getFamily(pair.writer)),
+    cause: conflicts.find((pair) => getFamily(pair.reader) === getFamily(pair.writer)),
     describe: (subject, roles) =>
       `${subject} is ${formatShape(reader)} in ${roles.reader}, ` +
       `but ${formatShape(writer)} in ${roles.writer}.`,
@@ -109,20 +110,15 @@ function isConnectBytes({ node }: Shape): boolean {
 }
 
 /**
- * Compares each branch of one side with the other side, if one compatible branch is enough. That
- * holds for the choices of a reader and for the conditions of a writer. Returns the conflict of
- * each branch, which is undefined for a compatible one, or an empty list in all other cases.
+ * Pairs each branch of one side with the other side, if one compatible branch is enough. That holds
+ * for the choices of a reader and for the conditions of a writer. Otherwise, the list is empty.
  */
-function tryEachBranch(
-  reader: Shape,
-  writer: Shape,
-  findConflict: FindConflict,
-): (Pair | undefined)[] {
-  if (isCombination(reader) && (reader.kind !== 'allOf' || reader.writtenCount === 1)) {
-    return [...reader.branches.values()].map((branch) => findConflict(branch, writer));
+function listBranchPairs(reader: Shape, writer: Shape): Pick<Pair, 'reader' | 'writer'>[] {
+  if (isCombination(reader) && (reader.kind !== 'allOf' || reader.hasSingleBranch)) {
+    return [...reader.branches.values()].map((branch) => ({ reader: branch, writer }));
   }
-  if (isCombination(writer) && (writer.kind === 'allOf' || writer.writtenCount === 1)) {
-    return [...writer.branches.values()].map((branch) => findConflict(reader, branch));
+  if (isCombination(writer) && (writer.kind === 'allOf' || writer.hasSingleBranch)) {
+    return [...writer.branches.values()].map((branch) => ({ reader, writer: branch }));
   }
   return [];
 }

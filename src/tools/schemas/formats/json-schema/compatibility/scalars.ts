@@ -64,6 +64,7 @@ function* compareDivisors(reader: Decimal | undefined, writer: Decimal | undefin
 /** Returns the error type for a change of `multipleOf`, or undefined if it is compatible. */
 function classifyDivisorChange(reader: Decimal, writer: Decimal | undefined): string | undefined {
   if (writer === undefined) return 'MULTIPLE_OF_ADDED';
+  // Confluent's registry uses `BigDecimal.equals`, for which the scale counts too.
   if (printDecimal(reader) === printDecimal(writer)) return undefined;
 
   // Confluent's registry divides ints. Where it would divide by zero, the exact numbers decide.

@@ -28,8 +28,8 @@ export interface Combination {
   readonly node: SchemaNode;
   /** The distinct branches. Equal branches have the same key, also in different schemas. */
   readonly branches: ReadonlyMap<string, Shape>;
-  /** The number of branches, including duplicates. */
-  readonly writtenCount: number;
+  /** Unlike the size of `branches`, this counts duplicates. */
+  readonly hasSingleBranch: boolean;
   /** Whether this is an `allOf` that stands for keywords of several kinds. */
   readonly isImplied: boolean;
 }
@@ -76,12 +76,14 @@ export function formatShape(shape: Shape): string {
 function createShape(node: SchemaNode): Shape {
   const parts = splitByKind(node);
   if (parts.length > 1) {
+    // A list of types and an `anyOf` have the same kind, so the index keeps their keys apart.
     const branches = parts.map((shape, index) => ({ key: `${shape.kind} ${index}`, shape }));
     return { ...createCombination('allOf', node, branches), isImplied: true };
   }
 
   const [onlyPart] = parts;
   if (onlyPart === undefined) return { kind: node.json === false ? 'nothing' : 'any', node };
+  // Only a whole schema is converted. The parts of an implied `allOf` keep all their keywords.
   return { ...onlyPart, node: toComparedNode(node) };
 }
 
@@ -116,7 +118,7 @@ function createCombination(
     kind,
     node,
     branches: distinctBranches,
-    writtenCount: branches.length,
+    hasSingleBranch: branches.length === 1,
     isImplied: false,
   };
 }
