@@ -22,7 +22,7 @@ const MIN_PLAIN_EXPONENT = -6;
 /** The exponent has at most four digits, because 1e999999999 would fill the memory. */
 const DECIMAL_SYNTAX = /^(-?\d+)(?:\.(\d+))?(?:[eE]([+-]?\d{1,4}))?$/;
 
-/** Parses a number in the syntax of JSON. Returns undefined for other text or a huge exponent. */
+/** Parses a number like `-12.50` or `1e3`. Returns undefined for other text or a huge exponent. */
 export function parseDecimal(text: string): Decimal | undefined {
   const [, whole, fraction = '', exponent = '0'] = DECIMAL_SYNTAX.exec(text) ?? [];
   if (whole === undefined) return undefined;
@@ -92,12 +92,13 @@ export function printDigits(unscaled: bigint): string {
  * undefined if there are no bytes, or too many digits.
  */
 export function formatDecimalBytes(bytes: Buffer, scale: number): string | undefined {
-  // A byte holds about 2.4 decimal digits. A rough count is enough to bound the work.
+  // A byte holds at least two decimal digits. This low estimate is enough to bound the work.
   const estimatedDigits = 2 * bytes.length + Math.abs(scale);
   if (bytes.length === 0 || estimatedDigits > MAX_DIGITS) return undefined;
 
   const unsigned = BigInt(`0x${bytes.toString('hex')}`);
   const unscaled = BigInt.asIntN(8 * bytes.length, unsigned);
+  // Unlike `printDecimal`, this gives a small number no exponent, so a field has one notation.
   return scale < 0 ? `${unscaled}E+${-scale}` : printPlain({ unscaled, scale });
 }
 

@@ -26,7 +26,7 @@ import {
 import { parseJson, printJson } from './json';
 import { SchemaCache } from './schema-cache';
 
-/** Limits the characters of JSON in a sample, or in one batch of decoded records. */
+/** Limits the characters of a sample. A decoded batch ends with the record that exceeds it. */
 const MAX_JSON_LENGTH = 1024 * 1024;
 const MAX_SCHEMA_TEXT_LENGTH = 8 * 1024 * 1024;
 const MAX_MESSAGE_LENGTH = 2000;
@@ -89,12 +89,13 @@ export const JOBS = {
 
   /** Decodes payloads until the result is full, and at least the first one. */
   decode(source: SchemaSource, payloads: readonly Uint8Array[]): Decoded[] {
-    const decode = createSchemaDecoder(source);
+    const decodeOne = createSchemaDecoder(source);
     const results: Decoded[] = [];
     let totalLength = 0;
     for (const payload of payloads) {
-      const result = decode(payload);
+      const result = decodeOne(payload);
       results.push(result);
+      // Problems need no counting, because each is short and `SchemaWorker` limits the payloads.
       if ('json' in result) totalLength += result.json.length;
       if (totalLength > MAX_JSON_LENGTH) break;
     }

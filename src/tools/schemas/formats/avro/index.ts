@@ -54,7 +54,7 @@ class AvroSchema implements Schema {
 
   /** Throws a SchemaError for an invalid name or default, except in the form `resolved`. */
   print(form: Form): string {
-    // Without `#referencedNames`, the text defines the referenced types itself.
+    // This form is never stored, so it needs no checks. It defines the referenced types itself.
     if (form === 'resolved') return printSchema(this.#root, 'stored');
     const { text, validationError } = this.identify(form);
     if (validationError !== undefined) throw new SchemaError(validationError);

@@ -33,7 +33,7 @@ const SECONDS_PER_DAY = 86_400n;
 const FRACTION_DIGITS = { seconds: 0, millis: 3, micros: 6, nanos: 9 };
 type TimeUnit = keyof typeof FRACTION_DIGITS;
 
-/** A hostile schema could otherwise have a small decimal padded to gigabytes. */
+/** Larger decimals are not encoded, because a hostile schema could pad one to gigabytes. */
 const MAX_FIXED_DECIMAL_BYTES = 2000;
 const UUID_BYTES = 16;
 const UINT32_BYTES = 4;
@@ -158,7 +158,7 @@ function createDateType(): LogicalType<bigint> {
   };
 }
 
-/** Returns undefined if the precision or the scale is invalid. `bytes` has no `fixedSize`. */
+/** Returns undefined for an invalid precision or scale. Only a `fixed` has a `fixedSize`. */
 function createDecimalType(
   properties: JsonObject,
   fixedSize?: number,

@@ -1,5 +1,5 @@
 /**
- * Reads and checks Avro schemas as Apache Avro 1.12 for Java does. Throughout this file, `subject`
+ * Reads and checks Avro schemas as Apache Avro 1.12 for Java does. Throughout this file, `label`
  * is what an error message calls the current place, for example `The field id of Order`.
  */
 import { checkNameLength, SchemaError } from '../format';
@@ -42,6 +42,7 @@ const TYPE_KEYS = [
 const ENUM_KEYS = [...TYPE_KEYS, 'default'];
 const FIELD_KEYS = ['name', 'type', 'doc', 'default', 'order', 'aliases'];
 
+/** Avro's protocols use `error` for a record that can be thrown. */
 const NAMED_KINDS = ['record', 'error', 'enum', 'fixed'];
 const MAX_QUOTED_DEFAULT_LENGTH = 60;
 
@@ -55,10 +56,14 @@ const EMPTY_NAMESPACE_PREFIX = /^\.(?=\w*$)/;
 interface FieldDefault {
   readonly type: Type;
   readonly value: Json;
-  readonly subject: string;
+  readonly label: string;
 }
 
-/** Parses a series of schemas, each of which may use the named types of the earlier ones. */
+/**
+ * Parses a series of schemas, each of which may use the named types of the earlier ones. It throws
+ * for errors in the structure. It only notes invalid names and defaults, because older
+ * registries accepted them, and so such records exist.
+ */
 export class Parser {
   readonly #definedTypes = new Map<string, NamedType>();
   /** Placeholders for the types that were used before their definition, which fills them in. */
@@ -68,10 +73,7 @@ export class Parser {
   #registrationError: string | undefined;
   #lookupError: string | undefined;
 
-  /**
-   * Describes the first invalid name or default, which rules out registering the schema. The parser
-   * does not throw for those, because older registries accepted them, and so such records exist.
-   */
+  /** Describes the first invalid name or default, which rules out registering the schema. */
   get registrationError(): string | undefined {
     return this.#registrationError;
   }
@@ -103,11 +105,11 @@ export class Parser {
     return type;
   }
 
-  #parseType(json: Json | undefined, namespace: string, subject: string): Type {
-    if (Array.isArray(json)) return this.#parseUnion(json, namespace, subject);
+  #parseType(json: Json | undefined, namespace: string, label: string): Type {
+    if (Array.isArray(json)) return this.#parseUnion(json, namespace, label);
     const kind = isObject(json) ? json.get('type') : json;
     if (typeof kind !== 'string') {
-      throw new SchemaError(`${subject} needs a type: a name, a union, or a name under "type".`);
+      throw new SchemaError(`${label} needs a type: a name, a union, or a name under "type".`);
     }
 
     const properties: JsonObject = isObject(json) ? omitKeys(json, TYPE_KEYS) : new Map();
@@ -115,20 +117,20 @@ export class Parser {
     if (!isObject(json)) return this.#resolveOrDeclare(kind, namespace);
     if (kind === 'array' || kind === 'map') {
       const key = ITEM_KEYS[kind];
-      if (!json.has(key)) throw new SchemaError(`${subject} has a type ${kind} without "${key}".`);
-      const itemType = this.#parseType(json.get(key), namespace, subject);
+      if (!json.has(key)) throw new SchemaError(`${label} has a type ${kind} without "${key}".`);
+      const itemType = this.#parseType(json.get(key), namespace, label);
       return { kind, name: kind, properties, itemType };
     }
     if (!NAMED_KINDS.includes(kind)) return this.#resolveOrDeclare(kind, namespace);
     return this.#define(this.#parseNamedType(json, kind, namespace));
   }
 
-  #parseUnion(json: Json[], namespace: string, subject: string): UnionType {
-    if (json.some(Array.isArray)) throw new SchemaError(`${subject} has a union inside a union.`);
-    const branches = json.map((branch) => this.#parseType(branch, namespace, subject));
+  #parseUnion(json: Json[], namespace: string, label: string): UnionType {
+    if (json.some(Array.isArray)) throw new SchemaError(`${label} has a union inside a union.`);
+    const branches = json.map((branch) => this.#parseType(branch, namespace, label));
     const duplicate = findDuplicate(branches.map((branch) => branch.name));
     if (duplicate !== undefined) {
-      throw new SchemaError(`${subject} has a union with the branch ${duplicate} twice.`);
+      throw new SchemaError(`${label} has a union with the branch ${duplicate} twice.`);
     }
     return { kind: 'union', name: 'union', properties: new Map(), branches };
   }
@@ -138,62 +140,64 @@ export class Parser {
     if (declaredName === undefined) throw new SchemaError(`Each ${kind} needs a "name".`);
     const namespace = getString(json, 'namespace') ?? enclosingNamespace;
     const name = qualifyName(declaredName, namespace).replace(EMPTY_NAMESPACE_PREFIX, '');
-    const subject = `The ${kind} ${name}`;
-    if (isPrimitiveKind(name)) throw new SchemaError(`${subject} has the name of a primitive.`);
+    const label = `The ${kind} ${name}`;
+    if (isPrimitiveKind(name)) throw new SchemaError(`${label} has the name of a primitive.`);
 
-    const aliases = parseAliases(json, subject).map((alias) =>
+    const aliases = parseAliases(json, label).map((alias) =>
       qualifyName(alias, getNamespace(name)),
     );
-    this.#noteInvalidNames([stripNamespace(name)], subject);
+    this.#noteInvalidNames([stripNamespace(name)], label);
     // A lookup accepts any namespace and any alias, so these never set `lookupError`.
-    const otherNames = [...name.split('.'), ...aliases.map(stripNamespace)];
-    this.#registrationError ??= findNameError(otherNames, ASCII_NAME, subject);
+    const segmentsAndAliases = [...name.split('.'), ...aliases.map(stripNamespace)];
+    this.#registrationError ??= findNameError(segmentsAndAliases, ASCII_NAME, label);
 
     const declaration: Declaration = {
       name,
       doc: getString(json, 'doc'),
+      // A short and a full alias can turn out to be the same name.
       aliases: [...new Set(aliases)],
       properties: omitKeys(json, kind === 'enum' ? ENUM_KEYS : TYPE_KEYS),
     };
-    if (kind === 'fixed') return parseFixed(json, declaration, subject);
-    if (kind === 'enum') return this.#parseEnum(json, declaration, subject);
-    const fields = this.#parseFields(json.get('fields'), name, subject);
+    if (kind === 'fixed') return parseFixed(json, declaration, label);
+    if (kind === 'enum') return this.#parseEnum(json, declaration, label);
+    const fields = this.#parseFields(json.get('fields'), name, label);
     return { ...declaration, kind: 'record', isError: kind === 'error', fields };
   }
 
-  #parseEnum(json: JsonObject, declaration: Declaration, subject: string): EnumType {
+  #parseEnum(json: JsonObject, declaration: Declaration, label: string): EnumType {
     const symbols = json.get('symbols');
     if (!isStringArray(symbols)) {
-      throw new SchemaError(`${subject} needs "symbols", an array of strings.`);
+      throw new SchemaError(`${label} needs "symbols", an array of strings.`);
     }
-    this.#noteInvalidNames(symbols, subject);
+    this.#noteInvalidNames(symbols, label);
     const duplicate = findDuplicate(symbols);
     if (duplicate !== undefined) {
-      throw new SchemaError(`${subject} has the symbol ${duplicate} twice.`);
+      throw new SchemaError(`${label} has the symbol ${duplicate} twice.`);
     }
 
     const defaultSymbol = getString(json, 'default');
     if (defaultSymbol !== undefined && !symbols.includes(defaultSymbol)) {
       throw new SchemaError(
-        `${subject} has the default ${defaultSymbol}, which is not a symbol of it.`,
+        `${label} has the default ${defaultSymbol}, which is not a symbol of it.`,
       );
     }
     return { ...declaration, kind: 'enum', symbols, default: defaultSymbol };
   }
 
-  #parseFields(json: Json | undefined, recordName: string, subject: string): Map<string, Field> {
-    if (!Array.isArray(json)) throw new SchemaError(`${subject} needs "fields", an array.`);
+  #parseFields(json: Json | undefined, recordName: string, label: string): Map<string, Field> {
+    if (!Array.isArray(json)) throw new SchemaError(`${label} needs "fields", an array.`);
+    // A record is defined after its fields, so a definition that appears meanwhile is nested in it.
     const wasDefined = this.#definedTypes.has(recordName);
     const fields = json.map((field) => this.#parseField(field, recordName));
     if (!wasDefined && this.#definedTypes.has(recordName)) {
-      throw new SchemaError(`${subject} is redefined inside itself.`);
+      throw new SchemaError(`${label} is redefined inside itself.`);
     }
 
     const names = fields.map((field) => field.name);
-    this.#noteInvalidNames(names, subject);
+    this.#noteInvalidNames(names, label);
     const duplicate = findDuplicate(names);
     if (duplicate !== undefined) {
-      throw new SchemaError(`${subject} has the field ${duplicate} twice.`);
+      throw new SchemaError(`${label} has the field ${duplicate} twice.`);
     }
     return new Map(fields.map((field) => [field.name, field]));
   }
@@ -203,13 +207,13 @@ export class Parser {
     if (!isObject(json) || name === undefined) {
       throw new SchemaError(`Each field of ${recordName} must be an object with a "name".`);
     }
-    const subject = `The field ${name} of ${recordName}`;
-    const type = this.#parseType(json.get('type'), getNamespace(recordName), subject);
-    const order = parseSortOrder(json, subject);
+    const label = `The field ${name} of ${recordName}`;
+    const type = this.#parseType(json.get('type'), getNamespace(recordName), label);
+    const order = parseSortOrder(json, label);
 
     const defaultValue = parseDefault(type, json.get('default'));
     if (defaultValue !== undefined) {
-      const fieldDefault = { type, value: defaultValue, subject };
+      const fieldDefault = { type, value: defaultValue, label };
       this.#noteInvalidDefault(fieldDefault);
       this.#defaultsToRecheck.push(fieldDefault);
     }
@@ -219,7 +223,7 @@ export class Parser {
       order,
       default: defaultValue,
       doc: getString(json, 'doc'),
-      aliases: parseAliases(json, subject),
+      aliases: parseAliases(json, label),
       properties: omitKeys(json, FIELD_KEYS),
     };
   }
@@ -246,7 +250,10 @@ export class Parser {
     return placeholder;
   }
 
-  /** Registers the type under its name, and returns the object that stands for it. */
+  /**
+   * Registers the type under its name, and returns the object that stands for it. A repeated
+   * definition stays a separate object, and the name keeps pointing to the first one.
+   */
   #define(type: NamedType): NamedType {
     const earlierType = this.#definedTypes.get(type.name);
     if (earlierType !== undefined) {
@@ -255,6 +262,7 @@ export class Parser {
     }
 
     // Earlier uses already point to the placeholder, so it must become the definition.
+    // An enum or a fixed keeps the placeholder's empty `fields`, which its `kind` hides.
     const placeholder = this.#forwardReferences.get(type.name);
     const definition = placeholder === undefined ? type : Object.assign(placeholder, type);
     this.#forwardReferences.delete(type.name);
@@ -262,16 +270,17 @@ export class Parser {
     return definition;
   }
 
-  #noteInvalidNames(names: readonly string[], subject: string): void {
-    this.#registrationError ??= findNameError(names, ASCII_NAME, subject);
-    this.#lookupError ??= findNameError(names, UNICODE_NAME, subject);
+  /** Registering requires ASCII names, whereas a lookup also accepts other letters and digits. */
+  #noteInvalidNames(names: readonly string[], label: string): void {
+    this.#registrationError ??= findNameError(names, ASCII_NAME, label);
+    this.#lookupError ??= findNameError(names, UNICODE_NAME, label);
   }
 
-  #noteInvalidDefault({ type, value, subject }: FieldDefault): void {
+  #noteInvalidDefault({ type, value, label }: FieldDefault): void {
     if (this.#registrationError !== undefined) return;
     if (this.#defaultValidator.isValid(type, value)) return;
     const text = printJson(value).slice(0, MAX_QUOTED_DEFAULT_LENGTH);
-    const message = `${subject} has the default ${text}, which does not fit ${formatType(type)}.`;
+    const message = `${label} has the default ${text}, which does not fit ${formatType(type)}.`;
     this.#registrationError = message;
   }
 }
@@ -288,36 +297,36 @@ function blankOutComments(text: string): string {
   });
 }
 
-function parseFixed(json: JsonObject, declaration: Declaration, subject: string): FixedType {
+function parseFixed(json: JsonObject, declaration: Declaration, label: string): FixedType {
   const size = parseInteger(json.get('size'), 'int');
-  if (size === undefined || size < 0n) throw new SchemaError(`${subject} needs a "size" in bytes.`);
+  if (size === undefined || size < 0n) throw new SchemaError(`${label} needs a "size" in bytes.`);
   return { ...declaration, kind: 'fixed', size: Number(size) };
 }
 
-function parseSortOrder(json: JsonObject, subject: string): SortOrder {
+function parseSortOrder(json: JsonObject, label: string): SortOrder {
   if (!json.has('order')) return 'ascending';
   const declaredOrder = getString(json, 'order')?.toLowerCase();
   const order = SORT_ORDERS.find((name) => name === declaredOrder);
   if (order !== undefined) return order;
-  throw new SchemaError(`${subject} needs the "order" ascending, descending or ignore.`);
+  throw new SchemaError(`${label} needs the "order" ascending, descending or ignore.`);
 }
 
-function parseAliases(json: JsonObject, subject: string): string[] {
+function parseAliases(json: JsonObject, label: string): string[] {
   const aliases = json.get('aliases');
   if (aliases === undefined) return [];
   if (isStringArray(aliases)) return [...new Set(aliases)];
-  throw new SchemaError(`${subject} has "aliases" that are not an array of strings.`);
+  throw new SchemaError(`${label} has "aliases" that are not an array of strings.`);
 }
 
 function findNameError(
   names: readonly string[],
   pattern: RegExp,
-  subject: string,
+  label: string,
 ): string | undefined {
   const invalidName = names.find((name) => !pattern.test(name));
   if (invalidName === undefined) return undefined;
   return (
-    `${subject} uses the name ${JSON.stringify(invalidName)}. ` +
+    `${label} uses the name ${JSON.stringify(invalidName)}. ` +
     'A name has only A to Z, a to z, digits and _, and does not start with a digit.'
   );
 }

@@ -97,12 +97,13 @@ class JsonBuilder {
     json.set('type', isError ? 'error' : type.kind);
     json.set('name', stripNamespace(type.name));
 
-    const setText = (key: string, text: string): void => {
-      if (text !== '' || this.#style !== 'normalized') json.set(key, text);
-    };
+    const keepsEmptyText = this.#style !== 'normalized';
     const namespace = getNamespace(type.name);
-    if (namespace !== enclosingNamespace) setText('namespace', namespace);
-    if (type.doc !== undefined && this.#style !== 'shape') setText('doc', type.doc);
+    if (namespace !== enclosingNamespace && (namespace !== '' || keepsEmptyText)) {
+      json.set('namespace', namespace);
+    }
+    const doc = this.#style === 'shape' ? undefined : type.doc;
+    if (doc !== undefined && (doc !== '' || keepsEmptyText)) json.set('doc', doc);
     return json;
   }
 
@@ -126,7 +127,7 @@ class JsonBuilder {
     json.set('name', field.name);
     json.set('type', this.buildType(field.type, namespace, depth));
     if (field.doc !== undefined && this.#style !== 'shape') json.set('doc', field.doc);
-    this.#addIfDefined(json, 'default', this.#getDefault(field));
+    this.#addJavaJson(json, 'default', this.#getDefault(field));
     if (field.order !== 'ascending') json.set('order', field.order);
 
     const aliases = this.#listAliases(field);
@@ -148,10 +149,10 @@ class JsonBuilder {
   ): void {
     const keys = [...properties.keys()];
     const orderedKeys = this.#isSorted ? new Set([...leadingKeys, ...keys.sort()]) : keys;
-    for (const key of orderedKeys) this.#addIfDefined(json, key, properties.get(key));
+    for (const key of orderedKeys) this.#addJavaJson(json, key, properties.get(key));
   }
 
-  #addIfDefined(json: JsonObject, key: string, value: Json | undefined): void {
+  #addJavaJson(json: JsonObject, key: string, value: Json | undefined): void {
     if (value !== undefined) json.set(key, toJavaJson(value, { sortKeys: this.#isSorted }));
   }
 
@@ -160,7 +161,7 @@ class JsonBuilder {
     return this.#isSorted ? [...aliases].sort() : [...aliases];
   }
 
-  /** An alias like `.Order` names a type without a namespace. */
+  /** An alias like `.Order` has no namespace. Only the normalized text keeps that dot. */
   #formatAlias(alias: string, type: NamedType): string {
     const dropsLeadingDot = this.#style === 'stored' && alias.startsWith('.');
     return shortenName(dropsLeadingDot ? alias.slice(1) : alias, getNamespace(type.name));
@@ -174,7 +175,7 @@ function shortenName(fullName: string, namespace: string): string {
   return isPrimitiveKind(shortName) || COMPLEX_KINDS.includes(shortName) ? fullName : shortName;
 }
 
-/** Returns the keys that make up a valid logical type. A scale of zero is not one of them. */
+/** Returns the keys of a valid logical type, which sort first. A scale of zero does not. */
 function listLogicalKeys(type: Type): string[] {
   if (findLogicalType(type) === undefined && !isUuidString(type)) return [];
   if (type.properties.get('logicalType') !== 'decimal') return ['logicalType'];

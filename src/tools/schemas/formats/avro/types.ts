@@ -30,8 +30,8 @@ export const ITEM_KEYS = { array: 'items', map: 'values' } as const;
 
 interface SchemaNode {
   /**
-   * A named type has its full name here, and any other type has its kind. The branches of a union
-   * have different names.
+   * A field has its own name here, a named type its full name, and any other type its kind. The
+   * branches of a union have different names.
    */
   readonly name: string;
   /** The keys that Avro's parser does not interpret, including those of a logical type. */
