@@ -76,10 +76,10 @@ const defineAddCommand = (permission: Acl['permission']): AdminCommand<ChangeArg
       );
     }
 
-    const { operations: names = [], host: hosts = [WILDCARD] } = args;
+    const { operations: operationNames = [], host: hosts = [WILDCARD] } = args;
     const acls: Acl[] = [];
     for (const resource of resources) {
-      for (const operation of parseOperations(names, resource.resourceType)) {
+      for (const operation of parseOperations(operationNames, resource.resourceType)) {
         for (const host of hosts) {
           acls.push({ ...resource, principal, host, operation, permission });
         }
@@ -95,12 +95,14 @@ const remove: AdminCommand<ChangeArgs> = {
   describe: 'delete the ACLs that name a user, or some of them',
   options: { ...RESOURCE_OPTIONS, host: defineList('only the ACLs that name this host') },
   async run(args, { client, print }) {
-    const { operations: names = [], host: hosts = MATCH_ANY } = args;
+    const { operations: operationNames = [], host: hosts = MATCH_ANY } = args;
     const principal = toPrincipal(args.user);
     const filters: AclFilter[] = [];
     for (const resource of parseResourceFilters(args)) {
       const operations =
-        names.length > 0 ? parseOperations(names, resource.resourceType) : MATCH_ANY;
+        operationNames.length > 0
+          ? parseOperations(operationNames, resource.resourceType)
+          : MATCH_ANY;
       for (const operation of operations) {
         for (const host of hosts) filters.push({ ...resource, principal, host, operation });
       }

@@ -44,6 +44,7 @@ export const CONSOLE: AdminCommand<ConsoleArgs> = {
     await prepareZstd();
 
     const clientSettings = readCommandConfig(args);
+    const bootstrapServers = chooseBootstrapServers(args, clientSettings);
     // The other admin commands load this file too, and do not need the console's code.
     const { openStandaloneConsole }: typeof StandaloneConsole =
       require('../../tools/endpoints/standalone-console');
@@ -51,16 +52,13 @@ export const CONSOLE: AdminCommand<ConsoleArgs> = {
     const { consoleUrl, close } = await openStandaloneConsole(platform, properties, {
       client,
       createClient: () => createClusterClient(args, clientSettings),
-      getBootstrapServers: () => chooseBootstrapServers(args, clientSettings),
+      getBootstrapServers: () => bootstrapServers,
     });
 
     // The handler comes first, because a script may send its signal as soon as it sees the URL.
     const stopSignal = new Promise((resolve) => onStop(resolve));
     try {
-      await print(
-        { consoleUrl },
-        `Console for ${chooseBootstrapServers(args, clientSettings)}: ${consoleUrl}`,
-      );
+      await print({ consoleUrl }, `Console for ${bootstrapServers}: ${consoleUrl}`);
       await stopSignal;
     } finally {
       await close();

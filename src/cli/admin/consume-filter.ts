@@ -60,11 +60,7 @@ export class MessageSelector {
   readonly #decodingProblems = new Map<Part, string>();
   /** Whether some keys are plain text. Those that fail to decode then probably have no schema. */
   #hasTextKeys = false;
-  /** For each condition that no message's schema has allowed so far, the reason. */
-  readonly #mismatches = new Map<Condition, string>();
-  /** The conditions that at least one message could have matched. */
-  readonly #possibleConditions = new Set<Condition>();
-  readonly #reportedConditions = new Set<Condition>();
+  readonly #mismatches: MismatchTracker;
 
   constructor(
     private readonly args: FilterArgs,
@@ -78,11 +74,14 @@ export class MessageSelector {
       if (error instanceof ArgumentError) throw new ExitError(USAGE, `ottla: ${error.message}`);
       throw error;
     }
+    this.#mismatches = new MismatchTracker(args.topic, this.#conditions);
   }
 
   /** Decodes the messages, and returns those that match. Prints a warning for each new problem. */
-  async select<Item extends Message>(messages: readonly Item[]): Promise<readonly Item[]> {
-    const { search, encoding } = this.args;
+  async select<Item extends Message>(
+    messages: readonly Item[],
+  ): Promise<readonly (Item & DecodedMessage)[]> {
+    const { topic, search, encoding } = this.args;
     const filter = { text: search, conditions: this.#conditions };
     const isFiltering = Boolean(search) || filter.conditions.length > 0;
     // `--encoding` prints the raw bytes, so only a filter needs them decoded.
@@ -92,70 +91,24 @@ export class MessageSelector {
     for (const message of decodedMessages) this.#recordProblems(message);
     if (!isFiltering) return decodedMessages;
 
-    for (const message of decodedMessages) this.#recordMismatches(message);
+    for (const message of decodedMessages) this.#mismatches.record(message);
     // With `--follow`, `checkComplete` never runs, so the warning cannot wait.
-    this.#reportMismatches();
-    return decodedMessages.filter((message) => this.#matches(message, filter));
+    this.#mismatches.printNewWarnings();
+    return decodedMessages.filter((message) => matchesFilter(topic, message, filter));
   }
 
   /** Throws an ExitError if the search may have missed a message. Call it after the last batch. */
   checkComplete(): void {
-    const isSearched = (part: Part) => this.#conditions.some(({ field }) => field.source === part);
-    if (this.#decodingProblems.has('value') && (isSearched('value') || this.args.search)) {
+    const hasCondition = (part: Part) =>
+      this.#conditions.some(({ field }) => field.source === part);
+    if (this.#decodingProblems.has('value') && (hasCondition('value') || this.args.search)) {
       throw new ExitError(FAILED, 'ottla: the search could not decode all values.');
     }
-    if (this.#decodingProblems.has('key') && isSearched('key') && !this.#hasTextKeys) {
+    // A binary key may only seem to have a schema id, so it does not fail a plain `--search`.
+    if (this.#decodingProblems.has('key') && hasCondition('key') && !this.#hasTextKeys) {
       throw new ExitError(FAILED, `ottla: ${this.#decodingProblems.get('key')}`);
     }
-
-    const [impossibleCondition] = this.#mismatches.keys();
-    if (impossibleCondition === undefined) return;
-    const field = formatCell(fieldText(impossibleCondition.field));
-    throw new ExitError(
-      FAILED,
-      `ottla: the condition on ${field} matches none of the messages' schemas.`,
-    );
-  }
-
-  #matches(message: DecodedMessage, filter: Filter): boolean {
-    const formats = new DecodedFormats(this.args.topic, message);
-    return new Matcher(filter, message.partition, formats).evaluate(toRecord(message));
-  }
-
-  #recordMismatches(message: DecodedMessage): void {
-    for (const condition of this.#conditions) {
-      const { source } = condition.field;
-      if (!isKeyOrValue(source) || message[source] === null) continue;
-      if (this.#possibleConditions.has(condition)) continue;
-
-      const mismatch = this.#findMismatch(message, source, condition);
-      if (mismatch === undefined) {
-        this.#possibleConditions.add(condition);
-        this.#mismatches.delete(condition);
-      } else {
-        this.#mismatches.set(condition, mismatch);
-      }
-    }
-  }
-
-  #findMismatch(message: DecodedMessage, part: Part, condition: Condition): string | undefined {
-    const decodedPart = message.decoded?.[part];
-    if (decodedPart === undefined || 'problem' in decodedPart) return undefined;
-    const mismatch = findSchemaMismatch(condition, decodedPart.type);
-    if (mismatch === undefined) return undefined;
-
-    // A record can hold a value that its schema does not define, such as a new enum number.
-    const operator = POSITIVE_OPERATORS[condition.operator] ?? condition.operator;
-    const holdsValue = this.#matches(message, { conditions: [{ ...condition, operator }] });
-    return holdsValue ? undefined : mismatch;
-  }
-
-  #reportMismatches(): void {
-    for (const [condition, mismatch] of this.#mismatches) {
-      if (this.#reportedConditions.has(condition)) continue;
-      this.#reportedConditions.add(condition);
-      printError(`ottla: in the messages so far, ${formatCell(mismatch)}`);
-    }
+    this.#mismatches.checkAllPossible();
   }
 
   #recordProblems(message: DecodedMessage): void {
@@ -172,6 +125,73 @@ export class MessageSelector {
       if (part === 'value') printError(`ottla: ${problem}`);
     }
   }
+}
+
+/** Finds the conditions that the schemas of all messages so far rule out. */
+class MismatchTracker {
+  /** For each condition that no message's schema has allowed so far, the reason. */
+  readonly #mismatches = new Map<Condition, string>();
+  /** The conditions that at least one message could have matched. */
+  readonly #possibleConditions = new Set<Condition>();
+  readonly #reportedConditions = new Set<Condition>();
+
+  constructor(
+    private readonly topic: string,
+    private readonly conditions: readonly Condition[],
+  ) {}
+
+  record(message: DecodedMessage): void {
+    for (const condition of this.conditions) {
+      const { source } = condition.field;
+      if (!isKeyOrValue(source) || message[source] === null) continue;
+      if (this.#possibleConditions.has(condition)) continue;
+
+      const mismatch = this.#findMismatch(message, source, condition);
+      if (mismatch === undefined) {
+        this.#possibleConditions.add(condition);
+        this.#mismatches.delete(condition);
+      } else {
+        this.#mismatches.set(condition, mismatch);
+      }
+    }
+  }
+
+  printNewWarnings(): void {
+    for (const [condition, mismatch] of this.#mismatches) {
+      if (this.#reportedConditions.has(condition)) continue;
+      this.#reportedConditions.add(condition);
+      printError(`ottla: in the messages so far, ${formatCell(mismatch)}`);
+    }
+  }
+
+  checkAllPossible(): void {
+    const [impossibleCondition] = this.#mismatches.keys();
+    if (impossibleCondition === undefined) return;
+    const field = formatCell(fieldText(impossibleCondition.field));
+    throw new ExitError(
+      FAILED,
+      `ottla: the condition on ${field} matches none of the messages' schemas.`,
+    );
+  }
+
+  #findMismatch(message: DecodedMessage, part: Part, condition: Condition): string | undefined {
+    const decodedPart = message.decoded?.[part];
+    if (decodedPart === undefined || 'problem' in decodedPart) return undefined;
+    const mismatch = findSchemaMismatch(condition, decodedPart.type);
+    if (mismatch === undefined) return undefined;
+
+    // A record can hold a value that its schema does not define, such as a new enum number.
+    const operator = POSITIVE_OPERATORS[condition.operator] ?? condition.operator;
+    const holdsValue = matchesFilter(this.topic, message, {
+      conditions: [{ ...condition, operator }],
+    });
+    return holdsValue ? undefined : mismatch;
+  }
+}
+
+function matchesFilter(topic: string, message: DecodedMessage, filter: Filter): boolean {
+  const formats = new DecodedFormats(topic, message);
+  return new Matcher(filter, message.partition, formats).evaluate(toRecord(message));
 }
 
 /** Returns the reason if the schema lacks the field, or does not allow the operand. */
@@ -196,6 +216,7 @@ function findSchemaMismatch(condition: Condition, rootType: ValueType): string |
   return `${name} is ${describeTypes(types, operand)} in the schema, and never ${operandText}.`;
 }
 
+/** Whether some value of this form equals the operand. In quotes, `null` or `1` is a string. */
 function canEqualOperand(form: Form, { operand, isQuoted }: Condition): boolean {
   if (form.kind === 'enum') return form.values.map(String).includes(operand);
   if (form.kind === 'any') return true;

@@ -47,8 +47,9 @@ export async function consumeShareGroup(
     while (printedCount < maxMessages && !isStopped) {
       const messagesLeft = maxMessages - printedCount;
       const limit = Math.min(messagesLeft, MESSAGES_PER_FETCH);
+      // A signal can also arrive between two retries.
       const deliveries = await client.retry(async () => (isStopped ? [] : consumer.fetch(limit)));
-      // A broker may exceed the limit, to deliver a whole batch.
+      // A broker may exceed the limit, to deliver a whole batch. The surplus is not accepted.
       const messages = deliveries.slice(0, messagesLeft);
       if (messages.length > 0) {
         await print(messages);

@@ -109,6 +109,7 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
       const messages = await selector.select(batch);
       await print(messages.slice(0, messagesLeft));
       messagesLeft -= messages.length;
+      // Once `--max` messages are found, it does not matter whether the search has missed others.
       if (messagesLeft <= 0) return;
     }
     selector.checkComplete();
@@ -126,7 +127,7 @@ function formatValue(message: ConsumedMessage, { encoding }: ConsumeArgs): Uint8
 function formatTableRow(message: ConsumedMessage, { encoding }: ConsumeArgs): string {
   const { partition, offset, timestamp } = message;
   const formatPart = (part: Part) =>
-    findDecodedJson(message, part, encoding) ?? toText(message[part], encoding);
+    getJsonUnlessRaw(message, part, encoding) ?? toText(message[part], encoding);
   return formatColumns([
     partition,
     offset,
@@ -144,12 +145,12 @@ function formatColumns(values: readonly unknown[]): string {
 function formatJson(message: ConsumedMessage, { topic, encoding }: ConsumeArgs): string {
   const { partition, offset, timestamp, headers, deliveryCount } = message;
   const formatPart = (part: Part) =>
-    findDecodedJson(message, part, encoding) ?? JSON.stringify(toText(message[part], encoding));
+    getJsonUnlessRaw(message, part, encoding) ?? JSON.stringify(toText(message[part], encoding));
   const location = formatJsonMembers({ topic, partition, offset, timestamp });
   const details = formatJsonMembers({
     headers: groupHeadersByName(headers, (bytes) => toText(bytes, encoding)),
     deliveryCount,
-    // Without these, `produce` would mistake base64 or decoded fields for the raw payload.
+    // The next two members let `produce --input json` restore the original bytes.
     encoding: encoding === 'utf8' ? undefined : encoding,
     base64: message.decoded && !encoding ? toBase64Parts(message) : undefined,
   });
@@ -162,7 +163,7 @@ function formatJsonMembers(members: Record<string, unknown>): string {
 }
 
 /** An explicit encoding asks for the raw bytes, even if a filter has decoded them. */
-function findDecodedJson(
+function getJsonUnlessRaw(
   message: ConsumedMessage,
   part: Part,
   encoding: BufferEncoding | undefined,

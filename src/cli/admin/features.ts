@@ -24,18 +24,19 @@ const upgrade: AdminCommand<{ levels: string[] }> = {
   usage: 'upgrade <levels..>',
   describe: 'raise the levels of features: share.version=2',
   async run(args, { client, print }) {
-    const levels = new Map<string, number>();
+    const requestedLevels = new Map<string, number>();
     for (const [feature, text] of parseSettingPairs(args.levels, 'features upgrade')) {
-      levels.set(feature, parseInteger(feature, text, MAX_LEVEL));
+      requestedLevels.set(feature, parseInteger(feature, text, MAX_LEVEL));
     }
 
     const { features: oldFeatures } = await client.retry(() => describeFeatures(client));
-    const results = await client.retry(() => updateFeatures(client, levels));
+    const results = await client.retry(() => updateFeatures(client, requestedLevels));
     for (const result of results) checkResult(result, `feature ${result.feature}`);
 
     // ottla accepts some requests for a lower level without applying them, so the old level stays.
+    const levels = new Map(requestedLevels);
     for (const { feature, level: oldLevel } of oldFeatures) {
-      const requestedLevel = levels.get(feature);
+      const requestedLevel = requestedLevels.get(feature);
       if (requestedLevel !== undefined) levels.set(feature, Math.max(requestedLevel, oldLevel));
     }
     const lines = [...levels].map(([name, level]) => `${name} has level ${level}.`);

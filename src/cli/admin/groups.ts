@@ -87,7 +87,7 @@ const describe: AdminCommand<{ group: string }> = {
       ...description,
       members: description.members.length,
       lag,
-      unread: formatCount(unread),
+      unread: formatUnread(unread),
     };
     await print(
       { ...description, lag, unread, partitions },
@@ -113,9 +113,9 @@ const explain: AdminCommand<{ group: string; follow?: boolean }> = {
     // The parts of an explanation are plain text, or objects that name what it refers to.
     const names = parts.filter((part) => typeof part !== 'string');
     // In a cluster without groups, looking for the coordinator would create `__consumer_offsets`.
-    const clusterHasGroups =
+    const canFindCoordinator =
       cause !== 'no-coordinator' && (await client.retry(() => hasOffsetsTopic(client)));
-    const description = clusterHasGroups ? await findGroup(client, group) : undefined;
+    const description = canFindCoordinator ? await findGroup(client, group) : undefined;
 
     const { state = null, members = [], lastRebalance = null } = description ?? {};
     await print(
@@ -123,6 +123,7 @@ const explain: AdminCommand<{ group: string; follow?: boolean }> = {
       ...formatExplanation(explanation, { includeFacts: true }),
       description === undefined ? '' : (formatLastRebalance(description) ?? NO_LAST_REBALANCE),
     );
+    // A missing group can be explained, but not followed.
     if (follow) await watchGroup(context, description ?? (await requireGroup(client, group)));
   },
 };
@@ -154,14 +155,15 @@ const reset: AdminCommand<ResetArgs> = {
 
     const offsets = await client.retry(() => planReset(client, type, description, args));
     const hasMembers = description !== undefined && description.members.length > 0;
-    let status = 'This is a preview. Add --execute to commit the offsets.';
     if (execute) {
       if (hasMembers) throw createNonEmptyError(group);
       await client.retry(() => setOffsets(client, { group, type }, offsets));
-      status = 'Committed the new offsets.';
-    } else if (hasMembers) {
-      status = 'This is a preview. Stop the consumers and add --execute to commit the offsets.';
     }
+
+    const previewStatus = hasMembers
+      ? 'This is a preview. Stop the consumers and add --execute to commit the offsets.'
+      : 'This is a preview. Add --execute to commit the offsets.';
+    const status = execute ? 'Committed the new offsets.' : previewStatus;
     await print({ group, executed: execute, offsets }, formatMoves(offsets, type), status);
   },
 };
@@ -230,6 +232,7 @@ async function fetchPartitionRows(
   }
   return [...partitions].sort(compareTopicPartitions).map((progress) => {
     const { topic, partition, end, lag, unread } = progress;
+    // JSON has no bigint. This rounds only a commit above 2^53, far beyond the end of any log.
     const committed = progress.committed === null ? null : Number(progress.committed);
     const clientId = clientIds.get(toPartitionName(progress)) ?? null;
     return { topic, partition, committed, end, lag, unread, clientId };
@@ -240,7 +243,7 @@ function formatPartitions(partitions: readonly PartitionRow[], type: GroupType):
   const rows = partitions.map((row) => ({
     ...row,
     startOffset: row.committed,
-    unread: formatCount(row.unread),
+    unread: formatUnread(row.unread),
   }));
   // The members of a share group read the same partitions, so no partition has a single owner.
   return type === 'share'
@@ -248,7 +251,7 @@ function formatPartitions(partitions: readonly PartitionRow[], type: GroupType):
     : formatTable(rows, ['topic', 'partition', 'committed', 'end', 'lag', 'unread', 'clientId']);
 }
 
-function formatCount(unread: Count | null): string | null {
+function formatUnread(unread: Count | null): string | null {
   if (unread === null) return null;
   return unread.isExact ? String(unread.count) : `<=${unread.count}`;
 }
@@ -348,18 +351,18 @@ async function planReset(
   const { group, to, topic: topicOptions = [] } = args;
   const position = parsePosition('--to', to);
   const isShift = position.kind === 'relative';
-  const oldOffsets = await fetchGroupPositions(client, { group, type });
+  const currentOffsets = await fetchGroupPositions(client, { group, type });
 
   // Undefined stands for the partitions that have an offset. A shift can move only those.
   let partitions: PartitionState[] | undefined;
   if (topicOptions.length > 0) {
     partitions = await resolveTopicOptions(client, topicOptions);
   } else if (description !== undefined && !isShift) {
-    const topics = await listTopicsToReset(client, description, oldOffsets.values());
+    const topics = await listTopicsToReset(client, description, currentOffsets.values());
     partitions = await fetchPartitionsOfTopics(client, topics);
   }
 
-  const moves = await planGroupReset(client, { position, partitions, currentOffsets: oldOffsets });
+  const moves = await planGroupReset(client, { position, partitions, currentOffsets });
   if (moves.length === 0) {
     throw new NotFoundError(`the group ${group} has no offsets: choose topics with --topic`);
   }

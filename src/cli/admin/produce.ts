@@ -79,10 +79,10 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
       );
     };
 
-    const chunks =
+    const lineBatches =
       values.length > 0 ? [values.map((value) => Buffer.from(value))] : readLineBatches(input());
     try {
-      for await (const lines of chunks) {
+      for await (const lines of lineBatches) {
         const messages = await encode(lines.map(parse));
         await producer.send(messages);
       }
@@ -110,7 +110,8 @@ function parseSchemaChoice(args: ProduceArgs, part: Part): SchemaChoices[Part] {
   const { schema, subject, message } = part === 'key' ? keyOptions : args;
   if (!schema && subject === undefined && message === undefined) return undefined;
 
-  const [name = '', version] = (subject ?? `${args.topic}-${part}`).split(VERSION_SEPARATOR);
+  const subjectAndVersion = subject ?? `${args.topic}-${part}`;
+  const [name = '', version] = subjectAndVersion.split(VERSION_SEPARATOR);
   return { subject: name, version: parseOptionalInteger('the version', version, 1), message };
 }
 
@@ -176,12 +177,13 @@ function prepareForSchemas(
   choices: SchemaChoices,
   jsonLine?: string,
 ): NewMessage {
+  const schemaParts = PARTS.filter((part) => choices[part] !== undefined);
+  if (schemaParts.length > 0 && jsonLine !== undefined && declaresEncoding(jsonLine)) {
+    throw new Error('it contains raw bytes, which a schema cannot encode');
+  }
+
   const result = { ...message };
-  for (const part of PARTS) {
-    if (choices[part] === undefined) continue;
-    if (jsonLine && declaresEncoding(jsonLine)) {
-      throw new Error('it contains raw bytes, which a schema cannot encode');
-    }
+  for (const part of schemaParts) {
     // A schema id in a header would override the new id.
     result.headers = result.headers.filter(({ key }) => key !== getSchemaHeaderName(part));
     result[part] = toJsonPart(message, part, jsonLine);

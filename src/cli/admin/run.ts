@@ -2,7 +2,12 @@
 
 import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import type * as Registry from '../../tools/schemas/client';
-import { type CommonArgs, createClusterClient, explainClientError } from '../shared/connect';
+import {
+  type CommonArgs,
+  createClusterClient,
+  DEFAULT_TIMEOUT_SECONDS,
+  explainClientError,
+} from '../shared/connect';
 import { ExitError, FAILED } from '../shared/output';
 import {
   type AdminCommand,
@@ -21,7 +26,7 @@ export const COMMON_OPTIONS = {
   'command-config': defineOption(
     'properties file with TLS and SASL settings ($KAFKA_COMMAND_CONFIG)',
   ),
-  timeout: defineOption('seconds to wait for the cluster (15)'),
+  timeout: defineOption(`seconds to wait for the cluster (${DEFAULT_TIMEOUT_SECONDS})`),
   json: defineFlag('print JSON'),
 };
 

@@ -62,16 +62,14 @@ const list: AdminCommand<RegistryArgs> = {
     const { client } = requireRegistry(args);
     const rows: { subject: string; versions: number[] }[] = [];
     for (const subject of await fetchList<string>(client, '/subjects')) {
-      rows.push({
-        subject,
-        versions: await fetchList(client, `${toSubjectPath(subject)}/versions`),
-      });
+      rows.push({ subject, versions: await fetchVersions(client, subject) });
     }
     await print(rows, formatTable(rows, ['subject', 'versions']));
   },
 };
 
 const describe: AdminCommand<RegistryArgs & { subject: string; number?: string }> = {
+  // The argument cannot be called `version`, which yargs uses for `--version`.
   usage: 'describe <subject> [number]',
   describe: 'show a version of a subject, by default the latest',
   options: REGISTRY_OPTIONS,
@@ -93,6 +91,7 @@ const describe: AdminCommand<RegistryArgs & { subject: string; number?: string }
       formatTable([row], ['subject', 'version', 'id', 'type', 'compatibility']),
       references.length > 0 ? formatTable(references, ['name', 'subject', 'version']) : '',
       metadata ? `Metadata: ${formatCell(JSON.stringify(metadata))}` : '',
+      // Escaping each line on its own keeps the line breaks.
       schema.trimEnd().replace(NON_EMPTY_LINE, formatCell),
     );
   },
@@ -191,16 +190,20 @@ function formatUnknownSubject(subject: string, existingSubjects: readonly string
   return sentences.join(' ');
 }
 
-/** A server that responds with an array counts as a registry, whose items need no check. */
+/** Checks only that the response is an array, which is enough to notice a wrong URL. */
 async function fetchList<Item>(client: RegistryClient, path: string): Promise<Item[]> {
   const items = await client.request('GET', path);
   if (Array.isArray(items)) return items;
   throw new ExitError(FAILED, 'ottla: the server is not a schema registry. Check its URL.');
 }
 
+function fetchVersions(client: RegistryClient, subject: string): Promise<number[]> {
+  return fetchList(client, `${toSubjectPath(subject)}/versions`);
+}
+
 async function hasSubject(client: RegistryClient, subject: string): Promise<boolean> {
   try {
-    const versions = await fetchList(client, `${toSubjectPath(subject)}/versions`);
+    const versions = await fetchVersions(client, subject);
     return versions.length > 0;
   } catch (error) {
     if (error instanceof RegistryError && error.code === UNKNOWN_SUBJECT) return false;

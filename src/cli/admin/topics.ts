@@ -20,7 +20,7 @@ import { parseInteger, parseOptionalInteger, parseSettingPairs } from '../shared
 import { type AdminCommand, defineFlag, defineList, defineOption, formatTable } from './command';
 
 /** Makes CreateTopics use the broker's `default.replication.factor`. */
-const DEFAULT_REPLICATION_FACTOR = -1;
+const USE_BROKER_DEFAULT = -1;
 
 /** The settings that a topic overrides, by name. */
 type TopicSettings = Record<string, string | null>;
@@ -49,6 +49,7 @@ const describe: AdminCommand<{ topic: string }> = {
     await print(
       { topic, partitions, messages, offsets, settings },
       formatTable(partitions, ['partition', 'leader', 'replicas', 'isr', 'start', 'end']),
+      // Not every offset holds a message, so the number of offsets is only a fallback.
       messages === null ? `Offsets: ${offsets ?? 'unknown'}` : `Messages: ${messages}`,
       formatSettings(settings),
     );
@@ -161,6 +162,6 @@ function formatSettings(settings: TopicSettings | null): string {
 }
 
 function parseReplicationFactor(text: string | undefined): number {
-  if (!text) return DEFAULT_REPLICATION_FACTOR;
+  if (!text) return USE_BROKER_DEFAULT;
   return parseInteger('--replication-factor', text, MAX_REPLICATION_FACTOR, 1);
 }
