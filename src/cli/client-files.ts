@@ -70,7 +70,7 @@ export function prepareClientAccess(
   if (users.length === 0 && usersFile === undefined && acls === undefined && !tls) return undefined;
 
   const properties = toSettings(plan);
-  if (tls) checkNoKeyStore(properties);
+  if (tls) checkNoStoreSettings(properties);
   checkUserNames(users);
   const dir = prepareDirectory(options, properties);
 
@@ -94,18 +94,18 @@ export function writeClientFiles(
   bootstrapServers: string,
 ): ClientFiles {
   const { certificate, dir } = access;
-  const caCertificate = join(dir, CA_FILE);
+  const caFile = join(dir, CA_FILE);
   if (certificate !== undefined) {
     writePrivateFile(join(dir, SERVER_FILE), certificate.key + certificate.certificate);
-    writeFileSync(caCertificate, certificate.authority);
+    writeFileSync(caFile, certificate.authority);
   }
 
   const userFiles = new Map(users.map((user) => [user, getUserFile(dir, user)]));
   for (const [user, file] of userFiles) {
-    writeProperties(file, clientProperties(access, user, bootstrapServers, caCertificate));
+    writeProperties(file, clientProperties(access, user, bootstrapServers, caFile));
   }
   const files = { clientProperties: Object.fromEntries(userFiles) };
-  return certificate === undefined ? files : { ...files, caCertificate };
+  return certificate === undefined ? files : { ...files, caCertificate: caFile };
 }
 
 /** Makes a path relative to the current directory, unless it lies outside of that. */
@@ -114,7 +114,7 @@ export function shortenPath(path: string): string {
   return relativePath.startsWith('..') ? path : relativePath;
 }
 
-function checkNoKeyStore(properties: Properties): void {
+function checkNoStoreSettings(properties: Properties): void {
   const setting = [...properties.keys()].find((name) => STORE_SETTING.test(name));
   if (setting === undefined) return;
   throw new ExitError(
@@ -138,7 +138,7 @@ function checkUserNames(users: readonly string[]): void {
   }
 }
 
-/** Returns the directory for the files: that of `--client-files`, or else the data directory. */
+/** Returns the directory of `--client-files`, or else the data directory or a temporary one. */
 function prepareDirectory(options: StartOptions, properties: Properties): string {
   const requestedDir = options['client-files'];
   if (requestedDir !== undefined) {
@@ -215,7 +215,7 @@ function readReusableCertificate(
     const serverPem = readFileSync(serverFile, 'utf8');
     const authority = readFileSync(caFile, 'utf8');
     const [key = ''] = serverPem.split('-----BEGIN CERTIFICATE-----');
-    // Without that line, the certificate is empty and fails to parse.
+    // If the BEGIN line is missing, the certificate is empty and fails to parse.
     const certificate = serverPem.slice(key.length);
     const x509 = new X509Certificate(certificate);
     const isUsable =

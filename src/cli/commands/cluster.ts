@@ -98,7 +98,8 @@ export async function runCluster(options: ClusterOptions): Promise<void> {
   const cluster = readCluster(dir, options) ?? (await createCluster(dir, options, platform));
   const services = await chooseServicePorts(cluster, settings, options, platform);
 
-  // The relay opens before the nodes start, and reads their URLs from this array later.
+  // The relay opens first, so that a busy port fails the command before any node runs. It keeps
+  // this array, which gets the URLs of the nodes once they have started.
   const registryUrls: string[] = [];
   const registryUrl =
     services.registry &&
@@ -137,6 +138,7 @@ function readCluster(dir: string, options: ClusterOptions): LocalCluster | undef
     throw new ExitError(USAGE, `ottla: ${file} is corrupt: restore it, or use another directory.`);
   }
   checkLayoutIsUnchanged(dir, cluster, options);
+  // The file contains no paths: see `createCluster`.
   const nodes = cluster.nodes.map((node) => ({ ...node, dataDir: getDataDir(dir, node.nodeId) }));
   return { ...cluster, nodes };
 }
@@ -212,7 +214,7 @@ async function chooseServicePorts(
   platform: Platform,
 ): Promise<Services> {
   const usedPorts = nodes.flatMap(({ port, controllerPort }) => [port, controllerPort]);
-  const reservePorts = async (flag: string, setting: string, relayPosition: 'first' | 'last') => {
+  const chooseRange = async (flag: string, setting: string, relayPosition: 'first' | 'last') => {
     const firstPort = parseInteger(flag, settings.get(setting) ?? '0', MAX_PORT - nodes.length);
     const ports = await choosePorts(firstPort, nodes.length + 1, platform, usedPorts);
     usedPorts.push(...ports);
@@ -223,15 +225,18 @@ async function chooseServicePorts(
 
   const services: Services = {};
   if (!disablesHttpPort(settings) && (enablesHttpPort(settings) || isInteractive(options))) {
-    services.http = await reservePorts('--http-port', HTTP_PORT, 'last');
+    services.http = await chooseRange('--http-port', HTTP_PORT, 'last');
   }
   if (settings.has(REGISTRY_PORT)) {
-    services.registry = await reservePorts('--registry-port', REGISTRY_PORT, 'first');
+    services.registry = await chooseRange('--registry-port', REGISTRY_PORT, 'first');
   }
   return services;
 }
 
-/** Returns consecutive ports, or if `firstPort` is 0, free ports that are not in `usedPorts`. */
+/**
+ * Returns free ports that are not in `usedPorts` if `firstPort` is 0. Otherwise it returns
+ * consecutive ports unchecked, and a conflict shows when they are opened.
+ */
 async function choosePorts(
   firstPort: number,
   count: number,
@@ -250,14 +255,15 @@ async function prepareNodes(
   settings: Properties,
   { http, registry }: Services,
 ): Promise<void> {
-  for (const [index, { plan, format }] of membersOf(cluster).entries()) {
+  for (const [index, { plan, format: formatLogDir }] of membersOf(cluster).entries()) {
     // The settings bypass the plan: they can have placeholders, which only the node replaces.
     const properties = new Map([...toSettings(plan), ...settings]);
     if (http) properties.set(HTTP_PORT, String(http.nodePorts[index]));
     if (registry) properties.set(REGISTRY_PORT, String(registry.nodePorts[index]));
     const file = getPropertiesFile(dir, Number(idOf(plan)));
     writeProperties(file, withFastDefaults(properties, 'development'));
-    await format(nodePlatform());
+    // This platform is silent, unlike that of the supervisor.
+    await formatLogDir(nodePlatform());
   }
 }
 
@@ -315,9 +321,8 @@ function formatReadyMessage(
   }
 
   const nodeLines = nodes.map(({ nodeId, host, port, controllerPort, pid, httpUrl }) => {
-    const line = controllerPort
-      ? `  node ${nodeId}: ${host}:${port}, controller on ${controllerPort}, process ${pid}`
-      : `  node ${nodeId}: ${host}:${port}, process ${pid}`;
+    const controller = controllerPort ? `, controller on ${controllerPort}` : '';
+    const line = `  node ${nodeId}: ${host}:${port}${controller}, process ${pid}`;
     return appendMetricsUrl(line, httpUrl);
   });
   const serviceLines = formatServiceLines({ ...urls, httpUrl: nodes[0]?.httpUrl });

@@ -72,7 +72,15 @@ export async function runExec(args: readonly string[]): Promise<void> {
   const exitCode = await runCommand(command, env);
   process.exitCode = exitCode || crashExitCode;
 
-  await reportResult(command, exitCode, execBroker);
+  if (isBypassed(context)) await warnOfStrayClients(broker);
+  const unusedFaults = await describeUnusedFaults(broker);
+  if (exitCode !== 0) {
+    await explainFailure(execBroker, command, exitCode, unusedFaults);
+  } else if (unusedFaults !== undefined) {
+    printError(`ottla: ${unusedFaults}`);
+    process.exitCode ||= FAILED;
+  }
+
   if (options.duplicate !== undefined) {
     const duplicateCount = printDuplicates(context.duplicatesFile, options.duplicate);
     if (duplicateCount === 0) process.exitCode ||= FAILED;
@@ -100,6 +108,7 @@ async function startBroker(flagOptions: BrokerOptions): Promise<ExecBroker> {
     workerFile,
     keepsProcessAlive: false,
   });
+  // An outer `exec --duplicate` fails if its file lists no duplicates, so this broker adds to it.
   const duplicatesFile = outerExec?.options.duplicate
     ? outerExec.duplicatesFile
     : reserveTemporaryFile();
@@ -120,23 +129,19 @@ async function startBroker(flagOptions: BrokerOptions): Promise<ExecBroker> {
   return { ...startedBroker, log, context, options };
 }
 
-/** Explains why the command may have failed, or fails a run in which a fault hit no request. */
-async function reportResult(
+/** Whether all test runners have started brokers of their own. They leave marker files. */
+function isBypassed({ bypassedFile, usedFile }: ExecContext): boolean {
+  return existsSync(bypassedFile) && !existsSync(usedFile);
+}
+
+/** Prints what the broker knows about why the command may have failed. */
+async function explainFailure(
+  { broker, access, files, log, context, options }: ExecBroker,
   { program }: Command,
   exitCode: number,
-  { broker, access, files, log, context, options }: ExecBroker,
+  unusedFaults: string | undefined,
 ): Promise<void> {
-  // The broker was bypassed if all test runners started brokers of their own.
-  const isBypassed = existsSync(context.bypassedFile) && !existsSync(context.usedFile);
-  if (isBypassed) await warnOfStrayClients(broker);
-  const unusedFaults = await describeUnusedFaults(broker);
-  if (exitCode === 0) {
-    if (unusedFaults === undefined) return;
-    printError(`ottla: ${unusedFaults}`);
-    process.exitCode ||= FAILED;
-    return;
-  }
-  if (isBypassed) {
+  if (isBypassed(context)) {
     printError(
       `\nottla: ${program} failed with exit code ${exitCode}. The tests started their own ` +
         'brokers. For the log of those, give the tests the option logFile.',
@@ -188,6 +193,7 @@ class BrokerLog {
   }
 
   append(line: string): void {
+    // This avoids parsing each line. Text in a value cannot match, because its quotes are escaped.
     if (line.includes('"level":"warn"')) this.#warnings.push(line);
     if (line.includes('"level":"error"')) this.#errors.push(line);
     if (this.#warnings.length > MAX_LOG_LINES) this.#warnings.shift();
@@ -311,6 +317,7 @@ async function runCommand(command: Command, env: NodeJS.ProcessEnv): Promise<num
     });
   } finally {
     for (const signal of FORWARDED_SIGNALS) process.off(signal, forwardSignal);
+    // This replaces the handler above, because no command is left to forward a signal to.
     onStop((exitCode) => process.exit(exitCode));
   }
 }

@@ -117,9 +117,10 @@ export async function runWithYargs(
 }
 
 function configureErrors(parser: Argv, args: readonly string[]): void {
-  // With a suggestion, yargs does not say what was wrong. It reads % as a placeholder.
+  // When yargs suggests a command, it omits what the user typed, so the new message adds that.
   const firstOptionIndex = args.findIndex((arg) => arg.startsWith('-'));
   const commandWords = firstOptionIndex < 0 ? args : args.slice(0, firstOptionIndex);
+  // The message is a format string, in which % starts a placeholder.
   const command = commandWords.join(' ').replaceAll('%', '%%');
   parser.updateStrings({ 'Did you mean %s?': `Unknown argument: ${command}. Did you mean %s?` });
 

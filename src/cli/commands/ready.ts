@@ -112,10 +112,10 @@ function sendProbe(socket: Socket, deadlineMs: number): Promise<ProbeResult> {
     socket.destroy();
   });
   socket.on('error', (error) => {
-    const code = systemErrorCode(error) ?? errorMessage(error);
+    const problem = systemErrorCode(error) ?? errorMessage(error);
     // A listener that requires a client certificate is up, but would never respond.
-    if (code.includes('CERTIFICATE_REQUIRED')) result.isReady = true;
-    if (!result.isPortOpen) result.problem = code;
+    if (problem.includes('CERTIFICATE_REQUIRED')) result.isReady = true;
+    if (!result.isPortOpen) result.problem = problem;
   });
 
   const request = encodeBytes((writer) =>

@@ -57,7 +57,8 @@ export async function runStartTest(args: readonly string[]): Promise<void> {
 
   let broker: ChildBroker | undefined;
   let isEnding = false;
-  onEnd((endOptions) => {
+  onEndRequest((endOptions) => {
+    // The parent has given up while the broker was still starting.
     if (broker === undefined) process.exit(FAILED);
     // A parent that exits also closes its pipe, but the result must be reported only once.
     if (isEnding) return;
@@ -91,8 +92,8 @@ function startBroker(flags: Flags): Promise<ChildBroker> {
   const flagOptions = parseFlags(flags);
   checkOptions('command', flagOptions);
   const entryPoint = runner !== undefined && PRESET_RUNNERS.includes(runner) ? 'runner' : 'command';
-  const options = mergeOptions(readOptions('OTTLA_OPTIONS', entryPoint), flagOptions);
-  const defaults = readOptions('OTTLA_DEFAULT_OPTIONS', 'command');
+  const options = mergeOptions(readOptionsVariable('OTTLA_OPTIONS', entryPoint), flagOptions);
+  const defaults = readOptionsVariable('OTTLA_DEFAULT_OPTIONS', 'command');
 
   if (runner !== undefined) {
     return chooseBroker({ runner, options, defaults, hasSeveralWorkers, sharedRunId });
@@ -104,7 +105,7 @@ function startBroker(flags: Flags): Promise<ChildBroker> {
 }
 
 /** Unlike an argument, a variable needs no quoting, and hides its passwords from other users. */
-function readOptions(variable: string, entryPoint: EntryPoint): BrokerOptions {
+function readOptionsVariable(variable: string, entryPoint: EntryPoint): BrokerOptions {
   let options: unknown;
   try {
     options = JSON.parse(process.env[variable] || '{}');
@@ -116,7 +117,7 @@ function readOptions(variable: string, entryPoint: EntryPoint): BrokerOptions {
 }
 
 function parseCommandLine(args: readonly string[]): Flags {
-  const { values, positionals } = splitArgs(args);
+  const { values, positionals } = parseArgsOrThrow(args);
   const [file, extraFile] = values.file === undefined ? positionals : [values.file, ...positionals];
   if (extraFile !== undefined) {
     throw createUsageError(`there can be only one file, but '${extraFile}' follows`);
@@ -124,7 +125,7 @@ function parseCommandLine(args: readonly string[]): Flags {
   return { ...values, file };
 }
 
-function splitArgs(args: readonly string[]): { values: Flags; positionals: string[] } {
+function parseArgsOrThrow(args: readonly string[]): { values: Flags; positionals: string[] } {
   try {
     return parseArgs({
       args: args.filter((arg) => !IMPLIED_FLAGS.includes(arg)),
@@ -146,7 +147,7 @@ function createUsageError(problem: string): ExitError {
  * Calls `listener` when the parent exits, closes its pipe to this process, or sends a signal. A
  * parent that writes `stop` to the pipe asks for a clean stop, which names the remaining clients.
  */
-function onEnd(listener: (options: EndOptions) => void): void {
+function onEndRequest(listener: (options: EndOptions) => void): void {
   const end = () => listener({ stopsCleanly: false });
   const input = fstatSync(STDIN_FD);
   // Many languages give a child an empty file by default. Its EOF is not a request to stop.
@@ -154,6 +155,7 @@ function onEnd(listener: (options: EndOptions) => void): void {
   if (hasPipe) {
     process.stdin.on('end', end).on('error', end);
     process.stdin.on('data', (data) => {
+      // The parent must send the word in a single write.
       if (String(data).trim() === 'stop') listener({ stopsCleanly: true });
     });
   }

@@ -27,7 +27,7 @@ import type { Deployment, RunningNode, TestBroker } from '../start/run-embedded'
 import { type NodeSetup, planNode, readSources } from '../start/setup';
 import { isComposeFile, parseLogLevel, type StartOptions } from './start-options';
 
-/** A script that starts a single node needs no banner, and starts faster without loading it. */
+/** Outside a terminal, a single node prints no banner, and starts faster without loading it. */
 const loadBanner = (): typeof import('../start/banner') => require('../start/banner');
 
 /** Starts the nodes and prints their addresses. They keep running after this has resolved. */
@@ -83,7 +83,8 @@ async function finishSingleNodeStart(
   const [node] = deployment.clusters.flat();
   invariant(node !== undefined, 'a node has started');
   const listeners = getClientListeners(node);
-  const files = access && writeClientFiles(options, access, advertisedAddresses(listeners).join());
+  const files =
+    access && writeClientFiles(options, access, advertisedAddresses(listeners).join(','));
   const format = options.json ? formatReadyJson : formatReadyText;
   printLine(format(node, files, helpers));
 
@@ -91,6 +92,7 @@ async function finishSingleNodeStart(
     await openDefaultHttpPorts(deployment, log);
     const settings = new Settings(toSettings(node.setup.plan));
     const dirs = options.memory ? [] : logDirs(disk, settings).all;
+    // npm and npx set this variable. Their users may not have `ottla` on the PATH.
     const command = process.env.npm_command === undefined ? 'ottla' : 'npx ottla';
     const httpLines = formatHttpLines(node);
     printLine(loadBanner().formatBanner({ listeners, dirs, files, command, httpLines }));

@@ -22,6 +22,7 @@ export interface PlacedNode extends ComposeNode {
 
 /** A listener with the host and port that it has inside the container. */
 interface Listener extends Endpoint {
+  /** An advertised port of 0 stands for the listener's own port. */
   readonly advertised: Endpoint | undefined;
   readonly isForControllers: boolean;
   readonly isForBrokers: boolean;
@@ -59,6 +60,7 @@ export async function placeNodes(
   const takenPorts = collectPublishedPorts(nodes);
   const placement = { services, isSingleNode: nodes.length === 1, takenPorts };
   const placedNodes: PlacedNode[] = [];
+  // The nodes go one by one, so that the earlier one gets a port that two of them prefer.
   for (const node of nodes) placedNodes.push(await placeNode(node, placement));
   return placedNodes;
 }
@@ -118,6 +120,7 @@ function chooseBinding(
   const isForLocalClients =
     advertised === undefined || isMachineOrContainer(advertised.host, [service]);
   const bindings = findHostBindings(service.ports, containerPort);
+  // Local clients need a loopback binding, and others an external one. An empty address is both.
   const suitableBindings = bindings.filter(
     ({ address }) => address === '' || isLoopback(address) === isForLocalClients,
   );
@@ -148,6 +151,7 @@ async function placeNode(node: ComposeNode, placement: Placement): Promise<Place
     if (note !== undefined) notes.push(note);
   }
 
+  // An advertised name without a listener has no port to move, so it stays as the file has it.
   const unboundEndpoints = node.plan.advertised.filter(({ name }) => !named(boundEndpoints, name));
   const advertised = [...advertisedEndpoints, ...unboundEndpoints];
   const plan = { ...node.plan, listeners: boundEndpoints, advertised };
@@ -181,6 +185,7 @@ function chooseBindHost({ host, published }: Listener): string {
   // Clients of `localhost` may try either loopback address.
   if (published.address === '127.0.0.1' || published.address === '::1') return 'localhost';
   if (published.address !== '') return published.address;
+  // Docker would publish on all interfaces. A specific host exists only in the container.
   return isWildcardAddress(host) ? host : '';
 }
 
@@ -217,9 +222,10 @@ async function chooseAdvertisedEndpoint(
   const localEndpoint = { ...bound, host: 'localhost' };
   if (isMachineOrContainer(advertised.host, services)) return { endpoint: localEndpoint };
 
-  // Any other listener may serve containers, under a name that this machine does not know.
+  // Only a listener that is used on this machine must be reachable from it. The others may serve
+  // containers, under a name that this machine does not know.
   const isUsedLocally = isMain || isForBrokers || isForControllers || published === undefined;
-  if (isUsedLocally && !(await isReachable(advertised.host, bound.host))) {
+  if (isUsedLocally && !(await seemsReachable(advertised.host, bound.host))) {
     if (!isMain) return { endpoint: localEndpoint };
     const note =
       `Clients on this machine cannot reach ${advertised.host}, ` +
@@ -241,7 +247,8 @@ function isMachineOrContainer(host: string, services: readonly Service[]): boole
   return services.some(({ hosts }) => hosts.includes(host));
 }
 
-async function isReachable(advertisedHost: string, boundHost: string): Promise<boolean> {
+/** Guesses, without connecting, whether clients on this machine can use the advertised host. */
+async function seemsReachable(advertisedHost: string, boundHost: string): Promise<boolean> {
   if (DOCKER_HOST.test(advertisedHost) || PRIVATE_ADDRESS.test(advertisedHost)) {
     return !isLoopback(boundHost) && isThisMachine(advertisedHost);
   }
