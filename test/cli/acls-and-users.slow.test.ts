@@ -122,6 +122,7 @@ describe('ottla acls', () => {
 
   test.each([
     [{ operations: ['read'] }, 'name a resource'],
+    [{ operations: [''], topic: ['a'] }, 'name an operation'],
     [
       { operations: ['write'], topic: ['a'], group: ['a'] },
       "'write' is not an operation on a group",

@@ -155,6 +155,7 @@ function parseOperations(names: readonly string[], type: ResourceType | undefine
     if (name === 'producer' || name === 'consumer') operations.push(...expandRole(name, type));
     else operations.push(parseOperation(name, type));
   }
+  if (operations.length === 0) throw new ExitError(USAGE, 'ottla: name an operation.');
   return [...new Set(operations)];
 }
 
