@@ -25,12 +25,12 @@ interface ParsedRequest {
   readonly messageFormat?: MessageFormat;
 }
 
-/** A character outside both base64 alphabets, or data after the padding. */
+/** A character outside both base64 alphabets, or data after the padding. Any length passes. */
 const INVALID_BASE64 = /[^\w+/=\s-]|=[^=\s]/;
 /** Node.js would skip invalid characters, and write different bytes than the caller meant. */
 const BASE64 = rule('base64', (text) => typeof text === 'string' && !INVALID_BASE64.test(text));
 
-/** Returns the fields in the form that the helper takes. Throws ArgumentError for invalid JSON. */
+/** Returns the fields in the form that the helper takes, or throws ArgumentError. */
 export function parseRequest(method: MethodName, body: Buffer): ParsedRequest {
   if (!isUtf8(body)) throw new ArgumentError(`${method}: the body is not UTF-8.`);
   const json = body.toString() || '{}';
@@ -95,6 +95,10 @@ function reviveBytes(method: MethodName, root: unknown): unknown {
   return revive(root);
 }
 
+/**
+ * Parses the body up to twice. Fields like `partition` need ordinary numbers, whereas the numbers
+ * in a key, value or header must reach the record as the caller wrote them.
+ */
 function parseProduce(json: string): Fields {
   const { as = 'string', ...fields } = parseFields('produce', json, JSON.parse);
   check('produce', 'as', as, oneOf(['string', 'base64']));
@@ -104,11 +108,11 @@ function parseProduce(json: string): Fields {
   if (!Array.isArray(messages)) return fields;
 
   // The exact parser is slow, so a request that has only strings skips it.
-  const hasJson = messages.some((message) => isWellFormed(message) && !hasOnlyStrings(message));
-  const exactMessages = hasJson ? parseExactMessages(json) : messages;
+  const hasNonStrings = messages.some((message) => isMessage(message) && !hasOnlyStrings(message));
+  const exactMessages = hasNonStrings ? parseExactMessages(json) : messages;
   const stringEncoding = as === 'base64' ? 'base64' : 'utf8';
   const encodedMessages = messages.map((message, index) => {
-    if (!isWellFormed(message)) return message;
+    if (!isMessage(message)) return message;
     return {
       ...omitNulls(message),
       ...encodeContents(exactMessages[index], fields, stringEncoding),
@@ -117,7 +121,7 @@ function parseProduce(json: string): Fields {
   return { ...fields, messages: encodedMessages };
 }
 
-function isWellFormed(message: unknown): message is Fields {
+function isMessage(message: unknown): message is Fields {
   return isObject(message) && message.value !== undefined && isObject(message.headers ?? {});
 }
 

@@ -45,6 +45,7 @@ type ServedBroker = Pick<Info, 'bootstrapServers'> & Partial<WithPlumbing>;
 
 /** An open control port. */
 export interface ControlPort {
+  /** Always has the loopback address, even if the port listens on another host. */
   readonly url: string;
   /** The bearer token that each request needs. */
   readonly token: string;
@@ -110,6 +111,7 @@ function readLanguage(headers: RequestHeaders): Language {
   );
 }
 
+/** Calls the methods of the broker for the control port and for the web console. */
 class ControlHandler {
   constructor(
     private readonly cluster: TestCluster,
@@ -122,6 +124,7 @@ class ControlHandler {
       const { fields, messageFormat } = parseRequest(method, body);
       const result = await this.#call(method, fields);
       if (messageFormat === undefined) return JSON.stringify(result ?? null);
+      // Only the methods that return messages have a format.
       const steps = stringifyMessages(result as ReadMessage[], messageFormat);
       return await inTurns(this.cluster.platform.clock, steps);
     } catch (error) {
@@ -160,6 +163,7 @@ class ControlHandler {
       check(method, 'node', fields.node, integer(0, ' (the id of a node)'));
       return callMethod(cluster.node(Number(fields.node)), method, []);
     }
+    // Methods that are not part of the public API, such as `startCheck`, are under PLUMBING.
     const target = isOnBroker ? broker : broker[PLUMBING];
     return callMethod(target, method, args);
   }

@@ -45,7 +45,7 @@ export async function checkGuarantee(
   let step = await broker.startCheck(toRequest(options));
   let isRunning = true;
 
-  /** Only prints its errors, because they must not hide the verdict or the user's error. */
+  /** Can run twice. Only prints its errors, which must not hide the verdict or a user's error. */
   async function cancel(): Promise<void> {
     isRunning = false;
     await userFunctions.cleanUp();
@@ -55,6 +55,7 @@ export async function checkGuarantee(
   }
 
   // A test runner abandons a test that times out, and may exit before the `catch` below runs.
+  // If the check was already cancelled, the runner must still wait for its undo.
   runAfterTest(() => (isRunning ? cancel() : userFunctions.latestSinkChange));
   try {
     while (step.report === undefined) {
@@ -129,8 +130,9 @@ class UserFunctions {
   async #produce(input: number): Promise<void> {
     const { produce, timeout = DELIVERY_TIMEOUT_MS } = this.options;
     const result = produce(input);
-    if (this.#undo === undefined) await result;
-    else await failIfStuck(result, input, timeout);
+    const isFaultActive = this.#undo !== undefined;
+    if (isFaultActive) await failIfStuck(result, input, timeout);
+    else await result;
   }
 
   async #startFault(action: 'block' | 'fail'): Promise<void> {

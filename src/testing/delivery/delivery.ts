@@ -61,6 +61,7 @@ export class Delivery implements DeliveryCalls {
     this.#redeliveries.onReset();
   }
 
+  /** Cancels the checks that the previous test has left running. */
   onNextTest(): void {
     this.#redeliveries.onNextTest();
     for (const id of this.#checks.keys()) this.#endCheck(id);
@@ -78,7 +79,7 @@ export class Delivery implements DeliveryCalls {
     check('redeliver', 'group', groupId, NAME);
     checkFields('redeliver', 'options', options, WAIT_OPTIONS);
     const { timeout = DELIVERY_TIMEOUT_MS } = options;
-    const startingGroup = this.#waitForGroup('redeliver', groupId, timeout);
+    const startingGroup = this.#waitForGroupOrWarn('redeliver', groupId, timeout);
     await this.#redeliverHelper.redeliver(groupId, startingGroup, timeout);
   }
 
@@ -122,12 +123,13 @@ export class Delivery implements DeliveryCalls {
   async rebalance(groupId: string, options: RebalanceOptions = {}): Promise<Group> {
     check('rebalance', 'group', groupId, NAME);
     checkFields('rebalance', 'options', options, { wait: BOOLEAN, ...WAIT_OPTIONS });
-    const { timeout = DELIVERY_TIMEOUT_MS } = options;
+    const { timeout = DELIVERY_TIMEOUT_MS, wait: waitsForRejoin = true } = options;
+    // The timeout applies to each of the waits below, not to their sum.
     const wait = { timeout, clock: this.cluster.platform.clock, call: `rebalance('${groupId}')` };
 
     await this.#waitForFirstFetches(groupId, wait);
     const memberCount = await this.#removeMembers(groupId, wait);
-    if (options.wait === false) {
+    if (!waitsForRejoin) {
       const [group] = await waitFor(wait, () => this.groups.describe(groupId));
       // A group outlives its members, unless a client deletes it at this very moment.
       if (group === undefined) throw new OperatorError(`${wait.call}: the group was deleted.`);
@@ -163,7 +165,11 @@ export class Delivery implements DeliveryCalls {
 
     const { cluster, groups } = this;
     const environment = { cluster, groups, redeliveries: this.#redeliveries };
-    const startingGroup = this.#waitForGroup('checkGuarantee', settings.group, settings.timeout);
+    const startingGroup = this.#waitForGroupOrWarn(
+      'checkGuarantee',
+      settings.group,
+      settings.timeout,
+    );
     const runningCheck = startCheck(settings, environment, startingGroup);
     this.#lastCheckId += 1;
     this.#checks.set(this.#lastCheckId, runningCheck);
@@ -173,6 +179,7 @@ export class Delivery implements DeliveryCalls {
   /** Passes the result of the user's function to a check, and runs it until its next step. */
   async continueCheck(id: number, options: CheckReply = {}): Promise<CheckStep> {
     check('continueCheck', 'id', id, integer(1));
+    // `Callbacks.complete` validates `count`, because only some steps need it.
     checkFields('continueCheck', 'options', options, { count: true, cancel: BOOLEAN });
     if (options.cancel) {
       this.#endCheck(id);
@@ -209,7 +216,7 @@ export class Delivery implements DeliveryCalls {
     this.#checks.delete(id);
   }
 
-  async #waitForGroup(method: string, groupId: string, timeoutMs: number): Promise<Group> {
+  async #waitForGroupOrWarn(method: string, groupId: string, timeoutMs: number): Promise<Group> {
     const warningTimer = this.cluster.platform.clock.setTimer(MISSING_GROUP_WARNING_MS, () => {
       if (findGroup(this.cluster, groupId) !== undefined) return;
       printWarning(

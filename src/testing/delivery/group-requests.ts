@@ -21,7 +21,7 @@ interface FetchedPartition extends Position {
   readonly groupIds: readonly string[];
 }
 
-/** Reads the offsets of an OffsetCommit or a TxnOffsetCommit. */
+/** Reads the offsets of an OffsetCommit or a TxnOffsetCommit. Those above 2^53 are rounded. */
 export function readPositions({ request, services }: ClientRequest): Position[] {
   const { topics } = request.body as RequestOf<typeof OffsetCommit>;
   return topics.flatMap((topic) =>

@@ -41,6 +41,7 @@ export async function measureBatch(driver: CheckDriver): Promise<void> {
   const userSinks = sinks.filter(({ kind }) => kind === 'user');
   const phase = await driver.startPhase();
   // If `produce` is slow, the service gets its input and commits before the batch is complete.
+  // The delay keeps it from writing more to the sink until that commit has been judged.
   if (userSinks.length > 0) phase.startDelayingCommits();
   const messageCount = sum(await driver.produceBatch());
   baseline.messagesPerInput = messageCount / phase.inputs.length;

@@ -14,6 +14,7 @@ export async function testBlockedWrites(driver: CheckDriver, sink: CheckedSink):
   const { sinks, baseline, summary } = driver;
   const { holdMs } = baseline;
   const phase = await driver.startPhase();
+  // A service whose write times out may send a dead letter, and must wait for that too.
   phase.faults.startDeadLetterFault('hold');
   await sink.block(phase);
 

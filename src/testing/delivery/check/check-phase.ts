@@ -196,6 +196,7 @@ export class CheckPhase implements Stage {
   async #onProduce(call: ClientRequest, next: () => unknown): Promise<unknown> {
     const { clientId } = this.options;
     const isFromService = clientId === undefined || clientId === call.entry.clientId;
+    // With the option `clientId`, the outputs and dead letters of other clients do not count.
     const batches = readBatches(call).filter(
       ({ write }) => isFromService || !this.#isOutputOrDeadLetter(write.topic),
     );
@@ -220,6 +221,7 @@ export class CheckPhase implements Stage {
       }
       return response;
     } finally {
+      // A write that is still unacknowledged got an error, or its request was dropped.
       for (const write of writes) {
         if (write.state === 'sent') write.state = 'failed';
       }
@@ -262,7 +264,7 @@ export class CheckPhase implements Stage {
   async #onOffsetCommit(call: ClientRequest, next: () => unknown): Promise<unknown> {
     const { transactionalId } = call.entry;
     const positions = readPositions(call);
-    if (transactionalId === null) return await this.#recordCommit(call, next, positions);
+    if (transactionalId === null) return await this.#runAndRecordCommit(call, next, positions);
 
     // Java's client can repeat this request until the transaction times out, and then continue.
     if (positions.some((position) => this.#isAhead(position))) this.markActive();
@@ -294,7 +296,7 @@ export class CheckPhase implements Stage {
     if (hasOffsets) {
       this.timeline.add(`${group} asked to commit a transaction with its offsets`);
     } else if (hasOutput) {
-      // The service commits its offsets separately. A hold shows whether it waits for this request.
+      // The service commits its offsets separately. One hold shows whether it waits for EndTxn.
       const isHeld = this.faults.isHoldingOutput && !this.#hasHeldEndTxn;
       const event = `${group} asked to commit a transaction without its offsets`;
       this.timeline.add(isHeld ? `${event}; ottla held the request` : event);
@@ -306,10 +308,13 @@ export class CheckPhase implements Stage {
 
     // The writes take effect together with the offsets, so the commit must record them as done.
     this.#finishTransaction(transactionalId, 'done');
-    const response = await this.#recordCommit(call, next, positions);
+    const response = await this.#runAndRecordCommit(call, next, positions);
     if (!hasSucceeded(call, response)) {
       // The transaction stays open until the client tries again or aborts.
-      for (const write of writes) write.state = 'open';
+      for (const write of writes) {
+        write.state = 'open';
+        write.isAtomic = false;
+      }
       if (hasOffsets) this.#transactionOffsets.set(transactionalId, positions);
     }
     return response;
@@ -324,7 +329,7 @@ export class CheckPhase implements Stage {
   }
 
   /** Runs a request that commits offsets, and adds it to `commits` if it advances any. */
-  async #recordCommit(
+  async #runAndRecordCommit(
     call: ClientRequest,
     next: () => unknown,
     requestedPositions: readonly Position[],
@@ -332,6 +337,7 @@ export class CheckPhase implements Stage {
     const positions = requestedPositions.filter((position) => this.#isAhead(position));
     if (positions.length === 0) return await next();
 
+    // The commit needs copies, because the state of each write can still change.
     const writes = this.#writes.map((write) => ({ ...write }));
     const arrivalMs = this.clock.monotonicMs();
     this.markActive();
@@ -344,8 +350,8 @@ export class CheckPhase implements Stage {
 
     // The coordinator completes the commits of a group in the order of their arrival, so an
     // earlier commit may have advanced the offsets while this one was waiting.
-    const advances = positions.filter((position) => this.#isAhead(position));
-    for (const position of advances) {
+    const positionsStillAhead = positions.filter((position) => this.#isAhead(position));
+    for (const position of positionsStillAhead) {
       this.#committedOffsets.set(toPartitionName(position), position.offset);
     }
     const groupOffsets = new Map(this.#committedOffsets);

@@ -24,7 +24,7 @@ import { UserSink } from './user-sink';
 import { Verdicts } from './verdicts';
 
 /** The number of messages in one partition that lets a parallel handler commit out of order. */
-const BATCH_SIZE = 3;
+const TARGET_BATCH_SIZE = 3;
 /** The user's `produce` chooses the partition, so the check tries this often to reach one. */
 export const MAX_PRODUCE_ATTEMPTS = 10;
 
@@ -38,8 +38,9 @@ export interface CheckEnvironment {
 type Condition = () => boolean | Promise<boolean>;
 
 /**
- * Drives the service under a check. The `wait…` methods only wait. The `watch…` methods also judge
- * each new commit, and throw the verdict if it lacks its effects. Both throw after `end`.
+ * Drives the service under a check, and observes the traffic from its construction until `end`.
+ * The `waitUntil…` methods only wait. The `watch…` methods and `requireCommit` also judge each new
+ * commit, and throw the verdict if it lacks its effects. All of them throw after `end`.
  */
 export class CheckDriver {
   readonly callbacks = new Callbacks();
@@ -155,14 +156,16 @@ export class CheckDriver {
         await this.produceInput();
         const countsByPartition = await inputTopics.countMessagesAfter(startOffsets);
         const counts = [...countsByPartition.values()];
-        if (Math.max(...counts) >= BATCH_SIZE || attempt >= MAX_PRODUCE_ATTEMPTS) return counts;
+        if (Math.max(...counts) >= TARGET_BATCH_SIZE || attempt >= MAX_PRODUCE_ATTEMPTS)
+          return counts;
       }
     });
   }
 
   /**
-   * Lets more input arrive during a fault of the user's sink. A topic does not need that, because
-   * it gets a batch in the phase in which its first write fails.
+   * Produces a batch during a fault of the user's sink, and from then on delays each commit until
+   * it is judged. Does nothing for a topic, which gets a batch when its first write fails, or for a
+   * service that merges inputs, whose batches have no predictable number of effects.
    */
   async produceBacklog(sink: CheckedSink): Promise<void> {
     if (sink.kind !== 'user' || this.baseline.mergesInputs) return;
@@ -235,6 +238,7 @@ export class CheckDriver {
     const earlierGroup = this.group;
     const group = await this.refreshGroup();
     let reason = `it did not commit input ${this.#lastInputNumber}: ${summarizeGroup(group)}`;
+    // A service with this mistake never gets past the first input.
     if (this.#lastInputNumber === 1 && hasCommittedOffByOne(earlierGroup, group)) {
       reason += '. A commit must contain the offset after the last processed record';
     }

@@ -89,7 +89,10 @@ export class FailingWrite {
     this.#lastErrorMs = nowMs;
   }
 
-  /** The whole partition fails if nothing may overtake the write, or if it was unreadable. */
+  /**
+   * Whether the attempt retries the failed write. Every write to its partition counts as a retry if
+   * sequence numbers keep them in order, or if the failed records could not be read.
+   */
   #mustFail(attempt: Attempt, firstAttempt: Attempt): boolean {
     // A client may batch its retry differently, so the first record stands for the write.
     const [failedContent] = firstAttempt.contents;
@@ -101,7 +104,7 @@ export class FailingWrite {
   }
 }
 
-/** Reads a batch that the broker has not validated yet. A damaged one has no `contents`. */
+/** Reads a batch that the broker has not validated yet. A damaged or large one has no contents. */
 export function readAttempt(partition: number, records: Uint8Array | null): Attempt {
   const unreadableAttempt = { partition, isIdempotent: false, contents: [] };
   if (records === null || !isReadableBatch(records)) return unreadableAttempt;

@@ -25,7 +25,7 @@ export async function testFailedWrites(driver: CheckDriver): Promise<void> {
     if (failures.length > 0) await requireRunningService(driver, sink);
     for (const failure of failures) {
       await driver.runIfResumed(`a failure of ${failure.name}`, async () => {
-        await testFailure(driver, failure, 'hold');
+        await testFailure(driver, failure, { deadLetterFault: 'hold' });
         if (driver.verdicts.hasDeadLetters) failuresWithDeadLetters.push(failure);
       });
     }
@@ -35,7 +35,7 @@ export async function testFailedWrites(driver: CheckDriver): Promise<void> {
   const [failure] = failuresWithDeadLetters;
   if (failure === undefined) return;
   await driver.runIfResumed('a failure of a dead letter', () =>
-    testFailure(driver, failure, 'fail'),
+    testFailure(driver, failure, { deadLetterFault: 'fail' }),
   );
 }
 
@@ -53,7 +53,7 @@ async function requireRunningService(driver: CheckDriver, sink: CheckedSink): Pr
 async function testFailure(
   driver: CheckDriver,
   failure: Failure,
-  deadLetterFault: DeadLetterFault,
+  { deadLetterFault }: { deadLetterFault: DeadLetterFault },
 ): Promise<void> {
   const phase = await driver.startPhase();
   phase.faults.startDeadLetterFault(deadLetterFault);
@@ -86,9 +86,11 @@ async function runOutage(driver: CheckDriver, failure: Failure): Promise<number>
   const { phase, baseline, clock } = driver;
   const { failFor } = driver.settings;
   await driver.produceInput();
+  // If this times out and no write fails later, `testFailure` reports it.
   await driver.watchUntil(() => failure.mayHaveOccurred(phase));
 
   const startMs = clock.monotonicMs();
+  // As during a block, the first input is alone at first, and more arrive while writes still fail.
   await driver.watchForCommit(Math.min(baseline.holdMs, failFor) / 2);
   await driver.produceBacklog(failure.sink);
   const hasEndedEarly = await watchOutage(driver, startMs);
@@ -101,6 +103,7 @@ async function runOutage(driver: CheckDriver, failure: Failure): Promise<number>
       `an outage of more than ${formatSeconds(failFor)}, because of the option failFor`,
     );
   }
+  // Silence during the outage must not count as having given up.
   phase.markActive();
   // A parallel handler may commit this input while the first one waits for its next attempt.
   if (!baseline.mergesInputs) await driver.produceInput();
@@ -125,6 +128,7 @@ async function testCommitOrder(driver: CheckDriver, sink: CheckedSink): Promise<
   const messagesPerPartition = await driver.produceBatch();
   await watchRetries(driver);
 
+  // The faults count only distinct, readable records, but also those that a retry has added.
   const firstWriteSize = phase.writes.find(({ topic }) => topic === sink.name)?.recordCount ?? 0;
   const failedRecordCount = Math.max(firstWriteSize, phase.faults.countFailedRecords(sink.name));
   const effectsPerMessage = sink.effectsPerInput / baseline.messagesPerInput;
@@ -160,7 +164,8 @@ async function judgeRecovery(driver: CheckDriver, sink: CheckedSink, cause: stri
 
 /**
  * Produces more input if the failed message is still uncommitted. Some services skip only its
- * commit, and then lose it by committing the next message.
+ * commit, and then lose it by committing the next message. It repeats this while writes keep
+ * failing, until `produceBehindFailedMessage` throws because of too many inputs.
  */
 async function provokeCommit(driver: CheckDriver): Promise<void> {
   const { phase } = driver;

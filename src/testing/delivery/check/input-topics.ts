@@ -65,7 +65,8 @@ export class InputTopics implements Stage {
 
   readEndOffsets(): Promise<Offsets> {
     return this.#retry(
-      () => new Map(this.#readBounds().map((log) => [toPartitionName(log), log.endOffset])),
+      () =>
+        new Map(this.#readBounds().map((bounds) => [toPartitionName(bounds), bounds.endOffset])),
     );
   }
 
@@ -73,11 +74,11 @@ export class InputTopics implements Stage {
   countMessagesAfter(offsets: Offsets): Promise<Map<string, number>> {
     return this.#retry(async () => {
       const counts = new Map<string, number>();
-      for (const log of this.#readBounds()) {
-        const name = toPartitionName(log);
+      for (const bounds of this.#readBounds()) {
+        const name = toPartitionName(bounds);
         const offset = offsets.get(name) ?? 0;
-        if (offset >= log.endOffset) continue;
-        const count = await this.#countMessages(log, offset);
+        if (offset >= bounds.endOffset) continue;
+        const count = await this.#countMessages(bounds, offset);
         if (count > 0) counts.set(name, count);
       }
       return counts;
@@ -116,6 +117,7 @@ export class InputTopics implements Stage {
     await clock.sleep(EMPTY_FETCH_DELAY_MS);
     const responses = response.responses?.map((topic) => {
       if (!this.#names.includes(resolveTopicName(topic, call.services.image()))) return topic;
+      // The records that are left out refer to segment files, which must be released.
       discardResponse(call, { ...response, responses: [topic] });
       const partitions = topic.partitions.map((partition) => ({
         ...partition,
@@ -126,12 +128,18 @@ export class InputTopics implements Stage {
     return { ...response, responses };
   }
 
-  async #countMessages(log: LogBounds, offset: Offset): Promise<number> {
-    const range = { from: Math.max(offset, log.startOffset), to: log.endOffset };
+  async #countMessages(bounds: LogBounds, offset: Offset): Promise<number> {
+    const range = { from: Math.max(offset, bounds.startOffset), to: bounds.endOffset };
     // A committed transaction looks open until its markers are written, but its records must count.
-    const countsAborted = log.hasOpenTransaction;
+    // During that time, the records of aborted transactions count too.
+    const countsAborted = bounds.hasOpenTransaction;
     const storedCount = await this.#nodes.attempt((client) =>
-      countPartitionMessages(client, log, { ...range, logEnd: log.endOffset }, { countsAborted }),
+      countPartitionMessages(
+        client,
+        bounds,
+        { ...range, logEnd: bounds.endOffset },
+        { countsAborted },
+      ),
     );
     // Kafka Streams deletes records of its own topics, possibly since the offset was recorded.
     const deletedCount = range.from - offset;

@@ -42,6 +42,7 @@ export async function checkPreconditions(
   driver.baseline.client = detectClient(driver.environment.cluster, groupId);
 }
 
+/** Also sets the names of the input topics, from the latest description of the group. */
 async function waitForEarlierInput(driver: CheckDriver): Promise<void> {
   const hasCaughtUp = await driver.waitUntil(async () => {
     const group = await driver.refreshGroup();

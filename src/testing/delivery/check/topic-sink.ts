@@ -38,10 +38,8 @@ export class TopicSink implements CheckedSink {
   }
 
   async countRepeats({ writes, inputs }: CheckPhase): Promise<number> {
-    return Math.max(
-      0,
-      countSuccessfulRecords(writes, this.name) - inputs.length * this.effectsPerInput,
-    );
+    const expectedCount = inputs.length * this.effectsPerInput;
+    return Math.max(0, countSuccessfulRecords(writes, this.name) - expectedCount);
   }
 
   async countEffectsBefore({ writes }: Commit): Promise<number> {
@@ -51,7 +49,7 @@ export class TopicSink implements CheckedSink {
   /** Holds the first and the last write of the next input. */
   async block(phase: CheckPhase): Promise<void> {
     invariant(phase.inputs.length === 0, 'a block starts before the first input of its phase');
-    const recordNumbers = [FIRST_RECORD_NUMBER, this.effectsPerInput];
+    const recordNumbers = [FIRST_RECORD_NUMBER, this.#lastRecordNumber];
     phase.faults.startOutputFault({ type: 'hold', topic: this.name, recordNumbers });
   }
 
@@ -59,24 +57,22 @@ export class TopicSink implements CheckedSink {
   planFailures(): FailurePlan {
     const topic = this.name;
     const writeStarts = this.#findWriteStarts();
-    const laterRecordNumbers = new Set([
+    const recordNumbers = new Set([
       ...writeStarts.slice(0, MAX_FAILED_WRITES),
-      this.effectsPerInput,
+      this.#lastRecordNumber,
     ]);
-    laterRecordNumbers.delete(FIRST_RECORD_NUMBER);
 
     const failures = [
       this.#createFailure('first write', `a write to ${topic}`, FIRST_RECORD_NUMBER),
     ];
-    for (const recordNumber of laterRecordNumbers) {
+    for (const recordNumber of recordNumbers) {
+      if (recordNumber === FIRST_RECORD_NUMBER) continue;
       const name = `the write of message ${recordNumber} to ${topic}`;
       failures.push(this.#createFailure('later write', name, recordNumber));
     }
     failures.push(this.#createFailure('outage', `all writes to ${topic}`, FIRST_RECORD_NUMBER));
 
-    const isComplete = writeStarts
-      .slice(1)
-      .every((recordNumber) => laterRecordNumbers.has(recordNumber));
+    const isComplete = writeStarts.every((recordNumber) => recordNumbers.has(recordNumber));
     return { failures, untested: isComplete ? [] : [`a failure of the other writes to ${topic}`] };
   }
 
@@ -126,11 +122,17 @@ export class TopicSink implements CheckedSink {
       };
     }
 
-    if (currentWrites.length === writesAtCommit.length) return undefined;
+    const hasLateWrite = currentWrites.length > writesAtCommit.length;
+    if (!hasLateWrite) return undefined;
     return explainLoss(
       'earlyCommit',
       `it committed ${offsets} before its write to ${topic} had reached the broker`,
     );
+  }
+
+  /** The number of the last record that the first input of a phase causes. */
+  get #lastRecordNumber(): number {
+    return this.effectsPerInput;
   }
 
   /** Returns the record number at the start of each write that one input message causes. */

@@ -137,6 +137,7 @@ export class UserSink implements CheckedSink {
     phase.timeline.add(`the test called sink.${action}()`);
   }
 
+  /** Only the end matters, because a fault starts before its phase has any input to commit. */
   #isDuringFault({ arrivalMs }: Commit): boolean {
     if (this.#latestFault === undefined) return false;
     const { endMs } = this.#latestFault;

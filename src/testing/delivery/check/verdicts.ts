@@ -117,8 +117,9 @@ export class Verdicts {
   async #checkCommit(commit: Commit, sink: CheckedSink): Promise<void> {
     const { phase } = this;
     const exemptMessageCount = await this.#countExemptMessages(commit);
-    // This is a lower bound, because it assumes that no two of these messages share an input.
-    const requiredEffects = (phase.inputs.length - exemptMessageCount) * sink.effectsPerInput;
+    // Each exempt message may belong to a different input, and then exempts all of its effects.
+    const minFinishedInputs = phase.inputs.length - exemptMessageCount;
+    const requiredEffects = minFinishedInputs * sink.effectsPerInput;
     if (requiredEffects <= 0) return;
     const effectCount = await sink.countEffectsBefore(commit, phase);
     if (effectCount >= requiredEffects) return;
@@ -128,7 +129,10 @@ export class Verdicts {
     throw await this.#judgeMissingEffects(commit, sink, requiredEffects);
   }
 
-  /** A transaction whose offsets were rejected must not commit its writes without them. */
+  /**
+   * A transaction whose offsets were rejected must not commit its writes without them. The phase
+   * does not record which one that was, so any output without offsets counts.
+   */
   #checkTransactionAborted(): void {
     const { group, outputs } = this.context.settings;
     const writeWithoutOffsets = this.phase.writes.find(
@@ -195,8 +199,9 @@ export class Verdicts {
     }
 
     const explain = () => sink.restoreIfNeededAndExplain(commit, this.phase, requiredEffects);
-    // The evidence, such as a late write, may still be on its way.
+    // The first call may undo the user's fault, which must not use up the timeout.
     let explanation = await explain();
+    // The evidence, such as a late write, may still be on its way.
     await this.context.waitUntil(async () => {
       explanation ??= await explain();
       return explanation !== undefined;

@@ -96,6 +96,7 @@ export class WriteFaults {
     const writes = batches.map(({ write }) => write);
     const earlierRecordCount = this.#sentRecordCount;
     this.#sentRecordCount += countRecords(writes.filter(({ topic }) => topic === fault?.topic));
+    // This needs the new count, because a failure starts with the request that has its record.
     const error = this.#recordAttempts(batches, nowMs);
 
     const holdsDeadLetter =

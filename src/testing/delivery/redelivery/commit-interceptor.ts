@@ -28,7 +28,7 @@ const MAX_REJECTIONS = 3;
 /** What a commit means for one partition, as of the commit's arrival. */
 interface PartitionCommit extends Position {
   readonly isTransactional: boolean;
-  /** Undefined if no record of the partition is waiting for its second commit. */
+  /** The shared range, not a copy. Undefined if no record is waiting for its second commit. */
   readonly lostRange: LostRange | undefined;
   /** The group has never committed anything from this offset on. */
   readonly firstNewOffset: Offset;
@@ -44,7 +44,7 @@ interface PartitionCommit extends Position {
 
 /** Updates the lost ranges for each OffsetCommit and TxnOffsetCommit. */
 export class CommitInterceptor {
-  /** The commits that have no response yet. */
+  /** The commits that have no response yet. Only a reset removes one before its response. */
   readonly #pendingResponses = new Map<ClientRequest, Promise<unknown>>();
   readonly #nodes: Nodes;
 
@@ -62,8 +62,8 @@ export class CommitInterceptor {
     const { groupId } = call.request.body as Committer;
     if (!this.context.isEnabled(groupId) && !this.ranges.hasGroup(groupId)) return next();
 
-    // A client may send its next commit before it has the response, and each builds on the last.
     copyBuffers(call.request.body);
+    // A client may send its next commit before it has the response, and each builds on the last.
     const earlierResponses: Promise<unknown>[] = [];
     for (const [{ connection }, response] of this.#pendingResponses) {
       if (connection === call.connection) earlierResponses.push(response);
@@ -139,6 +139,7 @@ export class CommitInterceptor {
 
     const to = Math.max(lostRange?.to ?? 0, offset);
     if (lostRange !== undefined && lostRange.state !== 'refetched') {
+      // The redelivery has not begun, so this is still the same attempt and no new rejection.
       lostRange.to = to;
       return;
     }
@@ -147,6 +148,7 @@ export class CommitInterceptor {
     this.ranges.add(committer, { topic, partition, from, to }, { rejections });
   }
 
+  /** Removes redelivered records from the lost range, and marks new records as lost. */
   #onAccepted(committer: Committer, commit: PartitionCommit): void {
     const { groupId } = committer;
     const { topic, partition, offset, lostRange, hasNewRecords, isTransactional } = commit;
@@ -192,7 +194,10 @@ export class CommitInterceptor {
   }
 }
 
-/** A transaction may commit only if its records are in their second delivery. */
+/**
+ * A transaction may commit only if its records are in their second delivery. After `MAX_REJECTIONS`
+ * attempts, it may also contain new ones.
+ */
 function mustBeRejected({ isTransactional, lostRange, hasNewRecords }: PartitionCommit): boolean {
   if (!isTransactional) return false;
   if (lostRange === undefined) return hasNewRecords;

@@ -7,9 +7,9 @@ import type { Clock } from '../../../platform/platform';
 import type { CoordinatedGroup } from '../../state/coordinated-groups';
 import type { LostRange } from './lost-ranges';
 
-/** Most clients commit every 5 s. */
+/** Most clients commit every 5 s, and this allows for two such intervals. */
 const COMMIT_TIMEOUT_MS = 10_000;
-/** Kafka Streams commits every 30 s. */
+/** Kafka Streams commits every 30 s, and this adds a margin. */
 const STREAMS_COMMIT_TIMEOUT_MS = 35_000;
 /** A redelivery may take this multiple of the first delivery's time, up to the commit timeout. */
 const SLOWDOWN_FACTOR = 1.5;
@@ -78,7 +78,7 @@ export class DeliveryTimes {
 function estimateRedeliveryMs({ firstDeliveryStartMs, lastCommitMs }: GroupTimes): number {
   // The first range of a redelivery uses up the measurement, so the others add no time.
   if (firstDeliveryStartMs === undefined || lastCommitMs === undefined) return 0;
-  return SLOWDOWN_FACTOR * (lastCommitMs - firstDeliveryStartMs);
+  return SLOWDOWN_FACTOR * Math.max(0, lastCommitMs - firstDeliveryStartMs);
 }
 
 /** Returns how long a group with default settings may take for its next commit. */
