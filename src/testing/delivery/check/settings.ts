@@ -73,5 +73,6 @@ export function resolveSettings(request: CheckRequest): CheckSettings {
         `and ${language.formatName('deadLetters')}.`,
     );
   }
-  return { ...request, outputs, deadLetters, timeout, failFor };
+  // A topic that is listed twice must not count each of its dead letters twice.
+  return { ...request, outputs, deadLetters: [...new Set(deadLetters)], timeout, failFor };
 }
