@@ -114,7 +114,8 @@ async function findLaggingPartitions(broker: Broker) {
 }
 
 async function removeFaultsAndListTransactions(broker: Broker, security: Properties = new Map()) {
-  // The query uses an ordinary client, which the faults of the tests would hit too.
+  // The query uses an ordinary client, which the faults of the tests would hit too. Their
+  // history remains, so `listFaults` can run at the same time.
   await broker.removeFaults();
   const args = { bootstrapServer: broker.bootstrapServers, timeout: String(QUERY_TIMEOUT_SECONDS) };
   const client = createClusterClient(args, security);

@@ -30,18 +30,21 @@ import { createDuplicateCounter } from './duplicate';
 import { lockUntilExit } from './local-socket';
 import { buildCommandVariables, checkExports } from './variables';
 
+type TestOptions = BrokerOptions & HelperOptions;
+
 export interface StartedBroker extends Pick<Deployment, 'failed' | 'access'> {
   readonly broker: TestBroker;
   /** The files that clients need for a login or for TLS, if they need either. */
   readonly files?: ClientFiles | undefined;
 }
 
-/** These settings describe one node, so the nodes of a cluster cannot share them. */
+/** The nodes of a cluster cannot share their rack, log directories, formatting or listeners. */
 const PER_NODE_SETTINGS = [
-  // The rack, the log directories, and how to format those.
-  /^(broker\.rack|(metadata\.)?log\.dirs?|ottla\.format\..*)$/,
-  // The listeners and their protocols.
-  /listener|^security\.inter\.broker\.protocol$/,
+  /^broker\.rack$/,
+  /^(metadata\.)?log\.dirs?$/,
+  /^ottla\.format\./,
+  /listener/,
+  /^security\.inter\.broker\.protocol$/,
 ];
 
 /**
@@ -62,8 +65,9 @@ export async function startForTests(
 
   const flags = toStartFlags(options);
   const onDuplicated = options.duplicate && createDuplicateCounter(duplicatesFile);
+  const start = isComposeFile(flags.file) ? startFromComposeFile : startFromSettings;
   const { broker, failed, access } = await keepProcessAlive(() =>
-    planAndStart({ ...options, onDuplicated }, flags, platform),
+    start({ ...options, onDuplicated }, flags, platform),
   );
 
   const files = access && writeClientFiles(flags, access, broker.bootstrapServers);
@@ -125,40 +129,51 @@ function toStartFlags(options: BrokerOptions): StartOptions {
   return flags as StartOptions;
 }
 
-async function planAndStart(
-  options: BrokerOptions & HelperOptions,
+async function startFromComposeFile(
+  options: TestOptions,
   flags: StartOptions,
   platform: Platform,
 ): Promise<StartedBroker> {
-  const { nodes: nodeCount } = options;
-  const { log, variables } = platform;
-  let setups: NodeSetup[][];
-  if (isComposeFile(flags.file)) {
-    // Most brokers have no compose file, and start faster without this module.
-    const planner: typeof import('../start/compose') = require('../start/compose');
-    const compose = await planner.readComposeFile(flags, variables, log);
-    if (nodeCount !== undefined && (nodeCount > 1 || !compose.isSingleNode)) {
-      const sources = planner.readFirstBroker(compose, flags, nodeCount);
-      return startUniformCluster(options, flags, sources, platform);
-    }
-    setups = await planner.planComposeNodes(compose, flags, platform);
-  } else {
-    const sources = await readSources(flags, variables, log);
-    if (nodeCount !== undefined && nodeCount > 1) {
-      return startUniformCluster(options, flags, sources, platform);
-    }
-    const use = flags.memory ? 'tests with one broker in memory' : 'tests';
-    setups = [[{ plan: planNode(flags, sources, { use, port: ANY_FREE_PORT }), variables }]];
+  // Most brokers have no compose file, and start faster without this module.
+  const planner: typeof import('../start/compose') = require('../start/compose');
+  const compose = await planner.readComposeFile(flags, platform.variables, platform.log);
+  // `--nodes` replaces the nodes of the file, unless both ask for a single node.
+  if (options.nodes !== undefined && (options.nodes > 1 || !compose.isSingleNode)) {
+    const sources = planner.readFirstBroker(compose, flags, options.nodes);
+    return startUniformCluster(options, flags, sources, platform);
   }
+  const clusters = await planner.planComposeNodes(compose, flags, platform);
+  return startPlannedNodes(options, flags, clusters, platform);
+}
 
-  const { helpers, failed, access } = await runNodes(setups, flags, platform, options);
+async function startFromSettings(
+  options: TestOptions,
+  flags: StartOptions,
+  platform: Platform,
+): Promise<StartedBroker> {
+  const { log, variables } = platform;
+  const sources = await readSources(flags, variables, log);
+  if ((options.nodes ?? 1) > 1) return startUniformCluster(options, flags, sources, platform);
+
+  const use = flags.memory ? 'tests with one broker in memory' : 'tests';
+  const cluster = [{ plan: planNode(flags, sources, { use, port: ANY_FREE_PORT }), variables }];
+  return startPlannedNodes(options, flags, [cluster], platform);
+}
+
+async function startPlannedNodes(
+  options: TestOptions,
+  flags: StartOptions,
+  clusters: readonly NodeSetup[][],
+  platform: Platform,
+): Promise<StartedBroker> {
+  const { helpers, failed, access } = await runNodes(clusters, flags, platform, options);
   invariant(helpers !== undefined, 'the broker of a command has helpers');
   return { broker: helpers, failed, access };
 }
 
 /** Starts the cluster of `--nodes`. ottla chooses the listeners and directories of its nodes. */
 async function startUniformCluster(
-  options: BrokerOptions & HelperOptions,
+  options: TestOptions,
   flags: StartOptions,
   { basePlan, overrides, usesKafkaDefaults, variables }: Sources,
   basePlatform: Platform,

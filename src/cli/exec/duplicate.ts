@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { invariant } from '../../base/invariant';
+import { pluralize } from '../../base/pluralize';
 import { sum } from '../../base/sum';
 import { openLogFile } from '../../platform/logging/log-file';
 import { printError } from '../shared/output';
@@ -18,10 +19,9 @@ export function createDuplicateCounter(file: string): (topic: string, count: num
 export function printDuplicates(file: string, topics: readonly string[]): number {
   const counts = readCounts(file, topics);
   const total = sum(counts.values());
-  const records = total === 1 ? '1 record' : `${total} records`;
   const details = [...counts].map(([topic, count]) => `${count} in ${topic}`).join(', ');
 
-  const sentences = [`ottla: duplicated ${records} (${details}).`];
+  const sentences = [`ottla: duplicated ${pluralize(total, 'record')} (${details}).`];
   if (total === 0) sentences.push('Check the names. Records in transactions are not duplicated.');
   printError(sentences.join(' '));
   return total;

@@ -43,7 +43,8 @@ export async function listenOrConnect(name: string): Promise<Server | Socket> {
     if (refusals < MAX_REFUSALS) {
       await sleep(RETRY_DELAY_MS);
     } else {
-      // A server that was killed leaves its file behind.
+      // A server that was killed leaves its file behind. The takeover is not atomic: if two
+      // processes do this at the same moment, each can end up with a server.
       rmSync(path, { force: true });
       refusals = 0;
     }

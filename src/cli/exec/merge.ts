@@ -18,6 +18,7 @@ export function inheritOptions(
   suiteOptions: BrokerOptions,
   execOptions: BrokerOptions,
 ): BrokerOptions {
+  // The named options are left out, because two brokers cannot share them.
   const { port, registryPort, httpPort, dataDir, clientFiles, logFile, ...inheritedOptions } =
     execOptions;
   // A level that was meant for a file would flood the output of the tests.
@@ -63,7 +64,8 @@ export function mergeOptions(base: BrokerOptions, overrides: BrokerOptions): Bro
   const overridingSettings = stringifySettings('settings', overrides.settings);
   for (const { name, setting } of OPTIONS) {
     if (setting === undefined || overridesByName[name] !== undefined) continue;
-    // Otherwise `strict: true` would win against `--set ottla.strict=false`.
+    // An option wins against the setting that it stands for. So `strict: true` in `base` must go
+    // if `overrides` has the setting `ottla.strict`.
     if (overridesSetting(overridingSettings, setting)) delete options[name];
   }
 

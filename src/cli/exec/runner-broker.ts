@@ -20,7 +20,7 @@ import { listenOrConnect, lockUntilExit } from './local-socket';
 import { inheritOptions, mergeOptions } from './merge';
 
 /** The worker of a test runner that has started this process. */
-export interface Worker {
+interface RunnerWorker {
   /** The name of the test runner, such as `jest`. */
   readonly runner: string;
   /** What the user has configured for the suite. */
@@ -48,12 +48,13 @@ const ONE_BROKER_FIXES = new Map([
 ]);
 
 /** Finds or starts the broker for a worker. Rejects with an error that names a wrong option. */
-export async function chooseBroker(worker: Worker): Promise<ChildBroker> {
+export async function chooseBroker(worker: RunnerWorker): Promise<ChildBroker> {
   // These two configure the runner, and not the broker.
   const { shared = false, resetBeforeEach = false, ...suiteOptions } = worker.options;
   checkCombination('runner', { shared, resetBeforeEach });
 
   const exec = readExecContext();
+  // The broker of `ottla exec` is already running, so it cannot take options from the suite.
   if (exec !== undefined && Object.keys(suiteOptions).length === 0) {
     const broker = await claimExecBroker(exec, worker);
     if (broker !== undefined) return broker;
@@ -75,6 +76,7 @@ async function startOwnBroker(
 ): Promise<ChildBroker> {
   const duplicatesFile = exec?.options.duplicate ? exec.duplicatesFile : undefined;
   const broker = await startChildBroker(options, duplicatesFile);
+  // The marker tells `ottla exec` that these tests did not use its broker.
   if (exec !== undefined) writeFileSync(exec.bypassedFile, '');
   const { consoleUrl } = broker.readyLine;
   if (exec?.options.console) printError(`ottla: the console of the tests is at ${consoleUrl}`);
@@ -87,7 +89,7 @@ async function startOwnBroker(
  */
 async function claimExecBroker(
   exec: ExecContext,
-  worker: Worker,
+  worker: RunnerWorker,
 ): Promise<ChildBroker | undefined> {
   const { controlUrl, controlToken, waitTimeout, usedFile } = exec;
   const isShared = worker.sharedRunId !== undefined;
@@ -114,7 +116,9 @@ async function claimExecBroker(
 }
 
 /** Wraps the broker of another process. That process ends it, so `end` just returns exit code 0. */
-const toRemoteBroker = (readyLine: ReadyLine): ChildBroker => ({ readyLine, end: async () => 0 });
+function toRemoteBroker(readyLine: ReadyLine): ChildBroker {
+  return { readyLine, end: async () => 0 };
+}
 
 /** The first process with this name starts the broker. The others stay connected to it. */
 async function shareBroker(name: string, start: () => Promise<ChildBroker>): Promise<ChildBroker> {
@@ -160,7 +164,7 @@ async function serveBroker(
     async end(options) {
       // The loop also visits the connections that arrive while it waits.
       for (const disconnect of disconnects) await disconnect;
-      // A worker that comes now gets no line, and starts a new broker after this one is gone.
+      // A worker that connects now waits until this process exits, and then starts a new broker.
       server.removeAllListeners('connection');
       return broker.end(options);
     },
@@ -171,7 +175,11 @@ async function serveBroker(
  * Rewrites the error for a port or directory that is in use. Its usual advice is to stop the other
  * program, but here that is probably another test broker. Returns other errors unchanged.
  */
-function explainCollision(error: unknown, worker: Worker, exec: ExecContext | undefined): unknown {
+function explainCollision(
+  error: unknown,
+  worker: RunnerWorker,
+  exec: ExecContext | undefined,
+): unknown {
   // The reader of compose files wraps an error to add the name of the service.
   const collision = [error, asError(error).cause].find((cause) => cause instanceof InUseError);
   if (collision === undefined) return error;

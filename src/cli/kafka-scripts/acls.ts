@@ -105,6 +105,7 @@ export const ACLS: Tool = {
     await handlers[action](args, context);
   },
   formatFailure(error) {
+    // The action is not known here, so every timeout names the call `describeAcls`.
     const reason =
       error instanceof ResponseError
         ? formatJavaException(error)
@@ -119,13 +120,13 @@ function checkOptions(args: Arguments): void {
   args.checkExcludes('list', ['producer', 'consumer', ...allowOptions, ...denyOptions]);
   args.checkExcludes('producer', ['operation', ...denyOptions]);
   args.checkExcludes('consumer', ['operation', ...denyOptions]);
+  // A consumer needs neither resource, but one command can grant both roles.
   if (!args.has('producer')) args.checkExcludes('consumer', ['cluster', 'transactional-id']);
 
   args.checkNeedsOneOf('principal', ['list']);
   args.checkNeedsOneOf('idempotent', ['producer']);
   args.checkNeedsOneOf('producer', ['topic']);
-  args.checkNeedsOneOf('consumer', ['topic']);
-  args.checkNeedsOneOf('consumer', ['group']);
+  for (const resource of ['topic', 'group']) args.checkNeedsOneOf('consumer', [resource]);
 }
 
 async function runList(args: Arguments, { connect, print }: ToolContext): Promise<void> {
@@ -285,12 +286,13 @@ function parseOperation(name: string, resourceType: ResourceType): Operation {
 
 /** Returns an entry for every combination of a principal, an operation and a host. */
 function parseEntries(args: Arguments, operations: readonly Operation[]): AclEntry[] {
+  const distinctOperations = new Set(operations);
   const entries: AclEntry[] = [];
   for (const permission of ['allow', 'deny'] as const) {
     const hostOption = `${permission}-host`;
     const hosts = args.has(hostOption) ? getDistinctValues(args, hostOption) : [WILDCARD];
     for (const principal of parsePrincipals(args, `${permission}-principal`)) {
-      for (const operation of new Set(operations)) {
+      for (const operation of distinctOperations) {
         entries.push(...hosts.map((host) => ({ principal, host, operation, permission })));
       }
     }

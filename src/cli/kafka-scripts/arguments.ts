@@ -76,7 +76,7 @@ export class Arguments {
     return names.filter((name) => this.has(name));
   }
 
-  /** Returns the one of the options that is present. Throws a UsageError for none or several. */
+  /** Returns which of `names` is present. Throws a UsageError unless exactly one is. */
   requireOneOf<Name extends string>(names: readonly Name[]): Name {
     const [name, secondName] = this.filterPresent(names);
     if (name !== undefined && secondName === undefined) return name;
@@ -142,6 +142,7 @@ export class Arguments {
     const values = this.#valuesByOption.get(name) ?? [];
     this.#valuesByOption.set(name, values);
     this.#optionOrder.push(name);
+    // A flag ignores an attached value, so even `--force=false` sets it.
     if (takes === 'nothing') return;
 
     const canTakeNextWord = takes === 'value' || !isOption(remainingWords[0] ?? '');
@@ -176,18 +177,18 @@ export class Arguments {
 }
 
 /** Declares an option without a value. */
-export function defineFlag(help: string, ...aliases: string[]): Option {
-  return { description: help, takes: 'nothing', aliases };
+export function defineFlag(description: string, ...aliases: string[]): Option {
+  return { description, takes: 'nothing', aliases };
 }
 
 /** Declares an option that needs a value. */
-export function defineValue(help: string, ...aliases: string[]): Option {
-  return { description: help, takes: 'value', aliases };
+export function defineValue(description: string, ...aliases: string[]): Option {
+  return { description, takes: 'value', aliases };
 }
 
 /** Declares an option whose value can be left out. */
-export function defineOptionalValue(help: string): Option {
-  return { description: help, takes: 'optional', aliases: [] };
+export function defineOptionalValue(description: string): Option {
+  return { description, takes: 'optional', aliases: [] };
 }
 
 /** Lists the options of a tool, followed by those that all tools with its kind of syntax have. */
@@ -202,7 +203,10 @@ export function listOptions(syntax: Syntax): NamedOption[] {
   return Object.entries(options).map(([name, option]) => ({ name, ...option }));
 }
 
-/** Parses a decimal integer. For other text, throws a UsageError that starts with `label`. */
+/**
+ * Parses a decimal integer, which is exact up to 2^53. For other text, throws a UsageError that
+ * starts with `label`.
+ */
 export function parseSignedInteger(label: string, text: string): number {
   if (!/^[+-]?\d+$/.test(text)) throw new UsageError(`${label} must be an integer, not '${text}'`);
   return Number(text);

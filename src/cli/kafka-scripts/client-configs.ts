@@ -1,6 +1,7 @@
 /**
  * The part of `kafka-configs` for users, client ids and IP addresses. Kafka presents their quotas
- * and SCRAM passwords as settings, although other requests read and change them.
+ * and SCRAM passwords as settings, although other requests read and change them. The output uses
+ * `inHashMapOrder`, whose table fits its entries, while `sortLikeHashMap` starts with 16 buckets.
  */
 import { invariant } from '../../base/invariant';
 import { inHashMapOrder, javaHash } from '../../base/java-hash-map';
@@ -153,8 +154,7 @@ function parsePasswords(changes: ConfigChanges): Map<Mechanism, NewPassword | nu
 
   const passwords = new Map<Mechanism, NewPassword | null>();
   for (const mechanism of mechanisms) {
-    const text = changes.get(mechanism);
-    invariant(text !== undefined, 'The mechanisms are the keys of the changes.');
+    const text = changes.get(mechanism) ?? null;
     passwords.set(mechanism, text === null ? null : parsePassword(mechanism, text));
   }
   return passwords;
@@ -176,6 +176,7 @@ async function changeQuotas(
   { connect }: ToolContext,
 ): Promise<void> {
   const newValues = new Map<string, number | null>();
+  // This order is also that of the keys in the error message below.
   for (const [key, text] of sortLikeHashMap([...changes], ([key]) => javaHash(key))) {
     newValues.set(key, text === null ? null : parseQuotaValue(key, text));
   }

@@ -104,7 +104,7 @@ function formatStatus(clusterId: string | null, quorum: Quorum): string[] {
   );
 }
 
-/** Counts offsets. A replica that the response does not list counts as an empty log. */
+/** A replica that the response does not list counts as having an empty log. */
 function computeOffsetLag(leader: Replica | undefined, replica: Replica | undefined): number {
   return (leader?.logEndOffset ?? 0) - (replica?.logEndOffset ?? 0);
 }

@@ -56,6 +56,7 @@ const ENTITY_TYPES = [...Object.keys(RESOURCE_TYPES), ...Object.keys(QUOTA_TYPES
 const TYPES_WITH_DEFAULTS = ['brokers', ...Object.keys(QUOTA_TYPES)].sort();
 
 const VALID_KEY = /^[\w$.-]+$/;
+const UP_TO_CLOSING_BRACKET = /[^[\]]*\]/;
 const BRACKETS = /[[\]]/g;
 
 export function hasSettings(type: string): type is keyof typeof RESOURCE_TYPES {
@@ -96,7 +97,8 @@ export function parseEntities(args: Arguments): Entities {
   if (firstEntity === undefined) throw new UsageError('--entity-type is missing');
 
   const types = entities.map(({ type }) => type).sort();
-  if (entities.length > 1 && types.join(',') !== 'clients,users') {
+  const isUserWithClient = types.join(',') === 'clients,users';
+  if (entities.length > 1 && !isUserWithClient) {
     throw new UsageError('only the entity types users and clients can be combined');
   }
   return [validateEntity(firstEntity), ...otherEntities.map(validateEntity)];
@@ -162,7 +164,10 @@ export function parseConfigChanges(args: Arguments): ConfigChanges {
   return changes;
 }
 
-/** Parses `key=value,key=[a,b]`. Brackets protect the commas and equals signs of a value. */
+/**
+ * Parses `key=value,key=[a,b]`. Brackets protect the commas and equals signs of a value. All
+ * brackets are removed, so a value that contains one needs `--add-config-file`.
+ */
 function parseAdditions(text: string): Map<string, string> {
   const additions = new Map<string, string>();
   for (const pair of splitOutsideBrackets(text, ',')) {
@@ -178,7 +183,7 @@ function parseAdditions(text: string): Map<string, string> {
 
 /** A separator is inside of brackets if the next bracket after it is a closing one. */
 function splitOutsideBrackets(text: string, separator: ',' | '='): string[] {
-  return text.split(new RegExp(`${separator}(?![^[\\]]*\\])`));
+  return text.split(new RegExp(`${separator}(?!${UP_TO_CLOSING_BRACKET.source})`));
 }
 
 /** Drops the final "s" of an entity type. As in Kafka, that also yields `client-metric`. */

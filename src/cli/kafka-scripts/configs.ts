@@ -138,15 +138,16 @@ async function fetchConfigLines(
   scope: Scope,
 ): Promise<string[]> {
   const configs = await client.retry(() => describeConfigs(client, toResource(type, entityName)));
-  const dynamicSource = entityName === DEFAULT_ENTITY ? 'all-brokers' : type;
+  // The source of an entity's own settings has the same name as its resource type.
+  const dynamicSource: ConfigSource = entityName === DEFAULT_ENTITY ? 'all-brokers' : type;
   return configs
     .filter(({ source }) => scope === 'all' || source === dynamicSource)
     .sort((left, right) => compareStrings(left.name, right.name))
     .map(({ name, value, isSensitive, synonyms }) => {
-      const sources = synonyms.map(
+      const synonymTexts = synonyms.map(
         (synonym) => `${SOURCE_NAMES[synonym.source]}:${synonym.name}=${synonym.value}`,
       );
-      return `  ${name}=${value} sensitive=${isSensitive} synonyms={${sources.join(', ')}}`;
+      return `  ${name}=${value} sensitive=${isSensitive} synonyms={${synonymTexts.join(', ')}}`;
     });
 }
 

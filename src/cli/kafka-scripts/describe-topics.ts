@@ -1,6 +1,7 @@
 /**
  * Builds the output of `kafka-topics --describe`: a summary of each topic, and a line for each of
  * its partitions. Topics and settings appear in the order of the hash maps in Kafka's script.
+ * The table of topics fits its entries (`inHashMapOrder`), and that of settings has a default size.
  */
 import { type NodeId, type Uuid, ZERO_UUID } from '../../base/ids';
 import { invariant } from '../../base/invariant';
@@ -141,7 +142,7 @@ function formatPartition(topic: string, partition: Partition, args: Arguments): 
 function formatFields(fields: Readonly<Record<string, FieldValue | undefined>>): string {
   return Object.entries(fields)
     .filter(([, value]) => value !== undefined)
-    .map(([name, value]) => `${name}: ${value}`)
+    .map(([name, value]) => `${name}: ${Array.isArray(value) ? value.join(',') : value}`)
     .join('\t');
 }
 

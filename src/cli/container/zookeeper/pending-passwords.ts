@@ -13,25 +13,25 @@ import { getPrivateFilePath, readSecret } from './secret';
 
 /**
  * Leaves passwords for a broker that will start in this container, and sends them to the substitute
- * at `connect`. Resolves with false if the caller must send them to a broker instead. Rejects with
- * an OperatorError if the substitute refuses them.
+ * at `connectString`. Resolves with false if the caller must send them to a broker instead. Rejects
+ * with an OperatorError if the substitute refuses them.
  */
 export async function queuePasswords(
-  connect: string,
+  connectString: string,
   passwords: readonly PendingPassword[],
   variables: Variables,
 ): Promise<boolean> {
   const isQueuedLocally = tryQueueInContainer(passwords, variables);
 
   // The substitute gets them too, because this container may never start its broker.
-  const substitute = await findSubstitute(connect);
+  const substitute = await findSubstitute(connectString);
   if (substitute === undefined) return isQueuedLocally;
-  const listing = await listBrokers(substitute, connect, variables);
+  const listing = await listBrokers(substitute, connectString, variables);
   if (listing === undefined) return isQueuedLocally;
   // A standalone broker is its own controller, so it would never see the substitute's passwords.
   if (listing.brokers.some(({ isAlone }) => isAlone)) return false;
 
-  const request = { chroot: parseConnect(connect).chroot, passwords };
+  const request = { chroot: parseConnect(connectString).chroot, passwords };
   const response = await sendRequest(substitute, 'passwords', request, readSecret(variables));
   return response !== undefined;
 }

@@ -66,6 +66,7 @@ class Connections {
     });
 
     socket.once('data', (firstChunk) => {
+      // A peer that has sent something may close its side and still wait for the response.
       socket.off('end', close);
       // The first byte reveals the protocol, whose reader must see the chunk again.
       socket.pause();
@@ -112,6 +113,7 @@ class Connections {
       if (!isComplete) socket.end();
     });
     socket.on('data', (chunk: string) => {
+      // The limits also apply to bytes after the request, which are discarded.
       receivedBytes += Buffer.byteLength(chunk);
       const isOverloaded = this.#pendingRequestCount >= maxConnections;
       if (receivedBytes > maxRequestBytes || isOverloaded) socket.destroy();

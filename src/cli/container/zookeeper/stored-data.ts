@@ -28,7 +28,8 @@ export function readStoredData(disk: Disk, dirs: LogDirs): StoredData | undefine
   const identity = readMetaProperties(disk, dirs.metadata);
   if (identity === undefined) return undefined;
 
-  // Only the controllers of a substitute have ids from CONTROLLER_ID_BASE upwards.
+  // Only the controllers of a substitute have ids from CONTROLLER_ID_BASE upwards. An empty list
+  // means dynamic voters, and undefined that the broker has never reached its controller.
   const voterIds = lastStaticVoters(disk, dirs.metadata);
   if (voterIds?.every((id) => id < CONTROLLER_ID_BASE)) return { ...identity, mode: 'standalone' };
 

@@ -161,7 +161,8 @@ export class ZooKeeperSubstitute {
 
   /** Rejects if the request is malformed or not allowed. The peer then gets the message. */
   async #handleRequest(text: string, peer: Peer, portKind: PortKind): Promise<Response> {
-    const request = this.#parseAndAuthorize(text, peer, portKind);
+    const isTrusted = this.secret === undefined || peer.hasSecret;
+    const request = isTrusted ? parseRequest(text) : this.#parsePublicRequest(text, peer, portKind);
     if (request === undefined || (request.kind === 'sync' && portKind !== 'election')) {
       throw new OperatorError('The request is not valid.');
     }
@@ -180,11 +181,8 @@ export class ZooKeeperSubstitute {
     }
   }
 
-  /** Throws if the peer needs the secret. Otherwise returns undefined for an invalid request. */
-  #parseAndAuthorize(text: string, peer: Peer, portKind: PortKind): Request | undefined {
-    const isTrusted = this.secret === undefined || peer.hasSecret;
-    if (isTrusted) return parseRequest(text);
-
+  /** Parses the only request that needs no secret. Throws an OperatorError for any other text. */
+  #parsePublicRequest(text: string, peer: Peer, portKind: PortKind): Request {
     // The election port allows large requests, so an untrusted one is not even parsed there.
     if (portKind === 'client') {
       const request = parseRequest(text);
@@ -199,18 +197,8 @@ export class ZooKeeperSubstitute {
   }
 
   #handleList({ chroot, self }: ListRequest, peerIp: string): Listing {
-    const nowMs = this.platform.clock.monotonicMs();
-    for (const [key, { receivedMs }] of this.#announcements) {
-      if (nowMs - receivedMs > ANNOUNCEMENT_TTL_MS) this.#announcements.delete(key);
-    }
-
-    if (self !== undefined) {
-      const listeners = self.listeners.map((listener) => ({
-        ...listener,
-        host: listener.host || peerIp,
-      }));
-      this.#recordAnnouncement({ chroot, broker: { ...self, listeners }, receivedMs: nowMs });
-    }
+    this.#expireAnnouncements();
+    if (self !== undefined) this.#recordAnnouncement(chroot, self, peerIp);
 
     const brokers = [...this.#announcements.values()]
       .filter((announcement) => announcement.chroot === chroot)
@@ -222,11 +210,24 @@ export class ZooKeeperSubstitute {
     return this.#clusters.hasMajority ? { clusterId: null, brokers } : { brokers };
   }
 
+  #expireAnnouncements(): void {
+    const nowMs = this.platform.clock.monotonicMs();
+    for (const [key, { receivedMs }] of this.#announcements) {
+      if (nowMs - receivedMs > ANNOUNCEMENT_TTL_MS) this.#announcements.delete(key);
+    }
+  }
+
   /** At the limit, new brokers stay unlisted, so that a flood cannot displace the known ones. */
-  #recordAnnouncement(announcement: Announcement): void {
-    const key = `${announcement.chroot} ${announcement.broker.address}`;
-    const hasRoom = this.#announcements.has(key) || this.#announcements.size < MAX_ANNOUNCEMENTS;
-    if (hasRoom) this.#announcements.set(key, announcement);
+  #recordAnnouncement(chroot: string, broker: RunningBroker, peerIp: string): void {
+    const key = `${chroot} ${broker.address}`;
+    if (!this.#announcements.has(key) && this.#announcements.size >= MAX_ANNOUNCEMENTS) return;
+
+    const listeners = broker.listeners.map((listener) => ({
+      ...listener,
+      host: listener.host || peerIp,
+    }));
+    const receivedMs = this.platform.clock.monotonicMs();
+    this.#announcements.set(key, { chroot, broker: { ...broker, listeners }, receivedMs });
   }
 
   get #mode(): Mode {

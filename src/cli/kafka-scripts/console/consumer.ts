@@ -32,6 +32,7 @@ const IGNORED_PROPERTIES = [
 ];
 
 const ISOLATION_LEVELS = ['read_uncommitted', 'read_committed'] as const;
+const NAMED_OFFSETS = ['earliest', 'latest'] as const;
 const RESET_POLICIES = ['latest', 'earliest', 'none'] as const;
 const DEFAULT_SESSION_TIMEOUT_MS = 45_000;
 const DEFAULT_COMMIT_INTERVAL_MS = 5_000;
@@ -104,10 +105,7 @@ function parseSource(args: Arguments, properties: Properties): Source {
 
   const offsetText = args.get('offset')?.toLowerCase() ?? getDefaultStartPosition(args);
   if (NUMERIC_OFFSET.test(offsetText)) return { partition, offset: Number(offsetText) };
-  const offset = parseChoice('an --offset that is not a number', offsetText, [
-    'earliest',
-    'latest',
-  ]);
+  const offset = parseChoice('an --offset that is not a number', offsetText, NAMED_OFFSETS);
   return { partition, offset };
 }
 

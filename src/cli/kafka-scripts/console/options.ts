@@ -36,9 +36,9 @@ export function resolveOptionName(args: Arguments, option: RenamedOption): strin
   return args.has(option.name) ? option.name : option.deprecatedName;
 }
 
-/** Returns the `key=value` pairs of a repeated option under both of its names. */
+/** Returns the `key=value` pairs of a repeated option under the name that the user has chosen. */
 export function getRenamedPairs(args: Arguments, option: RenamedOption): Properties {
-  return new Map([...args.getPairs(option.name), ...args.getPairs(option.deprecatedName)]);
+  return args.getPairs(resolveOptionName(args, option));
 }
 
 /** Returns the options that appear under their old name. Throws a UsageError if one has both. */

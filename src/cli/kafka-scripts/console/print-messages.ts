@@ -23,7 +23,10 @@ const NO_LIMIT = -1;
 
 export type Outcome = 'printed' | 'skipped';
 
-/** Delivers the messages of a consumer. */
+/**
+ * Delivers the messages of a consumer. A share consumer acknowledges single messages, so it has
+ * `settle` and ignores `commits`. An ordinary consumer commits whole polls.
+ */
 export interface Reader<Message> {
   /** Waits for messages. Resolves with none only after `stop`. */
   poll(maxMessages: number): Promise<Message[]>;
@@ -69,7 +72,7 @@ export async function printMessages<Message extends PrintableMessage>(
   const format = createFormatter(readFormatterProperties(args));
   const maxMessages = args.getInteger('max-messages') ?? NO_LIMIT;
   const timeoutMs = args.getInteger('timeout-ms') ?? NO_LIMIT;
-  const commandConfig = args.get(resolveOptionName(args, consumer.syntax.configOption));
+  const configFile = args.get(resolveOptionName(args, consumer.syntax.configOption));
 
   await prepareZstd();
   const client = context.createClient(consumer.properties);
@@ -86,7 +89,7 @@ export async function printMessages<Message extends PrintableMessage>(
     skipsInvalidMessages: consumer.skipsInvalidMessages,
     maxMessages: maxMessages === NO_LIMIT ? Number.POSITIVE_INFINITY : maxMessages,
     timeoutMs: timeoutMs < 0 ? Number.POSITIVE_INFINITY : timeoutMs,
-    explainError: (error) => explainClientError(error, client, { commandConfig }),
+    explainError: (error) => explainClientError(error, client, { commandConfig: configFile }),
   });
   const messageCount = await loop.run();
   context.warn(`Processed a total of ${messageCount} messages`);
@@ -124,6 +127,7 @@ class PrintLoop<Message extends PrintableMessage> {
         this.#hasUnprintedMessages = true;
         await this.#printAndSettle(messages);
         messageCount += messages.length;
+        // If the pipe has closed, these messages count as processed, but must not be committed.
         if (this.terminal.isOutputClosed()) break;
         this.#hasUnprintedMessages = false;
       }

@@ -133,6 +133,7 @@ async function writeUntilStopped(
     }
     return 0;
   };
+  // A signal must not wait for more input. The loop then outlives the race, so the flag ends it.
   const exitCode = await Promise.race([writeAll(), signalExitCode.promise]);
   isStopped = true;
 
@@ -175,11 +176,7 @@ async function createBatchSender(
   { createClient, warn }: ToolContext,
 ): Promise<SendBatch> {
   const properties = readProducerProperties(args);
-  const ignoredOptions = args.filterPresent(IGNORED_OPTIONS).map((name) => `--${name}`);
-  const ignoredProperties = [...properties.keys()].filter((name) =>
-    IGNORED_PROPERTY_PATTERN.test(name),
-  );
-  warnOfIgnored([...ignoredOptions, ...ignoredProperties], warn);
+  warnOfIgnored(listIgnoredNames(args, properties), warn);
 
   const compression = parseCompression(args);
   if (compression === 'zstd') await prepareZstd();
@@ -205,6 +202,13 @@ async function createBatchSender(
   };
 }
 
+function listIgnoredNames(args: Arguments, properties: Properties): string[] {
+  return [
+    ...args.filterPresent(IGNORED_OPTIONS).map((name) => `--${name}`),
+    ...[...properties.keys()].filter((name) => IGNORED_PROPERTY_PATTERN.test(name)),
+  ];
+}
+
 /** The client has only one timeout, which here takes the value of `max.block.ms`. */
 function readProducerProperties(args: Arguments): Properties {
   const properties = readConsoleProperties(args, SYNTAX);
@@ -215,6 +219,7 @@ function readProducerProperties(args: Arguments): Properties {
   return properties;
 }
 
+/** As in Kafka's script, the property `compression.type` has no effect. */
 function parseCompression(args: Arguments): CompressionType {
   if (!args.has('compression-codec')) return 'none';
 
@@ -232,7 +237,7 @@ function* splitIntoBatches(
   let batch: NewMessage[] = [];
   let batchBytes = 0;
   for (const message of messages) {
-    // The extra byte makes empty messages count towards the limit too.
+    // This estimate leaves out the headers. The extra byte makes empty messages count too.
     const messageBytes = 1 + (message.key?.length ?? 0) + (message.value?.length ?? 0);
     if (batch.length > 0 && batchBytes + messageBytes > maxBytes) {
       yield batch;

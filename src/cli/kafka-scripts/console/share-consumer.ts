@@ -112,7 +112,7 @@ class ShareReader implements Reader<Delivery> {
   readonly #consumer: ShareConsumer;
   /** These are sent before the next fetch, or when the reader closes. */
   #pendingAcknowledgements = new Map<Acknowledgement, Delivery[]>();
-  /** `stop` ends a `poll` without waiting for its fetch, but `close` must. Never rejects. */
+  /** A fetch can outlive a stopped `poll`, so `close` waits for this. It never rejects. */
   #lastFetch: Promise<unknown> = Promise.resolve();
   #interruptPoll: (() => void) | undefined;
   #isStopped = false;
