@@ -152,14 +152,15 @@ export function parseConfigChanges(args: Arguments): ConfigChanges {
     throw new UsageError('--alter needs --add-config, --add-config-file or --delete-config');
   }
 
-  const changes = new Map<string, string | null>([
+  const additions = new Map([
     ...readPropertiesOption(args, 'add-config-file'),
     ...parseAdditions(args.get('add-config') ?? ''),
   ]);
+  const changes = new Map<string, string | null>(additions);
   const deletedKeys = args.getAll('delete-config').flatMap((keys) => keys.split(','));
-  for (const key of deletedKeys) {
-    if (changes.get(key.trim())) throw new UsageError(`${key} cannot be added and deleted at once`);
-    changes.set(key.trim(), null);
+  for (const key of deletedKeys.map((text) => text.trim())) {
+    if (additions.has(key)) throw new UsageError(`${key} cannot be added and deleted at once`);
+    changes.set(key, null);
   }
   return changes;
 }
