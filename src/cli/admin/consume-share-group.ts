@@ -5,7 +5,7 @@ import {
   catchRequestError,
   isRequestError,
 } from '../../tools/admin/cluster-client';
-import { fetchGroupPositions } from '../../tools/admin/group-offsets';
+import { fetchNumericOffsets } from '../../tools/admin/group-offsets';
 import { fetchPartitionStates } from '../../tools/admin/partitions';
 import { type Delivery, ShareConsumer } from '../../tools/admin/share-consumer';
 import { ExitError, printError, USAGE } from '../shared/output';
@@ -119,7 +119,7 @@ async function countDrainedPartitions(
   group: string,
   topic: string,
 ): Promise<number> {
-  const offsets = await client.retry(() => fetchGroupPositions(client, { group, type: 'share' }));
+  const offsets = await client.retry(() => fetchNumericOffsets(client, { group, type: 'share' }));
   return [...offsets.values()].filter((entry) => entry.topic === topic && entry.lag === 0).length;
 }
 

@@ -9,7 +9,7 @@ import {
   toPartitionName,
 } from '../../tools/admin/cluster-client';
 import {
-  fetchGroupPositions,
+  fetchNumericOffsets,
   listTopicsToReset,
   setOffsets,
 } from '../../tools/admin/group-offsets';
@@ -351,7 +351,7 @@ async function planReset(
   const { group, to, topic: topicOptions = [] } = args;
   const position = parsePosition('--to', to);
   const isShift = position.kind === 'relative';
-  const currentOffsets = await fetchGroupPositions(client, { group, type });
+  const currentOffsets = await fetchNumericOffsets(client, { group, type });
 
   // Undefined stands for the partitions that have an offset. A shift can move only those.
   let partitions: PartitionState[] | undefined;

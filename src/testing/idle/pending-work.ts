@@ -5,7 +5,8 @@
 import { isSystemTopic, OFFSETS_TOPIC, type Offset } from '../../base/ids';
 import { toPartitionName } from '../../tools/admin/cluster-client';
 import { computeUnread } from '../../tools/admin/lag';
-import { EXACT_ZERO_BUDGET, type LogRange, RecordCounter } from '../../tools/admin/record-counter';
+import type { LogRange } from '../../tools/admin/range-counter';
+import { EMPTINESS_CHECK_BUDGET, RecordCounter } from '../../tools/admin/record-counter';
 import { ENDING_STATES } from '../../tools/admin/transactions';
 import type { PartitionReads } from '../../tools/observer/group-reads';
 import type { TestCluster } from '../cluster';
@@ -180,14 +181,14 @@ async function dropEmptyRanges(
   // A new client learns the brokers' addresses from a Metadata request, which needs no topics.
   if (ranges.length > 0) await client.fetchMetadata([]);
   // One committed record makes a range pending, so `rangeBytes: 0` stops each read there.
-  const counter = new RecordCounter(client, { ...EXACT_ZERO_BUDGET, rangeBytes: 0 });
+  const counter = new RecordCounter(client, { ...EMPTINESS_CHECK_BUDGET, rangeBytes: 0 });
   const contents = await counter.count(ranges);
   if (counter.failure !== undefined) throw counter.failure;
 
   return ranges.filter(({ from, to, group }, index) => {
-    const countsAborted = readsAborted(nodes.image, group.groupId, group.state?.type);
+    const countsAbortedAndOpen = readsAborted(nodes.image, group.groupId, group.state?.type);
     const position = { committed: from, start: from, end: to };
-    return computeUnread(position, contents[index], { countsAborted })?.count !== 0;
+    return computeUnread(position, contents[index], { countsAbortedAndOpen })?.count !== 0;
   });
 }
 

@@ -18,7 +18,7 @@ import {
   toPartitionName,
 } from './cluster-client';
 import {
-  checkEnabled,
+  checkGroupTypeEnabled,
   collectSubscribedTopics,
   type GroupDescription,
   type GroupType,
@@ -56,7 +56,7 @@ export interface SharePartition extends TopicPartition {
 }
 
 type GroupIdentity = Pick<GroupDescription, 'group' | 'type'>;
-type CurrentOffset = PartitionOffset & Pick<GroupOffset, 'lag'>;
+type NumericOffset = PartitionOffset & Pick<GroupOffset, 'lag'>;
 type PartitionResult = GroupOffset & { readonly errorCode: number };
 
 interface OffsetFetchResult extends Pick<ResponseOf<typeof OffsetFetch>, 'errorCode' | 'topics'> {
@@ -105,26 +105,24 @@ async function fetchConsumerOffsets(
   coordinator: NodeId,
   groupIds: readonly string[],
 ): Promise<GroupOffsets[]> {
+  const { clock } = client.platform;
   const groups = groupIds.map((groupId) => ({ groupId, topics: ALL_TOPICS }));
-  const offsets: GroupOffsets[] = [];
-  // The version is known only once a request is being sent. From `MULTI_GROUP_VERSION` on, the
-  // first request covers all groups and ends the loop. Before, each group needs its own.
+  const results: OffsetFetchResult[] = [];
+  // Old brokers need a request per group, but the version is known only while one is being sent.
   for (const group of groups) {
-    const createRequest = (version: number) =>
-      version >= MULTI_GROUP_VERSION ? { groups } : group;
     const response = await client.sendToBroker(
       coordinator,
       OffsetFetch,
-      createRequest,
+      (version) => (version >= MULTI_GROUP_VERSION ? { groups } : group),
       MULTI_GROUP_VERSION,
     );
-    // An older response has its one result at the top level, without the group's id.
-    const results = response.groups.length > 0 ? response.groups : [{ ...group, ...response }];
-    const newOffsets = await inTurns(client.platform.clock, convertOffsetFetchResults(results));
-    offsets.push(...newOffsets);
-    if (offsets.length >= groups.length) break;
+    const coversAllGroups = response.groups.length > 0;
+    if (coversAllGroups) return inTurns(clock, convertOffsetFetchResults(response.groups));
+
+    const { errorCode, topics } = response;
+    results.push({ groupId: group.groupId, errorCode, topics });
   }
-  return offsets;
+  return inTurns(clock, convertOffsetFetchResults(results));
 }
 
 function* convertOffsetFetchResults(groups: readonly OffsetFetchResult[]): Steps<GroupOffsets[]> {
@@ -165,7 +163,7 @@ export async function fetchGroupOffsets(
   await client.fetchMetadata([]);
   const coordinator = await client.findCoordinator('group', group);
   const [result] = await fetchOffsetsOfGroups(client, coordinator.id, type, [group]);
-  checkEnabled(type, result?.errorCode);
+  checkGroupTypeEnabled(type, result?.errorCode);
   const { offsets } = checkResult(result, `group ${group}`);
 
   const offsetsByName = new Map<string, GroupOffset>();
@@ -214,15 +212,15 @@ export async function findPendingCommits(
 
 /**
  * Fetches a group's offsets as plain numbers, keyed by partition name. For a share group, these are
- * its start offsets with their lag.
+ * its start offsets with their lag. Unlike `fetchGroupOffsets`, it rounds commits above 2^53.
  */
-export async function fetchGroupPositions(
+export async function fetchNumericOffsets(
   client: ClusterClient,
   identity: GroupIdentity,
-): Promise<Map<string, CurrentOffset>> {
+): Promise<Map<string, NumericOffset>> {
   if (identity.type !== 'share') return fetchCommittedOffsets(client, identity.group);
 
-  const offsets = new Map<string, CurrentOffset>();
+  const offsets = new Map<string, NumericOffset>();
   for (const [name, start] of await fetchGroupOffsets(client, identity)) {
     offsets.set(name, { ...start, offset: Number(start.committed) });
   }
@@ -231,7 +229,8 @@ export async function fetchGroupPositions(
 
 /**
  * Lists the topics in which a reset moves all partitions by default. A partition without an offset
- * counts too, because its records are unread. Kafka's `--all-topics` skips it.
+ * counts too, because its records are unread. Kafka's `--all-topics` skips it. For a share group,
+ * the partitions with state replace `offsets`.
  */
 export async function listTopicsToReset(
   client: ClusterClient,
@@ -282,7 +281,7 @@ export async function listSharePartitions(
     DescribeShareGroupOffsets,
     request,
   );
-  checkEnabled('share', groups[0]?.errorCode);
+  checkGroupTypeEnabled('share', groups[0]?.errorCode);
   const { topics } = checkResult(groups[0], `group ${group}`);
 
   return topics.flatMap(({ topicName: topic, partitions }) =>
@@ -305,6 +304,6 @@ export async function deleteShareOffsets(
 ): Promise<ResponseOf<typeof DeleteShareGroupOffsets>['responses']> {
   const request = { groupId: group, topics: topics.map((topicName) => ({ topicName })) };
   const response = await client.sendToCoordinator('group', group, DeleteShareGroupOffsets, request);
-  checkEnabled('share', response.errorCode);
+  checkGroupTypeEnabled('share', response.errorCode);
   return checkResult(response, `group ${group}`).responses;
 }

@@ -9,6 +9,7 @@ import { invariant } from '../../base/invariant';
 import { nextTurn } from '../../base/next-turn';
 import { eachInTurns } from '../../base/steps';
 import { ChannelError } from '../../client/channel';
+import type { Clock } from '../../platform/platform';
 import { Errors } from '../../protocol/errors';
 import {
   type ClusterClient,
@@ -44,13 +45,15 @@ import {
   type PartitionState,
   toPartitionStates,
 } from './partitions';
-import { type CountResult, type LogRange, POLLING_BUDGET, RecordCounter } from './record-counter';
+import type { CountResult, LogRange } from './range-counter';
+import { POLLING_BUDGET, RecordCounter } from './record-counter';
 
 /**
  * How far a group is behind in one partition. The offsets give a first estimate, and counting the
  * records then updates `unread` and `ahead` in place.
  */
 export interface PartitionLag extends TopicPartition, GroupPosition {
+  /** The exact value of a `GroupOffset`, or null if the group has none. */
   readonly committed: bigint | null;
   /** `NO_LEADER` if the partition is offline. Null if the partition does not exist. */
   readonly leader: NodeId | null;
@@ -87,9 +90,9 @@ interface IndexedGroup {
   readonly commits: ReadonlyMap<string, GroupOffset>;
 }
 
-/** This much work fits into one turn of the event loop, here and on the broker. */
-const PARTITIONS_PER_TURN = 250;
-const TOPICS_PER_TURN = 50;
+/** The work for one chunk fits into one turn of the event loop, here and on the broker. */
+const PARTITIONS_PER_CHUNK = 250;
+const TOPICS_PER_CHUNK = 50;
 
 /**
  * Reads the progress of one group. Rejects if its committed offsets cannot be read. Log offsets
@@ -145,10 +148,10 @@ export class ProgressReader {
     if (isRequestError(results)) return groupIds.map(() => results);
 
     const snapshots = results.filter((result): result is GroupSnapshot => !isRequestError(result));
-    const remainingProgress = await this.read(snapshots);
+    const allProgress = await this.read(snapshots);
     return results.map((result) => {
       if (isRequestError(result)) return result;
-      const progress = remainingProgress.shift();
+      const progress = allProgress[snapshots.indexOf(result)];
       invariant(progress !== undefined, 'the reader returns the progress of each group');
       return progress;
     });
@@ -164,10 +167,11 @@ export class ProgressReader {
 
     const onlinePartitions = this.#getPartitions(topics).filter(hasLeader);
     const newPartitions = onlinePartitions.filter((state) => !this.#startOffsets.has(state));
-    await this.#loadOffsets(newPartitions, EARLIEST, this.#startOffsets);
+    for (const [state, offset] of await this.#fetchOffsets(newPartitions, EARLIEST)) {
+      this.#startOffsets.set(state, offset);
+    }
     // Ends are not cached: one that is older than the committed offsets would make the lag too low.
-    const endOffsets = new Map<PartitionState, Offset>();
-    await this.#loadOffsets(onlinePartitions, LATEST, endOffsets);
+    const endOffsets = await this.#fetchOffsets(onlinePartitions, LATEST);
 
     const progress: GroupProgress[] = [];
     for (const group of groups) progress.push(await this.#estimateProgress(group, endOffsets));
@@ -175,7 +179,7 @@ export class ProgressReader {
     return progress;
   }
 
-  get #clock() {
+  get #clock(): Clock {
     return this.client.platform.clock;
   }
 
@@ -192,7 +196,7 @@ export class ProgressReader {
   }
 
   async #loadTopics(names: readonly string[]): Promise<void> {
-    for (const chunk of chunksOf(names, TOPICS_PER_TURN)) {
+    for (const chunk of chunksOf(names, TOPICS_PER_CHUNK)) {
       const { topics } = await this.client.fetchMetadata(chunk);
       for (const topic of topics) {
         this.#partitionsByTopic.set(topic.name ?? '', listExpectedPartitions(topic));
@@ -205,35 +209,33 @@ export class ProgressReader {
     return topics.flatMap((topic) => this.#partitionsByTopic.get(topic) ?? []);
   }
 
-  /** Adds the offsets at `timestamp` to `offsets`. If a leader fails, its offsets stay unknown. */
-  async #loadOffsets(
+  /** Fetches the offsets at `timestamp`. Leaves out those that fail, and sets `failure`. */
+  async #fetchOffsets(
     partitions: readonly PartitionState[],
     timestamp: number,
-    offsets: Map<PartitionState, Offset>,
-  ): Promise<void> {
-    const loadChunk = async (leader: NodeId, chunk: PartitionState[]): Promise<void> => {
+  ): Promise<Map<PartitionState, Offset>> {
+    const offsets = new Map<PartitionState, Offset>();
+    const fetchChunk = async (leader: NodeId, chunk: PartitionState[]): Promise<void> => {
       const results = await listOffsetsOnLeader(this.client, leader, chunk, { timestamp });
       for (const { partition, result } of results) {
-        if (result.errorCode === Errors.NONE) {
-          offsets.set(partition, result.offset);
+        const { errorCode, offset } = result;
+        if (errorCode === Errors.NONE) {
+          offsets.set(partition, offset);
         } else {
-          this.#failure = new ResponseError(
-            result.errorCode,
-            `partition ${toPartitionName(partition)}`,
-          );
+          this.#failure = new ResponseError(errorCode, `partition ${toPartitionName(partition)}`);
         }
       }
     };
 
     const partitionsByLeader = groupBy(partitions, ({ leader }) => leader);
-    await Promise.all(
-      Array.from(partitionsByLeader, async ([leader, leaderPartitions]) => {
-        for (const chunk of chunksOf(leaderPartitions, PARTITIONS_PER_TURN)) {
-          const outcome = await this.#tryRequest(leader, () => loadChunk(leader, chunk));
-          if (isRequestError(outcome)) this.#failure = outcome;
-        }
-      }),
-    );
+    const fetches = Array.from(partitionsByLeader, async ([leader, leaderPartitions]) => {
+      for (const chunk of chunksOf(leaderPartitions, PARTITIONS_PER_CHUNK)) {
+        const outcome = await this.#tryRequest(leader, () => fetchChunk(leader, chunk));
+        if (isRequestError(outcome)) this.#failure = outcome;
+      }
+    });
+    await Promise.all(fetches);
+    return offsets;
   }
 
   /** Computes the progress from offsets alone. */
@@ -269,7 +271,7 @@ export class ProgressReader {
     const { counter } = this;
     if (counter === undefined) return;
 
-    for (const chunk of chunksOf(partitions, PARTITIONS_PER_TURN)) {
+    for (const chunk of chunksOf(partitions, PARTITIONS_PER_CHUNK)) {
       if (counter.isExhausted) return;
       const ranges = this.#selectRangesToCount(chunk);
       const results = await counter.count(ranges);
@@ -329,6 +331,7 @@ async function fetchSnapshots(
     description: checkResult(descriptionsById.get(groupId), `group ${groupId}`).description,
     offsets: checkResult(offsetsById.get(groupId), `group ${groupId}`).offsets,
   });
+  // This sends no request. It turns the error code of one group into that group's result.
   return Promise.all(groupIds.map((groupId) => catchRequestError(() => toSnapshot(groupId))));
 }
 
@@ -369,6 +372,6 @@ function refineUnreadCount(position: GroupPosition, contents: CountResult): Coun
   if (!isShareGroup || !hasUncommittedRecords) return computeUnread(position, contents);
 
   // A setting of the share group decides whether it gets these records, so this is an upper bound.
-  const unread = computeUnread(position, contents, { countsAborted: true });
+  const unread = computeUnread(position, contents, { countsAbortedAndOpen: true });
   return unread === null ? null : { ...unread, isExact: false };
 }

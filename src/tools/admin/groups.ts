@@ -41,7 +41,7 @@ export interface GroupDescription {
   readonly assignmentEpoch?: number;
   /** Only ottla reports rebalances, and only since the current coordinator took over. */
   readonly lastRebalance: ClassicGroup['lastRebalance'];
-  /** Only streams groups have one. */
+  /** Only streams groups have one. It is empty, with epoch 0, if the broker reports none. */
   readonly topology?: { readonly epoch: number; readonly subtopologies: readonly Subtopology[] };
 }
 
@@ -124,10 +124,11 @@ export const GROUP_DESCRIBERS: Readonly<Record<GroupType, Describer>> = {
   streams: describeStreamsGroups,
 };
 
-/** After these errors, the group may have another type. Only a classic one can have an empty id. */
+/** After these errors, the group may have another type. */
 const WRONG_TYPE_ERRORS: readonly number[] = [
   Errors.GROUP_ID_NOT_FOUND,
   Errors.UNSUPPORTED_VERSION,
+  // The newer requests reject an empty id, which a classic group can have.
   Errors.INVALID_GROUP_ID,
 ];
 
@@ -242,7 +243,7 @@ export function collectSubscribedTopics({ members }: GroupDescription): Set<stri
 }
 
 /** Throws if `errorCode` says that the group type is disabled. Adds the fix, which brokers omit. */
-export function checkEnabled(type: GroupType, errorCode: number | undefined): void {
+export function checkGroupTypeEnabled(type: GroupType, errorCode: number | undefined): void {
   const message = DISABLED_MESSAGES[type];
   if (errorCode === Errors.UNSUPPORTED_VERSION && message !== undefined) {
     throw new ApiError(errorCode, message);
@@ -285,13 +286,14 @@ async function requestDescription(
 ): Promise<DescribeResult | undefined> {
   const send: Send = (api, body) => client.sendToCoordinator('group', group, api, body);
   const [result] = await GROUP_DESCRIBERS[type](send, [group]);
-  checkEnabled(type, result?.errorCode);
+  checkGroupTypeEnabled(type, result?.errorCode);
   return result;
 }
 
 async function describeClassicGroups(send: Send, groupIds: string[]): Promise<DescribeResult[]> {
   const { groups } = await send(DescribeGroups, (version) => ({
     groups: groupIds,
+    // This extension of ottla is a tagged field, which only flexible versions can carry.
     includeLastRebalance: version >= DescribeGroups.flexibleSince,
   }));
   return groups.map((group) => {
@@ -346,7 +348,7 @@ async function describeConsumerGroups(send: Send, groupIds: string[]): Promise<D
 }
 
 function toConsumerMember(member: ConsumerGroup['members'][number]): Member {
-  const description = {
+  const commonFields = {
     ...toMemberIdentity(member),
     instanceId: member.instanceId,
     subscribedTopics: member.subscribedTopicNames,
@@ -355,8 +357,8 @@ function toConsumerMember(member: ConsumerGroup['members'][number]): Member {
     epoch: member.memberEpoch,
     targetAssignment: flattenPartitions(member.targetAssignment.topicPartitions),
   };
-  if (member.memberType === MEMBER_TYPES.unknown) return description;
-  return { ...description, isClassic: member.memberType === MEMBER_TYPES.classic };
+  if (member.memberType === MEMBER_TYPES.unknown) return commonFields;
+  return { ...commonFields, isClassic: member.memberType === MEMBER_TYPES.classic };
 }
 
 /** Describes share groups (KIP-932), in which several members can have the same partition. */
@@ -444,12 +446,11 @@ function toTasks({ activeTasks, standbyTasks, warmupTasks }: TaskAssignment): Ta
 }
 
 function toTaskNames(tasks: TaskAssignment['activeTasks']): string[] {
-  return sortAlphabetically(tasks, (task) => task.subtopologyId).flatMap(
-    ({ subtopologyId, partitions }) => {
-      const sortedPartitions = [...partitions].sort((left, right) => left - right);
-      return sortedPartitions.map((partition) => `${subtopologyId}_${partition}`);
-    },
-  );
+  const sortedTasks = sortAlphabetically(tasks, (task) => task.subtopologyId);
+  return sortedTasks.flatMap(({ subtopologyId, partitions }) => {
+    const sortedPartitions = [...partitions].sort((left, right) => left - right);
+    return sortedPartitions.map((partition) => `${subtopologyId}_${partition}`);
+  });
 }
 
 function toDescribeResult(
@@ -459,6 +460,7 @@ function toDescribeResult(
   return {
     errorCode: group.errorCode,
     errorMessage: group.errorMessage,
+    // Naming `type` and `protocol` here puts them before `state` in JSON.
     description: { group: group.groupId, type, protocol, state: group.groupState, ...details },
   };
 }

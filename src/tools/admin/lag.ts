@@ -46,7 +46,7 @@ export interface GroupPosition {
 
 export interface CountOptions {
   /** Also counts the records of open and aborted transactions, as `read_uncommitted` does. */
-  readonly countsAborted?: boolean | undefined;
+  readonly countsAbortedAndOpen?: boolean | undefined;
 }
 
 export const ZERO_COUNTS: RecordCounts = { records: 0, aborted: 0, open: 0, unseen: 0 };
@@ -76,6 +76,7 @@ export function getUnreadRange({ committed, start, end }: GroupPosition): Range 
   if (nextOffset > end) return null;
 
   const firstUnreadOffset = Math.max(Number(nextOffset), start);
+  // The start and the end come from separate requests, so they may contradict each other.
   return { from: Math.min(firstUnreadOffset, end), to: end };
 }
 
@@ -86,14 +87,14 @@ export function getUnreadRange({ committed, start, end }: GroupPosition): Range 
 export function computeUnread(
   position: GroupPosition,
   contents?: RecordCounts,
-  { countsAborted = false }: CountOptions = {},
+  { countsAbortedAndOpen = false }: CountOptions = {},
 ): Count | null {
   const range = getUnreadRange(position);
   if (range === null) return null;
 
   const rangeContents = contents ?? { ...ZERO_COUNTS, unseen: range.to - range.from };
   let count = rangeContents.records + rangeContents.unseen;
-  if (countsAborted) count += rangeContents.aborted + rangeContents.open;
+  if (countsAbortedAndOpen) count += rangeContents.aborted + rangeContents.open;
   if (count === 0) return { count, isExact: true };
 
   const { committed, shareLag } = position;
@@ -101,7 +102,10 @@ export function computeUnread(
   const isExact = rangeContents.unseen === 0 && committed !== null;
   if (shareLag === undefined) return { count, isExact };
   if (shareLag === null) return { count, isExact: false };
-  return limitToShareLag({ count, isExact }, shareLag, range.to - Number(committed ?? 0));
+
+  // Unlike `range`, this includes offsets that have been deleted from the log.
+  const offsetsSinceCommit = range.to - Number(committed ?? 0);
+  return limitToShareLag({ count, isExact }, shareLag, offsetsSinceCommit);
 }
 
 /** Deducts what a share group has finished among the `offsetCount` offsets from its start on. */

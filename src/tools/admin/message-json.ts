@@ -12,6 +12,7 @@ import type { BatchRecord } from '../../protocol/records/record';
 import { searchInChunks } from './chunked-search';
 import type { Header, NewMessage } from './messages';
 
+type HeaderValue = string | null;
 type FormatBytes = (bytes: Buffer | null) => string | null;
 
 /** A header whose value is still in its JSON form. */
@@ -21,7 +22,7 @@ interface JsonHeader {
 }
 
 interface ParseOptions {
-  /** The encoding of the strings in a line that names none. */
+  /** The encoding of the strings in a line that names none. It must be one of `ENCODINGS`. */
   readonly defaultEncoding?: BufferEncoding | undefined;
   /** Whether to use the line's `partition`. By default, it is ignored. */
   readonly keepsPartition?: boolean;
@@ -49,11 +50,14 @@ export function isText(bytes: Buffer): boolean {
 }
 
 /** Converts headers to an object. A name that occurs several times gets a list of values. */
-export function groupHeadersByName(headers: readonly Header[], formatBytes: FormatBytes) {
+export function groupHeadersByName(
+  headers: readonly Header[],
+  formatBytes: FormatBytes,
+): Record<string, HeaderValue | HeaderValue[]> {
   const groups = groupBy(headers, ({ key }) => key);
   const entries = Array.from(groups, ([name, group]) => {
     const values = group.map(({ value }) => formatBytes(value));
-    return [name, values.length === 1 ? values[0] : values] as const;
+    return [name, values.length === 1 ? (values[0] ?? null) : values] as const;
   });
   return Object.fromEntries(entries);
 }
@@ -137,12 +141,13 @@ export function parseMessageJson(
 
   const readPayload = (name: 'key' | 'value') =>
     toBytes(fields[name], encoding, () => findSourceText(line, name));
+  // Only the key and the value keep their source text. A header's numbers are rounded above 2^53.
   const headers = parseHeaders(fields.headers ?? {}).map(({ name, value }) => ({
     key: name,
     value: toBytes(value, encoding, () => JSON.stringify(value)),
   }));
   return {
-    timestamp: isSafeInteger(timestamp) ? timestamp : parseLargeTimestamp(line),
+    timestamp: isSafeInteger(timestamp) ? timestamp : parseExactTimestamp(line),
     key: fields.key === undefined ? defaults.key : readPayload('key'),
     value: readPayload('value'),
     headers: [...headers, ...defaults.headers],
@@ -150,13 +155,18 @@ export function parseMessageJson(
   };
 }
 
-const isEncoding = (value: unknown): value is Encoding => ENCODINGS.some((name) => name === value);
-const isSafeInteger = (value: unknown): value is number => Number.isSafeInteger(value);
+function isEncoding(value: unknown): value is Encoding {
+  return ENCODINGS.some((name) => name === value);
+}
+
+function isSafeInteger(value: unknown): value is number {
+  return Number.isSafeInteger(value);
+}
 
 /** Returns the unchecked fields. The original bytes in `base64` replace their decoded forms. */
 function parseFields(line: string): Record<string, unknown> {
   // Spreading turns JSON that is not an object, such as null, into an object without our fields.
-  const fields = { ...JSON.parse(line) };
+  const fields: { base64?: { value?: unknown } } = { ...JSON.parse(line) };
   const hasOriginalBytes = fields.base64?.value !== undefined;
   return hasOriginalBytes ? { ...fields, ...fields.base64, encoding: 'base64' } : fields;
 }
@@ -203,7 +213,8 @@ function getDecodedLength(text: string, encoding: 'base64' | 'hex'): number {
   return Math.floor(digitCount * BYTES_PER_BASE64_DIGIT);
 }
 
-function parseLargeTimestamp(line: string): bigint {
+/** Reads the timestamp from the line's text. Throws unless it is a 64-bit integer. */
+function parseExactTimestamp(line: string): bigint {
   const text = findSourceText(line, 'timestamp');
   if (INT64_TEXT.test(text)) {
     const timestamp = BigInt(text);
@@ -216,8 +227,8 @@ interface ParseLinesInput {
   readonly lines: readonly string[];
   /** The timestamp of lines that have none, in milliseconds since 1970. */
   readonly timestamp: number;
-  /** The topic's partition count. If it is undefined, the lines' partitions are ignored. */
-  readonly partitions: number | undefined;
+  /** If this is undefined, the lines' partitions are ignored. */
+  readonly partitionCount: number | undefined;
 }
 
 interface ParseLinesOutput {
@@ -243,13 +254,16 @@ export const parseLinesTask: OffloadTask<ParseLinesInput, ParseLinesOutput> = {
   },
 };
 
-function parseImportedLine(line: string, { timestamp, partitions }: ParseLinesInput): NewMessage {
+function parseImportedLine(
+  line: string,
+  { timestamp, partitionCount }: ParseLinesInput,
+): NewMessage {
   const defaults = { key: null, headers: [], timestamp };
-  const keepsPartition = partitions !== undefined;
+  const keepsPartition = partitionCount !== undefined;
   const message = parseMessageJson(line, defaults, { keepsPartition });
 
   const { partition, headers } = message;
-  if (keepsPartition && partition !== undefined && (partition < 0 || partition >= partitions)) {
+  if (keepsPartition && partition !== undefined && (partition < 0 || partition >= partitionCount)) {
     throw new Error(`the topic has no partition ${partition}`);
   }
   if (headers.length > MAX_IMPORTED_HEADERS) {

@@ -34,7 +34,7 @@ export interface NewOffset extends TopicPartition {
   readonly newOffset: Offset;
 }
 
-/** What a reset would do in one partition. */
+/** What a reset would do in one partition. `Committed` is bigint where commits must be exact. */
 export interface OffsetMove<Committed = Offset> extends NewOffset {
   /** The offset before the reset, or null if the group has none. */
   readonly committed: Committed | null;
@@ -49,7 +49,10 @@ interface GroupReset {
   readonly currentOffsets: ReadonlyMap<string, PartitionOffset>;
 }
 
-/** Fetches all offsets of a group, or that of `onlyPartition`, keyed by partition name. */
+/**
+ * Fetches all offsets of a group, or that of `onlyPartition`, keyed by partition name. A commit
+ * above 2^53 is rounded, so use `fetchGroupOffsets` where its exact value matters.
+ */
 export async function fetchCommittedOffsets(
   client: ClusterClient,
   group: string,

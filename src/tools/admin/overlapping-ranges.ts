@@ -4,7 +4,8 @@ import type { Offset } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import { type ClusterClient, toPartitionName } from './cluster-client';
 import { type RecordCounts, ZERO_COUNTS } from './lag';
-import { EXACT_ZERO_BUDGET, type LogRange, RecordCounter } from './record-counter';
+import type { LogRange } from './range-counter';
+import { EMPTINESS_CHECK_BUDGET, RecordCounter } from './record-counter';
 
 /**
  * Counts the records in a range. It may leave a part of a large range `unseen`, but only after it
@@ -12,7 +13,7 @@ import { EXACT_ZERO_BUDGET, type LogRange, RecordCounter } from './record-counte
  * a request fails.
  */
 export async function countRange(client: ClusterClient, range: LogRange): Promise<RecordCounts> {
-  const counter = new RecordCounter(client, EXACT_ZERO_BUDGET);
+  const counter = new RecordCounter(client, EMPTINESS_CHECK_BUDGET);
   const [contents] = await counter.count([range]);
   if (counter.failure !== undefined) throw counter.failure;
   invariant(contents !== undefined, 'the counter returns a result for each range');
@@ -35,7 +36,7 @@ export async function countRanges(
       const sumAtStart = prefixSums.get(range.from);
       const sumAtEnd = prefixSums.get(range.to);
       invariant(sumAtStart && sumAtEnd, 'both ends of each range have a prefix sum');
-      contentsByRange.set(range, subtract(sumAtEnd, sumAtStart));
+      contentsByRange.set(range, subtractCounts(sumAtEnd, sumAtStart));
     }
   }
   return contentsByRange;
@@ -59,9 +60,10 @@ async function readPrefixSums(
   // This is the highest end of the ranges that have started so far.
   let coveredEnd = 0;
   for (const { offset, range } of boundaries) {
-    if (pieceStart < offset && offset <= coveredEnd) {
+    const isInSomeRange = offset <= coveredEnd;
+    if (pieceStart < offset && isInSomeRange) {
       const piece = await countRange(client, { ...range, from: pieceStart, to: offset });
-      sum = add(sum, piece);
+      sum = addCounts(sum, piece);
     }
     prefixSums.set(offset, sum);
     pieceStart = offset;
@@ -70,16 +72,20 @@ async function readPrefixSums(
   return prefixSums;
 }
 
-const add = (left: RecordCounts, right: RecordCounts): RecordCounts => ({
-  records: left.records + right.records,
-  aborted: left.aborted + right.aborted,
-  open: left.open + right.open,
-  unseen: left.unseen + right.unseen,
-});
+function addCounts(left: RecordCounts, right: RecordCounts): RecordCounts {
+  return {
+    records: left.records + right.records,
+    aborted: left.aborted + right.aborted,
+    open: left.open + right.open,
+    unseen: left.unseen + right.unseen,
+  };
+}
 
-const subtract = (left: RecordCounts, right: RecordCounts): RecordCounts => ({
-  records: left.records - right.records,
-  aborted: left.aborted - right.aborted,
-  open: left.open - right.open,
-  unseen: left.unseen - right.unseen,
-});
+function subtractCounts(left: RecordCounts, right: RecordCounts): RecordCounts {
+  return {
+    records: left.records - right.records,
+    aborted: left.aborted - right.aborted,
+    open: left.open - right.open,
+    unseen: left.unseen - right.unseen,
+  };
+}

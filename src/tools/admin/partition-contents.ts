@@ -25,7 +25,8 @@ import {
   listOffsetsOnLeader,
   type PartitionState,
 } from './partitions';
-import { type LogRange, POLLING_BUDGET, RecordCounter } from './record-counter';
+import type { LogRange } from './range-counter';
+import { POLLING_BUDGET, RecordCounter } from './record-counter';
 
 /** A value is null if the leader did not report it, for example because an ACL is missing. */
 export interface PartitionContents extends PartitionState {
@@ -144,7 +145,7 @@ export class ContentsReader {
     }
   }
 
-  /** Takes the counts of unchanged logs from the cache, and reads the other logs if small. */
+  /** Takes the counts of unchanged logs from the cache, and reads the others if they are small. */
   async #fillCounts(rows: readonly DraftRow[]): Promise<void> {
     const cache = getOrCreateCountCache(this.client);
     // Nothing else removes the entries of deleted topics. Later polls refill the cache.
@@ -198,9 +199,10 @@ export function sumContents(partitions: readonly PartitionContents[]): ContentTo
 function getCountableRange(row: PartitionContents): LogRange | undefined {
   const { topic, partition, leader, start, end, bytes } = row;
   if (start === null || end === null) return undefined;
-  const isSmall = bytes !== null && bytes <= POLLING_BUDGET.rangeBytes;
-  if (!isSmall && end - start > SHORT_LOG_OFFSETS) return undefined;
-  return { topic, partition, leader, from: start, to: end, isSmall };
+  const hasFewBytes = bytes !== null && bytes <= POLLING_BUDGET.rangeBytes;
+  const hasFewOffsets = end - start <= SHORT_LOG_OFFSETS;
+  if (!hasFewBytes && !hasFewOffsets) return undefined;
+  return { topic, partition, leader, from: start, to: end, isSmall: hasFewBytes };
 }
 
 function getOrCreateCountCache(client: ClusterClient): CountCache {
@@ -229,5 +231,7 @@ function toFingerprint({ start, end, bytes }: PartitionContents): string {
  * write a log with the same fingerprint whose transactions end differently.
  */
 function isCacheable(counts: RecordCounts, offsetCount: number): boolean {
-  return offsetCount > SHORT_LOG_OFFSETS || counts.records >= offsetCount;
+  // Markers and aborted or open records take offsets, but are not among `counts.records`.
+  const mayHaveTransactions = counts.records < offsetCount;
+  return offsetCount > SHORT_LOG_OFFSETS || !mayHaveTransactions;
 }

@@ -71,9 +71,11 @@ const DEBUGGING_REPLICA_ID = -2;
 const VISIBILITIES = {
   committed: { replicaId: CONSUMER_REPLICA_ID, isolationLevel: ISOLATION_LEVELS.committed },
   uncommitted: { replicaId: CONSUMER_REPLICA_ID, isolationLevel: ISOLATION_LEVELS.uncommitted },
-  debugging: { replicaId: DEBUGGING_REPLICA_ID, isolationLevel: ISOLATION_LEVELS.uncommitted },
+  unreplicated: { replicaId: DEBUGGING_REPLICA_ID, isolationLevel: ISOLATION_LEVELS.uncommitted },
 };
 type Visibility = keyof typeof VISIBILITIES;
+
+/** In ElectLeaders, this type of election chooses the first replica. */
 const PREFERRED_ELECTION = 0;
 
 /** Returns false for a partition that is offline. */
@@ -108,7 +110,7 @@ export function toPartitionStates(topic: ClusterMetadata['topics'][number]): Par
     .sort((left, right) => left.partition - right.partition);
 }
 
-/** Fetches the partitions of several topics, sorted. Ignores topics that do not exist. */
+/** Fetches the partitions of several topics, sorted. Omits those that are missing or forbidden. */
 export async function fetchPartitionsOfTopics(
   client: ClusterClient,
   topics: readonly string[],
@@ -150,7 +152,8 @@ export async function electLeader(
 ): Promise<void> {
   const subject = `partition ${toPartitionName({ topic, partition })}`;
 
-  // Kafka cannot elect a named replica, only the first in the list. So the list is rotated.
+  // Kafka cannot elect a named replica, only the first in the list. So the list is rotated, and
+  // it keeps the new order afterwards.
   const leaderIndex = replicas.indexOf(leader);
   invariant(leaderIndex >= 0, 'the caller has checked that the new leader is a replica');
   const newReplicas = [...replicas.slice(leaderIndex), ...replicas.slice(0, leaderIndex)];
@@ -177,7 +180,7 @@ export async function fetchOffsetRanges(
   partitions: readonly LeaderPartitionState[],
   { isReadCommitted = false } = {},
 ): Promise<Map<string, OffsetRange>> {
-  const visibility = toVisibility({ isReadCommitted });
+  const visibility = toVisibility(isReadCommitted);
   const starts = await listOffsets(client, partitions, EARLIEST, visibility);
   const ends = await listOffsets(client, partitions, LATEST, visibility);
 
@@ -190,7 +193,7 @@ export async function fetchOffsetRanges(
   return ranges;
 }
 
-function toVisibility({ isReadCommitted }: { readonly isReadCommitted: boolean }): Visibility {
+function toVisibility(isReadCommitted: boolean): Visibility {
   return isReadCommitted ? 'committed' : 'uncommitted';
 }
 
@@ -202,7 +205,7 @@ export function fetchLogEndOffsets(
   client: ClusterClient,
   partitions: readonly LeaderPartitionState[],
 ): Promise<Map<string, Offset>> {
-  return listOffsets(client, partitions, LATEST, 'debugging');
+  return listOffsets(client, partitions, LATEST, 'unreplicated');
 }
 
 /** Finds the offset of `position` in each partition, clamped to the partition's start and end. */
@@ -215,7 +218,7 @@ export async function resolvePosition(
   const ranges = await fetchOffsetRanges(client, partitions, { isReadCommitted });
   let offsetsAtTime = new Map<string, Offset>();
   if (position.kind === 'timestampMs') {
-    const visibility = toVisibility({ isReadCommitted });
+    const visibility = toVisibility(isReadCommitted);
     offsetsAtTime = await listOffsets(client, partitions, position.value, visibility);
   }
 

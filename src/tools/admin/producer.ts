@@ -5,6 +5,7 @@
 import { groupBy } from '../../base/group-by';
 import type { Offset } from '../../base/ids';
 import { invariant } from '../../base/invariant';
+import { pluralize } from '../../base/pluralize';
 import { ChannelError } from '../../client/channel';
 import type { ResponseOf } from '../../protocol/api';
 import { InitProducerId } from '../../protocol/apis/init-producer-id';
@@ -61,7 +62,7 @@ interface PendingMessage {
 const ACKS_ALL = -1;
 /** How long to wait for the automatic creation of a topic. Brokers do not say whether it is on. */
 const AUTO_CREATION_MS = 5_000;
-const MESSAGES_PER_BATCH = 2_000;
+const MAX_BATCH_MESSAGES = 2_000;
 /** With default settings, a broker would reject a larger batch and log a warning. */
 const MAX_BATCH_BYTES = 1024 * 1024;
 const SIZE_ERRORS: readonly number[] = [Errors.MESSAGE_TOO_LARGE, Errors.RECORD_LIST_TOO_LARGE];
@@ -87,11 +88,11 @@ export class Producer {
     topic: string,
     options: OpenOptions = {},
   ): Promise<Producer> {
-    const leaders = await waitForTopic(client, topic, options);
+    const partitionStates = await waitForTopic(client, topic, options);
     // Metadata can list a topic without partitions, which `send` reports.
-    const keylessIndex = client.platform.random.below(Math.max(leaders.length, 1));
+    const keylessIndex = client.platform.random.below(Math.max(partitionStates.length, 1));
     const identity = await client.retry(() => requestProducerId(client));
-    return new Producer(client, topic, leaders, {
+    return new Producer(client, topic, partitionStates, {
       chooseKeylessIndex: () => keylessIndex,
       identity,
       compression: options.compression,
@@ -101,10 +102,11 @@ export class Producer {
   constructor(
     private readonly client: ClusterClient,
     private readonly topic: string,
-    private leaders: readonly PartitionState[],
+    /** Each retry refreshes these, because a leader may have moved. */
+    private partitionStates: readonly PartitionState[],
     private readonly options: ProducerOptions,
   ) {
-    this.#partitions = leaders.map(({ partition }) => partition);
+    this.#partitions = partitionStates.map(({ partition }) => partition);
   }
 
   /** What the brokers have confirmed so far, sorted by partition. */
@@ -116,6 +118,7 @@ export class Producer {
   /**
    * Resolves with the messages' positions once they are replicated. Calls must not overlap, because
    * sequence numbers count the confirmed messages. If it rejects, some messages may be written.
+   * An idempotent producer would then reuse their sequence numbers, so open a new one.
    */
   async send(messages: readonly NewMessage[]): Promise<MessagePosition[]> {
     const pendingMessages: PendingMessage[] = messages.map((message) => ({
@@ -138,30 +141,32 @@ export class Producer {
   }
 
   #choosePartition({ key, partition }: NewMessage): number {
-    const count = this.#partitions.length;
-    if (partition === undefined) {
-      const index =
-        key === null ? this.options.chooseKeylessIndex() % count : partitionOfKey(key, count);
-      const chosenPartition = this.#partitions[index];
-      if (chosenPartition !== undefined) return chosenPartition;
-      throw new NotFoundError(`the topic ${this.topic} has no partitions`);
-    }
+    if (partition === undefined) return this.#choosePartitionByKey(key);
     if (this.#partitions.includes(partition)) return partition;
 
-    const size = count === 1 ? '1 partition' : `${count} partitions`;
+    const size = pluralize(this.#partitions.length, 'partition');
     throw new NotFoundError(`there is no partition ${partition}; topic ${this.topic} has ${size}`);
+  }
+
+  #choosePartitionByKey(key: Buffer | null): number {
+    const count = this.#partitions.length;
+    const index =
+      key === null ? this.options.chooseKeylessIndex() % count : partitionOfKey(key, count);
+    const partition = this.#partitions[index];
+    if (partition !== undefined) return partition;
+    throw new NotFoundError(`the topic ${this.topic} has no partitions`);
   }
 
   /** Writes messages in order and sets their offsets. Halves the batches until they fit. */
   async #writeQueue(partition: number, queue: readonly PendingMessage[]): Promise<void> {
-    let batchSize = MESSAGES_PER_BATCH;
+    let messagesPerBatch = MAX_BATCH_MESSAGES;
     let writtenCount = 0;
     while (writtenCount < queue.length) {
-      const batch = queue.slice(writtenCount, writtenCount + batchSize);
+      const batch = queue.slice(writtenCount, writtenCount + messagesPerBatch);
       const messages = batch.map(({ message }) => message);
       const baseOffset = await this.#writeBatch(partition, messages);
       if (baseOffset === 'too large') {
-        batchSize = Math.ceil(batch.length / 2);
+        messagesPerBatch = Math.ceil(batch.length / 2);
         continue;
       }
       for (const [index, entry] of batch.entries()) entry.offset = baseOffset + index;
@@ -203,7 +208,7 @@ export class Producer {
   #produceWithRetries(partition: number, batch: Buffer): Promise<Offset> {
     let isRetry = false;
     return this.client.retry(async () => {
-      if (isRetry) this.leaders = await fetchPartitionStates(this.client, this.topic);
+      if (isRetry) this.partitionStates = await fetchPartitionStates(this.client, this.topic);
       isRetry = true;
       const response = await this.#sendProduce(partition, batch);
       return this.#readBaseOffset(partition, response);
@@ -211,7 +216,8 @@ export class Producer {
   }
 
   async #sendProduce(partition: number, batch: Buffer): Promise<ResponseOf<typeof Produce>> {
-    const leader = this.leaders.find((state) => state.partition === partition)?.leader ?? NO_LEADER;
+    const state = this.partitionStates.find((candidate) => candidate.partition === partition);
+    const leader = state?.leader ?? NO_LEADER;
     try {
       return await this.client.sendToBroker(leader, Produce, {
         acks: ACKS_ALL,
@@ -219,9 +225,9 @@ export class Producer {
         topicData: [{ name: this.topic, partitionData: [{ index: partition, records: batch }] }],
       });
     } catch (error) {
-      const wasSent =
+      const mayHaveArrived =
         error instanceof ChannelError && ['closed', 'timed-out'].includes(error.failure);
-      if (wasSent) this.#failUnlessIdempotent(partition, error.message);
+      if (mayHaveArrived) this.#failUnlessIdempotent(partition, error.message);
       throw error;
     }
   }
@@ -267,6 +273,7 @@ function waitForTopic(
     if (isMissing && clock.monotonicMs() >= deadlineMs) {
       throw new NotFoundError(`the topic ${topic} does not exist: create it first`);
     }
+    // Until the deadline, a missing topic throws a retriable error here.
     checkResult(topics[0], `topic ${topic}`);
     return fetchPartitionStates(client, topic, options.onlyPartition);
   });

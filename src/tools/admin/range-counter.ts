@@ -2,9 +2,9 @@
  * Counts the records in one range of a log, mostly from the headers of its batches.
  * `record-counter.ts` sends the fetches.
  *
- * Counting has two phases. Before the last stable offset, it uses `read_committed`, so the broker
- * lists the aborted transactions. From there on it uses `read_uncommitted`, and the records of a
- * transaction stay undecided until its marker appears.
+ * Counting has two phases. The stable phase, before the last stable offset, uses `read_committed`,
+ * so the broker lists the aborted transactions. The unstable phase uses `read_uncommitted`, and the
+ * records of a transaction stay undecided until its marker appears.
  */
 import type { Offset, ProducerId } from '../../base/ids';
 import * as batch from '../../protocol/records/batch';
@@ -61,7 +61,7 @@ export class RangeCounter {
   #nextOffset: Offset;
   #bytesRead = 0;
   #isStopped = false;
-  /** Where the second phase begins. Infinite until the first response. */
+  /** Where the unstable phase begins. Infinite until the first response. */
   #lastStableOffset = Infinity;
   /** Infinite until the first response. */
   #highWatermark = Infinity;
@@ -89,7 +89,7 @@ export class RangeCounter {
 
   /** The isolation level of the next fetch. */
   get isolationLevel(): number {
-    return this.#isStable ? ISOLATION_LEVELS.committed : ISOLATION_LEVELS.uncommitted;
+    return this.#isInStablePhase ? ISOLATION_LEVELS.committed : ISOLATION_LEVELS.uncommitted;
   }
 
   /**
@@ -113,10 +113,11 @@ export class RangeCounter {
 
   /** Counts the batches of a fetch. Returns whether the next fetch would differ from this one. */
   add(result: FetchResult): boolean {
-    const wasStable = this.#isStable;
+    const wasInStablePhase = this.#isInStablePhase;
     const fetchOffset = this.#nextOffset;
     const bytes = result.records ?? NO_BYTES;
     const { positions } = deliveredBatches(bytes, fetchOffset, result.abortedTransactions ?? []);
+    // A consumer would receive these batches. The others are markers, or have been aborted.
     const deliveredPositions = new Set(positions);
 
     for (const position of batchPositions(bytes)) {
@@ -124,7 +125,7 @@ export class RangeCounter {
         this.#endTransaction(bytes, position);
       } else if (!deliveredPositions.has(position)) {
         this.#aborted = this.#addBatch(this.#aborted, bytes, position);
-      } else if (!wasStable && batch.isTransactional(bytes, position)) {
+      } else if (!wasInStablePhase && batch.isTransactional(bytes, position)) {
         this.#addUndecidedBatch(bytes, position);
       } else {
         this.#committed = this.#addBatch(this.#committed, bytes, position);
@@ -133,10 +134,10 @@ export class RangeCounter {
       this.#nextOffset = batch.lastOffset(bytes, position) + 1;
     }
 
-    // The second phase keeps the old offset, so that the counter never returns to the first.
-    if (wasStable) this.#lastStableOffset = result.lastStableOffset;
+    // The unstable phase keeps the old offset, so that the counter never leaves this phase.
+    if (wasInStablePhase) this.#lastStableOffset = result.lastStableOffset;
     this.#highWatermark = result.highWatermark;
-    return this.#nextOffset > fetchOffset || this.#isStable !== wasStable;
+    return this.#nextOffset > fetchOffset || this.#isInStablePhase !== wasInStablePhase;
   }
 
   /** Returns what has been counted so far. */
@@ -158,7 +159,7 @@ export class RangeCounter {
     };
   }
 
-  get #isStable(): boolean {
+  get #isInStablePhase(): boolean {
     return this.#nextOffset < this.#lastStableOffset;
   }
 
@@ -184,7 +185,10 @@ export class RangeCounter {
     this.#undecidedByProducer.delete(producerId);
   }
 
-  /** Returns `tally` plus the batch's records in the range, or notes that they are unreadable. */
+  /**
+   * Returns `tally` plus the batch's records in the range. If they cannot be read, it adds their
+   * offsets to `#unreadableOffsets` instead.
+   */
   #addBatch(tally: Tally, bytes: Uint8Array, position: number): Tally {
     const from = Math.max(batch.baseOffset(bytes, position), this.range.from);
     const to = Math.min(batch.lastOffset(bytes, position) + 1, this.range.to);
@@ -206,6 +210,7 @@ function tryAddRecords(
   try {
     const count = countRecords(bytes, position, part);
     if (count === undefined) return undefined;
+    // Compaction can leave no records. Only a corrupt header has a negative count.
     if (count <= 0) return tally;
     // Batches arrive in order, so only the first one of a tally needs its timestamp.
     if (tally.count > 0) return { ...tally, count: tally.count + count };

@@ -22,8 +22,6 @@ import {
 import { type FetchResult, toFetchResults } from './fetcher';
 import { type CountResult, type LogRange, RangeCounter } from './range-counter';
 
-export type { CountResult, LogRange };
-
 /** How much a counter may read. */
 export interface Budget {
   /** The total size of the fetched batches. */
@@ -38,7 +36,11 @@ const MIB = 1024 * 1024;
 /** This budget suits a page that polls every few seconds. */
 export const POLLING_BUDGET: Budget = { bytes: 8 * MIB, requests: 256, rangeBytes: MIB };
 /** This budget reads as much as it takes to tell whether a range is empty. */
-export const EXACT_ZERO_BUDGET: Budget = { bytes: Infinity, requests: Infinity, rangeBytes: MIB };
+export const EMPTINESS_CHECK_BUDGET: Budget = {
+  bytes: Infinity,
+  requests: Infinity,
+  rangeBytes: MIB,
+};
 
 /** The first fetch is small: most ranges are either short or too long to read completely. */
 const FIRST_FETCH_BYTES = 16 * 1024;
@@ -122,14 +124,14 @@ export class RecordCounter {
     counters: readonly RangeCounter[],
     isolationLevel: number,
   ): Promise<void> {
-    // A request can name a partition only once. Its other ranges wait for the next round.
+    // A request can name a partition only once, so all but its last range wait for a later round.
     const countersByName = new Map(
       counters.map((counter) => [toPartitionName(counter.range), counter]),
     );
     const request = createFetchRequest([...countersByName.values()], isolationLevel);
     const results = await this.#tryFetch(leader, request);
 
-    const answeredNames = new Set<string>();
+    const successfulNames = new Set<string>();
     let hasAnyAdvanced = false;
     for (const result of results) {
       const name = toPartitionName(result);
@@ -138,14 +140,14 @@ export class RecordCounter {
         this.#failure = new ResponseError(result.errorCode, `partition ${name}`);
         continue;
       }
-      answeredNames.add(name);
+      successfulNames.add(name);
       const hasAdvanced = countersByName.get(name)?.add(result);
       if (hasAdvanced) hasAnyAdvanced = true;
     }
 
     // A partition gets no batch if others have filled the response. If none got one, none will.
     for (const [name, counter] of countersByName) {
-      if (!hasAnyAdvanced || !answeredNames.has(name)) counter.stop();
+      if (!hasAnyAdvanced || !successfulNames.has(name)) counter.stop();
     }
   }
 

@@ -16,7 +16,7 @@ import { type Properties, Settings } from '../../settings/settings';
 type ClientPlatform = Pick<Platform, 'files' | 'network' | 'random'>;
 
 /** librdkafka's properties for PEM files, and the Java properties for their contents and type. */
-const PEM_PROPERTIES = [
+const PEM_PROPERTY_NAMES = [
   { path: 'ssl.ca.location', contents: 'ssl.truststore.certificates', type: 'ssl.truststore.type' },
   {
     path: 'ssl.certificate.location',
@@ -53,10 +53,12 @@ export function createSecurityOptions(
   }
 
   const tls = usesTls(protocol) ? readTlsSettings(properties, platform.files) : undefined;
-  const sasl = usesSasl(protocol) ? createSaslFactory(properties, platform, timeoutMs) : undefined;
+  const createSaslClient = usesSasl(protocol)
+    ? createSaslFactory(properties, platform, timeoutMs)
+    : undefined;
   // Creating one client now reports configuration errors before the first connection.
-  sasl?.();
-  return { tls: () => tls, sasl };
+  createSaslClient?.();
+  return { tls: () => tls, sasl: createSaslClient };
 }
 
 function readTlsSettings(properties: Properties, files: Platform['files']): TlsSettings {
@@ -83,10 +85,10 @@ function readTlsSettings(properties: Properties, files: Platform['files']): TlsS
   });
 }
 
-/** Selects the `ssl.*` properties, and inlines librdkafka's PEM files as Java expects them. */
+/** Selects the `ssl.*` properties, and inlines librdkafka's PEM files, which override Java's. */
 function toJavaSslProperties(properties: Properties, files: Platform['files']): Properties {
   const sslProperties = new Map([...properties].filter(([name]) => name.startsWith('ssl.')));
-  for (const names of PEM_PROPERTIES) {
+  for (const names of PEM_PROPERTY_NAMES) {
     const path = sslProperties.get(names.path);
     if (path === undefined) continue;
     sslProperties.set(names.contents, String(files.readFile(path)));

@@ -9,11 +9,12 @@ import { ApiError, Errors } from '../../protocol/errors';
 import {
   type ClusterClient,
   catchRequestError,
+  checkPartitionResults,
   checkResult,
   isRequestError,
   type RequestError,
 } from './cluster-client';
-import { checkEnabled } from './groups';
+import { checkGroupTypeEnabled } from './groups';
 import { toPartitionStates } from './partitions';
 import {
   type AcquiredRange,
@@ -142,6 +143,7 @@ export class ShareConsumer {
     if (this.#memberEpoch === INITIAL_EPOCH) return;
     this.#memberEpoch = INITIAL_EPOCH;
     const request = { ...this.#identity, memberEpoch: FINAL_EPOCH };
+    // An error code needs no handling, because the session timeout removes the member anyway.
     await this.client.sendToCoordinator('group', this.group, ShareGroupHeartbeat, request);
   }
 
@@ -167,7 +169,7 @@ export class ShareConsumer {
       return this.#heartbeat();
     }
 
-    checkEnabled('share', response.errorCode);
+    checkGroupTypeEnabled('share', response.errorCode);
     const { memberEpoch, heartbeatIntervalMs, assignment } = checkResult(
       response,
       `group ${group}`,
@@ -195,12 +197,14 @@ export class ShareConsumer {
   #fetchFromAllLeaders(maxRecords: number): Promise<FetchOutcome[]> {
     const partitionsByLeader = groupBy(this.#partitions, ({ leader }) => leader);
     const leaderCount = partitionsByLeader.size;
+    const baseLimit = Math.floor(maxRecords / leaderCount);
+    const remainder = maxRecords % leaderCount;
     this.#fetchCount += 1;
 
     const fetches = Array.from(partitionsByLeader, async ([leader, partitions], index) => {
       // The highest ranks get the remainder of the division, and the ranks rotate with each fetch.
       const rank = (index + this.#fetchCount) % leaderCount;
-      const limit = Math.floor((maxRecords + rank) / leaderCount);
+      const limit = rank >= leaderCount - remainder ? baseLimit + 1 : baseLimit;
       if (limit === 0) return { deliveries: [], errors: [] };
 
       const outcome = await catchRequestError(() =>
@@ -211,6 +215,7 @@ export class ShareConsumer {
     return Promise.all(fetches);
   }
 
+  /** Also acknowledges the gaps, which the caller never sees and which would stay locked. */
   async #fetchFromLeader(
     leader: NodeId,
     partitions: readonly AssignedPartition[],
@@ -225,9 +230,8 @@ export class ShareConsumer {
     const errors: RequestError[] = [];
     for (const { topicId, partitions: results } of responses) {
       for (const result of results) {
-        const partition = partitionsByKey.get(
-          toPartitionKey({ topicId, partition: result.partitionIndex }),
-        );
+        const key = toPartitionKey({ topicId, partition: result.partitionIndex });
+        const partition = partitionsByKey.get(key);
         if (partition === undefined) continue;
         const acquisition = await catchRequestError(() => readAcquisition(result, partition));
         if (isRequestError(acquisition)) errors.push(acquisition);
@@ -237,8 +241,8 @@ export class ShareConsumer {
 
     const gaps = acquisitions.flatMap((acquisition) => acquisition.gaps);
     if (gaps.length > 0) this.#resetIdleTime();
-    const gapError = await catchRequestError(() => this.#acknowledgeRanges(gaps, 'gap'));
-    if (isRequestError(gapError)) errors.push(gapError);
+    const gapOutcome = await catchRequestError(() => this.#acknowledgeRanges(gaps, 'gap'));
+    if (isRequestError(gapOutcome)) errors.push(gapOutcome);
     return { deliveries: acquisitions.flatMap(({ deliveries }) => deliveries), errors };
   }
 
@@ -303,10 +307,8 @@ export class ShareConsumer {
       }),
     );
     for (const { topicId, partitions } of responses) {
-      const topic = ranges.find((range) => range.topicId === topicId)?.topic;
-      for (const result of partitions) {
-        checkResult(result, `partition ${topic}-${result.partitionIndex}`);
-      }
+      const topic = ranges.find((range) => range.topicId === topicId)?.topic ?? topicId;
+      checkPartitionResults(topic, partitions);
     }
   }
 

@@ -28,6 +28,7 @@ export interface Delivery extends Message, AssignedPartition {
 /** Consecutive offsets that are locked for this consumer. Both ends are inclusive. */
 export interface AcquiredRange extends AssignedPartition {
   readonly firstOffset: Offset;
+  /** `mergeIntoRanges` extends a range in place. */
   lastOffset: Offset;
 }
 
@@ -73,7 +74,10 @@ export function readAcquisition(result: ShareFetchResult, source: AssignedPartit
   return { deliveries, gaps };
 }
 
-/** Merges deliveries with consecutive offsets. The ranges of each partition are ascending. */
+/**
+ * Merges deliveries with consecutive offsets. The ranges of each partition are ascending, and each
+ * has the leader of its first delivery.
+ */
 export function mergeIntoRanges(deliveries: readonly Delivery[]): AcquiredRange[] {
   const ranges: AcquiredRange[] = [];
   for (const partitionDeliveries of groupBy(deliveries, toPartitionName).values()) {

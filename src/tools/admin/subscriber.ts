@@ -16,7 +16,10 @@ import { fetchCommittedOffsets } from './offsets';
 import { fetchOffsetRanges, fetchPartitionsOfTopics, type PartitionState } from './partitions';
 
 export interface SubscriberOptions {
-  /** One topic, or a pattern. A pattern needs a group, and never matches internal topics. */
+  /**
+   * One topic, or a pattern. A pattern needs a group, must not have the stateful flags `g` and `y`,
+   * and never matches internal topics.
+   */
   readonly topics: string | RegExp;
   /** Whether the cluster may create the topic if it does not exist. */
   readonly mayCreate: boolean;
@@ -64,6 +67,7 @@ export class Subscriber {
   /** Where the fetcher starts, by partition name. `options.reset` applies to other partitions. */
   readonly #startOffsets = new Map<string, StartOffset>();
   #nextCommitMs = 0;
+  /** A fetch waits only after an empty one, so that idle leaders do not delay the others. */
   #wasLastFetchEmpty = false;
 
   constructor(
@@ -118,6 +122,7 @@ export class Subscriber {
   async #fetchOrBackOff(): Promise<FetchResult[]> {
     try {
       const results = await this.#fetch();
+      // A partition without new records has a result too, so an idle topic causes no pause.
       if (results.length > 0 || this.#isStopped) return results;
     } catch (error) {
       if (!isRetriableConnectError(error)) throw error;
@@ -205,6 +210,7 @@ export class Subscriber {
     invariant(this.#member !== undefined, 'a subscriber with a group has a member');
     const partitions = await this.#member.join();
     for (const [name, { offset }] of await fetchCommittedOffsets(this.client, source.group)) {
+      // The positions that `#revokePartitions` has kept take precedence over the group's offsets.
       if (!this.#startOffsets.has(name)) this.#startOffsets.set(name, offset);
     }
     return partitions;
@@ -238,6 +244,7 @@ export class Subscriber {
     const partitions = allPartitions.filter((partition) => names.has(toPartitionName(partition)));
     if (partitions.length === names.size) return partitions;
 
+    // This error is retriable, so `poll` warns and waits for the partitions to appear.
     const message = `not all of the partitions ${[...names].join(', ')} exist`;
     throw new ApiError(Errors.UNKNOWN_TOPIC_OR_PARTITION, message);
   }

@@ -39,7 +39,7 @@ import {
   fetchPartitionStates,
   type LeaderPartitionState,
 } from './partitions';
-import type { LogRange } from './record-counter';
+import type { LogRange } from './range-counter';
 import { listTopics } from './topics';
 
 /** How far a group has read one partition. */
@@ -364,7 +364,7 @@ function toBacklog(
 ): GroupBacklog {
   const { description, readsAborted } = groupPlan.group;
   const partitions = groupPlan.partitions.map((plan) =>
-    toPartitionProgress(plan, contents, { countsAborted: readsAborted }),
+    toPartitionProgress(plan, contents, { countsAbortedAndOpen: readsAborted }),
   );
   const isUnreadKnown =
     SETTLED_STATES.includes(description.state) &&

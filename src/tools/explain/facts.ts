@@ -9,7 +9,7 @@ import {
   toPartitionName,
 } from '../admin/cluster-client';
 import { describeConfigs } from '../admin/configs';
-import { fetchGroupPositions } from '../admin/group-offsets';
+import { fetchNumericOffsets } from '../admin/group-offsets';
 import { findGroup, type GroupDescription } from '../admin/groups';
 import { inspect } from '../admin/inspect';
 import { extractPartitions, hasLeader, type PartitionState } from '../admin/partitions';
@@ -63,7 +63,7 @@ export async function collectFacts(
 ): Promise<Facts> {
   const { group } = description;
   const exists = description.state !== 'Dead';
-  const offsets: GroupOffsets = exists ? await fetchGroupPositions(client, description) : new Map();
+  const offsets: GroupOffsets = exists ? await fetchNumericOffsets(client, description) : new Map();
   const usage = await findGroupUsage(client, description, offsets);
   const topics = [...usage.topics].slice(0, MAX_TOPICS);
   const clientFacts = await collectClientFacts(client, { group, topics }, [...usage.clientIds]);
@@ -204,7 +204,7 @@ export async function hasGroupChanged(facts: Facts): Promise<boolean> {
   if (newDescription.members.length > 0) return false;
 
   // A member may have joined, committed and left again.
-  const offsets = await fetchGroupPositions(client, newDescription);
+  const offsets = await fetchNumericOffsets(client, newDescription);
   return partitions.some(
     (partition) => partition.committedOffset !== offsets.get(toPartitionName(partition))?.offset,
   );

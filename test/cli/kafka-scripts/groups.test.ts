@@ -1,6 +1,6 @@
 /** What the tools for groups change, and what they must leave alone. */
 import { startBroker } from '../../../src';
-import { fetchGroupPositions } from '../../../src/tools/admin/group-offsets';
+import { fetchNumericOffsets } from '../../../src/tools/admin/group-offsets';
 import { listGroups } from '../../../src/tools/admin/groups';
 import { listTopics } from '../../../src/tools/admin/topics';
 import { GroupClient, LONG_SESSIONS, records } from '../../tools/console/groups-support';
@@ -25,7 +25,7 @@ const line = (name: string, options: string) =>
 const tool = (name: string, options: string) => run(line(name, options));
 
 async function offsetsOf(group: string, type: 'consumer' | 'share' | 'streams') {
-  const offsets = await fetchGroupPositions(members.client, { group, type });
+  const offsets = await fetchNumericOffsets(members.client, { group, type });
   return Object.fromEntries(Array.from(offsets, ([name, { offset }]) => [name, offset]));
 }
 

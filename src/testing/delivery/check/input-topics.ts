@@ -132,13 +132,13 @@ export class InputTopics implements Stage {
     const range = { from: Math.max(offset, bounds.startOffset), to: bounds.endOffset };
     // A committed transaction looks open until its markers are written, but its records must count.
     // During that time, the records of aborted transactions count too.
-    const countsAborted = bounds.hasOpenTransaction;
+    const countsAbortedAndOpen = bounds.hasOpenTransaction;
     const storedCount = await this.#nodes.attempt((client) =>
       countPartitionMessages(
         client,
         bounds,
         { ...range, logEnd: bounds.endOffset },
-        { countsAborted },
+        { countsAbortedAndOpen },
       ),
     );
     // Kafka Streams deletes records of its own topics, possibly since the offset was recorded.

@@ -300,7 +300,7 @@ export const produce = defineAction(
     const leaders = await fetchPartitionStates(client, topic);
     // Without a count, the parser ignores the partitions that the lines name.
     const partitionCount = keepsPartitions ? leaders.length : undefined;
-    const input = { lines, partitions: partitionCount, timestamp: context.now() };
+    const input = { lines, partitionCount, timestamp: context.now() };
     const isSmall = countCharacters(lines) <= MAX_INLINE_CHARACTERS;
     const { messages, invalid } = isSmall
       ? parseLinesTask.work(input)
