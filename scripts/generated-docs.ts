@@ -15,7 +15,7 @@ import type { SettingDefinition } from '../src/settings/definition';
 import { FAST_DEFAULTS, LENIENCIES, PERMANENT_DIFFERENCES } from '../src/settings/differences';
 import { GROUP_SETTINGS } from '../src/settings/group-settings';
 import { TOPIC_SETTINGS } from '../src/settings/topic-settings';
-import { REPORTERS } from '../src/tools/metrics/catalog';
+import { METRICS_BY_REPORTER } from '../src/tools/metrics/catalog';
 import { generateOptionsJson, generateOptionsPage, generateOptionTypes } from './generated-options';
 
 /**
@@ -66,7 +66,7 @@ function monitoringText(): string {
   const [text] = readFileSync(join(__dirname, '../docs/guides/monitoring.md'), 'utf8').split(
     heading,
   );
-  const tables = Object.entries(REPORTERS).flatMap(([reporter, metrics]) => [
+  const tables = Object.entries(METRICS_BY_REPORTER).flatMap(([reporter, metrics]) => [
     reporter,
     '',
     '| name | type | labels | meaning |',

@@ -39,8 +39,8 @@ interface ShareFacts extends Facts {
 }
 
 /**
- * The highest epoch after a group's first rebalance. The first member raises the epoch, and so does
- * the first use of its topics.
+ * The highest epoch after a group's first rebalance. The epoch starts at 1. The first member raises
+ * it, and so does the first use of its topics.
  */
 const MAX_FIRST_EPOCH = 3;
 
@@ -103,6 +103,7 @@ function checkFullWindow(facts: ShareFacts): Finding | undefined {
 async function checkOpenTransaction(facts: ShareFacts): Promise<Finding | undefined> {
   if (facts.settings.get('share.isolation.level') !== 'read_committed') return undefined;
   const partition = facts.partitions.find(({ stableOffset, highWatermark, shareLag }) => {
+    // The transaction is the cause only if the records that it holds back explain all the lag.
     const unstableCount = highWatermark - stableOffset;
     return unstableCount > 0 && shareLag !== null && shareLag <= unstableCount;
   });
@@ -110,11 +111,12 @@ async function checkOpenTransaction(facts: ShareFacts): Promise<Finding | undefi
   return explainOpenTransaction(facts, partition, { isIsolationKnown: true });
 }
 
+/** Reports a group that has no lag only because it started after all existing records. */
 function checkStartAtLatest(facts: ShareFacts): Finding | undefined {
   const { description, settings, partitions } = facts;
   if (settings.get('share.auto.offset.reset') !== 'latest') return undefined;
-  const hasLag = partitions.some(({ shareLag }) => shareLag !== null && shareLag > 0);
-  if (hasLag || !hasNeverReceivedRecords(facts)) return undefined;
+  const hasReportedLag = partitions.some(({ shareLag }) => shareLag !== null && shareLag > 0);
+  if (hasReportedLag || !hasNeverReceivedRecords(facts)) return undefined;
 
   const skippedPartitions = partitions.filter(
     ({ startOffset, committedOffset, highWatermark }) =>
@@ -151,6 +153,7 @@ function checkUnassignedPartition({ description, partitions }: ShareFacts): Find
   return { cause: 'unassigned', isProblem: false, parts };
 }
 
+/** Reports a group that looks finished, although it has given up on some records. */
 function checkArchivedRecords(facts: ShareFacts): Finding | undefined {
   const { description, partitions, archived } = facts;
   const [example] = archived;

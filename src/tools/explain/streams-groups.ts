@@ -68,15 +68,15 @@ function checkStatuses({ connections, description }: Facts): Finding | undefined
 
   // A status of an earlier run may be outdated, so only the first member counts: the list starts
   // with the open connections, and then the newest.
-  const newestTrace = connections.listGroupTraces(group).find(({ memberId }) => memberId !== null);
+  const memberTrace = connections.listGroupTraces(group).find(({ memberId }) => memberId !== null);
   const hasExited = state === 'Empty';
-  for (const { code, detail } of newestTrace?.streamsStatuses ?? []) {
-    const status = BLOCKING_STATUSES[code];
-    if (status === undefined) continue;
+  for (const { code, detail } of memberTrace?.streamsStatuses ?? []) {
+    const advice = BLOCKING_STATUSES[code];
+    if (advice === undefined) continue;
     // Only wrong partition counts are sure to block the next run too.
     if (hasExited && code !== INCORRECTLY_PARTITIONED_TOPICS) continue;
 
-    const { isProblem, remedy } = status;
+    const { isProblem, remedy } = advice;
     const reason = removeFinalPeriod(detail);
     const parts = hasExited
       ? msg`The streams group ${formatGroup(group)} exited without tasks (${reason}): ${remedy}.`

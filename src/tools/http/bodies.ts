@@ -7,7 +7,7 @@ import { HttpError } from './types';
 
 /** The limit for all bodies together. Parsing them takes several times as much memory. */
 const MAX_TOTAL_BYTES = 16 * 1024 * 1024;
-/** A body up to this size is always accepted, so large ones cannot starve ordinary requests. */
+/** A body up to this size is exempt from that limit, so large ones cannot starve it. */
 const MAX_SMALL_BODY_BYTES = 16 * 1024;
 /** After this time without data, a body is rejected if another one needs its memory. */
 const STALLED_MS = 2_000;
@@ -78,10 +78,12 @@ export class Bodies {
     }
     if (bodyBytes <= MAX_SMALL_BODY_BYTES) return;
 
+    // A route that allows a body above the total limit must still be able to receive one.
     const limitBytes = Math.max(MAX_TOTAL_BYTES, maxBytes);
     const missingBytes = bodyBytes - receivedBytes;
     const fits = () => {
-      // A client's other bodies count twice, so it gets at most half of what others leave.
+      // The total already includes the client's other bodies. Counting them twice limits it to
+      // about half of the memory that other clients leave.
       const otherBodiesBytes = (this.#bytesByClient.get(client) ?? 0) - receivedBytes;
       return this.#totalBytes + otherBodiesBytes + missingBytes <= limitBytes;
     };
@@ -136,9 +138,12 @@ export class Bodies {
     request.on('data', onData);
     finished(request, (error) => {
       this.#partialBodies.delete(partialBody);
-      if (error) abort(new HttpError(400, `The body is incomplete: ${error.message}`));
+      if (error) {
+        abort(new HttpError(400, `The body is incomplete: ${error.message}`));
+        return;
+      }
       // Emptying `chunks` frees them while the listeners of the request still exist.
-      else resolve(Buffer.concat(chunks.splice(0)));
+      resolve(Buffer.concat(chunks.splice(0)));
     });
     return promise;
   }

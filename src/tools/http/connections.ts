@@ -24,7 +24,7 @@ const MAX_KEEP_ALIVE_CONNECTIONS = 200;
 /** Checking the memory sorts all connections, so it happens only after this much new data. */
 const CHECK_MEMORY_AFTER_BYTES = 1024 * 1024;
 
-export interface ConnectionLimits {
+export interface ConnectionOptions {
   /** Beyond this number, a new connection replaces the oldest one that is not being served. */
   readonly maxConnections: number;
   /**
@@ -36,10 +36,13 @@ export interface ConnectionLimits {
   readonly log: Logger;
 }
 
-/** Enforces the limits, and calls `handle` for each connection's requests, one after another. */
+/**
+ * Enforces the limits, and calls `handle` for each connection's requests, one after another. Under
+ * Bun, it only passes the requests on, and no limit applies.
+ */
 export function serveConnections(
   server: http.Server,
-  limits: ConnectionLimits,
+  options: ConnectionOptions,
   handle: http.RequestListener,
 ): void {
   // Bun's HTTP server reads its sockets in native code, so the socket cannot be wrapped.
@@ -49,7 +52,7 @@ export function serveConnections(
     return;
   }
 
-  const limiter = new ConnectionLimiter(limits);
+  const limiter = new ConnectionLimiter(options);
   // Node's own listener starts the HTTP parser, and accepts any stream in place of the socket.
   const [startParser] = server.listeners('connection');
   invariant(startParser !== undefined, 'An HTTP server listens to its own connections.');
@@ -76,10 +79,10 @@ class ConnectionLimiter {
   readonly #connections = new Set<PacedSocket>();
   #bytesSinceMemoryCheck = 0;
 
-  constructor(private readonly limits: ConnectionLimits) {}
+  constructor(private readonly options: ConnectionOptions) {}
 
   add(socket: Socket): PacedSocket {
-    const connection = new PacedSocket(socket, this.limits.takeTurn, (addedBytes) =>
+    const connection = new PacedSocket(socket, this.options.takeTurn, (addedBytes) =>
       this.#limitMemory(addedBytes),
     );
     connection.once('close', () => this.#connections.delete(connection));
@@ -96,7 +99,7 @@ class ConnectionLimiter {
     const isServerCrowded = this.#connections.size > MAX_KEEP_ALIVE_CONNECTIONS;
     connection.onRequest(request, { isServerCrowded });
     if (connection.openRequestCount > MAX_PIPELINED_REQUESTS) {
-      this.#reject(
+      this.#closeWithWarning(
         connection,
         `send at most ${MAX_PIPELINED_REQUESTS} requests before their responses`,
       );
@@ -113,7 +116,7 @@ class ConnectionLimiter {
 
   /** Closes the oldest connection that is not being served, if there are too many. */
   limitConnections(): void {
-    const { maxConnections } = this.limits;
+    const { maxConnections } = this.options;
     const openCount = this.#connections.size;
     if (openCount <= Math.min(maxConnections, MAX_UNSERVED_CONNECTIONS)) return;
 
@@ -133,13 +136,17 @@ class ConnectionLimiter {
     let heldBytes = 0;
     for (const connection of allButLargest) {
       heldBytes += connection.heldBytes;
-      if (heldBytes <= this.limits.maxHeldBytes) continue;
-      this.#reject(connection, 'send fewer large requests at once, and read all responses');
+      if (heldBytes <= this.options.maxHeldBytes) continue;
+      this.#closeWithWarning(
+        connection,
+        'send fewer large requests at once, and read all responses',
+      );
     }
   }
 
-  #reject(connection: PacedSocket, fix: string): void {
-    this.limits.log.warnOncePerMinute(
+  #closeWithWarning(connection: PacedSocket, fix: string): void {
+    // The last argument gives each fix its own warning per minute.
+    this.options.log.warnOncePerMinute(
       'closed the connection of an HTTP client that sent too much at once',
       { fix },
       fix,

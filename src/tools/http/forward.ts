@@ -8,8 +8,8 @@ export type ForwardedResponse = HttpResponse & { readonly body: AsyncIterable<Ui
 
 /**
  * Sends the query, the token and the body of a request to `url`, which must have no query. It drops
- * all other headers, so the caller must have checked the host and the origin. Rejects with status
- * 503 if the node does not respond.
+ * all other headers, so the caller must have checked the host, the origin and that there is a
+ * token. Rejects with status 503 if the node does not respond.
  */
 export function forward(
   method: 'GET' | 'POST',

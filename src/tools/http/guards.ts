@@ -15,7 +15,7 @@ const BEARER_TOKEN = /^Bearer +(\S+)$/i;
 /** Documentation and tests use these in place of a public top-level domain (RFC 2606). */
 const EXAMPLE_DOMAINS = ['example', 'invalid'];
 
-/** Rejects POSTs from web pages, by the Origin header that a browser sends with each POST. */
+/** Rejects any request with an Origin header, which a browser sends at least with each POST. */
 export const rejectOrigins: Guard = ({ origin }) => {
   if (origin !== undefined) {
     throw new HttpError(403, 'Browsers may not use this port. Send no Origin header.');
@@ -53,7 +53,7 @@ export function requireKnownHost(rules: HostRules): Guard {
     // Only HTTP/1.0 may omit the host, as the checks of load balancers do. Browsers never do.
     if (host === undefined || allowed.includes('*')) return;
     const name = toHostName(String(host));
-    if (isPrivateHost(name)) return;
+    if (isSafeFromRebinding(name)) return;
 
     const knownHosts = allowed.concat(listOwnHosts?.() ?? []);
     if (knownHosts.some((knownHost) => toHostName(knownHost) === name)) return;
@@ -72,15 +72,15 @@ let publicTopLevelDomains: ReadonlySet<string> | undefined;
  * Whether this is an IP address, or a name that nobody can register. That takes IANA's list,
  * because the Kubernetes service `registry.kafka` has the same form as `attacker.com`.
  */
-function isPrivateHost(name: string): boolean {
+function isSafeFromRebinding(name: string): boolean {
   if (isIP(name.replace(BRACKETED_IPV6, '$1')) !== 0) return true;
   if (!DNS_NAME.test(name)) return false;
   if (!name.includes('.')) return true;
 
   publicTopLevelDomains ??= new Set<string>([...require('tlds'), ...EXAMPLE_DOMAINS]);
-  const domain = name.slice(name.lastIndexOf('.') + 1);
+  const topLevelDomain = name.slice(name.lastIndexOf('.') + 1);
   // The list has international domains in Unicode, and a header has them in Punycode.
-  return !publicTopLevelDomains.has(domain) && !domain.startsWith('xn--');
+  return !publicTopLevelDomains.has(topLevelDomain) && !topLevelDomain.startsWith('xn--');
 }
 
 /**

@@ -35,15 +35,15 @@ export class PacedSocket extends Duplex {
   #isServerCrowded = false;
   /** An estimate of the memory that the open requests take. */
   #requestBytes = 0;
-  /** At least this much of the input is still the latest request's body. It can be negative. */
-  #bodyBytesLeft = 0;
+  /** A lower bound for the unread bytes of the latest request's body. It can be negative. */
+  #minBodyBytesLeft = 0;
   #latestRequest: IncomingMessage | undefined;
   /** Whether the parser has asked for input, and no turn is scheduled to pass it on. */
   #wantsInput = false;
   /** Whether the rest of a rejected body is left unread until the connection closes. */
   #ignoresInput = false;
 
-  /** `onBytesHeld` is called whenever `heldBytes` grows. */
+  /** `onBytesHeld` reports input of open requests as it is read, and output as sending starts. */
   constructor(
     private readonly socket: Socket,
     private readonly takeTurn: TakeTurn,
@@ -84,7 +84,7 @@ export class PacedSocket extends Duplex {
     this.#openRequests.add(request);
     this.#latestRequest = request;
     // The slice that ended the headers may have contained the start of the body.
-    this.#bodyBytesLeft = Number(request.headers['content-length'] ?? 0) - MAX_PARSED_BYTES;
+    this.#minBodyBytesLeft = Number(request.headers['content-length'] ?? 0) - MAX_PARSED_BYTES;
   }
 
   /** Records that the response to a request has ended, which can resume reading. */
@@ -129,7 +129,8 @@ export class PacedSocket extends Duplex {
     done(error);
   }
 
-  get #hasInput(): boolean {
+  /** Whether the parser may now get a slice, or the end of the input. */
+  get #canPassInput(): boolean {
     if (this.#ignoresInput) return false;
     // Node ends the connection as soon as the client does, so a pending response goes first.
     if (this.socket.readableEnded) return this.writableLength === 0;
@@ -137,25 +138,29 @@ export class PacedSocket extends Duplex {
     return this.socket.readableLength > 0 && !isFarAhead;
   }
 
+  /** A slice may be large only if all of it is sure to be body, which the parser merely copies. */
+  get #maxSliceBytes(): number {
+    return Math.max(MAX_PARSED_BYTES, Math.min(this.#minBodyBytesLeft, MAX_COPIED_BYTES));
+  }
+
   /** Schedules a turn to pass on the next slice, if there is one and the parser wants it. */
   #offerInput(): void {
     // An empty socket reports its end only if somebody reads.
     if (this.socket.readableLength === 0) this.socket.read(0);
-    if (!this.#wantsInput || !this.#hasInput) return;
+    if (!this.#wantsInput || !this.#canPassInput) return;
     this.#wantsInput = false;
     void this.takeTurn().then(() => this.#passInput());
   }
 
   #passInput(): void {
     if (this.socket.destroyed) return;
-    if (!this.#hasInput) {
+    if (!this.#canPassInput) {
       this.#wantsInput = true;
       return;
     }
 
-    const maxBytes = Math.max(MAX_PARSED_BYTES, Math.min(this.#bodyBytesLeft, MAX_COPIED_BYTES));
-    const length = Math.min(maxBytes, this.socket.readableLength);
-    this.#bodyBytesLeft -= length;
+    const length = Math.min(this.#maxSliceBytes, this.socket.readableLength);
+    this.#minBodyBytesLeft -= length;
     const isEndOfInput = length === 0;
     this.push(isEndOfInput ? null : this.socket.read(length));
 

@@ -12,7 +12,7 @@ import { nodeClock } from '../../platform/clock/node-clock';
 import type { ListeningSocket, Logger } from '../../platform/platform';
 import { FileDescriptors } from '../../platform/process/file-descriptors';
 import { Bodies, isChunked } from './bodies';
-import { type ConnectionLimits, serveConnections } from './connections';
+import { type ConnectionOptions, serveConnections } from './connections';
 import {
   createJsonResponse,
   type Handler,
@@ -36,7 +36,7 @@ const MAX_QUERY_PARAMETERS = 100;
 const MAX_COMPARED_PATH_LENGTH = 100;
 
 export interface HttpServerOptions
-  extends Partial<Pick<ConnectionLimits, 'maxConnections' | 'maxHeldBytes'>> {
+  extends Partial<Pick<ConnectionOptions, 'maxConnections' | 'maxHeldBytes'>> {
   readonly host: string;
   /** 0 chooses a free port. */
   readonly port: number;
@@ -52,7 +52,7 @@ type Router = createRouter.Instance<createRouter.HTTPVersion.V1>;
 type RoutedMount = Mount & { router?: Router };
 
 interface RouteMatch {
-  readonly route: Route;
+  readonly handler: Handler;
   readonly params: HttpRequest['params'];
 }
 
@@ -80,11 +80,13 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
     Math.min(MAX_CONNECTIONS, new FileDescriptors().limit * SHARE_OF_DESCRIPTORS);
   const clock = nodeClock();
   const takeTurn = sharedTurns(clock);
-  const limits = { maxConnections, maxHeldBytes, takeTurn, log };
+  const connectionOptions = { maxConnections, maxHeldBytes, takeTurn, log };
   const context = { mounts, bodies: new Bodies(clock), takeTurn, log };
 
   const server = createServer();
-  serveConnections(server, limits, (request, response) => serveRequest(context, request, response));
+  serveConnections(server, connectionOptions, (request, response) =>
+    serveRequest(context, request, response),
+  );
   return listen(server, options);
 }
 
@@ -97,7 +99,7 @@ function createServer(): http.Server {
   }
   // Node silently drops further headers. One more than the limit lets `checkHead` notice them.
   server.maxHeadersCount = MAX_HEADERS + 1;
-  // Clients do not retry a POST if the server closes an idle connection at the same moment.
+  // Idle connections never time out, because clients do not retry a POST that races with a close.
   server.keepAliveTimeout = 0;
   return server;
 }
@@ -133,6 +135,7 @@ async function serveRequest(
   response: http.ServerResponse,
 ): Promise<void> {
   const [path = ''] = String(request.url).split('?', 1);
+  // The slashes make a prefix match only whole segments of the path.
   const mount = mounts.find(({ prefix }) => `${path}/`.startsWith(`${prefix}/`));
   const result = await dispatch(mount, path, response, bodies).catch((error: unknown) => {
     const toResponse = mount?.toErrorResponse ?? toErrorResponse;
@@ -187,8 +190,7 @@ async function dispatch(
   if (mount === undefined) throw new HttpError(404, `There is no ${path}.`);
   for (const guard of mount.guards) guard(headers);
 
-  // Any other method matches no route, and gets status 404 or 405.
-  const method = request.method === 'HEAD' ? 'GET' : (request.method as Route['method']);
+  const method = request.method === 'HEAD' ? 'GET' : String(request.method);
   if (method === 'GET' && isChunked(request)) {
     throw new HttpError(400, 'A GET must not have a body.');
   }
@@ -203,20 +205,21 @@ async function dispatch(
     clientHost: plainAddress(socket.remoteAddress),
     signal: lifetime.signal,
   };
-  const { route, params } = mount.accept
-    ? { route: await mount.accept(head, method, path), params: {} }
+  const { handler, params } = mount.accept
+    ? { handler: await mount.accept(head, method, path), params: {} }
     : findRoute(mount, method, path);
-  const { maxBodyBytes = 0, client = head.clientHost }: Handler = route;
+  const { maxBodyBytes = 0, client = head.clientHost } = handler;
   return bodies.use(response, client, maxBodyBytes, (body) =>
-    route.handle({ ...head, params, body }),
+    handler.handle({ ...head, params, body }),
   );
 }
 
-function findRoute(mount: RoutedMount, method: Route['method'], path: string): RouteMatch {
+function findRoute(mount: RoutedMount, method: string, path: string): RouteMatch {
   mount.router ??= buildRouter(mount);
-  const match = mount.router.find(method, path);
+  // The cast is safe, because an unknown method just matches no route.
+  const match = mount.router.find(method as Route['method'], path);
   if (match === null) throw createMissingRouteError(mount, mount.router, path);
-  return { route: match.store as Route, params: match.params };
+  return { handler: match.store as Route, params: match.params };
 }
 
 async function sendResponse(

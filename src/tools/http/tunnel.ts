@@ -14,6 +14,7 @@ export const TUNNEL_HOST = '127.0.0.1';
 const MAX_CONNECTIONS = 1000;
 
 interface Target {
+  /** It must have a port other than the default of its scheme, which `URL` drops. */
   readonly url: string;
   /** Aborting it ends the connection. */
   readonly signal: AbortSignal;

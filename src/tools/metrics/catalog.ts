@@ -208,7 +208,7 @@ export const METRICS = { ...BROKER, ...CLUSTER, ...LEADER, ...COORDINATOR, ...CO
 export type MetricName = keyof typeof METRICS;
 
 /** Groups the metrics for the guide. Each key is the sentence that says who reports them. */
-export const REPORTERS: Readonly<Record<string, Readonly<Record<string, Metric>>>> = {
+export const METRICS_BY_REPORTER: Readonly<Record<string, Readonly<Record<string, Metric>>>> = {
   'Each broker reports these about itself.': BROKER,
   'The unfenced broker with the lowest id reports these for the whole cluster.': CLUSTER,
   'The leader of the partition reports these.': LEADER,

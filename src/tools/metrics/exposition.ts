@@ -20,7 +20,7 @@ export interface Durations {
 
 /** The lines of one metric. The format requires that they stay together. */
 interface Family {
-  readonly labels: readonly string[];
+  readonly labelNames: readonly string[];
   readonly chunks: Buffer[];
   /** The lines that have not been encoded into a chunk yet. */
   text: string;
@@ -64,11 +64,11 @@ export class Exposition {
   add<Name extends MetricName>(
     name: Name,
     value: number | boolean | undefined,
-    ...labels: LabelValues<Name>
+    ...labelValues: LabelValues<Name>
   ): void {
-    if (value === undefined || this.#isDropped(name, labels)) return;
+    if (value === undefined || this.#isDropped(name, labelValues)) return;
     const family = this.#getOrCreateFamily(name);
-    this.#write(family, name, this.#formatLabels(family, labels), Number(value));
+    this.#write(family, name, this.#formatLabels(family, labelValues), Number(value));
   }
 
   /** Adds the series of a histogram, in seconds and with cumulative buckets. */
@@ -76,11 +76,11 @@ export class Exposition {
     name: Name,
     boundsMs: readonly number[],
     { buckets, totalMs }: Durations,
-    ...labels: LabelValues<Name>
+    ...labelValues: LabelValues<Name>
   ): void {
-    if (this.#isDropped(name, labels)) return;
+    if (this.#isDropped(name, labelValues)) return;
     const family = this.#getOrCreateFamily(name);
-    const labelText = this.#formatLabels(family, labels);
+    const labelText = this.#formatLabels(family, labelValues);
     const labelPrefix = labelText === '' ? '' : `${labelText},`;
     const upperBounds = [...boundsMs.map((boundMs) => boundMs / 1000), '+Inf'];
 
@@ -111,20 +111,21 @@ export class Exposition {
     let family = this.#families.get(name);
     if (family === undefined) {
       const { type, help, labels }: Metric = METRICS[name];
-      family = { labels, chunks: [], text: `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n` };
+      const header = `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n`;
+      family = { labelNames: labels, chunks: [], text: header };
       this.#families.set(name, family);
     }
     return family;
   }
 
-  #formatLabels({ labels }: Family, values: readonly LabelValue[]): string {
+  #formatLabels({ labelNames }: Family, values: readonly LabelValue[]): string {
     let labelText = '';
-    for (let index = 0; index < labels.length; index++) {
+    for (let index = 0; index < labelNames.length; index++) {
       const value = values[index];
       if (value === undefined || value === '') continue;
       const text = typeof value === 'number' ? value : this.#escape(value);
       if (labelText !== '') labelText += ',';
-      labelText += `${labels[index]}="${text}"`;
+      labelText += `${labelNames[index]}="${text}"`;
     }
     return labelText;
   }

@@ -18,8 +18,13 @@ import type { ConsumedPartition } from './leaders';
 
 /** What kafka_exporter reports as the offset and the lag of a partition without a commit. */
 const NO_COMMIT = -1;
+/** Stands in for a missing commit, because the whole log is then unread. */
+const FIRST_OFFSET = 0;
 
-type Commit = Pick<GroupPosition, 'shareLag'> & { readonly committed: Offset };
+interface Commit extends Pick<GroupPosition, 'shareLag'> {
+  /** An offset above 2^53 is rounded, as it would be in Prometheus, which stores floats. */
+  readonly committed: Offset;
+}
 
 /** What one group has committed in a topic that it reads. Both maps are by partition index. */
 interface TopicCommits {
@@ -114,8 +119,8 @@ export class CommitSnapshot {
     const partitions = yield* this.#getOrCreatePartitions(topic);
     for (const [index, { agesMs }] of partitions) {
       yield;
-      // `LeaderClient` fills in the age for each key. Without a commit, the whole log is unread.
-      agesMs.set(commits.get(index)?.committed ?? 0, null);
+      // `LagClient` fills in the age for each key.
+      agesMs.set(commits.get(index)?.committed ?? FIRST_OFFSET, null);
     }
     const isShareGroup = this.#shareSubscriptions.has(groupId);
     this.#entries.push({ groupId, isShareGroup, topic, commits, partitions });
@@ -157,6 +162,7 @@ export function* addTopicLagSeries(out: Exposition, snapshot: CommitSnapshot): S
     const uncommittedCount = topic.partitions.length - commits.size;
     out.add(`ottla_${kind}_unread_offsets`, unreadSum, ...labels);
     out.add(`ottla_${kind}_lag_seconds`, lagSeconds, ...labels);
+    // Despite its name, this metric covers share groups too.
     out.add('ottla_consumergroup_uncommitted_partitions', uncommittedCount, ...labels);
     if (commits.size === 0) continue;
 
@@ -195,7 +201,7 @@ function* sumLag(entry: TopicCommits): Steps<TopicLag> {
   const totals: TopicLag = { offsetSum: 0, lagSum: 0, unreadSum: 0, maxAgeMs: 0 };
   for (let index = 0; index < entry.topic.partitions.length; index++) {
     const position = getPosition(entry, index);
-    const offset = Number(position.committed ?? 0);
+    const offset = Number(position.committed ?? FIRST_OFFSET);
     const unreadCount = computeUnread(position)?.count ?? null;
     totals.offsetSum += offset;
     totals.unreadSum = addIfKnown(totals.unreadSum, unreadCount);

@@ -1,6 +1,7 @@
 /**
- * Queries partition leaders for the offsets and timestamps that the lag metrics need. A slow or
- * dead broker must not fail the scrape, so whatever does not arrive in time stays unknown.
+ * Queries partition leaders for the offsets and timestamps that the lag metrics need, and the
+ * coordinator for the offsets of share groups. A slow or dead broker must not fail the scrape, so
+ * whatever does not arrive in time stays unknown.
  */
 import type { LeaderEpoch, NodeId, Offset, TopicPartition } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
@@ -12,7 +13,7 @@ import { inspect } from '../admin/inspect';
 import { EARLIEST, LATEST, listOffsetsOnLeader } from '../admin/partitions';
 import { MAX_AGE_POSITIONS } from '../observer/reports/inspection';
 
-/** A partition that groups read. `LeaderClient.fillPartitions` sets its offsets and ages. */
+/** A partition that groups read. `LagClient.fillPartitions` sets its offsets and ages. */
 export interface ConsumedPartition extends TopicPartition {
   readonly currentLeaderEpoch: LeaderEpoch;
   /** The log start offset, or null if it is unknown. */
@@ -47,7 +48,7 @@ const PARTITIONS_PER_REQUEST = 250;
 const GROUPS_PER_REQUEST = 20;
 
 /** Sends the requests of a node's scrapes, with at most one in flight for each target. */
-export class LeaderClient {
+export class LagClient {
   /** Targets that have not responded to an earlier scrape yet. They are skipped in this one. */
   readonly #busyTargets = new Set<Target>();
 
@@ -60,7 +61,7 @@ export class LeaderClient {
   async fillPartitions(byLeader: ReadonlyMap<NodeId, readonly ConsumedPartition[]>): Promise<void> {
     await this.#runWithDeadline((deadline) => {
       const queries = Array.from(byLeader, ([leader, partitions]) =>
-        this.#runUnlessBusy(leader, () => this.#fillFromLeader(leader, partitions, deadline)),
+        this.#tryQuery(leader, () => this.#fillFromLeader(leader, partitions, deadline)),
       );
       return Promise.all(queries);
     });
@@ -75,7 +76,7 @@ export class LeaderClient {
     const offsets: GroupOffsets[] = [];
     if (groupIds.length === 0) return offsets;
     await this.#runWithDeadline((deadline) =>
-      this.#runUnlessBusy('share groups', async () => {
+      this.#tryQuery('share groups', async () => {
         for (const batch of batchUntilDeadline(groupIds, GROUPS_PER_REQUEST, deadline)) {
           await nextTurn(client.platform.clock);
           offsets.push(...(await fetchOffsetsOfGroups(client, coordinator, 'share', batch)));
@@ -105,7 +106,8 @@ export class LeaderClient {
     }
   }
 
-  async #runUnlessBusy(target: Target, run: () => Promise<void>): Promise<void> {
+  /** Calls `run` unless the target is busy, and ignores a failed request. */
+  async #tryQuery(target: Target, run: () => Promise<void>): Promise<void> {
     if (this.#busyTargets.has(target)) return;
     this.#busyTargets.add(target);
     try {

@@ -13,7 +13,7 @@ import { createNodeTransport } from '../node-transport';
 import { Exposition } from './exposition';
 import { addGroupSeries, addTransactionSeries } from './group-series';
 import { addPartitionLagSeries, addTopicLagSeries } from './lag-series';
-import { LeaderClient } from './leaders';
+import { LagClient } from './leaders';
 import {
   addConnectionSeries,
   addDeliverySeries,
@@ -41,23 +41,23 @@ const HEADERS = { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' };
 export class NodeMetrics {
   readonly #node: KafkaNode;
   readonly #processMonitor = new ProcessMonitor();
-  readonly #clock: Clock;
+  readonly #platformClock: Clock;
   readonly #scrapes: SharedScrapes;
-  readonly #leaders: LeaderClient;
+  readonly #lagClient: LagClient;
   readonly #loopTotals: LoopTotals;
   readonly #raftTotals: RaftTotals;
 
   /** `platform` must outlive the node, so that a scrape ends even if a test kills the node. */
   constructor(node: KafkaNode, platform: Pick<Platform, 'clock' | 'random'>) {
-    const { clock } = node.services;
+    const nodeClock = node.services.clock;
     const { startedAtMs } = node.quorum.raftClient.counters;
     this.#node = node;
-    this.#clock = platform.clock;
+    this.#platformClock = platform.clock;
     this.#scrapes = new SharedScrapes(platform.clock, () => this.#collect(), MAX_HELD_BYTES);
     const client = new ClusterClient(platform, createNodeTransport(node), RETRY_TIMEOUT_MS);
-    this.#leaders = new LeaderClient(client);
-    this.#loopTotals = new RecentTotals(clock, startedAtMs);
-    this.#raftTotals = new RecentTotals(clock, startedAtMs);
+    this.#lagClient = new LagClient(client);
+    this.#loopTotals = new RecentTotals(nodeClock, startedAtMs);
+    this.#raftTotals = new RecentTotals(nodeClock, startedAtMs);
   }
 
   /** Returns the response to `GET /metrics`. Its values are not older than the call. */
@@ -67,7 +67,7 @@ export class NodeMetrics {
 
   close(): void {
     this.#processMonitor.close();
-    this.#leaders.close();
+    this.#lagClient.close();
   }
 
   async #collect(): Promise<Buffer[]> {
@@ -77,7 +77,7 @@ export class NodeMetrics {
     const out = new Exposition({ includesPartitions, maxBytes: MAX_SCRAPE_BYTES });
 
     // The first scrape may just have spent a turn on loading this module.
-    await nextTurn(this.#clock);
+    await nextTurn(this.#platformClock);
     addProcessSeries(out, await this.#processMonitor.read(), this.#loopTotals);
     addDiskSeries(out, node);
     addQuorumSeries(out, node, this.#raftTotals);
@@ -104,9 +104,9 @@ export class NodeMetrics {
     const snapshot = await this.#runInTurns(addGroupSeries(out, node, image));
 
     const { shareGroupIds } = snapshot;
-    const shareOffsets = await this.#leaders.fetchShareOffsets(node.nodeId, shareGroupIds);
+    const shareOffsets = await this.#lagClient.fetchShareOffsets(node.nodeId, shareGroupIds);
     await this.#runInTurns(snapshot.addShareOffsets(shareOffsets));
-    await this.#leaders.fillPartitions(snapshot.partitionsByLeader);
+    await this.#lagClient.fillPartitions(snapshot.partitionsByLeader);
     await this.#runInTurns(addTopicLagSeries(out, snapshot));
     // These are the most numerous series. They come last, so that the size limit drops them first.
     if (out.options.includesPartitions) {
@@ -115,6 +115,6 @@ export class NodeMetrics {
   }
 
   #runInTurns<Result>(steps: Steps<Result>): Promise<Result> {
-    return inTurns(this.#clock, steps);
+    return inTurns(this.#platformClock, steps);
   }
 }

@@ -21,10 +21,13 @@ export type RaftTotals = RecentTotals<
   'appendedRecords' | 'fetchedRecords' | 'commits' | 'commitMs'
 >;
 
-interface SoftwareCount {
+interface Software {
   readonly name: string;
   readonly version: string;
-  count: number;
+}
+
+interface SoftwareCount extends Software {
+  readonly count: number;
 }
 
 interface ConnectionCounts {
@@ -41,9 +44,10 @@ const INITIAL_ERROR_BY_API = new Map<string, ErrorName>([
   ['Fetch', 'OFFSET_OUT_OF_RANGE'],
 ]);
 
-/** Clients choose the name of their software, and each name becomes a series. */
-const MAX_SOFTWARE_NAMES = 100;
+/** Clients choose the name and version of their software, and each pair becomes a series. */
+const MAX_SOFTWARE_SERIES = 100;
 const MAX_SOFTWARE_BYTES = 64;
+const OTHER_SOFTWARE: Software = { name: 'other', version: 'other' };
 
 /** Adds the CPU, memory and I/O usage of the process, and the load of its event loop. */
 export function addProcessSeries(out: Exposition, usage: ProcessUsage, totals: LoopTotals): void {
@@ -122,19 +126,19 @@ export function countConnections({ connections }: KafkaNode): ConnectionCounts {
     if (isConsole) continue;
     byListener.set(listener, (byListener.get(listener) ?? 0) + 1);
 
-    let name = truncate(clientSoftwareName, MAX_SOFTWARE_BYTES);
-    let version = truncate(clientSoftwareVersion, MAX_SOFTWARE_BYTES);
-    if (bySoftware.size >= MAX_SOFTWARE_NAMES && !bySoftware.has(`${name} ${version}`)) {
-      name = 'other';
-      version = 'other';
-    }
-    const key = `${name} ${version}`;
-    const software = bySoftware.get(key) ?? { name, version, count: 0 };
-    software.count += 1;
-    bySoftware.set(key, software);
+    const reported = {
+      name: truncate(clientSoftwareName, MAX_SOFTWARE_BYTES),
+      version: truncate(clientSoftwareVersion, MAX_SOFTWARE_BYTES),
+    };
+    const fits = bySoftware.size < MAX_SOFTWARE_SERIES || bySoftware.has(toSoftwareKey(reported));
+    const software = fits ? reported : OTHER_SOFTWARE;
+    const key = toSoftwareKey(software);
+    bySoftware.set(key, { ...software, count: (bySoftware.get(key)?.count ?? 0) + 1 });
   }
   return { byListener, bySoftware: [...bySoftware.values()] };
 }
+
+const toSoftwareKey = ({ name, version }: Software): string => `${name} ${version}`;
 
 /** Adds the request durations and the error counts of each API. */
 export function* addRequestSeries(out: Exposition, { counters }: KafkaNode): Steps {

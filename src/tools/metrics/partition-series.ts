@@ -65,7 +65,8 @@ export function* addReplicaSeries(
 function addIsrSeries(out: Exposition, partition: Partition): void {
   const { topic, index, leaderState, isUnderMinIsr, settings } = partition;
   const minIsr = leaderState?.effectiveMinIsr(settings.minInsyncReplicas);
-  out.add('kafka_cluster_partition_atminisr', getIsrSize(partition) === minIsr, topic, index);
+  const isAtMinIsr = minIsr !== undefined && getIsrSize(partition) === minIsr;
+  out.add('kafka_cluster_partition_atminisr', isAtMinIsr, topic, index);
   out.add('kafka_cluster_partition_underminisr', isUnderMinIsr, topic, index);
   out.add('kafka_cluster_partition_replicascount', getReplicaCount(partition), topic, index);
 }

@@ -19,15 +19,16 @@ import {
 
 /**
  * Memory is measured as a weight, in which a partition counts 1. Beyond this total, which is about
- * 20 MB, groups are evicted in the order in which they were first seen, which spares each commit
- * a reordering. An evicted group that is still active starts anew with its next commit.
+ * 20 MB, the groups that were seen first are evicted. Unlike LRU, this costs nothing per commit.
+ * An evicted group that is still active starts anew with its next commit.
  */
 const MAX_TOTAL_WEIGHT = 100_000;
 /** A group of this weight records no further partitions, so their history stays unknown. */
 const MAX_GROUP_WEIGHT = 5000;
 const MAX_GROUPS = 2000;
+/** Each group weighs at least this much, so the total weight also enforces `MAX_GROUPS`. */
 const EMPTY_GROUP_WEIGHT = MAX_TOTAL_WEIGHT / MAX_GROUPS;
-/** A group with a longer id starts at the maximum weight, to account for the id's memory. */
+/** A group with a longer id uses up its maximum weight for the id, and records no partitions. */
 const MAX_GROUP_ID_LENGTH = 1000;
 
 /** What OffsetCommit and TxnOffsetCommit have in common. */
@@ -52,7 +53,7 @@ interface PartitionCommits {
   previousOffset: Offset | null;
 }
 
-/** Only `CommitHistory` changes these fields. */
+/** What is known about the commits of one group. Only `CommitHistory` changes these fields. */
 class GroupCommits {
   /** The monotonic time of the latest commit. Null if this broker has seen none. */
   lastCommitMs: number | null = null;

@@ -62,7 +62,7 @@ export const toMemberKey = ({ groupId, memberId }: MemberIds): string =>
  * - `none`: it has at most looked up a coordinator or sent a ShareFetch.
  * - `non-member`: it has used offsets or described groups, like a tool or `assign()`.
  * - `member`: it has tried to join. It never returns to the states above, even if it leaves.
- * - `classic-member`: a `member` from its JoinGroup or Heartbeat until its LeaveGroup.
+ * - `classic-member`: it uses the classic protocol and has not left. LeaveGroup makes it `member`.
  *
  * `memberId` is null exactly in the first two states.
  */
@@ -70,12 +70,13 @@ class Membership {
   state: 'none' | 'non-member' | 'member' | 'classic-member' = 'none';
   /** Null if it has named no group, or one whose id is too long to keep. */
   groupId: string | null = null;
-  /** Empty until the coordinator has assigned an id. */
+  /** Null until it tries to join, and then empty until it has an id. */
   memberId: string | null = null;
   /** The keys of the latest members, newest first. Consumers can share a connection. */
   recentMembers: readonly string[] = [];
   /** The coordinator's latest error code for `groupId`. */
   errorCode: number = Errors.NONE;
+  /** Whether the connection has ever sent an OffsetCommit, even one that failed. */
   hasCommitted = false;
   /** The latest statuses that the coordinator sent to a streams group member (KIP-1071). */
   streamsStatuses: readonly StreamsStatus[] = [];
@@ -113,6 +114,7 @@ class Membership {
     if (this.state === 'classic-member') this.state = 'member';
   }
 
+  /** Unlike `onGroupNamed`, this also replaces the group of a member. */
   setGroup(groupId: string): void {
     if (groupId === this.groupId) return;
     this.groupId = groupId.length > MAX_GROUP_ID_LENGTH ? null : groupId;
@@ -126,12 +128,10 @@ class Membership {
   }
 }
 
-/**
- * The Fetch requests of a connection: `waiting` from a request until its response, else `idle`. The
- * fetch settings are those of the latest request.
- */
+/** The Fetch requests of a connection. The fetch settings are those of the latest request. */
 class FetchState {
-  state: 'idle' | 'waiting' = 'idle';
+  /** Whether a Fetch is waiting for its response. */
+  isWaiting = false;
   /**
    * The number of full fetches so far (KIP-227). A partition is in the fetch session exactly while
    * its `FetchPosition.generation` is the same.
@@ -148,7 +148,7 @@ class FetchState {
   hasSeenError = false;
 
   onRequest(request: RequestOf<typeof Fetch>): void {
-    this.state = 'waiting';
+    this.isWaiting = true;
     const isFullFetch = request.sessionEpoch <= 0;
     if (isFullFetch) this.generation += 1;
     this.minBytes = request.minBytes;
@@ -157,13 +157,13 @@ class FetchState {
   }
 
   onResponse(throttleTimeMs: number | undefined, nowMs: number): void {
-    this.state = 'idle';
+    this.isWaiting = false;
     this.respondedMs = nowMs;
     if (throttleTimeMs) this.throttledUntilMs = nowMs + throttleTimeMs;
   }
 
   onClosed(): void {
-    this.state = 'idle';
+    this.isWaiting = false;
   }
 }
 
@@ -176,7 +176,7 @@ export class ConsumerConnection {
    * connections share one limit.
    */
   readonly topics = new Map<string, Map<number, PartitionProgress>>();
-  /** False if a limit has kept partitions out of `topics`. */
+  /** False if a limit has kept partitions out of `topics`. It then gets no more until `reset`. */
   isComplete = true;
   /** Null while the connection is open. */
   closedMs: number | null = null;
@@ -231,7 +231,10 @@ export class ConsumerConnection {
     this.fetches.onClosed();
   }
 
-  /** Clears the history. The connection keeps its fetch session, and a member keeps its group. */
+  /**
+   * Clears errors and progress. The fetch session, a member's group and `hasCommitted` stay.
+   * So does `lastFault`, which is reported only while the fault lasts.
+   */
   reset(): void {
     for (const partitions of this.topics.values()) {
       for (const progress of partitions.values()) progress.reset(this.fetches.generation);

@@ -49,7 +49,7 @@ const MAX_LOOKUP_TOPICS = 20;
 const MAX_STATUS_LENGTH = 400;
 
 const JAVA_SOFTWARE_NAME = 'apache-kafka-java';
-/** Matches the names of the APIs on which a consumer depends. */
+/** Matches the APIs on which a consumer depends, and related ones such as DeleteGroups. */
 const CONSUMER_APIS = /Fetch|Group|Heartbeat|Coordinator|Offset|Metadata/;
 
 /** The fields that the heartbeats of consumer, share and streams groups can have. */
@@ -68,9 +68,9 @@ interface CommonResponseFields {
 export class ConsumerTracker {
   readonly #open = new Map<Session, ConsumerConnection>();
   /** The closed connections that had a group or a problem, the oldest first. */
-  #closedConsumers: ConsumerConnection[] = [];
-  /** The closed connections that only fetched. In one list, they would evict rejected clients. */
-  #closedFetchers: ConsumerConnection[] = [];
+  #closedWithGroupOrProblem: ConsumerConnection[] = [];
+  /** The closed connections that only fetched are kept apart, so they cannot evict those above. */
+  #closedFetchOnly: ConsumerConnection[] = [];
   /** The sum of `partitionCount` over `#open`. Each change of their `topics` must update it. */
   #partitionCount = 0;
 
@@ -82,7 +82,8 @@ export class ConsumerTracker {
 
   /** Returns the open and the recently closed connections, the most recently opened first. */
   listNewestFirst(): ConsumerConnection[] {
-    const consumers = [...this.#open.values(), ...this.#closedConsumers, ...this.#closedFetchers];
+    const closed = [...this.#closedWithGroupOrProblem, ...this.#closedFetchOnly];
+    const consumers = [...this.#open.values(), ...closed];
     return consumers.sort((left, right) => right.openedMs - left.openedMs);
   }
 
@@ -97,7 +98,7 @@ export class ConsumerTracker {
     const { name } = request.handler.api;
     switch (name) {
       case 'Fetch':
-        this.#onFetch(request, body as RequestOf<typeof Fetch>, this.getImage());
+        this.#onFetch(request, body as RequestOf<typeof Fetch>);
         break;
       case 'FindCoordinator': {
         const { keyType, key, coordinatorKeys } = body as RequestOf<typeof FindCoordinator>;
@@ -110,11 +111,8 @@ export class ConsumerTracker {
       case 'SyncGroup':
       case 'Heartbeat': {
         const { groupId, memberId } = body as MemberIds;
-        this.#getOrCreateConsumer(request).membership.becomeMember(
-          groupId,
-          memberId,
-          'classic-member',
-        );
+        const { membership } = this.#getOrCreateConsumer(request);
+        membership.becomeMember(groupId, memberId, 'classic-member');
         break;
       }
       case 'ShareGroupHeartbeat':
@@ -153,9 +151,10 @@ export class ConsumerTracker {
   onResponse(request: ObservedRequest, response: unknown, nowMs: number): void {
     const { name } = request.handler.api;
     if (response === undefined || response instanceof EncodedResponse) return;
+    // These two responses can start the tracking of a connection. All others only update it.
     if (name === 'Metadata') this.#onMetadata(request, response as ResponseDraft<typeof Metadata>);
     if (name === 'ListOffsets') {
-      this.#onListOffsets(request, response as ResponseDraft<typeof ListOffsets>, this.getImage());
+      this.#onListOffsets(request, response as ResponseDraft<typeof ListOffsets>);
     }
 
     const consumer = this.#open.get(request.session);
@@ -175,6 +174,7 @@ export class ConsumerTracker {
       case 'FindCoordinator': {
         const { coordinators } = response as ResponseDraft<typeof FindCoordinator>;
         const code = coordinators?.[0]?.errorCode ?? errorCode;
+        // Finding the coordinator must not erase the error of a failed join.
         if (code === Errors.GROUP_AUTHORIZATION_FAILED) membership.errorCode = code;
         break;
       }
@@ -188,7 +188,7 @@ export class ConsumerTracker {
       case 'ConsumerGroupHeartbeat':
       case 'ShareGroupHeartbeat':
       case 'StreamsGroupHeartbeat':
-        onHeartbeat(consumer, request.body as Heartbeat, response as HeartbeatResponse);
+        recordHeartbeat(consumer, request.body as Heartbeat, response as HeartbeatResponse);
     }
   }
 
@@ -209,21 +209,21 @@ export class ConsumerTracker {
     consumer.close(this.clock.monotonicMs());
 
     const hasGroup = membership.memberId !== null || membership.consumerGroupId !== null;
-    const hasGroupOrProblem =
-      hasGroup || failedLookup || lastFault || consumer.deniedTopics.length > 0;
+    const hasProblem =
+      failedLookup !== undefined || lastFault !== undefined || consumer.deniedTopics.length > 0;
     const hasFetched = consumer.fetches.generation > 0;
-    if (!hasGroupOrProblem && !hasFetched) return;
+    if (!hasGroup && !hasProblem && !hasFetched) return;
 
     if (partitionCount > MAX_CLOSED_PARTITIONS) consumer.topics.clear();
-    const history = hasGroupOrProblem ? this.#closedConsumers : this.#closedFetchers;
+    const history = hasGroup || hasProblem ? this.#closedWithGroupOrProblem : this.#closedFetchOnly;
     history.push(consumer);
     if (history.length > MAX_CLOSED_CONNECTIONS) history.shift();
   }
 
   /** Clears the history. Open connections keep their memberships and their fetch sessions. */
   reset(): void {
-    this.#closedConsumers = [];
-    this.#closedFetchers = [];
+    this.#closedWithGroupOrProblem = [];
+    this.#closedFetchOnly = [];
     for (const consumer of this.#open.values()) {
       consumer.reset();
       for (const [topic, { size }] of consumer.topics) {
@@ -234,9 +234,10 @@ export class ConsumerTracker {
     }
   }
 
-  #onFetch(request: ObservedRequest, body: RequestOf<typeof Fetch>, image: MetadataImage): void {
+  #onFetch(request: ObservedRequest, body: RequestOf<typeof Fetch>): void {
     if (isFromFollower(body) || request.session.listenerType !== 'broker') return;
     const consumer = this.#getOrCreateConsumer(request);
+    const image = this.getImage();
     const { fetches } = consumer;
     const nowMs = request.receivedAtMs;
     fetches.onRequest(body);
@@ -275,7 +276,7 @@ export class ConsumerTracker {
       let trackedPartitions: Map<number, PartitionProgress> | undefined;
       for (const { partitionIndex, errorCode, records, highWatermark } of topic.partitions) {
         if (errorCode) fetches.hasSeenError = true;
-        // Most partitions of most responses are empty.
+        // Most partitions are empty, and matter only if they set or clear an error.
         if (!fetches.hasSeenError && !records?.length) continue;
         trackedPartitions ??= topics.get(resolveTopicName(topic, this.getImage()));
         const progress = trackedPartitions?.get(partitionIndex);
@@ -290,12 +291,13 @@ export class ConsumerTracker {
 
   #onShareFetch(consumer: ConsumerConnection, response: ResponseDraft<typeof ShareFetch>): void {
     const image = this.getImage();
+    // An ACL covers a whole topic, so each topic is tracked as just one partition, number 0.
     for (const topic of response.responses.slice(0, MAX_FETCHED_PARTITIONS)) {
       consumer.hasAcquiredRecords ||= topic.partitions.some(
         ({ acquiredRecords }) => acquiredRecords.length > 0,
       );
-      // An ACL covers a whole topic, so partition 0 stands for all of its partitions.
       const isDenied = topic.partitions[0]?.errorCode === Errors.TOPIC_AUTHORIZATION_FAILED;
+      // An allowed topic matters only if there may be an earlier denial to clear.
       if (!isDenied && consumer.topics.size === 0) continue;
       const name = resolveTopicName(topic, image);
       const progress = this.#getOrCreateProgress(consumer, name, 0, image);
@@ -322,11 +324,9 @@ export class ConsumerTracker {
     };
   }
 
-  #onListOffsets(
-    request: ObservedRequest,
-    response: ResponseDraft<typeof ListOffsets>,
-    image: MetadataImage,
-  ): void {
+  /** Records the offsets at which a consumer may start. Tools send ListOffsets too. */
+  #onListOffsets(request: ObservedRequest, response: ResponseDraft<typeof ListOffsets>): void {
+    const image = this.getImage();
     const requestedTopics = (request.body as RequestOf<typeof ListOffsets>).topics;
     // The handler responds in the order of the request.
     for (const [topicIndex, { name, partitions }] of response.topics.entries()) {
@@ -337,9 +337,11 @@ export class ConsumerTracker {
         const consumer = this.#getOrCreateConsumer(request);
         const lookup = requestedTopics[topicIndex]?.partitions[index];
         const isLatest = lookup?.timestamp === LATEST_TIMESTAMP;
-        // Consumers that can look up a position long before they fetch send the leader epoch.
+        // A consumer may send this on a connection that has not joined. The epoch hints at that.
         const hasEpoch = lookup !== undefined && lookup.currentLeaderEpoch >= 0;
-        if (!isLatest && !hasEpoch && consumer.membership.memberId === null) continue;
+        const mayBeStartPosition = isLatest || hasEpoch || consumer.membership.memberId !== null;
+        if (!mayBeStartPosition) continue;
+
         const progress = this.#getOrCreateProgress(consumer, name, result.partitionIndex, image);
         progress?.onListedOffset(offset, lookup?.timestamp);
         // The epoch alone proves no consumer, because some admin clients send it too. Only Java's
@@ -417,7 +419,7 @@ export class ConsumerTracker {
   }
 }
 
-function onHeartbeat(
+function recordHeartbeat(
   consumer: ConsumerConnection,
   request: Heartbeat,
   response: HeartbeatResponse,
