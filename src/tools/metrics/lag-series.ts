@@ -108,6 +108,8 @@ export class CommitSnapshot {
 
         const commits = new Map<number, Commit>();
         for (const { partition, committed, lag = null } of offsetsByTopic.get(name) ?? []) {
+          // The offsets are newer than the image, so the topic may have grown.
+          if (partition >= topic.partitions.length) continue;
           commits.set(partition, { committed: Number(committed), shareLag: lag });
         }
         yield* this.#addTopic(groupId, topic, commits);
