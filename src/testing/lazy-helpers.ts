@@ -45,6 +45,7 @@ export class LazyHelpers {
       keepProcessAlive(() => callMethod(this.load(), method, args));
     const callDelivery: Dispatch = (method, args) =>
       keepProcessAlive(() => callMethod(this.load().delivery, method, args));
+    // `ClusterState` keeps the process alive by itself.
     const callState: Dispatch = (method, args) => callMethod(this.#loadState(), method, args);
 
     const testHelpers = createMethods('TestHelpers', callLocal);
@@ -72,7 +73,7 @@ export class LazyHelpers {
     };
   }
 
-  /** Frees the memory of the snapshots, even if the test still refers to the broker object. */
+  /** Drops the owner of the snapshots, because the test may still refer to the broker object. */
   releaseSnapshots(): void {
     this.#stateHelpers = undefined;
   }

@@ -28,7 +28,7 @@ export interface TimeState {
 
 export const REAL_TIME: TimeState = { aheadMs: 0, periodsByPartition: new Map() };
 
-type OffsetRange = LogId & { readonly startOffset: Offset; readonly endOffset: Offset };
+type LogOffsets = LogId & { readonly startOffset: Offset; readonly endOffset: Offset };
 
 /** The wall time that all nodes of a cluster share, and the history of its jumps. */
 export class BrokerTime implements TimeShift {
@@ -85,12 +85,13 @@ export class BrokerTime implements TimeShift {
    * Moves the clock forward, and ends the current period. A partition that is missing from
    * `leaderLogs` loses its periods.
    */
-  jump(durationMs: number, leaderLogs: Iterable<OffsetRange>): void {
+  jump(durationMs: number, leaderLogs: Iterable<LogOffsets>): void {
     const { aheadMs } = this;
     const endedAtMs = this.clock.wallMs();
     const periodsByPartition = new Map<string, readonly Period[]>();
     for (const log of leaderLogs) {
       const { startOffset, endOffset } = log;
+      // A period that ends at the start offset stays, or an emptied log would seem to have grown.
       const periods = this.listPeriods(log).filter((period) => period.endOffset >= startOffset);
       const hasNewRecords = endOffset > (periods.at(-1)?.endOffset ?? 0);
       if (hasNewRecords) periods.push({ endOffset, aheadMs, endedAtMs });

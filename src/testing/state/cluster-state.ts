@@ -6,7 +6,6 @@ import { ArgumentError } from '../../base/argument-error';
 import { isSystemTopic, SCHEMAS_TOPIC } from '../../base/ids';
 import { Mutex } from '../../base/mutex';
 import { nextTurn } from '../../base/next-turn';
-import { OperatorError } from '../../base/operator-error';
 import { sum } from '../../base/sum';
 import { keepProcessAlive } from '../../platform/clock/keep-alive';
 import { printWarning } from '../../platform/process/host-process';
@@ -30,12 +29,9 @@ import {
 import { createParts } from './parts';
 import { formatReplica } from './parts/logs';
 import { type Blocker, RunningNodes } from './running-nodes';
+import { type SavedState, SnapshotStore } from './snapshot-store';
 import type { AdvanceTimeOptions, ResetOptions, Snapshot, StateHelpers } from './types';
 
-const MAX_SNAPSHOTS = 100;
-const MAX_SNAPSHOT_BYTES = 2 ** 30;
-/** A reset keeps the snapshots, so they must leave most of the memory limit to the topics. */
-const SNAPSHOT_MEMORY_SHARE = 1 / 4;
 /** The turns of the event loop from `socket.end()` in this process until the broker has closed. */
 const TURNS_TO_CLOSE = 4;
 /** By default, librdkafka lets a Fetch wait for 500 ms. Brokers for tests shorten that to 50. */
@@ -54,14 +50,6 @@ const RESET_OPTIONS = {
   quietPeriod: MILLISECONDS,
 };
 
-interface SavedState {
-  readonly byPart: ReadonlyMap<StatePart, unknown>;
-  /** The size of the records on the leaders. */
-  readonly sizeInBytes: number;
-  /** The size of the records on all replicas together. */
-  readonly replicatedBytes: number;
-}
-
 interface RestorePlan {
   /** A reset has no snapshot, and restores the initial state. */
   readonly snapshot?: SavedState;
@@ -74,12 +62,10 @@ interface RestorePlan {
 export class ClusterState implements StateHelpers {
   readonly #nodes: RunningNodes;
   readonly #parts: readonly StatePart[];
-  /** The least recently used snapshot comes first. */
-  readonly #snapshots = new Map<string, SavedState>();
-  readonly #maxSnapshotBytes: number;
-  #totalSnapshotBytes = 0;
+  readonly #snapshots: SnapshotStore;
   #hasWarnedOfAcls = false;
   readonly #mutex = new Mutex();
+  readonly #findBlocker = (): Blocker => findBlocker(this.#parts);
 
   constructor(
     private readonly cluster: TestCluster,
@@ -87,8 +73,7 @@ export class ClusterState implements StateHelpers {
   ) {
     this.#nodes = new RunningNodes(() => cluster.running, cluster.platform.clock);
     this.#parts = createParts(this.#nodes, cluster);
-    const memoryBytes = SNAPSHOT_MEMORY_SHARE * (cluster.memory?.limitBytes ?? Infinity);
-    this.#maxSnapshotBytes = Math.min(MAX_SNAPSHOT_BYTES, Math.floor(memoryBytes));
+    this.#snapshots = new SnapshotStore(cluster.memory);
   }
 
   async reset(options: ResetOptions = {}): Promise<void> {
@@ -116,20 +101,13 @@ export class ClusterState implements StateHelpers {
     const state = await this.#enqueue(() =>
       this.#nodes.runWhenReady(this.#findBlocker, () => this.#save()),
     );
-    this.#storeSnapshot(id, state);
+    this.#snapshots.add(id, state);
     return { id };
   }
 
   async restore(snapshot: Snapshot): Promise<void> {
     // A caller without types can pass undefined.
-    const state = this.#snapshots.get(snapshot?.id);
-    if (state === undefined) {
-      throw new ArgumentError(
-        'This broker has no such snapshot: pass the result of `await snapshot()`. Only the last ' +
-          `${MAX_SNAPSHOTS} snapshots are kept, up to ${this.#maxSnapshotBytes} bytes in all.`,
-      );
-    }
-    this.#storeSnapshot(snapshot.id, state);
+    const state = this.#snapshots.use(snapshot?.id);
     await this.#enqueue(() => this.#restore({ snapshot: state, shouldKeepTopic: () => false }));
   }
 
@@ -143,6 +121,7 @@ export class ClusterState implements StateHelpers {
   async #restore(plan: RestorePlan): Promise<void> {
     const { clients, traffic } = this.cluster;
     await this.#waitForPendingCloses();
+    // These members may rejoin with new ids after the repair, so their topics are noted first.
     clients.reconnectingTopicsAtReset = traffic.consumers.reconnectingTopicsByGroup;
 
     // All replicas get their new logs in the same turn, so every node must take part.
@@ -152,7 +131,7 @@ export class ClusterState implements StateHelpers {
     await this.#nodes.waitUntilReady(() => describeFencedNode(this.#nodes) ?? this.#findBlocker());
     await this.idle.beforeReset(plan.quietPeriodMs);
     if (plan.snapshot !== undefined) {
-      this.#checkMemory('restore', plan.snapshot.replicatedBytes - this.#countReplicatedBytes());
+      this.#snapshots.checkRoomToRestore(plan.snapshot, this.#countReplicatedBytes());
     }
 
     // This resets the helpers again, because the test may have called one during the waits.
@@ -173,10 +152,9 @@ export class ClusterState implements StateHelpers {
     // The broker does not read these sockets until their waiting Fetch has ended.
     let connections = traffic.consumers.possiblyClosedConnections;
     if (connections.length === 0) return;
-    let waitedMs = 0;
-    while (connections.length > 0 && waitedMs < MAX_FETCH_WAIT_MS) {
+    const maxPolls = MAX_FETCH_WAIT_MS / POLL_INTERVAL_MS;
+    for (let poll = 0; poll < maxPolls && connections.length > 0; poll++) {
       await platform.clock.sleep(POLL_INTERVAL_MS);
-      waitedMs += POLL_INTERVAL_MS;
       const unreadConnections = new Set(traffic.consumers.possiblyClosedConnections);
       connections = connections.filter((connection) => unreadConnections.has(connection));
     }
@@ -226,24 +204,9 @@ export class ClusterState implements StateHelpers {
     );
   }
 
-  readonly #findBlocker = (): Blocker => findBlocker(this.#parts);
-
   #save(): SavedState {
     const sizeInBytes = sum(this.#nodes.usedTopicLogs.map((log) => log.sizeInBytes));
-    if (sizeInBytes > this.#maxSnapshotBytes) {
-      const problem =
-        `The topics have ${sizeInBytes} bytes. ` +
-        `A snapshot holds at most ${this.#maxSnapshotBytes}.`;
-      const fitsWithDataDir = sizeInBytes <= MAX_SNAPSHOT_BYTES;
-      throw new OperatorError(
-        fitsWithDataDir ? `${problem} With dataDir, it holds 1 GiB.` : problem,
-      );
-    }
-
-    // Beyond the maximum, older snapshots make room.
-    const remainingBytes = this.#maxSnapshotBytes - this.#totalSnapshotBytes;
-    this.#checkMemory('snapshot', Math.min(sizeInBytes, remainingBytes));
-
+    this.#snapshots.checkRoomToSave(sizeInBytes);
     const byPart = new Map(this.#parts.map((part) => [part, part.save()]));
     return { byPart, sizeInBytes, replicatedBytes: this.#countReplicatedBytes() };
   }
@@ -255,28 +218,6 @@ export class ClusterState implements StateHelpers {
       bytes += (log?.sizeInBytes ?? 0) * (registration?.replicas.length ?? 1);
     }
     return bytes;
-  }
-
-  #checkMemory(helper: 'snapshot' | 'restore', addedBytes: number): void {
-    const { memory } = this.cluster;
-    if (memory === undefined || addedBytes <= 0 || memory.hasRoomFor(addedBytes)) return;
-    throw new OperatorError(`${helper}: the records do not fit. ${memory.limitMessage}`);
-  }
-
-  /** Marks the snapshot as the most recently used, and drops old ones beyond the limits. */
-  #storeSnapshot(id: string, state: SavedState): void {
-    const snapshots = this.#snapshots;
-    snapshots.delete(id);
-    snapshots.set(id, state);
-
-    let bytes = sum(Array.from(snapshots.values(), ({ sizeInBytes }) => sizeInBytes));
-    for (const [oldestId, { sizeInBytes }] of snapshots) {
-      if (snapshots.size <= MAX_SNAPSHOTS && bytes <= this.#maxSnapshotBytes) break;
-      snapshots.delete(oldestId);
-      bytes -= sizeInBytes;
-    }
-    this.cluster.memory?.add(bytes - this.#totalSnapshotBytes);
-    this.#totalSnapshotBytes = bytes;
   }
 
   /** Starts `operation` when the calls before it have ended, whether they failed or not. */

@@ -19,7 +19,7 @@ const STREAMS_ASSIGNOR = 'stream';
 /** Only KafkaJS has an assignor with this name. It does not report its own name (KIP-511). */
 const KAFKAJS_ASSIGNOR = 'RoundRobinAssigner';
 
-/** A group with the members and subscriptions that it had when this object was created. */
+/** A group as it was when this object was created. Only its committed offsets stay up to date. */
 export class CoordinatedGroup {
   readonly type: Group['type'];
   /** The ids of the members whose clients are running, including pending members (KIP-394). */
@@ -32,8 +32,8 @@ export class CoordinatedGroup {
    */
   readonly subscribedTopics: readonly string[];
   /** The subscribed topics, and the changelogs of a streams group. */
-  readonly topics: readonly string[];
-  /** The regular expressions that its members subscribe to (KIP-848). */
+  readonly topicsInUse: readonly string[];
+  /** The regular expressions that its members subscribe to (KIP-848), even if none is running. */
   readonly patterns: readonly string[];
   /** Whether a running member has received its id, but has not joined with it yet. */
   readonly hasPendingMember: boolean;
@@ -68,7 +68,7 @@ export class CoordinatedGroup {
 
     // Kafka Streams uses either a streams group or a classic one.
     const runsTopology = isStreamsGroup(runningEpochGroup);
-    this.topics = runsTopology ? runningEpochGroup.topology.topics : this.subscribedTopics;
+    this.topicsInUse = runsTopology ? runningEpochGroup.topology.topics : this.subscribedTopics;
     this.isKafkaStreams = runsTopology || hasStreamsAssignor(classicGroup);
 
     // These apply only to classic groups.
@@ -152,15 +152,16 @@ export function findReadersByTopic(
   for (const [groupId, topics] of cluster.clients.reconnectingTopicsAtReset) {
     addReader('group', groupId, topics);
   }
-  for (const { groupId, topics } of listCoordinatedGroups(nodes, cluster)) {
-    addReader('group', groupId, topics);
+  for (const { groupId, topicsInUse } of listCoordinatedGroups(nodes, cluster)) {
+    addReader('group', groupId, topicsInUse);
   }
   return readersByTopic;
 }
 
 /**
  * Makes the next join of each group remove its members that have not reconnected by then. Their
- * clients may have exited during an outage, and would delay the test after a reset.
+ * clients may have exited during an outage, and would delay the test after a reset. A cluster has
+ * only one `onJoin`, so each call cancels what is left of the previous one.
  */
 export function removeReconnectingOnJoin(
   groups: readonly CoordinatedGroup[],
@@ -185,7 +186,10 @@ export function removeReconnectingOnJoin(
   };
 }
 
-/** Ends the member's session now, if the group still has it. The removal begins synchronously. */
+/**
+ * Ends the member's session now, if the group still has it. The removal begins synchronously. Only
+ * for a classic group does the promise wait for the coordinator's response.
+ */
 export function removeMember(
   { decider, runner }: GroupCoordinator,
   { groupId, memberId }: MemberIds,

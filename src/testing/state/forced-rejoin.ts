@@ -41,7 +41,10 @@ interface Member extends MemberIds {
   isJoining: boolean;
 }
 
-/** Fences the running members of some groups, and holds their joins until the state is replaced. */
+/**
+ * Fences the running members of some groups, and holds their joins until the state is replaced. To
+ * see their requests, it must be a stage of the cluster's `Traffic` during `run`.
+ */
 export class ForcedRejoin implements Stage {
   readonly type = 'rejoin';
   /** The members that have not rejoined yet, by `toMemberKey`. */
@@ -72,7 +75,7 @@ export class ForcedRejoin implements Stage {
   async run(replaceState: () => Promise<void>): Promise<void> {
     try {
       await this.#waitUntil(JOIN_TIMEOUT_MS, () =>
-        this.#pendingMembersInGroups.every(({ isJoining }) => isJoining),
+        this.#listExpectedMembers().every(({ isJoining }) => isJoining),
       );
       await replaceState();
       await this.#removeStuckMembers();
@@ -83,8 +86,9 @@ export class ForcedRejoin implements Stage {
     await this.#waitForFirstFetches();
   }
 
-  handle(call: ClientRequest, next: () => unknown): unknown {
-    return MEMBERSHIP_APIS.includes(call.entry.api) ? this.#handleMembership(call, next) : next();
+  handle(request: ClientRequest, next: () => unknown): unknown {
+    if (!MEMBERSHIP_APIS.includes(request.entry.api)) return next();
+    return this.#handleMembership(request, next);
   }
 
   async #handleMembership(
@@ -95,6 +99,7 @@ export class ForcedRejoin implements Stage {
     const { memberEpoch } = body;
     const member = this.#pendingMembers.get(toMemberKey(body));
     const isClassic = memberEpoch === undefined;
+    // A member leaves with epoch -1, or with -2 if it is static (KIP-848).
     const isLeaving = !isClassic && memberEpoch < 0;
     if (member === undefined || isLeaving) return next();
 
@@ -116,8 +121,8 @@ export class ForcedRejoin implements Stage {
     return response;
   }
 
-  /** Leaves out the members that have left their groups, because those will not rejoin. */
-  get #pendingMembersInGroups(): Member[] {
+  /** Lists the pending members, except those that have left their groups and will not rejoin. */
+  #listExpectedMembers(): Member[] {
     return [...this.#pendingMembers.values()].filter(({ group, groupId, memberId }) =>
       group.coordinator.decider.live.find(groupId)?.members.has(memberId),
     );
@@ -125,7 +130,7 @@ export class ForcedRejoin implements Stage {
 
   /** A stuck member would block the others, and its next commit would undo the restored one. */
   async #removeStuckMembers(): Promise<void> {
-    const stuckMembers = this.#pendingMembersInGroups.filter(({ isJoining }) => !isJoining);
+    const stuckMembers = this.#listExpectedMembers().filter(({ isJoining }) => !isJoining);
     for (const member of stuckMembers) {
       printWarning(
         `ottla: the reset continued without ${member.memberId} of group ${member.groupId}, ` +
@@ -156,7 +161,7 @@ export class ForcedRejoin implements Stage {
   }
 
   #isSettled({ groupId, coordinator }: CoordinatedGroup): boolean {
-    if (this.#pendingMembersInGroups.some((member) => member.groupId === groupId)) return false;
+    if (this.#listExpectedMembers().some((member) => member.groupId === groupId)) return false;
     const group = coordinator.decider.live.find(groupId);
     return group === undefined || SETTLED_STATES.includes(group.state);
   }

@@ -69,5 +69,6 @@ export async function changeAll(
   parts: readonly StatePart[],
   change: (part: StatePart) => void | Promise<void>,
 ): Promise<void> {
+  // `async` turns a throw into a rejection, so that the loop continues.
   await Promise.all(parts.map(async (part) => change(part)));
 }
