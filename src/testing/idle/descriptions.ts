@@ -75,11 +75,11 @@ function describeItem(item: PendingWork): string {
 }
 
 function describeRecords(records: PendingRecords): string {
-  const { groupId, isConnected, state } = records.group;
+  const { groupId, isConnected, coordinated } = records.group;
   const position = `${toPartitionName(records)} at offset ${records.from}`;
   if (records.kind === 'skipped') return `group ${groupId} has skipped ${position}`;
 
-  const verb = state?.type === 'share' ? 'acknowledged' : 'committed';
+  const verb = coordinated?.type === 'share' ? 'acknowledged' : 'committed';
   return isConnected
     ? `group ${groupId} has not ${verb} ${position}`
     : `group ${groupId} has no running member, and has not ${verb} ${position}`;
@@ -96,9 +96,9 @@ function suggestItemRemedy(item: PendingWork, language: Language): string | unde
  * Returns undefined for groups that have no commit interval, or none by default. Only Kafka Streams
  * gets a setting, because a shorter interval makes some clients commit during their handler.
  */
-function suggestFasterCommits({ state, isConnected }: WatchedGroup): string | undefined {
-  if (!isConnected || state?.type === 'share' || state?.isKafkaJs) return undefined;
-  const advice = state?.isKafkaStreams
+function suggestFasterCommits({ coordinated, isConnected }: WatchedGroup): string | undefined {
+  if (!isConnected || coordinated?.type === 'share' || coordinated?.isKafkaJs) return undefined;
+  const advice = coordinated?.isKafkaStreams
     ? 'Kafka Streams commits every 30 s by default: set commit.interval.ms=100 in tests.'
     : 'A service must commit soon after its handler has finished, and never earlier.';
   return `${advice} See ottla's docs/guides/clients.md for each client.`;

@@ -25,7 +25,7 @@ const TURNED_OFF_WARNING: Text = (language) =>
   'leaves no group to wait for. Pass it the names of your services.';
 
 /** What the waits need from the other helpers. */
-interface Helpers {
+interface IdleDependencies {
   /** The default timeout of waits, in milliseconds. */
   readonly waitTimeout: number;
   /** Whether a hold, a fault or an outage of the test can keep a service from finishing. */
@@ -49,7 +49,7 @@ export class IdleWaits {
   constructor(
     private readonly cluster: TestCluster,
     private readonly defaults: IdleDefaults,
-    private readonly helpers: Helpers,
+    private readonly helpers: IdleDependencies,
   ) {}
 
   /** The broker's option `groups` without the ignored ones. Empty if the option is not set. */
@@ -61,6 +61,7 @@ export class IdleWaits {
   async waitForIdle(wait: Wait & WaitForIdleOptions): Promise<void> {
     const scope = resolveScope(this.defaults, wait);
     if (isTurnedOff(scope)) {
+      // A call that passes `groups` itself has turned the wait off on purpose.
       if (wait.groups === undefined) this.#warnOnce('off', TURNED_OFF_WARNING);
       return;
     }
@@ -108,6 +109,7 @@ export class IdleWaits {
     const stallTimer = new StallTimer(clock);
     const wait = { call: 'reset()', clock, timeout: this.helpers.waitTimeout };
     await waitFor(wait, async (isLastAttempt) => {
+      // A poll can miss what happens while it runs, so only the time before it counts as quiet.
       const pollStartMs = clock.monotonicMs();
       try {
         await progress.update();
@@ -132,10 +134,12 @@ export class IdleWaits {
   /** Returns a string that changes with each commit that makes progress, and with each write. */
   #fingerprintActivity({ state, scope }: Progress): string {
     const { running, platform } = this.cluster;
-    const endOffsets = new RunningNodes(() => running, platform.clock).usedTopicLogs
+    const nodes = new RunningNodes(() => running, platform.clock);
+    const endOffsets = nodes.usedTopicLogs
       .filter(({ topic }) => !scope.ignoresTopic(topic))
       .map(({ endOffset }) => endOffset);
-    const positions = state.work.filter((item) => 'from' in item).map(({ from }) => from);
+    const pendingRecords = state.work.filter((item) => 'from' in item);
+    const positions = pendingRecords.map(({ from }) => from);
     return JSON.stringify({ positions, endOffsets });
   }
 

@@ -12,7 +12,7 @@ import type { ClientConnection } from '../traffic/client-connection';
 import type { Traffic } from '../traffic/traffic';
 
 export interface InputPartition extends TopicPartition {
-  /** Where a consumer with `assign()` began to read. For members, `GroupReads` knows that. */
+  /** Where a consumer with `assign()` began to read. `GroupReads` has it for members. */
   readonly firstFetchOffset?: Offset | undefined;
 }
 
@@ -28,13 +28,16 @@ export function findManualAssignments(traffic: Traffic): Map<string, InputPartit
 
   const assignments = new Map<string, InputPartition[]>();
   for (const { clientId, usedOffsets } of connections) {
+    if (usedOffsets.size === 0) continue;
+    // A client can fetch on other connections than the one to its coordinator.
+    const fetchesPerConnection = connections
+      .filter((connection) => connection.clientId === clientId)
+      .map((connection) => listFetchesWithoutGroup(traffic, connection));
     for (const [groupId, partitionsOfGroup] of usedOffsets) {
-      for (const connection of connections) {
-        if (connection.clientId !== clientId) continue;
-        const fetches = listFetchesWithoutGroup(traffic, connection);
-        const inputs = selectInputs(fetches, partitionsOfGroup, partitionsOfAnyGroup);
-        for (const input of inputs) addTo(assignments, groupId, input);
-      }
+      const inputs = fetchesPerConnection.flatMap((fetches) =>
+        selectInputs(fetches, partitionsOfGroup, partitionsOfAnyGroup),
+      );
+      for (const input of inputs) addTo(assignments, groupId, input);
     }
   }
   return assignments;
@@ -80,7 +83,7 @@ export function listInputTopics(
   { reads }: Traffic,
   image: MetadataImage,
 ): string[] {
-  if (group.runningMemberIds.length > 0) return [...group.subscribedTopics];
+  if (group.hasRunningMembers) return [...group.subscribedTopics];
   const readTopics = reads.listPartitionReads(group.groupId, image).map(({ topic }) => topic);
   return [...group.committedTopics, ...readTopics];
 }
@@ -96,6 +99,7 @@ export function listPartitions(topics: readonly string[], image: MetadataImage):
 /**
  * Whether a partition looks like the group's changelog: it is compacted, and the group neither
  * commits nor fetches it. A stateful service may subscribe to one only to restore its state.
+ * A topic to which the test has produced is always an input.
  */
 export function isChangelog(
   traffic: Traffic,

@@ -125,12 +125,14 @@ function findGroupRanges(context: PollContext, group: WatchedGroup): PendingReco
     );
 }
 
+/** Finds the range after the group's position, and the ranges before it that were never read. */
 function findPartitionRanges(
-  { cluster: { traffic }, nodes, scope }: PollContext,
+  { cluster, nodes, scope }: PollContext,
   group: WatchedGroup,
   input: InputPartition,
   reads: PartitionReads | undefined,
 ): PendingRecords[] {
+  const { traffic } = cluster;
   const { offset: firstReadOffset, receivedUpTo = 0, skipped = [] } = reads ?? {};
   const { topic, partition } = input;
   const { log, registration } = nodes.getLeader(topic, partition);
@@ -153,7 +155,9 @@ function findPartitionRanges(
   const hasValidCommit = committedOffset !== undefined && committedOffset <= logEnd;
   const initialOffset = input.firstFetchOffset ?? firstReadOffset ?? startOffset;
   const position = hasValidCommit ? committedOffset : initialOffset;
-  addRange('uncommitted', position, group.hasStopped ? Math.min(receivedUpTo, logEnd) : logEnd);
+  // A stopped group fetches no more, so it only has to commit what it has received.
+  const targetOffset = group.hasStopped ? Math.min(receivedUpTo, logEnd) : logEnd;
+  addRange('uncommitted', position, targetOffset);
 
   // A consumer that only watches an output may well begin at its end. A service must not miss the
   // input of the test.
@@ -169,7 +173,8 @@ function findPartitionRanges(
 
 function findCommittedOffset(group: WatchedGroup, input: InputPartition): Offset | undefined {
   const shareOffset = group.shareOffsets?.get(toPartitionName(input))?.committed;
-  const offset = shareOffset ?? group.state?.getCommittedOffset(input.topic, input.partition);
+  const offset = shareOffset ?? group.coordinated?.getCommittedOffset(input.topic, input.partition);
+  // An offset so large that this rounds it is beyond the end of the log either way.
   return offset === undefined ? undefined : Number(offset);
 }
 
@@ -186,16 +191,18 @@ async function dropEmptyRanges(
   if (counter.failure !== undefined) throw counter.failure;
 
   return ranges.filter(({ from, to, group }, index) => {
-    const countsAbortedAndOpen = readsAborted(nodes.image, group.groupId, group.state?.type);
+    const countsAbortedAndOpen = readsAborted(nodes.image, group.groupId, group.coordinated?.type);
     const position = { committed: from, start: from, end: to };
-    return computeUnread(position, contents[index], { countsAbortedAndOpen })?.count !== 0;
+    const unread = computeUnread(position, contents[index], { countsAbortedAndOpen });
+    // If the count is unknown, the range stays pending.
+    return unread?.count !== 0;
   });
 }
 
 /** A member's first JoinGroup only gets it an id, so its topics are not known yet (KIP-394). */
 function findJoins(groups: readonly WatchedGroup[]): PendingJoin[] {
   return groups
-    .filter(({ state }) => state?.hasPendingMember)
+    .filter(({ coordinated }) => coordinated?.hasPendingMember)
     .map((group) => ({ kind: 'join', id: `join ${group.groupId}`, group }));
 }
 

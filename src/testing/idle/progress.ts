@@ -63,6 +63,7 @@ export class Progress {
     let { completedRounds } = this.#state;
     let work = findRemainingWork(this.#state.work, poll.work);
     if (work.length === 0) {
+      // The round is over, if there was one. The next covers all that is pending now.
       if (this.#state.work.length > 0) completedRounds += 1;
       if (completedRounds < MAX_ROUNDS) work = poll.work;
       this.#roundStartMs = nowMs;

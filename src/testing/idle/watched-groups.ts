@@ -27,7 +27,7 @@ export const REJOIN_TIMEOUT_MS = 7000;
 export interface WatchedGroup {
   readonly groupId: string;
   /** Undefined for a group that only uses `assign()`, which does not exist until it commits. */
-  readonly state: CoordinatedGroup | undefined;
+  readonly coordinated: CoordinatedGroup | undefined;
   readonly isConnected: boolean;
   /** Whether its time to rejoin has ended. The group then only owes the records it has received. */
   readonly hasStopped: boolean;
@@ -61,19 +61,15 @@ export async function findWatchedGroups(
   const manualAssignments = findManualAssignments(cluster.traffic);
   const previousIds = new Set(previousGroups.map(({ groupId }) => groupId));
   const requiredIds = requiresGroups(scope) ? scope.groups : undefined;
-  // A required group has no time limit for its return.
-  const rejoiningIds = new Set(requiredIds ?? listRecentGroups(context));
+  // These groups are expected back if they are disconnected. A required one has no time limit.
+  const expectedIds = new Set(requiredIds ?? listRecentGroups(context));
   const candidateIds =
     scope.groups ??
-    listCandidates(context, [...manualAssignments.keys(), ...rejoiningIds, ...previousIds]);
+    listCandidates(context, [...manualAssignments.keys(), ...expectedIds, ...previousIds]);
 
-  const states = new Map(
-    listCoordinatedGroups(coordinators, cluster, candidateIds).map((state) => [
-      state.groupId,
-      state,
-    ]),
-  );
-  const exists = (groupId: string) => states.has(groupId) || manualAssignments.has(groupId);
+  const coordinatedGroups = listCoordinatedGroups(coordinators, cluster, candidateIds);
+  const groupsById = new Map(coordinatedGroups.map((group) => [group.groupId, group]));
+  const exists = (groupId: string) => groupsById.has(groupId) || manualAssignments.has(groupId);
   const missingId = requiredIds?.find((groupId) => !exists(groupId));
   if (missingId !== undefined) {
     throw createMissingGroupError(missingId, coordinators, manualAssignments.keys());
@@ -81,16 +77,22 @@ export async function findWatchedGroups(
 
   const groups: WatchedGroup[] = [];
   for (const groupId of candidateIds.filter(exists)) {
-    const state = states.get(groupId);
-    const hasMembers = state !== undefined && state.runningMemberIds.length > 0;
+    const coordinated = groupsById.get(groupId);
+    const hasMembers = coordinated?.hasRunningMembers === true;
     const manualAssignment = hasMembers ? undefined : manualAssignments.get(groupId);
     const isConnected = hasMembers || manualAssignment !== undefined;
-    const hasStopped = !isConnected && !rejoiningIds.has(groupId);
+    const hasStopped = !isConnected && !expectedIds.has(groupId);
     // Skip a group that had stopped before this wait, so that one crash does not fail every test.
     if (hasStopped && (scope.isReset || !previousIds.has(groupId))) continue;
 
     groups.push(
-      await addInputs(context, { groupId, state, isConnected, hasStopped, manualAssignment }),
+      await resolveInputs(context, {
+        groupId,
+        coordinated,
+        isConnected,
+        hasStopped,
+        manualAssignment,
+      }),
     );
   }
   return groups;
@@ -101,6 +103,7 @@ function listRecentGroups({ cluster, scope }: PollContext): string[] {
   const nowMs = cluster.platform.clock.monotonicMs();
   const groupIds: string[] = [];
   for (const [groupId, { timeMs, connection }] of cluster.traffic.lastMemberRequests) {
+    // A reset does not wait for a client to reconnect.
     if (scope.isReset && !connection.isOpen) continue;
     if (nowMs - timeMs < REJOIN_TIMEOUT_MS) groupIds.push(groupId);
   }
@@ -116,18 +119,21 @@ function listCandidates(
   return [...groupIds].filter((groupId) => !scope.ignoresGroup(groupId)).sort();
 }
 
-/** Completes the description of a group with what it reads. */
-async function addInputs(
+/** Adds what the group reads. Throws NotReadyError if a required group has no existing topic. */
+async function resolveInputs(
   context: PollContext,
   group: Omit<WatchedGroup, 'topics' | 'shareOffsets'>,
 ): Promise<WatchedGroup> {
   const { cluster, client, coordinators, scope } = context;
-  const { groupId, state, manualAssignment } = group;
+  const { groupId, coordinated, manualAssignment } = group;
   let topics: string[];
   if (manualAssignment === undefined) {
-    invariant(state !== undefined, 'a watched group has a coordinator or a manual assignment');
-    const namedTopics = listInputTopics(state, cluster.traffic, coordinators.image);
-    const patternTopics = await findMatchingTopics(client, state.patterns);
+    invariant(
+      coordinated !== undefined,
+      'a watched group has a coordinator or a manual assignment',
+    );
+    const namedTopics = listInputTopics(coordinated, cluster.traffic, coordinators.image);
+    const patternTopics = await findMatchingTopics(client, coordinated.patterns);
     topics = [...namedTopics, ...patternTopics];
   } else {
     topics = manualAssignment.map(({ topic }) => topic);
@@ -138,7 +144,7 @@ async function addInputs(
     throw new NotReadyError(`group ${groupId} reads no topic that exists (its topics: ${names})`);
   }
 
-  if (state?.type !== 'share') return { ...group, topics, shareOffsets: undefined };
+  if (coordinated?.type !== 'share') return { ...group, topics, shareOffsets: undefined };
   const shareOffsets = await fetchGroupOffsets(client, { group: groupId, type: 'share' });
   return { ...group, topics, shareOffsets };
 }
