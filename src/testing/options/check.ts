@@ -47,7 +47,7 @@ const RULES_BY_TYPE: Readonly<Record<OptionType, Rule>> = {
   duration: MILLISECONDS,
   string: NAME,
   path: NAME,
-  ports: rule('a number from 0 to 65535, or one for each node', (value) =>
+  ports: rule(`a number from 0 to ${PORT_RANGE.max}, or one for each node`, (value) =>
     isArrayOf(PORT, [value].flat()),
   ),
   list: STRINGS,
@@ -70,8 +70,8 @@ export function checkOptions(entryPoint: EntryPoint, options: unknown): void {
   checkObject(caller, 'options', options);
 
   for (const { name, entryPoints } of OPTIONS) {
-    const isSet = Object.hasOwn(options, name);
-    if (isSet && !entryPoints.includes(entryPoint)) {
+    // Like an unknown option, a misplaced one is an error even if its value is undefined.
+    if (Object.hasOwn(options, name) && !entryPoints.includes(entryPoint)) {
       const places = entryPoints.map((entry) => ENTRY_POINT_NAMES[entry]).join(', ');
       throw new ArgumentError(`${caller}: the option '${name}' is only for ${places}.`);
     }
@@ -142,14 +142,15 @@ function findConflict(options: BrokerOptions, nodeCount: number | undefined): Te
 }
 
 function findPortConflict(ports: readonly number[], nodeCount: number): string | undefined {
-  if (ports.length === 1) {
+  const [port] = ports;
+  if (port !== undefined && ports.length === 1) {
     // The other nodes count up from this port, and the last one needs a valid port too.
     const maxPort = PORT_RANGE.max + 1 - nodeCount;
-    if (ports.every((port) => port <= maxPort)) return undefined;
-    return `with ${nodeCount} nodes, 'port' must be a number from 0 to ${maxPort}, not ${ports}.`;
+    if (port <= maxPort) return undefined;
+    return `with ${nodeCount} nodes, 'port' must be a number from 0 to ${maxPort}, not ${port}.`;
   }
 
-  const fixedPorts = ports.filter((port) => port !== ANY_FREE_PORT);
+  const fixedPorts = ports.filter((nodePort) => nodePort !== ANY_FREE_PORT);
   const areDistinct = new Set(fixedPorts).size === fixedPorts.length;
   if (ports.length === nodeCount && areDistinct) return undefined;
   return (

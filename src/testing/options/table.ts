@@ -2,6 +2,7 @@
  * The only definition of a test broker's options. The validation and the flags read this table.
  * `npm run docs` generates `types.ts`, docs/reference/options.md and packages/options.json from it.
  */
+import { MAX_INT32 } from '../../base/limits';
 import { CONSOLE_ENABLE, HTTP_PORT, REGISTRY_PORT, REGISTRY_URL } from '../../settings/http-port';
 
 /**
@@ -64,7 +65,7 @@ const EVERYWHERE: readonly EntryPoint[] = [...LIBRARY, ...COMMANDS];
 /** The valid TCP ports, and 0 for any free port. */
 export const PORT_RANGE: IntegerRange = { min: 0, max: 65_535 };
 /** Kafka keeps node ids in signed 32-bit integers. */
-export const NODE_ID_RANGE: IntegerRange = { min: 0, max: 2 ** 31 - 1 };
+export const NODE_ID_RANGE: IntegerRange = { min: 0, max: MAX_INT32 };
 const NODE_COUNT_RANGE: IntegerRange = { min: 1, max: 100 };
 
 /** All options, in the order in which the reference lists them. */
@@ -179,8 +180,8 @@ export const OPTIONS: readonly OptionDefinition[] = [
     type: 'users',
     default: 'no login',
     description:
-      'Clients must log in as one of these users, with PLAIN or SCRAM. `alice` gets a generated' +
-      ' password, and `alice=secret` that one.',
+      'Clients must log in as one of these users, with PLAIN or SCRAM. `alice` gets a generated ' +
+      'password, and `alice=secret` that one.',
     entryPoints: EVERYWHERE,
     flagAlias: 'user',
   },

@@ -85,8 +85,7 @@ export function parseUsers(users: BrokerOptions['users'] = []): Map<string, stri
   if (!Array.isArray(users)) return new Map(Object.entries(users));
 
   const passwords = new Map<string, string | undefined>();
-  for (const user of users) {
-    const { name, password } = parseUser(user);
+  for (const { name, password } of users.map(parseUser)) {
     if (name === '' || password === '') {
       throw new ArgumentError("users: write each user as 'name' or 'name=password'.");
     }

@@ -14,7 +14,10 @@ import type { ReadyLine } from '../control/api';
 
 const CLI_SCRIPT = join(__dirname, '../../ottla.js');
 
-/** What `Object.prototype.toString` returns for the values that JSON does not distort. */
+/**
+ * What `Object.prototype.toString` returns for the values, besides null, that JSON does not
+ * distort. Unlike prototypes, these tags are the same inside a runner's sandbox.
+ */
 const JSON_TYPE_TAGS = new Set(
   ['Object', 'Array', 'String', 'Number', 'Boolean', 'Undefined'].map((type) => `[object ${type}]`),
 );
@@ -49,7 +52,7 @@ const commands = new Map<string, BrokerCommand>();
 
 /**
  * Reuses the command that an earlier test file has started with these options. If there is none,
- * stops all commands that are not shared, and starts a new one.
+ * stops all commands that are not shared, and starts a new one. Calls that overlap each start one.
  */
 export async function ensureCommand(
   options: RunnerOptions,
@@ -94,8 +97,8 @@ export async function startCommand(options: RunnerOptions, run: TestRun): Promis
 
   // Neither the child nor its pipes may keep this process alive.
   child.stdout.destroy();
-  // Node.js implements a pipe as a Socket, but declares it as a Writable.
-  (child.stdin as Socket).unref?.();
+  // In Node.js, a pipe is a Socket. Its declared type, Writable, does not promise `unref`.
+  (child.stdin as Partial<Socket>).unref?.();
   child.unref();
 
   if (line === undefined) throw new Error('ottla: the broker exited as it started.');
@@ -132,9 +135,8 @@ function buildEnvironment(options: RunnerOptions): NodeJS.ProcessEnv {
 
 /** Resolves with undefined if the stream ends without a line. */
 async function readFirstLine(input: Readable): Promise<string | undefined> {
-  const lines = createInterface({ input })[Symbol.asyncIterator]();
-  const { value } = await lines.next();
-  return value;
+  for await (const line of createInterface({ input })) return line;
+  return undefined;
 }
 
 /**

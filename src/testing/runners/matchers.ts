@@ -32,7 +32,8 @@ export interface MatcherOptions<As extends Decoding = Decoding>
 /** The matchers of `expect(broker)`. Always await them. */
 export interface BrokerMatchers {
   /**
-   * Waits for a matching message. After `.not`, the topic must exist and must not get one.
+   * Waits for a matching message. After `.not`, the topic must exist and must not get one. Without
+   * `.not`, the options `during`, `groups`, `ignoreGroups` and `ignoreTopics` have no effect.
    *
    * @param where The fields that the message must have, or a predicate, as in `messages()`.
    * @example
@@ -82,7 +83,7 @@ interface MatcherState {
   readonly currentConcurrentTestName?: () => string | undefined;
 }
 
-type Broker = Pick<TestHelpers, 'expectMessages' | 'waitForMessages'>;
+type MessageHelpers = Pick<TestHelpers, 'expectMessages' | 'waitForMessages'>;
 
 /** These are rest arguments, so that an omitted `where` differs from one that is undefined. */
 type OptionalArguments = [where?: Where<Decoding>, options?: MatcherOptions];
@@ -101,6 +102,7 @@ interface PendingCall {
 /** Matches the start of a helper's error, such as `expectMessages('orders', 2)`. */
 const HELPER_PREFIX = /^(expectMessages|waitForMessages)(\('.*?', \d+\))?/;
 
+/** The matchers that are running, and that `checkAllAwaited` has not reported. */
 const pendingCalls = new Set<PendingCall>();
 
 /** The implementation of `BrokerMatchers`, for `expect.extend`. */
@@ -182,7 +184,10 @@ async function runMatcher(
     await callHelper();
   } catch (error) {
     // If the call is gone, its test has already failed. A second failure would hit the next test.
-    if (pendingCalls.has(call)) failure = describeOrRethrow(callText, error as Error);
+    if (pendingCalls.has(call)) {
+      failure = describeFailedAssertion(error as Error);
+      if (failure === undefined) throw toMatcherError(callText, error as Error);
+    }
   } finally {
     pendingCalls.delete(call);
   }
@@ -190,30 +195,32 @@ async function runMatcher(
   const hasSucceeded = failure === undefined;
   // The runner inverts `pass` after `.not`, which the helper has already taken into account.
   const pass = state.isNot ? !hasSucceeded : hasSucceeded;
+  // The runner asks for the message only after a failure.
   return { pass, message: () => `${callText}\n\n${failure}` };
 }
 
-/**
- * Returns the message for a failed assertion, and throws any other error, such as that for an
- * invalid option. Neither names the helper, because the user has called a matcher.
- */
-function describeOrRethrow(callText: string, error: Error): string {
-  const { name, message } = error;
+/** Returns undefined for any other error, such as that for an invalid option. */
+function describeFailedAssertion({ name, message }: Error): string | undefined {
   // The helpers are bundled separately, so their error classes are recognized by name.
   if (name === 'WrongCountError') return message;
-  if (name === 'TimeoutError') {
-    // Without the prefix, "timed out" begins the sentence.
-    return message.replace(HELPER_PREFIX, '').replace(/^ timed/, 'Timed');
-  }
-  if (!HELPER_PREFIX.test(message)) throw error;
+  if (name !== 'TimeoutError') return undefined;
+  // Without the prefix, "timed out" begins the sentence.
+  return message.replace(HELPER_PREFIX, '').replace(/^ timed/, 'Timed');
+}
+
+/** Makes an error name the matcher that the user has called, instead of the helper. */
+function toMatcherError(callText: string, error: Error): Error {
+  const { name, message } = error;
+  if (!HELPER_PREFIX.test(message)) return error;
 
   // This needs a new error, because the stack of the old one also has the helper's name.
   const matcherMessage = callText + message.replace(HELPER_PREFIX, '');
-  throw name === 'TypeError' ? new TypeError(matcherMessage) : new Error(matcherMessage);
+  return name === 'TypeError' ? new TypeError(matcherMessage) : new Error(matcherMessage);
 }
 
-function checkBroker(callText: string, broker: unknown): asserts broker is Broker {
-  if (typeof (broker as Partial<Broker> | undefined)?.waitForMessages === 'function') return;
+function checkBroker(callText: string, broker: unknown): asserts broker is MessageHelpers {
+  if (typeof (broker as Partial<MessageHelpers> | undefined)?.waitForMessages === 'function')
+    return;
   throw new TypeError(
     `${callText}: expect() needs a broker, not ${inspect(broker, { depth: 0 })}.`,
   );

@@ -18,7 +18,8 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
  * How many waits of the helpers fit into a test's timeout. An assertion waits twice: for its
- * messages, and until the consumers are idle. The test must outlast both to show our explanation.
+ * messages, and until the consumers are idle. The test must outlast both to show our explanation,
+ * and the third share is for its own code.
  */
 const WAITS_PER_TEST = 3;
 
@@ -60,6 +61,7 @@ export function installBroker(broker: RemoteBroker): RemoteBroker {
 }
 
 function addChecksToHelpers(broker: RemoteBroker): void {
+  // This wrapper awaits the helper, so it must be inside the one that detects a missing `await`.
   broker.redeliver = requireRedelivery(broker);
   for (const name of WAITING_HELPERS) {
     // The helpers differ in their signatures, and the wrapper passes everything through.

@@ -50,6 +50,7 @@ export function installTestChecks(): CheckHooks {
 /** Empties the queue and runs its checks. Rejects with one error that lists all failures. */
 async function drainChecks(queue: Check[]): Promise<void> {
   const checks = queue.splice(0);
+  // `async` turns a throw into a rejection, so that the other checks still run.
   const outcomes = await Promise.allSettled(checks.map(async (check) => check()));
 
   const messages: string[] = [];
@@ -89,8 +90,8 @@ export function requireAwait<Result>(callText: string, promise: Promise<Result>)
 }
 
 /**
- * Returns a `redeliver` that fails the test if the group has received nothing again when the test
- * ends. It avoids `checkFaults()`, which also checks the faults of `beforeAll` and other workers.
+ * Returns a `redeliver` that fails the test if no record has reached the group a second time by
+ * its end. `checkFaults()` would also check the faults of `beforeAll` and other workers.
  */
 export function requireRedelivery(broker: RemoteBroker): RemoteBroker['redeliver'] {
   const { redeliver } = broker;

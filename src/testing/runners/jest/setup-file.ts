@@ -13,6 +13,7 @@ module.exports = async (): Promise<void> => {
 
 /** Reads what `preset.ts` has put into the environment in Jest's main process. */
 function readTestRun(): TestRun {
+  // If this file is loaded without the preset, the fields are missing, and runs look alike.
   const jestRun: JestRun = JSON.parse(process.env.OTTLA_JEST_RUN ?? '{}');
   const isInMainThread = jestRun.pid === process.pid && jestRun.threadId === threadId;
   return { runner: 'jest', id: jestRun.id, hasSeveralWorkers: !isInMainThread };
