@@ -30,19 +30,18 @@ interface TableProps<Row> {
   empty?: ComponentChildren;
   /**
    * Reports whether the user points at the rows or has scrolled, so that a live list can pause.
-   * Without this callback, the table itself keeps the order while the user points at it.
+   * Without this callback, the table itself keeps the order while the user points at it. With it,
+   * the caller does, but a row still moves if the value by which the user sorts changes.
    */
   onHold?: (isHeld: boolean) => void;
   /** Reports which rows are rendered. `endIndex` is exclusive. */
-  onRange?: (startIndex: number, endIndex: number) => void;
-  /** Returns an additional CSS class for a row. */
-  rowClass?: (row: Row) => string | undefined;
+  onRenderedRangeChange?: (startIndex: number, endIndex: number) => void;
 }
 
 /** A sortable table with keyboard navigation, which hides columns when space is short. */
 export function Table<Row>(props: TableProps<Row>) {
   const { label, getKey, selectedKey, sortParam, maxRows, empty } = props;
-  const { onOpen, onHold, onRange, rowClass } = props;
+  const { onOpen, onHold, onRenderedRangeChange } = props;
   const tableId = useId();
   const containerRef = useRef<HTMLDivElement>(null);
   const [isHovered, setHovered] = useState(false);
@@ -68,29 +67,27 @@ export function Table<Row>(props: TableProps<Row>) {
     onHold?.(isHeld);
   }, [isHeld]);
   useEffect(() => {
-    onRange?.(startIndex, endIndex);
+    onRenderedRangeChange?.(startIndex, endIndex);
   }, [startIndex, endIndex]);
 
   const getRowId = (index: number) => `${tableId}-${index}`;
-  const renderRow = (row: Row, index: number) => {
-    const cursorClass = index === cursor.index ? 'cursor' : '';
-    return (
-      <tr
-        key={getKey(row)}
-        id={getRowId(index)}
-        class={`${cursorClass} ${rowClass?.(row) ?? ''}`}
-        aria-rowindex={HEADER_ROWS + index + 1}
-        aria-selected={onOpen && getKey(row) === selectedKey}
-        onClick={(event) => cursor.handleRowClick(event, row)}
-      >
-        {visibleColumns.map(({ title, cell, isNumber }) => (
-          <td key={title} class={isNumber ? 'right' : undefined}>
-            {cell(row)}
-          </td>
-        ))}
-      </tr>
-    );
-  };
+  const renderRow = (row: Row, index: number) => (
+    <tr
+      key={getKey(row)}
+      id={getRowId(index)}
+      class={index === cursor.index ? 'cursor' : undefined}
+      // ARIA counts rows from 1.
+      aria-rowindex={HEADER_ROWS + index + 1}
+      aria-selected={onOpen && getKey(row) === selectedKey}
+      onClick={(event) => cursor.handleRowClick(event, row)}
+    >
+      {visibleColumns.map(({ title, cell, isNumber }) => (
+        <td key={title} class={isNumber ? 'right' : undefined}>
+          {cell(row)}
+        </td>
+      ))}
+    </tr>
+  );
 
   return (
     <div ref={containerRef} {...getContainerStyling(maxRows)} onScroll={viewport.handleScroll}>

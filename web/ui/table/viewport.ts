@@ -45,6 +45,7 @@ export function useViewport(
     endIndex,
     isScrolled: scrolledRows > 0,
     handleScroll({ currentTarget }) {
+      // Rounding up makes `isScrolled` true from the first pixel.
       setScrolledRows(Math.ceil(currentTarget.scrollTop / ROW_HEIGHT_PX));
     },
     scrollToRow(index) {

@@ -16,7 +16,7 @@ import {
   Time,
   Unknown,
 } from '../../ui';
-import { CLEARED_DETAIL_PARAMS } from './detail/client-detail';
+import { buildDetailParams } from './detail/client-detail';
 import { UNKNOWN_SOFTWARE_REASON, UNKNOWN_USER_REASON } from './labels';
 import type { StableRows } from './stable-rows';
 import type { Client, ClientReport } from './types';
@@ -26,7 +26,7 @@ const COLUMNS: Column<Client>[] = [
     title: 'Client id',
     minWidth: 200,
     cell: ({ clientId }) => (
-      <NameLink text={clientId} to={buildHrefWith({ ...CLEARED_DETAIL_PARAMS, clientId })} />
+      <NameLink text={clientId} to={buildHrefWith(buildDetailParams(clientId))} />
     ),
     sortBy: ({ clientId }) => clientId,
   },
@@ -34,7 +34,7 @@ const COLUMNS: Column<Client>[] = [
     title: 'Errors',
     width: 100,
     cell: (client) => <ErrorsLink client={client} />,
-    // The clients with the most errors come first.
+    // Without `isNumber`, the first click sorts ascending. Negating puts the most errors first.
     sortBy: ({ errors }) => -errors,
   },
   {
@@ -100,7 +100,7 @@ export function ClientTable({ tableRows, selectedClientId }: ClientTableProps) {
       getKey={({ clientId }) => clientId}
       selectedKey={selectedClientId}
       sortParam="sort"
-      onOpen={({ clientId }) => setParams({ ...CLEARED_DETAIL_PARAMS, clientId })}
+      onOpen={({ clientId }) => setParams(buildDetailParams(clientId))}
       onHold={tableRows.setPaused}
       empty="No client matches."
     />
@@ -110,11 +110,7 @@ export function ClientTable({ tableRows, selectedClientId }: ClientTableProps) {
 function ErrorsLink({ client }: { client: Client }) {
   if (client.errors === 0) return <None />;
 
-  const link = buildHrefWith({
-    ...CLEARED_DETAIL_PARAMS,
-    clientId: client.clientId,
-    show: 'errors',
-  });
+  const link = buildHrefWith(buildDetailParams(client.clientId, 'errors'));
   return (
     <a class="badge danger" href={link}>
       {pluralize(client.errors, 'error')}

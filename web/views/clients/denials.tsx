@@ -73,6 +73,7 @@ function Remedy({ denial }: { denial: Denial }) {
     );
   }
 
+  // Clients describe a topic first, so this denial does not reveal whether they read or write.
   const isDescribeTopic = denial.resourceType === 'topic' && denial.operation === 'describe';
   return (
     <>
@@ -113,6 +114,7 @@ function RemedyCommand({ commandLine }: RemedyCommandProps) {
   if (commandLine === null) {
     return <small>No command is offered, because none would cover exactly this name.</small>;
   }
+  // `buildOttlaCommand` adds the name of the program itself.
   const args = commandLine.slice(1);
   return <Code text={buildOttlaCommand(args)} label="Copy the command" />;
 }

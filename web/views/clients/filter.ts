@@ -1,8 +1,8 @@
 /** Applies the search box and the checkboxes of the Clients view to the server's response. */
 import type { Client, ClientReport, Denial, Rejection } from './types';
 
-/** Matches the client ids with which ottla's nodes connect to each other, such as `broker-1`. */
-const NODE_CLIENT_ID = /^(broker|raft-client)-\d+/;
+/** Matches the start of the client ids of ottla's own nodes, such as `broker-1-to-controller`. */
+const NODE_CLIENT_ID_PREFIX = /^(broker|raft-client)-\d+/;
 
 /** What the user has chosen in the toolbar. */
 export interface ClientFilter {
@@ -87,5 +87,6 @@ function moveNodeClientsLast(clients: readonly Client[]): Client[] {
 
 /** Guesses from the names that a client reports whether it belongs to a node of the cluster. */
 function isNodeClient({ clientId, software }: Client): boolean {
-  return NODE_CLIENT_ID.test(clientId) && software.every((name) => name.startsWith('ottla '));
+  const reportsOtherSoftware = software.some((name) => !name.startsWith('ottla '));
+  return NODE_CLIENT_ID_PREFIX.test(clientId) && !reportsOtherSoftware;
 }

@@ -26,7 +26,8 @@ export function IncidentList<Incident>({
   renderCard,
 }: IncidentListProps<Incident>) {
   const { rows, newCount, setPaused } = useStableRows(incidents, getKey);
-  const omittedCount = rows.length - MAX_CARDS;
+  const shownIncidents = rows.slice(0, MAX_CARDS);
+  const omittedCount = rows.length - shownIncidents.length;
 
   return (
     <>
@@ -36,7 +37,7 @@ export function IncidentList<Incident>({
         onPointerEnter={() => setPaused(true)}
         onPointerLeave={() => setPaused(false)}
       >
-        {rows.slice(0, MAX_CARDS).map((incident) => (
+        {shownIncidents.map((incident) => (
           <Fragment key={getKey(incident)}>{renderCard(incident)}</Fragment>
         ))}
       </ul>

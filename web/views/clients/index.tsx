@@ -18,11 +18,12 @@ import './clients.css';
 const TABS = ['clients', 'denied', 'logins', 'closed'] as const;
 type Tab = (typeof TABS)[number];
 
+const DEFAULT_TAB: Tab = 'clients';
 const INCIDENT_TABS = { denied: DeniedTab, logins: FailedLoginsTab, closed: DisconnectedTab };
 
 /** Shows the tab, the filter and the detail pane that the URL selects. */
 export default function Clients() {
-  const tab = TABS.find((name) => name === getParam('tab')) ?? 'clients';
+  const tab = TABS.find((name) => name === getParam('tab')) ?? DEFAULT_TAB;
   const selectedClientId = getParam('clientId');
   const filter = readFilterFromUrl();
 
@@ -100,7 +101,7 @@ function FilterCheckboxes({ filter, matches, isLoaded }: FilterCheckboxesProps) 
         value={filter.showsOnlyErrors}
         onChange={(errors) => setParams({ errors })}
       />
-      {/* An application with a node's client id is hidden too. The count reveals that. */}
+      {/* The count helps to notice an application that was mistaken for a node and hidden. */}
       {nodeClientCount > 0 && (
         <Checkbox
           label={`Clients of the nodes (${formatNumber(nodeClientCount)})`}
@@ -124,7 +125,7 @@ function TabBar({ tab, matches }: { tab: Tab; matches: Matches }) {
         logins: <TabTitle title="Failed logins" problemCount={matches.failedLogins.length} />,
         closed: <TabTitle title="Disconnected" problemCount={matches.disconnections.length} />,
       }}
-      onChange={(nextTab) => setParams({ tab: nextTab === 'clients' ? undefined : nextTab })}
+      onChange={(nextTab) => setParams({ tab: nextTab === DEFAULT_TAB ? undefined : nextTab })}
     />
   );
 }
@@ -152,7 +153,7 @@ function TabContent({ tab, matches, tableRows, search, selectedClientId }: TabCo
     return <ClientTable tableRows={tableRows} selectedClientId={selectedClientId} />;
   }
 
-  // The key remounts the list, so that a new search takes effect even while the list is paused.
   const IncidentTab = INCIDENT_TABS[tab];
+  // The key remounts the list, so that a new search takes effect even while the list is paused.
   return <IncidentTab key={search} matches={matches} isSearching={search !== ''} />;
 }

@@ -7,10 +7,11 @@ import { escapeInvisible, pluralize } from '../../lib/format';
  */
 export type Fault = Readonly<Record<string, unknown>>;
 
-/** A fault can contain names of any length, so its description is truncated. */
+/** The filters of a request fault can have any length, so its description is truncated. */
 const MAX_DESCRIPTION_LENGTH = 600;
 
-const REQUEST_EFFECTS = [
+/** The effects that the form offers. Tests can also inject `hold` and `duplicate`. */
+const FORM_EFFECTS = [
   'error',
   'latency',
   'throttle',
@@ -21,7 +22,7 @@ const REQUEST_EFFECTS = [
 ] as const;
 
 /** The name of the field that says what a fault does to a request. */
-export type Effect = (typeof REQUEST_EFFECTS)[number];
+export type FaultEffect = (typeof FORM_EFFECTS)[number];
 
 /**
  * Says what a fault does to which requests, with invisible characters escaped. It also describes
@@ -34,7 +35,7 @@ export function describeFault(fault: Fault): string {
 
 function describeRequestFault(fault: Fault): string {
   // The only other kind of fault holds requests back until a test releases them.
-  const effect = REQUEST_EFFECTS.find((name) => fault[name] !== undefined) ?? 'hold';
+  const effect = FORM_EFFECTS.find((name) => fault[name] !== undefined) ?? 'hold';
   const requests = describeAffectedRequests(fault, effect);
 
   switch (effect) {
@@ -58,7 +59,7 @@ function describeRequestFault(fault: Fault): string {
 }
 
 /** Returns, for example, `every request` or `2 Produce requests (topic: orders)`. */
-function describeAffectedRequests(fault: Fault, effectField: Effect | 'hold'): string {
+function describeAffectedRequests(fault: Fault, effectField: FaultEffect | 'hold'): string {
   const { api, times, ...otherFields } = fault;
   const noun = api === undefined ? 'request' : `${api} request`;
 

@@ -2,9 +2,9 @@
 import { useState } from 'preact/hooks';
 import { Field, Select, TextField } from '../../ui';
 import { ControlForm } from './control-form';
-import { describeFault, type Effect, type Fault } from './describe-fault';
+import { describeFault, type Fault, type FaultEffect } from './describe-fault';
 
-const EFFECT_TITLES: Record<Effect, string> = {
+const EFFECT_TITLES: Record<FaultEffect, string> = {
   error: 'Error',
   latency: 'Latency',
   throttle: 'Throttle',
@@ -14,7 +14,7 @@ const EFFECT_TITLES: Record<Effect, string> = {
   staleMetadata: 'Stale metadata',
 };
 
-/** The text of the inputs. Each effect has its own field, so switching effects loses nothing. */
+/** The text of the inputs. No two effects share an argument, so switching loses nothing. */
 interface FaultDraft {
   /** Kafka's name for the error. */
   readonly error: string;
@@ -43,7 +43,7 @@ const INITIAL_DRAFT: FaultDraft = {
 
 /** Lets the user compose a fault, describes it while they type, and injects it. */
 export function FaultForm() {
-  const [effect, setEffect] = useState<Effect>('error');
+  const [effect, setEffect] = useState<FaultEffect>('error');
   const [draft, setDraft] = useState(INITIAL_DRAFT);
   const fault = buildFault(effect, draft);
 
@@ -83,7 +83,7 @@ export function FaultForm() {
 }
 
 /** Converts the inputs to a fault. Empty filters become undefined, so that they match anything. */
-function buildFault(effect: Effect, draft: FaultDraft): Fault {
+function buildFault(effect: FaultEffect, draft: FaultDraft): Fault {
   // Only a Metadata response can be stale, so the form offers no choice of API for that effect.
   const api = effect === 'staleMetadata' ? 'Metadata' : draft.api;
   return {
@@ -97,12 +97,12 @@ function buildFault(effect: Effect, draft: FaultDraft): Fault {
 }
 
 /** Returns the argument of the effect, or `true` to switch on an effect that takes none. */
-function parseEffectValue(effect: Effect, draft: FaultDraft): string | number | true {
+function parseEffectValue(effect: FaultEffect, draft: FaultDraft): string | number | true {
   if (effect === 'error') return draft.error;
   if (takesDuration(effect)) return Number(draft[effect]);
   return true;
 }
 
-function takesDuration(effect: Effect): effect is 'latency' | 'throttle' {
+function takesDuration(effect: FaultEffect): effect is 'latency' | 'throttle' {
   return effect === 'latency' || effect === 'throttle';
 }

@@ -107,7 +107,7 @@ function Subjects() {
               getKey={(subject) => subject}
               selectedKey={selectedSubject}
               onOpen={selectSubject}
-              onRange={(start, end) => setRenderedRange({ start, end })}
+              onRenderedRangeChange={(start, end) => setRenderedRange({ start, end })}
               empty={`None of the ${pluralize(subjects.length, 'subject')} matches the search.`}
             />
           )

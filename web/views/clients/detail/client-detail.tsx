@@ -24,14 +24,21 @@ import { RequestsTab } from './requests-tab';
 const TABS = ['requests', 'errors', 'connections'] as const;
 type Tab = (typeof TABS)[number];
 
+const DEFAULT_TAB: Tab = 'requests';
+
 /** Removes the pane's state from the URL, to close it or to start afresh with another client. */
-export const CLEARED_DETAIL_PARAMS = {
+const CLEARED_DETAIL_PARAMS = {
   clientId: undefined,
   show: undefined,
   node: undefined,
   connection: undefined,
   request: undefined,
 };
+
+/** Returns the URL parameters that open the pane, without the state of the previous client. */
+export function buildDetailParams(clientId: string, tab?: Tab) {
+  return { ...CLEARED_DETAIL_PARAMS, clientId, show: tab };
+}
 
 interface ClientDetailProps {
   clientId: string;
@@ -41,7 +48,7 @@ interface ClientDetailProps {
 
 /** Shows a summary of one client, and tabs for its requests, errors and connections. */
 export function ClientDetail({ clientId, report }: ClientDetailProps) {
-  const tab = TABS.find((name) => name === getParam('show')) ?? 'requests';
+  const tab = TABS.find((name) => name === getParam('show')) ?? DEFAULT_TAB;
   const connectionFilter = { node: getParam('node'), connection: getParam('connection') };
   const read = useRead<ClientActivity>('/clients/requests', { clientId, ...connectionFilter });
 
@@ -71,7 +78,7 @@ export function ClientDetail({ clientId, report }: ClientDetailProps) {
           errors: <>Errors {errorBadge}</>,
           connections: 'Connections',
         }}
-        onChange={(nextTab) => setParams({ show: nextTab === 'requests' ? undefined : nextTab })}
+        onChange={(nextTab) => setParams({ show: nextTab === DEFAULT_TAB ? undefined : nextTab })}
       />
       <Loaded read={read}>
         {(activity) => (
@@ -102,13 +109,8 @@ function TabContent({ tab, activity, denials, rejections }: TabContentProps) {
       </Empty>
     );
   }
-
-  switch (tab) {
-    case 'connections':
-      return <ConnectionsTab connections={connections} />;
-    case 'requests':
-      return <RequestsTab requests={requests} connections={connections} />;
-  }
+  if (tab === 'connections') return <ConnectionsTab connections={connections} />;
+  return <RequestsTab requests={requests} connections={connections} />;
 }
 
 interface ErrorBadgeProps {

@@ -40,7 +40,10 @@ export function ErrorsTab({ requests, denials, rejections }: ErrorsTabProps) {
   );
 }
 
-/** Merges equal failures across connections, because clients retry on other connections. */
+/**
+ * Merges equal failures across connections, because clients retry on other connections. The
+ * requests must be ordered newest first, and the result keeps that order.
+ */
 function groupFailedRequests(requests: readonly LoggedRequest[]): RepeatedFailure[] {
   const failuresByKey = new Map<string, RepeatedFailure>();
   for (const request of requests) {

@@ -100,8 +100,10 @@ function useSelectedRequest(
   selectedKey: string | undefined,
 ): LoggedRequest | undefined {
   const selection = useRef<LoggedRequest>(undefined);
-  const candidates = selection.current ? [...requests, selection.current] : requests;
-  selection.current = candidates.find((request) => getRequestKey(request) === selectedKey);
+  const isSelected = (request: LoggedRequest) => getRequestKey(request) === selectedKey;
+
+  if (selection.current && !isSelected(selection.current)) selection.current = undefined;
+  selection.current = requests.find(isSelected) ?? selection.current;
   return selection.current;
 }
 
@@ -124,6 +126,7 @@ function ConnectionFilterButton({ connections }: { connections: readonly Connect
 
 function ApiCell({ request }: { request: LoggedRequest }) {
   const { api, version, count, isIdle } = request;
+  // The suffix covers Fetch and ShareFetch.
   const isEmptyFetch = isIdle && api.endsWith('Fetch');
 
   return (

@@ -74,7 +74,7 @@ function renderDetail(list: AclList): ComponentChildren {
   return undefined;
 }
 
-/** An ACL has no id, so all of its fields together identify it. */
+/** An ACL has no id, so its fields identify it. The server sends them in a fixed order. */
 function getAclKey(acl: Acl): string {
   return JSON.stringify(Object.values(acl));
 }

@@ -76,7 +76,10 @@ export function NewAclPane({ resourceOperations }: NewAclPaneProps) {
   );
 }
 
-/** Returns the ACL for another type of resource, with a name and an operation that fit the type. */
+/**
+ * Returns the ACL for another type of resource, with a name and an operation that fit the type.
+ * The pattern returns to `literal`, which suits every type, including the cluster.
+ */
 function changeResourceType(
   acl: Acl,
   resourceType: ResourceType,

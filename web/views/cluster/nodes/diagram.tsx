@@ -149,6 +149,7 @@ function ControllerTag({ isActive }: { isActive: boolean }) {
 /** Says what is wrong with a node, or else how many partitions it leads, if that is known. */
 function formatCaption(node: ClusterNode): string {
   if (!isRunning(node)) return NODE_APPEARANCES[node.state].label;
+  // A node that is only a controller has no replicas.
   if (!node.isBroker) return 'no partitions';
   if (node.replicas === null) return '';
   return `leads ${formatNumber(node.replicas.leading)}`;

@@ -1,5 +1,4 @@
 /** Summarizes the health of the cluster at the top of the Cluster view's first tab. */
-
 import { sum } from '../../../../src/base/sum';
 import type {
   ClusterNode,
@@ -40,8 +39,9 @@ function findProblems({ nodes, quorum, partitions }: ClusterOverview): Problem[]
   for (const [state, { label, tone }] of Object.entries(NODE_APPEARANCES)) {
     if (state === 'running') continue;
     const count = nodes.filter((node) => node.state === state).length;
-    if (count > 0)
+    if (count > 0) {
       problems.push({ tone, text: `${pluralize(count, 'node')} ${label.toLowerCase()}` });
+    }
   }
 
   if (quorum.state === 'unresponsive') {

@@ -36,9 +36,9 @@ function buildColumns(overview: ClusterOverview): Column<ClusterNode>[] {
     { title: 'Node', width: 56, cell: ({ id }) => <strong>{id}</strong> },
     { title: 'State', width: 104, cell: ({ state }) => <NodeStateBadge state={state} /> },
     { title: 'Roles', cell: (node) => formatRoles(node, overview) },
-    { title: 'Leads', width: 68, ...buildCountColumn('leading') },
-    { title: 'Follows', width: 68, ...buildCountColumn('following') },
-    { title: 'Out of sync', width: 92, ...buildCountColumn('outOfSync') },
+    { ...buildCountColumn('Leads', 'leading'), width: 68 },
+    { ...buildCountColumn('Follows', 'following'), width: 68 },
+    { ...buildCountColumn('Out of sync', 'outOfSync'), width: 92 },
     {
       title: 'Address',
       isOptional: true,
@@ -47,8 +47,9 @@ function buildColumns(overview: ClusterOverview): Column<ClusterNode>[] {
   ];
 }
 
-function buildCountColumn(state: ReplicaState): Omit<Column<ClusterNode>, 'title'> {
+function buildCountColumn(title: string, state: ReplicaState): Column<ClusterNode> {
   return {
+    title,
     isNumber: true,
     isOptional: true,
     cell: (node) => <ReplicaCount node={node} state={state} />,

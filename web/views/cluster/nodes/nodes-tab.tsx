@@ -22,17 +22,12 @@ export function NodesTab() {
   const read = useClusterOverview();
   const selectedNodeId = getParam('node');
   const selectedNode = read.data?.nodes.find(({ id }) => String(id) === selectedNodeId);
+  const detail = read.data && selectedNode && (
+    <NodeDetail key={selectedNode.id} node={selectedNode} overview={read.data} />
+  );
 
   return (
-    <ClusterPage
-      toolbar={read.data && <HealthBadges overview={read.data} />}
-      detail={
-        read.data &&
-        selectedNode && (
-          <NodeDetail key={selectedNode.id} node={selectedNode} overview={read.data} />
-        )
-      }
-    >
+    <ClusterPage toolbar={read.data && <HealthBadges overview={read.data} />} detail={detail}>
       <Loaded read={read}>
         {(overview) => (
           <>

@@ -68,7 +68,7 @@ export function PartitionSection({ partitions }: { partitions: PartitionSummary 
     <Section title="Partitions" actions={<PartitionFilters search={search} />}>
       <Table
         label="Partitions"
-        columns={canMoveLeaders ? [...COLUMNS, MOVE_LEADER_COLUMN] : COLUMNS}
+        columns={[...COLUMNS, canMoveLeaders && MOVE_LEADER_COLUMN]}
         rows={rows}
         getKey={formatPartition}
         maxRows={12}

@@ -2,7 +2,6 @@
  * The donut chart around a node in the cluster diagram. Each arc is a full SVG circle of which a
  * dash pattern reveals one part, because CSS can animate changes of that pattern.
  */
-
 import { sum } from '../../../../src/base/sum';
 import type { ClusterNode } from '../../../../src/tools/console/cluster/overview';
 import { REPLICA_STATES, type ReplicaState } from './node-labels';
@@ -46,9 +45,7 @@ export function ReplicaRing({ replicas, radius }: ReplicaRingProps) {
   );
 }
 
-/**
- * Returns an arc for every state. Empty arcs are included, so that CSS can animate their growth.
- */
+/** Returns an arc for every state, even an empty one, so that CSS can animate its growth. */
 function computeArcs(replicas: ClusterNode['replicas']): Arc[] {
   const countReplicas = (state: ReplicaState) => replicas?.[state] ?? 0;
   const presentStates = REPLICA_STATES.filter((state) => countReplicas(state) > 0);

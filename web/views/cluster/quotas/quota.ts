@@ -37,10 +37,12 @@ const SCRIPT_ENTITY_TYPES: Record<EntityType, string> = {
   ip: 'ips',
 };
 
+const BYTES_PER_SECOND = 'bytes per second';
+
 /** The unit of each quota, by Kafka's name for the quota. */
 export const QUOTA_UNITS: Readonly<Record<string, string>> = {
-  producer_byte_rate: 'bytes per second',
-  consumer_byte_rate: 'bytes per second',
+  producer_byte_rate: BYTES_PER_SECOND,
+  consumer_byte_rate: BYTES_PER_SECOND,
   request_percentage: '% of a thread',
   controller_mutation_rate: 'partitions per second',
   connection_creation_rate: 'connections per second',
@@ -63,9 +65,8 @@ export function listEntityParts(entity: QuotaEntity): EntityPart[] {
 
 /** Formats the limit with its unit, for example `1 MiB/s`. An unknown quota gets no unit. */
 export function formatLimit({ name, value }: Quota): string {
-  if (name.endsWith('byte_rate')) return `${formatBytes(value)}/s`;
-
   const unit = QUOTA_UNITS[name] ?? '';
+  if (unit === BYTES_PER_SECOND) return `${formatBytes(value)}/s`;
   return `${formatNumber(value)} ${unit}`;
 }
 

@@ -62,7 +62,7 @@ export function TransactionDetail({ transaction }: { transaction: Transaction })
           Epoch: <Num value={transaction.epoch} />,
         }}
       />
-      {transaction.partitionCount > 0 && <PartitionSection transaction={transaction} />}
+      {transaction.partitionCount > 0 && <TransactionPartitions transaction={transaction} />}
     </Detail>
   );
 }
@@ -97,7 +97,7 @@ function AbortForm({ transaction, onClose }: AbortFormProps) {
   );
 }
 
-function PartitionSection({ transaction }: { transaction: Transaction }) {
+function TransactionPartitions({ transaction }: { transaction: Transaction }) {
   // The server sends only the first partitions of a large transaction.
   const omittedCount = transaction.partitionCount - transaction.partitions.length;
 
