@@ -2,7 +2,7 @@
 import type { Acl } from '../../../src/tools/admin/acls';
 import { capitalize, escapeInvisible } from '../../lib/format';
 import { Badge, buildOttlaCommand, Code, GroupLink, Name, TopicLink } from '../../ui';
-import { formatAclTerm, WILDCARD } from '../cluster/acls/acl-text';
+import { coversAllNames, formatAclTerm, WILDCARD } from '../cluster/acls/acl-text';
 import { IncidentCard, IncidentList, IncidentOrigin } from './incident-cards';
 import type { Denial } from './types';
 
@@ -89,7 +89,7 @@ function Remedy({ denial }: { denial: Denial }) {
 /** Names the resources that an ACL covers, for example "the topic called orders". */
 function ResourcePattern({ acl }: { acl: Acl }) {
   const resourceType = formatAclTerm(acl.resourceType);
-  if (acl.name === WILDCARD) return <>every {resourceType}</>;
+  if (coversAllNames(acl)) return <>every {resourceType}</>;
 
   if (acl.patternType === 'prefixed') {
     return (

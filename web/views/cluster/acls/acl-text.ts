@@ -17,6 +17,11 @@ const RESOURCE_OPTIONS: Record<Acl['resourceType'], string> = {
   user: '--user-principal',
 };
 
+/** Tells whether an ACL covers all resources of its type. As a prefix, `*` is no wildcard. */
+export function coversAllNames({ patternType, name }: Pick<Acl, 'patternType' | 'name'>): boolean {
+  return patternType === 'literal' && name === WILDCARD;
+}
+
 /** Splits a term in camel case into words: `describeConfigs` becomes `describe configs`. */
 export function formatAclTerm(term: string): string {
   return toKebabCase(term).replaceAll('-', ' ');
@@ -40,7 +45,7 @@ function describeResources({ resourceType, patternType, name }: Acl): string {
 
   const typeName = formatAclTerm(resourceType);
   if (patternType === 'prefixed') return `every ${typeName} that starts with ${name}`;
-  if (name === WILDCARD) return `every ${typeName}`;
+  if (coversAllNames({ patternType, name })) return `every ${typeName}`;
   return `the ${typeName} ${name}`;
 }
 
