@@ -61,6 +61,25 @@ describeInBrowser('the actions of the Cluster and Controls views', () => {
     expect(await cluster.messages('orders')).toEqual([]);
   });
 
+  test('the error of a failed removal disappears when another quota is selected', async () => {
+    await using broker = await startBroker({ console: true });
+    for (const value of [2048, 4096]) {
+      const quota = { entity: { user: `user-${value}` }, name: 'producer_byte_rate', value };
+      await call(broker.consoleUrl, '/cluster/quotas/set', quota);
+    }
+    const page = await openPage(broker.consoleUrl, '#/cluster?tab=quotas');
+    await page.route('**/api/cluster/quotas/set', (route) =>
+      route.fulfill({ status: 400, json: { error: 'The removal failed.' } }),
+    );
+    await page.getByRole('gridcell', { name: '2 KiB/s' }).click();
+    await button(page, 'Remove quota').click();
+    const error = page.getByRole('form', { name: 'Remove quota' }).getByText('The removal failed.');
+    await error.waitFor();
+
+    await page.getByRole('gridcell', { name: '4 KiB/s' }).click();
+    await error.waitFor({ state: 'detached' });
+  });
+
   test('the tabs show and change transactions, ACLs and quotas with hostile names', async () => {
     await using broker = await startBroker({
       console: true,

@@ -140,6 +140,8 @@ function AclDetail({ acl }: { acl: Acl }) {
       <p class="cluster-sentence">{describeAcl(acl)}</p>
       <IfWritable>
         <Form
+          // The key keeps an error from carrying over to the next ACL that the user selects.
+          key={getAclKey(acl)}
           submitLabel="Delete ACL"
           isDestructive
           effect={effect}

@@ -114,12 +114,14 @@ function EntityPartLabel({ type, name }: EntityPart) {
   );
 }
 
-function QuotaDetail({ quota }: { quota: Quota }) {
+function QuotaDetail({ quota }: { quota: QuotaRow }) {
   return (
     <Detail label="Quota" title="Quota" onClose={closeDetail}>
       <p class="cluster-sentence">{describeQuota(quota)}</p>
       <IfWritable>
         <Form
+          // The key keeps an error from carrying over to the next quota that the user selects.
+          key={quota.key}
           submitLabel="Remove quota"
           isDestructive
           effect="These clients then have a more general quota if there is one, or no limit."
