@@ -30,9 +30,14 @@ const SEQ_SUBSTITUTION = /^(?:\$\(|`)(seq \S+(?: \S+)?)[)`]$/;
 /** Matches 0 to 999, without leading zeros. */
 const RANGE_BOUND = /^(0|[1-9]\d{0,2})$/;
 
-/** Copies the values and exports for a child process. All other fields stay shared. */
+/** Copies the values, exports and arguments for a child process. All other fields stay shared. */
 export function forkScope<Scope extends VariableScope>(scope: Scope): Scope {
-  return { ...scope, values: new Map(scope.values), exportedNames: new Set(scope.exportedNames) };
+  return {
+    ...scope,
+    values: new Map(scope.values),
+    exportedNames: new Set(scope.exportedNames),
+    args: [...scope.args],
+  };
 }
 
 /** Applies `a=x`, `a+=x`, `a=(x y)` or `a+=(x y)`. After `a[i]=x`, the array is unknown. */

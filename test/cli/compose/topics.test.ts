@@ -81,6 +81,7 @@ test.each([
     'a b',
   ],
   ['for i in 1 2 3; do CREATE --topic a && break; sleep 1; done; CREATE --topic b', 'a b'],
+  ['make() { (shift); CREATE --topic %1; }; make a b', 'a'],
   ['while true; do CREATE --topic a && break; done', 'a'],
   ['until nc -z kafka 9092; do [ %N -gt 9 ] && exit 1; done; CREATE --topic a', 'a'],
   ['up() { if nc -z kafka 9092; then return; fi; sleep 9; }; up &&\n CREATE --topic a', 'a'],
