@@ -102,7 +102,8 @@ function expandParameter(
   if (value === undefined) return UNKNOWN;
   // `${a:?message}` only checks the variable, and does not change its value.
   if (operation === undefined || operation.operator.endsWith('?')) return value;
-  return applyOperation(value, operation);
+  const items = value.split(FIELD_BREAK);
+  return items.map((item) => applyOperation(item, operation)).join(FIELD_BREAK);
 }
 
 function applyOperation(value: string, operation: ParameterOperation): string {

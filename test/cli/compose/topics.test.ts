@@ -82,6 +82,7 @@ test.each([
   ],
   ['for i in 1 2 3; do CREATE --topic a && break; sleep 1; done; CREATE --topic b', 'a b'],
   ['make() { (shift); CREATE --topic %1; }; make a b', 'a'],
+  ['all=(a:2 b:3); for t in "%{all[@]%%:*}"; do CREATE --topic %t; done', 'a b'],
   ['while true; do CREATE --topic a && break; done', 'a'],
   ['until nc -z kafka 9092; do [ %N -gt 9 ] && exit 1; done; CREATE --topic a', 'a'],
   ['up() { if nc -z kafka 9092; then return; fi; sleep 9; }; up &&\n CREATE --topic a', 'a'],
