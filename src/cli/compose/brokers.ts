@@ -28,7 +28,10 @@ export interface ComposeNode {
   readonly variables: Variables;
   /** The node's plan inside the container, but without its data directories. */
   readonly plan: NodePlan;
-  /** The hosts of the controllers, ZooKeeper servers or Redpanda seeds in the node's settings. */
+  /**
+   * The controllers, ZooKeeper servers or Redpanda seeds in the node's settings. Each is a host, or
+   * `localhost:PORT` on the host's network, followed by any ZooKeeper chroot.
+   */
   readonly peers: readonly string[];
   /** The ports in the container on which it serves the schema registry. */
   readonly registryPorts: readonly number[];
@@ -87,11 +90,11 @@ export function readNode(service: Service, variableOverrides: Variables, log: Lo
 /** Groups the nodes. Two belong together if one names the other, or both name the same peer. */
 export function groupIntoClusters<Node extends ComposeNode>(nodes: readonly Node[]): Node[][] {
   const clusters: Node[][] = [];
-  for (const seed of nodes) {
-    if (clusters.some((cluster) => cluster.includes(seed))) continue;
+  for (const firstNode of nodes) {
+    if (clusters.some((cluster) => cluster.includes(firstNode))) continue;
 
     // The iteration also visits the members that it adds.
-    const members = new Set([seed]);
+    const members = new Set([firstNode]);
     for (const member of members) {
       for (const node of nodes) {
         if (refersTo(member, node) || refersTo(node, member)) members.add(node);
@@ -103,7 +106,7 @@ export function groupIntoClusters<Node extends ComposeNode>(nodes: readonly Node
 }
 
 /** Whether the name or the image of the service suggests ZooKeeper. */
-export function isZookeeper({ name, image }: Service): boolean {
+export function looksLikeZooKeeper({ name, image }: Service): boolean {
   const repository = image.replace(IMAGE_TAG, '');
   return /zookeeper/i.test(`${name} ${repository}`) || SHORT_ZOOKEEPER_NAME.test(name);
 }
@@ -134,7 +137,8 @@ function findKafkaServices(services: readonly Service[]): Service[] {
   if (bestMatches.length > 0) return bestMatches;
   if (configuredServices.length > 0) return configuredServices;
   return services.filter(
-    (service) => BROKER_IMAGE.test(service.image) && startsServer(service) && !isZookeeper(service),
+    (service) =>
+      BROKER_IMAGE.test(service.image) && startsServer(service) && !looksLikeZooKeeper(service),
   );
 }
 
@@ -182,11 +186,9 @@ function readKafkaService(
   // A server runs until the container stops, so earlier matches count as setup scripts.
   const startCall = calls.filter(({ program }) => START_PROGRAM.test(program)).at(-1);
   const exported = separateUnknownValues(findKafkaExports(startCall));
-
-  // Bitnami's image sets this variable itself.
-  const imageVariables = BITNAMI_IMAGE.test(service.image) ? { BITNAMI_APP_NAME: 'kafka' } : {};
   const variables = replaceCommandPlaceholders({
-    ...imageVariables,
+    // Bitnami's image sets this variable itself.
+    ...(BITNAMI_IMAGE.test(service.image) && { BITNAMI_APP_NAME: 'kafka' }),
     ...service.variables,
     ...Object.fromEntries(exported.knownValues),
     ...variableOverrides,
@@ -197,8 +199,9 @@ function readKafkaService(
   const serverArgs = startCall?.program === 'kafka-server-start' ? startCall.args : [];
   const [propertiesPath, ...flags] = serverArgs;
   const hostPath = propertiesPath === undefined ? undefined : locate(propertiesPath);
-  const overrides = separateUnknownValues(findOverrides(flags, calls));
+  // A properties file that exists only in the image cannot be read, so it adds no settings.
   const file = hostPath && existsSync(hostPath) ? readProperties(hostPath) : undefined;
+  const overrides = separateUnknownValues(findOverrides(flags, calls));
 
   const translation = translate({ variables, locate, file, overrides: overrides.knownValues }, log);
   checkIdentity(toSettings(translation.plan));
@@ -220,6 +223,7 @@ function findOverrides(
   serverFlags: readonly string[],
   calls: readonly Call[],
 ): Map<string, string> {
+  // The flags are expected as pairs of words: `--override name=value`.
   const assignments = serverFlags.filter((word) => word.includes('='));
   const overrides = new Map(parseSettingPairs(assignments, '--override'));
   const scramUsers = calls.flatMap(findScramUsers);
@@ -227,6 +231,7 @@ function findOverrides(
   return overrides;
 }
 
+/** Finds `--add-scram USER` and `-S USER`, but not the form `--add-scram=USER`. */
 function findScramUsers({ program, args }: Call): string[] {
   if (program !== 'kafka-storage') return [];
   return args.filter(

@@ -94,7 +94,7 @@ function readServicesAtDepth(path: string, shellVariables: Variables, depth: num
     try {
       services.push(new ServiceReader(name, file).read());
     } catch (error) {
-      throw new Error(`service ${name}: ${errorMessage(error)}`);
+      throw new Error(`service ${name}: ${errorMessage(error)}`, { cause: error });
     }
   }
   return services;
@@ -107,6 +107,7 @@ function parseFile(path: string, hostVariables: Variables): ComposeFile {
     merge: true,
     // Settings can hold 64-bit numbers, which must keep all their digits.
     intAsBigInt: true,
+    // A repeated key is no reason to reject the file. Its last value counts.
     uniqueKeys: false,
     maxAliasCount: MAX_ALIASES,
     logLevel: 'error',
@@ -114,6 +115,7 @@ function parseFile(path: string, hostVariables: Variables): ComposeFile {
   return { path, topLevel: readMap('the file', document), hostVariables };
 }
 
+/** Of the long syntax only `path` counts, and its files are read separately, not merged. */
 function listIncludedPaths({ path, topLevel, hostVariables }: ComposeFile): string[] {
   return readList('include', topLevel.include)
     .flatMap((item) => (isMap(item) ? item.path : item))
@@ -155,7 +157,6 @@ class ServiceReader {
     const networks = readNetworks(fields, this.file);
     const hosts = this.#readHosts(networks, networkOwner);
     const profiles = readNames('profiles', fields.profiles);
-    const healthCheck = this.#readHealthCheck();
 
     return {
       name: this.name,
@@ -165,17 +166,18 @@ class ServiceReader {
       hosts,
       isOnHostNetwork,
       variables,
-      unsetReferences: this.#unsetReferences,
       command: [
         ...this.#readWords('entrypoint', fields.entrypoint),
         ...this.#readWords('command', fields.command),
       ],
       hooks: this.#readHooks(),
-      healthCheck,
+      healthCheck: this.#readHealthCheck(),
       workingDir: posix.resolve('/', this.#readText('working_dir')),
       ports: isOnHostNetwork ? [ALL_PORTS] : this.#readPorts(networks, networkOwner),
       mounts: this.#readMounts(),
       dependsOn: readDependencies(fields),
+      // Reading the fields above has filled these two.
+      unsetReferences: this.#unsetReferences,
       problems: this.#problems,
     };
   }
@@ -218,6 +220,7 @@ class ServiceReader {
     return hosts.filter((host) => host !== '');
   }
 
+  /** A missing test or `NONE` becomes a shell without a script, which calls nothing. */
   #readHealthCheck(): string[] {
     const { test } = readMap('healthcheck', this.#fields.healthcheck);
     const listForm = Array.isArray(test) ? test : ['CMD-SHELL', test];
@@ -237,7 +240,7 @@ class ServiceReader {
     try {
       return readPorts(this.#fields.ports, defaultAddress, (text) => this.#expand(text));
     } catch (error) {
-      // The port of an application often lacks a variable, and that must not stop the broker.
+      // The port of an application may use an unset variable, which must not stop the broker.
       this.#problems.push(errorMessage(error));
       return [];
     }
@@ -319,7 +322,10 @@ function resolveExtends(name: string, file: ComposeFile, depth = 0): Fields {
   return mergeFields(baseFields, fields, dirname(resolve(baseFile.path)));
 }
 
-/** Relative paths in `base` start in `baseDir`, the directory of the file that defines it. */
+/**
+ * Merges the variables, mounts and ports. Other fields of `derived`, even `networks`, replace those
+ * of `base`. Relative paths in `base` start in `baseDir`, the directory of its file.
+ */
 function mergeFields(base: Fields, derived: Fields, baseDir: string): Fields {
   const envFiles = toList(base.env_file).map((item) => rebasePath(item, baseDir, RELATIVE_PATH));
   const volumes = toList(base.volumes).map((item) => rebasePath(item, baseDir, RELATIVE_VOLUME));
@@ -338,8 +344,9 @@ function mergeFields(base: Fields, derived: Fields, baseDir: string): Fields {
 /** Prepends `dir` to the relative path in an item of `env_file` or `volumes`, in either syntax. */
 function rebasePath(item: unknown, dir: string, relativePattern: RegExp): unknown {
   if (isMap(item)) {
-    const source = rebasePath(item.source, dir, RELATIVE_VOLUME);
-    const path = rebasePath(item.path, dir, RELATIVE_PATH);
+    // A volume has a `source`, and an `env_file` has a `path`.
+    const source = rebasePath(item.source, dir, relativePattern);
+    const path = rebasePath(item.path, dir, relativePattern);
     return { ...item, source, path };
   }
   return typeof item === 'string' && relativePattern.test(item) ? `${dir}/${item}` : item;

@@ -38,7 +38,7 @@ export function formCluster(
   { takeFreePort, secret }: ClusterResources,
 ): PlacedNode[] {
   const hasControllers = nodes.some(({ plan }) => isController(plan));
-  const plans = assignIdentities(nodes)
+  const plans = assignClusterId(nodes)
     .map((plan) => (hasControllers ? plan : clearRoles(plan)))
     .map((plan) => assignPorts(plan, takeFreePort));
 
@@ -60,7 +60,7 @@ export function formCluster(
 }
 
 /** Returns the plans with the id of their cluster. Throws if a node cannot be a member of it. */
-function assignIdentities(nodes: readonly PlacedNode[]): NodePlan[] {
+function assignClusterId(nodes: readonly PlacedNode[]): NodePlan[] {
   const clusterIds = nodes.map(({ plan }) => plan.settings.get(CLUSTER_ID_SETTING));
   const clusterId = clusterIds.find(Boolean) ?? DEFAULT_CLUSTER_ID;
 
@@ -93,12 +93,13 @@ function checkMember(plan: NodePlan, clusterId: string, otherPlans: readonly Nod
   if (nodeId !== undefined && otherPlans.some((other) => idOf(other) === nodeId)) {
     throw new Error(`another node has the id ${nodeId} too: change node.id or broker.id.`);
   }
-  if (isController(plan) && !named(plan.listeners, plan.controllerNames[0] ?? 'CONTROLLER')) {
+  const [controllerName = 'CONTROLLER'] = plan.controllerNames;
+  if (isController(plan) && named(plan.listeners, controllerName) === undefined) {
     throw new Error('listeners must contain the first of controller.listener.names.');
   }
 }
 
-/** Without roles, the first brokers replace ZooKeeper or Redpanda's quorum as controllers. */
+/** Lets `complete` choose the controllers, which replace ZooKeeper or Redpanda's quorum. */
 function clearRoles(plan: NodePlan): NodePlan {
   return { ...plan, roles: [], controllerNames: ['OTTLA_CONTROLLER'] };
 }

@@ -9,7 +9,13 @@ import { isBroker, type PlannedTopic } from '../../broker/plan/node-plan';
 import type { Logger } from '../../platform/platform';
 import { ExitError, USAGE } from '../shared/output';
 import { type PlacedNode, placeNodes } from './addresses';
-import { findBrokers, groupIntoClusters, isZookeeper, readNode, runsRegistry } from './brokers';
+import {
+  findBrokers,
+  groupIntoClusters,
+  looksLikeZooKeeper,
+  readNode,
+  runsRegistry,
+} from './brokers';
 import { readServices, type Service } from './file';
 import { placeRegistries } from './registries';
 import { findCreatedTopics, type ServiceTopics } from './topics';
@@ -143,7 +149,7 @@ function collectTopics(
   return clusterTopics;
 }
 
-/** The first command that creates a topic wins, as in Docker. */
+/** The first definition wins, because creating an existing topic does not change it. */
 function dropDuplicateTopics(topics: readonly PlannedTopic[]): PlannedTopic[] {
   const topicsByName = new Map<string, PlannedTopic>();
   for (const topic of topics) {
@@ -170,7 +176,7 @@ function replaceTopics(node: PlacedNode, topics: readonly PlannedTopic[]): Place
   return { ...node, plan: { ...node.plan, topics } };
 }
 
-/** Returns the services that need a broker, except those whose work ottla does itself. */
+/** Returns the services that need a broker, except registries and those that create topics. */
 function findContainerClients(
   serviceTopics: readonly ServiceTopics[],
   nodes: readonly PlacedNode[],
@@ -184,12 +190,14 @@ function findContainerClients(
 /** Whether the service would look for a broker in Docker's network. */
 function needsBroker(service: Service, nodes: readonly PlacedNode[]): boolean {
   const brokers = nodes.map((node) => node.service);
-  if (brokers.includes(service) || isZookeeper(service) || service.isOnHostNetwork) return false;
+  if (brokers.includes(service) || looksLikeZooKeeper(service) || service.isOnHostNetwork)
+    return false;
 
   const configuration = [...Object.values(service.variables), ...service.command].join(' ');
   const addresses: string[] = configuration.match(HOST_AND_PORT) ?? [];
-  const hosts = addresses.map((address) => address.slice(0, address.indexOf(':')));
-  if (brokers.some((broker) => broker.hosts.some((host) => hosts.includes(host)))) return true;
+  const mentionedHosts = addresses.map((address) => address.slice(0, address.indexOf(':')));
+  const brokerHosts = brokers.flatMap(({ hosts }) => hosts);
+  if (brokerHosts.some((host) => mentionedHosts.includes(host))) return true;
 
   // A listener that is not advertised as localhost stays reachable from a container.
   const usesExternalListener = nodes

@@ -27,7 +27,7 @@ const VARIABLE_NAME = /(?<![\w-])[A-Za-z_]\w*/g;
 const BRACE_RANGE = /^\{(\d+)\.\.(\d+)\}$/;
 /** Captures a `seq` with one or two arguments from `$(…)` or backticks. */
 const SEQ_SUBSTITUTION = /^(?:\$\(|`)(seq \S+(?: \S+)?)[)`]$/;
-/** Matches 0 to 999, without leading zeros. */
+/** Matches 0 to 999, which keeps loops short. Padding with zeros is not supported. */
 const RANGE_BOUND = /^(0|[1-9]\d{0,2})$/;
 
 /** Copies the values, exports and arguments for a child process. All other fields stay shared. */

@@ -21,7 +21,7 @@ const QUOTED_TEXT = /'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)/gs;
 const ESCAPED_CHARACTER = /\\(.)/gs;
 /** Matches the array indexes that need no arithmetic. */
 const LITERAL_INDEX = /^([@*]|\d+)$/;
-/** Matches the operators that supply a default: `-`, `:-`, `=` and `:=`. */
+/** Matches the operators that supply a default: `-`, `:-`, `=` and `:=`. Here, none assigns it. */
 const DEFAULT_OPERATOR = /[-=]/;
 /** Matches a glob for all text up to a separator, such as `*:`. */
 const PREFIX_GLOB = /^\*[:,;=|]$/;
@@ -39,6 +39,7 @@ export function splitWords(command: string): string[] {
 export function expandToFields({ parts, value }: Word, lookup: Lookup): string[] {
   const text = parts?.map((part) => expandAndMarkFields(part, lookup)).join('') ?? value;
   const hasQuotes = parts?.some(({ type }) => type.endsWith('Quoted'));
+  // `""` is an argument. Unlike in a shell, the empty items of a quoted array are dropped.
   if (text === '' && hasQuotes) return [''];
   return text.split(FIELD_BREAK).filter((field) => field !== '');
 }

@@ -55,6 +55,7 @@ export const SETTINGS_WRITE = '>';
 interface Scope extends VariableScope {
   readonly conditions: readonly Condition[];
   readonly functions: Map<string, Bash.Function['body']>;
+  /** The number of enclosing blocks, functions and scripts. */
   readonly depth: number;
 }
 
@@ -70,7 +71,10 @@ type ForLoop = Bash.For | Bash.Select | Bash.ArithmeticFor;
 const OPAQUE_CONDITION: Condition = [];
 /** These commands skip the rest of their script, function or loop. */
 const JUMP_KEYWORDS = ['exit', 'return', 'break', 'continue'];
-/** Scripts call these programs to choose a branch. Other programs before `&&` should succeed. */
+/**
+ * Scripts call these programs to choose a branch, and `return` ends a function that may do so.
+ * Other programs before `&&` are assumed to succeed.
+ */
 const TEST_PROGRAMS = new Set(['[', '[[', 'test', 'grep', 'egrep', 'fgrep', 'false', 'return']);
 const SHELLS = new Set(['sh', 'bash', 'ash', 'dash', 'zsh']);
 /** These programs run the rest of their arguments. */
@@ -92,6 +96,7 @@ const ASSIGNMENT = /^[A-Za-z_]\w*=/;
 /** Matches `++`, `--` and `=`, but not `==` or `!=`. */
 const ARITHMETIC_ASSIGNMENT = /\+\+|--|(?<![=!])=(?!=)/;
 const TOPIC_CREATION = /(\s--create|topic create)\b/;
+/** Matches what separates the words in the source of `$(…)`. */
 const SUBSTITUTION_PUNCTUATION = /[\s\\()`"]+/g;
 /** Matches a redirection into a file with the settings of a broker, and captures its path. */
 const SETTINGS_REDIRECT = />\s*["']?([\w./-]*\b(?:server|kafka|broker)\.properties)/g;
@@ -226,6 +231,7 @@ class CallCollector {
       const unparsedText = text.slice(statements.at(-1)?.end);
       this.#record(UNKNOWN, [unparsedText], scope);
     }
+    // These writes only cause a warning, so searching the text is precise enough.
     for (const [, file = ''] of text.matchAll(SETTINGS_REDIRECT)) {
       this.#record(SETTINGS_WRITE, [file], scope);
     }
@@ -246,7 +252,7 @@ class CallCollector {
     return this.#calls.slice(firstCallIndex);
   }
 
-  /** Visits pipelines with `&&` or `||` between them. */
+  /** Visits pipelines joined by `&&` or `||`. Those after a test or `||` are conditional. */
   #visitAndOr(
     pipelines: readonly Bash.PipelineNode[],
     operators: readonly string[],
@@ -293,8 +299,11 @@ class CallCollector {
         this.#visitCommand(node.command, scope);
         for (const redirect of node.redirects) this.#visitSubstitutions(redirect, scope);
         break;
+      case 'Coproc':
+        this.#record(UNKNOWN, [], scope);
+        break;
       default:
-        if (node.type === 'Coproc' || scope.depth >= MAX_DEPTH) this.#record(UNKNOWN, [], scope);
+        if (scope.depth >= MAX_DEPTH) this.#record(UNKNOWN, [], scope);
         else this.#visitCompoundCommand(node, enterBlock(scope));
     }
   }
@@ -330,6 +339,7 @@ class CallCollector {
         this.#visitStatements(node.body.commands, scope);
         break;
       case 'Subshell':
+        // Its `exit` and `cd` also count for the code after it, which errs towards a warning.
         this.#visitStatements(node.body.commands, forkScope(scope));
         break;
       case 'TestCommand':
@@ -361,6 +371,7 @@ class CallCollector {
     }
   }
 
+  /** The branches share their variables, so each sees the assignments of those before it. */
   #visitIf(node: Bash.If, outerScope: Scope): void {
     let scope = outerScope;
     for (const { clause, then } of [node, ...node.elif]) {
@@ -395,14 +406,16 @@ class CallCollector {
     if (node.type === 'ProcessSubstitution') {
       if (scope.depth >= MAX_DEPTH) this.#record(UNKNOWN, [], scope);
       else this.#visitStatements(node.script?.commands ?? [], enterBlock(forkScope(scope)));
-    } else if (node.type !== 'CommandExpansion') {
-      forEachChild(node, (child) => this.#visitSubstitutions(child, scope));
-    } else if (TOPIC_CREATION.test(node.text)) {
+    } else if (node.type === 'CommandExpansion') {
+      if (!TOPIC_CREATION.test(node.text)) return;
       // Commands in `$(…)` are not evaluated, so the user needs a warning about this topic.
       this.#record(UNKNOWN, [node.text.replace(SUBSTITUTION_PUNCTUATION, ' ')], scope);
+    } else {
+      forEachChild(node, (child) => this.#visitSubstitutions(child, scope));
     }
   }
 
+  /** Adds a call to the result, and tracks how a `cd` or a jump affects the calls after it. */
   #record(path: string, args: readonly string[], scope: Scope): void {
     const program = toProgramName(path);
     const jumpConditions = this.#pendingJumps.flatMap((jump) => jump.conditions);
@@ -416,12 +429,14 @@ class CallCollector {
   #recordJump(program: string, args: readonly string[], scope: Scope): void {
     const isLoopJump = program === 'break' || program === 'continue';
     const isFailure = !isLoopJump && NONZERO_STATUS.test(args[0] ?? '');
+    // The script is assumed to succeed, so it never reaches an `exit 1`.
     if (isFailure) return;
     // At the limit, the pending jumps already mark the next calls as conditional.
     if (this.#pendingJumps.length >= MAX_JUMPS) return;
 
     // `break 2` leaves more than its own loop, so it counts for the rest of the script.
     const keyword = isLoopJump && args.length > 0 ? 'exit' : program;
+    // Unreachable calls are still visited, and must not appear to always run.
     const conditions = scope.conditions.length > 0 ? scope.conditions : [OPAQUE_CONDITION];
     this.#pendingJumps.push({ keyword, conditions });
   }

@@ -69,8 +69,6 @@ const RPK_SUBCOMMAND = /^(topic|group|cluster|redpanda|config|security|acl|user|
 const IMAGE_SCRIPT = /^\/(etc\/(confluent|kafka)\/docker|opt\/bitnami\/scripts)\//;
 /** Matches an argument with which `sed` or `tee` may change a settings file. */
 const FILE_EDIT_ARGUMENT = /^-[a-z]*i|^--in-place|\.properties$/;
-/** Matches a command that creates a topic, also through another or an UNKNOWN (`\0`) program. */
-const TOPIC_CREATION = /kafka-topics.* --create|^\0.* --create|(^|rpk .*)topic create/;
 const TOPIC_ARGUMENT = /(--topic[= ]|topic create )\S+/;
 const TOPIC_NAME = /^[\w.-]+$/;
 const TOPIC_NAME_DELIMITER = /[^\w.-]+/;
@@ -94,16 +92,13 @@ export function findCreatedTopics(
   const canChangeCluster = (call: Call): boolean => {
     // Some health checks create a topic. Their other commands are read-only.
     if (healthCheckCalls.includes(call)) return false;
-    if (hasKafkaTools) return !isImageStartup(call) && !isReadOnly(call);
+    if (hasKafkaTools) return !isImageStartup(call) && !isHarmless(call);
     // An application runs many programs, but only a shell script is likely to call Kafka's tools.
     return usesBroker && call.path.endsWith('.sh');
   };
 
   const notes = new Set<string>();
-  const conditionalStarts = calls.filter(
-    (call) => startsBroker(call) && call.conditions.length > 0,
-  );
-  if (hasKafkaTools && conditionalStarts.length > 1) {
+  if (hasKafkaTools && hasAlternativeStarts(calls)) {
     notes.add(
       'ottla cannot tell which branch of its command starts the broker. Check its settings.',
     );
@@ -136,7 +131,7 @@ class TopicCollector {
       .map(([, { topic }]) => topic);
   }
 
-  /** Adds the topics of one command. Throws if that makes a topic ambiguous. */
+  /** Adds the topics of one command. If one becomes ambiguous, it keeps the rest and throws. */
   add(topics: readonly CreatedTopic[], conditions: readonly Condition[]): void {
     const previousCount = this.#ambiguousKeys.size;
     for (const topic of topics) this.#addTopic(topic, conditions);
@@ -153,6 +148,7 @@ class TopicCollector {
       const isCertain = conditions.every((condition) => isExistenceCheck(condition, topic.topic));
       if (!isCertain) this.#ambiguousKeys.add(key);
     } else if (definition.isConditional && !isDeepStrictEqual(definition.topic, topic)) {
+      // Either of the two definitions could be the one that runs first.
       this.#ambiguousKeys.add(key);
     }
   }
@@ -185,14 +181,21 @@ function mentionsTopic({ args }: Call, topic: string): boolean {
 
 /** Returns undefined if the call creates no topic. Throws if ottla cannot reproduce its effect. */
 function parseCreateCommand({ program, args }: Call): CreateCommand | undefined {
+  // For any program, one argument can hold several words, such as `--topic a`.
   const words = splitRpkArgs([program, ...args]);
   if (program === 'kafka-topics') return parseKafkaTopics(words.slice(1));
-  if (PRINT_PROGRAMS.has(program) || !TOPIC_CREATION.test(words.join(' '))) return undefined;
+  if (PRINT_PROGRAMS.has(program) || !mayCreateTopic(words.join(' '))) return undefined;
 
   // The entry point of Redpanda's image is rpk, so a command can also start with `topic`.
   const rpkArgs = words[0] === 'rpk' ? words.slice(1) : words;
   if (program === 'rpk' || rpkArgs[0] === 'topic') return parseRpkTopicCreate(rpkArgs);
   throw new OperatorError('it cannot tell how that command is run');
+}
+
+/** This also recognizes a tool that another program runs, such as `xargs`. */
+function mayCreateTopic(commandLine: string): boolean {
+  if (commandLine.startsWith(UNKNOWN) && commandLine.includes(' --create')) return true;
+  return /kafka-topics.* --create/.test(commandLine) || /(^|rpk .*)topic create/.test(commandLine);
 }
 
 function parseKafkaTopics(args: string[]): CreateCommand | undefined {
@@ -276,8 +279,13 @@ function isKafkaTool({ program }: Call): boolean {
   return program.startsWith('kafka-') || program === 'rpk';
 }
 
+function hasAlternativeStarts(calls: readonly Call[]): boolean {
+  return calls.filter((call) => startsBroker(call) && call.conditions.length > 0).length > 1;
+}
+
 function startsBroker({ program, args }: Call): boolean {
   if (program === 'rpk' || program === 'redpanda') return args.includes('start');
+  // A command for Redpanda's image can consist of only the arguments of its entry point.
   return program === 'start' || START_PROGRAM.test(program);
 }
 
@@ -289,7 +297,7 @@ function isImageStartup(call: Call): boolean {
   return startsBroker(call) && !isUserScript;
 }
 
-function isReadOnly({ program, args }: Call): boolean {
+function isHarmless({ program, args }: Call): boolean {
   if (program === 'rpk') return !args.some((arg) => RPK_WRITE_VERB.test(arg));
   if (program === 'sed' || program === 'tee') {
     return !args.some((arg) => FILE_EDIT_ARGUMENT.test(arg));

@@ -33,7 +33,8 @@ export function interpolate(text: string, variables: Variables, onUnset?: UnsetL
     if (reference === '$$') return '$';
 
     // `replace` passes the named groups last.
-    const { bareName, bracedName, colon, operator, operand = '' } = args.at(-1);
+    const groups: Record<string, string | undefined> = args.at(-1);
+    const { bareName, bracedName = '', colon, operator, operand = '' } = groups;
     const name = bareName ?? bracedName;
     const value = variables[name];
     // With a colon before the operator, an empty value counts as unset.

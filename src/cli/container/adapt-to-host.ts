@@ -81,7 +81,7 @@ function dropUnusableDirs(plan: NodePlan, log: Logger): NodePlan {
   return unusableSettings.length === 0 ? plan : withoutSettings(plan, unusableSettings);
 }
 
-/** Whether the address is that of a listener of this node. This may query DNS. */
+/** Whether the address appears to be that of a listener of this node. This may query DNS. */
 export async function isOwnAddress({ host, port }: Address, plan: NodePlan): Promise<boolean> {
   if (!listensOnPort(plan, port)) return false;
   const nodeHosts = [...plan.listeners, ...plan.advertised].map((endpoint) => endpoint.host);

@@ -1,6 +1,6 @@
 /** Warns if clients would connect to a port on which the node does not listen. */
 
-import { isLoopback } from '../../base/addresses';
+import { ANY_FREE_PORT, isLoopback } from '../../base/addresses';
 import { type NodePlan, named } from '../../broker/plan/node-plan';
 import { isThisMachine } from '../../platform/network/host-names';
 import type { Logger } from '../../platform/platform';
@@ -18,8 +18,8 @@ export async function warnOfClosedPorts(plan: NodePlan, log: Logger): Promise<vo
   for (const advertised of plan.advertised) {
     const { name, host, port } = advertised;
     const listenerPort = named(plan.listeners, name)?.port;
-    // Port 0 stands for a port that the operating system chooses at startup.
-    if (listenerPort === undefined || listenerPort === 0 || port === 0) continue;
+    if (listenerPort === undefined) continue;
+    if (listenerPort === ANY_FREE_PORT || port === ANY_FREE_PORT) continue;
     if (listensOnPort(plan, port) || isLoopback(host)) continue;
 
     // In `advertised.listeners`, an empty host stands for the name of this machine.

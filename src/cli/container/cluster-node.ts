@@ -60,6 +60,7 @@ export async function prepareClusterNode(
     await formatController(platform, settings, initialVoters);
   }
 
+  // Initial controllers are voters from the start. Otherwise each must add itself to the quorum.
   if (initialControllers) return properties;
   return new Map([['controller.quorum.auto.join.enable', 'true'], ...properties]);
 }
@@ -67,7 +68,8 @@ export async function prepareClusterNode(
 /**
  * Waits until this controller can create the cluster (`standalone`) or join it (`none`). Apart from
  * the first bootstrap server, a new controller opens its port only after another one has. So if the
- * first finds an open port, the cluster exists already, and only this container is new.
+ * first finds an open port, the cluster exists already, and only this container is new. The
+ * others wait without a time limit, because creating a second cluster would split the data.
  */
 async function waitToBootstrapOrJoin(
   settings: Settings,

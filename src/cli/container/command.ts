@@ -146,7 +146,7 @@ function readNodeSetup(
   // Startup does not wait for DNS.
   void warnOfClosedPorts(plan, log);
 
-  // ZooKeeper's images have none of these, so each shows that the container is meant as a broker.
+  // This image can also replace ZooKeeper's, but only a broker's container has any of these.
   const isKnownBroker =
     args.propertiesFile !== undefined ||
     plan.topics.length > 0 ||
@@ -155,7 +155,7 @@ function readNodeSetup(
 }
 
 function hasControlPort({ OTTLA_CONTROL_PORT: port = '' }: Variables): boolean {
-  // Kubernetes sets the variable to a URL if there is a service `ottla-control`.
+  // A value with a colon is ignored, because Kubernetes sets a URL for a service `ottla-control`.
   return port !== '' && !port.includes(':');
 }
 
@@ -179,21 +179,21 @@ async function startWithHttpPorts(
   registryAddresses: readonly Address[],
 ): Promise<ReadyNode> {
   const { userPlan, platform } = setup;
-  const host = new NodeHost();
-  await openHttpPortIfEnabled(host, userPlan, platform);
+  const nodeHost = new NodeHost();
+  await openHttpPortIfEnabled(nodeHost, userPlan, platform);
 
   const runningContainer = await startInTopology({
     ...setup,
     async start(nodeProperties) {
       // The registries open here, because they need the node's final roles and listeners.
       const registries = planRegistries(nodeProperties, registryAddresses);
-      await host.openRegistries(...registries.map((properties) => ({ platform, properties })));
-      return startWithTopics(host, nodeProperties, setup);
+      await nodeHost.openRegistries(...registries.map((properties) => ({ platform, properties })));
+      return startWithTopics(nodeHost, nodeProperties, setup);
     },
   });
   return {
     readyLines: [
-      ...formatHttpLines(host),
+      ...formatHttpLines(nodeHost),
       ...formatReadyLines(runningContainer.node, planOf(runningContainer.properties)),
     ],
     failed: runningContainer.failed,
@@ -206,7 +206,7 @@ async function startWithHttpPorts(
  * brokers that have not started yet.
  */
 async function startWithTopics(
-  host: NodeHost,
+  nodeHost: NodeHost,
   properties: Properties,
   { userPlan, platform }: NodeSetup,
 ): Promise<KafkaNode> {
@@ -214,7 +214,7 @@ async function startWithTopics(
   const { topics } = userPlan;
   const plan = planOf(properties);
   let pendingTopics = hasOtherNodes(plan) ? topics : dropReplicationFactors(topics);
-  const node = await host.startNode({
+  const node = await nodeHost.startNode({
     platform,
     properties,
     localHost: () => getDefaultAdvertisedHost(plan),

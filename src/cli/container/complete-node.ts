@@ -33,7 +33,8 @@ interface CompletionOptions {
 /**
  * Chooses and creates the data directories, and fills in the advertised addresses. A single node
  * also gets an id, listeners and a controller. Rejects with an OperatorError if the directories
- * cannot be used.
+ * cannot be used. It reads the mounts and variables of this process, so it is only for the
+ * container in which it runs.
  */
 export async function completeNode(
   userPlan: NodePlan,
@@ -73,6 +74,7 @@ async function completeCombinedNode(
   { hadZooKeeper }: CompletionOptions,
 ): Promise<NodePlan> {
   const [voter] = partialPlan.voters;
+  // With ZooKeeper, a broker without an id would have received a generated one.
   const defaultId = hadZooKeeper ? FIRST_GENERATED_ID : 1;
   const nodeId = voter?.id ?? readStoredNodeId(partialPlan) ?? defaultId;
 

@@ -71,13 +71,18 @@ export async function startWithControlPort({
   const { nodeHost } = cluster.runningNode;
   const node = getKafkaNode(cluster);
   const brokers = listBootstrapServers(cluster, plan);
-  const broker = {
+  const runningBroker = {
     // The user configures any TLS or SASL, so there are no generated credentials for clients.
     ...toRunningBroker(cluster, toClientSecurity(undefined)),
     brokers,
     bootstrapServers: brokers.join(),
   };
-  const { controlUrl } = await withHelpers(cluster, { control: true }, broker, controlAddress);
+  const { controlUrl } = await withHelpers(
+    cluster,
+    { control: true },
+    runningBroker,
+    controlAddress,
+  );
 
   const readyLines = [
     ...formatHttpLines(nodeHost),
@@ -122,6 +127,7 @@ async function startCluster(
   const hasExplicitPort = userPlan.settings.has(HTTP_PORT);
   const topics = dropReplicationFactors(userPlan.topics);
   await cluster.start(topics, (properties) => hasExplicitPort && enablesHttpPort(properties));
+  // A failure in `start` stops the cluster, so the default port opens separately.
   await warnIfUnavailable(cluster.openHttpPorts(enablesHttpPort), log);
 }
 
@@ -134,7 +140,11 @@ function getKafkaNode(cluster: EmbeddedCluster): KafkaNode {
 /** Tests run outside the container, so they need the advertised address, not the bound one. */
 function listBootstrapServers(cluster: EmbeddedCluster, plan: NodePlan): string[] {
   const { listeners } = cluster.runningNode;
-  const endpoints = listeners.map(({ name, advertised }) => ({ ...advertised, name }));
-  const mainEndpoint = mainListener(endpoints, endpoints, interBrokerName(plan));
+  const advertisedEndpoints = listeners.map(({ name, advertised }) => ({ ...advertised, name }));
+  const mainEndpoint = mainListener(
+    advertisedEndpoints,
+    advertisedEndpoints,
+    interBrokerName(plan),
+  );
   return mainEndpoint === undefined ? [] : [hostAndPort(mainEndpoint)];
 }

@@ -33,7 +33,7 @@ const IMAGE_LAYOUTS: readonly ImageLayout[] = [
 
 /** The image has these empty directories, so that volumes can be mounted on them. */
 const IMAGE_MOUNT_POINTS = [
-  '/var/lib/kafka/data',
+  KAFKA_VOLUME,
   '/var/lib/kafka/log',
   '/var/lib/kafka/logs',
   '/bitnami/kafka/config',
@@ -68,24 +68,25 @@ function listImageLayouts(properties: Properties): readonly ImageLayout[] {
 /**
  * Returns the directory to use for `configuredDir`. Users mount `/var/lib/kafka`, but the image's
  * anonymous volume hides its `data` subdirectory. For a directory in that volume, this creates a
- * replacement under `data-ottla`, which is in the user's volume. Others stay as they are.
+ * replacement under `data-ottla`, which is in the user's volume. Others stay as they are. If the
+ * anonymous volume already has data, or the user's is not writable, it warns and uses the former.
  */
 export function prepareDirInUserVolume(configuredDir: string, mounts: Mounts, log: Logger): string {
   if (!mounts.anonymousPaths.includes(KAFKA_VOLUME)) return configuredDir;
-  const path = posix.resolve(configuredDir);
+  const absoluteDir = posix.resolve(configuredDir);
   // A new data directory must be empty, but this one contains the anonymous volume's mount point.
   const isNewParentOfVolume =
-    path === dirname(KAFKA_VOLUME) && !existsSync(`${path}/${META_PROPERTIES_FILE}`);
-  const dir = isNewParentOfVolume ? KAFKA_VOLUME : path;
+    absoluteDir === dirname(KAFKA_VOLUME) && !existsSync(`${absoluteDir}/${META_PROPERTIES_FILE}`);
+  const dir = isNewParentOfVolume ? KAFKA_VOLUME : absoluteDir;
   const innermostMount = findMountPoint(dir, [...mounts.userPaths, KAFKA_VOLUME]);
   if (innermostMount !== KAFKA_VOLUME) return configuredDir;
 
-  const volume = findMountPoint(dir, mounts.userPaths);
-  if (volume === undefined) return dir;
+  const userVolume = findMountPoint(dir, mounts.userPaths);
+  if (userVolume === undefined) return dir;
   // Compose reuses the anonymous volume from the service's previous image.
   if (existsSync(`${dir}/${META_PROPERTIES_FILE}`)) {
     log.warn('the data is not stored in the volume, but in an anonymous volume inside it', {
-      volume,
+      volume: userVolume,
       fix: 'to start without that data, run `docker compose up --renew-anon-volumes`',
     });
     return dir;
@@ -96,7 +97,7 @@ export function prepareDirInUserVolume(configuredDir: string, mounts: Mounts, lo
   if (errorCode === undefined) return siblingDir;
   // cp-kafka never writes to such a volume, so its compose files work whoever owns the volume.
   log.warn('the data is not stored in the volume, because this user cannot write to it', {
-    volume,
+    volume: userVolume,
     fix: `mount a named volume at ${KAFKA_VOLUME}`,
   });
   return dir;

@@ -22,7 +22,7 @@ const CONTAINER_ID = /containers\/([\da-f]{12})/;
 /** Captures the name of a volume from the source of its mount. */
 const VOLUME_NAME = /\/volumes\/([\w.-]+)\/_data$/;
 /** wurstmeister/kafka creates a sibling directory `kafka-logs-HOSTNAME` for each container. */
-const IN_WURSTMEISTER_VOLUME = /\/kafka\/kafka-logs[-\d]*$/;
+const WURSTMEISTER_DATA_DIR = /\/kafka\/kafka-logs[-\d]*$/;
 
 interface DataDir {
   /** The directory that the node will use. */
@@ -66,6 +66,7 @@ export function ensureUsableDirs(
   return dataDirs.map(({ path }) => path);
 }
 
+/** Beside files from ZooKeeper mode, the node uses a subdirectory, even after they are deleted. */
 function inspectDataDir(dir: string): DataDir {
   const subdirectory = `${dir}/ottla`;
   const needsSubdirectory =
@@ -106,7 +107,7 @@ function explainUnusableDirs(
 
 function findLegacyDirs(dir: string): string[] {
   const parent = dirname(dir);
-  const hasSiblings = IN_WURSTMEISTER_VOLUME.test(dir) && isReadable(parent);
+  const hasSiblings = WURSTMEISTER_DATA_DIR.test(dir) && isReadable(parent);
   const candidates = hasSiblings ? readdirSync(parent).map((name) => `${parent}/${name}`) : [dir];
   return candidates.filter(isFromZooKeeperMode).filter(hasUserTopics);
 }
@@ -116,6 +117,7 @@ function isFromZooKeeperMode(dir: string): boolean {
   return isReadable(path) && ZOOKEEPER_META_VERSION.test(readFileSync(path, 'utf8'));
 }
 
+/** Internal topics such as `__consumer_offsets` do not count. */
 function hasUserTopics(dir: string): boolean {
   return readdirSync(dir).some((name) => PARTITION_DIR.test(name) && !name.startsWith('__'));
 }

@@ -122,9 +122,11 @@ export function formatHttpLines({ registries, httpPort }: NodeHost): string[] {
   if (httpPort !== undefined) {
     const { url, consoleUrl, isTokenGiven } = httpPort;
     lines.push(`Serving /metrics, /livez and /readyz on ${url}`);
-    // Logs are often collected, so they get the token only if the user cannot know it otherwise.
-    const link = isTokenGiven ? `${url}/#token= followed by your token` : consoleUrl;
-    if (consoleUrl !== undefined) lines.push(`The console is at ${link}`);
+    if (consoleUrl !== undefined) {
+      // Logs are often collected, so they get the token only if the user cannot know it otherwise.
+      const link = isTokenGiven ? `${url}/#token= followed by your token` : consoleUrl;
+      lines.push(`The console is at ${link}`);
+    }
   }
   return lines.map((line) => formatLogLine('info', line));
 }

@@ -101,6 +101,7 @@ function deriveListeners(
     port: port ?? DEFAULT_PORT,
   };
   if (plan.advertised.length === 0) {
+    // A port of 0 alone does not describe a listener, so the node gets its default one.
     const hasLegacySettings = Boolean(host ?? port ?? advertisedHost ?? advertisedPort);
     return hasLegacySettings ? [plaintextListener] : [];
   }
@@ -121,8 +122,8 @@ function deriveAdvertisedListeners(
   { host, advertisedHost, advertisedPort }: LegacyListener,
 ): Endpoint[] {
   const listener = named(listeners, 'PLAINTEXT');
-  const hasLegacySettings = Boolean(advertisedHost ?? advertisedPort);
-  if (listener === undefined || !hasLegacySettings) return [];
+  const hasAdvertisedAddress = Boolean(advertisedHost ?? advertisedPort);
+  if (listener === undefined || !hasAdvertisedAddress) return [];
   // The node fills in an empty advertised host at startup.
   return [
     { ...listener, host: advertisedHost ?? host ?? '', port: advertisedPort ?? listener.port },
@@ -145,17 +146,17 @@ function dropRedundantProtocol(plan: NodePlan): NodePlan {
  * Returns the name of the `listener.name.*` setting that the user means. In a variable, people
  * write `SASL_SSL` or `SCRAM_SHA_256` with single underscores, which turn into dots.
  */
-export function correctListenerSetting(name: string, listeners: readonly string[]): string {
+export function correctListenerSetting(name: string, listenerNames: readonly string[]): string {
   if (!name.startsWith('listener.name.')) return name;
   const setting = name.replace(MISSPELLED_SCRAM, '.scram-sha-$1.');
 
   // The mechanism PLAIN of the listener SASL is not the listener SASL_PLAIN.
-  const isForPlainMechanism = listeners.some((listener) =>
+  const isForPlainMechanism = listenerNames.some((listener) =>
     setting.startsWith(`${listenerPrefix(listener)}plain.sasl.`),
   );
   if (isForPlainMechanism) return setting;
 
-  for (const listener of listeners) {
+  for (const listener of listenerNames) {
     const prefix = listenerPrefix(listener);
     const dottedPrefix = listenerPrefix(listener.replace(/[_-]/g, '.'));
     if (dottedPrefix === prefix || !setting.startsWith(dottedPrefix)) continue;
