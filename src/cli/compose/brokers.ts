@@ -49,8 +49,8 @@ const IMAGE_TAG = /:[^/]*$/;
 
 /** Matches service names such as `zk`, `zk-1` and `zoo2`. */
 const SHORT_ZOOKEEPER_NAME = /^(zk|zoo)[-_]?\d*$/;
-/** Matches the position before `/chroot` in `host:2181/chroot`. */
-const CHROOT_START = /(?=\/.)/;
+/** Captures `/a/b` in `host:2181/a/b`, so that `split` keeps it. */
+const CHROOT = /(\/.+)/;
 /** Matches the variables that configure a broker, but no client. */
 const BROKER_VARIABLE =
   /^KAFKA_(CFG_)?(PROCESS_ROLES|(ADVERTISED_)?LISTENERS|ADVERTISED_HOST_NAME)$/;
@@ -272,7 +272,7 @@ function replaceCommandPlaceholders(variables: Variables): Variables {
 
 /** Each peer includes ZooKeeper's chroot, because several clusters can share one ZooKeeper. */
 function listPeers(service: Service, plan: NodePlan, zookeeperConnect = ''): string[] {
-  const [servers, chroot = ''] = zookeeperConnect.split(CHROOT_START);
+  const [servers, chroot = ''] = zookeeperConnect.split(CHROOT);
   const zookeepers = splitList(servers).map((server) => {
     const [host = '', port] = server.split(':');
     return { host, port };

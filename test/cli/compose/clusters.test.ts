@@ -85,6 +85,14 @@ test('brokers with other ZooKeeper paths are other clusters, with their own topi
   ]);
 });
 
+test('ZooKeeper paths with the same parent are other clusters', async () => {
+  const clusters = await plan({
+    a: broker('a', 1, { KAFKA_ZOOKEEPER_CONNECT: 'zk:2181/kafka/a' }),
+    b: broker('b', 2, { KAFKA_ZOOKEEPER_CONNECT: 'zk:2181/kafka/b' }),
+  });
+  expect(clusters).toHaveLength(2);
+});
+
 test('nodes of Redpanda form a cluster with their seed', async () => {
   const node = (id: number, ...flags: string[]) => ({
     image: 'redpandadata/redpanda:v24.1.1',
