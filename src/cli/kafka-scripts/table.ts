@@ -9,7 +9,7 @@ export interface Column<Row> {
   /** The default is true. */
   readonly isVisible?: boolean;
   /** Returns the content of a cell. A missing value appears as a dash. */
-  readonly getValue: (row: Row) => string | number | boolean | null | undefined;
+  readonly getValue: (row: Row) => string | number | bigint | boolean | null | undefined;
 }
 
 /**

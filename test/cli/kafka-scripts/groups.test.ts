@@ -165,3 +165,9 @@ test.each([
     stderr: expect.stringContaining(message),
   });
 });
+
+test('kafka-consumer-groups --describe prints a huge offset and its lag exactly', async () => {
+  await members.commit('huge', 'jobs', 2 ** 62);
+  const { stdout } = await tool('consumer-groups', '--describe --group huge');
+  expect(stdout).toMatch(/ 4611686018427387904 +3 +-4611686018427387901 /);
+});

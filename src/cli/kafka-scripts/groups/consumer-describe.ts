@@ -28,8 +28,8 @@ import {
 import { findConsumerGroup } from './lookup';
 
 interface OffsetRow extends TopicPartition {
-  /** Null if the group has not committed an offset. */
-  readonly committedOffset: Offset | null;
+  /** Null if the group has not committed an offset. A client can commit any int64. */
+  readonly committedOffset: bigint | null;
   /** Null if the end of the log is unknown. */
   readonly endOffset: Offset | null;
   /** Undefined without `--verbose`, or if the commit has no epoch. */
@@ -145,7 +145,7 @@ async function fetchOffsetRows(
     rows.push({
       topic,
       partition,
-      committedOffset: committed === null ? null : Number(committed),
+      committedOffset: committed,
       endOffset: end,
       leaderEpoch: omitNegative(commits?.get(name)?.leaderEpoch),
       member,
@@ -160,8 +160,9 @@ async function fetchOffsetRows(
 }
 
 /** As in Kafka, the lag is negative if the group has committed an offset beyond the end. */
-function computeLag({ committedOffset, endOffset }: OffsetRow): number | null {
-  return committedOffset === null || endOffset === null ? null : endOffset - committedOffset;
+function computeLag({ committedOffset, endOffset }: OffsetRow): bigint | null {
+  if (committedOffset === null || endOffset === null) return null;
+  return BigInt(endOffset) - committedOffset;
 }
 
 function buildMemberTable(description: GroupDescription, { isVerbose }: TableOptions): string[] {
