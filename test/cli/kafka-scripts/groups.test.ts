@@ -1,10 +1,13 @@
 /** What the tools for groups change, and what they must leave alone. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { startBroker } from '../../../src';
 import { fetchNumericOffsets } from '../../../src/tools/admin/group-offsets';
 import { listGroups } from '../../../src/tools/admin/groups';
 import { listTopics } from '../../../src/tools/admin/topics';
 import { GroupClient, LONG_SESSIONS, records } from '../../tools/console/groups-support';
-import { Running, run } from './running';
+import { cleanups, Running, run } from './running';
 
 jest.setTimeout(120_000);
 
@@ -170,4 +173,13 @@ test('kafka-consumer-groups --describe prints a huge offset and its lag exactly'
   await members.commit('huge', 'jobs', 2 ** 62);
   const { stdout } = await tool('consumer-groups', '--describe --group huge');
   expect(stdout).toMatch(/ 4611686018427387904 +3 +-4611686018427387901 /);
+});
+
+test('a reset from a file reports a negative partition', async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'ottla-groups-'));
+  cleanups.push(() => rmSync(dir, { recursive: true }));
+  const file = join(dir, 'offsets.csv');
+  writeFileSync(file, 'jobs,-1,0\n');
+  const { stdout } = await tool('consumer-groups', `--reset-offsets --group g --from-file ${file}`);
+  expect(stdout).toContain('The partitions "jobs--1" do not exist');
 });

@@ -189,9 +189,9 @@ async function fetchSelectedPartitions(
     for (const state of partitions) {
       if (isWholeTopic || indexes.has(state.partition)) selectedPartitions.push(state);
     }
-    // The partitions of a topic are numbered from 0 without gaps.
+    const existingIndexes = new Set(partitions.map((state) => state.partition));
     for (const index of indexes) {
-      if (index !== undefined && index >= partitions.length) {
+      if (index !== undefined && !existingIndexes.has(index)) {
         missingNames.push(toPartitionName({ topic, partition: index }));
       }
     }
