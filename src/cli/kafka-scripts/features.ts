@@ -26,14 +26,17 @@ import type { Tool, ToolContext, Warn } from './tool';
 
 const COMMANDS = ['describe', 'upgrade', 'downgrade', 'disable', 'version-mapping'] as const;
 type Command = (typeof COMMANDS)[number];
-type UpdateCommand = 'upgrade' | 'downgrade' | 'disable';
+type UpdateCommand = Exclude<Command, 'describe' | 'version-mapping'>;
 
 interface Update {
   readonly command: UpdateCommand;
   /** The new level of each feature. Level 0 disables it. */
   readonly levels: ReadonlyMap<string, number>;
   readonly isDryRun: boolean;
+  readonly isUnsafe: boolean;
 }
+
+const PAST_PARTICIPLES = { upgrade: 'upgraded', downgrade: 'downgraded', disable: 'disabled' };
 
 /** A level is an int16 in the protocol. */
 const MAX_LEVEL = 2 ** 15 - 1;
@@ -144,7 +147,12 @@ async function runUpdate(
   }
 
   const levels = parseLevels(command, args);
-  const update: Update = { command, levels, isDryRun: args.has('dry-run') };
+  const update: Update = {
+    command,
+    levels,
+    isDryRun: args.has('dry-run'),
+    isUnsafe: args.has('unsafe'),
+  };
   const outcome = await catchRequestError(() => sendUpdate(update, args, context));
 
   let failureCount = 0;
@@ -161,19 +169,19 @@ async function runUpdate(
 
 /** Resolves with the errors of single features. Rejects if the whole request fails. */
 async function sendUpdate(
-  { command, levels, isDryRun }: Update,
+  { command, levels, isDryRun, isUnsafe }: Update,
   args: Arguments,
   context: ToolContext,
 ): Promise<Map<string, RequestError | undefined>> {
-  const downgradeType = args.has('unsafe') ? 'unsafe downgrade' : 'safe downgrade';
+  const downgradeType = isUnsafe ? 'unsafe downgrade' : 'safe downgrade';
   const type = command === 'upgrade' ? 'upgrade' : downgradeType;
   const { client } = await waitForCluster(args, context);
-  const { features } = await client.retry(() => describeFeatures(client));
+  const { features: previousLevels } = await client.retry(() => describeFeatures(client));
   const results = await client.retry(() =>
     updateFeatures(client, levels, { type, validateOnly: isDryRun }),
   );
 
-  if (command === 'upgrade') warnOfUnchangedLevels(features, levels, context.warn);
+  if (command === 'upgrade') warnOfUnchangedLevels(previousLevels, levels, context.warn);
   return new Map(results.map((result) => [result.feature, extractError(result)]));
 }
 
@@ -182,11 +190,11 @@ async function sendUpdate(
  * broker accepts that without changing the level, which the user should know.
  */
 function warnOfUnchangedLevels(
-  currentLevels: readonly { feature: string; level: number }[],
+  previousLevels: readonly { feature: string; level: number }[],
   requestedLevels: ReadonlyMap<string, number>,
   warn: Warn,
 ): void {
-  for (const { feature, level } of currentLevels) {
+  for (const { feature, level } of previousLevels) {
     const requestedLevel = requestedLevels.get(feature);
     if (requestedLevel !== undefined && requestedLevel < level) {
       warn(`${feature} stays at ${level}.`);
@@ -199,26 +207,14 @@ function formatOutcome(
   feature: string,
   error: RequestError | undefined,
 ): string {
-  const level = levels.get(feature);
+  const target = command === 'disable' ? '' : ` to ${levels.get(feature)}`;
   if (error === undefined) {
-    if (command === 'disable') {
-      return isDryRun ? `${feature} can be disabled.` : `${feature} was disabled.`;
-    }
-    const participle = command === 'upgrade' ? 'upgraded' : 'downgraded';
-    return isDryRun
-      ? `${feature} can be ${participle} to ${level}.`
-      : `${feature} was ${participle} to ${level}.`;
+    const verb = isDryRun ? 'can be' : 'was';
+    return `${feature} ${verb} ${PAST_PARTICIPLES[command]}${target}.`;
   }
 
-  const reason = formatJavaMessage(error, 'updateFeatures');
-  if (command === 'disable') {
-    return isDryRun
-      ? `Can not disable ${feature}. ${reason}`
-      : `Could not disable ${feature}. ${reason}`;
-  }
-  return isDryRun
-    ? `Can not ${command} ${feature} to ${level}. ${reason}`
-    : `Could not ${command} ${feature} to ${level}. ${reason}`;
+  const verb = isDryRun ? 'Can not' : 'Could not';
+  return `${verb} ${command} ${feature}${target}. ${formatJavaMessage(error, 'updateFeatures')}`;
 }
 
 function parseLevels(command: UpdateCommand, args: Arguments): Map<string, number> {

@@ -34,7 +34,7 @@ const SPECIAL_TIMESTAMPS = new Map([
   ['earliest-pending-upload', -6],
 ]);
 
-/** Matches `topics`, `topics:index` and `topics:start-end`. Each part can be empty. */
+/** Matches `topics`, `topics:index` and `topics:start-end`. An empty part sets no limit. */
 const PARTITION_RULE = /^(?<topics>[^:]*)(?::(?:(?<index>\d*)|(?<start>\d*)-(?<end>\d*)))?$/;
 
 export const GET_OFFSETS: Tool = {

@@ -15,9 +15,11 @@ export class ToolError extends Error {
 /** The Java package of Kafka's exceptions. */
 export const ERRORS_PACKAGE = 'org.apache.kafka.common.errors';
 
+export const UNKNOWN_TOPIC_MESSAGE = 'This server does not host this topic-partition.';
+
 /** The Java client uses these if the response has only an error code. */
 const DEFAULT_MESSAGES: Readonly<Partial<Record<number, string>>> = {
-  [Errors.UNKNOWN_TOPIC_OR_PARTITION]: 'This server does not host this topic-partition.',
+  [Errors.UNKNOWN_TOPIC_OR_PARTITION]: UNKNOWN_TOPIC_MESSAGE,
   [Errors.TOPIC_AUTHORIZATION_FAILED]: 'Topic authorization failed.',
   [Errors.GROUP_AUTHORIZATION_FAILED]: 'Group authorization failed.',
   [Errors.CLUSTER_AUTHORIZATION_FAILED]: 'Cluster authorization failed.',

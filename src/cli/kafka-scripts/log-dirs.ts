@@ -64,9 +64,9 @@ interface StorageReport {
 }
 
 /**
- * Formats the log directories of the node that `properties` configure. Rejects with an ExitError
- * if the flags contradict each other or a password file is unreadable, and with an OperatorError if
- * they do not fit the node's settings.
+ * Formats the log directories of the node that `properties` configure, by default those in the file
+ * of `--config`. Rejects with an ExitError if the flags contradict each other or a password file is
+ * unreadable, and with an OperatorError if they do not fit the node's settings.
  */
 export async function formatStorage(
   flags: FormatFlags,
@@ -76,7 +76,7 @@ export async function formatStorage(
   const providers = new ConfigProviders(properties, platform);
   const settings = resolveWithoutPasswords(properties, providers);
   const dirs = logDirs(platform.disk, settings);
-  // Only the initial voters use this name.
+  // The name may be missing, because only the endpoints of the initial voters use it.
   const [controllerListenerName = ''] = settings.get('controller.listener.names');
 
   return formatDirs(platform, {
@@ -110,7 +110,7 @@ export function generateUuid(): string {
   return randomUuid(nodePlatform().random);
 }
 
-/** These commands use no password, so they also work where the secrets of the node are missing. */
+/** Omits the passwords, so that `format` and `info` work where the node's secrets are missing. */
 function resolveWithoutPasswords(properties: Properties, providers: ConfigProviders): Settings {
   const entries = [...properties].filter(([name]) => findBrokerSetting(name)?.type !== 'password');
   return new Settings(providers.resolveAll(new Map(entries)));

@@ -48,6 +48,7 @@ export function buildClientProperties(
   rejectTlsVariables(env);
 
   const localBroker = readLocalBroker();
+  // The hosts of the admin API come last, because they do not reveal the port of Kafka's API.
   const servers =
     flags.brokers ??
     settings.get('brokers') ??
@@ -105,7 +106,7 @@ function readLocalBroker(): Properties {
   return existsSync(file) ? readProperties(file) : new Map();
 }
 
-/** ottla does not serve the admin API, so the client contacts its hosts on Kafka's usual port. */
+/** Drops the ports of the admin API, which ottla lacks, so that Kafka's usual port applies. */
 function toBootstrapServers(adminUrls: string | undefined): string {
   const hosts = splitList(adminUrls).map((url) => url.replace(SCHEME_OR_PORT, ''));
   return hosts.join(',') || '127.0.0.1';

@@ -22,6 +22,7 @@ import { buildClientProperties, type ConnectionFlags, type RedpandaApi } from '.
 import { alignCells } from './table';
 import type { Print, Tool } from './tool';
 
+/** All commands accept all flags, and ignore those that they do not use. */
 interface Flags extends ConnectionFlags {
   readonly help?: boolean;
   readonly watch?: boolean;
@@ -36,7 +37,7 @@ interface CommandContext {
   readonly client: ClusterClient;
   readonly print: Print;
   readonly flags: Flags;
-  /** The arguments after the name of the command. */
+  /** The arguments after the name of the command. Only the `topic` commands read them. */
   readonly topics: readonly string[];
 }
 
@@ -134,9 +135,9 @@ function assessHealth({ brokers, topics, controllerId }: ClusterMetadata): Healt
   const underReplicatedPartitions: PartitionPath[] = [];
   for (const topic of topics) {
     for (const { partitionIndex, leaderId, replicaNodes, isrNodes } of topic.partitions) {
-      const name = `kafka/${topic.name}/${partitionIndex}`;
-      if (leaderId === NO_LEADER) leaderlessPartitions.push(name);
-      if (isrNodes.length < replicaNodes.length) underReplicatedPartitions.push(name);
+      const path = `kafka/${topic.name}/${partitionIndex}`;
+      if (leaderId === NO_LEADER) leaderlessPartitions.push(path);
+      if (isrNodes.length < replicaNodes.length) underReplicatedPartitions.push(path);
       for (const nodeId of replicaNodes) knownNodes.add(nodeId);
     }
   }

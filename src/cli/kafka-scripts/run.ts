@@ -72,8 +72,9 @@ class Invocation {
     const { name, tool, terminal } = this;
     const args = new Arguments(argv, tool);
 
-    // Kafka's scripts that parse their options with JOpt Simple treat the help as a failure.
+    // Kafka's scripts parse with argparse4j or JOpt Simple. Tools without `options` use neither.
     const usesJopt = tool.options !== undefined && !tool.isArgparse;
+    // Those with JOpt Simple treat the help as a failure.
     if (usesJopt && (args.has('help') || argv.length === 0)) {
       terminal.warn(formatHelp(name, tool));
       return FAILED;
@@ -129,12 +130,7 @@ class Invocation {
       return client;
     };
     const connect = async (properties?: Properties): Promise<ClusterClient> => {
-      // Tools delete data with these options, so the address of the brokers must not be guessed.
-      const isDestructive = args.hasAny('delete', 'remove');
-      const servers =
-        zookeeperAddress &&
-        (await findBrokersViaZooKeeper(zookeeperAddress, env, warn, { isDestructive }));
-      const client = createClient(properties ?? readClientProperties(args, servers));
+      const client = createClient(properties ?? (await this.#resolveClientProperties(args)));
       await waitForBrokers(client, warn);
       return client;
     };
@@ -145,6 +141,17 @@ class Invocation {
       connect,
       zookeeperAddress,
     };
+  }
+
+  /** Reads the client's properties, and looks up the brokers if the options name ZooKeeper. */
+  async #resolveClientProperties(args: Arguments): Promise<Properties> {
+    const { env, warn } = this.terminal;
+    const address = findZooKeeperAddress(args);
+    // `kafka-topics --delete` and `kafka-acls --remove` must not run against a guessed address.
+    const isDestructive = args.hasAny('delete', 'remove');
+    const servers =
+      address && (await findBrokersViaZooKeeper(address, env, warn, { isDestructive }));
+    return readClientProperties(args, servers);
   }
 
   #explainRequestError(error: unknown): string | undefined {

@@ -93,18 +93,18 @@ async function readNodeConfig(args: Arguments, env: Environment): Promise<NodeCo
 
   const { log } = nodePlatform({ level: 'error' });
   // The file's settings count as overrides, so that they take precedence over the variables.
-  const container = {
+  const sources = {
     variables: env,
     locate: (path: string) => path,
     file: new Map(),
     overrides: properties,
   };
-  const plan = await completeNode(translate(container, log).plan, log);
+  const plan = await completeNode(translate(sources, log).plan, log);
   const isSingleNode = plan.voters.length === 0 && plan.bootstrapServers.length === 0;
   return { properties: toSettings(plan), isSingleNode };
 }
 
-/** Kafka also prints the keys of SCRAM users here. They do not belong in the log of a container. */
+/** Formats Kafka's line without the keys of SCRAM users, which do not belong in a log. */
 function formatBootstrapMetadata(features: BootstrapFeatures): string {
   const records = bootstrapLevels(features).map(
     ([name, level]) =>

@@ -22,6 +22,15 @@ import { compileTopicPattern } from './topic-pattern';
 
 const ACTIONS = ['list', 'describe', 'create', 'alter', 'delete'] as const;
 type Action = (typeof ACTIONS)[number];
+type Handler = (args: Arguments, context: ToolContext) => Promise<void>;
+
+const HANDLERS: Readonly<Record<Action, Handler>> = {
+  list: runList,
+  describe: runDescribe,
+  create: runCreate,
+  alter: runAlter,
+  delete: runDelete,
+};
 
 /** The options that only some actions accept. */
 const ACTIONS_BY_OPTION: Readonly<Record<string, readonly Action[]>> = {
@@ -78,16 +87,9 @@ export const TOPICS: Tool = {
   async run(args, context) {
     const action = args.requireOneOf(ACTIONS);
     checkOptions(action, args);
-
-    const handlers = {
-      list: runList,
-      describe: runDescribe,
-      create: runCreate,
-      alter: runAlter,
-      delete: runDelete,
-    };
-    await handlers[action](args, context);
+    await HANDLERS[action](args, context);
   },
+  // The message of a timeout names `listTopics`, whichever request has failed.
   formatFailure: (error) =>
     `Error while executing topic command : ${formatJavaMessage(error, 'listTopics')}`,
 };
@@ -271,10 +273,12 @@ function parseReplicaAssignment(args: Arguments): NodeId[][] | undefined {
 
 function parseBrokerId(text: string): NodeId {
   const digits = text.trim();
+  // This is the message of Java's NumberFormatException.
   if (!BROKER_ID.test(digits)) throw new ToolError(`For input string: "${digits}"`);
   return Number(digits);
 }
 
+/** Like Kafka, this rejects a value that is empty or contains an equals sign. */
 function parseSettings(args: Arguments): Map<string, string> {
   const settings = new Map<string, string>();
   for (const pair of args.getAll('config')) {

@@ -112,9 +112,10 @@ function defineServiceCommand(readyPath: string): Command {
 
 async function waitForKafka(
   { args, env, createClient, warn, zookeeperAddress }: CommandContext,
-  minBrokers: string,
+  minBrokersText: string,
   seconds: string,
 ): Promise<void> {
+  // `seconds` limits only the wait for the brokers, not this lookup.
   const discoveredServers =
     zookeeperAddress && (await findBrokersViaZooKeeper(zookeeperAddress, env, warn));
   const servers = args.get('bootstrap-server') ?? discoveredServers;
@@ -124,7 +125,8 @@ async function waitForKafka(
   const timeoutMs = Math.max(MIN_KAFKA_TIMEOUT_MS, parseTimeoutMs(seconds));
   properties.set('default.api.timeout.ms', String(timeoutMs));
 
-  await waitForBrokers(createClient(properties), warn, parseSignedInteger('BROKERS', minBrokers));
+  const minBrokers = parseSignedInteger('BROKERS', minBrokersText);
+  await waitForBrokers(createClient(properties), warn, minBrokers);
 }
 
 /** Accepts a real ZooKeeper as well as ottla's substitute for it. */
@@ -138,6 +140,7 @@ function waitForZooKeeper({ warn }: ToolContext, address: string, seconds: strin
 }
 
 function waitForUrl({ warn }: ToolContext, url: string, seconds: string): Promise<void> {
+  if (!URL.canParse(url)) throw new UsageError(`'${url}' is not a URL`);
   return retryCheck(seconds, warn, () => checkUrl(url));
 }
 
@@ -148,6 +151,7 @@ function waitForPort(
   seconds: string,
 ): Promise<void> {
   const port = parseSignedInteger('PORT', portText);
+  if (port < 0 || port > MAX_PORT) throw new UsageError(`${port} is not a port`);
   return retryCheck(seconds, warn, () => checkPort(host, port));
 }
 
@@ -164,7 +168,7 @@ function printListeners({ print }: ToolContext, advertisedListeners: string): Pr
   return print(advertisedListeners.replace(LISTENER_HOST, '://0.0.0.0:'));
 }
 
-/** Repeats a check while it throws a ToolError. A malformed port or URL ends the wait at once. */
+/** Repeats a check while it throws a ToolError, until `seconds` have passed. */
 function retryCheck(seconds: string, warn: Warn, check: () => Promise<void>): Promise<void> {
   const timeoutMs = parseTimeoutMs(seconds);
   return retryUntilTimeout(timeoutMs, warn, check, (error) => error instanceof ToolError);
@@ -190,8 +194,6 @@ function checkPath(path: string, modeName: string): void {
 }
 
 async function checkPort(host: string, port: number): Promise<void> {
-  if (port < 0 || port > MAX_PORT) throw new UsageError(`${port} is not a port`);
-
   const socket = connect({ host, port, signal: AbortSignal.timeout(ATTEMPT_TIMEOUT_MS) });
   try {
     await once(socket, 'connect');
@@ -203,8 +205,6 @@ async function checkPort(host: string, port: number): Promise<void> {
 }
 
 async function checkUrl(url: string): Promise<void> {
-  if (!URL.canParse(url)) throw new UsageError(`'${url}' is not a URL`);
-
   const signal = AbortSignal.timeout(ATTEMPT_TIMEOUT_MS);
   const response = await fetch(url, { signal }).catch((error: Error) => {
     // The error of the socket is the cause of a generic "fetch failed".

@@ -35,7 +35,7 @@ export const SERVER_START: Tool = {
   summary: 'runs the controller that replaces ZooKeeper: [-daemon] FILE',
   async run({ positionals }, { env }) {
     const configFile = positionals.find((word) => !word.startsWith('-'));
-    if (positionals.includes('-daemon')) startDaemon(configFile);
+    if (positionals.includes('-daemon')) startDaemon(configFile, env);
     else await runInForeground(configFile, env);
   },
 };
@@ -45,7 +45,7 @@ export const ZK_SERVER: Tool = {
   summary: 'start, start-foreground or status of the controller that replaces ZooKeeper',
   async run({ positionals }, context) {
     const [command, configFile] = positionals;
-    if (command === 'start') return startDaemon(configFile);
+    if (command === 'start') return startDaemon(configFile, context.env);
     if (command === 'start-foreground') return runInForeground(configFile, context.env);
     if (command === 'status') return printStatus(configFile, context);
     throw new UsageError('use start, start-foreground or status');
@@ -79,22 +79,20 @@ async function runInForeground(configFile: string | undefined, env: Environment)
   await new Promise(() => undefined);
 }
 
-function startDaemon(configFile: string | undefined): void {
+function startDaemon(configFile: string | undefined, env: Environment): void {
   const ottlaScript = process.argv[1];
   invariant(ottlaScript !== undefined, 'Node.js runs the command from a script.');
   const args = [ottlaScript, 'zookeeper-server-start'];
   if (configFile) args.push(configFile);
 
-  // The foreground process determines the container's health, so the daemon gets no ready file.
-  // If the container also runs a broker, the daemon keeps the path: it never writes the file then,
-  // but needs the path to share a secret with that broker.
-  const env = { ...process.env };
-  if (!hasBrokerVariables(process.env)) env.OTTLA_READY_FILE = '';
+  // The daemon must not write the ready file, because the foreground process determines the
+  // container's health. Next to a broker it never does, and needs the path to share a secret.
+  const daemonEnv = hasBrokerVariables(env) ? env : { ...env, OTTLA_READY_FILE: '' };
 
   const daemon = spawn(process.execPath, args, {
     detached: true,
     stdio: ['ignore', 'inherit', 'inherit'],
-    env,
+    env: daemonEnv,
   });
   daemon.unref();
 }
@@ -113,7 +111,7 @@ async function printStatus(
   await print(`Client port found: ${port}. Client address: localhost.`, modeLine);
 }
 
-/** Runs the command in the arguments, or else each line of standard input except `quit`. */
+/** Runs the command in the arguments, or else all of standard input, where `quit` is skipped. */
 async function runShell(
   address: string | undefined,
   commandWords: readonly string[],
@@ -137,9 +135,10 @@ async function runLs(
   command: string,
   context: ToolContext,
 ): Promise<readonly string[]> {
-  const path = LS_COMMAND.exec(command)?.[1];
   // This comes first, so that every command of a health check fails if no server responds.
   const registry = await fetchBrokerRegistry(address, context.env);
+
+  const path = LS_COMMAND.exec(command)?.[1];
   // Without a known cluster, ottla lists only `/zookeeper`, which always exists.
   if (path === ROOT_PATH) {
     return registry.kind === 'cluster' ? ['brokers', 'zookeeper'] : ['zookeeper'];

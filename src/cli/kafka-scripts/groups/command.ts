@@ -18,7 +18,7 @@ import { MIN_NAME_WIDTH } from './format';
 import { type GroupKind, listGroupsOfKind } from './lookup';
 
 /** Does the work of a tool for the groups that `--group` or `--all-groups` selects. */
-export type GroupAction = (client: ClusterClient, groups: readonly string[]) => Promise<unknown>;
+export type GroupAction = (client: ClusterClient, groups: readonly string[]) => Promise<void>;
 
 const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'] as const;
 export type ActionName = (typeof ACTIONS)[number];
@@ -80,6 +80,7 @@ export async function runGroupAction(
 ): Promise<void> {
   const timeoutMs = args.getInteger('timeout') ?? DEFAULT_TIMEOUT_MS;
   const properties = readClientProperties(args);
+  // Even the default of `--timeout` overrides the value in the file of `--command-config`.
   properties.set('default.api.timeout.ms', String(timeoutMs));
 
   const client = await connect(properties);

@@ -66,6 +66,7 @@ async function fetchDescription(client: ClusterClient, group: string): Promise<G
   const description = await findConsumerGroup(client, group);
   if (description !== undefined) return description;
 
+  // This request only decides the wording of the error.
   const groupOfOtherKind = await client.retry(() => describeAnyGroup(client, group));
   const message = groupOfOtherKind
     ? `Group ${group} is not a consumer group.`
@@ -195,6 +196,7 @@ function createVerboseMemberColumns({
   assignmentEpoch,
 }: GroupDescription): Column<Member>[] {
   // A group has members of both protocols while it migrates to the one of KIP-848.
+  // An undefined `isClassic` counts for neither protocol.
   const isMigrating =
     members.some(({ isClassic }) => isClassic === true) &&
     members.some(({ isClassic }) => isClassic === false);

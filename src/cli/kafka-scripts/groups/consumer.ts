@@ -71,7 +71,7 @@ export const CONSUMER_GROUPS: Tool = {
     } catch (error) {
       if (!(error instanceof ToolError || isRequestError(error))) throw error;
       // Kafka's script prints the failure, and still exits with 0.
-      await context.print(formatCommandFailure('consumer', formatReason(error, args)));
+      await context.print(formatCommandFailure('consumer', formatReason(error, actionName)));
     }
   },
 };
@@ -84,7 +84,9 @@ function createAction(name: ActionName, args: Arguments, context: ToolContext): 
     case 'describe':
       return (client, groups) => describeConsumerGroups(client, groups, args, context);
     case 'delete':
-      return (client, groups) => deleteGroups(client, { kind: 'consumer', groups }, print);
+      return async (client, groups) => {
+        await deleteGroups(client, { kind: 'consumer', groups }, print);
+      };
     case 'reset-offsets':
       return createResetAction(args, context);
     case 'delete-offsets': {
@@ -96,9 +98,9 @@ function createAction(name: ActionName, args: Arguments, context: ToolContext): 
 }
 
 /** Words a failure as Kafka's script does, which depends on the action. */
-function formatReason(error: Error, args: Arguments): string {
+function formatReason(error: Error, actionName: ActionName): string {
   if (error instanceof ToolError) return error.message;
-  if (args.has('list')) return formatExecutionException(error, 'listGroups');
+  if (actionName === 'list') return formatExecutionException(error, 'listGroups');
   return formatJavaException(error, 'describeConsumerGroups');
 }
 

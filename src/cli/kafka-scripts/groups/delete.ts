@@ -98,18 +98,18 @@ async function tryDeleteGroup(client: ClusterClient, group: string): Promise<str
   try {
     const isDeleted = await client.retry(() => deleteGroup(client, group));
     if (isDeleted) return undefined;
-    return formatJavaException(extractError({ errorCode: Errors.NON_EMPTY_GROUP }));
+    return formatJavaException(new ResponseError(Errors.NON_EMPTY_GROUP, group, undefined));
   } catch (error) {
-    return formatJavaException(toResponseError(error));
+    return formatJavaException(toResponseErrorOrThrow(error));
   }
 }
 
-/** Only Kafka's tool for streams groups quotes an empty list, and puts a period after the list. */
 function formatGroupDeletion(
   kind: GroupKind,
   deletedGroups: readonly string[],
   failureLines: readonly string[],
 ): string[] {
+  // Only Kafka's tool for streams groups quotes an empty list.
   const emptyList = kind === 'streams' ? "''" : '';
   const names = deletedGroups.map((group) => `'${group}'`).join(', ') || emptyList;
   if (failureLines.length === 0) {
@@ -119,6 +119,7 @@ function formatGroupDeletion(
   const lines = [formatError(`Deletion of some ${kind} groups failed:`), ...failureLines];
   if (deletedGroups.length > 0) {
     const summary = `These ${kind} groups were deleted successfully: ${names}`;
+    // Only Kafka's tool for streams groups ends this sentence with a period.
     lines.push('', kind === 'streams' ? `${summary}.` : summary);
   }
   return lines;
@@ -134,7 +135,7 @@ export async function deleteCommittedOffsets(
   const { partitions, failedTopics } = await expandSelections(client, selections);
   const outcome = await client
     .retry(() => deleteOffsets(client, group, partitions))
-    .catch(toResponseError);
+    .catch(toResponseErrorOrThrow);
 
   let summary: string;
   let deletions: OffsetDeletionResult[];
@@ -165,7 +166,7 @@ async function expandSelections(
     }
     const outcome = await client
       .retry(() => fetchPartitionStates(client, topic))
-      .catch(toResponseError);
+      .catch(toResponseErrorOrThrow);
     if (outcome instanceof ResponseError) failedTopics.push({ topic, error: outcome });
     else partitions.push(...outcome);
   }
@@ -199,7 +200,7 @@ export async function deleteStartOffsets(
   const sortedTopics = [...new Set(topics)].sort(compareStrings);
   const outcome = await client
     .retry(() => deleteShareOffsets(client, group, sortedTopics))
-    .catch(toResponseError);
+    .catch(toResponseErrorOrThrow);
 
   const formatStatus = (topic: string): string => {
     // Unless the whole request fails, the broker responds with a result for each topic.
@@ -219,7 +220,7 @@ export async function deleteStartOffsets(
 }
 
 /** Returns the error with which a broker refused an item. Rethrows others, such as a timeout. */
-function toResponseError(error: unknown): ResponseError {
+function toResponseErrorOrThrow(error: unknown): ResponseError {
   if (error instanceof ResponseError) return error;
   if (!(error instanceof NotFoundError)) throw error;
   // Without a message from the broker, the error gets the default message of Java's client.

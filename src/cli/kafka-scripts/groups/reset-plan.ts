@@ -1,6 +1,7 @@
 /**
  * Computes the new offsets for `--reset-offsets`, from a file or from an option such as
- * `--to-earliest`. Nothing here changes the group: `reset.ts` commits the plan.
+ * `--to-earliest`. Nothing here changes the group: `reset.ts` commits the plan. The offsets are
+ * numbers, so they are exact only up to 2^53.
  */
 import { groupBy } from '../../../base/group-by';
 import { isoDurationMs } from '../../../base/iso-duration';
@@ -22,7 +23,7 @@ import {
 } from '../../../tools/admin/partitions';
 import { parseTopicSelections, type TopicSelection } from '../../shared/values';
 import { type Arguments, UsageError } from '../arguments';
-import { ToolError } from '../java-errors';
+import { ToolError, UNKNOWN_TOPIC_MESSAGE } from '../java-errors';
 import { hashPartition, sortLikeHashMap } from '../java-order';
 import type { Print } from '../tool';
 import { formatError } from './format';
@@ -86,6 +87,7 @@ function createPositionPlanner(kind: GroupKind, args: Arguments, print: Print): 
       return planGroupReset(client, { position, partitions, currentOffsets });
     });
 
+    // A streams group can be reset only in partitions in which it already has an offset.
     if (kind === 'streams' && plan.some(({ committed }) => committed === null)) {
       await print(formatError(`One or more topics are not part of the group '${group}'.`));
       return [];
@@ -110,16 +112,17 @@ async function fetchCurrentOffsets(
   return new Map(partitions.map((partition) => [toPartitionName(partition), partition]));
 }
 
-function keepCommittedOffset(row: OffsetMove): OffsetMove {
+/** `--to-current` is planned as a move to the end, which remains only where there is no offset. */
+function keepCommittedOffset(move: OffsetMove): OffsetMove {
   // A share group has -1 in a partition that it has not read yet.
-  if (row.committed === null || row.committed < 0) return row;
-  return { ...row, newOffset: row.committed };
+  if (move.committed === null || move.committed < 0) return move;
+  return { ...move, newOffset: move.committed };
 }
 
 function checkCanShift(plan: Plan): void {
-  const row = sortLikeHashMap(plan, hashPartition).find(({ committed }) => committed === null);
-  if (row !== undefined) {
-    throw new UsageError(`--shift-by needs an offset, but ${toPartitionName(row)} has none`);
+  const move = sortLikeHashMap(plan, hashPartition).find(({ committed }) => committed === null);
+  if (move !== undefined) {
+    throw new UsageError(`--shift-by needs an offset, but ${toPartitionName(move)} has none`);
   }
 }
 
@@ -211,6 +214,6 @@ async function fetchTopicPartitions(
     return await fetchPartitionStates(client, topic);
   } catch (error) {
     if (!(error instanceof NotFoundError)) throw error;
-    throw new ToolError('This server does not host this topic-partition.');
+    throw new ToolError(UNKNOWN_TOPIC_MESSAGE);
   }
 }

@@ -55,10 +55,9 @@ export const SHARE_GROUPS: Tool = {
     try {
       await runGroupAction('share', action, args, context);
     } catch (error) {
+      if (!(error instanceof ToolError || isRequestError(error))) throw error;
       // Kafka's script prints the failure and exits with 0, unless a reset cannot even begin.
-      const exitsWithZero =
-        error instanceof ToolError || (isRequestError(error) && actionName !== 'reset-offsets');
-      if (!exitsWithZero) throw error;
+      if (actionName === 'reset-offsets' && isRequestError(error)) throw error;
       await context.print(formatCommandFailure('share', formatReason(error, args)));
     }
   },
@@ -85,8 +84,8 @@ function createAction(name: ActionName, args: Arguments, context: ToolContext): 
   }
 }
 
-/** Words a failure as Kafka's script does, which depends on the action. */
-function formatReason(error: unknown, args: Arguments): string {
+/** Words a failure as Kafka's script does, which depends on the options. */
+function formatReason(error: Error, args: Arguments): string {
   if (error instanceof ToolError) return error.message;
   if (args.has('describe')) return formatJavaException(error, 'describeShareGroups');
   if (args.has('state')) return formatJavaException(error, 'listGroups');

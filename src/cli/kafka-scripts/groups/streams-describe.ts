@@ -30,7 +30,7 @@ import {
 } from './format';
 
 const TASK_ROLES = ['active', 'standby', 'warmup'] as const;
-/** The name of a task ends with this suffix: `0_3` is partition 3 of subtopology 0. */
+/** Matches the `_3` in the task name `0_3`, which means partition 3 of subtopology 0. */
 const PARTITION_SUFFIX = /_\d+$/;
 
 /** Prints a table for each group. A group without members appears only with `--state`. */
@@ -69,9 +69,9 @@ async function buildOffsetTable(
   { isVerbose }: TableOptions,
 ): Promise<string[]> {
   const partitions = await fetchActivePartitions(client, members);
-  const ranges = await fetchOffsetRanges(client, partitions);
+  const rangesByPartition = await fetchOffsetRanges(client, partitions);
   const commits = await fetchCommittedOffsets(client, group);
-  const rows = Array.from(ranges, ([name, range]) => {
+  const rows = Array.from(rangesByPartition, ([name, range]) => {
     const commit = commits.get(name);
     // Without a committed offset, all records count as lag.
     const lag = range.end - (commit?.offset ?? range.start);

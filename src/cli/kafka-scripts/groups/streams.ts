@@ -52,11 +52,9 @@ const INTERNAL_TOPIC_SUFFIXES = [
   /-KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-\d+-topic$/,
 ];
 
-interface TopicFailure {
-  readonly topic: string;
-  /** The exception to print. There is none if the topic does not exist. */
-  readonly exception?: string;
-}
+type TopicFailure =
+  | { readonly kind: 'missing'; readonly topic: string }
+  | { readonly kind: 'failed'; readonly topic: string; readonly exception: string };
 
 export const STREAMS_GROUPS: Tool = {
   summary: 'lists, describes and deletes streams groups, and changes their offsets',
@@ -113,7 +111,7 @@ function createAction(name: ActionName, args: Arguments, print: Print): GroupAct
   }
 }
 
-/** Words a failure as Kafka's script does, which depends on the action. */
+/** Words a failure as Kafka's script does, which depends on the options. */
 function formatReason(error: Error, args: Arguments): string {
   if (error instanceof ToolError) return error.message;
   if (args.has('describe')) return formatJavaException(error, 'describeStreamsGroups');
@@ -159,7 +157,10 @@ function createResetAction(args: Arguments, print: Print): GroupAction {
   };
 }
 
-/** Deletes the internal topics that the options name, and reports only the first failure. */
+/**
+ * Deletes the internal topics that the options name, even if the reset moved no offset, and reports
+ * only the first failure. `checkOptions` allows these options for a reset only with `--execute`.
+ */
 async function deleteTopicsAfterReset(
   client: ClusterClient,
   group: string,
@@ -172,9 +173,10 @@ async function deleteTopicsAfterReset(
   const [failure] = await deleteTopics(client, topics);
   if (failure === undefined) return;
 
-  const message = failure.exception
-    ? `Deleting internal topics for group '${group}' failed due to ${failure.exception}`
-    : `Deleting internal topics for group '${group}' failed because the topics do not exist.`;
+  const message =
+    failure.kind === 'failed'
+      ? `Deleting internal topics for group '${group}' failed due to ${failure.exception}`
+      : `Deleting internal topics for group '${group}' failed because the topics do not exist.`;
   await print(formatError(message));
 }
 
@@ -213,10 +215,10 @@ async function deleteTopicsOfGroups(
   }
 
   if (failures.length > 0) {
-    const lines = failures.map(
-      ({ topic, exception = 'the topic does not exist' }) =>
-        `* The topic '${topic}' could not be deleted due to: ${exception}`,
-    );
+    const lines = failures.map((failure) => {
+      const reason = failure.kind === 'failed' ? failure.exception : 'the topic does not exist';
+      return `* The topic '${failure.topic}' could not be deleted due to: ${reason}`;
+    });
     await print('Deletion of some associated internal topics failed:', ...lines);
   } else if (groupsWithTopics.length > 0) {
     const names = groupsWithTopics.map((group) => `'${group}'`).join(', ');
@@ -270,11 +272,11 @@ async function deleteTopics(
   const failures: TopicFailure[] = [];
   for (const topic of topics) {
     const outcome = await catchRequestError(() => client.retry(() => deleteTopic(client, topic)));
-    // `deleteTopic` resolves with false if the topic does not exist.
     if (outcome === false) {
-      failures.push({ topic });
+      failures.push({ kind: 'missing', topic });
     } else if (isRequestError(outcome)) {
-      failures.push({ topic, exception: formatJavaException(outcome, 'deleteTopics') });
+      const exception = formatJavaException(outcome, 'deleteTopics');
+      failures.push({ kind: 'failed', topic, exception });
     }
   }
   return failures;
