@@ -69,6 +69,7 @@ function toTopicListing({ name, partitions }: ClusterMetadata['topics'][number])
     ({ isrNodes, replicaNodes }) => isrNodes.length < replicaNodes.length,
   );
   return {
+    // The name can be null only for a topic that was requested by its id.
     topic: name ?? '',
     partitions: partitions.length,
     replicationFactor: partitions[0]?.replicaNodes.length ?? 0,
@@ -96,7 +97,10 @@ export async function describeTopic(
   });
 }
 
-/** Creates topics in one request, and returns the names of those that did not exist before. */
+/**
+ * Creates topics in one request, and returns the names of those that did not exist before. Rejects
+ * if one of them fails, although the others may have been created.
+ */
 export async function createTopics(
   client: Pick<ClusterClient, 'sendToController' | 'timeoutMs'>,
   topics: readonly NewTopic[],
@@ -104,12 +108,12 @@ export async function createTopics(
   const request = { topics: topics.map(encodeNewTopic), timeoutMs: client.timeoutMs };
   const response = await client.sendToController(CreateTopics, request);
 
-  const optionalTopics = topics.filter(({ ifNotExists }) => ifNotExists);
-  const optionalNames = new Set(optionalTopics.map(({ topic }) => topic));
+  const topicsThatMayExist = topics.filter(({ ifNotExists }) => ifNotExists);
+  const namesThatMayExist = new Set(topicsThatMayExist.map(({ topic }) => topic));
   const createdNames: string[] = [];
   for (const result of response.topics) {
     const alreadyExists = result.errorCode === Errors.TOPIC_ALREADY_EXISTS;
-    if (alreadyExists && optionalNames.has(result.name)) continue;
+    if (alreadyExists && namesThatMayExist.has(result.name)) continue;
     checkResult(result, `The topic ${result.name} was not created`);
     createdNames.push(result.name);
   }

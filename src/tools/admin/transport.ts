@@ -42,6 +42,7 @@ export function createNetworkTransport(
       clientId,
       connectTimeoutMs: Math.min(timeoutMs, CONNECT_TIMEOUT_MS),
       requestTimeoutMs: timeoutMs,
+      // `ClusterClient.retry` already pauses between attempts.
       reconnectBackoffMs: 0,
       reconnectBackoffMaxMs: 0,
     },

@@ -44,7 +44,9 @@ import { listTopics } from './topics';
 
 /** How far a group has read one partition. */
 export interface PartitionProgress extends TopicPartition {
+  /** It is rounded if a client has committed more than 2^53, which is beyond any log's end. */
   readonly committed: Offset | null;
+  /** The high watermark, up to which `lag` counts. `unread` counts up to the log end offset. */
   readonly end: Offset;
   readonly lag: number | null;
   /** More than 1 MiB of unread messages is not counted exactly: the number is an upper bound. */
@@ -90,12 +92,17 @@ export interface GroupBatch<Group> {
   readonly groups: Group[];
 }
 
+/** Excludes partitions that only the group still refers to, whose `leader` is null. */
 type ExistingPartition = PartitionLag & LeaderPartitionState;
 
-interface GroupWithPartitions extends ReadingGroup {
-  readonly groupId: string;
+interface GroupWithTopics extends ReadingGroup {
   /** The subscription or, if there is none, the topics that the group has read. */
   readonly topics: ReadonlySet<string>;
+}
+
+interface GroupWithPartitions extends GroupWithTopics {
+  /** This is `description.group`, under the name that `findPendingCommits` expects. */
+  readonly groupId: string;
   /** The partitions of `topics`, and those with a commit. */
   readonly partitions: readonly ExistingPartition[];
 }
@@ -118,7 +125,7 @@ type UnreadPlan =
 
 interface PartitionPlan {
   readonly state: ExistingPartition;
-  readonly unread: UnreadPlan;
+  readonly unreadPlan: UnreadPlan;
   readonly skippedRanges: readonly LogRange[];
 }
 
@@ -144,8 +151,8 @@ export async function countGroupBacklogs(
   const groupsWithPartitions = await readPartitions(client, groups);
   const plans = await planGroups(client, groupsWithPartitions);
   const ranges = plans.flatMap(({ partitions }) => partitions.flatMap(listRanges));
-  const contents = await countRanges(client, ranges);
-  return eachInTurns(client.platform.clock, plans, (plan) => toBacklog(plan, contents));
+  const countsByRange = await countRanges(client, ranges);
+  return eachInTurns(client.platform.clock, plans, (plan) => toBacklog(plan, countsByRange));
 }
 
 /** Splits groups into batches that fit into one request: with the same type and coordinator. */
@@ -189,8 +196,8 @@ export async function countMessages(
   range: LogRange,
   options: CountOptions = {},
 ): Promise<number> {
-  const contents = await countRange(client, range);
-  return toMessageCount(range, contents, options);
+  const counts = await countRange(client, range);
+  return toMessageCount(range, counts, options);
 }
 
 /** Looks up the leader and calls `countMessages`. Returns 0 if the topic has no such partition. */
@@ -212,7 +219,7 @@ async function readPartitions(
   const reader = new ProgressReader(client);
   const results: GroupWithPartitions[] = [];
   for (const chunk of chunksOf(groups, GROUPS_PER_REQUEST)) {
-    const groupsWithTopics = [];
+    const groupsWithTopics: GroupWithTopics[] = [];
     for (const group of chunk) {
       groupsWithTopics.push({ topics: await findTopicsToCount(client, group), ...group });
     }
@@ -258,13 +265,13 @@ async function planGroups(
     await addLogEnds(client, partitions, logEnds);
 
     // Share groups cannot commit in transactions.
-    const pendingCommits =
+    const pendingCommitsByGroup =
       batch.type === 'share'
         ? undefined
         : await findPendingCommits(client, batch.coordinator, batch.groups);
     for (const group of batch.groups) {
-      const pendingNames = pendingCommits?.get(group.groupId) ?? new Set();
-      plans.push(planGroup(group, logEnds, pendingNames));
+      const pendingCommits = pendingCommitsByGroup?.get(group.groupId) ?? new Set();
+      plans.push(planGroup(group, logEnds, pendingCommits));
     }
     await nextTurn(client.platform.clock);
   }
@@ -300,7 +307,7 @@ function planGroup(
 
   const partitions = group.partitions.map((state): PartitionPlan => {
     if (!group.topics.has(state.topic)) {
-      return { state, unread: { kind: 'unsubscribed' }, skippedRanges: [] };
+      return { state, unreadPlan: { kind: 'unsubscribed' }, skippedRanges: [] };
     }
     const name = toPartitionName(state);
     const context = {
@@ -313,7 +320,7 @@ function planGroup(
     };
     return {
       state,
-      unread: planUnreadCount(state, context),
+      unreadPlan: planUnreadCount(state, context),
       skippedRanges: planSkippedRanges(state, context),
     };
   });
@@ -354,21 +361,21 @@ function planSkippedRanges(
   });
 }
 
-function listRanges({ skippedRanges, unread }: PartitionPlan): readonly LogRange[] {
-  return unread.kind === 'count' ? [...skippedRanges, unread.range] : skippedRanges;
+function listRanges({ skippedRanges, unreadPlan }: PartitionPlan): readonly LogRange[] {
+  return unreadPlan.kind === 'count' ? [...skippedRanges, unreadPlan.range] : skippedRanges;
 }
 
 function toBacklog(
   groupPlan: GroupPlan,
-  contents: ReadonlyMap<LogRange, RecordCounts>,
+  countsByRange: ReadonlyMap<LogRange, RecordCounts>,
 ): GroupBacklog {
   const { description, readsAborted } = groupPlan.group;
   const partitions = groupPlan.partitions.map((plan) =>
-    toPartitionProgress(plan, contents, { countsAbortedAndOpen: readsAborted }),
+    toPartitionProgress(plan, countsByRange, { countsAbortedAndOpen: readsAborted }),
   );
   const isUnreadKnown =
     SETTLED_STATES.includes(description.state) &&
-    groupPlan.partitions.some(({ unread }) => unread.kind !== 'unsubscribed') &&
+    groupPlan.partitions.some(({ unreadPlan }) => unreadPlan.kind !== 'unsubscribed') &&
     partitions.every(({ unread }) => unread !== null);
   return {
     description,
@@ -380,24 +387,25 @@ function toBacklog(
 }
 
 function toPartitionProgress(
-  { state, unread, skippedRanges }: PartitionPlan,
-  contents: ReadonlyMap<LogRange, RecordCounts>,
+  { state, unreadPlan, skippedRanges }: PartitionPlan,
+  countsByRange: ReadonlyMap<LogRange, RecordCounts>,
   options: CountOptions,
 ): PartitionProgress {
   const { topic, partition, lag } = state;
   const committed = state.committed === null ? null : Number(state.committed);
   const row = { topic, partition, committed, end: state.end ?? 0, lag };
   const skipped = sumBy(skippedRanges, (range) =>
-    toMessageCount(range, contents.get(range), options),
+    toMessageCount(range, countsByRange.get(range), options),
   );
 
-  switch (unread.kind) {
+  switch (unreadPlan.kind) {
     case 'unsubscribed':
       return { ...row, unread: 0, skipped };
     case 'unknown':
-      return { ...row, unknownReason: unread.reason, unread: null, skipped };
+      return { ...row, unknownReason: unreadPlan.reason, unread: null, skipped };
     case 'count': {
-      const result = computeUnread(unread.position, contents.get(unread.range), options);
+      const { position, range } = unreadPlan;
+      const result = computeUnread(position, countsByRange.get(range), options);
       return { ...row, unread: result?.count ?? null, skipped };
     }
   }
@@ -406,9 +414,9 @@ function toPartitionProgress(
 /** Counts a range as if it were a whole log, with a group at its start. */
 function toMessageCount(
   { from, to }: Range,
-  contents: RecordCounts | undefined,
+  counts: RecordCounts | undefined,
   options: CountOptions,
 ): number {
   // Clipping can leave `from` after `to`. Such a range has no count, and is empty.
-  return computeUnread({ committed: from, start: from, end: to }, contents, options)?.count ?? 0;
+  return computeUnread({ committed: from, start: from, end: to }, counts, options)?.count ?? 0;
 }

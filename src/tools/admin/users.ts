@@ -1,6 +1,6 @@
 /** Lists and changes the users that log in with SCRAM (KIP-554). */
 import { invariant } from '../../base/invariant';
-import type { AnyApi, RequestDraft, ResponseOf } from '../../protocol/api';
+import type { RequestDraft } from '../../protocol/api';
 import { AlterUserScramCredentials } from '../../protocol/apis/alter-user-scram-credentials';
 import { DescribeUserScramCredentials } from '../../protocol/apis/describe-user-scram-credentials';
 import { ApiError, Errors } from '../../protocol/errors';
@@ -19,9 +19,7 @@ export const MECHANISMS: readonly Mechanism[] = SCRAM_MECHANISMS.map(({ name }) 
 const SALT_BYTES = 24;
 
 /** A client, or a node that sends to its own controller. */
-interface Sender {
-  sendToAny<A extends AnyApi>(api: A, request: RequestDraft<A>): Promise<ResponseOf<A>>;
-}
+type Sender = Pick<ClusterClient, 'sendToAny' | 'platform'>;
 
 export interface User {
   readonly user: string;
@@ -61,7 +59,7 @@ export async function listUsers(client: ClusterClient, onlyUser?: string): Promi
 
 /** Sets a password, and creates the user if necessary. Sends only a salted hash. */
 export async function setPassword(
-  client: Sender & Pick<ClusterClient, 'platform'>,
+  client: Sender,
   user: string,
   { mechanism, password, iterations = MIN_ITERATIONS }: NewPassword,
 ): Promise<void> {

@@ -16,7 +16,8 @@ export type PortOptions = Omit<HttpPortOptions, 'getNode'>;
 /**
  * Runs a node together with its HTTP port and its schema registries. The ports can open before the
  * node starts, and stay open while it restarts. The methods that open them reject with an
- * OperatorError if a setting is invalid or a port cannot open.
+ * OperatorError if a setting is invalid or a port cannot open. Calls to the same one must not
+ * overlap.
  */
 export class NodeHost {
   #httpPort: HttpPort | undefined;
@@ -54,6 +55,7 @@ export class NodeHost {
     const registries = results
       .filter((result) => result.status === 'fulfilled')
       .map(({ value }) => value)
+      // A node that is only a controller opens no registry.
       .filter((registry) => registry !== undefined);
     const failure = results.find((result) => result.status === 'rejected');
     if (failure !== undefined) {
@@ -75,7 +77,7 @@ export class NodeHost {
     });
   }
 
-  /** Closes the HTTP port and the registries. The caller stops the node. */
+  /** Closes the HTTP port and the registries for good. The caller stops the node. */
   async closePorts(): Promise<void> {
     await Promise.all([this.#httpPort, ...this.#registries].map((port) => port?.close()));
   }
