@@ -15,8 +15,8 @@ export type Source = URLSearchParams | Body;
 /** In UTF-8, this many characters always fit into a Kafka protocol string. */
 export const SAFE_STRING_LENGTH = 10_000;
 /**
- * This admits every name that Kafka can have. A string that has more bytes than characters can
- * still be too long for the protocol, and then fails its request with an EncodingError.
+ * No name in Kafka is longer. This counts characters and the protocol counts bytes, so a string
+ * that is not ASCII can pass this check, and then fail its request with an EncodingError.
  */
 const DEFAULT_MAX_LENGTH = MAX_STRING_BYTES;
 /** This exceeds Kafka's 249 characters, so that the broker gets to explain its own limit. */
@@ -25,13 +25,13 @@ const DEFAULT_MAX_LIST_ITEMS = 10_000;
 const DECIMAL_INTEGER = /^-?\d+$/;
 
 /** Whether a value is a plain object, as opposed to null, an array or a query. */
-export function isBody(value: unknown): value is Body {
+export function isPlainObject(value: unknown): value is Body {
   return Object.prototype.toString.call(value) === '[object Object]';
 }
 
 /** Returns undefined if the argument is missing or null. */
 function getRawValue(source: Source, name: string): unknown {
-  if (!isBody(source)) return source.get(name) ?? undefined;
+  if (!isPlainObject(source)) return source.get(name) ?? undefined;
   if (!Object.hasOwn(source, name)) return undefined;
   return source[name] ?? undefined;
 }
@@ -61,7 +61,7 @@ export function readString(source: Source, name: string, maxLength = DEFAULT_MAX
   throw createArgumentError(name, `a string of at most ${maxLength} characters`);
 }
 
-/** Reads the argument `topic`, and leaves it to the broker to validate the name. */
+/** Reads `topic` for the Topics view, which shows the broker's reason if a name is invalid. */
 export function readTopic(source: Source): string {
   return readString(source, 'topic', MAX_TOPIC_ARGUMENT_LENGTH);
 }
@@ -98,7 +98,7 @@ export function readEnum<const Value extends string>(
 /** Reads a nested object, which can be the source of further arguments. */
 export function readObject(source: Source, name: string): Body {
   const value = getRawValue(source, name);
-  if (isBody(value)) return value;
+  if (isPlainObject(value)) return value;
   throw createArgumentError(name, 'an object');
 }
 
@@ -112,7 +112,7 @@ export function readList<Item>(
   readItem: (source: Source, name: string) => Item,
   maxCount = DEFAULT_MAX_LIST_ITEMS,
 ): Item[] {
-  const values = isBody(source) ? (getRawValue(source, name) ?? []) : source.getAll(name);
+  const values = isPlainObject(source) ? (getRawValue(source, name) ?? []) : source.getAll(name);
   if (!Array.isArray(values) || values.length > maxCount) {
     throw createArgumentError(name, `a list of at most ${maxCount} items`);
   }

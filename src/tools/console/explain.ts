@@ -11,11 +11,12 @@ export interface Problems {
   readonly unchecked: number;
 }
 
-/** A result is reused for this many times the duration of its search, within the limits below. */
+/** The time to reuse a result is the duration of its search times this, within the limits below. */
 const REUSE_FACTOR = 4;
 const MIN_REUSE_MS = 2_000;
 const MAX_REUSE_MS = 30_000;
 
+/** Each console has one search, which its first request for problems creates. */
 const searches = new WeakMap<ConsoleContext, ProblemSearch>();
 
 /** Labels for the causes that the list of groups cannot derive from offsets. */
@@ -76,8 +77,8 @@ class ProblemSearch {
       return { problems: this.#latestProblems, unchecked };
     } finally {
       const endMs = clock.monotonicMs();
-      const reuseMs = Math.max(MIN_REUSE_MS, REUSE_FACTOR * (endMs - startMs));
-      this.#expiresAtMs = endMs + Math.min(reuseMs, MAX_REUSE_MS);
+      const reuseMs = REUSE_FACTOR * (endMs - startMs);
+      this.#expiresAtMs = endMs + Math.min(Math.max(reuseMs, MIN_REUSE_MS), MAX_REUSE_MS);
     }
   }
 }

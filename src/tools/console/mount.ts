@@ -13,9 +13,9 @@ import {
   type Mount,
   type Route,
 } from '../http/types';
-import { type Body, isBody } from './arguments';
+import { type Body, isPlainObject } from './arguments';
 import type { ConsoleContext } from './context';
-import type { Action, Endpoint, Read } from './endpoint';
+import type { Action, Endpoint, Read, Stream } from './endpoint';
 import { ENDPOINTS } from './endpoints';
 import { toFailure, toHttpError } from './failures';
 
@@ -35,6 +35,8 @@ const SECURITY_HEADERS = {
 
 /** The maximum number of concurrent requests of each kind. A tab has one stream. */
 const MAX_RUNNING_REQUESTS = { read: 64, stream: 16, action: 16 };
+
+type JsonEndpoint = Read<unknown> | Action<unknown>;
 
 export interface ConsoleAccess {
   /** The bearer token that every request below `/api` must have. */
@@ -65,17 +67,17 @@ export function createConsoleMounts(
 
     try {
       // A stream outlives this function, so it counts as running until its last line.
-      if (kind === 'stream') return await startStream(endpoint.handle(context, request), release);
-
-      const data = await callEndpoint(context, endpoint, request);
-      const json = await jsonMutex.run(() => inTurns(context.platform.clock, toJsonInSteps(data)));
-      const response = createJsonResponse(json);
-      release();
-      return response;
+      if (kind === 'stream') return await startStream(context, endpoint, request, release);
+      return await respondWithJson(endpoint, request).finally(release);
     } catch (error) {
-      release();
       throw toHttpError(error) ?? error;
     }
+  }
+
+  async function respondWithJson(endpoint: JsonEndpoint, request: HttpRequest) {
+    const data = await callEndpoint(context, endpoint, request);
+    const json = await jsonMutex.run(() => inTurns(context.platform.clock, toJsonInSteps(data)));
+    return createJsonResponse(json);
   }
 
   return createGuardedMounts(access, respond, endpoints);
@@ -108,7 +110,7 @@ export function createGuardedMounts(
 
 function callEndpoint(
   context: ConsoleContext,
-  endpoint: Read<unknown> | Action<unknown>,
+  endpoint: JsonEndpoint,
   request: HttpRequest,
 ): unknown {
   if (endpoint.kind === 'read') return endpoint.handle(context, request);
@@ -120,15 +122,24 @@ function callEndpoint(
 
 /**
  * Waits for the first item, so that an early error can still set the status. Calls `onEnd` when the
- * stream has ended, but not after such an early error. That relies on the HTTP server, which starts
- * to read each body even if the client has disconnected.
+ * stream has ended or failed. That relies on the HTTP server, which starts to read each body even
+ * if the client has disconnected.
  */
 async function startStream(
-  items: AsyncIterable<unknown>,
+  context: ConsoleContext,
+  endpoint: Stream<unknown>,
+  request: HttpRequest,
   onEnd: () => void,
 ): Promise<HttpResponse> {
-  const iterator = items[Symbol.asyncIterator]();
-  let item = await iterator.next();
+  let iterator: AsyncIterator<unknown>;
+  let item: IteratorResult<unknown>;
+  try {
+    iterator = endpoint.handle(context, request)[Symbol.asyncIterator]();
+    item = await iterator.next();
+  } catch (error) {
+    onEnd();
+    throw error;
+  }
 
   async function* generateLines(): AsyncGenerator<string> {
     try {
@@ -159,11 +170,11 @@ function parseBody({ body }: HttpRequest): Body {
   } catch {
     // The error below replaces the parser's, which quotes the body and so can reveal a password.
   }
-  if (isBody(value)) return value;
+  if (isPlainObject(value)) return value;
   throw new HttpError(400, 'The body must be a JSON object in UTF-8.');
 }
 
-/** Like `toJson`, with one step for each row of a list, because there can be thousands. */
+/** Like `toJson`, with one step for each row of the outermost lists, which can have thousands. */
 function* toJsonInSteps(data: unknown): Steps<string> {
   const parts: string[] = [];
   if (Array.isArray(data)) {
@@ -174,7 +185,7 @@ function* toJsonInSteps(data: unknown): Steps<string> {
     return `[${parts.join(',')}]`;
   }
 
-  if (!isBody(data) || 'toJSON' in data) return toJson(data);
+  if (!isPlainObject(data) || 'toJSON' in data) return toJson(data);
   for (const [name, value] of Object.entries(data)) {
     if (value === undefined) continue;
     const valueJson = yield* toJsonInSteps(value);

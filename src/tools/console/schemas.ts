@@ -130,10 +130,11 @@ function buildResourcePath(query: URLSearchParams): string {
 }
 
 /** Reads a `resource` of Confluent's API. For `subjects`, the argument `subject` is a prefix. */
-export const readRegistry = defineRead('/schemas/read', async (context, { query }) => {
+export const registryResource = defineRead('/schemas/read', async (context, { query }) => {
   const path = buildResourcePath(query);
   const data = await withRegistry(context, (registry) => registry.request<unknown>('GET', path));
 
+  // Only a list of subjects gets this long. The other lists hold version numbers.
   const items = Array.isArray(data) ? data : [];
   const characters = sumBy(items, (item) => String(item).length);
   if (characters > MAX_LIST_CHARACTERS) {
@@ -143,7 +144,7 @@ export const readRegistry = defineRead('/schemas/read', async (context, { query 
 });
 
 /** Checks whether `subject` would accept a schema as its next version, and reports why not. */
-export const checkSchema = defineAction(
+export const schemaCheck = defineAction(
   '/schemas/check',
   (context, body) => {
     const subject = encodeURIComponent(readSubject(body));
@@ -165,13 +166,13 @@ export const checkSchema = defineAction(
 );
 
 /** Generates a value for the user to edit, as `json`. A `problem` says why it is not valid yet. */
-export const sampleJson = defineRead('/schemas/sample', (context, { query }) => {
+export const jsonSample = defineRead('/schemas/sample', (context, { query }) => {
   const choice = readSchemaChoice(query);
   return withCodec(context, (codec) => codec.sample(choice));
 });
 
 /** Encodes `json` as a key or value with its schema's id. Status 400 names an invalid field. */
-export const encodeJson = defineAction(
+export const jsonEncoding = defineAction(
   '/schemas/encode',
   (context, body) => {
     const choice = readSchemaChoice(body);
@@ -182,12 +183,13 @@ export const encodeJson = defineAction(
       return { base64: bytes.toString('base64') };
     });
   },
+  // The page encodes only in order to produce, so a read-only console does not need this.
   { maxBodyBytes: MAX_BODY_BYTES },
 );
 
 export const SCHEMA_ENDPOINTS: readonly Endpoint[] = [
-  readRegistry,
-  checkSchema,
-  sampleJson,
-  encodeJson,
+  registryResource,
+  schemaCheck,
+  jsonSample,
+  jsonEncoding,
 ];

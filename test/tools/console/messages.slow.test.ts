@@ -2,7 +2,7 @@ import { startBroker, startCluster } from '../../../src';
 import { nodePlatform } from '../../../src/platform/node';
 import { inlineOffload } from '../../../src/platform/workers/inline-offload';
 import type { ConsoleContext } from '../../../src/tools/console/context';
-import { exportMessages, record } from '../../../src/tools/console/messages';
+import { messageExport, record } from '../../../src/tools/console/messages';
 import type { HttpRequest } from '../../../src/tools/http/types';
 import { eventually } from '../../support/eventually';
 import { clientOf } from '../registry/support';
@@ -126,7 +126,7 @@ test('a third export at the same time is rejected, until another has ended', asy
   const context: Partial<ConsoleContext> = { platform, createClient, getRegistry: () => undefined };
   const request = { query: new URLSearchParams(), signal: new AbortController().signal };
   async function start() {
-    const pieces = exportMessages.handle(context as ConsoleContext, request as HttpRequest);
+    const pieces = messageExport.handle(context as ConsoleContext, request as HttpRequest);
     const iterator = pieces[Symbol.asyncIterator]();
     await iterator.next();
     return () => iterator.next();

@@ -2,7 +2,7 @@
 import { buildBatch } from '../../../src/protocol/records/builder';
 import type { ConsoleContext } from '../../../src/tools/console/context';
 import { toHttpError } from '../../../src/tools/console/failures';
-import { checkSchema, readRegistry } from '../../../src/tools/console/schemas';
+import { registryResource, schemaCheck } from '../../../src/tools/console/schemas';
 import type { HttpRequest } from '../../../src/tools/http/types';
 import type { Send } from '../../../src/tools/schemas/client';
 
@@ -15,7 +15,7 @@ function setUp(status = 200, body = '{}') {
   const platform = { clock: { nextTurn: setImmediate } };
   const context = { getRegistry: () => send, platform } as unknown as ConsoleContext;
   const read = async (query: Record<string, string>) =>
-    readRegistry.handle(context, { query: new URLSearchParams(query) } as HttpRequest);
+    registryResource.handle(context, { query: new URLSearchParams(query) } as HttpRequest);
   return { sent, context, read };
 }
 
@@ -25,7 +25,7 @@ test('no argument leads to another path or method of the registry', async () => 
   for (const resource of ['subjects', 'versions', 'version', 'config']) {
     await read({ resource, subject });
   }
-  await checkSchema.handle(context, { subject, schema: '', schemaType: '' }, {} as HttpRequest);
+  await schemaCheck.handle(context, { subject, schema: '', schemaType: '' }, {} as HttpRequest);
   const escaped = '..%2F..%2Fmode%3Fa%23';
   expect(sent.splice(0)).toEqual([
     `GET /subjects?subjectPrefix=${escaped}`,

@@ -1,5 +1,5 @@
 /** The topic that the produce and import forms write to: its controls, and the request. */
-import type { produce } from '../../../src/tools/console/messages';
+import type { produceAction } from '../../../src/tools/console/messages/produce';
 import { post, type ResponseOf } from '../../lib/api';
 import { Checkbox, Field } from '../../ui';
 import { TopicInput } from './topic-input';
@@ -17,7 +17,7 @@ export interface ProduceOptions extends Target {
 }
 
 /** What was `written` to each partition, the first `invalid` line, and any `failure` of Kafka. */
-export type ProduceResult = ResponseOf<typeof produce>;
+export type ProduceResult = ResponseOf<typeof produceAction>;
 
 /**
  * Writes records, each given as a line of JSON in the export format, up to the first invalid line.

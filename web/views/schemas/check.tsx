@@ -4,7 +4,7 @@
  */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { reasonsIn } from '../../../src/base/incompatibility-reasons';
-import type { checkSchema } from '../../../src/tools/console/schemas';
+import type { schemaCheck } from '../../../src/tools/console/schemas';
 import type { SchemaType } from '../../../src/tools/schemas/formats/format';
 import { post, type ResponseOf } from '../../lib/api';
 import { escapeInvisible, formatNumber } from '../../lib/format';
@@ -27,7 +27,7 @@ const LEVEL_DESCRIPTIONS: Readonly<Record<string, string | undefined>> = {
   NONE: 'This subject accepts any valid schema.',
 };
 
-type CheckResponse = ResponseOf<typeof checkSchema>;
+type CheckResponse = ResponseOf<typeof schemaCheck>;
 
 /** A reference to another schema, as the user typed it. */
 interface ReferenceDraft {

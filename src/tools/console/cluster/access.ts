@@ -27,6 +27,7 @@ import {
 import { defineAction, defineRead } from '../endpoint';
 
 const MAX_ROWS = 500;
+const ENTITY_TYPES: readonly QuotaEntityType[] = ['user', 'client-id', 'ip'];
 
 /**
  * Lists the ACLs that match `filter`, and the `operations` that each type of resource supports.
@@ -106,7 +107,7 @@ function readQuotaEntity(body: Body): QuotaEntity {
   const entity: Partial<Record<QuotaEntityType, string | null>> = {};
   for (const key of Object.keys(fields)) {
     // Wrapping the key makes an error name the argument `entity`.
-    const type = readEnum({ entity: key }, 'entity', ['user', 'client-id', 'ip']);
+    const type = readEnum({ entity: key }, 'entity', ENTITY_TYPES);
     entity[type] = readOptional(fields, type, readString, SAFE_STRING_LENGTH) ?? null;
   }
   return entity;

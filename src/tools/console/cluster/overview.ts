@@ -1,4 +1,4 @@
-/** The endpoint for the overview of the cluster. It works even if nodes or the quorum are down. */
+/** The endpoints for one partition, and for an overview that works even if nodes are down. */
 import { MAX_TOPIC_LENGTH, type NodeId } from '../../../base/ids';
 import { invariant } from '../../../base/invariant';
 import { withResponseTimeout } from '../../../client/channel';
@@ -101,6 +101,7 @@ export const overview = defineRead(
     const sources: NodeSources = {
       brokers: report?.brokers ?? [],
       health,
+      // If the quorum is active, `refreshQuorumState` has just updated these.
       voters: lastVoters.get(context),
       isQuorumActive: quorum.state === 'active',
       controlledNodes: controlStatus?.nodes ?? [],
@@ -152,12 +153,13 @@ function describeNode(id: NodeId, sources: NodeSources): ClusterNode {
   const replicas = health?.byBroker.get(id);
   // Before Kafka 4, a fenced broker shows only as a replica.
   const isBroker = broker !== undefined || controlledState !== undefined || replicas !== undefined;
-  const hasBrokerReport = isBroker && health !== undefined;
+  const hasMetadata = health !== undefined;
 
   function determineState(): ClusterNode['state'] {
     if (controlledState === 'paused' || controlledState === 'stopped') return controlledState;
     if (broker !== undefined) return broker.state;
-    if (hasBrokerReport) return 'fenced';
+    // A broker that is missing from the cluster's own list of brokers is fenced.
+    if (isBroker && hasMetadata) return 'fenced';
     if (currentVoter === undefined) return 'unknown';
     return currentVoter.isUnresponsive ? 'unreachable' : 'running';
   }
@@ -170,7 +172,7 @@ function describeNode(id: NodeId, sources: NodeSources): ClusterNode {
     isBroker,
     isVoter: voters === undefined ? null : voter !== undefined,
     metadataLag: currentVoter?.lag ?? null,
-    replicas: hasBrokerReport ? (replicas ?? NO_REPLICAS) : null,
+    replicas: isBroker && hasMetadata ? (replicas ?? NO_REPLICAS) : null,
     followers: Array.from(health?.followers.get(id) ?? []),
   };
 }

@@ -67,7 +67,7 @@ function toTransactionRow(transaction: Transaction) {
 
 /**
  * Aborts the open transaction of `transactionalId`. `startMs` identifies the transaction that the
- * user saw, so that a later one is left alone.
+ * user saw, so that a later one is left alone, unless it begins between the check and the abort.
  */
 export const transactionAbort = defineAction(
   '/cluster/transactions/abort',

@@ -63,7 +63,8 @@ type OffsetsByPartition = ReadonlyMap<string, GroupOffset>;
 
 /**
  * Plans the moves that would bring `group` to the position that `to` and `value` describe. They
- * cover `topic`, or only its `partitions` (such as `0,2`), or else all topics of the group.
+ * cover `topic`, or only its `partitions` (such as `0,2`). Without `topic`, they cover all topics
+ * of the group, and `partitions` has no effect.
  */
 export const resetPreview = defineRead(
   '/groups/reset-preview',
@@ -72,15 +73,17 @@ export const resetPreview = defineRead(
     const topic = readOptional(query, 'topic', readString, MAX_TOPIC_LENGTH);
     const partitionNumbers = readPartitionNumbers(query);
     const description = await requireGroup(client, readString(query, 'group'));
-    const selection =
-      topic === undefined ? undefined : await selectPartitions(client, topic, partitionNumbers);
-
     const offsets = await fetchGroupOffsets(client, description);
-    checkMoveCount(selection?.length ?? offsets.size);
-    if (selection !== undefined) checkAllCanMove(selection, position, offsets);
 
-    const partitions =
-      selection ?? (await listMovablePartitions(client, description, position, offsets));
+    let partitions: PartitionState[];
+    if (topic === undefined) {
+      checkMoveCount(offsets.size);
+      partitions = await listMovablePartitions(client, description, position, offsets);
+    } else {
+      partitions = await selectPartitions(client, topic, partitionNumbers);
+      checkMoveCount(partitions.length);
+      checkAllCanMove(partitions, position, offsets);
+    }
     const moves = await planMovesInTurns(client, partitions, position, offsets);
     return { members: description.members.length, moves };
   },
@@ -96,6 +99,7 @@ function readPosition(query: Source): Position {
 function readPartitionNumbers(query: Source): Set<number> | undefined {
   const texts = readOptional(query, 'partitions', readString)?.split(',');
   if (texts === undefined) return undefined;
+  // Wrapping each number makes an error name the argument `partitions`.
   return new Set(texts.map((text) => readInteger({ partitions: text }, 'partitions')));
 }
 
@@ -178,7 +182,10 @@ function checkMoveCount(count: number): void {
   throw new HttpError(409, `A reset can move at most ${MAX_MOVES} partitions. Choose fewer.`);
 }
 
-/** Applies the `moves` of a preview. Changes nothing if the offsets have changed since. */
+/**
+ * Applies the `moves` of a preview, unless the offsets have changed since. Kafka has no conditional
+ * commit, so a commit that arrives right after that check is overwritten.
+ */
 export const offsetReset = defineAction(
   '/groups/reset',
   async ({ client }, body) => {

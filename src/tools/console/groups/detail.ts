@@ -27,7 +27,7 @@ import type { ConsoleContext } from '../context';
 import { defineRead } from '../endpoint';
 import { toFailure } from '../failures';
 import type { LagPoint } from './lag-history';
-import { compareUnread, isHeldBack, summarizeGroup } from './summary';
+import { compareUnread, isHeldBackTooLong, summarizeGroup } from './summary';
 
 const MAX_PARTITIONS = 1_000;
 const MAX_MEMBERS = 500;
@@ -37,7 +37,7 @@ const MAX_TASKS = 100;
 /** The limit for each list of topics, such as the subscription of one member. */
 const MAX_TOPICS = 20;
 /** Clients choose how long their names are, so the JSON of all members also has a limit. */
-const MAX_MEMBER_CHARACTERS = 1_000_000;
+const MAX_MEMBER_LIST_CHARACTERS = 1_000_000;
 
 interface LockReport {
   /** The record locks of a share group. Those that expire first come first. */
@@ -71,12 +71,13 @@ async function fetchDetail(context: ConsoleContext, description: GroupDescriptio
     listedMembers,
     lockReport,
   );
-  const summary = summarizeGroup(progress, now());
+  const nowMs = now();
+  const summary = summarizeGroup(progress, nowMs);
 
   return {
     ...fields,
     coordinator,
-    nowMs: now(),
+    nowMs,
     summary,
     /** The unread records of the last 15 minutes, up to now. */
     history: buildHistory(context, description.group, summary.unread),
@@ -134,12 +135,7 @@ async function toPartitionRows(
   lockReport: LockReport | undefined,
 ) {
   const locksByPartition = groupBy(lockReport?.locks ?? [], toPartitionName);
-  // Clients can assign negative partitions, for which names such as `a--1` would be ambiguous.
-  const toOwnerKey = ({ topic, partition }: TopicPartition) => `${partition} ${topic}`;
-  const owners = new Map<string, number[]>();
-  for (const [index, { assignment }] of members.entries()) {
-    for (const partition of assignment) addTo(owners, toOwnerKey(partition), index);
-  }
+  const owners = indexOwners(members);
 
   const sortedPartitions = await sortInTurns(platform.clock, partitions, (a, b) =>
     compareUnread(a.unread, b.unread),
@@ -148,13 +144,27 @@ async function toPartitionRows(
     const locks = locksByPartition.get(toPartitionName(partition)) ?? [];
     return {
       ...partition,
-      isHeldBack: isHeldBack(partition, now()),
+      isHeldBack: isHeldBackTooLong(partition, now()),
       /** The number of locked offsets. Null unless all locks are known. */
       locked: lockReport?.isComplete ? countLockedOffsets(locks) : null,
       /** The partition's owners, as indexes into `members`. Omits those that are not listed. */
       owners: owners.get(toOwnerKey(partition)) ?? [],
     };
   });
+}
+
+/** Maps the `toOwnerKey` of each assigned partition to its owners, as indexes into `members`. */
+function indexOwners(members: readonly Member[]): Map<string, number[]> {
+  const owners = new Map<string, number[]>();
+  for (const [index, { assignment }] of members.entries()) {
+    for (const partition of assignment) addTo(owners, toOwnerKey(partition), index);
+  }
+  return owners;
+}
+
+/** Clients can assign negative partitions, so the name `a--1` could belong to `a` or to `a-`. */
+function toOwnerKey({ topic, partition }: TopicPartition): string {
+  return `${partition} ${topic}`;
 }
 
 /** Resolves with undefined unless this is a share group, and a broker reports its locks. */
@@ -195,15 +205,16 @@ async function describeTopology(
 async function describeSubtopology(client: ClusterClient, { id, ...topicsByRole }: Subtopology) {
   const names = Object.values(topicsByRole).flatMap((topics) => topics.slice(0, MAX_TOPICS));
   const metadata = await client.fetchMetadata([...new Set(names)]);
+  const existingTopics = metadata.topics.filter(({ partitions }) => partitions.length > 0);
   const partitionCounts = new Map(
-    metadata.topics.map(({ name, partitions }) => [name, partitions.length]),
+    existingTopics.map(({ name, partitions }) => [name, partitions.length]),
   );
 
   const describeTopics = (topics: readonly string[]) => ({
     topics: topics.slice(0, MAX_TOPICS).map((topic) => ({
       topic,
-      /** Null if the topic does not exist, in which case the metadata has no partitions. */
-      partitions: partitionCounts.get(topic) || null,
+      /** Null if the topic does not exist. */
+      partitions: partitionCounts.get(topic) ?? null,
     })),
     topicCount: topics.length,
   });
@@ -217,12 +228,12 @@ async function describeSubtopology(client: ClusterClient, { id, ...topicsByRole 
 
 /** Converts the first members, as many as fit into the limits of the response. */
 function toMemberRows(members: readonly Member[]) {
-  const rows = [];
+  const rows: ReturnType<typeof toMemberRow>[] = [];
   let characters = 0;
   for (const member of members.slice(0, MAX_MEMBERS)) {
     const row = toMemberRow(member);
     characters += JSON.stringify(row).length;
-    if (characters > MAX_MEMBER_CHARACTERS) break;
+    if (characters > MAX_MEMBER_LIST_CHARACTERS) break;
     rows.push(row);
   }
   return rows;

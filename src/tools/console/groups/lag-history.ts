@@ -15,7 +15,7 @@ const WINDOW_MS = 15 * 60_000;
 const MIN_PAUSE_MS = 5_000;
 /**
  * A round with more work than this is followed by a proportionally longer pause. That limits the
- * CPU time, and the memory to 72,000 samples plus those of one round.
+ * CPU time and the memory: the window holds about 180 rounds of 400 groups, or fewer larger rounds.
  */
 const MAX_WORK_PER_MIN_PAUSE = 4_000;
 /** The cost of sampling a group, where each partition costs 1. */
@@ -41,7 +41,7 @@ interface GroupHistory {
 export class LagHistory {
   readonly #groups = new Map<string, GroupHistory>();
   /** Aborting it discards the results of the round of sampling that is in progress. */
-  #round = new AbortController();
+  #roundController = new AbortController();
   #pauseMs = MIN_PAUSE_MS;
   #timer: Timer | undefined;
 
@@ -76,19 +76,19 @@ export class LagHistory {
 
   /** Drops all samples, including those of the round in progress. */
   clear(): void {
-    this.#round.abort();
-    this.#round = new AbortController();
+    this.#roundController.abort();
+    this.#roundController = new AbortController();
     this.#groups.clear();
   }
 
-  /** Drops the samples of a group, so that a new group with its name starts without a history. */
+  /** Drops the samples of a deleted group. A round in progress can still add one more. */
   forget(group: string): void {
     this.#groups.delete(group);
   }
 
   /**
    * Returns the history of a group, oldest first, thinned out to at most `maxPoints`. `isExact` is
-   * false if some counts are upper bounds.
+   * false if some counts are upper bounds. Thinning can leave out a gap.
    */
   get(group: string, maxPoints = Infinity): { points: LagPoint[]; isExact: boolean } {
     const history = this.#groups.get(group);
@@ -112,10 +112,10 @@ export class LagHistory {
 
   /** Runs one round, which samples each group. A group that it cannot read gets a gap. */
   async sample(client: ClusterClient): Promise<void> {
-    const { signal } = this.#round;
+    const { signal } = this.#roundController;
     const missedGroups = new Set(this.#groups.keys());
     let work = 0;
-    let isListComplete = false;
+    let hasSeenAllGroups = false;
 
     // A failed request only ends the round early. The remaining groups then count as missed.
     await catchRequestError(async () => {
@@ -130,17 +130,19 @@ export class LagHistory {
           this.#addSample(group, sumUnread(partitions));
         }
       }
-      isListComplete = failures.length === 0;
+      hasSeenAllGroups = failures.length === 0;
     });
 
-    if (!signal.aborted) {
-      for (const group of missedGroups) {
-        // If the list is incomplete, a missed group may still exist.
-        if (!isListComplete && this.#hasKnownCounts(group)) this.#addSample(group, null);
-        else this.forget(group);
-      }
-    }
+    if (!signal.aborted) this.#updateMissedGroups(missedGroups, hasSeenAllGroups);
     this.#pauseMs = MIN_PAUSE_MS * Math.max(1, work / MAX_WORK_PER_MIN_PAUSE);
+  }
+
+  /** A group that may still exist gets a gap, until its history has nothing but gaps. */
+  #updateMissedGroups(groups: Iterable<string>, hasSeenAllGroups: boolean): void {
+    for (const group of groups) {
+      if (hasSeenAllGroups || !this.#hasKnownCounts(group)) this.forget(group);
+      else this.#addSample(group, null);
+    }
   }
 
   #hasKnownCounts(group: string): boolean {

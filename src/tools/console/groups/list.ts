@@ -52,7 +52,7 @@ export const groupList = defineRead('/groups', async (context, request): Promise
   const { clock } = client.platform;
   const { query, signal } = request;
   const search = readOptional(query, 'search', readString)?.toLowerCase() ?? '';
-  const sortKey = query.has('sort') ? readEnum(query, 'sort', ['name', 'lag']) : 'name';
+  const sortKey = readOptional(query, 'sort', readEnum<'name' | 'lag'>, ['name', 'lag']) ?? 'name';
   const onlyProblems = readFlag(query, 'withProblems');
 
   const { listings, failures } = await listAllGroups(client);

@@ -78,6 +78,7 @@ export async function* readProgressInBatches(
   signal: AbortSignal,
   budget = POLLING_BUDGET,
 ): AsyncGenerator<GroupResult[]> {
+  // A group with a greater lag is almost certainly behind, so its logs need not be read.
   const maxOffsetsToRead =
     listings.length <= MAX_GROUPS_FOR_EXACT_COUNTS ? Infinity : MAX_LIKELY_MARKERS;
   const reader = new ProgressReader(client, new RecordCounter(client, budget), maxOffsetsToRead);

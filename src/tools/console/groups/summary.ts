@@ -57,7 +57,7 @@ export function compareUnread(a: Count | null | undefined, b: Count | null | und
 }
 
 /** Whether an open transaction has blocked the group in this partition for unusually long. */
-export function isHeldBack({ ahead }: PartitionLag, nowMs: number): boolean {
+export function isHeldBackTooLong({ ahead }: PartitionLag, nowMs: number): boolean {
   if (!ahead?.isHeldBack || ahead.oldestMs === null) return false;
   return nowMs - ahead.oldestMs > LONG_TRANSACTION_MS;
 }
@@ -77,7 +77,9 @@ function listProblemLabels(
   if (!SETTLED_STATES.includes(state)) {
     labels.push(state === 'NotReady' ? 'not ready' : 'rebalancing');
   }
-  if (partitions.some((partition) => isHeldBack(partition, nowMs))) labels.push('open transaction');
+  if (partitions.some((partition) => isHeldBackTooLong(partition, nowMs))) {
+    labels.push('open transaction');
+  }
   if (idleCount > 0) labels.push(idleCount === 1 ? '1 idle member' : `${idleCount} idle members`);
   if (lacksMembers && partitions.some(hasUnread)) labels.push('no consumer');
   if (partitions.some(isBeyondEnd)) labels.push('offset beyond the end');

@@ -10,18 +10,14 @@ import {
 } from '../../../base/record-filter';
 import { sumBy } from '../../../base/sum';
 import type { Clock } from '../../../platform/platform';
+import { ApiError, Errors } from '../../../protocol/errors';
 import { FORMAT_TITLES, parseFormatChoice } from '../../admin/browse/formats/formats';
 import { type LiveChanges, LiveTail, ROUND_MS } from '../../admin/browse/live';
 import { exportLines, readPage } from '../../admin/browse/page';
 import { type Reader, readRow } from '../../admin/browse/read';
 import type { Row } from '../../admin/browse/rows';
 import type * as Lookup from '../../admin/browse/schema-lookup';
-import {
-  describeRequestFailure,
-  listSources,
-  refreshRanges,
-  type Selection,
-} from '../../admin/browse/sources';
+import { listSources, refreshRanges, type Selection } from '../../admin/browse/sources';
 import {
   type ClusterClient,
   catchRequestError,
@@ -30,42 +26,32 @@ import {
   toPartitionName,
 } from '../../admin/cluster-client';
 import { listGroupsUnsorted } from '../../admin/groups';
-import { parseLinesTask } from '../../admin/message-json';
 import { fetchCommittedOffsets } from '../../admin/offsets';
 import { fetchPartitionStates } from '../../admin/partitions';
-import { Producer } from '../../admin/producer';
-import { createTopics } from '../../admin/topics';
 import { HttpError } from '../../http/types';
 import {
   createArgumentError,
   readFlag,
   readInteger,
-  readList,
   readOptional,
   readString,
   type Source,
 } from '../arguments';
 import type { ConsoleContext } from '../context';
-import { defineAction, defineRead, defineStream, type Endpoint } from '../endpoint';
-import { type Failure, toFailure } from '../failures';
+import { defineRead, defineStream, type Endpoint } from '../endpoint';
+import { toFailure } from '../failures';
 import { createRegistryClient } from '../schemas';
 import { formatCursor, readCursor } from './cursors';
+import { produceAction } from './produce';
 
 const MAX_SEARCH_LENGTH = 200;
 const MAX_FORMATS = 50;
 const MAX_CHECKED_GROUPS = 1000;
-const MAX_PRODUCE_LINES = 1000;
 /** Each export keeps its last chunk in memory until the client has read it. */
 const MAX_EXPORTS = 2;
 /** A response with a large record also stays in memory, and can take 20 MB. */
 const MAX_LARGE_RECORDS = 4;
-const LARGE_RECORD_CHARACTERS = 256 * 1024;
-/** A record of 2 MiB in base64, and the rest of its line. */
-const MAX_PRODUCE_BYTES = 3 * 1024 * 1024;
-/** A line may fill the whole body, in which each character takes at least one byte. */
-const MAX_LINE_LENGTH = MAX_PRODUCE_BYTES;
-/** A worker parses larger input, so that it does not stall the event loop. */
-const MAX_INLINE_CHARACTERS = 32 * 1024;
+const MIN_LARGE_RECORD_CHARACTERS = 256 * 1024;
 
 // These counters cover all consoles of the process, because they share its memory.
 let runningExports = 0;
@@ -127,7 +113,8 @@ export const messages = defineStream('/messages', async function* (context, { qu
     yield { kind: 'start' as const };
     await refreshRanges(client, sources);
 
-    const rows: Row[] = [];
+    // The live tail needs the rows that were sent, to report later changes to them.
+    const sentRows: Row[] = [];
     const page = readPage(reader, sources, {
       cursor: cursor ?? { kind: 'latest' },
       direction,
@@ -135,7 +122,7 @@ export const messages = defineStream('/messages', async function* (context, { qu
     });
     for await (const line of page) {
       if (line.kind === 'progress') {
-        rows.push(...line.rows);
+        sentRows.push(...line.rows);
         yield line;
       } else {
         const { older, newer } = line;
@@ -146,7 +133,7 @@ export const messages = defineStream('/messages', async function* (context, { qu
 
     await nextTurn(client.platform.clock);
     const tail = new LiveTail(reader, selection, sources);
-    tail.trackRows(rows);
+    tail.trackRows(sentRows);
     yield* followTail(tail, context.platform.clock, signal);
   } finally {
     client.close();
@@ -155,7 +142,7 @@ export const messages = defineStream('/messages', async function* (context, { qu
 
 /** Polls the tail until `signal` is aborted, and yields a line whenever something has changed. */
 async function* followTail(tail: LiveTail, clock: Clock, signal: AbortSignal) {
-  let previousStatus: string | undefined;
+  let previousStatusJson: string | undefined;
   while (!signal.aborted) {
     // A failure is only another line, so that the stream survives an outage of all brokers.
     // `toFailure` rethrows bugs.
@@ -163,10 +150,11 @@ async function* followTail(tail: LiveTail, clock: Clock, signal: AbortSignal) {
       .poll()
       .catch((error: unknown) => ({ kind: 'failed' as const, ...toFailure(error) }));
     const isLive = line.kind === 'live';
-    const status = JSON.stringify(isLive ? [line.partitions, line.problems] : line);
-    if (status !== previousStatus || (isLive && hasRecordChanges(line))) yield line;
+    // Without changes to records, a line is sent only if its status differs from the last one.
+    const statusJson = JSON.stringify(isLive ? [line.partitions, line.problems] : line);
+    if (statusJson !== previousStatusJson || (isLive && hasRecordChanges(line))) yield line;
 
-    previousStatus = status;
+    previousStatusJson = statusJson;
     await clock.sleep(ROUND_MS);
   }
 }
@@ -176,7 +164,7 @@ function hasRecordChanges({ rows, gone, ended, skipped, undecoded }: LiveChanges
 }
 
 /** Streams the matching records in chunks of complete JSON lines. The last item has `isDone`. */
-export const exportMessages = defineStream('/messages/export', async function* (context, request) {
+export const messageExport = defineStream('/messages/export', async function* (context, request) {
   if (runningExports === MAX_EXPORTS) {
     throw new HttpError(429, `${MAX_EXPORTS} exports are running. Wait until one has finished.`);
   }
@@ -210,11 +198,7 @@ function isLargeRecord({ detail }: Row): boolean {
     ...payloads.flatMap((payload) => [payload?.base64, payload?.decoded]),
     ...detail.headers.map(({ key }) => key),
   ];
-  return countCharacters(texts) >= LARGE_RECORD_CHARACTERS;
-}
-
-function countCharacters(texts: readonly (string | undefined)[]): number {
-  return sumBy(texts, (text) => text?.length ?? 0);
+  return sumBy(texts, (text) => text?.length ?? 0) >= MIN_LARGE_RECORD_CHARACTERS;
 }
 
 /** Counts a large record until `signal` ends its response. Throws status 429 at the limit. */
@@ -242,7 +226,8 @@ export const record = defineRead('/messages/record', async (context, { query, si
   const options = { hasDetail: true };
   const row = await readRow(reader, target, offset, options).catch((error: unknown) => {
     // An offset outside the log gets the same response as a gap within it.
-    if (describeRequestFailure(error) !== 'OFFSET_OUT_OF_RANGE') throw error;
+    if (error instanceof ApiError && error.code === Errors.OFFSET_OUT_OF_RANGE) return undefined;
+    throw error;
   });
   if (row === undefined) {
     throw new NotFoundError(
@@ -283,49 +268,11 @@ export const commits = defineRead('/messages/commits', async ({ client }, { quer
   return { groups, uncheckedCount: candidates.length - checkedCount };
 });
 
-/**
- * Writes `lines` in the format of the export, up to the first invalid one. After a `failure`,
- * `written` still says what is in the topic. `invalid.line` counts from 0.
- */
-export const produce = defineAction(
-  '/messages/produce',
-  async (context, body) => {
-    const { client, platform } = context;
-    const topic = readString(body, 'topic', MAX_TOPIC_LENGTH);
-    const readLine = (source: Source, name: string) => readString(source, name, MAX_LINE_LENGTH);
-    const lines = readList(body, 'lines', readLine, MAX_PRODUCE_LINES);
-    const keepsPartitions = readFlag(body, 'keepsPartitions');
-    if (readFlag(body, 'createsTopic')) await createTopics(client, [{ topic, ifNotExists: true }]);
-
-    const leaders = await fetchPartitionStates(client, topic);
-    // Without a count, the parser ignores the partitions that the lines name.
-    const partitionCount = keepsPartitions ? leaders.length : undefined;
-    const input = { lines, partitionCount, timestamp: context.now() };
-    const isSmall = countCharacters(lines) <= MAX_INLINE_CHARACTERS;
-    const { messages, invalid } = isSmall
-      ? parseLinesTask.work(input)
-      : await platform.offload.run(parseLinesTask, input);
-
-    // Messages without a key all go to one partition, so they keep their order, also across the
-    // requests of an import.
-    const chooseKeylessIndex = () => 0;
-    const producer = new Producer(client, topic, leaders, { chooseKeylessIndex });
-    let failure: Failure | undefined;
-    try {
-      await producer.send(messages);
-    } catch (error) {
-      failure = toFailure(error);
-    }
-    return { written: producer.written, invalid, failure };
-  },
-  { maxBodyBytes: MAX_PRODUCE_BYTES },
-);
-
 export const MESSAGE_ENDPOINTS: readonly Endpoint[] = [
   messages,
-  exportMessages,
+  messageExport,
   topicNames,
   record,
   commits,
-  produce,
+  produceAction,
 ];

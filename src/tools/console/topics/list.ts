@@ -56,6 +56,7 @@ export const topicList = defineStream('/topics', async function* (context, { sig
        */
       atMs: traffic === undefined ? platform.clock.monotonicMs() : trafficReadAtMs,
       topics: topics.map((topic) => toTopicRow(topic, contentsByTopic, traffic)),
+      /** The nodes that have failed so far, including those of earlier lines. */
       failures: Array.from(reader.failures, ([nodeId, error]) => ({ nodeId, ...toFailure(error) })),
     };
   }

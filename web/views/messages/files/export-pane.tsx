@@ -1,6 +1,6 @@
 /** The pane that saves the selected records to a file, with one line of JSON for each. */
 import { useState } from 'preact/hooks';
-import type { exportMessages } from '../../../../src/tools/console/messages';
+import type { messageExport } from '../../../../src/tools/console/messages';
 import { type ResponseOf, streamLines } from '../../../lib/api';
 import { formatBytes, pluralize } from '../../../lib/format';
 import { getServerInfo } from '../../../lib/info';
@@ -9,7 +9,7 @@ import { announce, buildOttlaCommand, Detail, Form } from '../../../ui';
 import { closePane, isSearchActive, stripWildcard } from '../query';
 import { useUnmountSignal } from './use-unmount-signal';
 
-type ExportChunk = ResponseOf<typeof exportMessages>;
+type ExportChunk = ResponseOf<typeof messageExport>;
 
 /** Limits memory use, because the browser holds the whole file before saving it. */
 const MAX_EXPORT_BYTES = 1024 ** 3;

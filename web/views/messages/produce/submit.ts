@@ -1,7 +1,7 @@
 /** Turns the content of the produce form into a request, or into the equivalent command line. */
 import { invariant } from '../../../../src/base/invariant';
 import { errorMessage } from '../../../../src/base/system-error';
-import type { encodeJson } from '../../../../src/tools/console/schemas';
+import type { jsonEncoding } from '../../../../src/tools/console/schemas';
 import { post, RequestError, type ResponseOf } from '../../../lib/api';
 import { shellCommand } from '../../../lib/format';
 import { announce, buildOttlaCommand } from '../../../ui';
@@ -93,7 +93,7 @@ async function encodeWithSchema(editor: PayloadEditor): Promise<Draft> {
   const { subject, version } = choice;
   const body = { subject, version, message: message.name, json: draft.text };
   try {
-    const { base64 } = await post<ResponseOf<typeof encodeJson>>('/schemas/encode', body);
+    const { base64 } = await post<ResponseOf<typeof jsonEncoding>>('/schemas/encode', body);
     return { format: 'base64', text: base64 };
   } catch (cause) {
     throw new Error(`The ${source} cannot be encoded. ${errorMessage(cause)}`, { cause });

@@ -4,7 +4,7 @@
  * subject's schema, with sample JSON as the text.
  */
 import { useState } from 'preact/hooks';
-import type { sampleJson } from '../../../../src/tools/console/schemas';
+import type { jsonSample } from '../../../../src/tools/console/schemas';
 import type { ResponseOf } from '../../../lib/api';
 import { isPending, NO_POLLING, type ReadState, useRead } from '../../../lib/hooks';
 import { getServerInfo } from '../../../lib/info';
@@ -129,7 +129,7 @@ function resolveChoice(
 function useSample(choice: SchemaChoice | undefined, messageName: string | undefined) {
   const path = choice ? '/schemas/sample' : undefined;
   const query = { subject: choice?.subject, version: choice?.version, message: messageName };
-  const read = useRead<ResponseOf<typeof sampleJson>>(path, query, NO_POLLING);
+  const read = useRead<ResponseOf<typeof jsonSample>>(path, query, NO_POLLING);
   return {
     json: read.data?.json ?? '',
     problem: read.error?.message ?? read.data?.problem,
