@@ -37,6 +37,7 @@ const COMMON_TASKS: readonly OffloadTask<never, unknown>[] = [
  * or schemas, so workers load that code on first use.
  */
 function loadRareTasks(name: string): OffloadTask<never, unknown>[] {
+  // This repeats `schemaTask.name`, because importing it would load the schema code.
   if (name === 'schema') {
     const { schemaTask }: typeof Schemas = require('./schemas/schema-worker');
     return [schemaTask];

@@ -25,7 +25,7 @@ import { Store } from './store';
 
 /** The memory charged for a request, apart from its body and its printed schema. */
 const REQUEST_BYTES = 32 * 1024;
-/** The memory that all pending requests may reserve together. */
+/** The memory that all pending requests may reserve together. One client gets at most half. */
 const MAX_TOTAL_BYTES = 2000 * REQUEST_BYTES;
 
 /** Where a registry stores its state, and its defaults. */
@@ -98,8 +98,11 @@ export class Api {
 
     try {
       return await this.#runAsPending(caller, async (store, reserveMemory) => {
-        const body = hasBody ? await inTurns(clock, parseBody(request.body)) : {};
-        if (hasBody) reserveMemory(body);
+        let body: Call['body'] = {};
+        if (hasBody) {
+          body = await inTurns(clock, parseBody(request.body));
+          reserveMemory(body);
+        }
         const call: Call = {
           clock,
           store,
@@ -144,6 +147,7 @@ export class Api {
     const { platform, client, topic = SCHEMAS_TOPIC, maxBytes } = this.options;
     this.#store ??= new Store(platform, client(), topic, maxBytes);
 
+    // The task's own promise would not do, because `close` must be able to reject the request.
     const { promise, resolve, reject } = deferred<Result>();
     const request = { client: caller.client, reject, reservedBytes: 0 };
     const reserveMemory: ReserveMemory = (value) =>

@@ -51,6 +51,7 @@ export function readPathParameter({ params }: Call, name: string): string {
 
 /** Applies the parameters `offset` and `limit` to a list. A limit below 1 means no limit. */
 export function paginate<Item>({ query }: Call, items: readonly Item[]): Item[] {
+  // Any notation that `Number` reads is accepted, and an empty value counts as 0.
   const offset = Number(query.get('offset') ?? 0);
   const limit = Number(query.get('limit') ?? 0);
   if (!Number.isInteger(offset) || !Number.isInteger(limit) || offset < 0) {

@@ -10,8 +10,8 @@ import { GLOBAL_SCOPE, type NewVersion, type Scope, type SubjectVersion } from '
 /** A registry's producer ids start here. Brokers count theirs from 0, and never get this far. */
 export const FIRST_PRODUCER_ID = 2 ** 52;
 /**
- * Each batch ends with this key. Other registries ignore its value. The space keeps their own NOOP
- * records from replacing it when the log is compacted.
+ * Each batch ends with this key. Other registries ignore its value. The space after the comma keeps
+ * their own NOOP records from replacing it when the log is compacted.
  */
 const RECEIPT_KEY = '{"keytype":"NOOP", "magic":0}';
 // Changes that exceed these total lengths, in UTF-16 code units, are written in several batches.
@@ -102,8 +102,8 @@ export function takeFirstBatch(changes: readonly Change[]): readonly Change[] {
 export function encodeBatch(changes: readonly Change[], options: BatchOptions): Buffer {
   const { turnOffset, receipt, timestampMs } = options;
   // The receipt has the highest id, so that compaction does not free the ids of deleted schemas.
-  const newIds = changes.map(({ value }) => value?.id).filter((id) => typeof id === 'number');
-  const maxId = Math.max(options.maxId, ...newIds);
+  const batchIds = changes.map(({ value }) => value?.id).filter((id) => typeof id === 'number');
+  const maxId = Math.max(options.maxId, ...batchIds);
   const receiptChange: Change = { key: RECEIPT_KEY, value: { receipt, maxId } };
 
   const records = [...changes, receiptChange].map(({ key, value }) => ({

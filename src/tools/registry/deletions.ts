@@ -1,7 +1,8 @@
 /**
  * Plans the deletion of versions and subjects. As in Confluent's registry, a version must be
  * soft-deleted before it can be deleted permanently. The functions yield between versions, because
- * there can be very many, and throw a RegistryError if the deletion is not allowed.
+ * there can be very many, and throw a RegistryError if the deletion is not allowed. The order of
+ * the checks decides which error code a client gets if several apply.
  */
 import { invariant } from '../../base/invariant';
 import type { Steps } from '../../base/steps';
@@ -126,6 +127,7 @@ export function* createImportTombstones(state: State, scope: Scope): Steps<Chang
       );
     }
     for (const version of state.listVersions(subject, { includeDeleted: true })) {
+      // A global import removes the referring versions too, so no reference can break.
       if (scope !== GLOBAL_SCOPE) {
         yield* checkUnreferenced(state, version, { isPermanent: true, ignoredSubject: subject });
       }
@@ -143,25 +145,26 @@ export function* createImportTombstones(state: State, scope: Scope): Steps<Chang
  * version, and its references point to the archived copies.
  */
 export function* planReset(state: State): Steps<Plan<void>> {
-  const changes: Change[] = [];
+  const settingTombstones: Change[] = [];
   for (const scope of new Set([...state.modes.keys(), ...state.configs.keys()])) {
-    changes.push(...createSettingTombstones(state, scope));
+    settingTombstones.push(...createSettingTombstones(state, scope));
     yield;
   }
 
+  const copies: Change[] = [];
   const tombstones: Change[] = [];
   for (const versions of state.byId.values()) {
     const [firstVersion] = versions;
     invariant(firstVersion !== undefined, 'an index has no empty set');
     const archive = getArchiveLocation(firstVersion);
-    if (!state.subjects.has(archive.subject)) changes.push(createArchiveCopy(state, firstVersion));
+    if (!state.subjects.has(archive.subject)) copies.push(createArchiveCopy(state, firstVersion));
     for (const version of versions) {
       if (version.subject !== archive.subject) tombstones.push(createVersionTombstone(version));
       yield;
     }
   }
-  // The tombstones come last. This can take several batches, and no id may be missing between them.
-  return { changes: changes.concat(tombstones), result: undefined };
+  // Versions are removed last, so that no id is missing if the changes take several batches.
+  return { changes: settingTombstones.concat(copies, tombstones), result: undefined };
 }
 
 function getArchiveLocation({ id }: Version): SubjectVersion {

@@ -1,4 +1,5 @@
 /** The errors of Confluent's REST API. Clients tell them apart by `error_code` in the body. */
+import { toKebabCase } from '../../base/kebab-case';
 import { HttpError } from '../http/types';
 
 const CODES = {
@@ -66,7 +67,7 @@ export class UnknownVersionError extends RegistryError {
  */
 export function redactError(error: unknown): unknown {
   if (!(error instanceof RegistryError) || error.status >= 500) return error;
-  const kindInWords = error.kind.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+  const kindInWords = toKebabCase(error.kind).replaceAll('-', ' ');
   return new RegistryError(
     error.kind,
     `The change was rejected: ${kindInWords}. Details need Read on the topic _schemas.`,

@@ -19,6 +19,8 @@ export interface Metadata {
   readonly sensitive?: readonly string[];
 }
 
+type CreateError = (problem: string) => Error;
+
 /** The registry sets this property to the number of the version. */
 const VERSION_PROPERTY = 'confluent:version';
 
@@ -26,46 +28,50 @@ const VERSION_PROPERTY = 'confluent:version';
  * Parses the field `metadata` of a request or a record. Returns undefined if it is absent, and
  * throws the result of `createError` if it is malformed.
  */
-export function parseMetadata(
-  json: unknown,
-  createError: (problem: string) => Error,
-): Metadata | undefined {
+export function parseMetadata(json: unknown, createError: CreateError): Metadata | undefined {
   if (json === undefined || json === null) return undefined;
   if (!isJsonObject(json)) throw createError("'metadata' must be an object");
 
-  const tags = parseMap(json.tags ?? {}, 'metadata.tags', parseSet);
-  const properties = parseMap(json.properties ?? {}, 'metadata.properties', parseString);
-  const sensitive = parseSet(json.sensitive ?? [], 'metadata.sensitive');
+  const tags = parseMap(json.tags ?? {}, 'metadata.tags', parseSet, createError);
+  const properties = parseMap(
+    json.properties ?? {},
+    'metadata.properties',
+    parseString,
+    createError,
+  );
+  const sensitive = parseSet(json.sensitive ?? [], 'metadata.sensitive', createError);
+  return {
+    ...(tags.size > 0 && { tags: Object.fromEntries(tags) }),
+    ...(properties.size > 0 && { properties: Object.fromEntries(properties) }),
+    ...(sensitive.length > 0 && { sensitive }),
+  };
+}
 
-  let metadata: Metadata = {};
-  if (tags.size > 0) metadata = { tags: Object.fromEntries(tags) };
-  if (properties.size > 0) metadata = { ...metadata, properties: Object.fromEntries(properties) };
-  if (sensitive.length > 0) metadata = { ...metadata, sensitive };
-  return metadata;
+function parseMap<Item>(
+  value: unknown,
+  path: string,
+  parseItem: (item: unknown, path: string, createError: CreateError) => Item,
+  createError: CreateError,
+): Map<string, Item> {
+  if (!isJsonObject(value)) throw createError(`'${path}' must be an object`);
+  return new Map(
+    sortEntries(value).map(([name, item]) => [name, parseItem(item, path, createError)]),
+  );
+}
 
-  function parseMap<Item>(
-    value: unknown,
-    path: string,
-    parseItem: (item: unknown, path: string) => Item,
-  ): Map<string, Item> {
-    if (!isJsonObject(value)) throw createError(`'${path}' must be an object`);
-    return new Map(sortEntries(value).map(([name, item]) => [name, parseItem(item, path)]));
+function parseSet(value: unknown, path: string, createError: CreateError): string[] {
+  if (!Array.isArray(value)) throw createError(`'${path}' needs an array of strings`);
+  const items = new Set(value.map((item) => parseString(item, path, createError)));
+  return [...items].sort();
+}
+
+function parseString(value: unknown, path: string, createError: CreateError): string {
+  // Numbers and booleans are converted, except for a number so large that it may be rounded.
+  const isSafeNumber = typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER;
+  if (typeof value === 'string' || typeof value === 'boolean' || isSafeNumber) {
+    return String(value);
   }
-
-  function parseSet(value: unknown, path: string): string[] {
-    if (!Array.isArray(value)) throw createError(`'${path}' needs an array of strings`);
-    const items = new Set(value.map((item) => parseString(item, path)));
-    return [...items].sort();
-  }
-
-  function parseString(value: unknown, path: string): string {
-    // Numbers and booleans are converted, except for a number that JSON.parse may have rounded.
-    const isExactNumber = typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER;
-    if (typeof value === 'string' || typeof value === 'boolean' || isExactNumber) {
-      return String(value);
-    }
-    throw createError(`the values in '${path}' must be strings`);
-  }
+  throw createError(`the values in '${path}' must be strings`);
 }
 
 /** Lists all names and values, in the order in which they are hashed for a schema's GUID. */
@@ -88,7 +94,7 @@ export function addVersionProperty(metadata: Metadata | undefined, version: numb
 
 /**
  * Returns a string that is equal for metadata that differs only in `confluent:version`, or in being
- * absent or empty. `matchesVersionProperty` compares those two aspects.
+ * absent or empty. `matchesVersionAndPresence` compares those two aspects.
  */
 export function toComparisonKey(metadata: Metadata = {}): string {
   const { tags = {}, properties = {}, sensitive = [] } = metadata;
@@ -97,7 +103,7 @@ export function toComparisonKey(metadata: Metadata = {}): string {
 }
 
 /** Whether requested metadata fits a stored version in what `toComparisonKey` ignores. */
-export function matchesVersionProperty(
+export function matchesVersionAndPresence(
   requested: Metadata | undefined,
   stored: { readonly metadata?: Metadata | undefined; readonly version: number },
 ): boolean {

@@ -14,7 +14,7 @@ import {
 } from '../schemas/formats/format';
 import { collectSource, type Reference } from '../schemas/references';
 import type { SchemaWorker } from '../schemas/schema-worker';
-import { matchesVersionProperty, toComparisonKey } from './metadata';
+import { matchesVersionAndPresence, toComparisonKey } from './metadata';
 import {
   type Content,
   computeGuid,
@@ -237,7 +237,7 @@ function mayBeEquivalent(stored: Version, candidate: Content): boolean {
   if (stored.schemaType !== candidate.schemaType || hasUnsupportedField(stored)) return false;
   // Avro's serializers send no references, but a schema with the referenced types in it.
   if (candidate.references.length > 0 && !hasSameReferences(stored, candidate)) return false;
-  return matchesVersionProperty(candidate.metadata, stored);
+  return matchesVersionAndPresence(candidate.metadata, stored);
 }
 
 function describeComparison({ version, schema }: Version, level: string): string[] {
