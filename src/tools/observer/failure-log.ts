@@ -20,12 +20,6 @@ import {
   resolveTopicName,
 } from './request-names';
 
-/**
- * Matches the APIs of producers (Produce, InitProducerId, EndTxn…) and of consumers (Fetch,
- * OffsetCommit, JoinGroup…). Metadata is left out, because `ConsumerTracker` records its errors.
- */
-const TRACKED_APIS =
-  /^Produce|ProducerId$|Txn$|(Fetch|Acknowledge|Commit|Coordinator|Group|Heartbeat)$/;
 /** The requests with which members join and leave. */
 const MEMBERSHIP_APIS: ReadonlySet<string> = new Set([
   'JoinGroup',
@@ -34,8 +28,26 @@ const MEMBERSHIP_APIS: ReadonlySet<string> = new Set([
   'ShareGroupHeartbeat',
   'StreamsGroupHeartbeat',
 ]);
-/** These are normal steps of the protocol. */
-const EXPECTED_ERRORS: readonly number[] = [
+/** The APIs of producers and consumers, except Metadata, whose errors `ConsumerTracker` records. */
+const TRACKED_APIS: ReadonlySet<string> = new Set([
+  ...MEMBERSHIP_APIS,
+  'Produce',
+  'InitProducerId',
+  'AddPartitionsToTxn',
+  'AddOffsetsToTxn',
+  'TxnOffsetCommit',
+  'EndTxn',
+  'Fetch',
+  'ShareFetch',
+  'ShareAcknowledge',
+  'OffsetFetch',
+  'OffsetCommit',
+  'FindCoordinator',
+  'SyncGroup',
+  'Heartbeat',
+]);
+/** Healthy members get these whenever they join or rebalance. */
+const REBALANCE_ERRORS: readonly number[] = [
   Errors.MEMBER_ID_REQUIRED,
   Errors.REBALANCE_IN_PROGRESS,
 ];
@@ -47,8 +59,6 @@ const MAX_ENTRIES_PER_MS = 20;
  * below 1, because the client's timer may start a moment before the response to its join.
  */
 const POLL_TIMEOUT_RATIO = 0.9;
-/** The protocol's default for a request without a rebalance timeout. */
-const NO_POLL_INTERVAL = -1;
 
 /**
  * A log entry that later requests on the same connection can mark as recovered. The fields of an
@@ -85,7 +95,7 @@ interface FailedRequest {
 
 interface LastJoin {
   readonly joinedMs: number;
-  /** The member's `max.poll.interval.ms`, or `NO_POLL_INTERVAL`. */
+  /** The member's `max.poll.interval.ms`. It is not positive if the request had none. */
   readonly pollIntervalMs: number;
 }
 
@@ -181,7 +191,7 @@ export class FailureLog {
 
   #onError(request: ObservedRequest, result: unknown, error: FirstError, nowMs: number): void {
     const api = request.handler.api.name;
-    if (!TRACKED_APIS.test(api) || EXPECTED_ERRORS.includes(error.code)) return;
+    if (!TRACKED_APIS.has(api) || REBALANCE_ERRORS.includes(error.code)) return;
     if (api === 'Fetch' && isFromFollower(request.body as RequestOf<typeof Fetch>)) return;
 
     const body = request.body as MemberFields;
@@ -195,7 +205,7 @@ export class FailureLog {
       // Consumers send `max.poll.interval.ms` as their rebalance timeout.
       this.#lastJoins.set(session, {
         joinedMs: nowMs,
-        pollIntervalMs: body.rebalanceTimeoutMs ?? NO_POLL_INTERVAL,
+        pollIntervalMs: body.rebalanceTimeoutMs ?? 0,
       });
     } else if (api === 'LeaveGroup' || isLeaveEpoch(body.memberEpoch)) {
       this.#addDeparture(session, api, body, nowMs);
@@ -207,6 +217,7 @@ export class FailureLog {
     if (!isAdmitted) return;
 
     const join = this.#lastJoins.get(session);
+    // A member recovers from a departure by joining again.
     const rejoinApi = api === 'LeaveGroup' ? 'JoinGroup' : api;
     const departure = {
       ...toClientName(session),

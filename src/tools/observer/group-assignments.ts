@@ -62,7 +62,7 @@ export interface Ownership {
   receivedUpTo: Offset;
 }
 
-/** One partition in one group. */
+/** One partition in one group. `GroupReads` updates the offsets. */
 export interface GroupPartition extends PartitionId {
   readonly groupId: string;
   /** Only `GroupAssignments` may set this, because it keeps an index of the owned partitions. */
@@ -71,7 +71,7 @@ export interface GroupPartition extends PartitionId {
   startOffset: Offset | undefined;
   /** The offsets that no connection of the group can have received. */
   skipped: OffsetRanges;
-  /** The live position of the latest fetcher, or a snapshot of it after a member has left. */
+  /** The latest fetcher's `FetchPosition`, which responses update, or a copy: see `#onLeave`. */
   lastFetch?: { readonly receivedUpTo: Offset } | undefined;
 }
 
@@ -178,7 +178,7 @@ export class GroupAssignments {
         this.revokeIfOwnerLeft(entry);
         if (entry.ownership === undefined) partitions.delete(key);
       }
-      const isEmpty = partitions.size + subscriptions.size + joiningMembers.size === 0;
+      const isEmpty = [partitions, subscriptions, joiningMembers].every(({ size }) => size === 0);
       if (isEmpty) this.#groups.delete(groupId);
     }
   }
@@ -238,6 +238,7 @@ export class GroupAssignments {
     for (const entry of this.listPartitions(groupId)) {
       // A Fetch of the member may still be waiting, and its response would advance the live
       // position. Nobody will handle those records, so a snapshot replaces the position.
+      // The members that stay get their live position back with their next Fetch.
       const livePosition = entry.lastFetch;
       if (livePosition !== undefined) entry.lastFetch = { receivedUpTo: livePosition.receivedUpTo };
       this.revokeIfOwnerLeft(entry);
@@ -305,11 +306,8 @@ export class GroupAssignments {
         revoked.set(entry, entry.ownership);
         this.#revoke(entry);
       }
-      // A group can outlive any number of topics, so it must not keep the deleted ones.
-      if (entry.ownership === undefined && !hasTopic(image, entry.topicId)) {
-        this.#groups.get(groupId)?.partitions.delete(toPartitionKey(entry));
-      }
     }
+    this.#removeDeletedTopics(groupId, image);
 
     for (const id of resolvePartitions(topics, image)) {
       const entry = this.getOrCreatePartition(groupId, id);
@@ -317,6 +315,15 @@ export class GroupAssignments {
       const fetchers = new Set(isRejoin ? [] : previous?.fetchers);
       const receivedUpTo = previous?.receivedUpTo ?? 0;
       this.#grant(entry, { memberId, consumer, fetchers, receivedUpTo });
+    }
+  }
+
+  /** A group can outlive any number of topics, so it must not keep the deleted ones. */
+  #removeDeletedTopics(groupId: string, image: MetadataImage): void {
+    const partitions = this.#groups.get(groupId)?.partitions;
+    if (partitions === undefined) return;
+    for (const [key, { ownership, topicId }] of partitions) {
+      if (ownership === undefined && !hasTopic(image, topicId)) partitions.delete(key);
     }
   }
 

@@ -57,7 +57,7 @@ export interface Coordinators {
 export type SavedReads = readonly (PartitionId & Pick<GroupPartition, 'groupId' | 'skipped'>)[];
 
 export interface PartitionReads extends TopicPartition {
-  /** Where the group started to read. Undefined if it has not started. */
+  /** Where the group started to read. Without a Fetch: 0 if it may be paused, else undefined. */
   readonly offset: Offset | undefined;
   readonly skipped: OffsetRanges;
   /** The latest fetcher has received no record at or after this offset. */
@@ -83,6 +83,7 @@ export class GroupReads {
   handle(request: InFlightRequest, services: Services): unknown {
     const { handler, body } = request;
     const { name } = handler.api;
+    // These precede the handler: a Fetch may wait, and a heartbeat may initialize the new topics.
     if (name === 'Fetch') this.#onFetch(request, services);
     if (name === 'ShareGroupHeartbeat') {
       this.#onShareHeartbeat(body as RequestOf<typeof ShareGroupHeartbeat>, services);
@@ -101,12 +102,12 @@ export class GroupReads {
     const entries = this.#assignments
       .listPartitions(groupId)
       .filter(({ topicId }) => hasTopic(image, topicId));
-    const isRunning = entries.some(
+    const hasGroupStarted = entries.some(
       (entry) => entry.startOffset !== undefined || this.#getCommittedOffset(entry) !== undefined,
     );
     return entries.map(({ topic, partition, ownership, startOffset, skipped, lastFetch }) => {
       // A running consumer may have paused a partition. All records there are unread.
-      const mayBePaused = isRunning && ownership !== undefined && startOffset === undefined;
+      const mayBePaused = hasGroupStarted && ownership !== undefined && startOffset === undefined;
       const offset = mayBePaused ? 0 : startOffset;
       return { topic, partition, offset, skipped, receivedUpTo: lastFetch?.receivedUpTo ?? 0 };
     });
@@ -203,6 +204,7 @@ export class GroupReads {
       let fetcher = this.#fetchers.get(progress);
       if (fetcher?.partitionKey !== partitionKey) {
         const owners = this.#refreshOwners(partitionKey, consumer.clientId);
+        // The lookups are compared with the offset that the client sent, not the adjusted one.
         const groups = findPossibleGroups(position.offset, owners);
         fetcher = { partitionKey, consumer, progress, groups };
         this.#fetchers.set(progress, fetcher);
@@ -223,19 +225,21 @@ export class GroupReads {
     if (entry.skipped.length > 0) entry.skipped = truncateRanges(entry.skipped, offset);
     if (ownership === undefined) return;
 
+    // A late Fetch of a member that has left must not replace the snapshot of its position.
     const { fetch } = fetcher.progress;
     if (entry.lastFetch !== fetch && this.coordinators.mayHaveMember(groupId, ownership.memberId)) {
       entry.lastFetch = fetch;
     }
 
     // An additional connection may belong to another consumer, so its first offset proves nothing.
-    const isConclusive = ownership.fetchers.size === 0 || ownership.fetchers.has(fetcher);
+    const isAdditionalFetcher = ownership.fetchers.size > 0 && !ownership.fetchers.has(fetcher);
     ownership.fetchers.add(fetcher);
     mergeFetcherProgress(ownership);
-    const { receivedUpTo } = ownership;
-    if (offset <= receivedUpTo) return;
+    if (offset <= ownership.receivedUpTo) return;
+
+    const expectedOffset = Math.max(ownership.receivedUpTo, log.startOffset);
     ownership.receivedUpTo = offset;
-    if (isConclusive) this.#recordSkipped(entry, Math.max(receivedUpTo, log.startOffset), offset);
+    if (!isAdditionalFetcher) this.#recordSkipped(entry, expectedOffset, offset);
   }
 
   /** Marks the offsets that a Fetch has jumped over as skipped, except for committed ones. */

@@ -59,6 +59,7 @@ export class Observer implements ClientObserver {
   readonly consumers: ConsumerTracker;
   readonly failures: FailureLog;
   readonly addresses: AdvertisedAddressLog;
+  /** Denials and rejections have wall times. The failures and addresses have monotonic times. */
   readonly denials = new IncidentLog<DeniedOperation>();
   readonly rejections = new IncidentLog<RejectedClient>();
   /** The latest write to each topic, by topic name. */
@@ -150,12 +151,7 @@ export class Observer implements ClientObserver {
     this.#requestLog?.onResponse(request, result, sentBytes, nowMs, error);
   }
 
-  #createCommitHistory(): CommitHistory {
-    const lazyModule: typeof import('./commit-history') = require('./commit-history');
-    return new lazyModule.CommitHistory(() => this.node.metadata.image);
-  }
-
-  /** Records a write. Those of the console and the test helpers count, as consumers get them. */
+  /** Records a write, even one by the console or a test helper, and the producer's recovery. */
   onAppended({ session, receivedAtMs }: RequestContext, topic: string, batch: Buffer): void {
     this.#requestLog?.onAppended(session, recordCount(batch, 0), hasProducerId(batch, 0));
 
@@ -234,5 +230,10 @@ export class Observer implements ClientObserver {
       this.#requestLog = undefined;
       this.enableRequestLog();
     }
+  }
+
+  #createCommitHistory(): CommitHistory {
+    const lazyModule: typeof import('./commit-history') = require('./commit-history');
+    return new lazyModule.CommitHistory(() => this.node.metadata.image);
   }
 }

@@ -18,14 +18,13 @@ export const LATEST_TIMESTAMP = -1n;
 /**
  * The position of a connection that has fetched the partition.
  *
- * - `fetching`: the normal state. Each Fetch moves `offset` forward or repeats it.
- * - `out-of-range`: the latest response was OFFSET_OUT_OF_RANGE, so the next Fetch is a restart.
- *
- * A Fetch at a lower offset is a restart too. `firstOffset`, `hasReceived` and `seekOffset`
- * describe the time since the latest restart, so `firstOffset <= offset` always holds.
+ * A Fetch is a restart if it has a lower offset than the one before, or if it follows
+ * OFFSET_OUT_OF_RANGE. `firstOffset`, `hasReceived` and `seekOffset` describe the time since the
+ * latest restart, so `firstOffset <= offset` always holds.
  */
 export class FetchPosition {
-  #state: 'fetching' | 'out-of-range' = 'fetching';
+  /** Whether the latest Fetch got OFFSET_OUT_OF_RANGE. */
+  #isOutOfRange = false;
   /** The offset of the first Fetch. */
   firstOffset: Offset;
   /** Whether a response has had records. */
@@ -34,7 +33,10 @@ export class FetchPosition {
   seekOffset: Offset | null = null;
   /** When a Fetch last named the partition, or removed it from the fetch session. */
   lastFetchMs: number;
-  /** All received records are below this offset. Each response with records updates it. */
+  /**
+   * The high watermark in the latest response with records. This is only an upper bound of what was
+   * received, so a forward seek that stays below it goes unnoticed.
+   */
   receivedUpTo: Offset = 0;
   /** The latest offset from which it received records more than once, and how often. */
   redelivery: FetchTrace['redelivery'] = null;
@@ -57,7 +59,8 @@ export class FetchPosition {
   /** Records a further Fetch that names the partition. */
   moveTo(offset: Offset, nowMs: number, generation: number): void {
     // A client can send -1 before it has a position.
-    if (this.#state === 'out-of-range' || offset < this.offset || this.firstOffset === NO_OFFSET) {
+    const hadNoPosition = this.firstOffset === NO_OFFSET;
+    if (hadNoPosition || this.#isOutOfRange || offset < this.offset) {
       this.#restartAt(offset);
     } else if (offset > this.offset && offset > this.receivedUpTo) {
       this.seekOffset = offset;
@@ -75,12 +78,8 @@ export class FetchPosition {
   }
 
   onResponse(errorCode: number | undefined): void {
-    if (errorCode === Errors.OFFSET_OUT_OF_RANGE) {
-      this.#state = 'out-of-range';
-      this.outOfRangeOffset = this.offset < 0 ? null : this.offset;
-    } else {
-      this.#state = 'fetching';
-    }
+    this.#isOutOfRange = errorCode === Errors.OFFSET_OUT_OF_RANGE;
+    if (this.#isOutOfRange) this.outOfRangeOffset = this.offset < 0 ? null : this.offset;
   }
 
   /** Records that the response to the latest Fetch has records. */
@@ -89,14 +88,14 @@ export class FetchPosition {
     this.hasReceived = true;
     this.receivedUpTo = highWatermark;
     if (offset <= this.#lastServedOffset) {
-      const earlierCount = this.redelivery?.offset === offset ? this.redelivery.count : 1;
-      this.redelivery = { offset, count: earlierCount + 1 };
+      const earlierDeliveries = this.redelivery?.offset === offset ? this.redelivery.count : 1;
+      this.redelivery = { offset, count: earlierDeliveries + 1 };
     }
     this.#lastServedOffset = offset;
   }
 
   #restartAt(offset: Offset): void {
-    this.#state = 'fetching';
+    this.#isOutOfRange = false;
     this.firstOffset = offset;
     this.hasReceived = false;
     this.seekOffset = null;

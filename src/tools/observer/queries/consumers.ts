@@ -34,7 +34,7 @@ const MAX_PROBLEM_TRACES = 50;
 const MAX_PARTITIONS = 5000;
 const MAX_DENIALS_PER_TRACE = 5;
 /** How many connections and topics one turn of the event loop processes. */
-const STEPS_PER_TURN = 2000;
+const MAX_ITEMS_PER_TURN = 2000;
 /** A client counts as throttled for this much longer, to bridge the gaps between its delays. */
 const THROTTLE_GRACE_MS = 2000;
 
@@ -44,11 +44,11 @@ type ConnectionTrace = Omit<Trace, 'partitions'>;
 export const reportConsumers: QueryHandler<'consumers'> = async (query, context) => {
   const { session, services, observer } = context;
   const collector = new TraceCollector(query, authorizeClientQuery(session), services);
-  let steps = 0;
+  let itemsInTurn = 0;
   for (const consumer of observer.consumers.listNewestFirst()) {
-    steps += 1 + consumer.topics.size + (consumer.failedLookup?.failedTopics.length ?? 0);
-    if (steps > STEPS_PER_TURN) {
-      steps = 0;
+    itemsInTurn += 1 + consumer.topics.size + (consumer.failedLookup?.failedTopics.length ?? 0);
+    if (itemsInTurn > MAX_ITEMS_PER_TURN) {
+      itemsInTurn = 0;
       await nextTurn(services.clock);
     }
     collector.addIfSelected(consumer);
@@ -80,6 +80,7 @@ class TraceCollector {
 
     const matchesGroup = trace.requestedGroup !== null && trace.requestedGroup === this.query.group;
     const matchesClient = this.#clientIds.has(consumer.clientId);
+    // Fetching connections are selected by client id, so only their gaps can hide a Fetch.
     if (matchesClient && !consumer.isComplete) this.#isComplete = false;
 
     const topics = matchesGroup || matchesClient ? this.#selectTopics(consumer) : [];
@@ -141,7 +142,8 @@ function traceConnection(consumer: ConsumerConnection, services: Services): Conn
   // Check again, so that a denial is not reported after somebody has added the ACL.
   const possibleDenials = listPossibleDenials(consumer);
   const denials = possibleDenials.filter(
-    (denial) => services.authorizer?.isAllowed(client, denial.operation, denial) === false,
+    ({ operation, type, name }) =>
+      services.authorizer?.isAllowed(client, operation, { type, name }) === false,
   );
 
   return {

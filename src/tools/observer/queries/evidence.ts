@@ -41,6 +41,8 @@ const WRITE_APIS: ReadonlySet<string> = new Set(['Produce', 'AddPartitionsToTxn'
 interface Scope extends Visibility {
   /** Null if the query names no group, or one that the caller may not see. */
   readonly group: string | null;
+  /** Whether the query itself names no group. */
+  readonly isWithoutGroup: boolean;
   readonly topics: ReadonlySet<string>;
   readonly matches: (incident: Pick<Failure, 'topic' | 'group'>) => boolean;
   /** The monotonic time from which the ages count. */
@@ -58,7 +60,7 @@ export const reportEvidence: QueryHandler<'evidence'> = (query, context) => {
     advertisedAddresses: listAdvertisedAddresses(scope, context),
     activeOrigins: context.observer.addresses.activeOrigins,
     writes: listWrites(scope, context),
-    usedGroups: query.group === null ? listUsedGroups(scope, context) : [],
+    usedGroups: scope.isWithoutGroup ? listUsedGroups(scope, context) : [],
     commits: findCommits(scope, context),
   };
 };
@@ -71,21 +73,24 @@ function resolveScope(query: QueryArguments, { session, services }: QueryContext
   const topics = new Set(requestedTopics.filter((topic) => canSee('topic', topic)));
 
   const loggedGroup = group === null ? null : shorten(group);
-  const acceptsAnyGroup = query.group === null && isPrivileged;
+  const isWithoutGroup = query.group === null;
+  const acceptsAnyGroup = isWithoutGroup && isPrivileged;
   const matchesGroup = (id: string | null) => id === null || id === loggedGroup || acceptsAnyGroup;
-  // Without topics, the caller looks for the clients that belong to no group.
+  // A query without visible topics matches every topic that the caller may see.
   const matchesTopic = (name: string | null) =>
     name === null || topics.has(name) || (topics.size === 0 && canSee('topic', name));
   return {
     isPrivileged,
     canSee,
     group,
+    isWithoutGroup,
     topics,
     matches: (incident) => matchesGroup(incident.group) && matchesTopic(incident.topic),
     nowMs: services.clock.monotonicMs(),
   };
 }
 
+/** The limit applies before lifted denials are dropped, which bounds the number of ACL checks. */
 function listFailures(scope: Scope, { observer, services }: QueryContext): Failure[] {
   const failures = observer.failures.errors.list().filter(scope.matches);
   return selectRecent(failures, scope.nowMs)

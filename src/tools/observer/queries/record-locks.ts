@@ -40,6 +40,7 @@ function listLocks(groupId: string, { session, services }: QueryContext): ShareL
         lastOffset,
         deliveryCount,
         remainingMs,
+        // This is inexact if the lock duration was reconfigured while the lock was held.
         heldMs: rules.lockDurationMs - remainingMs,
         isBlocking: firstOffset <= records.startOffset && records.isWindowFull(rules),
       });
@@ -48,6 +49,7 @@ function listLocks(groupId: string, { session, services }: QueryContext): ShareL
   return locks;
 }
 
+/** This needs no limit of its own, because `givenUp` is bounded. */
 function listArchived(groupId: string, { session, services }: QueryContext): ArchivedRecords[] {
   const archived: ArchivedRecords[] = [];
   for (const entry of services.share.leader.givenUp.values()) {

@@ -5,7 +5,10 @@
  */
 import type { OPERATIONS, RESOURCES } from '../../../protocol/acl-codes';
 
-/** How often an event has occurred, and when. The broker's logs update these fields in place. */
+/**
+ * How often an event has occurred, and when. The broker's logs update these fields in place. Logs
+ * whose reports show only ages may store monotonic times here.
+ */
 export interface Repetitions {
   count: number;
   readonly firstMs: number;

@@ -9,7 +9,7 @@ import type { ClientName } from './evidence';
 /** Client ids and member ids are truncated to this length, in queries and in results. */
 export const MAX_TRACED_ID_LENGTH = 200;
 
-/** A client that disconnected longer ago than this is left out of explanations. */
+/** Explanations leave out older incidents, and the clients that disconnected longer ago. */
 export const RECENT_MS = 10 * 60_000;
 
 /**

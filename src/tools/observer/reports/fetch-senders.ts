@@ -55,6 +55,8 @@ function findPossibleOwners(offset: Offset, owners: readonly Owner[]): Owner[] {
 /**
  * Whether one of the fetching connections must belong to `owner`. That is so if the groups that
  * compete for its senders have at least as many connections among them as there are such groups.
+ * This assumes that a member fetches a partition on one connection: if two connections can each
+ * belong only to group A or B, then both groups have one.
  */
 export function hasSender(owner: Owner, owners: readonly Owner[]): boolean {
   if (owner.senders.length === 0) return false;
