@@ -254,8 +254,8 @@ export class FailureLog {
     this.#entriesBySession.set(session, entries);
     for (const oldest of entries) {
       if (entries.size <= MAX_ENTRIES_PER_CONNECTION) break;
-      // Its recovery is no longer tracked, so treat it as closed.
-      oldest.isOpen = false;
+      // Its recovery is no longer tracked, so it counts as closed, unless another session has it.
+      if (oldest.connectionId === session.connectionId) oldest.isOpen = false;
       entries.delete(oldest);
     }
   }
