@@ -128,7 +128,7 @@ function listRejections({ observer, services }: QueryContext): Evidence['rejecti
   const openedMsByClient = new Map<string, number>();
   for (const [{ listener, clientHost, clientId, isBootstrapping }, openedMs] of observer.sessions) {
     if (isBootstrapping) continue;
-    openedMsByClient.set(toClientKey(listener, clientHost, clientId), openedMs);
+    openedMsByClient.set(toClientKey(listener, clientHost, shorten(clientId)), openedMs);
     // A client that fails in a handshake has no id yet.
     openedMsByClient.set(toClientKey(listener, clientHost, ''), openedMs);
   }
