@@ -335,12 +335,12 @@ export class RequestLog {
     topics: readonly NamedTopic[],
     lastNames: readonly string[],
   ): readonly string[] {
-    const image = this.getImage();
     const onlyTopic = topics.length === 1 && lastNames.length === 1 ? topics[0] : undefined;
-    if (onlyTopic && resolveTopicName(onlyTopic, image) === lastNames[0]) return lastNames;
+    if (onlyTopic && resolveTopicName(onlyTopic, this.getImage()) === lastNames[0])
+      return lastNames;
     return topics
       .slice(0, MAX_TOPICS_PER_ENTRY)
-      .map((topic) => shorten(resolveTopicName(topic, image)))
+      .map((topic) => shorten(resolveTopicName(topic, this.getImage())))
       .filter((name) => name !== '');
   }
 }

@@ -64,6 +64,7 @@ export class UnknownVersionError extends RegistryError {
 /**
  * Replaces the message of an error for a client that may write but not read, because a message can
  * quote stored schemas and name subjects. Server errors keep theirs, which is about the topic.
+ * The replacement always names the default topic.
  */
 export function redactError(error: unknown): unknown {
   if (!(error instanceof RegistryError) || error.status >= 500) return error;

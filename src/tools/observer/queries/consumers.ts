@@ -80,7 +80,7 @@ class TraceCollector {
 
     const matchesGroup = trace.requestedGroup !== null && trace.requestedGroup === this.query.group;
     const matchesClient = this.#clientIds.has(consumer.clientId);
-    // Fetching connections are selected by client id, so only their gaps can hide a Fetch.
+    // The tracker may have left out a partition that this client fetches.
     if (matchesClient && !consumer.isComplete) this.#isComplete = false;
 
     const topics = matchesGroup || matchesClient ? this.#selectTopics(consumer) : [];

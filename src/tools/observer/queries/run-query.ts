@@ -41,7 +41,7 @@ export async function runQuery(bytes: Uint8Array, context: QueryContext): Promis
   return Buffer.from(JSON.stringify(result));
 }
 
-/** Returns undefined if the query is too large or no JSON object. An array just has no `kind`. */
+/** Returns undefined for an oversized or malformed query. An array passes, but has no `kind`. */
 function parseQuery(bytes: Uint8Array): QueryArguments | undefined {
   if (bytes.length > MAX_QUERY_BYTES) return undefined;
   try {
