@@ -16,7 +16,10 @@ const MAX_QUOTED_LENGTH = 100;
 /** Only ottla's own tests run the TypeScript sources, for which there is no worker process. */
 const RUNS_FROM_SOURCES = __filename.endsWith('.ts');
 
-/** Matches Java's inline flags `(?i)`, atomic groups `(?>a)` and possessive quantifiers `a++`. */
+/**
+ * Matches Java's inline flags `(?i)`, atomic groups `(?>a)` and possessive quantifiers `a++`. A
+ * false match, such as `[*+]`, only delays a syntax error until the pattern is used.
+ */
 const JAVA_OPERATOR = /\(\?[idmsuxU>-]|[*+?}]\+/;
 /** Matches escapes such as `\A` and `\p{L}`, which `RegExp` without `u` takes for plain letters. */
 const MISREAD_ESCAPE = /\\(?:[aAeGhHNpPQRVXzZ]|x\{)/;

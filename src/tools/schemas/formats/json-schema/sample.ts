@@ -56,7 +56,10 @@ function createFirstSample(nodes: readonly SchemaNode[], limits: SampleLimits): 
   return undefined;
 }
 
-/** Combines the samples of schemas that all apply to one value. Objects add up their properties. */
+/**
+ * Combines the samples of schemas that all apply to one value. Objects add up their properties.
+ * Without an object, the first sample counts, even if it does not fit the other schemas.
+ */
 function mergeSamples(samples: readonly (Json | undefined)[]): Json | undefined {
   if (samples.length === 0) return SAMPLE_STRING;
   if (samples.includes(undefined)) return undefined;

@@ -21,7 +21,7 @@ const KEYWORDS_WITH_NAMES = new Set([
 interface Document {
   readonly root: Json;
   readonly draft: Draft;
-  /** The subschemas by their id as it was written, not resolved against a base. */
+  /** The subschemas by their id as written, without a base. Of duplicates, the last counts. */
   readonly schemasById: Map<string, Json>;
   /** The message for the first invalid id. Confluent's registry reports it only if it needs ids. */
   idError?: string | undefined;
@@ -44,7 +44,7 @@ export class UriIndex {
   /** Indexes a document whose own address is `baseUri`. Throws a SchemaError for a huge URI. */
   addDocument(root: Json, draft: Draft, baseUri: string): Document {
     const document: Document = { root, draft, schemasById: new Map() };
-    // As with ids, the first schema that claims a URI keeps it.
+    // The first schema that claims a URI keeps it.
     if (!this.#schemasByUri.has(baseUri)) this.#schemasByUri.set(baseUri, root);
     this.#visit(root, { document, baseUri, isInDefinitions: false });
     return document;
@@ -63,6 +63,7 @@ export class UriIndex {
   #visit(json: Json, outerScope: Scope): void {
     if (Array.isArray(json)) {
       for (const item of json) this.#visit(item, outerScope);
+      return;
     }
     if (!isObject(json)) return;
 
@@ -118,6 +119,7 @@ export class UriIndex {
     } else if (owner !== json && json !== document.root) {
       document.idError ??= `Two schemas have the id "${uri}".`;
     } else if (isInDefinitions) {
+      // The copy that Confluent's registry puts in `$defs` would have the same URI.
       document.idError ??= `Move the schema "${uri}" from definitions to $defs.`;
     }
   }

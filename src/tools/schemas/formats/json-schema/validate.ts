@@ -53,7 +53,7 @@ class Validator {
     }
     this.#evaluationCount += 1;
     const cached = this.#cache.get(node)?.get(value);
-    // Equal strings are the same key, but a failure must name the right field.
+    // Equal strings in different fields share an entry, but a failure must name its own field.
     if (cached?.path === path) return cached;
 
     const initialCount = this.#evaluationCount;
@@ -277,18 +277,21 @@ function findItemSchema(
   return evaluatedKeys.has(index) ? undefined : node.unevaluatedItems;
 }
 
-/** Prefers the failure with the longest path, because the user most likely meant that branch. */
+/**
+ * Prefers a failure deep inside the value, because the user most likely meant that branch. The
+ * number of characters in a path serves as an estimate of its depth.
+ */
 function summarizeBranchFailures(
   keyword: Combinator,
   failures: readonly Failure[],
   path: string,
 ): Failure {
   const summary = createFailure(path, (field) => `${field} fits no branch of ${keyword}.`);
-  let deepest = summary;
+  let likeliest = summary;
   for (const failure of failures) {
-    if (failure.path.length > deepest.path.length) deepest = failure;
+    if (failure.path.length > likeliest.path.length) likeliest = failure;
   }
-  if (deepest !== summary) return deepest;
+  if (likeliest !== summary) return likeliest;
 
   // Many outer branches can share this failure, so its message is built only once.
   let error: DataError | undefined;

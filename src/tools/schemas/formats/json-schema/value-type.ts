@@ -46,6 +46,7 @@ function listAlternatives(node: SchemaNode): RowSource[] {
   const alternatives: RowSource[] = listTypes(node).map((onlyType) => ({ node, onlyType }));
   if (node.type === undefined && node.properties) alternatives.push({ node, onlyType: 'object' });
 
+  // The table has no intersections, so a union, which allows more, also stands for `allOf`.
   const { allOf = [] } = node;
   for (const subschema of [node.$ref, ...allOf, node.then, node.else]) {
     if (subschema && constrainsType(subschema)) alternatives.push(subschema);

@@ -1,7 +1,9 @@
 /**
  * Confluent's rules for two versions of one Protobuf message. Fields match by number, and oneofs
- * and nested messages by name. The rules never look into another message. They return it as a
- * dependency, which `compare.ts` then follows. A plain field is one that is not in a oneof.
+ * and nested messages by name. Nested, imported and group messages are returned as dependencies,
+ * which `compare.ts` then follows. A plain field is one that is not in a oneof.
+ *
+ * The types of a field are compared only if it is plain in both versions, or in the same oneof.
  */
 import type { Incompatibility, Roles } from '../format';
 import type { Definition, FieldType, Names } from './names';
@@ -94,8 +96,8 @@ class MessageComparison {
 
   run(): ComparisonResult {
     if (this.#writer.block.kind === 'file') this.#comparePackages();
-    const unmovedWriterFields = this.#compareOneofs();
-    this.#comparePlainFields(unmovedWriterFields);
+    this.#compareOneofs();
+    this.#comparePlainFields();
     this.#compareNestedMessages();
     return { problems: this.#problems, dependencies: this.#dependencies };
   }
@@ -109,8 +111,7 @@ class MessageComparison {
     this.#report('PACKAGE_CHANGED', '', reason);
   }
 
-  /** Returns the writer's plain fields by number, except those that the reader has in a oneof. */
-  #compareOneofs(): Map<number, Field> {
+  #compareOneofs(): void {
     const plainWriterFields = indexFieldsByNumber(this.#writer.block);
     const writerOneofs = indexChildrenByName(this.#writer.block, 'oneof');
     const writerOneofFields = [...writerOneofs.values()].flatMap((oneof) => oneof.fields);
@@ -121,7 +122,6 @@ class MessageComparison {
       const writerOneof = writerOneofs.get(readerOneof.name);
       if (writerOneof !== undefined) this.#compareOneofFields(readerOneof, writerOneof);
     }
-    return plainWriterFields;
   }
 
   /** A reader keeps one field of a oneof, so it loses data if the writer can set two of them. */
@@ -161,7 +161,13 @@ class MessageComparison {
     }
   }
 
-  #comparePlainFields(writerFields: ReadonlyMap<number, Field>): void {
+  #comparePlainFields(): void {
+    const writerFields = indexFieldsByNumber(this.#writer.block);
+    // A field that has moved to a oneof must not count as removed.
+    for (const oneof of listChildren(this.#reader.block, 'oneof')) {
+      for (const { number } of oneof.fields) writerFields.delete(number);
+    }
+
     const { roles } = this.#context;
     const readerFields = indexFieldsByNumber(this.#reader.block);
     for (const [number, writerField] of writerFields) {
@@ -257,7 +263,7 @@ class MessageComparison {
   }
 }
 
-/** Removes the fields of a reader's oneof from `plainWriterFields`, and returns their names. */
+/** Returns the names of moved fields, and removes them so that a duplicate number counts once. */
 function takeMovedFields(oneof: Block, plainWriterFields: Map<number, Field>): string[] {
   const movedNames: string[] = [];
   for (const { name, number } of oneof.fields) {
@@ -283,6 +289,7 @@ function findFieldChange(reader: ResolvedField, writer: ResolvedField): FieldCha
 
   // Repeated numbers can be packed into one value, which the reader of a single one cannot parse.
   const isNumeric = !isMessage(reader.type) && getEncoding(reader.type) !== 'bytes';
+  // Confluent's registry reports any change between two explicit labels, and no other.
   const hasLabelChanged =
     reader.label !== '' && writer.label !== '' && reader.label !== writer.label;
   if (!isNumeric || !hasLabelChanged) return undefined;

@@ -57,7 +57,7 @@ const MAX_MESSAGE_DEPTH = MAX_DEPTH / 2 - 2;
  * decoder therefore has a budget, whose unit is about one character of JSON. These costs allow a
  * record to have a million occurrences of fields.
  */
-const COSTS = { occurrence: 16, number: 8, keyPunctuation: 4 };
+const COSTS = { occurrence: 16, number: 8, keyPunctuation: 4, declaredField: 1 };
 
 /** These bytes decode to the default value of every numeric type. */
 const ZEROS = new Uint8Array(8);
@@ -103,7 +103,7 @@ class Decoder {
     return SHORT_FORMS.get(message.typeName)?.shorten(members);
   }
 
-  /** Returns undefined if neither the schema nor its imports define the packed message. */
+  /** Returns the packed message with its `@type`, or undefined if that type is unknown. */
   #unpackAny(members: JsonObject, path: string): Json | undefined {
     const url = members.get('type_url');
     const packedValue = members.get('value');
@@ -119,7 +119,7 @@ class Decoder {
   }
 
   #decodeFields(message: DescMessage, bytes: Uint8Array, path: string): JsonObject {
-    this.#spendBudget(message.fields.length);
+    this.#spendBudget(message.fields.length * COSTS.declaredField);
     const { occurrencesByField, unknownFields } = this.#groupByField(message, bytes, path);
     const extensions = [...occurrencesByField.keys()].filter(({ kind }) => kind === 'extension');
 
@@ -153,8 +153,8 @@ class Decoder {
       }
       // A field of a oneof clears any other field of that oneof.
       if (field.oneof !== undefined) {
-        const earlierChoice = oneofChoices.get(field.oneof) ?? field;
-        if (earlierChoice !== field) occurrencesByField.delete(earlierChoice);
+        const earlierChoice = oneofChoices.get(field.oneof);
+        if (earlierChoice && earlierChoice !== field) occurrencesByField.delete(earlierChoice);
         oneofChoices.set(field.oneof, field);
       }
       addTo(occurrencesByField, field, occurrence);

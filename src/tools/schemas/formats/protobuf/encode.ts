@@ -1,6 +1,6 @@
 /**
  * Turns JSON into Protobuf's binary encoding. Like other serializers, it writes fields in the order
- * of their numbers and omits implicit defaults, because the bytes of a key choose its partition.
+ * of their numbers and omits implicit defaults, because a record key's bytes pick its partition.
  */
 import { type DescEnum, type DescMessage, type FileRegistry, ScalarType } from '@bufbuild/protobuf';
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
@@ -198,6 +198,7 @@ function getFieldPath({ path, isShortForm }: MessageInput, field: RecordField): 
   return isShortForm ? path : appendPath(path, getJsonKey(field));
 }
 
+/** Returns the JSON of the message in an `Any`, which is either beside `@type` or in `value`. */
 function extractAnyContent(message: DescMessage, json: JsonObject, path: string): Json {
   const members = new Map(json);
   members.delete('@type');
@@ -208,6 +209,7 @@ function extractAnyContent(message: DescMessage, json: JsonObject, path: string)
   throw createMismatchError(path, 'an object with only "@type" and "value"', json);
 }
 
+/** Rejects a field that is set under two names, and a second field of the same oneof. */
 function checkForConflict(
   field: RecordField,
   earlierValues: ReadonlyMap<RecordField, Json>,

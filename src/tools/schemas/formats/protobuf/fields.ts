@@ -15,6 +15,7 @@ export type RecordField = DescField | DescExtension;
 export type ElementType = ScalarType | DescEnum | DescMessage;
 /** For example `sint32`. The library's reader and writer have a method with each of these names. */
 type ScalarName = Lowercase<keyof typeof ScalarType>;
+/** The decoder looks a field up by its number, and the encoder by one of its names. */
 type FieldTable = ReadonlyMap<number | string, RecordField>;
 
 /** The JSON key for the bytes of all fields that the schema lacks. No field can have this name. */

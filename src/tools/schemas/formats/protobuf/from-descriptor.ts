@@ -65,20 +65,20 @@ class DescriptorPrinter {
 
   /**
    * Prints what files and messages have in common. Print a message's fields first, because that
-   * removes their groups from `messages`.
+   * removes their groups from `pendingMessages`.
    */
   #printDefinitions(
     parent: FileDescriptorProto | DescriptorProto,
-    messages: PendingMessages,
+    pendingMessages: PendingMessages,
   ): string[] {
     const fieldsByExtendee = new Map<string, string[]>();
     for (const field of parent.extension) {
-      addTo(fieldsByExtendee, field.extendee, this.#printField(field, messages));
+      addTo(fieldsByExtendee, field.extendee, this.#printField(field, pendingMessages));
     }
     return [
       ...this.#printOptionStatements(parent.options),
       ...Array.from(fieldsByExtendee, ([name, fields]) => printBlock('extend', name, fields)),
-      ...Array.from(messages, ([name, message]) =>
+      ...Array.from(pendingMessages, ([name, message]) =>
         printBlock('message', name, this.#printMessageBody(message)),
       ),
       ...parent.enumType.map((enumType) => this.#printEnum(enumType)),
@@ -125,24 +125,24 @@ class DescriptorPrinter {
     return statements;
   }
 
-  #printField(field: FieldDescriptorProto, messages: PendingMessages): string {
+  /** For a group, this also prints its message, and removes that from `pendingMessages`. */
+  #printField(field: FieldDescriptorProto, pendingMessages: PendingMessages): string {
     const assignment = `= ${field.number} ${wrapInBrackets(this.#printFieldOptions(field))}`;
     const label = this.#printLabel(field);
     if (field.type !== Type.GROUP) {
       return `${label} ${printFieldType(field)} ${checkWord(field.name)} ${assignment};`;
     }
 
-    const group = takeGroupMessage(field, messages);
+    const group = takeGroupMessage(field, pendingMessages);
     const header = `${label} group ${checkWord(group.name)} ${assignment}`;
     return `${header} ${wrapInBraces(this.#printMessageBody(group))}`;
   }
 
   #printLabel(field: FieldDescriptorProto): string {
-    const isImplied = this.#isProto3
-      ? field.label !== Label.REPEATED
-      : hasAttribute(field, 'oneofIndex');
-    if (isImplied && !field.proto3Optional) return '';
-    return toKeyword(Label[field.label]);
+    const needsLabel = this.#isProto3
+      ? field.label === Label.REPEATED
+      : !hasAttribute(field, 'oneofIndex');
+    return needsLabel || field.proto3Optional ? toKeyword(Label[field.label]) : '';
   }
 
   #printFieldOptions(field: FieldDescriptorProto): string[] {
@@ -209,12 +209,15 @@ class DescriptorPrinter {
   }
 }
 
-/** Removes the message of a group from `messages`, and returns it. */
-function takeGroupMessage(field: FieldDescriptorProto, messages: PendingMessages): DescriptorProto {
+/** Removes the message of a group from `pendingMessages`, and returns it. */
+function takeGroupMessage(
+  field: FieldDescriptorProto,
+  pendingMessages: PendingMessages,
+): DescriptorProto {
   const name = field.typeName.slice(field.typeName.lastIndexOf('.') + 1);
-  const group = messages.get(name);
+  const group = pendingMessages.get(name);
   if (group === undefined) throw new SchemaError(`The group ${checkWord(field.name)} has no type.`);
-  messages.delete(name);
+  pendingMessages.delete(name);
   return group;
 }
 
@@ -261,6 +264,7 @@ function printFieldType(field: FieldDescriptorProto): string {
 /** A descriptor has the default of a string as it is, and that of bytes with escapes. */
 function printDefault({ type, defaultValue }: FieldDescriptorProto): string {
   if (type === Type.STRING) return quote(defaultValue);
+  // The untrusted text is escaped anew, so that a bare quote in it cannot end the literal.
   if (type === Type.BYTES) return quote(unquote(`"${defaultValue}"`));
   return checkWord(defaultValue);
 }

@@ -1,7 +1,8 @@
 /**
  * The entry point of the Protobuf format. It implements the `Schema` interface of all formats.
  * Printing and comparing work on the syntax tree. Records need descriptors, which are built on
- * first use, because the registry also accepts files that have no valid descriptor.
+ * first use, because the schema registry also accepts files that have no valid descriptor. In the
+ * code, `registry` means the Protobuf library's set of linked descriptors.
  */
 import {
   type DescFile,
@@ -43,7 +44,7 @@ import { buildValueTypes } from './value-type';
 
 /** No .proto file matches this, because each statement has a semicolon or braces. */
 const BASE64 = /^[A-Za-z\d+/]+={0,2}$/;
-/** Matches how a syntax error starts, as in `At line 1, column 2, the`. */
+/** Matches how `Scanner.failExpecting` starts a message, as in `At line 1, column 2, the`. */
 const ERROR_LOCATION = /^At line.*?, the/;
 const FINAL_PERIOD = /\.$/;
 /** Limits how much a schema grows when normalizing or serializing it expands its short names. */
@@ -174,10 +175,14 @@ class ProtobufSchema implements Schema {
 
   #printNormalized(): string {
     const text = printFile(this.#normalizedFile);
-    // This throws if the text could not be read back, which a map entry in a oneof can cause.
-    const reparsedFile = parseFile(text);
-    normalizeFile(reparsedFile, collectNames(reparsedFile, this.#references));
+    this.#checkReadable(text);
     return text;
+  }
+
+  /** Throws if normalized text cannot be read back, which a map entry in a oneof can cause. */
+  #checkReadable(text: string): void {
+    const file = parseFile(text);
+    normalizeFile(file, collectNames(file, this.#references));
   }
 
   #printSerialized(): string {

@@ -30,6 +30,7 @@ const ESCAPE_SEQUENCE =
   /(?:\\u[\da-fA-F]{4})+|\\(?:U[\da-fA-F]{8}|[xX][\da-fA-F]{1,2}|[0-7]{1,3}|.)/gs;
 const OCTAL_ESCAPE = /^\\[0-7]/;
 const HEX_ESCAPE = /^\\x/i;
+/** A `\u` without its digits does not match, and so counts as an unknown escape. */
 const UNICODE_ESCAPE = /^\\u./i;
 const MAX_CODE_POINT = 0x10ffff;
 
@@ -101,5 +102,6 @@ export function normalizeNumber(literal: string): string {
   if (DECIMAL_INTEGER.test(magnitude) || !NUMBER_START.test(magnitude)) return literal;
 
   const number = Number(literal);
+  // `String` would drop the sign of -0, and turn `1e999` into `Infinity`.
   return Number.isFinite(number) && !Object.is(number, -0) ? String(number) : literal;
 }

@@ -46,8 +46,8 @@ export function selectMessage(file: DescFile, name: string | undefined): DescMes
 }
 
 /**
- * Reads the indexes of a payload. Throws a DataError unless they name exactly one message, or the
- * payload starts with a field of the first message instead.
+ * Splits a payload after its indexes. Invalid indexes cause a DataError, unless the payload starts
+ * with a field of the first message. Then all of it is the body of that message.
  */
 export function splitPayload(file: DescFile, payload: Buffer): PayloadParts {
   const reader = new BinaryReader(payload);

@@ -74,7 +74,7 @@ export class Names {
   /** Resolves a name that is used in `block`. Throws a SchemaError if there is no such type. */
   resolveType(block: Block, name: string): FieldType {
     if (SCALAR_TYPE.test(name)) return { name };
-    const definition = this.#search(block, name, (names) => names.#types);
+    const definition = this.#findAndCount(block, name, (names) => names.#types);
     if (definition !== undefined) return { name: definition.block.scope, definition };
     throw new SchemaError(
       `The ${block.kind} ${block.name} uses the type ${name}, but neither the schema nor its ` +
@@ -100,7 +100,7 @@ export class Names {
   /** Resolves `(name)` or `[name]`. Returns undefined if it is unknown or has no brackets. */
   findExtension(block: Block, name: string): Extension | undefined {
     if (!isExtensionName(name)) return undefined;
-    return this.#search(block, name.slice(1, -1), (names) => names.#extensions);
+    return this.#findAndCount(block, name.slice(1, -1), (names) => names.#extensions);
   }
 
   /** Spells a name as a key in Protobuf's text format, where an extension is `[full.name]`. */
@@ -128,7 +128,8 @@ export class Names {
     }
   }
 
-  #search<Entry>(
+  /** Finds the innermost definition of a name, and counts it in `resolvedNamesLength`. */
+  #findAndCount<Entry>(
     block: Block,
     name: string,
     getTable: (names: Names) => Map<string, Entry>,

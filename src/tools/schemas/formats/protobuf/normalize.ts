@@ -3,6 +3,7 @@
  * the same meaning get the same text. It makes names absolute, and sorts what has no meaningful
  * order.
  */
+import { invariant } from '../../../../base/invariant';
 import { normalizeNumber } from './literals';
 import type { Names } from './names';
 import {
@@ -13,6 +14,7 @@ import {
   type File,
   isMapEntry,
   isMessageValue,
+  listChildren,
   type MessageValue,
   nestValue,
   type Option,
@@ -74,36 +76,34 @@ function normalizeFields(block: Block, names: Names): Field[] {
 
 /** Drops map entries and empty oneofs, and merges the `extend` blocks for the same message. */
 function normalizeChildren(block: Block, names: Names): Block[] {
-  const oneofs: { readonly oneof: Block; readonly lowestNumber: number }[] = [];
-  const extendBlocks = new Map<string, Block>();
-  const declarations: Block[] = [];
-  for (const child of block.blocks) {
-    if (child.kind === 'extend') {
-      const { name } = names.resolveType(child, child.name);
-      const mergedBlock = extendBlocks.get(name) ?? { ...child, name, fields: [] };
-      for (const field of child.fields) mergedBlock.fields.push(field);
-      extendBlocks.set(name, mergedBlock);
-    } else if (child.kind !== 'oneof') {
-      declarations.push(child);
-    } else if (child.fields.length > 0) {
-      oneofs.push({
-        oneof: normalizeBlock(child, names),
-        lowestNumber: findLowestFieldNumber(child),
-      });
-    }
-  }
-
+  const extendBlocks = mergeExtendBlocks(block, names);
+  const declarations = block.blocks.filter(({ kind }) => kind !== 'oneof' && kind !== 'extend');
   // Only oneofs are sorted. Messages keep their order, because records name them by their index.
-  oneofs.sort((a, b) => a.lowestNumber - b.lowestNumber);
+  const oneofs = listChildren(block, 'oneof')
+    .filter((oneof) => oneof.fields.length > 0)
+    .map((oneof) => normalizeBlock(oneof, names))
+    .sort((a, b) => getFirstFieldNumber(a) - getFirstFieldNumber(b));
   // Map entries are dropped last, so that an unknown type in one of them is still an error.
-  const otherBlocks = [...declarations, ...extendBlocks.values()]
+  const otherBlocks = [...declarations, ...extendBlocks]
     .map((child) => normalizeBlock(child, names))
     .filter((child) => !isMapEntry(child));
-  return oneofs.map(({ oneof }) => oneof).concat(otherBlocks);
+  return [...oneofs, ...otherBlocks];
 }
 
-function findLowestFieldNumber({ fields }: Block): number {
-  return fields.reduce((lowest, field) => Math.min(lowest, field.number), Infinity);
+function mergeExtendBlocks(parent: Block, names: Names): Block[] {
+  const blocksByExtendee = new Map<string, Block>();
+  for (const child of listChildren(parent, 'extend')) {
+    const { name } = names.resolveType(child, child.name);
+    const mergedBlock = blocksByExtendee.get(name) ?? { ...child, name, fields: [] };
+    for (const field of child.fields) mergedBlock.fields.push(field);
+    blocksByExtendee.set(name, mergedBlock);
+  }
+  return [...blocksByExtendee.values()];
+}
+
+function getFirstFieldNumber({ fields: [firstField] }: Block): number {
+  invariant(firstField !== undefined, 'empty oneofs are dropped before sorting');
+  return firstField.number;
 }
 
 /** Returns one statement for each range, followed by one for each name. */
@@ -156,12 +156,13 @@ export function normalizeOptions(options: readonly Option[], block: Block, names
   for (const [name, value] of mergedValues) resolvedOptions.push({ path: [name], value });
 
   const getSortKey = (option: Option) => option.path[0].replace(/[()]/g, '');
+  // Merged values are normalized a second time, because merging leaves their keys unsorted.
   return resolvedOptions
     .map(({ path, value }) => ({ path, value: normalizeValue(value, block, names) }))
     .sort((a, b) => compareText(getSortKey(a), getSortKey(b)));
 }
 
-/** Sets an option. A message or a field adds to an earlier value, and all else replaces it. */
+/** `(a).b = 1` and `(a) = { b: 1 }` add to an earlier value of `(a)`. `(a) = 1` replaces it. */
 function mergeOption(mergedValues: MessageValue, { path, value }: Option): void {
   const [name, ...keys] = path;
   if (keys.length > 0) {

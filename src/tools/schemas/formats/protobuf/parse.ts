@@ -24,7 +24,10 @@ import {
   SCALAR_TYPE,
 } from './tree';
 
-/** The normalized text and the descriptor repeat the options for each range of a statement. */
+/**
+ * Limits how much an `extensions` statement can inflate the normalized text and the descriptor,
+ * which repeat its options for each of its ranges.
+ */
 const MAX_RANGES_WITH_OPTIONS = 16;
 
 const BLOCK_NAME = /^\w[\w-]*$/;
@@ -33,7 +36,7 @@ const MAP_KEY_TYPE = /^(bool|string|([su]?int|s?fixed)(32|64))$/;
 const OPTIONALLY_QUOTED_WORD = /^"?[\w.-]+"?$/;
 const LABELS = ['optional', 'required', 'repeated'] as const;
 /** In a group, Confluent's parser accepts only the statements that start with these words. */
-const GROUP_KEYWORDS = [...LABELS, 'map'];
+const KEYWORDS_ALLOWED_IN_GROUP = [...LABELS, 'map'];
 
 /** The blocks that each kind of block can contain. The kind of a block is also its keyword. */
 const CHILD_KINDS: Record<BlockKind, readonly BlockKind[]> = {
@@ -122,7 +125,7 @@ class Parser {
     const { scanner } = this;
     const { token } = scanner;
     const { kind } = block;
-    if (this.#isInGroup && !GROUP_KEYWORDS.includes(token)) {
+    if (this.#isInGroup && !KEYWORDS_ALLOWED_IN_GROUP.includes(token)) {
       scanner.noteRejected(REJECTED.complexGroup);
     }
     if (token === ';') {
@@ -289,7 +292,7 @@ class Parser {
   }
 }
 
-/** Confluent's registry prints the default of bytes without its quotes, and parses the result. */
+/** Confluent's registry unquotes a default, except that of a string, and parses the result. */
 function hasRejectedDefault(field: Field): boolean {
   if (field.type === 'string') return false;
   const value = findOption(field.options, 'default');

@@ -34,7 +34,7 @@ export function printFile(file: File): string {
     printChildren(file, 'extend'),
     printChildren(file, 'service'),
   ];
-  return joinLines(header) + joinSections(sections);
+  return terminateLines(header) + joinSections(sections);
 }
 
 /** Like `printFile`, but leaves out extensions, and all custom options except Confluent's. */
@@ -156,11 +156,11 @@ function wrapInBraces(sections: readonly string[][]): string {
 function joinSections(sections: readonly string[][]): string {
   return sections
     .filter((lines) => lines.length > 0)
-    .map((lines) => `\n${joinLines(lines)}`)
+    .map((lines) => `\n${terminateLines(lines)}`)
     .join('');
 }
 
-function joinLines(lines: readonly string[]): string {
+function terminateLines(lines: readonly string[]): string {
   return lines.map((line) => `${line}\n`).join('');
 }
 

@@ -26,6 +26,7 @@ const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"|'[^'\\]*(?:\\.[^'\\]*)*'/;
 /** Any character that starts neither a word nor a complete string is a token of its own. */
 const TOKEN = new RegExp(`${WORD.source}|${STRING.source}|.`, 'isy');
 const WORD_START = /^[\w.-]/;
+/** The second character tells a string from an unclosed quote, which is a token of its own. */
 const STRING_START = /^["']./s;
 const INTEGER = /^-?(\d+|0x[\da-f]+)$/i;
 
@@ -158,7 +159,7 @@ export class Scanner {
 
   /**
    * Reads the semicolon of a statement for which Confluent's parser takes a trailing comment as
-   * documentation. That parser requires a line feed after such a comment.
+   * documentation. That parser requires a line feed after such a block comment.
    */
   expectSemicolonAndCheckComment(): void {
     const start = this.#position + 1;

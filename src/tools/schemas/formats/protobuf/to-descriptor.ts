@@ -121,6 +121,7 @@ class DescriptorBuilder {
     if (file.name !== '') proto.package = file.name;
     if (file.syntax !== '') proto.syntax = file.syntax;
     this.#addDeclaredImports(proto);
+    // This comes last, because building the definitions and services fills `#usedPaths`.
     this.#addMissingImports(proto);
     return proto;
   }
@@ -225,7 +226,7 @@ class DescriptorBuilder {
   }
 
   #buildExtensions(block: Block): wkt.FieldDescriptorProto[] {
-    const extendee = this.#useMessageName(block, block.name);
+    const extendee = this.#resolveAndTrackName(block, block.name);
     const fields = block.fields.map((field) => this.#buildField(block, field));
     for (const field of fields) field.extendee = extendee;
     return fields;
@@ -236,7 +237,7 @@ class DescriptorBuilder {
       name: field.name,
       number: field.number,
       label: toLabel(field),
-      ...this.#useType(block, field.type),
+      ...this.#resolveAndTrackType(block, field.type),
       options: this.#buildOptions(wkt.FieldOptionsSchema, block, field.options),
     });
     if (field.group !== undefined) proto.type = Type.GROUP;
@@ -297,8 +298,8 @@ class DescriptorBuilder {
     const { request, response } = getSignature(rpc);
     const proto = create(wkt.MethodDescriptorProtoSchema, {
       name: rpc.name,
-      inputType: this.#useMessageName(rpc, request.type),
-      outputType: this.#useMessageName(rpc, response.type),
+      inputType: this.#resolveAndTrackName(rpc, request.type),
+      outputType: this.#resolveAndTrackName(rpc, response.type),
       options: this.#buildOptions(wkt.MethodOptionsSchema, rpc),
     });
     // An explicit `false` would be serialized, so these stay unset otherwise.
@@ -341,12 +342,12 @@ class DescriptorBuilder {
   }
 
   /** The parser also accepts a scalar type where a message belongs. That gives an empty name. */
-  #useMessageName(block: Block, name: string): string {
-    return this.#useType(block, name).typeName ?? '';
+  #resolveAndTrackName(block: Block, name: string): string {
+    return this.#resolveAndTrackType(block, name).typeName ?? '';
   }
 
   /** Resolves a type, and adds the file that defines it to `#usedPaths`. */
-  #useType(block: Block, name: string): TypeReference {
+  #resolveAndTrackType(block: Block, name: string): TypeReference {
     const { name: typeName, definition } = this.names.resolveType(block, name);
     // Only scalar types lack a definition, and `Type` has all their names in upper case.
     if (definition === undefined) return { type: Type[name.toUpperCase() as keyof typeof Type] };
