@@ -38,8 +38,8 @@ export function selectMessage(file: DescFile, name: string | undefined): DescMes
   if (firstMessage === undefined) throw new DataError('The schema has no message at all.');
   if (name === undefined) return firstMessage;
 
-  const fullName = `${file.proto.package}.${name}`;
-  const message = messages.find(({ typeName }) => typeName === name || typeName === fullName);
+  const findMessage = (fullName: string) => messages.find(({ typeName }) => typeName === fullName);
+  const message = findMessage(name) ?? findMessage(`${file.proto.package}.${name}`);
   if (message !== undefined) return message;
   const typeNames = messages.map(({ typeName }) => typeName).join(', ');
   throw new DataError(`The schema has no message ${name}. It has: ${typeNames}.`);

@@ -128,6 +128,11 @@ describe('records in Protobuf', () => {
     expect(() => schema.encode(new Map(), 'X')).toThrow('no message X. It has: p.M, p.M.A');
   });
 
+  test('the full name of a message wins over a name without the package', () => {
+    const schema = parse('package p; message p { message M {} } message M {}');
+    expect(schema.encode(new Map(), 'p.M')).toEqual(Buffer.of(2, 2));
+  });
+
   test('a record of the client for kafkajs has no indexes, and is the first message', () => {
     const schema = withFields('string a = 1;');
     expect(schema.decode(Buffer.from('0a0178', 'hex'))).toBe('{"a":"x"}');
