@@ -60,13 +60,14 @@ export function toDraft(text: string): ConditionDraft {
 
 /** Joins the inputs into the text of a condition, which may be invalid. */
 export function formatDraft({ field, operator, operand }: ConditionDraft): string {
+  const trimmedField = field.trim();
   // The user may have typed the whole condition into the input for the field.
-  if (operand === '' && isValidCondition(field)) return field.trim();
+  if (operand === '' && isValidCondition(trimmedField)) return trimmedField;
 
-  const words = [field.trim(), operator];
+  const words = [trimmedField, operator];
   if (hasOperand(operator)) {
     const text = operand.trim();
-    words.push(field === 'timestamp' ? convertLocalTimeToUtc(text) : text);
+    words.push(trimmedField === 'timestamp' ? convertLocalTimeToUtc(text) : text);
   }
   return words.join(' ').trim();
 }
