@@ -48,6 +48,7 @@ interface NodeActionsProps {
 
 /** Offers the actions that fit the node's state. Each shows its effect before it runs. */
 export function NodeActions({ node, overview }: NodeActionsProps) {
+  // The form stays open if the node's state changes, because its own action changes that state.
   const [actionToConfirm, setActionToConfirm] = useState<NodeAction>();
 
   return (
@@ -91,7 +92,7 @@ interface ConfirmationFormProps extends NodeActionsProps {
 
 function ConfirmationForm({ action, node, overview, onClose }: ConfirmationFormProps) {
   const { label, description, formatConfirmation } = ACTION_TEXTS[action];
-  // Every action that is offered for a live node takes it down, at least briefly.
+  // A stopped or paused node is already down. Each action offered for other nodes takes them down.
   const causesOutage = node.state !== 'stopped' && node.state !== 'paused';
   const consequences = causesOutage ? describeOutage(node, overview) : [];
 

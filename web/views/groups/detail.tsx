@@ -31,6 +31,7 @@ import { ResetForm } from './reset';
 import { Timeline } from './timeline';
 import { Topology } from './topology';
 
+/** The values of the URL parameter `tab`. `lag` selects the Partitions tab. */
 const TABS = ['lag', 'members', 'locks', 'topology', 'rebalances'] as const;
 type TabTitles = Partial<Record<(typeof TABS)[number], ComponentChildren>>;
 
@@ -79,12 +80,12 @@ function NoSuchGroup() {
   );
 }
 
-interface DeletableGroupProps {
+interface GroupContentProps {
   group: Group;
   onDeleted: () => void;
 }
 
-function GroupContent({ group, onDeleted }: DeletableGroupProps) {
+function GroupContent({ group, onDeleted }: GroupContentProps) {
   const action = getParam('action');
   return (
     <>
@@ -131,6 +132,7 @@ function GroupTabs({ group }: { group: Group }) {
   const titles = buildTabTitles(group);
   const tab = TABS.find((name) => name === getParam('tab') && name in titles) ?? 'lag';
   const describeCommand = buildGroupCommand('describe', group.group);
+  const showsCurrentState = tab !== 'rebalances';
 
   return (
     <>
@@ -145,7 +147,7 @@ function GroupTabs({ group }: { group: Group }) {
       {tab === 'locks' && group.locks && <Locks locks={group.locks} members={group.members} />}
       {tab === 'topology' && group.topology && <Topology topology={group.topology} />}
       {tab === 'rebalances' && <Timeline group={group} />}
-      {describeCommand && tab !== 'rebalances' && (
+      {describeCommand && showsCurrentState && (
         <div>
           <CopyCommand command={describeCommand} />
         </div>
@@ -184,7 +186,7 @@ function TabTitle({ text, count }: TabTitleProps) {
   );
 }
 
-function DeleteForm({ group, onDeleted }: DeletableGroupProps) {
+function DeleteForm({ group, onDeleted }: GroupContentProps) {
   const { group: groupId, summary } = group;
   const deleteGroup = async () => {
     await post('/groups/delete', { group: groupId });

@@ -33,8 +33,9 @@ import './groups.css';
 const POLL_INTERVAL_STEP_MS = 2000;
 const GROUPS_PER_INTERVAL_STEP = 1000;
 
+const UNREAD_TITLE = 'Unread';
 /** The table writes this to the `sort` parameter for the Unread column in descending order. */
-const MOST_UNREAD_FIRST = '-Unread';
+const MOST_UNREAD_FIRST = `-${UNREAD_TITLE}`;
 
 const COLUMNS: Column<GroupRow>[] = [
   {
@@ -50,7 +51,7 @@ const COLUMNS: Column<GroupRow>[] = [
     sortBy: ({ summary, state }) => summary?.problems[0] ?? state,
   },
   {
-    title: 'Unread',
+    title: UNREAD_TITLE,
     width: 130,
     isNumber: true,
     hint: 'The records that the group has not committed',
@@ -92,9 +93,9 @@ export default function Groups() {
   const listRead = useGroupList(filter);
   const list = listRead.data;
   const isFiltered = filter.search !== '' || filter.showsOnlyProblems;
-  const hasNoGroups = list?.total === 0 && !isFiltered;
+  const mayHaveGroups = isFiltered || list?.total !== 0;
   // While a new filter loads, an empty list may only be the result of the previous filter.
-  const showsTable = !hasNoGroups || listRead.isLoading;
+  const showsTable = mayHaveGroups || listRead.isStale;
   const closePane = () => setParams({ group: undefined, tab: undefined, action: undefined });
 
   return (
@@ -104,7 +105,7 @@ export default function Groups() {
       detail={
         selectedGroupId !== undefined && <GroupPane groupId={selectedGroupId} onClose={closePane} />
       }
-      footer={list && !hasNoGroups && formatFooter(list, filter)}
+      footer={list && mayHaveGroups && formatFooter(list, filter)}
     >
       <Loaded read={listRead}>
         {({ groups, failures }) => (
@@ -147,10 +148,11 @@ function GroupTable({ groups, filter, selectedGroupId }: GroupTableProps) {
 }
 
 interface GroupListRead extends ReadState<GroupList> {
-  /** True until the current query has a response. Meanwhile, `data` is the previous list. */
-  readonly isLoading: boolean;
+  /** True until the current query has succeeded. Meanwhile, `data` is the previous list. */
+  readonly isStale: boolean;
 }
 
+/** Polls the list. It keeps the last one, so that the table stays visible while the user types. */
 function useGroupList({ search, showsOnlyProblems }: GroupFilter): GroupListRead {
   const lastList = useRef<GroupList>(undefined);
   const checkedCount = lastList.current?.checked ?? 0;
@@ -166,7 +168,7 @@ function useGroupList({ search, showsOnlyProblems }: GroupFilter): GroupListRead
   );
 
   if (data !== undefined) lastList.current = data;
-  return { data: lastList.current, error, isLoading: data === undefined };
+  return { data: lastList.current, error, isStale: data === undefined };
 }
 
 interface ToolbarProps {

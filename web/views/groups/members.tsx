@@ -85,7 +85,7 @@ function Identity({ member }: { member: Member }) {
   );
 }
 
-/** Only members of streams groups have tasks. Their cards omit the subscription and target. */
+/** In a streams group, tasks take the place of the subscribed topics and the target assignment. */
 function StreamsTasks({ member }: { member: Member }) {
   const { tasks, targetTasks } = member;
   return (
@@ -107,10 +107,10 @@ function StreamsTasks({ member }: { member: Member }) {
 }
 
 function Subscription({ member, group }: MemberProps) {
-  const { subscribedTopics, subscribedCount, subscribedPattern, tasks } = member;
+  const { subscribedTopics, subscribedCount, subscribedPattern } = member;
   return (
     <>
-      {subscribedCount > 0 && !tasks && (
+      {subscribedCount > 0 && !isStreamsMember(member) && (
         <LabeledLine label="Subscription">
           {subscribedTopics.map((topic) => (
             <span key={topic} class="cell">
@@ -127,7 +127,7 @@ function Subscription({ member, group }: MemberProps) {
 }
 
 function Assignments({ member, group }: MemberProps) {
-  const { assignment, targetAssignment, tasks } = member;
+  const { assignment, targetAssignment } = member;
   // A classic group reports no assignments during a rebalance. With a protocol other than
   // `consumer`, such as Connect's, only the members can decode them.
   const isAssignmentKnown = group.type !== 'classic' || isStableConsumerGroup(group);
@@ -136,7 +136,9 @@ function Assignments({ member, group }: MemberProps) {
   return (
     <>
       {isAssignmentKnown && <AssignmentLine label="Assignment" assignment={assignment} />}
-      {isReconciling && !tasks && <AssignmentLine label="Target" assignment={targetAssignment} />}
+      {isReconciling && !isStreamsMember(member) && (
+        <AssignmentLine label="Target" assignment={targetAssignment} />
+      )}
     </>
   );
 }
@@ -188,6 +190,10 @@ function TaskLine({ label, tasks }: TaskLineProps) {
       <OmittedCount count={tasks.count - tasks.names.length} />
     </LabeledLine>
   );
+}
+
+function isStreamsMember({ tasks }: Member): boolean {
+  return tasks !== undefined;
 }
 
 function isStableConsumerGroup({ protocol, state }: Group): boolean {

@@ -39,7 +39,7 @@ export function Partitions({ group }: { group: Group }) {
   );
 }
 
-/** A share group has locks and a start offset where other groups have a committed offset. */
+/** A share group shows locks instead of the time lag, and calls its position the start offset. */
 function buildColumns(group: Group): Column<Partition>[] {
   const isShareGroup = group.type === 'share';
   const lockedColumn: Column<Partition> = {
@@ -124,6 +124,7 @@ function OwnersCell({ row, group }: CellProps) {
 
 /** Shows the age of the oldest unread record, unless the partition has a problem. */
 function TimeLagCell({ row, group }: CellProps) {
+  // `ahead` describes the records that lie ahead of the group's position.
   const { topic, partition, leader, committed, start, unread, ahead: backlog } = row;
   if (leader === null) return <span class="muted">does not exist</span>;
 
@@ -161,7 +162,7 @@ function findProblem({ committed, start, end, isHeldBack }: Partition): Problem 
   if (end === null) {
     return { label: 'unavailable', hint: 'The partition has no reachable leader.' };
   }
-  if (committed !== null && Number(committed) > end) {
+  if (committed !== null && BigInt(committed) > end) {
     return { label: 'beyond the end', hint: 'The partition does not have the committed offset.' };
   }
   if (isHeldBack) {
@@ -170,7 +171,7 @@ function findProblem({ committed, start, end, isHeldBack }: Partition): Problem 
       hint: 'With read_committed, consumers wait until it ends.',
     };
   }
-  if (committed !== null && start !== null && Number(committed) < start) {
+  if (committed !== null && start !== null && BigInt(committed) < start) {
     return {
       label: 'before the start',
       hint: 'The records at the committed offset have been deleted.',

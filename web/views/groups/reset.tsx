@@ -33,6 +33,7 @@ type Preview = Json<ResetPreview>;
 /** The old and the new offset of one partition. */
 type Move = Preview['moves'][number];
 
+/** The keys are the values that the preview accepts for its parameter `to`. */
 const TARGET_TITLES = {
   earliest: 'The earliest offset',
   latest: 'The latest offset',
@@ -88,6 +89,7 @@ export function ResetForm({ group, onClose }: ResetFormProps) {
     setDraft((previous) => ({ ...previous, ...changes }));
 
   const { data: preview, error } = usePreview(groupId, draft);
+  // After a failed poll, `preview` is the previous response, which must not be submitted.
   const isPreviewCurrent = preview !== undefined && error === undefined;
   const moves = isPreviewCurrent ? preview.moves : [];
   const hasChanges = moves.some((move) => isFirstCommit(move) || getDistance(move) !== 0n);
@@ -142,7 +144,7 @@ export function ResetForm({ group, onClose }: ResetFormProps) {
 
 /** Polls the preview. Reads nothing while the draft lacks a valid value. */
 function usePreview(groupId: string, draft: Draft): ReadState<Preview> {
-  const value = parseValue(draft);
+  const value = parseTargetValue(draft);
   const isComplete = !needsValue(draft.target) || value !== undefined;
   return useRead<Preview>(isComplete ? '/groups/reset-preview' : undefined, {
     group: groupId,
@@ -185,7 +187,7 @@ function TargetFields({ group, draft, onChange }: FieldsProps) {
         />
       )}
       {target === 'timestampMs' && (
-        <Field label={`Time (${formatTimeZone(parseValue(draft) ?? group.nowMs)})`}>
+        <Field label={`Time (${formatTimeZone(parseTargetValue(draft) ?? group.nowMs)})`}>
           <input
             type="datetime-local"
             step="0.001"
@@ -226,6 +228,7 @@ function ScopeFields({ group, draft, onChange }: FieldsProps) {
   );
 }
 
+/** Counts only the listed partitions, so the number can be too low for a very large group. */
 function ShiftNotice({ group }: { group: Group }) {
   const uncommittedCount = group.partitions.filter(({ committed }) => committed === null).length;
   if (uncommittedCount === 0) return null;
@@ -248,7 +251,7 @@ function needsValue(target: Target): boolean {
 }
 
 /** Returns the timestamp, offset or shift, or undefined if the draft has no valid one. */
-function parseValue({ target, value }: Draft): number | undefined {
+function parseTargetValue({ target, value }: Draft): number | undefined {
   if (!needsValue(target) || value === '') return undefined;
   const parsedValue = target === 'timestampMs' ? Date.parse(value) : Number(value);
   return Number.isSafeInteger(parsedValue) ? parsedValue : undefined;
@@ -268,9 +271,9 @@ function buildResetCommand(groupId: string, draft: Draft): string | undefined {
   return buildGroupCommand('reset', groupId, [...options, '--execute']);
 }
 
-/** The draft must be complete, so that only `earliest` and `latest` have no value. */
+/** Formats the argument of `--to`. Expects a valid value if the target needs one. */
 function formatTargetOption(draft: Draft): string {
-  const value = parseValue(draft);
+  const value = parseTargetValue(draft);
   if (value === undefined) return draft.target;
   if (draft.target === 'timestampMs') return new Date(value).toISOString();
   // The sign distinguishes a shift from an offset.
@@ -282,15 +285,15 @@ function isFirstCommit({ committed }: Move): boolean {
   return committed === null;
 }
 
-/** Returns the signed number of offsets to move, or null if the partition has no offset yet. */
-function getDistance({ committed, newOffset }: Move): bigint | null {
-  return committed === null ? null : BigInt(newOffset) - BigInt(committed);
+/** Returns the signed number of offsets to move. A first commit counts as 0. */
+function getDistance({ committed, newOffset }: Move): bigint {
+  return committed === null ? 0n : BigInt(newOffset) - BigInt(committed);
 }
 
 function describeMoves(moves: readonly Move[]): string {
   if (moves.length === 0) return 'The group has no offsets. Choose a topic.';
 
-  const distances = moves.map(getDistance).filter((distance) => distance !== null);
+  const distances = moves.map(getDistance);
   const rewinds = distances.filter((distance) => distance < 0n).map((distance) => -distance);
   const skips = distances.filter((distance) => distance > 0n);
   const firstCommitCount = moves.filter(isFirstCommit).length;

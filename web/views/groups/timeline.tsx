@@ -59,8 +59,10 @@ export function Timeline({ group }: { group: Group }) {
   );
 }
 
-interface RebalanceEntryProps extends DurationBarProps {
+interface RebalanceEntryProps {
   rebalance: Rebalance;
+  durationMs: number;
+  longestDurationMs: number;
   epochLabel: 'Generation' | 'Epoch';
   /** The members that delay this rebalance now. It is null once the rebalance has ended. */
   waitingFor: RebalanceTimeline['waitingFor'];
@@ -133,12 +135,12 @@ function AwaitedMember({ rebalance }: { rebalance: Rebalance }) {
   const { waitedFor, left } = rebalance;
   if (!waitedFor) return null;
 
-  // The coordinator names only the first members that left, so a later one gets no remark.
-  const wasRemoved = left.first.some(({ memberId }) => memberId === waitedFor.memberId);
+  // `left.first` is a truncated list, so this can miss the member if many have left.
+  const hasLeft = left.first.some(({ memberId }) => memberId === waitedFor.memberId);
   return (
     <LabeledLine label="Waited for">
       <MemberLink member={waitedFor} /> {formatDuration(waitedFor.ms)} {STEP_LABELS[waitedFor.step]}
-      {wasRemoved && ', but it left or timed out'}
+      {hasLeft && ', but it left or timed out'}
     </LabeledLine>
   );
 }

@@ -91,7 +91,8 @@ function Toolbar({ onAddFilter }: { onAddFilter: () => void }) {
 
 /**
  * Returns the one topic that the list is limited to, or undefined. If no topic has the exact name
- * in the filter, the server treats it as a prefix, which only the rows reveal.
+ * in the filter, the server treats it as a prefix, which only the rows reveal. While there are no
+ * rows, the name is assumed to be exact.
  */
 function findSingleTopic(rows: readonly Row[]): string | undefined {
   const topic = getLiteralTopic();

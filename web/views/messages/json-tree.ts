@@ -12,11 +12,11 @@ import {
   NotJsonError,
 } from '../../../src/base/json-tokens';
 
-/** A bracket of an object or array. */
+/** An opening or closing bracket of an object or array. */
 interface Bracket {
   /** The index of its token. */
   readonly index: number;
-  /** The number of keys or items in the object or array. */
+  /** The number of keys or items. While the bracket is open, it counts those parsed so far. */
   memberCount: number;
 }
 
@@ -70,6 +70,7 @@ export function getFieldPath(tree: JsonTree, index: number): JsonPath {
   const parentIndex = tree.parentIndexes[index];
   if (parentIndex === undefined) return [];
 
+  // Only members of objects have a `key`. Their `step` is that key without its quotes.
   const { key, step } = getToken(tree, index);
   const isObjectMember = key !== undefined && step !== undefined;
   return [...getFieldPath(tree, parentIndex), isObjectMember ? step : null];

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { escapeInvisible } from '../../lib/format';
 
-/** A range of characters or bytes to highlight. Lists of marks are sorted by `start`. */
+/** A range of characters or bytes to highlight. Marks in a list are sorted and do not overlap. */
 export interface Mark {
   readonly start: number;
   /** The end is exclusive. */

@@ -98,8 +98,10 @@ async function fetchExport(
 
     // Every record ends with a newline.
     recordCount += text.split('\n').length - 1;
-    for (const chunk of chunks) undecodedCount += chunk.undecoded;
-    isComplete = chunks.some((chunk) => chunk.isDone);
+    for (const chunk of chunks) {
+      undecodedCount += chunk.undecoded;
+      if (chunk.isDone) isComplete = true;
+    }
     onProgress(`Read ${pluralize(recordCount, 'record')} (${formatBytes(totalBytes)}).`);
   }
 

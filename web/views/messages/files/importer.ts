@@ -1,6 +1,6 @@
 /**
  * Writes the lines of a file to a topic, one batch after the other. An import is not atomic, so it
- * always reports how far it got. The user can then continue without duplicates.
+ * reports how far it got, and which lines are in doubt, to tell the user where to continue.
  */
 import { RequestError } from '../../../lib/api';
 import { formatNumber, pluralize } from '../../../lib/format';

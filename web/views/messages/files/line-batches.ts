@@ -5,7 +5,7 @@ import { formatBytes, formatNumber } from '../../../lib/format';
 const MAX_BATCH_LINES = 1000;
 /** Keeps requests small. A line that exceeds this gets a batch of its own. */
 const MAX_BATCH_CHARACTERS = 200_000;
-/** The server's limit for the size of a request. The file is read in chunks of this size. */
+/** The server's limit for a whole request, so it can also reject a slightly shorter line. */
 const MAX_LINE_BYTES = 3 * 1024 * 1024;
 const NEWLINE = 0x0a;
 
@@ -20,8 +20,8 @@ export class InvalidLineError extends Error {
 }
 
 /**
- * Yields the lines of a file in batches, one for each request. A batch can be empty. If a line is
- * too long or not UTF-8, it yields all lines before that one, and then throws.
+ * Yields the lines of a file in batches, one for each request. Only the first can be empty.
+ * If a line is too long or not UTF-8, it yields all lines before that one, and then throws.
  */
 export async function* readLineBatches(file: Blob): AsyncGenerator<string[]> {
   let batch: string[] = [];
@@ -49,6 +49,7 @@ async function* readLines(file: Blob): AsyncGenerator<string> {
   let lineNumber = 1;
   let position = 0;
   while (position < file.size) {
+    // With chunks of this size, a chunk without a newline reveals a line that is too long.
     const buffer = await file.slice(position, position + MAX_LINE_BYTES).arrayBuffer();
     const chunk = new Uint8Array(buffer);
     const isLastChunk = position + chunk.length === file.size;

@@ -36,8 +36,8 @@ export function ConditionForm({ condition, rows, onClose }: ConditionFormProps) 
   const [draft, setDraft] = useState(() => toDraft(condition));
   const [errorMessage, setErrorMessage] = useState<string>();
   const formRef = useRef<HTMLFormElement>(null);
-  // Sample the rows only once, so that a live list does not keep changing the suggestions.
   const hasRows = rows.length > 0;
+  // This depends on `hasRows`, not `rows`, so that live rows do not keep changing the suggestions.
   const suggestions = useMemo(() => suggestFields(rows), [hasRows]);
 
   useLayoutEffect(() => {
@@ -159,8 +159,8 @@ function listJsonFields(row: Row, source: KeyOrValue): string[] {
   const tree = parseJsonTree(preview.text);
   const fields: string[] = [];
   for (const [index, token] of tree.tokens.entries()) {
-    const isMember = token.step !== undefined;
-    if (isMember) fields.push(fieldText({ source, path: getFieldPath(tree, index) }));
+    const isMemberOrItem = token.step !== undefined;
+    if (isMemberOrItem) fields.push(fieldText({ source, path: getFieldPath(tree, index) }));
   }
   return fields;
 }

@@ -29,13 +29,13 @@ type Position = keyof typeof POSITION_TITLES | 'page';
 
 /** Shows the inputs for the search text, the topic, the partition and the position. */
 export function FilterInputs() {
-  const search = useDebouncedInput(getParam('search') ?? '', (text) =>
+  const searchInput = useDebouncedInput(getParam('search') ?? '', (text) =>
     withPagingReset({ search: text || undefined }),
   );
-  const topic = useDebouncedInput(getParam('topic') ?? '', (text) =>
+  const topicInput = useDebouncedInput(getParam('topic') ?? '', (text) =>
     withPagingReset({ topic: text || undefined, partition: undefined }),
   );
-  const partition = useDebouncedInput(getParam('partition') ?? '', (text) =>
+  const partitionInput = useDebouncedInput(getParam('partition') ?? '', (text) =>
     withPagingReset({ partition: text || undefined }),
   );
 
@@ -43,12 +43,12 @@ export function FilterInputs() {
     <>
       <Search
         label="Search keys, values, headers"
-        value={search.value}
-        onInput={(text) => search.onInput(text.slice(0, MAX_SEARCH_LENGTH))}
+        value={searchInput.value}
+        onInput={(text) => searchInput.onInput(text.slice(0, MAX_SEARCH_LENGTH))}
       />
-      <TopicInput isFilter {...topic} />
+      <TopicInput isFilter {...topicInput} />
       {getParam('topic') && (
-        <NumberInput label="Filter by partition" placeholder="Partition" {...partition} />
+        <NumberInput label="Filter by partition" placeholder="Partition" {...partitionInput} />
       )}
       <PositionInputs />
     </>
@@ -58,7 +58,7 @@ export function FilterInputs() {
 function PositionInputs() {
   // A cursor is a kind with an optional argument, such as `earliest` or `offset:12`.
   const [kind = 'live', urlArgument = ''] = getCursor()?.split(':') ?? [];
-  const argument = useDebouncedInput(urlArgument, (text) =>
+  const argumentInput = useDebouncedInput(urlArgument, (text) =>
     CURSOR_NUMBER.test(text) ? { from: `${kind}:${text}` } : {},
   );
   const position = isSelectablePosition(kind) ? kind : 'page';
@@ -69,10 +69,10 @@ function PositionInputs() {
         label="Position"
         value={position}
         options={position === 'page' ? { ...POSITION_TITLES, page: 'Other page' } : POSITION_TITLES}
-        onChange={(choice) => setParams({ ...LIVE_POSITION, ...buildInitialCursor(choice) })}
+        onChange={(choice) => setParams({ ...LIVE_POSITION, ...buildCursorParams(choice) })}
       />
-      {position === 'offset' && <NumberInput label="Offset" {...argument} />}
-      {position === 'time' && <TimeInput {...argument} />}
+      {position === 'offset' && <NumberInput label="Offset" {...argumentInput} />}
+      {position === 'time' && <TimeInput {...argumentInput} />}
     </>
   );
 }
@@ -81,7 +81,7 @@ function isSelectablePosition(kind: string): kind is keyof typeof POSITION_TITLE
   return Object.hasOwn(POSITION_TITLES, kind);
 }
 
-function buildInitialCursor(position: Position): Params {
+function buildCursorParams(position: Position): Params {
   switch (position) {
     case 'latest':
       return { before: 'latest' };
@@ -149,6 +149,7 @@ function useDebouncedInput(urlValue: string, toChanges: (text: string) => Params
   // A plain effect runs later, and would overwrite what the user types in the meantime.
   useLayoutEffect(() => setText(urlValue), [urlValue]);
 
+  // `toChanges` is new in each render. As a dependency, it would let live rows restart the timer.
   useEffect(() => {
     if (text === urlValue) return undefined;
     // Starting a filter adds a history entry, but refining it does not.

@@ -100,7 +100,7 @@ function DecodingBadge({ preview }: { preview: PayloadPreview }) {
 
 function PreviewText({ preview }: { preview: PayloadPreview }) {
   const isBinary = preview.encoding === 'bytes';
-  // The server sends bytes as hexadecimal digits without spaces.
+  // The server sends bytes as hexadecimal digits. Decoding and encoding them adds the spaces.
   const text = isBinary ? toHex(fromHex(preview.text)) : preview.text;
   const serverMarks = parseMarks(preview.marks);
   const marks = isBinary ? toHexMarks(serverMarks) : serverMarks;
@@ -117,6 +117,7 @@ function PreviewText({ preview }: { preview: PayloadPreview }) {
   }
 
   // The styles shrink the first span before the second, so that a late match stays visible.
+  // The index counts UTF-16 code units, so an emoji at exactly this position is cut in two.
   const splitIndex = firstMatchStart - CONTEXT_CHARACTERS;
   return (
     <span class={`${className} split`}>

@@ -22,10 +22,11 @@ const MAX_TEXT_COLUMN_FRACTION = 0.2;
 /** The limit for a column of text never falls below this, however narrow the list is. */
 const MIN_TEXT_COLUMN_LIMIT_PX = 120;
 /** Raises the limit for keys of internal topics, where the key is the most informative part. */
-const DECODED_KEY_LIMIT_FACTOR = 2.5;
+const FORMATTED_KEY_LIMIT_FACTOR = 2.5;
 /** The room for a badge and the first few bytes in hexadecimal. */
 const BINARY_KEY_CHARACTERS = 24;
 const VERSION_BADGE_CHARACTERS = 4;
+const MAX_OFFSET_WIDTH_PX = 230;
 const TIME_WIDTH_PX = 150;
 const DATE_AND_TIME_WIDTH_PX = 245;
 
@@ -50,7 +51,7 @@ export interface ColumnOptions {
   readonly hasPane: boolean;
 }
 
-/** Builds the columns for the current rows, including those that the user has added for fields. */
+/** Builds the standard columns and those that the user has added. A hidden column is `false`. */
 export function buildColumns(
   rows: readonly Row[],
   { showsTopic, hasPane }: ColumnOptions,
@@ -60,8 +61,9 @@ export function buildColumns(
     MIN_TEXT_COLUMN_LIMIT_PX,
     Math.round(MAX_TEXT_COLUMN_FRACTION * listWidthPx),
   );
-  const hasDecodedKeys = rows.some(({ key }) => key?.isDecoded && !key.schema);
-  const maxKeyPx = hasDecodedKeys && !hasPane ? DECODED_KEY_LIMIT_FACTOR * maxPx : maxPx;
+  // A key has a format other than a schema if its topic is internal, or the user has chosen one.
+  const hasFormattedKeys = rows.some(({ key }) => key?.isDecoded && !key.schema);
+  const maxKeyPx = hasFormattedKeys && !hasPane ? FORMATTED_KEY_LIMIT_FACTOR * maxPx : maxPx;
   const showsSchema = !hasPane && rows.some((row) => getRowSchema(row) !== undefined);
 
   return [
@@ -103,7 +105,7 @@ function buildOffsetColumn(rows: readonly Row[]): Column<Row> {
   const lengths = rows.map(({ offset }) => formatNumber(offset).length);
   return {
     title: 'Offset',
-    width: fitWidth(lengths, { minPx: 64, maxPx: 230 }),
+    width: fitWidth(lengths, { minPx: 64, maxPx: MAX_OFFSET_WIDTH_PX }),
     isNumber: true,
     isMinor: true,
     cell: (row) => <Num value={row.offset} />,

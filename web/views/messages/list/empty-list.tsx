@@ -84,8 +84,8 @@ function describeSearchedRange(feed: Feed): string {
   }
 
   const range = `${describeOffsetCount(feed)} of ${describeSelection()}`;
-  // Of all cursors, only `earliest` and `latest` have no argument after a colon.
-  const startsMidLog = getCursor()?.includes(':');
+  const cursor = getCursor();
+  const startsMidLog = cursor !== undefined && cursor !== 'earliest' && cursor !== 'latest';
   return startsMidLog ? `${range} from this position on` : range;
 }
 

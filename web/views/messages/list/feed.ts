@@ -20,7 +20,7 @@ export interface Feed {
   readonly liveUndecoded: LiveLine['undecoded'];
   /** Whether the oldest rows were dropped to make room. */
   readonly isTrimmed: boolean;
-  /** Whether the rows are from an earlier connection. They stay until the new one reports rows. */
+  /** Whether the rows are from an earlier connection. They stay until the next `progress`. */
   readonly isStale: boolean;
   /** The latest report on the page. */
   readonly progress?: ProgressLine;
@@ -89,7 +89,8 @@ function applyProgress(feed: Feed, line: ProgressLine, order: PageOrder): Feed {
 
 function applyLiveLine(feed: Feed, line: LiveLine): Feed {
   const earlierPendingRows = applyLogChanges(feed.pendingRows, line);
-  // The count can exceed the rows that were kept, so it resets only when all of them are removed.
+  // The count includes rows that no longer fit, whose partitions are unknown. If only some of the
+  // pending rows have left the log, it cannot be corrected, and stays too high until the flush.
   const earlierPendingCount = earlierPendingRows.length === 0 ? 0 : feed.pendingCount;
   const undecodedCount = feed.liveUndecoded.count + line.undecoded.count;
   return {

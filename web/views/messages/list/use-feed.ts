@@ -33,13 +33,13 @@ export function useFeed(query: Params, { isPaused }: { isPaused: boolean }): Fee
   const initialState: FeedState = { queryString, feed: EMPTY_FEED, isStopped: false };
   const [storedState, setState] = useState(initialState);
   // Resetting in an effect would show the rows of the previous query for one more render.
-  const getCurrentOrInitial = (candidate: FeedState) =>
+  const resetIfQueryChanged = (candidate: FeedState) =>
     candidate.queryString === queryString ? candidate : initialState;
-  const state = getCurrentOrInitial(storedState);
+  const state = resetIfQueryChanged(storedState);
 
   const updateFeed = (update: (feed: Feed) => Feed) =>
     setState((previousState) => {
-      const currentState = getCurrentOrInitial(previousState);
+      const currentState = resetIfQueryChanged(previousState);
       return { ...currentState, feed: update(currentState.feed) };
     });
   const showPendingRows = () => updateFeed(flushPendingRows);

@@ -60,7 +60,8 @@ export function needsSchemaEncoding({ format, originalBase64 }: Draft): boolean 
 
 /**
  * Formats a record as a line of JSON. A line has one encoding, so if any part is binary, all parts
- * are written in base64. Throws an error for the user if a draft is invalid.
+ * are written in base64. Throws if a draft is invalid, or if one still needs its schema while
+ * another is binary. Only a command has that limit: the form encodes such drafts before it submits.
  */
 export function formatRecordLine({ key, value, headers, partition }: RecordDraft): string {
   const drafts = [key, value, ...headers];
