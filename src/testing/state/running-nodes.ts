@@ -24,6 +24,7 @@ const POLL_INTERVAL_MS = 10;
 export type Blocker = string | undefined;
 
 type BrokerRole = TestableNode['brokerRole'];
+/** Extracts a coordinator from `terms`, which has one for each partition that a node leads. */
 type MapValue<Entries> = Entries extends ReadonlyMap<number, infer Value> ? Value : never;
 
 /**

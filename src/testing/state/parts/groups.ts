@@ -68,13 +68,14 @@ export class GroupsPart implements StatePart<SavedGroups> {
 
   async restore(savedGroups: SavedGroups): Promise<void> {
     const groups = listCoordinatedGroups(this.nodes, this.cluster);
+    // Each write changes the state at once. Its promise only reports the commit.
     const writes = abortOffsetTransactions(this.nodes);
     for (const group of groups) writes.push(...clearGroup(group));
 
     const runningGroups = groups.filter((group) => group.hasRunningMembers);
     const runningGroupsById = new Map(runningGroups.map((group) => [group.groupId, group]));
     const startCommits = this.#buildStartCommits(runningGroups);
-    // The saved offsets come last, so that they replace the commits at the start.
+    // The saved offsets come last, so that they replace those of `startCommits`.
     for (const [groupId, records] of [...startCommits, ...savedGroups]) {
       const runningGroup = runningGroupsById.get(groupId);
       const restorableRecords = records.filter((record) => canRestore(record, runningGroup));
@@ -100,6 +101,7 @@ export class GroupsPart implements StatePart<SavedGroups> {
       for (const { name, deadlineMs } of listMemberTimers(timers)) {
         timers.set(name, after(deadlineMs, -stepMs));
       }
+      // A timer that fires can set or cancel others, so none fires before all have moved.
       for (const { name, deadlineMs } of listMemberTimers(timers)) {
         if (deadlineMs <= nowMs) timers.expireNow(name);
       }
@@ -169,7 +171,7 @@ function clearGroup(group: CoordinatedGroup): Promise<void>[] {
   const { coordinator, groupId } = group;
   const { decider } = coordinator;
   for (const memberId of group.disconnectedMemberIds) {
-    // A part must make all its changes in one turn, so this cannot wait for the commit.
+    // `StatePart` requires all changes in one turn, so this cannot wait for the commit.
     void removeMember(coordinator, { groupId, memberId });
   }
 

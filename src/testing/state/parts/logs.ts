@@ -129,24 +129,26 @@ export class LogsPart implements StatePart<SavedLogs> {
 
   #restoreReplicas(savedLogs: SavedLogs): void {
     const { clients, memory, time } = this.cluster;
-    const endOffsets = this.#findEndOffsetsToKeep();
+    // What running clients depend on must be read before any log changes.
+    const keptEndOffsets = this.#findEndOffsetsToKeep();
     clients.forgetStoppedProducers();
     const producersByLog = this.#findRunningProducers();
+
     const startOffsets = new Map<string, Offset>();
-    for (const [key, endOffset] of endOffsets) {
+    for (const [key, endOffset] of keptEndOffsets) {
       startOffsets.set(key, savedLogs.get(key)?.startOffset ?? endOffset);
     }
     clients.skipRecordsBefore(startOffsets);
 
     if (memory !== undefined && savedLogs.size > 0) freeRecords(this.nodes);
     const needsNewLog = (replica: Partition) =>
-      !isSystemTopic(replica.topic) && !endOffsets.has(toReplicaKey(replica));
+      !isSystemTopic(replica.topic) && !keptEndOffsets.has(toReplicaKey(replica));
     replaceLogs(this.nodes, needsNewLog, savedLogs);
 
     const nowMs = time.clock.wallMs();
     for (const replica of this.nodes.replicas) {
       const key = toReplicaKey(replica);
-      const endOffset = endOffsets.get(key);
+      const endOffset = keptEndOffsets.get(key);
       if (endOffset !== undefined) continueLog(replica, endOffset, savedLogs.get(key), nowMs);
       restoreSequences(replica, producersByLog.get(key) ?? []);
     }
@@ -181,7 +183,10 @@ export class LogsPart implements StatePart<SavedLogs> {
   }
 }
 
-/** A log that has only seen a producer's marker would reject its next sequence number. */
+/**
+ * Restores the sequence numbers of the running producers. Otherwise the log could learn of a
+ * producer from a transaction marker alone, and would then reject its next batch.
+ */
 function restoreSequences({ log }: Partition, producers: readonly ProducerStateEntry[]): void {
   for (const producer of producers) {
     const batches = [...producer.batches];
@@ -259,7 +264,7 @@ function continueLog(
   replica.watchers.changed(ANY_CHANGE & ~Change.role);
 }
 
-/** A log cannot end with a gap. So a transaction marker follows it, which all clients skip. */
+/** Extends a log to `endOffset` with a gap and then a transaction marker, which clients skip. */
 function appendGap(log: Log, endOffset: Offset, timestampMs: WallMs): void {
   const marker = buildTransactionMarker({ ...GAP_PRODUCER, type: 'commit', timestampMs });
   log.appendAsFollower(buildSegment([marker], endOffset - 1, log));
@@ -273,7 +278,7 @@ function saveLog(log: Log, nowMs: WallMs): SavedLog {
   const segments: Buffer[] = [];
   let offset = startOffset;
   while (offset < endOffset) {
-    // One read returns at most one segment.
+    // One read returns at most one segment, as a copy that `shiftProducerIds` may change.
     const segment = log.readBytes(offset, { maxBytes: log.sizeInBytes });
     if (segment === undefined || segment.bytes.length === 0) break;
     segments.push(segment.bytes);
@@ -285,8 +290,10 @@ function saveLog(log: Log, nowMs: WallMs): SavedLog {
     .filter(isInTransaction)
     .map((producer) => buildTransactionMarker({ ...producer, type: 'abort', timestampMs: nowMs }));
   // An empty active segment is saved too, so that the one before it is restored as closed.
-  const isRolled = log.positionOf(endOffset).position === 0;
-  if (isRolled || markers.length > 0) segments.push(buildSegment(markers, endOffset, log));
+  const isActiveSegmentEmpty = log.positionOf(endOffset).position === 0;
+  if (isActiveSegmentEmpty || markers.length > 0) {
+    segments.push(buildSegment(markers, endOffset, log));
+  }
 
   for (const bytes of segments) shiftProducerIds(bytes);
   return { startOffset, firstDirtyOffset: log.segments.firstDirtyOffset, segments };

@@ -113,7 +113,7 @@ export class MetadataPart implements StatePart<SavedMetadata> {
       const readers = readersByTopic.get(topic.name);
       const savedTopic = topicsByName.get(topic.name);
       if (savedTopic !== undefined) {
-        // The records of a snapshot belong to the id of their topic.
+        // The id matters only to a snapshot, because its records are saved by topic id.
         const canStay = isReset || topic.id === savedTopic.id;
         if (canStay && readers !== undefined) topicsByName.set(topic.name, topic);
         continue;
@@ -143,8 +143,9 @@ export class MetadataPart implements StatePart<SavedMetadata> {
 
       let lastOffset = lastOffsetByMachine.get(machine);
       if (lastOffset === undefined) {
-        lastOffset = appendRecords(controller, buildRecords);
-        if (lastOffset === undefined) return 'the metadata log rejects records';
+        const isAppended = tryAppend(controller, buildRecords);
+        if (!isAppended) return 'the metadata log rejects records';
+        lastOffset = machine.state.image.offset;
         lastOffsetByMachine.set(machine, lastOffset);
       }
       return describeLaggingNode(brokers, lastOffset);
@@ -161,18 +162,15 @@ export class MetadataPart implements StatePart<SavedMetadata> {
   }
 }
 
-/** Returns the new offset of the metadata, or undefined if the log has rejected the records. */
-function appendRecords(
-  controller: QuorumController,
-  buildRecords: BuildRecords,
-): Offset | undefined {
+/** Appends records to the metadata log. Returns false if the log has rejected them. */
+function tryAppend(controller: QuorumController, buildRecords: BuildRecords): boolean {
   const { machine } = controller;
   invariant(machine !== undefined, 'only a controller with a state machine writes records');
   const oldImage = machine.state.image;
   const records = buildRecords(oldImage);
   if (records.length > 0) controller.write(records);
-  const { offset } = machine.state.image;
-  return offset >= oldImage.offset + records.length ? offset : undefined;
+  // The controller applies each accepted record to its image at once, before it is committed.
+  return machine.state.image.offset >= oldImage.offset + records.length;
 }
 
 function describeLaggingNode(brokers: RunningNodes['brokers'], offset: Offset): Blocker {

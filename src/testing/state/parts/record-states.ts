@@ -65,24 +65,23 @@ export class ShareStatePart implements StatePart<readonly ShareState[]> {
   restore(savedStates: readonly ShareState[]): void {
     if (savedStates.length === 0 && this.#shareNodes.length === 0) return;
 
-    const groups = listCoordinatedGroups(this.nodes, this.cluster).filter(
+    const runningGroups = listCoordinatedGroups(this.nodes, this.cluster).filter(
       (group) => group.hasRunningMembers,
     );
-    const runningGroupIds = new Set(groups.map(({ groupId }) => groupId));
+    const runningGroupIds = new Set(runningGroups.map(({ groupId }) => groupId));
     const emptyLogs = new Map(this.nodes.emptyLogs.map((log) => [toPartitionKey(log), log]));
     this.#closeSharePartitions(runningGroupIds, emptyLogs);
 
     const savedByKey = new Map(savedStates.map((state) => [toCoordinatorKey(state), state]));
+    const chooseProgress = (state: ShareState): Progress => {
+      const emptyLog = emptyLogs.get(toPartitionKey(state.key));
+      // A leader that chose the latest offset later could skip the first records of the next test.
+      if (emptyLog !== undefined) return { ...NO_PROGRESS, startOffset: emptyLog.startOffset };
+      return savedByKey.get(toCoordinatorKey(state))?.value ?? NO_PROGRESS;
+    };
     const runningStates = this.#storedStates
       .filter(({ key }) => runningGroupIds.has(key.groupId))
-      .map((state) => {
-        const emptyLog = emptyLogs.get(toPartitionKey(state.key));
-        if (emptyLog !== undefined) {
-          return replaceProgress(state, { ...NO_PROGRESS, startOffset: emptyLog.startOffset });
-        }
-        const savedState = savedByKey.get(toCoordinatorKey(state));
-        return replaceProgress(state, savedState?.value ?? NO_PROGRESS);
-      });
+      .map((state) => replaceProgress(state, chooseProgress(state)));
     const otherStates = savedStates.filter(({ key }) => !runningGroupIds.has(key.groupId));
 
     const logs = this.#buildLogs([...runningStates, ...otherStates]);
@@ -135,6 +134,7 @@ export class ShareStatePart implements StatePart<readonly ShareState[]> {
   #buildLogs(states: readonly ShareState[]): SavedLogs {
     const { SHARE_RECORDS }: typeof Records = require('../../../share/coordinator/records');
     const codec = recordCodec(SHARE_RECORDS);
+    // All brokers map a key to the same partition, so any of them will do.
     const { coordinator } = this.nodes.brokers[0].services.share;
     const nowMs = this.cluster.time.clock.wallMs();
 

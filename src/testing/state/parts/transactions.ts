@@ -23,6 +23,7 @@ const NO_READ_OFFSET = -1;
 const ABORTED_FIELDS = {
   status: 'CompleteAbort',
   partitions: NO_PARTITIONS,
+  // No client makes this change, so the version is that of a new transactional id.
   clientVersion: 0,
 } as const;
 
