@@ -178,6 +178,7 @@ async function stopAll(
 ): Promise<void> {
   helpers?.loaded?.onStop();
   if (cluster.traffic.connections.size > 0) {
+    // A fault or a hold could keep the consumers from leaving their groups.
     await helpers?.loaded?.removeFaults();
     await handleConnectedClients(cluster, options);
   }
@@ -195,6 +196,7 @@ async function handleConnectedClients(
     describeConnectedClients,
     stopKafkaJsConsumers,
   }: typeof import('./traffic/shutdown') = require('./traffic/shutdown');
+  // A paused node would neither notice a closed connection nor send an error.
   for (const node of nodes) node.resume();
 
   const warning = await describeConnectedClients(traffic, platform.clock);

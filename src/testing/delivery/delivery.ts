@@ -93,7 +93,7 @@ export class Delivery implements DeliveryCalls {
   async waitForHeld(id: number, count = 1, options: WaitOptions = {}): Promise<JournalEntry[]> {
     check('waitForRequests', 'count', count, integer(1));
     checkFields('waitForRequests', 'options', options, WAIT_OPTIONS);
-    const { fault, heldRequests } = this.#getHold('waitForRequests', id);
+    const { options: fault, heldRequests } = this.#getHold('waitForRequests', id);
     const { timeout = this.helpers.waitTimeout } = options;
 
     const call = describeCall('waitForRequests', count);

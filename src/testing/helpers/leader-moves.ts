@@ -184,6 +184,6 @@ export class LeaderMoves {
 
   /** Adds the move to the history that the helper `faults` returns. A move has no fault id. */
   #recordEvent(description: string): void {
-    this.faults.record({ timestamp: this.nodes.newest.clock.wallMs(), id: null, description });
+    this.faults.recordEvent({ timestamp: this.nodes.newest.clock.wallMs(), id: null, description });
   }
 }

@@ -163,7 +163,7 @@ function findPartitionRanges(
   // input of the test.
   const isServiceInput = scope.groups !== undefined || traffic.producedTopics.has(topic);
   if (isServiceInput && !scope.isReset && !group.hasStopped) {
-    const firstOffsetOfTest = traffic.endsBeforeTest.get(name) ?? 0;
+    const firstOffsetOfTest = traffic.endOffsetsBeforeTest.get(name) ?? 0;
     for (const { from, to } of skipped) {
       addRange('skipped', Math.max(from, firstOffsetOfTest), Math.min(to, position));
     }

@@ -74,7 +74,9 @@ export class ActiveConsumers {
   }
 
   /**
-   * The connections that keep a topic in use, but whose close the broker would not notice yet.
+   * The connections that keep a topic in use to which no member is assigned, and whose close
+   * the broker would not notice yet.
+   *
    * librdkafka closes with a request queued behind its waiting Fetch, and the broker resumes
    * reading the socket only after that Fetch.
    */

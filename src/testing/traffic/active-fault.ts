@@ -16,7 +16,10 @@ import { copyBuffers, discardResponse, failRequest, truncateResponse } from './f
 import { matchesFilter } from './journal';
 import type { ClientRequest } from './traffic';
 
-/** All effects. If several faults hit a request, later effects in this list wrap earlier ones. */
+/**
+ * All effects. If several faults hit a request, later effects in this list wrap earlier ones.
+ * `staleMetadata` must be first, because only the innermost fault can replace the services.
+ */
 export const EFFECTS = [
   'staleMetadata',
   'error',
@@ -57,7 +60,7 @@ export class ActiveFault {
   #matchCount = 0;
   #hitCount = 0;
   readonly #heldRequests: JournalEntry[] = [];
-  #dropsHeld = false;
+  #shouldDropHeldRequests = false;
   #remainingHits: number;
   #inFlightCount = 0;
   #isRemoved = false;
@@ -66,16 +69,16 @@ export class ActiveFault {
 
   constructor(
     readonly id: number,
-    readonly fault: Fault,
+    readonly options: Fault,
     private readonly seed: string,
     private readonly context: FaultContext,
   ) {
-    const effect = EFFECTS.find((name) => fault[name] !== undefined);
+    const effect = EFFECTS.find((name) => options[name] !== undefined);
     invariant(effect !== undefined, 'a validated fault has an effect');
     this.effect = effect;
-    this.name = fault[effect] === true ? effect : `${effect} ${fault[effect]}`;
-    const defaultTimes = fault.nth === undefined ? Infinity : 1;
-    this.#remainingHits = fault.times ?? defaultTimes;
+    this.name = options[effect] === true ? effect : `${effect} ${options[effect]}`;
+    const defaultTimes = options.nth === undefined ? Infinity : 1;
+    this.#remainingHits = options.times ?? defaultTimes;
   }
 
   /** Counts the requests that match the filter, even if `nth` or `probability` spares them. */
@@ -101,7 +104,7 @@ export class ActiveFault {
 
   /** Whether the fault has failed a request, and will fail each retry too. */
   get isFailingAll(): boolean {
-    const { nth, times, probability = 1 } = this.fault;
+    const { nth, times, probability = 1 } = this.options;
     const hitsEveryMatch = nth === undefined && times === undefined && probability === 1;
     return hitsEveryMatch && this.#hitCount > 0 && FAILING_EFFECTS.includes(this.effect);
   }
@@ -114,7 +117,7 @@ export class ActiveFault {
 
   /** Makes the end of a hold drop its requests instead of letting them through. */
   dropOnRemove(): void {
-    this.#dropsHeld = true;
+    this.#shouldDropHeldRequests = true;
   }
 
   onDuplicated(recordCount: number): void {
@@ -123,10 +126,10 @@ export class ActiveFault {
 
   /** Counts the request if it matches, and returns whether the fault hits it. */
   tryHit(call: ClientRequest): boolean {
-    const { nth = 1, probability = 1 } = this.fault;
+    const { nth = 1, probability = 1 } = this.options;
     // `Duplicates` applies this effect at the append, because it must hit `produce()` too.
     if (this.effect === 'duplicate') return false;
-    if (this.#remainingHits === 0 || !matchesFilter(call.entry, this.fault)) return false;
+    if (this.#remainingHits === 0 || !matchesFilter(call.entry, this.options)) return false;
     const isClaimed = this.context.claimRequest?.(call) ?? true;
     if (!isClaimed) return false;
 
@@ -154,7 +157,7 @@ export class ActiveFault {
 
   #applyEffect(call: ClientRequest, next: Next): Promise<unknown> {
     invariant(this.effect !== 'duplicate', 'the effect duplicate hits no request');
-    const { error, throttle, latency } = this.fault;
+    const { error, throttle, latency } = this.options;
     switch (this.effect) {
       case 'staleMetadata':
         return this.#useStaleMetadata(call, next);
@@ -188,7 +191,7 @@ export class ActiveFault {
 
   async #fail(call: ClientRequest, next: Next, errorCode: number): Promise<unknown> {
     const run = () => runToResponse(call, next);
-    const response = await failRequest(call, run, errorCode, this.fault.topic);
+    const response = await failRequest(call, run, errorCode, this.options.topic);
     // As in Kafka, a producer with acks=0 sees an error only as a closed connection.
     if (!expectsResponse(call)) return this.#dropConnection(call);
     return response;
@@ -198,7 +201,7 @@ export class ActiveFault {
     const { request } = call;
     const response = await runToResponse(call, next);
     request.throttle(throttleMs);
-    // The removal of the fault ends the throttling early.
+    // The response goes out now. This wait only lets a removal of the fault end the throttling.
     void this.#delay(call, throttleMs).then(() => {
       if (this.#isRemoved) request.throttle(0);
     });
@@ -218,7 +221,7 @@ export class ActiveFault {
     await this.#delay(call, Infinity);
 
     const isConnected = traffic.connections.has(request.session);
-    if (isConnected && !this.#dropsHeld) return runToResponse(call, next);
+    if (isConnected && !this.#shouldDropHeldRequests) return runToResponse(call, next);
     if (runsBeforeFaults(call)) discardResponse(call, await runToResponse(call, next));
     return this.#dropConnection(call);
   }
@@ -238,12 +241,13 @@ export class ActiveFault {
 
   async #truncateResponse(call: ClientRequest, next: Next): Promise<unknown> {
     if (!expectsResponse(call)) return this.#loseResponse(call, next);
-    // Close now, so that no response to a later request follows the truncated one.
+    // The close is scheduled first, so that no later response follows the truncated one.
     call.traffic.consumers.onDropped(call.connection);
     call.request.closeAfterResponse();
     return truncateResponse(call, await runToResponse(call, next));
   }
 
+  /** It does no harm if the caller has already reported the drop with `onDropped`. */
   #dropConnection({ traffic, connection }: ClientRequest): never {
     traffic.consumers.onDropped(connection);
     throw new CloseConnection(`a test injected the fault ${this.name}`);

@@ -117,6 +117,13 @@ export class ClientConnection {
     this.#isShareSessionTrimmed = true;
   }
 
+  /** Lists the partitions of the share session whose topics still exist. */
+  listSharePartitions(image: MetadataImage): SharePartition[] {
+    return [...this.#shareSession.values()].filter(
+      ({ topicId }) => image.topicById(topicId) !== undefined,
+    );
+  }
+
   #addMissingPartitions(request: ShareFetchRequest, image: MetadataImage): void {
     const requestedPartitions = findExistingPartitions(request, image);
     const missingTopics = this.listSharePartitions(image)
@@ -125,14 +132,8 @@ export class ClientConnection {
         topicId,
         partitions: [{ partitionIndex: partition, acknowledgementBatches: [] }],
       }));
+    // The handler reads this same object, so it has to change in place.
     Object.assign(request, { topics: [...request.topics, ...missingTopics] });
-  }
-
-  /** Lists the partitions of the share session whose topics still exist. */
-  listSharePartitions(image: MetadataImage): SharePartition[] {
-    return [...this.#shareSession.values()].filter(
-      ({ topicId }) => image.topicById(topicId) !== undefined,
-    );
   }
 }
 

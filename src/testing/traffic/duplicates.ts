@@ -12,6 +12,7 @@ import type { MessagePosition } from '../helpers/types';
 import type { BrokerOptions } from '../options/types';
 import type { Faults } from './faults';
 
+/** `duplicateRecords` supports no other number. */
 const COPIES_PER_RECORD = 2;
 
 export interface DuplicateOptions extends Pick<BrokerOptions, 'duplicate'> {
@@ -32,7 +33,10 @@ export class Duplicates {
     return this.faults.isDuplicating(topic) || this.options.duplicate?.includes(topic) === true;
   }
 
-  /** Returns how often each record of a batch is written. The batch may still be invalid. */
+  /**
+   * Returns how often each record of a batch is written. The batch may still be invalid. Batches of
+   * transactions are written once, because the half without a producer id could not be aborted.
+   */
   countCopies(topic: string, bytes: Buffer): number {
     const isTransactional = bytes.length >= batch.BATCH_OVERHEAD && batch.isTransactional(bytes, 0);
     return this.appliesTo(topic) && !isTransactional ? COPIES_PER_RECORD : 1;

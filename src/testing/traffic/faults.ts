@@ -24,7 +24,7 @@ const MAX_TRACKED_IDS = 10_000;
 const MAX_EVENTS = 10_000;
 const MAX_NAMES_PER_EVENT = 10;
 
-/** Applies the faults to requests. It is a stage of `Traffic` only while it has faults. */
+/** Applies the faults to requests. It leaves the stages of `Traffic` when all are removed. */
 export class Faults implements Stage {
   readonly type = 'fault';
   readonly #events: FaultEvent[] = [];
@@ -37,6 +37,7 @@ export class Faults implements Stage {
   /** Ids are never reused, so that the handle of an earlier test removes nothing. */
   #lastId = 0;
   #lastIdBeforeReset = 0;
+  /** `printUnused` has already looked at the faults up to this id. */
   #lastWarnedId = 0;
 
   constructor(
@@ -49,7 +50,7 @@ export class Faults implements Stage {
     return this.#events;
   }
 
-  /** Whether a fault or a hold of the test can still hit a request. */
+  /** Whether a fault or a hold of the test can still hit a request, or is still handling one. */
   get isActive(): boolean {
     return this.#listTestFaults().some(({ isOver }) => !isOver);
   }
@@ -66,9 +67,9 @@ export class Faults implements Stage {
 
   /** Describes the test's faults, oldest first. Those that are over may be missing. */
   listStatuses(): FaultStatus[] {
-    return this.#listTestFaults().map(({ id, fault, hitCount, isOver }) => ({
+    return this.#listTestFaults().map(({ id, options, hitCount, isOver }) => ({
       id,
-      fault,
+      fault: options,
       hits: hitCount,
       isOver,
     }));
@@ -117,12 +118,12 @@ export class Faults implements Stage {
   }
 
   /** Returns the hold with this id, or undefined if there is none. */
-  findHold(id: number): Pick<ActiveFault, 'fault' | 'heldRequests' | 'dropOnRemove'> | undefined {
+  findHold(id: number): Pick<ActiveFault, 'options' | 'heldRequests' | 'dropOnRemove'> | undefined {
     const fault = this.#testFaultsById.get(id);
     return fault?.effect === 'hold' ? fault : undefined;
   }
 
-  /** Returns how many requests a fault has hit, or undefined if there is no such fault. */
+  /** Returns the `hitCount` of a fault, or undefined if there is no such fault. */
   getHitCount(id: number): number | undefined {
     return this.#testFaultsById.get(id)?.hitCount;
   }
@@ -136,7 +137,7 @@ export class Faults implements Stage {
     for (const fault of this.#listDuplicatingFaults(topic)) {
       fault.onDuplicated(recordCount);
       const description = `duplicate: ${pluralize(recordCount, 'record')} in ${topic}`;
-      this.record({ timestamp, id: fault.id, description });
+      this.recordEvent({ timestamp, id: fault.id, description });
     }
   }
 
@@ -166,7 +167,7 @@ export class Faults implements Stage {
   }
 
   /** Adds an event to the history, and drops the oldest one beyond `MAX_EVENTS`. */
-  record(event: FaultEvent): void {
+  recordEvent(event: FaultEvent): void {
     this.#events.push(event);
     if (this.#events.length > MAX_EVENTS) this.#events.shift();
   }
@@ -188,6 +189,7 @@ export class Faults implements Stage {
 
     this.#lastId += 1;
     const id = this.#lastId;
+    // Ids are consecutive, so this keeps only the latest ones.
     this.#testFaultsById.delete(id - MAX_TRACKED_IDS);
     // The seed counts from the last reset, so a test gets the same hits alone as after others.
     const seed = String(options.seed ?? `${this.seed} ${id - this.#lastIdBeforeReset}`);
@@ -216,7 +218,7 @@ export class Faults implements Stage {
     entry.fault = entry.fault === null ? fault.name : `${entry.fault}, ${fault.name}`;
     getObserver(services).consumers.onFault(request, fault);
     const description = describeHit(fault, entry);
-    this.record({ timestamp: services.clock.wallMs(), id: fault.id, description });
+    this.recordEvent({ timestamp: services.clock.wallMs(), id: fault.id, description });
   }
 
   #listTestFaults(): ActiveFault[] {
@@ -226,12 +228,12 @@ export class Faults implements Stage {
   }
 
   #listDuplicatingFaults(topic: string): ActiveFault[] {
-    return this.#faults.filter(({ fault }) => fault.duplicate && fault.topic === topic);
+    return this.#faults.filter(({ options }) => options.duplicate && options.topic === topic);
   }
 
   #listUnusedFaults(): ActiveFault[] {
     return [...this.#testFaultsById.values()]
-      .filter(({ fault, hitCount }) => hitCount === 0 && fault.optional !== true)
+      .filter(({ options, hitCount }) => hitCount === 0 && options.optional !== true)
       .filter((fault) => !this.#reportedFaults.has(fault));
   }
 }
@@ -245,14 +247,14 @@ function describeHit(fault: ActiveFault, entry: JournalEntry): string {
   return `${fault.name}: ${request} from ${client} on node ${entry.node}`;
 }
 
-function describeUnused({ fault, matchCount }: ActiveFault, language: Language): string {
-  const kind = fault.hold ? 'hold' : 'fault';
-  const options = language.formatFault(fault);
+function describeUnused({ options, matchCount }: ActiveFault, language: Language): string {
+  const kind = options.hold ? 'hold' : 'fault';
+  const optionsText = language.formatFault(options);
   const problem =
     matchCount === 0
-      ? `The ${kind} ${options} never hit a request.`
-      : `The ${kind} ${options} (only ${matchCount} matched) never hit a request.`;
-  const advice = fault.duplicate
+      ? `The ${kind} ${optionsText} never hit a request.`
+      : `The ${kind} ${optionsText} (only ${matchCount} matched) never hit a request.`;
+  const advice = options.duplicate
     ? 'Check that its topic gets records outside of transactions, or mark it as optional.'
     : 'Check its filter and nth, or mark it as optional.';
   return `${problem} ${advice}`;

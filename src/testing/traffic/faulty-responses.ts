@@ -12,7 +12,7 @@ import type { Metadata } from '../../protocol/apis/metadata';
 import { Writer } from '../../protocol/codec/writer';
 import { Errors } from '../../protocol/errors';
 import { writeResponseFrame } from '../../protocol/header';
-import { NO_BYTES, type Part } from '../../protocol/schema';
+import { NO_BYTES } from '../../protocol/schema';
 import { EncodedResponse } from '../../server/forwarding/encoded-response';
 import { type FileSlice, takeBytes } from '../../storage/segment/data-file';
 import { type NamedTopic, resolveTopicName } from '../../tools/observer/request-names';
@@ -175,7 +175,7 @@ class TruncatedResponse extends EncodedResponse {
 export function truncateResponse(call: ClientRequest, response: unknown): EncodedResponse {
   if (response instanceof EncodedResponse) return new TruncatedResponse(response.bytes);
   const parts = encodeResponse(call, response).map((part) =>
-    types.isUint8Array(part) ? part : takeBytes(part as FileSlice),
+    types.isUint8Array(part) ? part : takeBytes(part),
   );
   return new TruncatedResponse(Buffer.concat(parts).subarray(LENGTH_BYTES));
 }
@@ -195,14 +195,19 @@ export function copyBuffers(body: unknown): void {
 /** Releases the segment files that a response refers to. Call it if the response is not sent. */
 export function discardResponse(call: ClientRequest, response: unknown): void {
   if (call.entry.api !== 'Fetch' && call.entry.api !== 'ShareFetch') return;
+  // Encoding collects the file slices, wherever the response has them.
   for (const part of encodeResponse(call, response)) {
-    if (!types.isUint8Array(part)) (part as FileSlice).release();
+    if (!types.isUint8Array(part)) part.release();
   }
 }
 
-function encodeResponse({ request }: ClientRequest, response: unknown): readonly Part[] {
+function encodeResponse(
+  { request }: ClientRequest,
+  response: unknown,
+): readonly (Uint8Array | FileSlice)[] {
   const { handler, apiVersion, correlationId } = request;
   const writer = new Writer();
   writeResponseFrame(writer, handler.api, apiVersion, correlationId, response);
-  return writer.take();
+  // The codec does not know the storage, but every part that is not in memory comes from there.
+  return writer.take() as readonly (Uint8Array | FileSlice)[];
 }

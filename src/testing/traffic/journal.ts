@@ -24,7 +24,7 @@ const MAX_DROPPED_WEIGHT = 10_000;
 const MAX_DROPPED_SHARE = 1 / 4;
 
 /** An entry whose request may still be running. */
-export type OpenEntry = { -readonly [field in keyof JournalEntry]: JournalEntry[field] };
+export type OpenEntry = { -readonly [Field in keyof JournalEntry]: JournalEntry[Field] };
 
 /**
  * A bounded queue of entries. It remembers the names in the entries that it has dropped, so that it
@@ -97,6 +97,16 @@ export class Journal {
     return [...this.#droppedByKey.values()].some((entry) => matchesFilter(entry, filter));
   }
 
+  clear(): void {
+    this.#idleByKey.clear();
+    this.#droppedByKey.clear();
+    this.#droppedWeight = 0;
+    this.#droppedApis.clear();
+    this.#entries = [];
+    this.#startIndex = 0;
+    this.#totalWeight = 0;
+  }
+
   #dropOldest(): void {
     const entry = this.#entries[this.#startIndex];
     invariant(entry !== undefined, 'a journal that exceeds its limit has an entry');
@@ -109,20 +119,11 @@ export class Journal {
     const { api } = entry;
     const key = toFilterKey(entry);
     if (this.#idleByKey.get(key) === entry) this.#idleByKey.delete(key);
+
     if (this.#droppedApis.has(api) || this.#droppedByKey.has(key)) return;
     this.#droppedWeight += weighEntry(entry);
     if (this.#droppedWeight > MAX_DROPPED_WEIGHT) this.#droppedApis.add(api);
     else this.#droppedByKey.set(key, entry);
-  }
-
-  clear(): void {
-    this.#idleByKey.clear();
-    this.#droppedByKey.clear();
-    this.#droppedWeight = 0;
-    this.#droppedApis.clear();
-    this.#entries = [];
-    this.#startIndex = 0;
-    this.#totalWeight = 0;
   }
 }
 

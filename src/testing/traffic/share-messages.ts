@@ -88,6 +88,7 @@ function removeFromSession(body: ShareRequest, partitions: readonly SharePartiti
     topicId,
     partitions: [partition],
   }));
+  // A request that opens or closes a session has no partitions to forget.
   const continuesSession = body.shareSessionEpoch > 0;
   const forgottenTopicsData = continuesSession ? [...body.forgottenTopicsData, ...removals] : [];
   Object.assign(body, { forgottenTopicsData, maxWaitMs: 0 });

@@ -60,7 +60,7 @@ export async function stopKafkaJsConsumers(traffic: Traffic, clock: Clock): Prom
     .map(({ clientId }) => clientId);
   const mayBeKafkaJs = ({ clientId }: ClientConnection) => !nonKafkaJsClientIds.includes(clientId);
 
-  // The stage is never removed, because the broker stops next.
+  // The stage takes the place of injected faults. It is never removed, as the broker stops next.
   traffic.addStage({
     type: 'fault',
     handle(call, next) {

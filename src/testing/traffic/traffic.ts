@@ -40,6 +40,7 @@ export interface ClientRequest {
   readonly traffic: Traffic;
 }
 
+/** When and where a member of a group has sent a request. */
 interface MemberRequest {
   /** The monotonic time of the request, which `advanceTime` does not affect. */
   readonly timeMs: number;
@@ -67,7 +68,15 @@ interface HelperHooks {
   reset(): void;
 }
 
-/** The order in which a request passes through the stages. */
+/**
+ * The order in which a request passes through the stages:
+ * - `fault` applies injected faults. Of several such stages, only the newest runs.
+ * - `check` observes and fails requests for `checkGuarantee()`.
+ * - `redelivery` makes groups process records twice.
+ * - `clients` tracks and adjusts the clients that keep running across a reset.
+ * - `rejoin` forces members to join their groups again.
+ * - `handler` lets the broker respond.
+ */
 const STAGE_ORDER = ['fault', 'check', 'redelivery', 'clients', 'rejoin', 'handler'] as const;
 
 /** A middleware that observes, changes, delays or answers requests. */
@@ -93,7 +102,7 @@ export class Traffic implements RequestInterceptor {
   readonly #pendingWrites = new Set<PendingWrite>();
   readonly #lastMemberRequests = new BoundedMap<string, MemberRequest>(MAX_GROUPS);
   #topicsBeforeTest: ReadonlySet<string> = new Set();
-  #endsBeforeTest: ReadonlyMap<string, Offset> = new Map();
+  #endOffsetsBeforeTest: ReadonlyMap<string, Offset> = new Map();
   /** The helpers load on first use. Until then, there are no faults. */
   #helpers: HelperHooks | undefined;
   readonly #idleRequests = new IdleRequests();
@@ -141,8 +150,8 @@ export class Traffic implements RequestInterceptor {
   }
 
   /** By `toPartitionName`, where the partitions ended at the last `startTest()`. */
-  get endsBeforeTest(): ReadonlyMap<string, Offset> {
-    return this.#endsBeforeTest;
+  get endOffsetsBeforeTest(): ReadonlyMap<string, Offset> {
+    return this.#endOffsetsBeforeTest;
   }
 
   attachHelpers(helpers: HelperHooks): void {
@@ -228,7 +237,7 @@ export class Traffic implements RequestInterceptor {
 
   setStateBeforeTest(topics: ReadonlySet<string>, endOffsets: ReadonlyMap<string, Offset>): void {
     this.#topicsBeforeTest = topics;
-    this.#endsBeforeTest = endOffsets;
+    this.#endOffsetsBeforeTest = endOffsets;
   }
 
   /** Forgets what the previous test has written, and the groups whose consumers it has closed. */
@@ -236,12 +245,13 @@ export class Traffic implements RequestInterceptor {
     this.#writtenTopics.clear();
     this.#producedTopics.clear();
 
+    // A `MemberRequest` identifies its connection only by the status object.
     const consumersByStatus = new Map(
       Array.from(this.#connections.values(), ({ status, consumer }) => [status, consumer]),
     );
     // Many tests have their own consumers. The next test must not wait for those to come back.
-    for (const [groupId, { connection }] of this.#lastMemberRequests) {
-      const memberId = consumersByStatus.get(connection)?.membership.memberId;
+    for (const [groupId, { connection: status }] of this.#lastMemberRequests) {
+      const memberId = consumersByStatus.get(status)?.membership.memberId;
       const isMember = memberId && this.coordinators.mayHaveMember(groupId, memberId);
       if (!isMember) this.#lastMemberRequests.delete(groupId);
     }
@@ -251,7 +261,7 @@ export class Traffic implements RequestInterceptor {
   reset(): void {
     this.resetHelpers();
     this.onNextTest();
-    this.#endsBeforeTest = new Map();
+    this.#endOffsetsBeforeTest = new Map();
     this.journal.clear();
     this.#idleRequests.reset();
   }
@@ -327,6 +337,7 @@ export class Traffic implements RequestInterceptor {
     if (error !== undefined) {
       entry.error = errorName(error.code);
     } else if (entry.fault === null) {
+      // A request that a fault has hit is never idle, so that the journal keeps it.
       if (this.#idleRequests.isIdle(request, response)) this.journal.markIdle(entry);
       this.#idleRequests.onSuccess(request);
     }
@@ -334,6 +345,7 @@ export class Traffic implements RequestInterceptor {
   }
 }
 
+/** Whether the request arrives on a controller's listener, or has the client id of a broker. */
 function isFromNode({ session, clientId }: InFlightRequest): boolean {
   return session.listenerType !== 'broker' || BROKER_CLIENT_ID.test(clientId ?? '');
 }

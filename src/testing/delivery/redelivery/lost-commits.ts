@@ -143,12 +143,12 @@ export class LostCommits implements Stage {
 
   /** Returns what the group has read and committed since the test began. A range may be empty. */
   #listCommitsOfTest({ groupId, partitions }: Group): OffsetRange[] {
-    const { reads, endsBeforeTest } = this.cluster.traffic;
+    const { reads, endOffsetsBeforeTest } = this.cluster.traffic;
     return reads.listPartitionReads(groupId, this.#nodes.image).map((read) => {
       const name = toPartitionName(read);
       const to =
         partitions.find((partition) => toPartitionName(partition) === name)?.committedOffset ?? 0;
-      const from = Math.max(read.offset ?? to, endsBeforeTest.get(name) ?? 0);
+      const from = Math.max(read.offset ?? to, endOffsetsBeforeTest.get(name) ?? 0);
       return { topic: read.topic, partition: read.partition, from, to };
     });
   }
