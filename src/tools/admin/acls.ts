@@ -111,25 +111,30 @@ export async function deleteAcls(
   return sortDistinct(client, deletedAcls);
 }
 
-const encodeFilter = (filter: AclFilter) => ({
-  resourceTypeFilter: filter.resourceType ? RESOURCES[filter.resourceType] : ANY,
-  resourceNameFilter: filter.name ?? null,
-  patternTypeFilter: filter.patternType ? PATTERN_TYPES[filter.patternType] : ANY,
-  principalFilter: filter.principal ?? null,
-  hostFilter: filter.host ?? null,
-  operation: filter.operation ? OPERATIONS[filter.operation] : ANY,
-  permissionType: filter.permission ? PERMISSIONS[filter.permission] : ANY,
-});
+function encodeFilter(filter: AclFilter) {
+  return {
+    resourceTypeFilter: filter.resourceType ? RESOURCES[filter.resourceType] : ANY,
+    resourceNameFilter: filter.name ?? null,
+    patternTypeFilter: filter.patternType ? PATTERN_TYPES[filter.patternType] : ANY,
+    principalFilter: filter.principal ?? null,
+    hostFilter: filter.host ?? null,
+    operation: filter.operation ? OPERATIONS[filter.operation] : ANY,
+    permissionType: filter.permission ? PERMISSIONS[filter.permission] : ANY,
+  };
+}
 
-const decodeAcl = (acl: EncodedAcl): Acl => ({
-  resourceType: decodeName(RESOURCES, acl.resourceType),
-  name: acl.resourceName,
-  patternType: decodeName(STORED_PATTERN_TYPES, acl.patternType),
-  principal: acl.principal,
-  host: acl.host,
-  operation: decodeName(OPERATIONS, acl.operation),
-  permission: decodeName(PERMISSIONS, acl.permissionType),
-});
+/** The order of the fields is the order by which `sortDistinct` sorts. */
+function decodeAcl(acl: EncodedAcl): Acl {
+  return {
+    resourceType: decodeName(RESOURCES, acl.resourceType),
+    name: acl.resourceName,
+    patternType: decodeName(STORED_PATTERN_TYPES, acl.patternType),
+    principal: acl.principal,
+    host: acl.host,
+    operation: decodeName(OPERATIONS, acl.operation),
+    permission: decodeName(PERMISSIONS, acl.permissionType),
+  };
+}
 
 function decodeName<Name extends string>(codes: Record<Name, number>, code: number): Name {
   for (const name in codes) {
@@ -138,7 +143,7 @@ function decodeName<Name extends string>(codes: Record<Name, number>, code: numb
   throw new ChannelError('malformed', `an ACL contains the unknown code ${code}`);
 }
 
-/** Sorts ACLs field by field. Removes duplicates, because several filters can match one ACL. */
+/** Sorts ACLs by their JSON. Removes duplicates, because several filters can match one ACL. */
 async function sortDistinct(client: ClusterClient, acls: Iterable<Acl>): Promise<Acl[]> {
   const { clock } = client.platform;
   const aclsByJson = new Map<string, Acl>();

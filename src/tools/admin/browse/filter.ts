@@ -42,7 +42,7 @@ export interface Filter {
 
 /** Content with the ranges that match the filter (marks), which the console highlights. */
 export interface MarkedContent extends Content {
-  /** The size of the raw bytes, before decoding. */
+  /** The size of the raw bytes, before decoding. For the name of a header, its string length. */
   readonly size: number;
   /** The marks are sorted and do not overlap. */
   readonly marks: readonly Mark[];
@@ -99,6 +99,7 @@ export class Matcher {
     const isMatch =
       this.#matchesSearch(record) &&
       this.filter.conditions.every((condition) => this.#matchesCondition(record, condition));
+    // The cache has only the parts that the filter has needed.
     const cache = this.#cache;
     if (cache?.record === record && (hasSchemaError(cache.key) || hasSchemaError(cache.value))) {
       this.#undecodedOffsets.push(record.offset);
@@ -116,12 +117,13 @@ export class Matcher {
   /** Returns the start of a field's values with commas between them, or null if it has none. */
   formatField(record: SearchableRecord, field: Field, maxLength: number): string | null {
     const excerpts: string[] = [];
-    let length = 0;
+    let estimatedLength = 0;
     for (const { encoding, text } of this.#readValues(record, field)) {
       const excerpt = encoding === 'json' ? compactJson(text, maxLength) : text.slice(0, maxLength);
       excerpts.push(toDisplayText(excerpt, encoding));
-      length += excerpt.length + 1;
-      if (length >= maxLength) break;
+      // The extra character makes empty values count too, so that many of them end the loop.
+      estimatedLength += excerpt.length + 1;
+      if (estimatedLength >= maxLength) break;
     }
     return excerpts.length === 0 ? null : excerpts.join(', ').slice(0, maxLength);
   }
@@ -298,6 +300,7 @@ function compareWithOperand(value: FieldValue, { operator, operand, isQuoted }: 
   const isString = value.encoding !== 'json' || value.text.startsWith('"');
   const text = toPlainText(value);
   const kind = isString ? value.kind : undefined;
+  // A string with a logical type, such as a date, compares as the number that it stands for.
   if (kind !== undefined && kind !== 'string') {
     const order = orderNumbers(numberOf(kind, text), numberOf(kind, operand));
     if (order !== 'incomparable') return order;
@@ -306,7 +309,10 @@ function compareWithOperand(value: FieldValue, { operator, operand, isQuoted }: 
   // If the schema declares a string, 1.1 and 1.10 are not equal.
   const isTextEquality = kind === 'string' && (operator === '=' || operator === '!=');
   if (!isQuoted && !isTextEquality && isJsonNumber(operand)) return orderNumbers(text, operand);
+
+  // Other JSON, such as `true`, has no order, and equals only the same text without quotes.
   if (!isString) return !isQuoted && text === operand ? 'equal' : 'incomparable';
+  // Without quotes, `null` never means the string "null".
   if (!isQuoted && operand === 'null') return 'incomparable';
 
   const operandText = toContentText(operand, value.encoding);

@@ -12,7 +12,8 @@ import type { Matcher } from './filter';
 
 /**
  * How a transaction ended. `unknown` means that it is after the last stable offset, where a Fetch
- * response does not list aborted transactions, and that its marker was not fetched.
+ * response does not list aborted transactions, and that its marker was not fetched. Only `read.ts`
+ * finds out that a transaction is still `open`.
  */
 export type Outcome = 'committed' | 'aborted' | 'open' | 'unknown';
 
@@ -31,7 +32,7 @@ export interface BatchRange extends FetchedBatches, TopicPartition {
 export interface ScanProgress {
   /** The first offset that was not scanned. */
   nextOffset: Offset;
-  /** The uncompressed size of the scanned records. */
+  /** The uncompressed size of the scanned records. An unreadable batch adds `MAX_SCAN_BYTES`. */
   scannedBytes: number;
 }
 
@@ -149,6 +150,7 @@ function findOutcomes(
     openPositionsByProducer.set(producerId, openPositions);
     openPositions.push(position);
 
+    // A batch gets a provisional outcome, which the next marker of its producer replaces.
     const marker = transactionMarkerOf(bytes, position)?.type;
     if (marker !== undefined) {
       const outcome = marker === 'abort' ? 'aborted' : 'committed';
