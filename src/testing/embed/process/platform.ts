@@ -35,10 +35,12 @@ export function createProcessPlatform(
 function createProcessOffload(offload: Offload, nodeProcess: VirtualProcess): Offload {
   return {
     run: async (task, input, requester) => {
-      const output = await offload.run(task, input, requester);
-      // A paused process gets the output when it resumes, and a killed one never does.
-      await new Promise<void>((resolve) => nodeProcess.run(resolve));
-      return output;
+      try {
+        return await offload.run(task, input, requester);
+      } finally {
+        // A paused process gets the output or error when it resumes, and a killed one never does.
+        await new Promise<void>((resolve) => nodeProcess.run(resolve));
+      }
     },
     // The other nodes use the same worker thread, so the cluster closes it.
     close: () => Promise.resolve(),

@@ -106,6 +106,19 @@ describe('a paused process', () => {
     expect(received).toBe('hello');
   });
 
+  test('gets the error of an offloaded task only when it continues', async () => {
+    const { world, machine, one, lives } = new Nodes();
+    jest.spyOn(machine.offload, 'run').mockRejectedValue(new Error('the task failed'));
+    const onError = jest.fn();
+    one.offload.run({} as never, {} as never).catch(onError);
+    lives[0].pause();
+    await world.advance(100);
+    expect(onError).not.toHaveBeenCalled();
+    lives[0].resume();
+    await world.advance(100);
+    expect(onError).toHaveBeenCalled();
+  });
+
   test('receives what was sent to it when it continues', async () => {
     const nodes = new Nodes();
     const link = await nodes.connect();
