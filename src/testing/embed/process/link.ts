@@ -133,7 +133,7 @@ export class ProcessLink implements Link, LinkOwner {
 
     // The owner sees the close in the next turn, but the other side only once the block has ended.
     this.#queuedActions = [];
-    if (base !== undefined) this.#queuedActions.push(() => base.destroy());
+    if (base !== undefined) this.#queuedActions.push(() => base.destroy(mode));
     this.nodeProcess.runLater(() => this.#reportClosed());
   }
 

@@ -208,6 +208,17 @@ describe('disconnected nodes', () => {
     expect(nodes.closed).toEqual(['one', 'other']);
   });
 
+  test('keep a reset until they are reconnected', async () => {
+    const nodes = new Nodes();
+    const connectBase = jest.spyOn(nodes.machine.network, 'connect');
+    const link = await nodes.connect();
+    const destroyBase = jest.spyOn(connectBase.mock.results[0]?.value, 'destroy');
+    nodes.faults.separate(1, 2);
+    link.destroy('reset');
+    nodes.faults.heal(1, 2);
+    expect(destroyBase).toHaveBeenCalledWith('reset');
+  });
+
   test('can connect only after they are reconnected', async () => {
     const nodes = new Nodes();
     await nodes.connect();
