@@ -47,6 +47,8 @@ export class ProcessNetwork implements Network {
     const peerId = this.reachability.findNodeByPort(options.port);
     const isCutOff = (): boolean => peerId !== undefined && this.reachability.isCutOffFrom(peerId);
     const link = this.#createLink(() => this.nodeProcess.isPaused || isCutOff());
+    // Code of a killed node can still be running, and must not reach the other nodes.
+    if (this.nodeProcess.isKilled) link.kill();
     link.connect(options, owner, (baseOwner) => this.base.connect(options, baseOwner));
     return link;
   }

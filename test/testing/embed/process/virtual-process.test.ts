@@ -146,6 +146,15 @@ describe('a killed process', () => {
     expect(nodes.closed).toEqual(['other']);
   });
 
+  test('opens no new connection', async () => {
+    const nodes = new Nodes();
+    nodes.lives[0].kill();
+    const link = await nodes.connect();
+    link.write(Buffer.from('hello'));
+    await nodes.world.advance(100);
+    expect(nodes.received).toBe('');
+  });
+
   test('leaves no timer on the clock of the machine, which would keep it in memory', async () => {
     const { world, machine, one, lives } = new Nodes();
     const due = jest.fn();
