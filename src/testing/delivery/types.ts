@@ -42,7 +42,7 @@ export interface DeliveryHelpers {
 
 /** What `checkGuarantee`, holds and presets call. `plumbing.ts` hides it from users. */
 export interface DeliveryCalls {
-  /** Rejects if `redeliver` has redelivered nothing to this group, or to any of its groups. */
+  /** Rejects if a call of `redeliver` has redelivered nothing. By default, checks all groups. */
   checkRedelivered(group?: string): Promise<void>;
   /** Starts a check, and runs it until it first needs one of the user's functions. */
   startCheck(options: CheckRequest): Promise<CheckStep>;

@@ -60,8 +60,8 @@ export async function startBrokerInChild({
 
   // The child always opens its control port, but this user has not asked to see it.
   const { OTTLA_URL, OTTLA_TOKEN, ...env } = remoteBroker.env;
-  const withoutControlPort = { controlUrl: undefined, controlToken: undefined, env };
-  return { ...broker, ...withoutControlPort };
+  const hiddenControlFields = { controlUrl: undefined, controlToken: undefined, env };
+  return { ...broker, ...hiddenControlFields };
 }
 
 /** Spawns the child, and turns its messages and its exit into promises. */

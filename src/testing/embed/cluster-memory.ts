@@ -30,12 +30,7 @@ export class ClusterMemory {
   ) {
     this.account = new MemoryAccount({
       warn,
-      measureUnreplicated: () => {
-        // A single node has no followers.
-        if (this.#disks.size === 1) return 0;
-        this.#refreshImage();
-        return this.#measureUnreplicatedBytes();
-      },
+      measureUnreplicated: () => this.#measureUnreplicatedBytes(),
     });
   }
 
@@ -53,6 +48,9 @@ export class ClusterMemory {
   }
 
   #measureUnreplicatedBytes(): number {
+    // A single node has no followers.
+    if (this.#disks.size === 1) return 0;
+    this.#refreshImage();
     if (this.#image === undefined) return 0;
 
     const dirSizes = new Map<NodeId, ReadonlyMap<string, number>>();

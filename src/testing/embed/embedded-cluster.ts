@@ -96,7 +96,8 @@ export class EmbeddedCluster implements TestCluster {
       beforeOutage: (nodeId) => this.clients.beforeOutage(nodeId),
       beforeClients: async (node) => {
         // After a restart, a node finds the users and ACLs in the metadata log.
-        if (this.#initialMetadata === undefined) await initialAccess?.applyTo(node);
+        const isFirstStart = this.#initialMetadata === undefined;
+        if (isFirstStart) await initialAccess?.applyTo(node);
       },
       afterRestart: async (nodeId) => this.afterRestart?.(nodeId),
       isStopped: () => this.isStopped,
@@ -171,7 +172,7 @@ export class EmbeddedCluster implements TestCluster {
         token: this.#ensureConsoleToken(),
         listRunningNodes: () => this.running,
         describeOutage: () => node.outageMessage,
-        getBootstrapServers: () => this.#advertisedAddresses.join(','),
+        getBootstrapServers: () => this.#bootstrapAddresses.join(','),
         now: () => this.time.clock.wallMs(),
         getControls: () => this.controls,
       },
@@ -179,7 +180,7 @@ export class EmbeddedCluster implements TestCluster {
   }
 
   /** The first address that each node advertises. A node has none before its first start. */
-  get #advertisedAddresses(): string[] {
+  get #bootstrapAddresses(): string[] {
     return this.nodes
       .map(({ listeners }) => advertisedAddresses(listeners)[0])
       .filter((address) => address !== undefined);
@@ -299,8 +300,8 @@ export class EmbeddedCluster implements TestCluster {
 
   get #hasControllerMajority(): boolean {
     const controllers = this.nodes.filter(({ isController }) => isController);
-    const voters = controllers.filter(({ isVoting }) => isVoting);
-    return voters.length > controllers.length / 2;
+    const liveVoters = controllers.filter(({ isVoting }) => isVoting);
+    return liveVoters.length > controllers.length / 2;
   }
 
   async #stop(): Promise<void> {
@@ -309,6 +310,7 @@ export class EmbeddedCluster implements TestCluster {
     for (const node of this.nodes) node.resume();
 
     try {
+      // If one node fails to stop, the cleanup does not wait for the others.
       await Promise.all(this.nodes.map((node) => node.stop()));
     } finally {
       this.#memory?.close();

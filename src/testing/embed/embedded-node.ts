@@ -69,7 +69,7 @@ export class EmbeddedNode implements ClusterNode {
   readonly properties: Properties;
   readonly #setup: EmbeddedSetup;
   readonly #disk: Disk;
-  readonly #cluster: ClusterContext;
+  readonly #context: ClusterContext;
   #listeners: readonly BoundListener[] = [];
 
   /** A stop or a kill resets this at once, while a shutdown continues in `#previousProcess`. */
@@ -91,15 +91,15 @@ export class EmbeddedNode implements ClusterNode {
   /** Counts stops and kills, so that a start can tell whether one happened while it waited. */
   #stopCount = 0;
 
-  constructor(setup: EmbeddedSetup, disk: Disk, cluster: ClusterContext) {
+  constructor(setup: EmbeddedSetup, disk: Disk, context: ClusterContext) {
     const { plan } = setup;
     this.nodeId = Number(idOf(plan));
     this.isController = isController(plan);
     this.properties = toSettings(plan);
-    for (const { port } of plan.listeners) cluster.networkPartitions.addPort(this.nodeId, port);
+    for (const { port } of plan.listeners) context.networkPartitions.addPort(this.nodeId, port);
     this.#setup = setup;
     this.#disk = disk;
-    this.#cluster = cluster;
+    this.#context = context;
   }
 
   /**
@@ -133,11 +133,12 @@ export class EmbeddedNode implements ClusterNode {
     return nodeProcess.isPaused ? 'This node is paused.' : undefined;
   }
 
-  /** The running instance, or undefined while the node is stopped. Each start creates a new one. */
+  /** The instance of the current run, also for a mere controller. Undefined unless started. */
   get broker(): KafkaNode | undefined {
     return this.#lifecycle.broker;
   }
 
+  /** A node that is still starting counts as stopped, because it accepts no clients yet. */
   get state(): ClusterNode['state'] {
     const { phase, nodeProcess } = this.#lifecycle;
     if (phase !== 'started') return 'stopped';
@@ -151,7 +152,7 @@ export class EmbeddedNode implements ClusterNode {
 
   kill(): void {
     this.#cancelStart();
-    this.#cluster.beforeOutage(this.nodeId);
+    this.#context.beforeOutage(this.nodeId);
     this.#previousProcess = this.#lifecycle.nodeProcess ?? this.#previousProcess;
     // This also ends a process that is still stopping.
     this.#previousProcess?.kill();
@@ -160,7 +161,7 @@ export class EmbeddedNode implements ClusterNode {
 
   stop(): Promise<void> {
     this.#cancelStart();
-    this.#cluster.beforeOutage(this.nodeId);
+    this.#context.beforeOutage(this.nodeId);
     this.#stopping ??= keepProcessAlive(() => this.#stop()).finally(() => {
       this.#stopping = undefined;
     });
@@ -192,7 +193,7 @@ export class EmbeddedNode implements ClusterNode {
     const killed = new Promise<void>((resolve) => nodeProcess.addListener({ onKill: resolve }));
     this.#isHandingOver = true;
     try {
-      await this.#cluster.shutdowns.join(() => Promise.race([killed, broker.controlledShutdown()]));
+      await this.#context.shutdowns.join(() => Promise.race([killed, broker.controlledShutdown()]));
     } finally {
       this.#isHandingOver = false;
     }
@@ -211,7 +212,7 @@ export class EmbeddedNode implements ClusterNode {
 
   async restart(): Promise<void> {
     await this.start();
-    await this.#cluster.afterRestart(this.nodeId);
+    await this.#context.afterRestart(this.nodeId);
   }
 
   /**
@@ -224,10 +225,9 @@ export class EmbeddedNode implements ClusterNode {
       if (this.#starting === starting) this.#starting = undefined;
     });
     this.#starting = starting;
-    // Dropping the results keeps each restart from retaining those of all earlier ones.
-    this.#allStartsSettled = Promise.allSettled([this.#allStartsSettled, starting]).then(
-      () => undefined,
-    );
+    const results = Promise.allSettled([this.#allStartsSettled, starting]);
+    // The results are dropped, or they would nest more deeply with each restart.
+    this.#allStartsSettled = results.then(() => undefined);
     return starting;
   }
 
@@ -238,6 +238,7 @@ export class EmbeddedNode implements ClusterNode {
     if (this.state === 'stopped') await this.start();
   }
 
+  /** Its own stop runs before `start` sets `#starting`, and so does not cancel this start. */
   async #stopAndStart(): Promise<void> {
     // Without a process there is nothing to stop, but an earlier stop may still be in progress.
     const stopping = this.#lifecycle.phase === 'stopped' ? this.#stopping : this.stop();
@@ -246,7 +247,7 @@ export class EmbeddedNode implements ClusterNode {
     if (stopping !== undefined) await stopping;
 
     if (this.#stopCount !== stopCount) throw new OperatorError(this.#cancelledStartMessage);
-    if (this.#cluster.isStopped()) {
+    if (this.#context.isStopped()) {
       throw new OperatorError('A node cannot be restarted after stop().');
     }
     await this.#startProcess();
@@ -257,8 +258,8 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   async #startProcess(): Promise<void> {
-    const nodeProcess = new VirtualProcess(this.#cluster.platform.clock);
-    // The new node keeps the variables of this scope alive, so none may refer to the old process.
+    const nodeProcess = new VirtualProcess(this.#context.platform.clock);
+    // A variable for the old process would leak it, because the closure below retains this scope.
     const portsReleased = this.#previousProcess?.waitForPendingListens();
     this.#lifecycle = { phase: 'starting', nodeProcess };
 
@@ -284,12 +285,12 @@ export class EmbeddedNode implements ClusterNode {
     if (this.#previousProcess?.isKilled) this.#previousProcess = undefined;
 
     const { settings } = broker.services;
-    this.#cluster.traffic.journal.setLimit(settings.get('ottla.request.journal.size'));
+    this.#context.traffic.journal.setLimit(settings.get('ottla.request.journal.size'));
     broker.failed.catch((error: unknown) => this.#onFailure(nodeProcess, error));
   }
 
   async #startBroker(nodeProcess: VirtualProcess): Promise<KafkaNode> {
-    const { networkPartitions, traffic, beforeClients } = this.#cluster;
+    const { networkPartitions, traffic, beforeClients } = this.#context;
     const { format, plan, localHost } = this.#setup;
     // A listener keeps the free port that it had before, so that clients find the node.
     const listeners = plan.listeners.map((listener) => {
@@ -298,7 +299,7 @@ export class EmbeddedNode implements ClusterNode {
       return { ...listener, port: boundListener?.port ?? ANY_FREE_PORT };
     });
     const platform = createProcessPlatform(
-      { ...this.#cluster.platform, disk: this.#disk },
+      { ...this.#context.platform, disk: this.#disk },
       nodeProcess,
       this.nodeId,
       networkPartitions,
@@ -324,7 +325,7 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   partition(...from: readonly NodeId[]): void {
-    const { nodeIds, networkPartitions } = this.#cluster;
+    const { nodeIds, networkPartitions } = this.#context;
     for (const peerId of from) {
       if (nodeIds.includes(peerId)) continue;
       throw new ArgumentError(
@@ -337,7 +338,7 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   heal(): void {
-    const { nodeIds, networkPartitions } = this.#cluster;
+    const { nodeIds, networkPartitions } = this.#context;
     for (const peerId of nodeIds) networkPartitions.heal(this.nodeId, peerId);
   }
 
@@ -345,6 +346,6 @@ export class EmbeddedNode implements ClusterNode {
     // After a kill, the node's work fails because it has lost its disk. That is not a bug.
     if (nodeProcess.isKilled) return;
     if (this.#lifecycle.nodeProcess === nodeProcess) this.kill();
-    this.#cluster.onFailure(error);
+    this.#context.onFailure(error);
   }
 }

@@ -7,11 +7,11 @@ import type { ListeningSocket, Network, Random } from '../../platform/platform';
  */
 const FIRST_CANDIDATE_PORT = 15_000;
 const CANDIDATE_COUNT = 15_000;
-const MAX_ATTEMPTS = 200;
+const RETRIED_ATTEMPTS = 200;
 
 /**
  * Returns `count` different ports that are free at the moment. Rejects with the error of `listen`
- * if an attempt after the first MAX_ATTEMPTS fails.
+ * if an attempt after the first RETRIED_ATTEMPTS fails.
  */
 export async function findFreePorts(
   network: Pick<Network, 'listen'>,
@@ -27,7 +27,7 @@ export async function findFreePorts(
         sockets.push(await network.listen({ host: '127.0.0.1', port }, rejectConnection));
       } catch (error) {
         // The port is most likely in use, and the next attempt tries another one.
-        if (attempt >= MAX_ATTEMPTS) throw error;
+        if (attempt >= RETRIED_ATTEMPTS) throw error;
       }
     }
     return sockets.map(({ port }) => port);

@@ -23,6 +23,8 @@ import { EmbeddedCluster } from './embedded-cluster';
 import { createPlatform, IN_MEMORY_DATA_DIR, type Running, toClusterOptions } from './start-common';
 import { planTopics } from './topics';
 
+const DEFAULT_HOST = 'localhost';
+
 /** The result of `startBroker()`: the broker's addresses, its controls and the test helpers. */
 export interface RunningBroker extends Running {
   /** The host to which clients connect. */
@@ -80,7 +82,7 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
 }
 
 async function startInThisProcess(options: StartBrokerOptions): Promise<RunningBroker> {
-  const { host = 'localhost', advertisedHost = host, dataDir, logLevel = 'silent' } = options;
+  const { host = DEFAULT_HOST, advertisedHost = host, dataDir, logLevel = 'silent' } = options;
   const platform = createPlatform(options);
   const defaults = buildDefaultSettings(platform.disk, dataDir);
   const userSettings = resolvePlaceholders(collectSettings(options), platform);
@@ -93,6 +95,7 @@ async function startInThisProcess(options: StartBrokerOptions): Promise<RunningB
 
   const cluster = new EmbeddedCluster(platform, [setup], { ...toClusterOptions(options), access });
   await cluster.start(planTopics(options.topics));
+  // The hosts are looked up only with an explicit `logLevel`, and not with `logFile` alone.
   if (logLevel !== 'silent') void warnOfUnknownHosts(cluster.runningNode.listeners, platform.log);
   return withHelpers(cluster, options, toRunningBroker(cluster, toClientSecurity(access)));
 }
@@ -109,7 +112,7 @@ function buildDefaultSettings(disk: Disk, dataDir: string | undefined): Properti
  * `listeners` is combined with an option for the address.
  */
 function planNode(settings: Properties, options: StartBrokerOptions): NodePlan {
-  const { host = 'localhost', advertisedHost } = options;
+  const { host = DEFAULT_HOST, advertisedHost } = options;
   const hasAddressOption = (options.port ?? options.host ?? advertisedHost) !== undefined;
   if (hasAddressOption && settings.has('listeners')) {
     throw new ArgumentError(

@@ -98,6 +98,7 @@ export async function startNodes(
 
   const setups = planNodes(layout, settings, access);
   const cluster = new EmbeddedCluster(platform, setups, { ...toClusterOptions(options), access });
+  // Only the first node's directory is checked, so a cluster with other node ids goes unnoticed.
   if (dataDir !== undefined) claimDir(platform, resolveNodeDir(dataDir, firstId));
   await cluster.start(planTopics(options.topics));
   return withHelpers(cluster, options, toRunningCluster(cluster, toClientSecurity(access)));
@@ -115,6 +116,7 @@ function planNodes(
 
   const takenHttpPorts = new Set<number>();
   return membersOf(layout).map(({ plan, format }) => {
+    // This adds the node's ports to `takenHttpPorts`.
     const overrides = withOwnHttpPort(sharedSettings, takenHttpPorts);
     const nodeSettings = new Map([...toSettings(plan), JOURNAL_SIZE_SETTING, ...overrides]);
     return {
@@ -169,12 +171,11 @@ async function choosePorts(
     return port;
   };
 
-  const ports: number[] = [];
-  for (const clientPort of clientPorts) {
-    ports.push(clientPort === ANY_FREE_PORT ? takeSparePort() : clientPort);
-    ports.push(takeSparePort());
-  }
-  return ports;
+  return clientPorts.flatMap((requestedPort) => {
+    const clientPort = requestedPort === ANY_FREE_PORT ? takeSparePort() : requestedPort;
+    const controllerPort = takeSparePort();
+    return [clientPort, controllerPort];
+  });
 }
 
 /** Returns a port for each node. If only the first one has a port, the others count up from it. */

@@ -79,8 +79,9 @@ function parseTopic(text: string): TopicOptions {
 }
 
 /**
- * Returns the topics to create at startup. If a name occurs twice, the later fields win. A topic
- * that exists stays as it is, so that the same options work again with the same data directory.
+ * Returns the topics to create at startup. If a name occurs twice, the later fields win, even if
+ * they are undefined. By default, a topic that exists stays as it is, so that the same options work
+ * again with the same data directory.
  */
 export function planTopics(topics: TopicList = []): PlannedTopic[] {
   const topicsByName = new Map<string, PlannedTopic>();

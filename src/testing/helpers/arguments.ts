@@ -16,7 +16,7 @@ export type Rule = (value: unknown) => string | undefined;
 /** A rule for each option, and no others. `true` leaves the check to the code that uses it. */
 export type OptionRules<Options> = Readonly<Record<keyof Options, Rule | true>>;
 
-/** What an error starts with: the name of a helper in Node.js, or a call that is shown as it is. */
+/** The start of an error. A helper's name is spelled for the user's language, but `call` is not. */
 type Caller = string | { readonly call: string };
 
 /** Limits the cost of the search for a similar name. */
@@ -139,7 +139,7 @@ export function int32(min: number, suffix = ''): Rule {
 export function oneOf(names: readonly string[], expected = `one of ${names.join(', ')}`): Rule {
   return (value) => {
     if (typeof value === 'string' && names.includes(value)) return undefined;
-    // `String` would throw for an object with a field `toString`.
+    // `String` would throw for an object such as `{ toString: 1 }`.
     const text = typeof value === 'string' ? value : inspect(value);
     return `${expected} (the closest is '${closest(text.slice(0, MAX_COMPARED_LENGTH), names)}')`;
   };
@@ -179,6 +179,7 @@ export function toJson(method: string, fields: object): string {
   return JSON.stringify(fields, (_, value) => (typeof value === 'bigint' ? String(value) : value));
 }
 
+/** Does not look for cycles, so a value that contains itself fails with a RangeError. */
 function checkSerializable(method: string, fields: object): void {
   for (const [name, value] of Object.entries(fields)) {
     check(method, name, value, SERIALIZABLE);

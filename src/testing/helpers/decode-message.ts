@@ -10,7 +10,8 @@ import type { Decoding, Message } from './types';
 
 /**
  * Returns the message as the test sees it. With `json`, throws OperatorError if the value is
- * neither JSON nor decodable with its schema.
+ * neither JSON nor decodable with its schema. With `buffer`, adds hidden methods for printing to
+ * the Buffers of `message`.
  */
 export function decodeMessage(
   topic: string,

@@ -41,6 +41,7 @@ const MESSAGE_FIELDS = {
   timestamp: MILLISECONDS,
 };
 
+/** `stringifySchema` has already accepted strings. An array is an Avro union. */
 const SCHEMA = rule('a string or an object', (value) => isObject(value) || Array.isArray(value));
 const SCHEMA_CHOICE = rule(
   'true, or an object like { subject, version, message }',
@@ -83,7 +84,7 @@ export function encodeMessages(
 export function stringifySchema(schema: unknown): string {
   if (typeof schema === 'string' || Buffer.isBuffer(schema)) return String(schema);
   check('registerSchema', 'schema', schema, SCHEMA);
-  return stringifyExactly(toSchemaJson('registerSchema', 'schema', schema));
+  return stringifyExactly(toExactJson('registerSchema', 'schema', schema));
 }
 
 function encodeMessage(path: string, message: NewMessage, choices: SchemaChoices): EncodedMessage {
@@ -92,7 +93,7 @@ function encodeMessage(path: string, message: NewMessage, choices: SchemaChoices
   for (const part of PARTS) {
     const payload = message[part];
     if (choices[part] === undefined || payload === undefined || payload === null) continue;
-    fields[part] = stringifyExactly(toSchemaJson('produce', `${path}.${part}`, payload));
+    fields[part] = stringifyExactly(toExactJson('produce', `${path}.${part}`, payload));
   }
 
   checkFields('produce', path, fields, MESSAGE_FIELDS);
@@ -113,6 +114,7 @@ function encodePayload(path: string, payload: Payload): Buffer {
 /** Serializes like `JSON.stringify`, and validates each nested value on the way. */
 function stringifyPayload(path: string, payload: Payload): string {
   return JSON.stringify(payload, function (this: Record<string, unknown>, key, value: unknown) {
+    // A property with an empty name counts as the root too, which only makes its check stricter.
     const isRoot = key === '';
     const isProperty = !isRoot && !Array.isArray(this);
     // As usual in JSON, such a property is left out. In an array, it would silently become null.
@@ -127,7 +129,7 @@ function stringifyPayload(path: string, payload: Payload): string {
 }
 
 /** Prepares a value for `stringifyExactly`, with bytes and times as schema encoders take them. */
-function toSchemaJson(
+function toExactJson(
   method: 'produce' | 'registerSchema',
   path: string,
   input: unknown,
@@ -146,18 +148,20 @@ function toSchemaJson(
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) {
     return Array.from(value, (item, index) =>
-      toSchemaJson(method, `${path}[${index}]`, item, depth + 1),
+      toExactJson(method, `${path}[${index}]`, item, depth + 1),
     );
   }
   return mapValues({ ...value }, (field, name) =>
-    field === undefined ? undefined : toSchemaJson(method, `${path}.${name}`, field, depth + 1),
+    field === undefined ? undefined : toExactJson(method, `${path}.${name}`, field, depth + 1),
   );
 }
 
+/** The upper bound is that of an unsigned 64-bit integer, which Protobuf has. */
 function isUnsafeInt64(value: number): boolean {
   return Math.abs(value) > Number.MAX_SAFE_INTEGER && Math.abs(value) < 2 ** 64;
 }
 
+/** Knows only the common mistakes. An Error or a nested ArrayBuffer still becomes `{}`. */
 function isPayload(value: unknown): boolean {
   if (typeof value !== 'object') {
     return typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value);

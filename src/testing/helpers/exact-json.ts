@@ -7,7 +7,7 @@ import { invariant } from '../../base/invariant';
 import { isObject } from './arguments';
 import { mapValues } from './map-values';
 
-/** Shorter integers always fit into a `number`, and `BigInt` is slow for longer ones. */
+/** Up to 15 digits fit into a `number`. Above 1,000 digits, `BigInt` would be too slow. */
 const LONG_INTEGER = /^-?\d{16,1000}$/;
 const ESCAPE_QUOTE_OR_NUMBER = /\\.|"|-?\d[\d.eE+-]*/g;
 

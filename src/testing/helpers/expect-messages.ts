@@ -67,8 +67,9 @@ export async function expectMessages(
   if (count > 0) {
     await waitForMessages(source, topic, count, filter, { method: METHOD, namedGroups: groups });
   }
-  let matches = await watchForExcess(expectation, durationMs);
-  matches ??= await readWhenIdle(expectation, { groups, ignoreGroups, ignoreTopics, timeout });
+  const excessMatches = await watchForExcess(expectation, durationMs);
+  const idleOptions = { groups, ignoreGroups, ignoreTopics, timeout };
+  const matches = excessMatches ?? (await readWhenIdle(expectation, idleOptions));
   if (matches.length === count) return matches;
 
   const heading = `Expected ${count} matching messages, but found ${matches.length}:`;

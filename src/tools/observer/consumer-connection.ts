@@ -56,6 +56,9 @@ export const limitLength = (text: string, maxLength = MAX_TRACED_ID_LENGTH): str
 export const toMemberKey = ({ groupId, memberId }: MemberIds): string =>
   JSON.stringify([limitLength(groupId), limitLength(memberId)]);
 
+/** Returns the group id in a result of `toMemberKey`, which shortens a very long one. */
+export const parseGroupIdOfMemberKey = (key: string): string => JSON.parse(key)[0];
+
 /**
  * The relation of a connection to a group.
  *

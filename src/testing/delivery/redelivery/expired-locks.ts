@@ -17,7 +17,8 @@ const AcknowledgeType = { ACCEPT: 1, RELEASE: 2, REJECT: 3 } as const;
 /** A request that names more records passes unchanged, so that it cannot stall the broker. */
 const MAX_ACKNOWLEDGED_RECORDS = 100_000;
 
-// ShareAcknowledge has a subset of the fields of ShareFetch, so these types serve for both.
+// ShareAcknowledge has a subset of the fields of ShareFetch, so these types serve for both. Only
+// the field for the error of an acknowledgement differs.
 type ShareRequest = RequestOf<typeof ShareFetch>;
 type RequestPartition = ShareRequest['topics'][number]['partitions'][number];
 type AcknowledgementBatch = RequestPartition['acknowledgementBatches'][number];
@@ -81,7 +82,7 @@ export class ExpiredLocks implements Stage {
       for (const { partitionIndex, acknowledgementBatches } of partitions) {
         const key = toPartitionKey(groupId, topicId, partitionIndex);
         for (const batch of acknowledgementBatches) {
-          const isChanged = releaseBatch(batch, this.#getOrCreateState(key));
+          const isChanged = rewriteBatch(batch, this.#getOrCreateState(key));
           if (isChanged) changedKeys.add(key);
         }
       }
@@ -89,6 +90,7 @@ export class ExpiredLocks implements Stage {
     return changedKeys;
   }
 
+  /** Notes the records that a member has acquired again, and counts those released here. */
   #noteRedeliveries(groupId: string, key: string, result: PartitionResult): void {
     for (const { firstOffset, lastOffset, deliveryCount } of result.acquiredRecords ?? []) {
       if (deliveryCount === 1) continue;
@@ -115,7 +117,7 @@ export class ExpiredLocks implements Stage {
  * Makes a batch release each record that it accepts or rejects in its first delivery. Returns
  * whether there was such a record.
  */
-function releaseBatch(batch: AcknowledgementBatch, state: PartitionState): boolean {
+function rewriteBatch(batch: AcknowledgementBatch, state: PartitionState): boolean {
   const length = countOffsets(batch);
   const requestedTypes = batch.acknowledgeTypes;
   // A batch has one type for each record, or one for all. The handler rejects anything else.

@@ -29,12 +29,13 @@ import {
   type LostRange,
   LostRanges,
   type OffsetRange,
+  UNKNOWN_MEMBER_ID,
   wasRejected,
 } from './lost-ranges';
 import { type OffsetFetchResponse, OffsetRewriter } from './offset-rewriter';
 
 /** A group that never catches up loses its session after this many commit timeouts. */
-const MAX_POSTPONEMENTS = 3;
+const MAX_COMMIT_TIMEOUTS = 3;
 /** After an abort, a service gets this long to seek back itself, which fails without a session. */
 const SEEK_BACK_TIMEOUT_MS = 3000;
 /** For this long, a Fetch may still come from a session that has ended. */
@@ -106,7 +107,7 @@ export class LostCommits implements Stage {
     return ranges;
   }
 
-  /** Times the first delivery from now, as a Fetch that already waits may not pass this stage. */
+  /** Starts to time the first delivery, because this stage may miss a Fetch that is in flight. */
   expectInput(groupId: string): void {
     this.#times.onFirstDelivery(groupId);
   }
@@ -118,7 +119,8 @@ export class LostCommits implements Stage {
       const owner = members.find(({ assignment }) =>
         assignment[range.topic]?.includes(range.partition),
       );
-      this.ranges.add({ groupId, memberId: owner?.memberId ?? '' }, range, { isRewound: true });
+      const memberId = owner?.memberId ?? UNKNOWN_MEMBER_ID;
+      this.ranges.add({ groupId, memberId }, range, { isRewound: true });
     }
   }
 
@@ -157,6 +159,7 @@ export class LostCommits implements Stage {
   #onHeartbeat({ request }: ClientRequest, next: () => unknown): unknown {
     const member = request.body as MemberIds;
     if (!this.ranges.hasGroup(member.groupId)) return next();
+    // The request will wait, and its bytes belong to the read buffer of the connection.
     copyBuffers(request.body);
     this.#skipDeletedRecords(member.groupId);
     return this.#endSessionIfDue(member).then(next);
@@ -177,16 +180,17 @@ export class LostCommits implements Stage {
     const { groupId } = member;
     const listDueRanges = () =>
       this.#listUnnoticedRanges(groupId).filter(
-        ({ memberId }) => !memberId || memberId === member.memberId,
+        ({ memberId }) => memberId === UNKNOWN_MEMBER_ID || memberId === member.memberId,
       );
     const group = findGroup(this.cluster, groupId);
-    if (!group?.runningMemberIds.includes(member.memberId) || listDueRanges().length === 0) return;
+    if (!group?.runningMemberIds.includes(member.memberId)) return;
+    if (listDueRanges().length === 0) return;
     if (await this.#mustKeepSession(group)) return;
 
     // The ranges may have changed during the await.
     const dueRanges = listDueRanges();
     for (const range of dueRanges) range.state = 'sessionEnded';
-    const isCommitterUnknown = dueRanges.some(({ memberId }) => !memberId);
+    const isCommitterUnknown = dueRanges.some(({ memberId }) => memberId === UNKNOWN_MEMBER_ID);
     const memberIds = isCommitterUnknown ? group.runningMemberIds : [member.memberId];
     await Promise.all(
       memberIds.map((memberId) => removeMember(group.coordinator, { groupId, memberId })),
@@ -202,6 +206,7 @@ export class LostCommits implements Stage {
     const ranges = this.#listUnnoticedRanges(groupId);
     const firstLossMs = Math.min(...ranges.map(({ lostAtMs }) => lostAtMs));
     const nowMs = this.#nodes.clock.monotonicMs();
+    // After a rejection, the wait is for the service to seek back. KafkaJS gets no such time.
     if (ranges.some(wasRejected)) {
       return !group.isKafkaJs && nowMs < firstLossMs + SEEK_BACK_TIMEOUT_MS;
     }
@@ -211,7 +216,7 @@ export class LostCommits implements Stage {
     const lastProgressMs = Math.max(firstLossMs, lastCommitMs);
     const deadlineMs = Math.min(
       lastProgressMs + timeoutMs,
-      firstLossMs + MAX_POSTPONEMENTS * timeoutMs,
+      firstLossMs + MAX_COMMIT_TIMEOUTS * timeoutMs,
     );
     if (nowMs >= deadlineMs) return false;
     if (await this.#hasUncommittedRecords(groupId)) return true;
@@ -233,29 +238,33 @@ export class LostCommits implements Stage {
     return false;
   }
 
-  /** Learns from the fetch offsets whether each group has gone back to its lost records. */
   #onFetch(call: ClientRequest, next: () => unknown): unknown {
-    const { groupIds } = this.ranges;
-    if (groupIds.length === 0) return next();
+    if (this.ranges.groupIds.length === 0) return next();
+    const readerAhead = this.#trackFetchOffsets(call);
+    return readerAhead === undefined ? next() : this.#rejoinKafkaJsEarly(call, next, readerAhead);
+  }
 
-    // This group reads on past a lost range, because its session has not ended yet.
+  /**
+   * Learns from the fetch offsets whether each group has gone back to its lost records. Returns a
+   * group that reads on past them because its session has not ended yet, if there is one.
+   */
+  #trackFetchOffsets(call: ClientRequest): GroupTopic | undefined {
     let readerAhead: GroupTopic | undefined;
     for (const fetch of listFetchedPartitions(call)) {
-      for (const groupId of groupIds) {
+      for (const groupId of this.ranges.groupIds) {
         const range = this.ranges.find(groupId, fetch);
         if (range === undefined || range.state === 'refetched') continue;
         const isFromGroup = isOnlyGroup(fetch.groupIds, groupId);
         if (fetch.offset <= range.from) {
           // A service can also seek back after an abort, or after an ordinary rebalance.
           if (range.state === 'offsetFetched' || isFromGroup) this.#onRefetched(groupId, range);
-        } else if (isFromGroup && range.state === 'lost') {
-          readerAhead = { groupId, topic: fetch.topic };
         } else if (isFromGroup) {
-          this.#onSkipped(groupId, range);
+          if (range.state === 'lost') readerAhead = { groupId, topic: fetch.topic };
+          else this.#onSkipped(groupId, range);
         }
       }
     }
-    return readerAhead === undefined ? next() : this.#rejoinKafkaJsEarly(call, next, readerAhead);
+    return readerAhead;
   }
 
   #onRefetched(groupId: string, range: LostRange): void {

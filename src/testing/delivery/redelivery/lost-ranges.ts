@@ -11,6 +11,9 @@ import type { MemberIds } from '../../../tools/observer/consumer-connection';
 import type { Nodes } from '../../helpers/nodes';
 import { NotReadyError } from '../../helpers/wait';
 
+/** Old versions of TxnOffsetCommit name no member, and a rewound partition may have no owner. */
+export const UNKNOWN_MEMBER_ID = '';
+
 export interface OffsetRange extends TopicPartition {
   readonly from: Offset;
   /** The first offset after the range. */
@@ -31,7 +34,7 @@ export interface LostRange extends OffsetRange {
    * - `refetched`, after a Fetch at that offset. The commit of the last record removes the range.
    */
   state: 'lost' | 'sessionEnded' | 'offsetFetched' | 'refetched';
-  /** The member that committed. Empty if it is unknown, as in old versions of TxnOffsetCommit. */
+  /** The member that committed, or `UNKNOWN_MEMBER_ID`. */
   readonly memberId: string;
   /** The generation or member epoch of the commit. Undefined for a rewound range. */
   readonly generation: number | undefined;

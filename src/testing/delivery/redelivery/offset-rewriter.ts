@@ -9,7 +9,7 @@ import { NO_LEADER_EPOCH } from '../../../protocol/records/batch';
 import { resolveTopicName } from '../../../tools/observer/request-names';
 import type { Nodes } from '../../helpers/nodes';
 import type { ClientRequest } from '../../traffic/traffic';
-import { type LostRange, type LostRanges, wasRejected } from './lost-ranges';
+import { type LostRange, type LostRanges, UNKNOWN_MEMBER_ID, wasRejected } from './lost-ranges';
 
 export type OffsetFetchResponse = ResponseDraft<typeof OffsetFetch>;
 type GroupResult = NonNullable<OffsetFetchResponse['groups']>[number];
@@ -28,7 +28,7 @@ export class OffsetRewriter {
   ) {}
 
   /** Returns the response as it would be if the lost commits had never arrived. */
-  rewrite(call: ClientRequest, response: OffsetFetchResponse): unknown {
+  rewrite(call: ClientRequest, response: OffsetFetchResponse): OffsetFetchResponse {
     const affectedGroupId = call.entry.groups.find((groupId) => this.ranges.hasGroup(groupId));
     if (affectedGroupId === undefined) return response;
 
@@ -43,11 +43,11 @@ export class OffsetRewriter {
     return { ...response, groups };
   }
 
-  #rewriteTopics(
+  #rewriteTopics<Topic extends TopicResult>(
     call: ClientRequest,
     groupId: string,
-    topics: readonly TopicResult[] = [],
-  ): TopicResult[] {
+    topics: readonly Topic[] = [],
+  ): Topic[] {
     return topics.map((topicResult) => {
       const topic = resolveTopicName(topicResult, call.services.image());
       const partitions = topicResult.partitions.map((result) =>
@@ -117,5 +117,6 @@ function isFromNewSession({ connection }: ClientRequest, range: LostRange): bool
   const memberId = connection.consumer?.membership.memberId;
   if (!memberId) return false;
   if (range.state === 'sessionEnded') return true;
-  return range.state === 'lost' && range.memberId !== '' && range.memberId !== memberId;
+  const isOtherMember = range.memberId !== UNKNOWN_MEMBER_ID && range.memberId !== memberId;
+  return range.state === 'lost' && isOtherMember;
 }

@@ -32,6 +32,7 @@ export class RedeliverHelper {
     timeoutMs: number,
   ): Promise<void> {
     const { redeliveries } = this;
+    // The count is read first, because records can be redelivered while the group starts.
     const countAtCall = redeliveries.countRedelivered(groupId);
     let group = await startingGroup;
     // Without this wait, a commit in flight would be neither rolled back nor intercepted.
@@ -52,6 +53,7 @@ export class RedeliverHelper {
     const hasCommitted = committedRanges.length > 0;
     if (!hasCommitted) redeliveries.expectInput(groupId);
 
+    // An unknown number of unread records, which is null, counts as input.
     const hasHadInput = hasCommitted || group.unread !== 0;
     if (!hasHadInput) {
       // Redelivery stays enabled for the rest of the test.
@@ -98,6 +100,7 @@ export class RedeliverHelper {
     return journal.find(filter).length === 0 && !journal.hasDropped(filter);
   }
 
+  /** Disables redelivery and throws OperatorError, unless the count has grown since the call. */
   #requireRedelivery(groupId: string, countAtCall: number): void {
     if (this.redeliveries.countRedelivered(groupId) > countAtCall) return;
     this.redeliveries.disable(groupId);

@@ -8,6 +8,7 @@ import { OperatorError } from '../../../base/operator-error';
 import { sum } from '../../../base/sum';
 import { printWarning } from '../../../platform/process/host-process';
 import { toPartitionName } from '../../../tools/admin/cluster-client';
+import { parseGroupIdOfMemberKey } from '../../../tools/observer/consumer-connection';
 import type { TestCluster } from '../../cluster';
 import type { GroupReader } from '../../helpers/groups';
 import type { Group } from '../../helpers/types';
@@ -52,7 +53,7 @@ export class Redeliveries implements RedeliveryContext {
   readonly #lostCommits: LostCommits;
   readonly #expiredLocks = new ExpiredLocks(this);
   readonly #enabledGroups = new Set<string>();
-  /** A check waits for the redeliveries of its group itself, so the test need not. */
+  /** `checkGuarantee()` waits for the redeliveries of these groups, so the test need not. */
   readonly #groupsUnderCheck = new Set<string>();
   /** The groups with redeliveries since the test's last wait. */
   readonly #unawaitedGroups = new Set<string>();
@@ -154,16 +155,9 @@ export class Redeliveries implements RedeliveryContext {
     this.#lostCommits.reinstate();
   }
 
-  /** Waits until no redelivery is pending, but for at most `MAX_ROUNDS` of them. */
+  /** Waits until no redelivery is pending, but for at most `MAX_ROUNDS` rounds. */
   async waitUntilSettled(timeoutMs: number): Promise<void> {
-    if (this.#enabledGroups.size === 0) return;
-
-    const runningGroups = this.#findConnectedGroups();
-    for (let round = 0; round < MAX_ROUNDS; round++) {
-      const earlierTotal = this.#redeliveredTotal;
-      const hasWaited = await this.#waitForEnabledGroups(runningGroups, timeoutMs);
-      if (!hasWaited && this.#redeliveredTotal === earlierTotal) return;
-    }
+    await this.readWhenSettled(() => Promise.resolve(), timeoutMs);
   }
 
   /**
@@ -173,20 +167,20 @@ export class Redeliveries implements RedeliveryContext {
   async readWhenSettled<T>(read: () => Promise<T>, timeoutMs: number): Promise<T> {
     if (this.#enabledGroups.size === 0) return await read();
 
-    const runningGroups = this.#findConnectedGroups();
+    const connectedGroups = this.#findConnectedGroups();
     for (let round = 0; round < MAX_ROUNDS; round++) {
       const earlierTotal = this.#redeliveredTotal;
       const result = await read();
-      const hasWaited = await this.#waitForEnabledGroups(runningGroups, timeoutMs);
+      const hasWaited = await this.#waitForEnabledGroups(connectedGroups, timeoutMs);
       if (!hasWaited && this.#redeliveredTotal === earlierTotal) return result;
     }
     return await read();
   }
 
   /**
-   * Waits until the group has committed the records that its topics have in `initialGroup`, twice
-   * if a commit is lost, or until its clients are gone. Returns whether it had to wait. Throws
-   * OperatorError if a second commit does not come in time.
+   * Waits until the group has committed all records up to the end offsets in `initialGroup`, twice
+   * if a commit is lost. Returns whether it had to wait. Gives up if the clients are gone or a
+   * first commit times out, and throws OperatorError if a second commit times out.
    */
   async waitForGroup(initialGroup: Group, options: GroupWaitOptions): Promise<boolean> {
     const { timeoutMs, firstCommitTimeoutMs = timeoutMs, wasRunning = true } = options;
@@ -207,7 +201,7 @@ export class Redeliveries implements RedeliveryContext {
 
       // A test may stop its own consumer, but rarely during a wait, so assume that it crashed.
       const awaitsRestart =
-        (wasRunning || hasWaited) && mayRestart(dueRanges, stalledMs, timeoutMs);
+        (wasRunning || hasWaited) && shouldAwaitRestart(dueRanges, stalledMs, timeoutMs);
       if (!this.isRunning(groupId) && !awaitsRestart) {
         if (isRedelivering) this.#stuckFingerprints.set(groupId, fingerprint);
         warnAboutStop(groupId, dueRanges);
@@ -242,7 +236,7 @@ export class Redeliveries implements RedeliveryContext {
 
   /** Waits for each group with redelivery turned on. Returns whether any was unfinished. */
   async #waitForEnabledGroups(
-    runningGroups: ReadonlySet<string>,
+    connectedGroups: ReadonlySet<string>,
     timeoutMs: number,
   ): Promise<boolean> {
     let hasWaitedForAny = false;
@@ -251,7 +245,7 @@ export class Redeliveries implements RedeliveryContext {
       const hasWaited = await this.waitForGroup(group, {
         timeoutMs,
         firstCommitTimeoutMs: getCommitTimeoutMs(findGroup(this.cluster, group.groupId)),
-        wasRunning: runningGroups.has(group.groupId),
+        wasRunning: connectedGroups.has(group.groupId),
       });
       hasWaitedForAny ||= hasWaited;
     }
@@ -306,13 +300,12 @@ export class Redeliveries implements RedeliveryContext {
 
   #findConnectedGroups(): Set<string> {
     const { connected, reconnecting } = this.cluster.traffic.consumers.members;
-    // The key of a member is a JSON array that starts with its group id.
-    return new Set([...connected, ...reconnecting].map((key) => JSON.parse(key)[0]));
+    return new Set([...connected, ...reconnecting].map(parseGroupIdOfMemberKey));
   }
 }
 
 /** Whether to keep waiting for a group that has disconnected with these records still due. */
-function mayRestart(
+function shouldAwaitRestart(
   dueRanges: readonly LostRange[],
   stalledMs: number,
   timeoutMs: number,

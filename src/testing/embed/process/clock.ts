@@ -36,6 +36,7 @@ export class ProcessClock implements Clock {
     return monotonicMs(baseMs - this.#skippedMs);
   }
 
+  /** Unlike `monotonicMs`, this keeps running during a pause. */
   preciseMs(): number {
     return this.base.preciseMs();
   }

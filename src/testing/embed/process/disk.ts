@@ -9,6 +9,7 @@ import type { VirtualProcess } from './virtual-process';
 /** Wraps `disk` for one process. A kill closes its files and releases its locks. */
 export function createProcessDisk(disk: Disk, nodeProcess: VirtualProcess): Disk {
   const files = new Set<DiskFile>();
+  // A released lock stays in this set, because a second `unlock` has no effect.
   const locks = new Set<DiskLock>();
   const unsubscribeCallbacks = new Set<() => void>();
   nodeProcess.addListener({

@@ -99,6 +99,7 @@ export class ProcessLink implements Link, LinkOwner {
     return this.#base?.peerName;
   }
 
+  /** Does not count the writes in `#queuedActions`. */
   get queuedBytes(): number {
     return this.#base?.queuedBytes ?? 0;
   }
@@ -150,6 +151,7 @@ export class ProcessLink implements Link, LinkOwner {
     return this.#standInBuffer;
   }
 
+  /** This needs no queue, because a blocked link has paused the real connection. */
   received(length: number): void {
     if (this.#isKilled) return;
     if (this.#standInBuffer !== undefined) this.#owner?.buffer().set(this.#standInBuffer);
