@@ -3,8 +3,8 @@
  * The form submits these offsets instead of its fields, so it commits exactly what the user saw.
  */
 import { useId, useState } from 'preact/hooks';
-import type { ResetPreview } from '../../../src/tools/console/groups/actions';
-import { type Json, post } from '../../lib/api';
+import type { offsetReset, ResetPreview } from '../../../src/tools/console/groups/actions';
+import { type Json, post, type ResponseOf } from '../../lib/api';
 import {
   formatNumber,
   formatPartition,
@@ -96,7 +96,7 @@ export function ResetForm({ group, onClose }: ResetFormProps) {
   const memberCount = preview?.members ?? group.summary.members;
 
   const commitOffsets = async () => {
-    const { moved: movedCount } = await post<{ moved: number }>('/groups/reset', {
+    const { moved: movedCount } = await post<ResponseOf<typeof offsetReset>>('/groups/reset', {
       group: groupId,
       moves,
     });

@@ -76,7 +76,7 @@ function RebalanceEntry({
   waitingFor,
 }: RebalanceEntryProps) {
   const { reason, causedBy, result } = rebalance;
-  const [cause = '', ...clientReasons] = escapeInvisible(reason).split(CLIENT_REASON_SEPARATOR);
+  const [cause = '', ...clientReasonParts] = escapeInvisible(reason).split(CLIENT_REASON_SEPARATOR);
   const isRunning = rebalance.endMs === null;
   const hasProblem = isRunning || rebalance.kind === 'member_timed_out';
 
@@ -101,8 +101,8 @@ function RebalanceEntry({
         <AwaitedMember rebalance={rebalance} />
         <MembershipChange label="Joined" members={rebalance.joined} causedBy={causedBy} />
         <MembershipChange label="Left" members={rebalance.left} causedBy={causedBy} />
-        {clientReasons.length > 0 && (
-          <LabeledLine label="Client said">{clientReasons.join(' ')}</LabeledLine>
+        {clientReasonParts.length > 0 && (
+          <LabeledLine label="Client said">{clientReasonParts.join(' ')}</LabeledLine>
         )}
         {result && (
           <LabeledLine label={epochLabel}>

@@ -15,7 +15,7 @@ type ExportChunk = ResponseOf<typeof messageExport>;
 const MAX_EXPORT_BYTES = 1024 ** 3;
 
 interface ExportPaneProps {
-  /** The URL parameters that select the records. */
+  /** The URL parameters that select the records. They are strings, so partition 0 is truthy. */
   filter: Params;
   /** The topic, if the filter selects exactly one. */
   singleTopic: string | undefined;
