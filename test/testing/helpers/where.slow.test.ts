@@ -140,6 +140,7 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
   test.each<[string, MessagesOptions]>([
     ['mixed', { where: { value: { item: 'cake' } } }],
     ['orders', { where: ({ headers }) => headers.retry }],
+    ['orders', { where: ({ value }) => structuredClone(value) === 'milk', as: 'json' }],
     ['orders', { where: (message) => message.headers.retry, as: 'string' }],
     ['orders', { where: ({ value }) => (value as { error?: string })?.error, as: 'json' }],
     ['mixed', { where: ({ value }) => !/broken|tea/.test(String(value)) }],

@@ -32,14 +32,16 @@ interface FieldReads {
 export function* findPredicateMistake(predicate: Predicate, context: SearchContext): MistakeSearch {
   const { topic, messages, decoding, warn } = context;
   const reads: FieldReads = { present: new Set(), missing: new Map() };
-  const results = yield* mapping(messages, (message) =>
-    predicate(recordReads(decodeMessage(topic, message, decoding), reads)),
-  );
+  const undefinedFlags = yield* mapping(messages, (message) => {
+    const proxy = recordReads(decodeMessage(topic, message, decoding), reads);
+    // A valid predicate can throw for a proxy, for example in `structuredClone`.
+    return tryGuess(() => predicate(proxy) === undefined);
+  });
 
   const decodeFailure = findDecodeFailure(predicate, reads, context);
   if (decodeFailure !== undefined) return decodeFailure;
 
-  const isAlwaysUndefined = results.every((result) => result === undefined);
+  const isAlwaysUndefined = undefinedFlags.every(Boolean);
   const unknownTopLevelField = [...reads.missing.keys()].find((path) => !path.includes('.'));
   if (isAlwaysUndefined && unknownTopLevelField !== undefined) {
     return `a message has no field '${unknownTopLevelField}'`;
