@@ -25,6 +25,7 @@ beforeAll(async () => {
   ]);
   await broker.produce('mixed', [{ value: 'broken' }, { value: { item: 'tea' } }]);
   await broker.produce('binary', [{ key: 'a', value: Buffer.from([0, 255]) }]);
+  await broker.produce('counts', [{ value: 'broken' }, { value: 0 }]);
 });
 afterAll(() => broker.stop());
 
@@ -139,6 +140,7 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
 
   test.each<[string, MessagesOptions]>([
     ['mixed', { where: { value: { item: 'cake' } } }],
+    ['counts', { where: { value: 1 } }],
     ['orders', { where: ({ headers }) => headers.retry }],
     ['orders', { where: ({ value }) => structuredClone(value) === 'milk', as: 'json' }],
     ['orders', { where: (message) => message.headers.retry, as: 'string' }],

@@ -17,11 +17,11 @@ import { findDecodedMistake } from './schema-mistakes';
 import {
   findFirstMistake,
   hasTextKeys,
+  isNonNullJson,
   type MistakeSearch,
   type SearchContext,
   suggestDecoding,
   tryGuess,
-  tryParseJson,
 } from './search';
 import { findValueMistake } from './value-mistakes';
 
@@ -130,7 +130,7 @@ function* findNonJsonMessage(
   // One malformed value among valid JSON is not a mistake. Tests write those on purpose.
   const jsonMessage = yield* finding(
     messages,
-    ({ value, decoded }) => decoded?.value || tryParseJson(value),
+    ({ value, decoded }) => decoded?.value !== undefined || isNonNullJson(value),
   );
   const isMistake = ({ isNotJson, path }: Difference) =>
     isNotJson && (path !== 'value' || jsonMessage === undefined);

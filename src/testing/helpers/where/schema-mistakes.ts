@@ -26,6 +26,7 @@ import {
   type FieldContext,
   findFirstMistake,
   findSimilarName,
+  isNonNullJson,
   type MistakeSearch,
   tryGuess,
   tryParseJson,
@@ -124,7 +125,7 @@ function* collectSchemalessValues(
     yield;
     const bytes = message[part];
     if (bytes === null || message.decoded?.[part] !== undefined) continue;
-    if (typeof pattern === 'string' || tryParseJson(bytes)) values.push(bytes);
+    if (typeof pattern === 'string' || isNonNullJson(bytes)) values.push(bytes);
   }
   return values;
 }

@@ -104,6 +104,12 @@ export function suggestDecoding(decoding: Decoding, appliedDefault: Decoding | u
   return `${suggestion}. If where is meant for { as: '${appliedDefault}' }, pass that option`;
 }
 
+/** Whether the bytes are JSON other than `null`, which says nothing about a topic's format. */
+export function isNonNullJson(bytes: Buffer | null): boolean {
+  const value = tryParseJson(bytes);
+  return value !== undefined && value !== null;
+}
+
 /** Parses the text of a value. Returns undefined if it is not JSON. */
 export function tryParseJson(value: unknown): unknown {
   return tryGuess(() => JSON.parse(String(value)));
