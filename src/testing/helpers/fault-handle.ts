@@ -20,6 +20,7 @@ export function createFaultHandle(
   injection: Promise<FaultId>,
   helpers: Helpers,
 ): Promise<FaultHandle> & Omit<FaultHandle, 'id'> {
+  // These chain on `handle`, so that awaiting only a method leaves no rejection unhandled.
   const methods: Omit<FaultHandle, 'id'> = {
     remove: () => handle.then(({ id }) => helpers.removeFaults(id)),
     hits: () => handle.then(({ id }) => helpers.faultHits(id)),

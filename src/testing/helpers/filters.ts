@@ -110,11 +110,15 @@ export function checkDuplicate(fault: Fault): void {
   check(caller, (language) => language.formatField('fault', 'topic'), fault.topic, NAME);
 }
 
-/** Turns both `waitForIdle(options?)` and `waitForIdle(groups, options?)` into valid options. */
+/**
+ * Turns both `waitForIdle(options?)` and `waitForIdle(groups, options?)` into valid options. The
+ * argument `groups` overrides the option of that name.
+ */
 export function parseWaitForIdleArguments(args: readonly unknown[]): WaitForIdleOptions {
   if (args.length === 0) return {};
   if (args.length === 1 && isObject(args[0])) return parseIdleOptions(args[0]);
 
+  // An explicit undefined is rejected on purpose: it may be a mistyped constant for a group.
   const [groups, options = {}] = args;
   check('waitForIdle', 'groups', groups, GROUPS);
   return {

@@ -23,6 +23,7 @@ import { compareTopicPartitions, NO_LEADER } from '../../tools/admin/partitions'
 import {
   batchGroups,
   countGroupBacklogs,
+  type GroupBacklog,
   type ReadingGroup,
 } from '../../tools/admin/unread-messages';
 import type { GroupReads } from '../../tools/observer/group-reads';
@@ -50,6 +51,7 @@ export class GroupReader {
       // Without this topic there is no group, and a search for a coordinator would create it.
       if (nodes.image.topicByName(OFFSETS_TOPIC) === undefined) return [];
 
+      // The offsets that a transaction has committed are visible only after its markers.
       await waitForMarkers(nodes, client);
       const storedGroups =
         onlyGroupId === undefined
@@ -67,7 +69,7 @@ export class GroupReader {
     const { nodes } = this;
     // This throws if a coordinator is missing, whose groups the list would silently omit.
     const leaders = nodes.getLeaders(OFFSETS_TOPIC);
-    const groupService = nodes.newest.groups;
+    const groupService = nodes.freshestBroker.groups;
     const findCoordinator = (groupId: string): NodeId => {
       const partition = groupService.partitionFor(groupId);
       if (partition === undefined) return NO_LEADER;
@@ -101,29 +103,25 @@ export class GroupReader {
       return {
         ...storedGroup,
         starts: this.reads.listPartitionReads(groupId, image),
-        readsAborted: readsAborted(image, groupId, type),
+        readsAborted: mustReadAborted(image, groupId, type),
       };
     });
 
     const groups: Group[] = [];
-    for (const { description, ...progress } of await countGroupBacklogs(client, readingGroups)) {
-      const { group: groupId, type, state } = description;
-      const members = description.members.map(toGroupMember);
-      const partitions = progress.partitions.map(({ committed, end, ...lag }) => ({
-        ...lag,
-        committedOffset: committed,
-        endOffset: end,
-      }));
-      let group: Group = { groupId, type, state, members, ...progress, partitions };
-      if (type === 'share') group = { ...group, archived: await countArchived(client, groupId) };
-      groups.push(group);
+    for (const backlog of await countGroupBacklogs(client, readingGroups)) {
+      const group = toGroup(backlog);
+      if (group.type === 'share') {
+        groups.push({ ...group, archived: await countArchived(client, group.groupId) });
+      } else {
+        groups.push(group);
+      }
     }
     return groups;
   }
 }
 
 /** Whether the group has to finish the records of open and aborted transactions too. */
-export function readsAborted(
+export function mustReadAborted(
   image: MetadataImage,
   groupId: string,
   type: string | undefined,
@@ -183,6 +181,17 @@ async function countArchived(client: ClusterClient, groupId: string): Promise<nu
   const { reports } = await inspectAll(client, { kind: 'recordLocks', groupId });
   const archived = reports.flatMap(({ report }) => report.archived);
   return sum(archived.map(({ count }) => count));
+}
+
+function toGroup({ description, ...progress }: GroupBacklog): Group {
+  const { group: groupId, type, state } = description;
+  const members = description.members.map(toGroupMember);
+  const partitions = progress.partitions.map(({ committed, end, ...lag }) => ({
+    ...lag,
+    committedOffset: committed,
+    endOffset: end,
+  }));
+  return { groupId, type, state, members, ...progress, partitions };
 }
 
 function toGroupMember({ memberId, clientId, assignment }: Member): GroupMember {

@@ -32,6 +32,7 @@ const GROUP_APIS = [
   'TxnOffsetCommit',
 ];
 
+/** The node that takes over, and how long to wait for that. */
 type Move = Wait & MoveOptions;
 type CoordinatorType = 'group' | 'transaction';
 
@@ -64,7 +65,7 @@ export class LeaderMoves {
     const nodeId = await this.#moveCoordinator('group', group, move);
     if (this.nodes.isSingle) {
       // If OffsetFetch fails, librdkafka may never read. So only a strict broker fails it.
-      const isLenient = this.nodes.newest.settings.isLenient('move-spares-offset-fetch');
+      const isLenient = this.nodes.freshestBroker.settings.isLenient('move-spares-offset-fetch');
       const apis = isLenient ? GROUP_APIS : [...GROUP_APIS, 'OffsetFetch'];
       this.faults.addForOpenConnections({ group, error: 'NOT_COORDINATOR' }, apis);
     }
@@ -92,7 +93,7 @@ export class LeaderMoves {
 
   /** Finds the internal partition of a key, and creates its topic if no client has done so. */
   async #ensureCoordinatorPartition(type: CoordinatorType, key: string): Promise<TopicPartition> {
-    const { newest: node, clock } = this.nodes;
+    const { freshestBroker: node, clock } = this.nodes;
     const coordinator = type === 'group' ? node.groups : node.transactions.coordinator;
     const topic = coordinator.topic.name;
     await this.nodes.attempt(() => {
@@ -111,13 +112,12 @@ export class LeaderMoves {
     const { topic, partition } = topicPartition;
     const name = toPartitionName(topicPartition);
     // The choice must last across attempts, or the next one would move the leader again.
-    let chosenId = move.to;
+    let targetId = move.to;
 
     return waitFor(move, async () => {
       const state = this.#getMovableState(topicPartition, move);
       const { leader, replicas } = state;
-      chosenId ??= this.#chooseTarget(state);
-      const targetId = chosenId;
+      targetId ??= this.#chooseTarget(state);
       if (targetId === undefined) {
         throw new NotReadyError(`${name} has no other running in-sync replica`);
       }
@@ -132,17 +132,23 @@ export class LeaderMoves {
         throw new NotReadyError(`node ${targetId} is not a running in-sync replica of ${name}`);
       }
 
-      if (leader !== targetId) {
-        await nodes.attempt((client) =>
-          electLeader(client, { topic, partition, replicas }, targetId),
-        );
-      }
+      if (leader !== targetId) await this.#requestElection(topicPartition, state, targetId);
       if (nodes.getLeader(topic, partition).leaderId === targetId) return targetId;
       throw new NotReadyError(`node ${targetId} does not lead ${name} yet`);
     });
   }
 
-  /** Returns a partition's replicas. Throws OperatorError if its leader can never move. */
+  async #requestElection(
+    topicPartition: TopicPartition,
+    { replicas }: PartitionState,
+    targetId: NodeId,
+  ): Promise<void> {
+    await this.nodes.attempt((client) =>
+      electLeader(client, { ...topicPartition, replicas }, targetId),
+    );
+  }
+
+  /** Returns a partition's state. Throws OperatorError if its leader can never move. */
   #getMovableState(topicPartition: TopicPartition, { call }: Move): PartitionState {
     const name = toPartitionName(topicPartition);
     const state = this.nodes
@@ -184,6 +190,10 @@ export class LeaderMoves {
 
   /** Adds the move to the history that the helper `faults` returns. A move has no fault id. */
   #recordEvent(description: string): void {
-    this.faults.recordEvent({ timestamp: this.nodes.newest.clock.wallMs(), id: null, description });
+    this.faults.recordEvent({
+      timestamp: this.nodes.freshestBroker.clock.wallMs(),
+      id: null,
+      description,
+    });
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Implements the test helpers for the nodes in this process. `types.ts` declares and documents
- * them. Each method validates its arguments, and leaves longer work to a neighbouring file.
+ * Implements the test helpers for the nodes in this process. `types.ts` documents the public ones,
+ * and `MessageSource` the methods for reads. Longer work is left to the neighbouring files.
  */
 import { ArgumentError } from '../../base/argument-error';
 import type { NodeId } from '../../base/ids';
@@ -201,8 +201,10 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
   }
 
   read(topic: string, options: ReadOptions): Promise<ReadMessage[]> {
-    const codec = this.#schemas?.codec ?? NO_REGISTRY;
-    return this.#readAfterRedeliveries(() => readMessages(this.#nodes, codec, topic, options));
+    const codecOrReason = this.#schemas?.codec ?? NO_REGISTRY;
+    return this.#readAfterRedeliveries(() =>
+      readMessages(this.#nodes, codecOrReason, topic, options),
+    );
   }
 
   async groups(options: WaitOptions = {}) {
@@ -255,7 +257,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
   }
 
   async inject(fault: Fault): Promise<FaultId> {
-    this.#checkFault(fault);
+    this.#validateFault(fault);
     if (fault.staleMetadata) {
       const staleImage = this.#nodes.image;
       return { id: this.#faults.add({ ...fault, api: 'Metadata' }, { staleImage }) };
@@ -284,6 +286,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
   async checkFaults(id?: number) {
     if (id !== undefined) check('checkFaults', 'id', id, FAULT_ID);
     this.#faults.checkUsed(id);
+    // The check of all faults also covers the calls of `redeliver()`, which have no id.
     if (id === undefined) await this.#delivery?.checkRedelivered();
   }
 
@@ -330,7 +333,8 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     // During an outage, we cannot tell which topics exist.
     if (running.length === 0) return;
 
-    // A leftover topic belongs to an earlier test, so a reset deletes it once its consumer closes.
+    // A reset that deletes only new topics keeps these. Leftover topics of earlier tests are
+    // omitted, so that it deletes them once their consumers close.
     const topics = [...this.#nodes.image.topics()].filter(({ id }) => !leftoverTopics.wasKept(id));
     const topicNames = new Set(topics.map(({ name }) => name));
     const logs = new RunningNodes(() => running, this.clock).usedTopicLogs;
@@ -366,7 +370,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     this.#faults.printUnused();
   }
 
-  #checkFault(fault: Fault): void {
+  #validateFault(fault: Fault): void {
     checkFilter('inject', fault);
     const effects = EFFECTS.filter((name) => fault[name] !== undefined);
     if (effects.length !== 1) {
@@ -407,6 +411,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     return [...lines.map(onOwnLine), ...describeFaults(await this.faults())];
   }
 
+  /** The result also has the helper's own options, such as `members` or `to`. */
   #createWait<Options extends WaitOptions>(call: Text, options: Options): Wait & Options {
     return { ...options, timeout: options.timeout ?? this.waitTimeout, clock: this.clock, call };
   }

@@ -35,7 +35,7 @@ export class MessageWriter {
       // This throws until each partition has a running leader.
       nodes.getLeaders(topic);
       return {
-        brokerTimeMs: nodes.newest.clock.wallMs(),
+        brokerTimeMs: nodes.freshestBroker.clock.wallMs(),
         partitions: await nodes.attempt(() => fetchPartitionStates(client, topic)),
       };
     });
@@ -69,7 +69,8 @@ export class MessageWriter {
   }
 
   async #createTopic(topic: string): Promise<void> {
-    if (!this.nodes.newest.settings.get('auto.create.topics.enable') || hasInternalPrefix(topic)) {
+    const { settings } = this.nodes.freshestBroker;
+    if (!settings.get('auto.create.topics.enable') || hasInternalPrefix(topic)) {
       throw new OperatorError(
         (language) =>
           `produce: topic ${topic} does not exist. ` +

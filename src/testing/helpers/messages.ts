@@ -90,7 +90,8 @@ export function checkMessagesOptions(
 export function toReadOptions(options: MessagesOptions): ReadOptions {
   const { where, isolation = 'read_committed' } = options;
   const from = { ...options.from };
-  // The read fails for an unknown partition in `from`. This extends that check to `where`.
+  // The read fails for an unknown partition in `from`. Adding the partition of `where` gets it
+  // the same check, so that a wrong number does not look like an empty partition.
   if (typeof where === 'object' && typeof where.partition === 'number') from[where.partition] ??= 0;
   return { isolation, from };
 }

@@ -44,7 +44,7 @@ export class Nodes {
     return this.cluster.nodes.length === 1;
   }
 
-  /** The brokers that are neither stopped nor paused. There is at least one. */
+  /** The brokers that are neither stopped nor paused. Throws if there is none. */
   get running(): Services[] {
     if (this.cluster.isStopped) throw new OperatorError('The broker has been stopped with stop().');
     const brokers = this.cluster.running.map(({ services }) => services);
@@ -55,7 +55,7 @@ export class Nodes {
   }
 
   /** The broker with the newest metadata. A disconnected one has older metadata. */
-  get newest(): Services {
+  get freshestBroker(): Services {
     return this.running.reduce((newest, node) =>
       node.image().offset > newest.image().offset ? node : newest,
     );
@@ -63,7 +63,7 @@ export class Nodes {
 
   /** The newest metadata. */
   get image(): MetadataImage {
-    return this.newest.image();
+    return this.freshestBroker.image();
   }
 
   /** Returns the broker with this id, unless it is stopped or paused. */
@@ -104,7 +104,7 @@ export class Nodes {
     return Array.from({ length }, (_, index) => this.getLeader(topic, index));
   }
 
-  /** Names the partitions for which any broker sees the node as a replica outside the ISR. */
+  /** Names the node's partitions whose ISR lacks it, according to any broker's metadata. */
   findOutOfSyncReplicas(nodeId: NodeId): string[] {
     const names = new Set<string>();
     const topics = this.running.flatMap((node) => [...node.image().topics()]);
@@ -157,7 +157,7 @@ export class Nodes {
   #resolveNode(nodeId: NodeId): Services {
     let node: Services | undefined;
     try {
-      node = nodeId < 0 ? this.newest : this.findRunning(nodeId);
+      node = nodeId < 0 ? this.freshestBroker : this.findRunning(nodeId);
     } catch (error) {
       throw error instanceof NotReadyError ? new ChannelError('unreachable', error.message) : error;
     }

@@ -24,13 +24,13 @@ const MIB = 2 ** 20;
 
 /**
  * Reads the messages of a topic, sorted by partition and offset, and decodes those with a schema
- * id. Without a registry, `codec` is a sentence that becomes the reason why they cannot be decoded.
+ * id. Without a registry, `codecOrReason` is a sentence that says why they cannot be decoded.
  * Throws NotReadyError if a later attempt may succeed, and OperatorError if the reads of this
  * process together exceed their memory limit.
  */
 export async function readMessages(
   nodes: Nodes,
-  codec: RecordCodec | string,
+  codecOrReason: RecordCodec | string,
   topic: string,
   options: ReadOptions,
 ): Promise<ReadMessage[]> {
@@ -41,7 +41,7 @@ export async function readMessages(
       checkStartOffsets(nodes, topic, options);
 
       const records = await fetchRecords(client, topic, options, reservation);
-      const messages = await decodeWithSchemas(nodes.clock, codec, records);
+      const messages = await decodeWithSchemas(nodes.clock, codecOrReason, records);
       return eachInTurns(nodes.clock, messages, (message) => ({
         ...message,
         headers: toHeaderObject(message.headers),

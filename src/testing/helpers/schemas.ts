@@ -50,6 +50,7 @@ export class Schemas {
     timeoutMs: number,
   ): Promise<EncodedMessage[]> {
     const formatPath = (index: number, part: string) => `produce: messages[${index}].${part}`;
+    // `this.codec` has the broker's default timeout, but this call has its own.
     return await encodeWithSchemas(this.#createCodec(timeoutMs), choices, messages, formatPath);
   }
 

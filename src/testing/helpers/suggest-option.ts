@@ -25,6 +25,7 @@ export function suggestOption(name: string, validNames: readonly string[]): stri
   );
   if (synonym !== undefined) return `'${synonym.option}'`;
 
+  // These names have no equivalent among the valid options, so the advice points elsewhere.
   if (hasSettings) {
     if (name === 'brokers') return 'startCluster({ nodes })';
     if (/replica/i.test(name)) return "the broker setting 'default.replication.factor'";

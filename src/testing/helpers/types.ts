@@ -9,8 +9,8 @@ import type { PlainExplanation as Explanation } from '../../tools/explain/explai
 export type { ApiName, Explanation, KafkaErrorName };
 
 /**
- * The helpers bypass authentication and ACLs. Injected faults do not affect them, and they do not
- * appear in `requests()`. They reject with a TypeError if an argument is invalid.
+ * The helpers bypass authentication and ACLs. No fault but `duplicate` affects them, and they do
+ * not appear in `requests()`. They reject with a TypeError if an argument is invalid.
  */
 export interface TestHelpers {
   /**
@@ -134,7 +134,7 @@ export interface TestHelpers {
   /** Removes the fault with this id, or all faults. */
   removeFaults(id?: number): Promise<void>;
   /**
-   * Returns the history of fault hits, oldest first.
+   * Returns the history of fault hits and of leader and coordinator moves, oldest first.
    *
    * @example
    * console.table(await broker.faults());
@@ -161,8 +161,8 @@ export interface HelperCalls {
   /** Returns how many requests a fault has hit. */
   faultHits(id: number): Promise<number>;
   /**
-   * Rejects if the fault with this id, or any fault, has hit no request and is not optional. It
-   * reports a fault once, and removes it.
+   * Rejects if a fault that is not optional has hit no request. Without an id, it checks all
+   * faults. It reports a fault once, and removes it.
    */
   checkFaults(id?: number): Promise<void>;
   /**
@@ -251,7 +251,7 @@ export interface WaitForIdleOptions extends IdleOptions {
 }
 
 export interface MoveOptions extends WaitOptions {
-  /** The id of the node that takes over. By default, the next in-sync replica. */
+  /** The id of the node that takes over. By default, another running in-sync replica. */
   readonly to?: number;
 }
 

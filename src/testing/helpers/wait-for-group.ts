@@ -11,8 +11,9 @@ import { formatList, NotReadyError, summarizeGroup, type Wait, waitFor } from '.
 const AMBIGUOUS_FETCH_WAIT_MS = 1000;
 
 /**
- * Waits until the group is stable with the expected members, and those have fetched. With
- * `members: 0`, it waits until the group is empty. Rejects with TimeoutError.
+ * Waits until the group is stable with the expected members, or empty for `members: 0`, and
+ * otherwise rejects with TimeoutError. It then waits for their first fetches, but succeeds even if
+ * those do not come.
  */
 export function waitForGroup(
   groups: GroupReader,

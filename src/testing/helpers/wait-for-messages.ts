@@ -6,7 +6,6 @@ import { inTurns, mapping, type Steps } from '../../base/steps';
 import { summarizeExplanations } from '../../tools/explain/summary';
 import { check, integer } from './arguments';
 import type { ReadMessage } from './decoded';
-import { formatPosition } from './format';
 import {
   checkMessagesOptions,
   filterMessages,
@@ -14,7 +13,7 @@ import {
   toReadOptions,
 } from './messages';
 import { TopicReader, type TopicUpdate } from './topic-reader';
-import type { Decoding, Group, Message, MessagesOptions } from './types';
+import type { Decoding, Group, Message, MessagePosition, MessagesOptions } from './types';
 import {
   describeFaults,
   formatList,
@@ -108,17 +107,17 @@ class MessageCollector {
       source.groups({ timeout: 0 }).catch(ignoreUnavailable),
       source.explain(undefined, { timeout: 0 }).catch(ignoreUnavailable),
     ]);
-    const mismatches = await this.#runInTurns(this.#findMismatches());
+    const unmatched = await this.#runInTurns(this.#listUnmatched());
 
     const facts = describeGroups(groups, namedGroups);
     if (uncommittedMessages.length > 0) {
       facts.push(`${uncommittedMessages.length} more in or behind an open or aborted transaction`);
     }
-    facts.push(...(await this.#runInTurns(this.#describeFilterProblems(mismatches))));
+    facts.push(...(await this.#runInTurns(this.#describeFilterProblems(unmatched))));
     facts.push(...summarizeExplanations(explanations, MAX_SHOWN_EXPLANATIONS).map(onOwnLine));
     facts.push(...describeFaults(await source.faults()));
-    if (mismatches.length > 0) {
-      facts.push(await this.#runInTurns(describeClosestMessages(topic, mismatches, options)));
+    if (unmatched.length > 0) {
+      facts.push(await this.#runInTurns(describeClosestMessages(topic, unmatched, options)));
     }
     return facts;
   }
@@ -136,23 +135,23 @@ class MessageCollector {
     return `${this.#matches.length} of ${pluralize(this.count, 'message')}`;
   }
 
-  *#findMismatches(): Steps<ReadMessage[]> {
-    const positions = yield* mapping(this.#matches, (match) => formatPosition(this.topic, match));
-    const matchedPositions = new Set(positions);
-    const mismatches: ReadMessage[] = [];
+  *#listUnmatched(): Steps<ReadMessage[]> {
+    const toKey = ({ partition, offset }: MessagePosition) => `${partition}:${offset}`;
+    const matchedKeys = new Set(yield* mapping(this.#matches, toKey));
+    const unmatched: ReadMessage[] = [];
     for (const message of this.#messages) {
-      if (!matchedPositions.has(formatPosition(this.topic, message))) mismatches.push(message);
+      if (!matchedKeys.has(toKey(message))) unmatched.push(message);
       yield;
     }
-    return mismatches;
+    return unmatched;
   }
 
-  *#describeFilterProblems(mismatches: readonly ReadMessage[]): Steps<readonly string[]> {
-    const undecodable = yield* findUndecodable(this.topic, mismatches, this.options);
+  *#describeFilterProblems(unmatched: readonly ReadMessage[]): Steps<readonly string[]> {
+    const undecodable = yield* findUndecodable(this.topic, unmatched, this.options);
     // One match proves that the filter has no mistake.
     if (this.#matches.length > 0) return undecodable === undefined ? [] : [undecodable];
 
-    const { mistake, warnings } = yield* diagnoseFilter(this.topic, mismatches, this.options);
+    const { mistake, warnings } = yield* diagnoseFilter(this.topic, unmatched, this.options);
     const problem = undecodable ?? mistake;
     return problem === undefined ? warnings : [problem, ...warnings];
   }

@@ -87,7 +87,7 @@ function joinFacts(lastState: string, facts: readonly string[]): string {
   return message;
 }
 
-/** Marks a fact as a whole sentence, which gets its own line in a timeout error. */
+/** Gives a fact its own line in a timeout error. `joinFacts` recognizes the leading newline. */
 export function onOwnLine(sentence: string): string {
   return `\n${sentence}`;
 }
@@ -128,6 +128,7 @@ function formatUnread({ unread, partitions }: Group): string {
   return details.length === 0 ? total : `${total} (${formatList(details)})`;
 }
 
+/** Like `toPartitionName`, whose import would add the admin client to this small module. */
 function formatPartition({ topic, partition }: PartitionLag): string {
   return `${topic}-${partition}`;
 }

@@ -20,7 +20,7 @@ export function describeWork(work: readonly PendingWork[]): string {
   return formatList([...new Set(work.map(describeItem))], '; ');
 }
 
-/** Returns the warning for records that have been uncommitted for a second, if there is advice. */
+/** Returns the warning, if any, for records still uncommitted after `SLOW_ROUND_MS` (a second). */
 export function describeSlowCommit(records: PendingRecords): Text | undefined {
   const { groupId, isConnected } = records.group;
   if (!isConnected) {
@@ -46,14 +46,15 @@ export function suggestRemedies(
   remedies.push('If this is your service, look for an error in its log.');
 
   // It makes no sense to ignore a group that the call itself has named.
-  const namesGroups = call.options.groups !== undefined;
-  const ignorableGroups = namesGroups ? [] : listBusyGroups(work);
+  const hasNamedGroups = call.options.groups !== undefined;
+  const ignorableGroups = hasNamedGroups ? [] : listBusyGroups(work);
   const ignoreAdvice = suggestIgnoreOptions(
     ignorableGroups,
     listIgnorableTopics(work, groups),
     call,
   );
-  if (!namesGroups || ignoreAdvice === undefined) {
+  // A call that names its groups is told to change them only if there is no other advice.
+  if (!hasNamedGroups || ignoreAdvice === undefined) {
     remedies.push(suggestGroupsOption(work, groups, call));
   }
   remedies.push(ignoreAdvice);
@@ -93,8 +94,9 @@ function suggestItemRemedy(item: PendingWork, language: Language): string | unde
 }
 
 /**
- * Returns undefined for groups that have no commit interval, or none by default. Only Kafka Streams
- * gets a setting, because a shorter interval makes some clients commit during their handler.
+ * Gives no advice to a disconnected group, nor to share groups and KafkaJS, which by default have
+ * no commit interval. Only Kafka Streams gets a setting, because a shorter interval makes some
+ * clients commit during their handler.
  */
 function suggestFasterCommits({ coordinated, isConnected }: WatchedGroup): string | undefined {
   if (!isConnected || coordinated?.type === 'share' || coordinated?.isKafkaJs) return undefined;

@@ -10,7 +10,7 @@ import { EMPTINESS_CHECK_BUDGET, RecordCounter } from '../../tools/admin/record-
 import { ENDING_STATES } from '../../tools/admin/transactions';
 import type { PartitionReads } from '../../tools/observer/group-reads';
 import type { TestCluster } from '../cluster';
-import { readsAborted } from '../helpers/groups';
+import { mustReadAborted } from '../helpers/groups';
 import { Nodes } from '../helpers/nodes';
 import { NotReadyError } from '../helpers/wait';
 import { RunningNodes } from '../state/running-nodes';
@@ -191,7 +191,11 @@ async function dropEmptyRanges(
   if (counter.failure !== undefined) throw counter.failure;
 
   return ranges.filter(({ from, to, group }, index) => {
-    const countsAbortedAndOpen = readsAborted(nodes.image, group.groupId, group.coordinated?.type);
+    const countsAbortedAndOpen = mustReadAborted(
+      nodes.image,
+      group.groupId,
+      group.coordinated?.type,
+    );
     const position = { committed: from, start: from, end: to };
     const unread = computeUnread(position, contents[index], { countsAbortedAndOpen });
     // If the count is unknown, the range stays pending.

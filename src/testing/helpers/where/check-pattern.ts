@@ -27,7 +27,7 @@ import {
 } from './patterns';
 
 /** Where a value is in the pattern. */
-interface Location {
+interface PatternLocation {
   /** The helper that received the pattern. */
   readonly method: string;
   /** For example `where.value.items[0]`. */
@@ -88,7 +88,7 @@ export function checkPattern(method: string, pattern: MessagePattern): void {
   checkValue(pattern, { method, path: 'where', depth: 0, isInMatcher: false });
 }
 
-function checkValue(value: unknown, location: Location): void {
+function checkValue(value: unknown, location: PatternLocation): void {
   const { method, path, depth, isInMatcher } = location;
   if (depth > MAX_DEPTH) {
     throw new ArgumentError(
@@ -106,9 +106,10 @@ function checkValue(value: unknown, location: Location): void {
   checkLiteral(applyToJson(value), location);
 }
 
-function checkMatcher(matcher: AsymmetricMatcher, location: Location): void {
+function checkMatcher(matcher: AsymmetricMatcher, location: PatternLocation): void {
   const { method, path, depth, isInMatcher } = location;
   if (isAnyMatcher(matcher)) {
+    // Parsed JSON contains no Buffers, so `expect.any(Buffer)` could never match there.
     const isInJson = isInMatcher || PATH_INSIDE_KEY_OR_VALUE.test(path);
     check(method, path, matcher.sample, isInJson ? JSON_CLASS : JSON_OR_BYTES_CLASS);
   }
@@ -118,7 +119,7 @@ function checkMatcher(matcher: AsymmetricMatcher, location: Location): void {
 }
 
 /** Validates a value that is neither a matcher nor a RegExp, and everything inside it. */
-function checkLiteral(value: unknown, location: Location): void {
+function checkLiteral(value: unknown, location: PatternLocation): void {
   const { method, path, depth } = location;
   check(method, path, value, DEFINED);
   if (value === null || typeof value === 'boolean' || typeof value === 'bigint') return;

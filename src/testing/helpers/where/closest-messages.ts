@@ -19,7 +19,7 @@ interface Candidate {
   readonly distance: number;
 }
 
-/** Formats a diff for each of the closest messages. For a predicate, it lists the latest ones. */
+/** Formats a diff for each of the closest messages. For a predicate, it lists the last read. */
 export function* describeClosestMessages(
   topic: string,
   messages: readonly ReadMessage[],

@@ -1,6 +1,8 @@
 /**
  * Compares a message with the pattern in the option `where`. The result lists the differences, so
  * that a failed wait can show how close each message came.
+ *
+ * Where a function has both, `pattern` is what the test wrote, and `expected` is its JSON value.
  */
 import { isUtf8 } from 'node:buffer';
 import { types } from 'node:util';
@@ -59,7 +61,7 @@ export function findDifferences(
         invariant(isObject(expected), 'checkPattern requires an object for the headers');
         return compareHeaders(message.headers, expected, textDecoding);
       default:
-        // These are the numbers: `partition`, `offset` and `timestamp`.
+        // `checkPattern` leaves only the numbers `partition`, `offset` and `timestamp`.
         return compareValue(name, message[name as keyof Message], expected);
     }
   });
@@ -103,7 +105,10 @@ function compareKeyOrValue(
   return compareValue(part, fields, expected, [decoded.type]);
 }
 
-/** A pattern for a string never equals an object or a number, so it applies to their JSON text. */
+/**
+ * Whether a text pattern applies to the JSON text, because the parsed value is not a string.
+ * `expect.any(String)` is an exception, since it would match every JSON text.
+ */
 function isForJsonText(parsedValue: unknown, textPattern: unknown): boolean {
   return typeof parsedValue !== 'string' && !isAnyMatcher(textPattern);
 }
@@ -172,6 +177,7 @@ function compareContent(
   }
   if (comparison === 'text' && decoding !== 'json') return compareValue(path, text, expected);
 
+  // With `as: 'json'`, a text pattern gets here too, so that 'tea' matches the JSON `"tea"`.
   let parsedValue: unknown;
   try {
     const json = bytes.toString();

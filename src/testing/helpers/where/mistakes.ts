@@ -63,6 +63,7 @@ export function* findUndecodable(
   if (candidates.length === 0) return undefined;
 
   const areKeysPlain = hasTextKeys(messages);
+  // A message cannot match if a readable part differs. Plain keys need no decoding.
   const rulesOutMatch = ({ path, decodeProblem }: Difference) =>
     !decodeProblem || (path === 'key' && areKeysPlain);
   for (const message of candidates) {
@@ -99,6 +100,7 @@ function* findFieldMistake(
     if (isForBytes) return undefined;
     return yield* findDecodedMistake(name, expected, messages, warn);
   }
+  // The search below would take a base64 pattern for plain text.
   if (decoding === 'base64') return undefined;
 
   const values = yield* collectValues(messages, name, expected);
@@ -158,6 +160,7 @@ function* findMatchingDecoding(
     tryGuess(() => findDifferences(message, pattern, alternative).length === 0),
   );
   if (match === undefined) return undefined;
+  // Without `as`, messages are returned as Buffers, but a matcher without a type receives text.
   const appliedDefault = decoding === undefined ? 'string' : undefined;
   return suggestDecoding(alternative, appliedDefault);
 }

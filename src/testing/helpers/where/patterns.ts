@@ -51,7 +51,7 @@ export function isContainingMatcher(matcher: AsymmetricMatcher): boolean {
 
 /**
  * Returns the value that a pattern expects: the argument of `objectContaining` or
- * `arrayContaining`, undefined for other matchers, and otherwise the pattern itself.
+ * `arrayContaining`, undefined for negated and other matchers, and otherwise the pattern itself.
  */
 export function unwrapMatcher(pattern: unknown): unknown {
   if (!isMatcher(pattern)) return pattern;

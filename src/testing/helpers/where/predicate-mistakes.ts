@@ -41,6 +41,8 @@ export function* findPredicateMistake(predicate: Predicate, context: SearchConte
   const decodeFailure = findDecodeFailure(predicate, reads, context);
   if (decodeFailure !== undefined) return decodeFailure;
 
+  // A predicate that returns undefined, and never false, probably looks in the wrong place:
+  // in `message.paid` instead of `message.value.paid`, or in a value that is not parsed.
   const isAlwaysUndefined = undefinedFlags.every(Boolean);
   const unknownTopLevelField = [...reads.missing.keys()].find((path) => !path.includes('.'));
   if (isAlwaysUndefined && unknownTopLevelField !== undefined) {
@@ -50,6 +52,7 @@ export function* findPredicateMistake(predicate: Predicate, context: SearchConte
     if (!reads.present.has(path)) warnOfTypo(path, name, siblings, warn);
   }
 
+  // Without that sign, an explicit option `as` is taken to be intended.
   if (decoding !== undefined && !isAlwaysUndefined) return undefined;
   return yield* findMatchingDecoding(predicate, context);
 }
@@ -85,15 +88,17 @@ function findDecodeFailure(
     if (message === undefined || problem === undefined) continue;
     if (part === 'key' && hasTextKeys(messages)) continue;
 
+    // With `json`, any read of the part is meant for its fields. Otherwise it may be meant for the
+    // bytes or the text, and `reads` does not cover the properties of those.
     const needsFields =
-      decoding === 'json' ? reads.present.has(part) : probeReadsFields(predicate, message, part);
+      decoding === 'json' ? reads.present.has(part) : accessesFields(predicate, message, part);
     if (needsFields) return `the ${describeDecodeFailure(topic, message, part, problem)}`;
   }
   return undefined;
 }
 
 /** Whether the predicate reads a property of the part that neither a Buffer nor a string has. */
-function probeReadsFields(predicate: Predicate, message: Message, part: Part): boolean {
+function accessesFields(predicate: Predicate, message: Message, part: Part): boolean {
   let hasReadField = false;
   const handler: ProxyHandler<object> = {
     get(_target, key) {

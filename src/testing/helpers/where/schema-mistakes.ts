@@ -47,7 +47,7 @@ interface SchemaContext extends FieldContext {
 }
 
 /**
- * Searches the pattern for a key or a value, which has a schema in at least one message. A conflict
+ * Finds a mistake in the pattern for a part that has a schema in at least one message. A conflict
  * with the schemas is only a warning if the pattern suits the topic's messages without a schema.
  */
 export function* findDecodedMistake(
@@ -70,6 +70,7 @@ export function* findDecodedMistake(
     if (record !== undefined) return describeMismatch(part, record.json, pattern);
   }
 
+  // `findValueMistake` may receive these values, and it expects those of plain JSON.
   const values = yield* mapping(records, ({ json }) => JSON.parse(json));
   const mistake = yield* findSchemaMistake(expected, { path: part, schemas, values, warn });
   if (mistake === undefined) return undefined;
@@ -87,7 +88,7 @@ export function* findDecodedMistake(
   return schemalessMistake;
 }
 
-/** A Buffer or a RegExp is also compared with the bytes or the JSON text, whatever the schema. */
+/** False for patterns like a Buffer or a RegExp, which can match the bytes or the JSON text. */
 function canSchemaRuleOut(pattern: unknown): boolean {
   const comparison = chooseComparison(pattern);
   if (comparison === 'text') return typeof pattern === 'string' || isAnyMatcher(pattern);
@@ -232,12 +233,14 @@ function* findNotationMistake(
   const isEqualAs = (kinds: readonly (Form['kind'] | undefined)[], value: unknown) =>
     kinds.some((kind) => isSameLogicalValue(kind, value, expected));
 
-  // Each schema version compares by its own type. A union with a string compares as strings.
+  // It is no mistake if the real comparison accepts a value. That uses one kind for each schema
+  // version, whose types share a `table`, and compares a union with a string as plain strings.
   const versions = groupBy(schemas, ({ table }) => table).values();
   const comparedKinds = [...new Set(Array.from(versions, kindOfStrings))];
   const match = yield* finding(values, (value) => isEqualAs(comparedKinds, value));
   if (match !== undefined) return undefined;
 
+  // A value that is equal only as another declared kind, or without its quotes, was likely meant.
   const declaredKinds = [...new Set(schemas.flatMap(formsOf).map(({ kind }) => kind))];
   const isQuotedNumber = (value: unknown) =>
     isNumber(expected) && typeof value === 'string' && tryParseJson(value) === expected;

@@ -9,7 +9,7 @@ import type { ReadMessage } from '../decoded';
 import { formatValue } from '../format';
 import type { Decoding } from '../types';
 
-/** Results in a clause that describes the mistake, or in undefined if there is none. */
+/** A search that returns a clause about the mistake, or undefined if there is none. */
 export type MistakeSearch = Steps<string | undefined>;
 
 /** Reports something that only looks like a mistake, and so must not fail a test. */

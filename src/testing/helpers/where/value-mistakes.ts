@@ -48,6 +48,7 @@ export function* findValueMistake(pattern: unknown, context: FieldContext): Mist
  * matches its text in JSON. The packages for other languages send their times in that form.
  */
 export function* findTimeMistake(expected: string, { path, values }: FieldContext): MistakeSearch {
+  // `numberOf` returns the number as text, which is empty for a string of another kind.
   const expectedSeconds = numberOf('timestamp', expected);
   const isTimestamp = expectedSeconds !== '';
   if (!isTimestamp) return undefined;
