@@ -1,6 +1,7 @@
 /**
- * What the HTTP port and the schema registry's port need to know: the options from whoever runs the
- * node, the user's settings, and whether the node's own security means that they need protection.
+ * What the HTTP port and the schema registry's port share: their options and settings, the lookup
+ * of an external registry, whether the node's security means that they need protection, and the
+ * errors for a port that cannot open or a node that is unavailable.
  */
 import { isLoopback } from '../../base/addresses';
 import { InUseError, OperatorError } from '../../base/operator-error';
@@ -49,6 +50,7 @@ export interface EmbeddedEnvironment {
   getBootstrapServers(): string;
   /** The cluster's time in milliseconds since 1970, which a test can move forward. */
   now(): number;
+  /** The control API for the console. Undefined unless the test controls are on. */
   getControls(): ConsoleContext['controls'];
 }
 
@@ -64,8 +66,8 @@ export interface PortSettings extends AddressSettings {
    * True if the user has set a port number.
    */
   readonly isEager: boolean;
-  /** Whether the console is on. Null means the default: on, unless the node `isProtected`. */
-  readonly hasConsole: boolean | null;
+  /** Null if the user has not chosen. Then the console is on, unless the node `isProtected`. */
+  readonly isConsoleRequested: boolean | null;
   readonly isReadOnly: boolean;
   readonly consoleToken: string;
   /** Whether the user has chosen the console's token. */
@@ -109,7 +111,7 @@ export function readPortSettings(options: HttpPortOptions): PortSettings {
   return {
     ...address,
     isEager: staticSetting(properties, 'ottla.http.port') !== null,
-    hasConsole: staticSetting(properties, 'ottla.console.enable'),
+    isConsoleRequested: staticSetting(properties, 'ottla.console.enable'),
     isReadOnly: staticSetting(properties, 'ottla.console.read.only'),
     consoleToken: consoleToken ?? embedded?.token ?? generateToken(),
     isTokenGiven: consoleToken !== undefined,
@@ -159,7 +161,9 @@ export function readHostRules(
     listOwnHosts() {
       const listeners = getNode?.()?.listeners ?? [];
       const advertisedHosts = listeners.map(({ advertised }) => advertised.host);
-      return [host, ...splitList(properties.get('advertised.listeners')), ...advertisedHosts];
+      // The guard ignores the scheme and the port of these entries.
+      const configuredEndpoints = splitList(properties.get('advertised.listeners'));
+      return [host, ...configuredEndpoints, ...advertisedHosts];
     },
     remedy:
       'For another name or a proxy, set ottla.http.allowed.hosts (OTTLA_HTTP_ALLOWED_HOSTS in ' +

@@ -34,6 +34,7 @@ export interface HttpPort {
   readonly consoleUrl: string | undefined;
   /** Whether the user has chosen the console's token, and so needs no link to learn it. */
   readonly isTokenGiven: boolean;
+  /** The paths that the port serves, with their guards and routes. */
   readonly mounts: readonly Mount[];
   /** Prepares a node for the console. Call it whenever `options.getNode` returns a new node. */
   onNodeCreated(): void;
@@ -66,7 +67,7 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
 
   function onNodeCreated(): void {
     const node = options.getNode();
-    if (node === undefined || !isConsoleEnabled(options, settings)) return;
+    if (node === undefined || !isConsoleAvailable(options, settings)) return;
     const observer = getObserver(node);
     // The log starts now, so that the Clients view can show what happened before it was opened.
     observer.enableRequestLog();
@@ -79,7 +80,7 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
     url: server.url,
     onNodeCreated,
     get consoleUrl() {
-      if (!isConsoleEnabled(options, settings)) return undefined;
+      if (!isConsoleAvailable(options, settings)) return undefined;
       return buildConsoleLink(server.url, settings.consoleToken);
     },
     isTokenGiven: settings.isTokenGiven,
@@ -132,27 +133,28 @@ function reportReadiness(options: HttpPortOptions): HttpResponse {
   return createJsonResponse('{"status":"ready"}');
 }
 
-function isConsoleEnabled(options: HttpPortOptions, settings: PortSettings): boolean {
+function isConsoleAvailable(options: HttpPortOptions, settings: PortSettings): boolean {
   return findConsoleError(options, settings) === undefined;
 }
 
 /** Returns the reason why the console is unavailable, or undefined if it is available. */
 function findConsoleError(
   options: HttpPortOptions,
-  { hasConsole }: PortSettings,
+  { isConsoleRequested }: PortSettings,
 ): HttpError | undefined {
-  if (hasConsole === false) return new HttpError(404, `The console is off. ${HOW_TO_ENABLE}`);
+  if (isConsoleRequested === false)
+    return new HttpError(404, `The console is off. ${HOW_TO_ENABLE}`);
   const node = options.getNode();
   if (node === undefined) return new HttpError(503, STARTING_MESSAGE);
   if (!node.settings.hasRole('broker')) {
     return new HttpError(404, 'This node is only a controller. Open the console of a broker.');
   }
-  if (hasConsole === true || !isProtected(node)) return undefined;
+  if (isConsoleRequested === true || !isProtected(node)) return undefined;
   const message = 'The console is off, because it would bypass the logins and ACLs of this broker.';
   return new HttpError(404, `${message} ${HOW_TO_ENABLE}`);
 }
 
-/** If the user has turned the console off, its code does not load, and all its paths say so. */
+/** Mounts the console. If the user has turned it off, it does not load and responds with 404. */
 function startConsole(
   options: HttpPortOptions,
   settings: PortSettings,
@@ -162,13 +164,13 @@ function startConsole(
     const error = findConsoleError(options, settings);
     if (error !== undefined) throw error;
   };
-  if (settings.hasConsole === false) {
+  if (settings.isConsoleRequested === false) {
     return { mounts: [{ prefix: '', guards: [requireConsole], routes: [], headers: HEADERS }] };
   }
 
   const { startNodeConsole }: typeof import('./console') = require('./console');
-  const isEnabled = () => isConsoleEnabled(options, settings);
-  const { mounts, lagHistory } = startNodeConsole(options, settings, closeSignal, isEnabled);
+  const isAvailable = () => isConsoleAvailable(options, settings);
+  const { mounts, lagHistory } = startNodeConsole(options, settings, closeSignal, isAvailable);
   const addGuard = (mount: Mount) => ({ ...mount, guards: [requireConsole, ...mount.guards] });
   return { mounts: mounts.map(addGuard), lagHistory };
 }

@@ -32,7 +32,7 @@ const NO_PASSWORDS_MESSAGE =
   'sasl.enabled.mechanisms, or turn the registry off';
 
 /** Checks at startup that users can log in to the registry. Throws an OperatorError if none can. */
-export function requirePasswords(settings: Settings): void {
+export function requirePasswordLogin(settings: Settings): void {
   // No listener is open yet, so only the configured ones count.
   const logins = listPasswordLogins({ settings, listeners: [] });
   if (logins === undefined || logins.length > 0) return;
@@ -89,13 +89,13 @@ async function authenticate(
   if (signal.aborted) throw new HttpError(400, 'The client has disconnected.');
 
   // The verdict is undefined if the password was not checked, because too many checks wait.
-  const isWrong = verdict === false;
-  const event = isWrong
+  const areCredentialsWrong = verdict === false;
+  const event = areCredentialsWrong
     ? 'a schema registry client sent a wrong user or password'
     : 'a schema registry client has too many concurrent login attempts';
   platform.log.recurring('warn', event, { clientHost }, clientHost);
   await platform.clock.sleep(node.settings.get('connection.failed.authentication.delay.ms'));
-  if (isWrong) {
+  if (areCredentialsWrong) {
     throw new HttpError(401, 'The user or the password is wrong.', { headers: CHALLENGE_HEADERS });
   }
   const message = 'Too many password checks are pending. Try again.';

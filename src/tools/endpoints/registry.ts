@@ -1,6 +1,6 @@
 /**
  * Connects the schema registry to a node. To keep startup fast, its Kafka client and its access
- * check load on the first request.
+ * check load on the first request. Only a node with logins loads the access check at startup.
  */
 import {
   REGISTRY_COMPATIBILITY,
@@ -36,8 +36,8 @@ export async function openRegistryPort(
   // The node may not have opened its listeners yet, so only the configured ones count.
   const needsLogin = listLoginListeners({ settings, listeners: [] }).length > 0;
   if (needsLogin) {
-    const { requirePasswords }: typeof Access = require('./registry-access');
-    requirePasswords(settings);
+    const { requirePasswordLogin }: typeof Access = require('./registry-access');
+    requirePasswordLogin(settings);
   }
 
   const host = staticSetting(properties, REGISTRY_HOST);

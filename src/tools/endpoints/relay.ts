@@ -45,9 +45,7 @@ export async function openRelay(
   const nodeUrls = links.map((link) => new URL(link).origin);
   invariant(links[0] !== undefined, 'A relay has at least one node with a console.');
   const token = extractToken(links[0]);
-  const chooseNode = createNodeChooser(nodeUrls, (url) =>
-    probeHealth(`${url}/readyz`, PROBE_TIMEOUT_MS),
-  );
+  const chooseNode = createNodeChooser(nodeUrls, '/readyz');
 
   async function relay({ kind, path }: Endpoint, request: HttpRequest): Promise<HttpResponse> {
     const nodeUrl = await chooseNode();
@@ -71,7 +69,8 @@ export async function openRelay(
 
 /**
  * Opens the cluster's schema registry, and resolves with its URL. The caller adds the registries of
- * the nodes to `urls` as they start. Rejects with an OperatorError if the port cannot open.
+ * the nodes to `urls` as they start. The port stays open until the process exits. Rejects with an
+ * OperatorError if it cannot open.
  */
 export async function openRegistryRelay(
   platform: Platform,
@@ -79,7 +78,7 @@ export async function openRegistryRelay(
   urls: readonly string[],
 ): Promise<string> {
   // A registry responds with status 503 until its node has started.
-  const chooseNode = createNodeChooser(urls, (url) => probeHealth(url, PROBE_TIMEOUT_MS));
+  const chooseNode = createNodeChooser(urls);
   try {
     const boundPort = await openTunnel(port, platform.log, async (disconnectSignal) => {
       const url = await chooseNode();
@@ -104,15 +103,18 @@ function createRejectingMount(prefix: string): Mount {
  * Creates a function that finds the URL of a ready node, if there is one. It sticks to one node
  * while that is ready, because nodes learn of changes at different times.
  */
-function createNodeChooser(urls: readonly string[], probe: (url: string) => Promise<boolean>) {
+function createNodeChooser(
+  urls: readonly string[],
+  probePath = '',
+): () => Promise<string | undefined> {
   let preferredIndex = 0;
-  return async (): Promise<string | undefined> => {
+  return async () => {
     const firstIndex = preferredIndex;
     for (let attempt = 0; attempt < urls.length; attempt++) {
       const index = (firstIndex + attempt) % urls.length;
       const url = urls[index];
       invariant(url !== undefined, 'The index wraps around within the list of nodes.');
-      const isReady = await probe(url);
+      const isReady = await probeHealth(`${url}${probePath}`, PROBE_TIMEOUT_MS);
       if (!isReady) continue;
       preferredIndex = index;
       return url;
