@@ -1,5 +1,4 @@
 /** The checks of what the members of a group subscribe to, and which partitions they get. */
-
 import { pluralize } from '../../base/pluralize';
 import type { GroupDescription, Member } from '../admin/groups';
 import { hasLeader } from '../admin/partitions';
@@ -19,10 +18,10 @@ import {
 
 /** Reports members that subscribe to different topics, as two services with one group id do. */
 export function checkDifferentSubscriptions({ description }: Facts): Finding | undefined {
-  const members = pickMemberPerSubscription(description);
-  if (members.length < 2) return undefined;
+  const representatives = pickMemberPerSubscription(description);
+  if (representatives.length < 2) return undefined;
 
-  const subscriptions = formatList(members, (member) => {
+  const subscriptions = formatList(representatives, (member) => {
     const topics = formatList(listSubscribedNames(member), formatCode);
     return msg`${formatClient(member.clientId)} to ${topics}`;
   });

@@ -52,13 +52,17 @@ type Check<Input = Facts> = (facts: Input) => Finding | undefined | Promise<Find
 const loadShareChecks = (): typeof import('./share-groups') => require('./share-groups');
 const loadStreamsChecks = (): typeof import('./streams-groups') => require('./streams-groups');
 
-const checkProducers = chain(checkRejectedRecords, checkDeletedRecords, checkFailingProducer);
+const checkProducers = combineUntilProblem(
+  checkRejectedRecords,
+  checkDeletedRecords,
+  checkFailingProducer,
+);
 
 // Each entry of these lists can contribute one finding. The most important entry comes first.
 const CHECKS_WITH_MEMBERS: readonly Check[] = [
   checkDuplicateInstanceId,
-  chain(checkDifferentSubscriptions, checkIdleMembers),
-  chain(
+  combineUntilProblem(checkDifferentSubscriptions, checkIdleMembers),
+  combineUntilProblem(
     checkStreamsGroup,
     checkRejectedMember,
     checkInjectedFault,
@@ -75,7 +79,7 @@ const CHECKS_WITH_MEMBERS: readonly Check[] = [
   checkProducers,
 ];
 const CHECKS_WITHOUT_MEMBERS: readonly Check[] = [
-  chain(
+  combineUntilProblem(
     checkJoinFailures,
     checkDuplicateInstanceId,
     checkPollInterval,
@@ -129,7 +133,7 @@ async function collectFindings(checks: readonly Check[], facts: Facts): Promise<
  * Combines checks into one that returns their first problem, or else their first finding. It stops
  * at a problem, because the later checks would only report its symptoms.
  */
-function chain<Input>(...checks: Check<Input>[]): Check<Input> {
+function combineUntilProblem<Input>(...checks: Check<Input>[]): Check<Input> {
   return async (facts) => {
     let firstFinding: Finding | undefined;
     for (const check of checks) {
@@ -153,10 +157,10 @@ async function checkMemberPositions(facts: Facts): Promise<Finding | undefined> 
 
   if (type === 'share') {
     const { SHARE_CHECKS, collectShareFacts } = loadShareChecks();
-    const checkShareGroup = chain(...SHARE_CHECKS);
+    const checkShareGroup = combineUntilProblem(...SHARE_CHECKS);
     return checkShareGroup(await collectShareFacts(facts));
   }
-  const checkConsumerGroup = chain(
+  const checkConsumerGroup = combineUntilProblem(
     checkOutOfRange,
     checkThrottling,
     checkOpenTransaction,
@@ -171,7 +175,7 @@ async function checkMemberPositions(facts: Facts): Promise<Finding | undefined> 
 
 /** A consumer that uses `assign()` may seek and commit as it likes, so fewer checks apply. */
 async function checkManualPositions(facts: Facts): Promise<Finding | undefined> {
-  const checkPositions = chain(
+  const checkPositions = combineUntilProblem(
     checkOutOfRange,
     checkThrottling,
     checkOpenTransaction,

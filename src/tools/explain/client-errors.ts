@@ -34,17 +34,19 @@ const TRANSIENT_ERRORS: readonly number[] = [
   Errors.UNKNOWN_PRODUCER_ID,
 ];
 
+const RECORD_REMEDY = 'correct the records or the settings of the topic';
+const ADDRESS_REMEDY = 'check that each advertised address leads to its own broker';
 const FENCING_REMEDY = 'give each producer its own transactional.id, and end transactions in time';
 /** What to do about an error, by its name. */
 const REMEDIES: Readonly<Partial<Record<ErrorName, string>>> = {
   MESSAGE_TOO_LARGE: 'send smaller records, or raise max.message.bytes of the topic',
-  INVALID_RECORD: 'correct the records or the settings of the topic',
-  CORRUPT_MESSAGE: 'correct the records or the settings of the topic',
+  INVALID_RECORD: RECORD_REMEDY,
+  CORRUPT_MESSAGE: RECORD_REMEDY,
   INVALID_TIMESTAMP: 'send milliseconds since 1970, or change the timestamp limits of the topic',
   NOT_ENOUGH_REPLICAS: 'start the brokers that are out of sync, or lower min.insync.replicas',
   UNKNOWN_TOPIC_OR_PARTITION: 'use a topic and partition that exist',
-  NOT_LEADER_OR_FOLLOWER: 'check that each advertised address leads to its own broker',
-  NOT_COORDINATOR: 'check that each advertised address leads to its own broker',
+  NOT_LEADER_OR_FOLLOWER: ADDRESS_REMEDY,
+  NOT_COORDINATOR: ADDRESS_REMEDY,
   COORDINATOR_NOT_AVAILABLE:
     'start as many brokers as offsets.topic.replication.factor and ' +
     'transaction.state.log.replication.factor require, or lower these settings',
@@ -133,12 +135,12 @@ export function explainUnreachableAddress(
   );
   if (unreachableAddress === undefined) return undefined;
 
-  const evidence = describeUnusedAddress(unreachableAddress);
+  const evidence = describeUnreachableAddress(unreachableAddress);
   const parts = msg`${evidence}: ${suggestAddressRemedy(unreachableAddress)}.`;
   return { cause: 'unreachable-address', isProblem: true, parts };
 }
 
-function describeUnusedAddress(advertised: AdvertisedAddress): Phrase {
+function describeUnreachableAddress(advertised: AdvertisedAddress): Phrase {
   const { clientId, host, nodeId, address, localAddress } = advertised;
   if (localAddress === null) {
     return msg`The client ${formatClient(clientId)} at ${host} was told to connect to broker
@@ -179,9 +181,13 @@ export function isAwaitingTopic({ topic, count, isOpen }: AdvertisedAddress): bo
 export function listGroupsWithFailures(facts: ClientFacts): string[] {
   // Without a group in the query, brokers report only connections with a rejected request.
   const traceGroups = facts.connections.traces.filter(isRecent).map((trace) => trace.consumerGroup);
+  // A client that has left after its poll interval, but is still connected, may have polled late.
+  const latePolls = facts.departures.filter(
+    ({ isOpen, pollIntervalMs }) => isOpen && pollIntervalMs !== null,
+  );
   const incidents = [
     ...facts.failures.filter(isPersistent),
-    ...facts.departures.filter(({ isOpen, pollIntervalMs }) => isOpen && pollIntervalMs !== null),
+    ...latePolls,
     ...facts.advertisedAddresses.filter((address) => isUnreachable(facts, address)),
   ];
   return [...traceGroups, ...incidents.map(({ group }) => group)].filter((group) => group !== null);

@@ -25,7 +25,7 @@ import {
 /** After this time, a failed client is unlikely to be the one that somebody is waiting for. */
 const MAX_FAILURE_AGE_MS = 2 * 60_000;
 /** Explaining a missing ACL or topic takes requests, so further connections are left out. */
-const MAX_REJECTED_TRACES = 5;
+const MAX_TRACES_WITHOUT_ACCESS = 5;
 const MAX_HINTS = 2;
 
 type Rejection = ClientFacts['rejections'][number];
@@ -44,12 +44,12 @@ export async function explainClientsWithoutGroup(
 ): Promise<Finding[]> {
   const isRecentEnough = (agoMs: number) => agoMs < Math.min(maxAgeMs, MAX_FAILURE_AGE_MS);
 
-  const rejectedTraces = facts.connections.traces
+  const tracesWithoutAccess = facts.connections.traces
     .filter((trace) => trace.consumerGroup === null && isRecentEnough(getLastSeenAgoMs(trace)))
     .filter(isMissingAccess)
-    .slice(0, MAX_REJECTED_TRACES);
+    .slice(0, MAX_TRACES_WITHOUT_ACCESS);
   const accessFindings = await Promise.all(
-    rejectedTraces.map((trace) => explainMissingAccess(facts.client, [trace])),
+    tracesWithoutAccess.map((trace) => explainMissingAccess(facts.client, [trace])),
   );
   const addressFinding = explainUnreachableAddress(
     facts,

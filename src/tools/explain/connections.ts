@@ -21,7 +21,7 @@ import { removeFinalPeriod } from './sentence';
 /** A query names at most this many clients, which keeps it cheap for the brokers. */
 const MAX_CLIENT_IDS = 200;
 /** The default client ids of ottla's and Kafka's tools, which also look up groups and topics. */
-const TOOL_CLIENT_IDS = /^(ottla-(cli|console)$|adminclient-\d)/;
+const TOOL_CLIENT_ID_PATTERN = /^(ottla-(cli|console)$|adminclient-\d)/;
 
 /** A client that uses a group id without joining, as a consumer with `assign()` does. */
 interface ManualConsumer {
@@ -51,7 +51,10 @@ export class Connections {
     }
   }
 
-  /** Asks all brokers for their traces. A broker that fails makes the result incomplete. */
+  /**
+   * Asks all brokers for their traces, and drops those of admin tools. A broker that fails makes
+   * the result incomplete. Each entry of `query.clientIds` counts towards `MAX_CLIENT_IDS`.
+   */
   static async query(client: ClusterClient, query: TracesQuery): Promise<Connections> {
     const clientIds = [...new Set(query.clientIds.slice(0, MAX_CLIENT_IDS).map(truncateId))];
     const { reports, failures } = await inspectAll(client, {
@@ -61,7 +64,9 @@ export class Connections {
     });
     const traces = reports
       .flatMap(({ report }) => report.traces)
-      .filter(({ memberId, clientId }) => memberId !== null || !TOOL_CLIENT_IDS.test(clientId))
+      .filter(
+        ({ memberId, clientId }) => memberId !== null || !TOOL_CLIENT_ID_PATTERN.test(clientId),
+      )
       .sort(compareOpenAndNewestFirst);
 
     // The reason becomes part of a sentence, so one failure stands for all.
@@ -109,7 +114,9 @@ export class Connections {
   listClientTraces(trace: Trace): Trace[] {
     const siblings = this.traces
       .filter((sibling) => sibling !== trace && isSameClient(sibling, trace))
-      .filter((other) => other.memberId === null || other.consumerGroup === trace.consumerGroup);
+      .filter(
+        (sibling) => sibling.memberId === null || sibling.consumerGroup === trace.consumerGroup,
+      );
     return [trace, ...siblings];
   }
 
@@ -137,9 +144,9 @@ export class Connections {
   #listManualFetches(coordinatorTrace: Trace, group: string): FetchedPartition[] {
     const clientTraces = this.traces.filter((trace) => isSameClient(trace, coordinatorTrace));
     const openTraces = clientTraces.filter(isOpen);
-    // The fetches can be those of a member of another group, unless this client commits too.
     // A member id is empty until the coordinator assigns one.
     const isMember = openTraces.some(({ memberId }) => memberId !== null && memberId !== '');
+    // The fetches can be those of a member of another group, unless this client commits too.
     if (isMember && !coordinatorTrace.hasCommitted) return [];
 
     // A member that has left keeps its other connections until it joins again. So only connections

@@ -71,16 +71,20 @@ export async function checkJoinFailures(facts: Facts): Promise<Finding | undefin
 function listLatestJoinAttempts({ connections, description }: Facts): Trace[] {
   const traces = connections.listGroupTraces(description.group).filter(isRecent);
   const newestAgeMs = Math.min(...traces.map(({ ageMs }) => ageMs));
-  return traces.filter((trace) => getLastSeenAgoMs(trace) <= newestAgeMs);
+  return traces.filter((trace) => wasOpenWithin(trace, newestAgeMs));
 }
 
-/** Looks for a failure on the connection, and then on concurrent ones of the same client. */
+function wasOpenWithin(trace: Trace, periodMs: number): boolean {
+  return getLastSeenAgoMs(trace) <= periodMs;
+}
+
+/** Looks for a failure on the connection, and then on the client's concurrent or later ones. */
 async function explainFailedAttempt(facts: Facts, attempt: Trace): Promise<Finding | undefined> {
   const { client, connections, description } = facts;
   const clientTraces = connections
     .listClientTraces(attempt)
     .filter(({ consumerGroup }) => consumerGroup === null || consumerGroup === description.group)
-    .filter((trace) => getLastSeenAgoMs(trace) <= attempt.ageMs);
+    .filter((trace) => wasOpenWithin(trace, attempt.ageMs));
 
   function isRelevantTopic(topic: string, { denials }: Trace): boolean {
     const { partitions } = attempt;
@@ -111,6 +115,7 @@ export async function checkLeftWithoutCommit(facts: Facts): Promise<Finding | un
   if (isOnlyInLastFetch && hasOutlivedLastMember(facts, fetch)) return undefined;
 
   // A tool may have rewound the group to records that the member had committed.
+  // This ignores `traceSnapshotAgeMs`, so a commit right after the Fetch can be missed.
   const externalCommit = findExternalCommit(facts);
   if (externalCommit !== undefined && externalCommit.agoMs <= fetch.idleMs) return undefined;
 
@@ -126,6 +131,7 @@ export async function checkLeftWithoutCommit(facts: Facts): Promise<Finding | un
   return { cause: 'no-members', isProblem: true, parts };
 }
 
+/** Whether the connection was fetching both before and after the last member left. */
 function hasOutlivedLastMember(facts: Facts, fetch: FetchTrace): boolean {
   const [latestDeparture] = facts.departures;
   if (latestDeparture === undefined) return false;
@@ -160,6 +166,7 @@ function checkNewlyAllowedClient(facts: Facts, attempts: readonly Trace[]): Find
 function checkClientThatNeverJoined(facts: Facts, attempts: readonly Trace[]): Finding | undefined {
   const hasJoined = attempts.some(({ memberId }) => memberId !== null);
   if (hasJoined || findExternalCommit(facts) !== undefined) return undefined;
+  // In a group that exists, only a client that is still connected is worth a mention.
   const attempt = isGroupMissing(facts) ? attempts[0] : attempts.find(isOpen);
   if (attempt === undefined) return undefined;
 

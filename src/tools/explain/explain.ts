@@ -142,8 +142,8 @@ export async function explainAll(
   const clientFacts = await collectClientFacts(client, { group: null, topics: [] });
   const activeGroups = await listActiveGroups(client);
   const failingGroups = listGroupsWithFailures(clientFacts);
-  const requiredGroups = new Set([...expectedGroups, ...failingGroups, ...activeGroups]);
-  const groups = [...new Set([...requiredGroups, ...clientFacts.usedGroups])];
+  const alwaysReportedGroups = new Set([...expectedGroups, ...failingGroups, ...activeGroups]);
+  const groups = [...new Set([...alwaysReportedGroups, ...clientFacts.usedGroups])];
 
   const explanations: Explanation[] = [];
   let checkedCount = 0;
@@ -152,7 +152,8 @@ export async function explainAll(
     const explanation = await catchRequestError(() => explainGroup(client, group));
     if (isRequestError(explanation)) continue;
     checkedCount += 1;
-    if (requiredGroups.has(group) || !hasEndedNormally(explanation)) explanations.push(explanation);
+    if (alwaysReportedGroups.has(group) || !hasEndedNormally(explanation))
+      explanations.push(explanation);
   }
 
   const clientFindings = [
@@ -204,7 +205,8 @@ function addSentence(finding: Finding): Diagnosis & Finding {
 }
 
 /** Removes the parts of all sentences, which only the console needs. */
-export function toPlainExplanation({ parts, others, ...fields }: Explanation): PlainExplanation {
+export function toPlainExplanation(explanation: Explanation): PlainExplanation {
+  const { parts: _, others, ...fields } = explanation;
   return { ...fields, others: others.map(({ parts: _, ...diagnosis }) => diagnosis) };
 }
 

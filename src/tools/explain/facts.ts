@@ -75,7 +75,9 @@ export async function collectFacts(
   const partitionsOrError = await catchRequestError(() =>
     collectPartitionFacts(clientFacts, description, onlinePartitions, offsets),
   );
-  const partitions = isRequestError(partitionsOrError) ? [] : partitionsOrError;
+  const hasFailed = isRequestError(partitionsOrError);
+  const partitions = hasFailed ? [] : partitionsOrError;
+  const offsetsError = hasFailed ? partitionsOrError : undefined;
 
   const changelogs = await findChangelogs(clientFacts, partitions);
   const timeline = exists ? await fetchTimeline(client, group) : undefined;
@@ -95,7 +97,7 @@ export async function collectFacts(
     partitions: partitions.filter(({ topic }) => !changelogs.includes(topic)),
     isPartial,
     changelogs,
-    offsetsError: isRequestError(partitionsOrError) ? partitionsOrError : undefined,
+    offsetsError,
   };
 }
 
@@ -154,13 +156,14 @@ async function findChangelogs(
   const fetchedPartitions = connections.traces
     .flatMap((trace) => trace.partitions)
     .filter(({ fetch }) => fetch?.isInLatestFetch);
-  // A reset of a test broker commits the start offset on behalf of each running group.
+  // A commit at the start offset proves no reading: a test broker's reset makes it for the group.
   const committedPartitions = partitions.filter(
     ({ committedOffset, startOffset }) => (committedOffset ?? startOffset) > startOffset,
   );
   const inputTopics = new Set(
     [...fetchedPartitions, ...committedPartitions].map(({ topic }) => topic),
   );
+  // An unread topic stands out only if the group reads others, and all its fetches are known.
   if (inputTopics.size === 0 || !connections.isComplete) return [];
 
   const topics = new Set(partitions.map(({ topic }) => topic));
@@ -173,7 +176,7 @@ async function findChangelogs(
   return changelogs;
 }
 
-/** Fetches the settings of a topic or group. Returns none if that fails, as it does without ACL. */
+/** Fetches the settings of a topic or group. The map is empty if that fails or is denied. */
 export async function fetchSettings(
   client: ClusterClient,
   type: 'topic' | 'group',

@@ -15,11 +15,12 @@ const RECENT_FAILURE_MS = 60_000;
 /** Two clients that have not fenced each other for this long have stopped doing so. */
 const RECENT_FENCING_MS = 10_000;
 /** The APIs for joining a group of any type, such as ConsumerGroupHeartbeat. */
-const JOIN_APIS = /^(JoinGroup|SyncGroup|FindCoordinator|\w+GroupHeartbeat)$/;
+const JOIN_API_PATTERN = /^(JoinGroup|SyncGroup|FindCoordinator|\w+GroupHeartbeat)$/;
 const INSTANCE_ID_ERRORS: readonly number[] = [
   Errors.FENCED_INSTANCE_ID,
   Errors.UNRELEASED_INSTANCE_ID,
 ];
+const ERRORS_WITH_OWN_CHECK = [...INSTANCE_ID_ERRORS, Errors.OFFSET_OUT_OF_RANGE];
 
 /** Reports a member that lacks an ACL, or that subscribes to a topic that does not exist. */
 export async function checkRejectedMember(facts: Facts): Promise<Finding | undefined> {
@@ -29,6 +30,7 @@ export async function checkRejectedMember(facts: Facts): Promise<Finding | undef
     listGroupAndSiblingTraces(facts),
     (topic, trace) => isSubscribedTopic(facts, topic, trace),
   );
+  // For a missing topic, the sentence below is better, because it names the group.
   if (finding?.cause === 'missing-acl') return finding;
 
   // A classic group reports its subscriptions only while it is stable.
@@ -54,6 +56,7 @@ function listGroupAndSiblingTraces({
     .filter((trace) => isOpen(trace) || memberTraces.has(trace));
   const closedGroupTraces = groupTraces.filter((trace) => !isOpen(trace));
 
+  // A closed connection counts only if a member of the same client has disconnected too.
   const siblings = connections.traces
     .filter(isMissingAccess)
     .filter((trace) => trace.consumerGroup === null || trace.consumerGroup === group)
@@ -68,6 +71,7 @@ function isSubscribedTopic({ description, topics }: Facts, topic: string, trace:
   if (isJoining || topics.includes(topic)) return true;
 
   // librdkafka looks up all its topics at once, and subscribes only to those that it has found.
+  // So a lookup that found exactly the group's topics was meant as its subscription.
   return (
     description.type === 'classic' &&
     trace.foundTopics.length === topics.length &&
@@ -122,7 +126,7 @@ function isStillFenced(facts: Facts, failure: Failure): boolean {
 export function checkFailedRequests(facts: Facts): Finding | undefined {
   const { description } = facts;
   const failure = facts.failures
-    .filter(({ code }) => !INSTANCE_ID_ERRORS.includes(code) && code !== Errors.OFFSET_OUT_OF_RANGE)
+    .filter(({ code }) => !ERRORS_WITH_OWN_CHECK.includes(code))
     .filter(isPersistent)
     .filter(
       (candidate) =>
@@ -134,7 +138,7 @@ export function checkFailedRequests(facts: Facts): Finding | undefined {
   const client = formatClient(failure.clientId);
   const group = formatGroup(description.group);
   const error = describeFailure(failure);
-  if (JOIN_APIS.test(failure.api)) {
+  if (JOIN_API_PATTERN.test(failure.api)) {
     const parts = msg`The client ${client} cannot join the group ${group}. ${error}`;
     return { cause: 'cannot-join', isProblem: true, parts };
   }

@@ -42,6 +42,7 @@ interface PartitionUse extends PartitionTrace {
 interface TracedOwner extends Owner {
   /** A member requests its offset when it gets the partition. Infinity if that was not seen. */
   readonly offsetRequestedAgoMs: number;
+  /** Empty until `attributeFetches` fills it. */
   readonly senders: Sender[];
 }
 
@@ -80,7 +81,9 @@ export class MemberFetches {
       candidates.find(({ hasReceived }) => hasReceived === hasCommitted) ?? candidates[0];
     if (fetch === undefined) return undefined;
 
-    const areCandidatesAlike = candidates.every((candidate) => isEquivalent(candidate, fetch));
+    const areCandidatesAlike = candidates.every((candidate) =>
+      haveSameOffsetsAndIsolation(candidate, fetch),
+    );
     return {
       ...fetch,
       hasStartedAtLatest: uses.some((use) => use.listedEndOffset === fetch.firstOffset),
@@ -137,7 +140,10 @@ function listOpenFetches(uses: readonly PartitionUse[]): ConnectionFetch[] {
   return fetches.sort((a, b) => b.firstFetchAgoMs - a.firstFetchAgoMs);
 }
 
-/** Decides which groups each fetch may belong to, and adds it to the `senders` of their owners. */
+/**
+ * Decides which groups each fetch may belong to, and adds it to the `senders` of their owners.
+ * `fetches` must start with the oldest, because each decision builds on the earlier ones.
+ */
 function attributeFetches(
   fetches: readonly ConnectionFetch[],
   owners: readonly TracedOwner[],
@@ -165,7 +171,7 @@ function selectCandidates(senders: readonly TracedSender[], owner: TracedOwner):
   return senders.filter(({ groups }) => groups.length === 0);
 }
 
-function isEquivalent(a: ConnectionFetch, b: ConnectionFetch): boolean {
+function haveSameOffsetsAndIsolation(a: ConnectionFetch, b: ConnectionFetch): boolean {
   return (
     a.firstOffset === b.firstOffset &&
     a.offset === b.offset &&

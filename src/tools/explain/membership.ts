@@ -27,6 +27,8 @@ const RECENT_TIMEOUT_MS = 2 * 60_000;
 
 /** Part of the reason that the Java client gives when it leaves after a late poll (KIP-800). */
 const JAVA_LATE_POLL_REASON = 'poll timeout';
+/** Part of the reason in `group/classic/session.ts` and `group/epochs/sessions.ts`. */
+const SESSION_TIMEOUT_REASON = 'session';
 
 /** What a rebalance can be waiting for a member to do. */
 const AWAITED_ACTIONS = {
@@ -81,10 +83,10 @@ export async function checkPollInterval(facts: Facts): Promise<Finding | undefin
     .find((candidate) => isStillRelevant(facts, candidate));
   if (departure === undefined) return undefined;
 
-  const { clientId, hasRecovered, detail, pollIntervalMs, count } = departure;
+  const { clientId, hasRecovered, detail: leaveReason, pollIntervalMs, count } = departure;
   if (hasRecovered && !(await mayHaveUnfinishedMessages(facts))) return undefined;
   // A scheduled job can also leave and rejoin on one connection, but it commits first.
-  if (detail === null && (await findUncommittedFetch(facts)) === undefined) return undefined;
+  if (leaveReason === null && (await findUncommittedFetch(facts)) === undefined) return undefined;
 
   const setting = formatCode('max.poll.interval.ms');
   const limit = pollIntervalMs === null ? setting : msg`${setting} of ${pollIntervalMs}`;
@@ -95,7 +97,7 @@ export async function checkPollInterval(facts: Facts): Promise<Finding | undefin
   return { cause: 'poll-interval', isProblem: true, parts };
 }
 
-/** Java reports why it leaves. Other clients keep leaving after the interval and rejoining. */
+/** The Java client gives its reason. Others count if they repeatedly leave after the interval. */
 function isCausedByLatePoll({ detail, pollIntervalMs, recurrences }: Departure): boolean {
   if (detail) return detail.includes(JAVA_LATE_POLL_REASON);
   return pollIntervalMs !== null && recurrences > 0;
@@ -123,13 +125,15 @@ export async function checkSessionTimeout(facts: Facts): Promise<Finding | undef
   const { causedBy: member, startMs, reason } = lastTimeout;
   const removedAgoMs = connections.nowMs + facts.traceSnapshotAgeMs - startMs;
   if (!wasRunningAfterRemoval(facts, member, removedAgoMs)) return undefined;
+
+  // A timeout did no harm if the group has recovered from the only one, or has nothing left to do.
   const hasCommittedSince = (commits?.lastAgoMs ?? Infinity) < removedAgoMs;
   if (timeouts.length === 1 && hasCommittedSince) return undefined;
   if (description.members.length > 0 && !(await mayHaveUnfinishedMessages(facts))) return undefined;
 
   // Only the text of the reason tells the session timeout from the rebalance timeout, which
   // clients set to their poll interval.
-  const isSessionTimeout = reason.includes('session');
+  const isSessionTimeout = reason.includes(SESSION_TIMEOUT_REASON);
   const setting = isSessionTimeout ? 'session.timeout.ms' : 'max.poll.interval.ms';
   const parts = msg`The coordinator of ${formatGroup(description.group)} removed the client
     ${formatClient(member.clientId)} ${formatFrequency(timeouts.length)}, although it was still

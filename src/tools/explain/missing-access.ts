@@ -106,7 +106,8 @@ async function suggestAclRemedy(
 /** Extends a piece of advice by the shell command that carries it out, unless that is null. */
 export function appendCommand(advice: string, command: string | null): Phrase {
   if (command === null) return [advice];
-  return msg`${advice} with ${{ kind: 'command', name: command }}`;
+  const commandPart: Named = { kind: 'command', name: command };
+  return msg`${advice} with ${commandPart}`;
 }
 
 /** Says what to do about a topic that does not exist, and which one may have been meant. */
@@ -140,7 +141,8 @@ async function findIntendedTopic(
   );
   const onlinePartitions = partitions.filter(hasLeader);
   const ranges = await fetchOffsetRanges(client, onlinePartitions);
-  return [...ranges.values()].find(({ start, end }) => start < end)?.topic ?? similarNames[0];
+  const rangeWithRecords = [...ranges.values()].find(({ start, end }) => start < end);
+  return rangeWithRecords?.topic ?? similarNames[0];
 }
 
 async function fetchCachedTopicNames(client: ClusterClient): Promise<string[]> {

@@ -2,7 +2,6 @@
  * Puts the facts about a group into sentences, without drawing conclusions. Every explanation lists
  * them, so that a reader can find a cause that no check proves.
  */
-
 import { pluralize } from '../../base/pluralize';
 import { errorName } from '../../protocol/errors';
 import type { GroupDescription, Member } from '../admin/groups';
@@ -42,12 +41,7 @@ export function listObservations(facts: Facts): Phrase[] {
     describeLastCommit(facts),
     ...describeFirstFew([...writes.values()], 'topic', (write) => describeWrite(write, topics)),
     ...describeFirstFew(failures, 'error', describeFailedRequest),
-    ...describeFirstFew(
-      rejections,
-      'rejection',
-      ({ host, reason, lastAgoMs }) =>
-        msg`A client at ${host} was rejected ${formatAgo(lastAgoMs)}${formatDetail(reason)}.`,
-    ),
+    ...describeFirstFew(rejections, 'rejection', describeRejection),
     describeCompletedChecks(facts),
     ...describeSkippedChecks(facts),
   ];
@@ -101,41 +95,28 @@ function describePartition(partition: PartitionFacts): Phrase {
 function describeOffsets(partition: PartitionFacts): Phrase {
   const { startOffset, stableOffset, highWatermark } = partition;
   const name = formatPartition(partition);
+  const contents = isEmpty(partition)
+    ? msg`The ${name} is empty at offset ${highWatermark}`
+    : msg`The ${name} has offsets ${startOffset} to ${highWatermark - 1}`;
   const hasOpenTransaction = stableOffset < highWatermark;
-  if (isEmpty(partition)) {
-    if (!hasOpenTransaction) return msg`The ${name} is empty at offset ${highWatermark}.`;
-    return msg`The ${name} is empty at offset ${highWatermark}, with an open transaction from
-      ${stableOffset}.`;
-  }
-  const lastOffset = highWatermark - 1;
-  if (!hasOpenTransaction) return msg`The ${name} has offsets ${startOffset} to ${lastOffset}.`;
-  return msg`The ${name} has offsets ${startOffset} to ${lastOffset}, with an open transaction from
-    ${stableOffset}.`;
+  if (!hasOpenTransaction) return msg`${contents}.`;
+  return msg`${contents}, with an open transaction from ${stableOffset}.`;
 }
 
 function describePosition(partition: PartitionFacts): Phrase {
-  const { committedOffset: offset, fetch, member, shareLag, areFetchesKnown } = partition;
+  const { committedOffset, fetch, member, shareLag, areFetchesKnown } = partition;
+  const commit =
+    committedOffset === undefined
+      ? msg`Nothing is committed`
+      : msg`The group is at offset ${committedOffset}`;
   if (fetch !== undefined) {
-    const time = formatAgo(fetch.idleMs);
-    return offset === undefined
-      ? msg`Nothing is committed, and its member last fetched ${time}, at ${fetch.offset}.`
-      : msg`The group is at offset ${offset}, and its member last fetched ${time}, at
-        ${fetch.offset}.`;
+    return msg`${commit}, and its member last fetched ${formatAgo(fetch.idleMs)}, at
+      ${fetch.offset}.`;
   }
   // The members of a share group have no fetch positions.
-  if (member === undefined || shareLag !== null) {
-    return offset === undefined
-      ? msg`Nothing is committed.`
-      : msg`The group is at offset ${offset}.`;
-  }
-  if (areFetchesKnown) {
-    return offset === undefined
-      ? msg`Nothing is committed, and its member does not fetch it.`
-      : msg`The group is at offset ${offset}, and its member does not fetch it.`;
-  }
-  return offset === undefined
-    ? msg`Nothing is committed, and its fetches are unknown.`
-    : msg`The group is at offset ${offset}, and its fetches are unknown.`;
+  if (member === undefined || shareLag !== null) return msg`${commit}.`;
+  if (areFetchesKnown) return msg`${commit}, and its member does not fetch it.`;
+  return msg`${commit}, and its fetches are unknown.`;
 }
 
 function describeLastCommit({ commits }: Facts): Phrase | undefined {
@@ -160,12 +141,13 @@ function describeFailedRequest(failure: Failure): Phrase {
   const { clientId, api, code, topic, count, lastAgoMs, hasRecovered } = failure;
   const request = topic === null ? api : msg`${api} in ${formatTopic(topic)}`;
   const client = formatClient(clientId);
-  if (hasRecovered) {
-    return msg`The client ${client} got ${errorName(code)} for ${request} ${formatTimes(count)},
-      most recently ${formatAgo(lastAgoMs)}, and has succeeded since.`;
-  }
-  return msg`The client ${client} got ${errorName(code)} for ${request} ${formatTimes(count)},
-    most recently ${formatAgo(lastAgoMs)}.`;
+  const incident = msg`The client ${client} got ${errorName(code)} for ${request}
+    ${formatTimes(count)}, most recently ${formatAgo(lastAgoMs)}`;
+  return hasRecovered ? msg`${incident}, and has succeeded since.` : msg`${incident}.`;
+}
+
+function describeRejection({ host, reason, lastAgoMs }: Facts['rejections'][number]): Phrase {
+  return msg`A client at ${host} was rejected ${formatAgo(lastAgoMs)}${formatDetail(reason)}.`;
 }
 
 function describeCompletedChecks({ description, connections }: Facts): Phrase | undefined {

@@ -67,7 +67,8 @@ export async function collectPartitionFacts(
   offsets: GroupOffsets,
 ): Promise<PartitionFacts[]> {
   const { client, connections, commits } = clientFacts;
-  // In this order, a concurrent write looks neither unreplicated nor stable beyond the watermark.
+  // The high watermark is read last. Otherwise, a concurrent write could look unreplicated, or put
+  // the last stable offset above it.
   const logEnds = await fetchLogEndOffsets(client, states);
   const stableRanges = await fetchOffsetRanges(client, states, { isReadCommitted: true });
   const highWatermarks = await listOffsets(client, states, LATEST, 'uncommitted');
@@ -145,6 +146,7 @@ async function findReaders(
 export function getFirstUnfinishedOffset(partition: PartitionFacts): Offset {
   const { startOffset, committedOffset, fetch } = partition;
   const resumeOffset = committedOffset ?? fetch?.firstOffset ?? startOffset;
+  // A member that has skipped ahead with a seek does not want the records before that.
   const seekOffset = fetch?.seekOffset ?? startOffset;
   return Math.max(startOffset, resumeOffset, seekOffset);
 }

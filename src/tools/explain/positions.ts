@@ -33,7 +33,7 @@ export function checkOutOfRange(facts: Facts): Finding | undefined {
   for (const partition of facts.partitions) {
     const { fetch, committedOffset } = partition;
     const offset = fetch === undefined ? committedOffset : fetch.outOfRangeOffset;
-    if (typeof offset !== 'number' || isInRange(partition, offset)) continue;
+    if (offset === undefined || offset === null || isInRange(partition, offset)) continue;
     const finding = explainInvalidOffset(facts, partition, offset);
     if (finding !== undefined) return finding;
   }
@@ -45,7 +45,7 @@ function isInRange(partition: PartitionFacts, offset: Offset): boolean {
   return offset >= startOffset && offset <= Math.max(highWatermark, logEndOffset);
 }
 
-/** Returns undefined if the consumer has recovered from the invalid offset. */
+/** Reports deleted records that a reset has skipped, or else a consumer that has not recovered. */
 function explainInvalidOffset(
   { description }: Facts,
   partition: PartitionFacts,
@@ -53,7 +53,10 @@ function explainInvalidOffset(
 ): Finding | undefined {
   const { fetch, startOffset, highWatermark } = partition;
   const hasReset = fetch !== undefined && fetch.offset !== offset;
-  if (hasReset && offset < startOffset && fetch.firstOffset <= startOffset) {
+  // `firstOffset` is where the consumer resumed after the error.
+  const hasSkippedOnlyDeletedRecords =
+    hasReset && offset < startOffset && fetch.firstOffset <= startOffset;
+  if (hasSkippedOnlyDeletedRecords) {
     const lastOffset = fetch.firstOffset - 1;
     const parts = msg`${describeGroup(description)} missed offsets ${offset} to ${lastOffset}
       of ${formatPartition(partition)}, which were deleted before it read them: check
@@ -206,19 +209,20 @@ export function checkFetchMinBytes({ description, partitions }: Facts): Finding 
 /** Reports a group with `read_committed` that has found only aborted records since it started. */
 export async function checkOnlyAbortedRecords(facts: Facts): Promise<Finding | undefined> {
   const { description, partitions } = facts;
-  // A single offset is the marker of a transaction that the group has read before.
-  const readPartitions = partitions.filter(
+  // An aborted transaction takes at least two offsets: a record and a marker.
+  const candidates = partitions.filter(
     (partition) => partition.highWatermark - getFirstFetchOffset(partition) > 1,
   );
-  const seesOnlyEndedTransactions = readPartitions.every(
+  const seesOnlyEndedTransactions = candidates.every(
     ({ fetch, stableOffset, highWatermark }) =>
       fetch?.trace.isReadCommitted && stableOffset === highWatermark,
   );
-  if (readPartitions.length === 0 || !seesOnlyEndedTransactions) return undefined;
+  if (candidates.length === 0 || !seesOnlyEndedTransactions) return undefined;
+  // Even a single offset can be a normal record, so this searches all partitions.
   if (await findPartitionWithMessages(facts, partitions, getFirstFetchOffset)) return undefined;
 
   const parts = msg`${describeGroup(description)} reads with ${formatCode('read_committed')}, and
-    has found only aborted records and transaction markers in ${formatTopics(readPartitions)}: find
+    has found only aborted records and transaction markers in ${formatTopics(candidates)}: find
     out why the producer does not commit.`;
   return { cause: 'only-aborted', isProblem: true, parts };
 }

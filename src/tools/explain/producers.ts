@@ -59,12 +59,12 @@ export async function checkReplication(facts: Facts): Promise<Finding | undefine
   const { topic, isr, replicas, leader } = partition;
   const count = pluralize(countUnreplicatedRecords(partition), 'record');
   const records = msg`the last ${count} of ${formatPartition(partition)}`;
-  const laggingReplicas = replicas.filter((nodeId) => !isr.includes(nodeId));
-  const minIsr = laggingReplicas.length > 0 ? await fetchMinIsr(client, topic) : undefined;
+  const outOfSyncReplicas = replicas.filter((nodeId) => !isr.includes(nodeId));
+  const minIsr = outOfSyncReplicas.length > 0 ? await fetchMinIsr(client, topic) : undefined;
   if (minIsr !== undefined && isr.length < minIsr) {
     const parts = msg`${describeGroup(description)} cannot read ${records}, because it has
       ${pluralize(isr.length, 'in-sync replica')} and ${formatCode(MIN_ISR_SETTING)} is ${minIsr}:
-      start the brokers that are out of sync (${formatList(laggingReplicas, String)}), or lower that
+      start the brokers that are out of sync (${formatList(outOfSyncReplicas, String)}), or lower that
       setting.`;
     return { cause: 'under-min-isr', isProblem: true, parts };
   }
@@ -76,7 +76,7 @@ export async function checkReplication(facts: Facts): Promise<Finding | undefine
 }
 
 function countUnreplicatedRecords({ logEndOffset, highWatermark }: PartitionFacts): number {
-  return logEndOffset === undefined ? 0 : logEndOffset - highWatermark;
+  return logEndOffset === undefined ? 0 : Math.max(0, logEndOffset - highWatermark);
 }
 
 async function fetchMinIsr(client: ClusterClient, topic: string): Promise<number | undefined> {
@@ -157,15 +157,15 @@ export async function checkFailingProducer(facts: Facts): Promise<Finding | unde
   const { client, description, topics, partitions } = facts;
   if (partitions.length === 0) return undefined;
 
-  const isGroupTopic = (name: string | null) =>
+  const resemblesGroupTopic = (name: string | null) =>
     name !== null && topics.some((topic) => topic === name || isTypo(topic, name));
   const isRelevantAddress = (address: AdvertisedAddress) =>
-    isAwaitingTopic(address) && isGroupTopic(address.topic);
+    isAwaitingTopic(address) && resemblesGroupTopic(address.topic);
   const finding =
-    (await explainMissingAccess(client, listPossibleProducers(facts), isGroupTopic)) ??
+    (await explainMissingAccess(client, listPossibleProducers(facts), resemblesGroupTopic)) ??
     explainUnreachableAddress(facts, isRelevantAddress);
   if (finding === undefined) return undefined;
-  // This comes last because it fetches, and an injected fault can delay our own Fetch too.
+  // This comes last because it fetches, and an injected fault can delay that Fetch too.
   if (await mayHaveUnfinishedMessages(facts)) return undefined;
 
   const parts = msg`${describeGroup(description)} is waiting for records in

@@ -47,8 +47,10 @@ export async function checkRepeatedRecord(facts: Facts): Promise<Finding | undef
 
 function findRepeatedOffset(facts: Facts, partition: PartitionFacts): Offset | undefined {
   const offset = getFirstUnfinishedOffset(partition);
-  const rewind = partition.fetch?.redelivery;
-  if (rewind && rewind.offset >= offset && rewind.count >= STUCK_FETCH_COUNT) return rewind.offset;
+  const redelivery = partition.fetch?.redelivery;
+  if (redelivery && redelivery.offset >= offset && redelivery.count >= STUCK_FETCH_COUNT) {
+    return redelivery.offset;
+  }
 
   // A consumer that crashes at the record leaves a closed connection for each attempt.
   let attempts = 0;
@@ -97,7 +99,7 @@ export async function checkBacklog(
   return { cause: 'backlog', isProblem: false, parts };
 }
 
-/** Sorts partitions by the age of their first unfinished record. Unknown ages come last. */
+/** Sorts by `agesMs`, which has entries for only some of `partitions`. The others come last. */
 function sortOldestFirst(
   partitions: readonly PartitionFacts[],
   agesMs: ReadonlyMap<PartitionFacts, number>,

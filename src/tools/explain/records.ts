@@ -33,6 +33,7 @@ export const MAX_READ_PARTITIONS = 50;
 const MAX_READ_OFFSETS = 1000;
 /** Only the first batch is needed, which a broker returns even if it exceeds this size. */
 const MAX_FETCH_BYTES = 1024;
+/** A longer key is cut, so that the sentence stays readable. */
 const MAX_KEY_BYTES = 60;
 /** A control character, or the replacement for bytes that are not UTF-8. */
 const BINARY_CHARACTER = /[\p{Cc}\uFFFD]/u;
@@ -101,7 +102,7 @@ export async function findUncommittedFetch(
   partitions = facts.partitions,
 ): Promise<UncommittedFetch | undefined> {
   for (const partition of selectUnfinishedPartitions(partitions)) {
-    // Each candidate costs a read of the log, so only the most current connection is checked.
+    // Each candidate costs a read of the log, so only the first one is checked.
     const [candidate] = listUncommittedFetches(facts, partition);
     if (candidate === undefined) continue;
     const endOffset = Math.min(candidate.fetch.receivedUpTo, partition.stableOffset);
@@ -135,7 +136,10 @@ export function listUncommittedFetches(
   return fetches;
 }
 
-/** Lists the members for which a connection may have fetched. */
+/**
+ * Lists the members for which a connection may have fetched. It assumes that a consumer closes all
+ * its connections together, so an open and a closed one belong to different runs.
+ */
 function listPossibleOwners(trace: Trace, fetch: FetchTrace, members: readonly Trace[]): Trace[] {
   if (trace.memberId !== null) return [trace];
   return members.filter((member) => {
@@ -149,7 +153,8 @@ function listPossibleOwners(trace: Trace, fetch: FetchTrace, members: readonly T
 
 /**
  * Names the first record at or after an offset, as in "the record at offset 1 in partition 0 of
- * orders (key k1)". It sends a normal Fetch, so the key needs the ACL to read the topic.
+ * orders (key k1)". It sends a normal Fetch, so the key needs the ACL to read the topic. It skips
+ * transaction markers, but can name an aborted record.
  */
 export async function describeRecord(
   { client }: Facts,
