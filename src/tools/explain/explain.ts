@@ -51,7 +51,7 @@ interface ClusterExplanation {
 
 /** How many groups `explainAll` checks. */
 const MAX_GROUPS = 50;
-/** How many findings about clients without a group `explainAll` reports. */
+/** How many distinct findings about clients without a group `explainAll` reports. */
 const MAX_CLIENT_FINDINGS = 5;
 /** Retries are limited, because a group whose members keep changing still needs an explanation. */
 const MAX_RETRIES = 3;
@@ -160,7 +160,9 @@ export async function explainAll(
     ...(await explainClientsWithoutGroup(clientFacts)),
     ...explainRejectedBatches(clientFacts).filter(({ isProblem }) => isProblem),
   ];
-  for (const finding of clientFindings.slice(0, MAX_CLIENT_FINDINGS)) {
+  const maxExplanations = explanations.length + MAX_CLIENT_FINDINGS;
+  for (const finding of clientFindings) {
+    if (explanations.length === maxExplanations) break;
     if (!isAlreadyReported(finding, explanations)) explanations.push(toExplanation(null, finding));
   }
   return { explanations, unchecked: groups.length - checkedCount };

@@ -277,3 +277,14 @@ test('records that a follower lacks are a fact, unless the end of the log is unk
   expect(await findingWith(3)).toMatchObject({ cause: 'not-replicated', isProblem: false });
   expect(await findingWith(undefined)).toBeUndefined();
 });
+
+test('many clients with the same problem do not hide another problem', async () => {
+  await using fixture = await startFixture({ settings: { 'message.max.bytes': 1000 } });
+  await fixture.client('large').send({ bytes: 2000 });
+  for (const clientId of ['a', 'b', 'c', 'd', 'e']) {
+    await fixture.client(clientId).client.fetchMetadata(['payments']);
+  }
+
+  const explanations = await fixture.broker.explain();
+  expect(explanations.map(({ cause }) => cause)).toEqual(['missing-topic', 'rejected-records']);
+});
