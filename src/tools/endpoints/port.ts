@@ -142,8 +142,9 @@ function findConsoleError(
   options: HttpPortOptions,
   { isConsoleRequested }: PortSettings,
 ): HttpError | undefined {
-  if (isConsoleRequested === false)
+  if (isConsoleRequested === false) {
     return new HttpError(404, `The console is off. ${HOW_TO_ENABLE}`);
+  }
   const node = options.getNode();
   if (node === undefined) return new HttpError(503, STARTING_MESSAGE);
   if (!node.settings.hasRole('broker')) {

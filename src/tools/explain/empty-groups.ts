@@ -254,6 +254,7 @@ function getEmptyGroupCause(facts: Facts): Cause {
 
 function describeEmptyGroup(facts: Facts): Phrase {
   const { group } = facts.description;
+  // A missing group is formatted as code, so that the console does not link to it.
   if (isGroupMissing(facts)) return msg`There is no group ${formatCode(group)}`;
   return msg`The group ${formatGroup(group)} has no members`;
 }

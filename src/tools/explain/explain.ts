@@ -152,8 +152,9 @@ export async function explainAll(
     const explanation = await catchRequestError(() => explainGroup(client, group));
     if (isRequestError(explanation)) continue;
     checkedCount += 1;
-    if (alwaysReportedGroups.has(group) || !hasEndedNormally(explanation))
+    if (alwaysReportedGroups.has(group) || !hasEndedNormally(explanation)) {
       explanations.push(explanation);
+    }
   }
 
   const clientFindings = [

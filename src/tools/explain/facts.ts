@@ -156,7 +156,7 @@ async function findChangelogs(
   const fetchedPartitions = connections.traces
     .flatMap((trace) => trace.partitions)
     .filter(({ fetch }) => fetch?.isInLatestFetch);
-  // A commit at the start offset proves no reading: a test broker's reset makes it for the group.
+  // The start offset does not count, because a test broker's reset commits it for running groups.
   const committedPartitions = partitions.filter(
     ({ committedOffset, startOffset }) => (committedOffset ?? startOffset) > startOffset,
   );

@@ -64,8 +64,8 @@ export async function checkReplication(facts: Facts): Promise<Finding | undefine
   if (minIsr !== undefined && isr.length < minIsr) {
     const parts = msg`${describeGroup(description)} cannot read ${records}, because it has
       ${pluralize(isr.length, 'in-sync replica')} and ${formatCode(MIN_ISR_SETTING)} is ${minIsr}:
-      start the brokers that are out of sync (${formatList(outOfSyncReplicas, String)}), or lower that
-      setting.`;
+      start the brokers that are out of sync (${formatList(outOfSyncReplicas, String)}), or lower
+      that setting.`;
     return { cause: 'under-min-isr', isProblem: true, parts };
   }
 

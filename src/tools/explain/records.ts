@@ -31,7 +31,7 @@ import {
 export const MAX_READ_PARTITIONS = 50;
 /** A longer range is assumed to have a message, and is not read. */
 const MAX_READ_OFFSETS = 1000;
-/** Only the first batch is needed, which a broker returns even if it exceeds this size. */
+/** Only one record is needed, and a broker returns the first batch even if it is larger. */
 const MAX_FETCH_BYTES = 1024;
 /** A longer key is cut, so that the sentence stays readable. */
 const MAX_KEY_BYTES = 60;
@@ -153,8 +153,8 @@ function listPossibleOwners(trace: Trace, fetch: FetchTrace, members: readonly T
 
 /**
  * Names the first record at or after an offset, as in "the record at offset 1 in partition 0 of
- * orders (key k1)". It sends a normal Fetch, so the key needs the ACL to read the topic. It skips
- * transaction markers, but can name an aborted record.
+ * orders (key k1)". It sends a normal Fetch, so the key needs the ACL to read the topic. It can name
+ * an aborted record, and names `fromOffset` if the Fetch fails or returns only markers.
  */
 export async function describeRecord(
   { client }: Facts,
