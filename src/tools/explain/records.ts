@@ -153,8 +153,8 @@ function listPossibleOwners(trace: Trace, fetch: FetchTrace, members: readonly T
 
 /**
  * Names the first record at or after an offset, as in "the record at offset 1 in partition 0 of
- * orders (key k1)". It sends a normal Fetch, so the key needs the ACL to read the topic. It can name
- * an aborted record, and names `fromOffset` if the Fetch fails or returns only markers.
+ * orders (key k1)". It sends a normal Fetch, so the key needs the ACL to read the topic. It can
+ * name an aborted record, and names `fromOffset` if the Fetch fails or returns only markers.
  */
 export async function describeRecord(
   { client }: Facts,
