@@ -1,6 +1,6 @@
 /**
  * Parses the bodies, subjects and version numbers of requests, as leniently as Confluent's registry
- * does. Each function throws an HttpError for invalid input.
+ * does. Invalid input causes an HttpError.
  */
 
 import { MAX_INT32 } from '../../base/limits';
@@ -89,8 +89,8 @@ export function readString(body: JsonFields, name: string): string | undefined {
 /** Reads an id or a version number. Both can be -1, which is NO_ID or LATEST_VERSION. */
 function readInteger(body: JsonFields, name: string, absentValue: number): number | undefined {
   const text = readString(body, name);
-  if (text === undefined) return undefined;
-  const value = Number(text);
+  if (text === undefined || text.trim() === '') return undefined;
+  const value = parseDecimal(text);
   if (value === absentValue) return undefined;
   if (isInt32AtLeast(value, -1)) return value;
   throw new HttpError(400, `'${name}' must be an integer from -1 to ${MAX_INT32}.`);
@@ -111,7 +111,8 @@ function readReferences(body: JsonFields): Reference[] {
 
 function parseReference(json: unknown): Reference {
   const fields = isJsonObject(json) ? json : {};
-  const version = typeof fields.version === 'string' ? Number(fields.version) : fields.version;
+  const version =
+    typeof fields.version === 'string' ? parseDecimal(fields.version) : fields.version;
   const reference: unknown = { name: fields.name, subject: fields.subject, version };
   if (isReference(reference)) return { ...reference, subject: stripContext(reference.subject) };
   throw new RegistryError('invalidSchema', 'Each reference needs a name, a subject and a version.');
@@ -158,10 +159,15 @@ export function parseVersionNumber(text: string): number {
   const word = text.trim().toLowerCase();
   if (word === 'latest') return LATEST_VERSION;
 
-  const version = DECIMAL_INTEGER.test(word) ? Number(word) : undefined;
+  const version = parseDecimal(word);
   if (version === LATEST_VERSION || isInt32AtLeast(version, 1)) return version;
   throw new RegistryError(
     'invalidVersion',
     `'${text}' is not a valid version. Use a number from 1 to ${MAX_INT32}, or "latest".`,
   );
+}
+
+/** `Number` alone would also accept a blank text, `0x10` and `1e3`. */
+function parseDecimal(text: string): number | undefined {
+  return DECIMAL_INTEGER.test(text.trim()) ? Number(text) : undefined;
 }

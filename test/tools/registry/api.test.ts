@@ -32,6 +32,12 @@ const user = (version: number) => ({
 });
 
 describe('schemas and versions', () => {
+  test('a number in a string is decimal, and a blank one is absent', async () => {
+    expect(await register('s', { ...A, id: '', version: '1' })).toMatchObject({ id: 1 });
+    const message = await messageOf('/subjects/s/versions', { ...AB, version: '0x2' });
+    expect(message).toContain("'version' must be an integer");
+  });
+
   test('a schema has one id in all subjects, and one version in each', async () => {
     const first = await register('s', { schema: '{ "type": "string" }' });
     const guid = '095d71cf-1255-6b9d-5e33-0ad575b3df5d';
