@@ -87,7 +87,8 @@ export class Schemas {
       if (isStored) return content;
     }
 
-    const source = await this.#loadSource(state, request);
+    // The parser gets the references in the client's order, which normalization may have changed.
+    const source = await this.#loadSource(state, { ...content, references: pinnedReferences });
     const form = shouldNormalize ? 'normalized' : 'stored';
     const { text, ...parserResults } = await this.worker.identify(source, form);
     this.reserveMemory(text);

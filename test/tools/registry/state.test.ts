@@ -77,3 +77,24 @@ test('a lookup ends at the newest version that has the schema', async () => {
   expect(await schemas.findMatchWithInheritance(state, 's', [older, newer], newer)).toBe(newer);
   expect(get).not.toHaveBeenCalled();
 });
+
+test('a schema is parsed with the versions to which its references were pinned', async () => {
+  const state = new State(0);
+  Array.from(state.apply(keyOf(1), { id: 1, schema: '"int"' }, 0));
+  const identify = jest.fn().mockResolvedValue({ text: '"a"', identity: 'a' });
+  const worker = { identify } as unknown as SchemaWorker;
+  const candidate = new Schemas(nodeClock(), worker, 'NONE', () => {}).toCandidate(state, 't', {
+    schemaType: 'AVRO',
+    schema: '"a"',
+    references: ['a', 'b'].map((name) => ({ name, subject: 's', version: -1 })),
+    id: undefined,
+    version: undefined,
+    normalize: false,
+  });
+  Array.from(state.apply(keyOf(2), { id: 2, schema: '"long"' }, 0));
+  await candidate;
+  expect(identify.mock.calls[0][0].references).toMatchObject([
+    { text: '"int"' },
+    { text: '"int"' },
+  ]);
+});
