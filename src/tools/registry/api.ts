@@ -20,7 +20,7 @@ import { Registrations } from './registrations';
 import { parseBody } from './requests';
 import { encodeResponse, isList, type ResponseBody } from './responses';
 import { findRoute } from './routes';
-import { type ReserveMemory, Schemas } from './schemas';
+import { type ReserveMemory, SchemaService } from './schemas';
 import { Store } from './store';
 
 /** The memory charged for a request, apart from its body and its printed schema. */
@@ -106,7 +106,7 @@ export class Api {
         const call: Call = {
           clock,
           store,
-          schemas: new Schemas(clock, worker, compatibility, reserveMemory),
+          schemas: new SchemaService(clock, worker, compatibility, reserveMemory),
           registrations: this.#registrations,
           listMutex: this.#listMutex,
           params,

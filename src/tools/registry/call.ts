@@ -9,7 +9,7 @@ import type { JsonFields } from './json';
 import type { NewVersion, Version } from './model';
 import type { Registrations } from './registrations';
 import { stripContext } from './requests';
-import type { Schemas } from './schemas';
+import type { SchemaService } from './schemas';
 import type { State } from './state';
 import type { Store } from './store';
 
@@ -20,7 +20,7 @@ const FORMS: readonly Form[] = ['serialized', 'resolved', 'ignore_extensions'];
 export interface Call {
   readonly clock: Clock;
   readonly store: Store;
-  readonly schemas: Schemas;
+  readonly schemas: SchemaService;
   readonly registrations: Registrations;
   /** Lists of all subjects are built one at a time, because each needs megabytes meanwhile. */
   readonly listMutex: Mutex;

@@ -33,7 +33,7 @@ export const GLOBAL_SCOPE = null;
 
 /** A schema with everything that decides its id. */
 export interface Content {
-  /** Records of other registries can have types that ottla does not know. */
+  /** Despite its type, this can be any string in a version that another registry has written. */
   readonly schemaType: SchemaType;
   readonly references: readonly Reference[];
   readonly schema: string;
@@ -64,6 +64,7 @@ export interface Version extends NewVersion {
 
 /** The settings of a scope. Other registries can have written more fields. */
 export interface Config {
+  /** One of COMPATIBILITY_LEVELS. */
   readonly compatibilityLevel?: string | undefined;
   readonly normalize?: boolean | undefined;
 }
@@ -81,7 +82,10 @@ export function computeGuid({ schema, references, metadata }: Content): string {
   return formatUuid(hash.digest());
 }
 
-/** Whether a version has exactly this content. `guid` is that of `content`, as a quick filter. */
+/**
+ * Whether a version has exactly this content, and no rules. `guid` must be that of `content`, so
+ * that a search computes it only once.
+ */
 export function isIdentical(stored: Version, content: Content, guid: string): boolean {
   return (
     stored.guid === guid &&

@@ -18,7 +18,7 @@ import {
   type Version,
 } from './model';
 import { hasSchemaText, type SchemaRequest } from './requests';
-import type { Candidate, Schemas } from './schemas';
+import type { Candidate, SchemaService } from './schemas';
 import type { State } from './state';
 import { checkCapacity, checkWritable, resolveConfig, resolveMode } from './subjects';
 import { rejectUnsupportedFields } from './unsupported';
@@ -27,7 +27,7 @@ import { rejectUnsupportedFields } from './unsupported';
 export interface Registration {
   readonly subject: string;
   readonly request: SchemaRequest;
-  readonly schemas: Schemas;
+  readonly schemas: SchemaService;
 }
 
 /**
@@ -86,11 +86,16 @@ function selectRequestedVersions(
     // Only a repeated import can match. A number without an id always asks for a new version.
     return versions.filter(({ id, version }) => version === request.version && id === request.id);
   }
-  const candidates = request.version === LATEST_VERSION ? versions.slice(-1) : versions;
-  return request.id === undefined ? candidates : candidates.filter(({ id }) => id === request.id);
+  const eligibleVersions = request.version === LATEST_VERSION ? versions.slice(-1) : versions;
+  return request.id === undefined
+    ? eligibleVersions
+    : eligibleVersions.filter(({ id }) => id === request.id);
 }
 
-/** A new version inherits metadata. It gets `confluent:version` if the request names a version. */
+/**
+ * A request without metadata inherits that of the latest version. `confluent:version` is set to the
+ * new number if the request names a version, or if the metadata already has that property.
+ */
 function chooseMetadata(state: State, { subject, request }: Registration): Metadata | undefined {
   const metadata = request.metadata ?? state.findLatest(subject)?.metadata;
   if (request.version === undefined && getVersionProperty(metadata) === undefined) return metadata;
@@ -106,6 +111,7 @@ async function planCompatibleVersion(
   const { subject, request, schemas } = registration;
   // With its inherited metadata, the schema may match a version that it did not match before.
   if (request.version === undefined) {
+    // If this exact content has an id, an equivalent version with another id is no match.
     const existingId = findExistingId(state, candidate);
     const versions = liveVersions.filter(({ id }) => existingId === undefined || id === existingId);
     const match = await schemas.findMatch(state, versions, candidate);
@@ -136,7 +142,7 @@ export function planNewVersion(
   const version = chooseVersionNumber(state, registration);
   const id = chooseId(state, request, content);
 
-  // An import replaces a version, as in Confluent's registry. That must not change other schemas.
+  // An import may replace a version, as in Confluent's registry, unless others refer to it.
   const oldVersion = state.find({ subject, version });
   if (oldVersion !== undefined && oldVersion.id !== id && isReferenced(state, oldVersion)) {
     const message = `Other schemas refer to version ${version} of '${subject}'.`;

@@ -27,7 +27,7 @@ const REQUEST_TYPES = [...RESPONSE_TYPES, 'application/octet-stream', '*/*'];
 /** A POST changes nothing at `/`, `/compatibility/…` and `/subjects/NAME`, which is a lookup. */
 const READ_ONLY_POST_PATHS = /^\/(compatibility\/.*|subjects\/[^/]+\/?)?$/;
 /** The first byte of the byte order mark of UTF-16LE. It never occurs in UTF-8. */
-const UTF_16LE_MARK = 0xff;
+const UTF_16LE_FIRST_BYTE = 0xff;
 
 /** Where a registry listens, and whom it admits. */
 export interface RegistryOptions extends ApiOptions {
@@ -83,7 +83,7 @@ export async function openRegistry(options: RegistryOptions): Promise<RegistryPo
   const urlHost = isWildcardAddress(host) ? 'localhost' : host;
   return {
     url: `http://${hostAndPort({ host: urlHost, port: server.port })}`,
-    send: createInProcessSender(loadApi),
+    send: createInProcessSend(loadApi),
     deleteSubjects: async () => loadApi().deleteSubjects(),
     close() {
       isClosed = true;
@@ -126,7 +126,7 @@ function createMount({ authorize, hosts = {} }: RegistryOptions, loadApi: () => 
   };
 }
 
-function createInProcessSender(loadApi: () => Api): Send {
+function createInProcessSend(loadApi: () => Api): Send {
   return async (method, url, body = '') => {
     const [path = ''] = url.split('?', 1);
     const query = new URLSearchParams(url.slice(path.length));
@@ -152,9 +152,12 @@ function rejectWebPages({ origin, 'sec-fetch-site': site = 'none' }: RequestHead
   }
 }
 
-/** Windows tools start a file with a byte order mark, and Confluent's registry follows it. */
+/**
+ * Windows tools start a file with a byte order mark, which Confluent's registry honors. We support
+ * those of UTF-8 and UTF-16LE, and TextDecoder removes them.
+ */
 function decodeBody(body: Buffer): string {
-  const encoding = body[0] === UTF_16LE_MARK ? 'utf-16le' : 'utf-8';
+  const encoding = body[0] === UTF_16LE_FIRST_BYTE ? 'utf-16le' : 'utf-8';
   return new TextDecoder(encoding).decode(body);
 }
 

@@ -14,9 +14,9 @@ import { isJsonObject, isTooComplex, type JsonFields } from './json';
 import { isInt32AtLeast } from './model';
 import { BadRecordError, RegistryFullError, State, type Writer } from './state';
 
-/** The event loop parses a key or a value without a pause. */
+/** Limits a key or a value, because parsing it blocks the event loop. */
 export const MAX_RECORD_BYTES = 4 * 1024 * 1024;
-/** The event loop decompresses a batch without a pause. */
+/** Limits a decompressed batch, because decompressing it blocks the event loop. */
 const MAX_BATCH_BYTES = 32 * 1024 * 1024;
 /** Ten times what librdkafka sends by default. Skipping a million one by one takes seconds. */
 const MAX_BATCH_RECORDS = 100_000;
@@ -65,7 +65,7 @@ export class Replay {
     return this.#nextOffset;
   }
 
-  /** The end of the last batch that a registry of ottla wrote. It decides the next producer id. */
+  /** The end of the last batch that an ottla registry wrote. `store.ts` explains turns. */
   get turnOffset(): Offset {
     return this.#turnOffset;
   }
@@ -111,7 +111,7 @@ export class Replay {
         if (!isBadData(error)) throw error;
         // Unlike a skipped record, the undecoded part of a batch reserves no ids, because we have
         // no values to search. An id in it may therefore be assigned again.
-        this.#logSkippedRecord(this.#nextOffset, error);
+        this.#logSkippedData(this.#nextOffset, error);
       }
 
       this.#nextOffset = endOffset;
@@ -129,7 +129,7 @@ export class Replay {
       } catch (error) {
         if (!isBadData(error)) throw error;
         areAllApplied = false;
-        this.#logSkippedRecord(record.offset, error);
+        this.#logSkippedData(record.offset, error);
         if (record.value !== null) yield* this.#reserveIds(record.value);
       }
       yield;
@@ -141,12 +141,13 @@ export class Replay {
     const key = yield* parseFields(record.key);
     // Karapace writes an empty value instead of null.
     const value = record.value?.length ? yield* parseFields(record.value) : null;
+    // ottla ends each batch with a NOOP record, which has the receipt and the highest id.
     if (key.keytype === 'NOOP') {
       if (isInt32AtLeast(value?.maxId, 1)) this.state.reserveId(value.maxId);
       return typeof value?.receipt === 'string' ? value.receipt : undefined;
     }
 
-    // Redpanda's writers put the offset that they expect into the key.
+    // Redpanda's writers put the expected offset into the key. At any other, the write is void.
     const expectedOffset = key.seq ?? record.offset;
     const hasLostRace = value !== null && expectedOffset !== record.offset;
     if (!hasLostRace) yield* this.state.apply(key, value, record.timestamp, writer);
@@ -165,7 +166,7 @@ export class Replay {
     }
   }
 
-  #logSkippedRecord(offset: Offset, error: Error): void {
+  #logSkippedData(offset: Offset, error: Error): void {
     const { topic, log } = this.options;
     const fields = { topic, offset, reason: errorMessage(error) };
     // Separate limits keep malformed records from hiding that the registry is full.

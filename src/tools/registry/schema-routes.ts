@@ -35,12 +35,12 @@ export async function listSchemas(call: Call): Promise<Iterable<VersionResponse>
       const versions = state.listVersions(subject, { includeDeleted });
       return isLatestOnly ? versions.slice(-1) : versions;
     });
-    return copyLazily(paginate(call, versionsPerSubject.flat()));
+    return toLazyResponses(paginate(call, versionsPerSubject.flat()));
   });
 }
 
 /** Copies each version only when the client is ready for it. */
-function* copyLazily(versions: readonly Version[]): Iterable<VersionResponse> {
+function* toLazyResponses(versions: readonly Version[]): Iterable<VersionResponse> {
   for (const version of versions) yield omitEmptyReferences(version);
 }
 
@@ -52,6 +52,7 @@ export async function getSchemaById(call: Call) {
     const preferredVersions = state.subjects.get(preferredSubject);
     return preferredVersions?.find((version) => version.id === id) ?? state.findById(id);
   });
+  // The message quotes the id as the client wrote it, for example with leading zeros.
   if (stored === undefined) throw createNotFoundError(readPathParameter(call, 'id'));
 
   const state = call.store.cachedState;
@@ -68,8 +69,8 @@ export async function getSchemaByGuid(call: Call) {
   const stored = await findPreferringCache(store, (state) => state.findByGuid(guid));
   if (stored === undefined) throw createNotFoundError(guid);
 
-  const { subject, version, id, ...schema } = await formatVersion(call, store.cachedState, stored);
-  return schema;
+  const { subject, version, id, ...fields } = await formatVersion(call, store.cachedState, stored);
+  return fields;
 }
 
 /** Lists the id of a GUID in each context. ottla has only the default context. */

@@ -38,8 +38,19 @@ const MAX_QUOTED_LENGTH = 10_000;
 const FORWARD_ROLES = { reader: 'the old schema', writer: 'the new schema' };
 const BACKWARD_ROLES = { reader: 'the new schema', writer: 'the old schema' };
 
-/** The schema of a request. It has the parser's results unless the subject already has its text. */
+/**
+ * The schema of a request. It lacks the parser's results if parsing was skipped, because the
+ * subject already has its text and no normalization applies.
+ */
 export type Candidate = Content & Partial<Pick<SchemaIdentity, 'identity' | 'validationError'>>;
+
+/** What a compatibility level such as `FULL_TRANSITIVE` demands. */
+interface LevelRules {
+  readonly checksForward: boolean;
+  readonly checksBackward: boolean;
+  /** Whether all earlier versions are compared, and not only the latest. */
+  readonly isTransitive: boolean;
+}
 
 /**
  * Counts the memory of a JSON value until the request ends, because a small request can parse or
@@ -54,7 +65,7 @@ export type ReserveMemory = (value: unknown) => void;
 const fingerprints = new WeakMap<Version, string | null>();
 
 /** Parses and compares schemas for one request. It rejects with an HttpError or a SchemaError. */
-export class Schemas {
+export class SchemaService {
   constructor(
     private readonly clock: StepClock,
     private readonly worker: SchemaWorker,
@@ -151,9 +162,10 @@ export class Schemas {
     checkReferencesAreLive(state, candidate);
     if (level === 'NONE') return [];
 
-    const oldVersions = level.endsWith('_TRANSITIVE') ? [...versions] : versions.slice(-1);
+    const rules = parseLevel(level);
+    const oldVersions = rules.isTransitive ? [...versions] : versions.slice(-1);
     for (const oldVersion of oldVersions.reverse()) {
-      const messages = await this.#compareWithVersion(state, level, source, oldVersion);
+      const messages = await this.#compareWithVersion(state, rules, source, oldVersion);
       if (messages.length > 0) return [...messages, ...describeComparison(oldVersion, level)];
     }
     return [];
@@ -161,13 +173,13 @@ export class Schemas {
 
   async #compareWithVersion(
     state: State,
-    level: string,
+    rules: LevelRules,
     newSource: SchemaSource,
     oldVersion: Version,
   ): Promise<string[]> {
     try {
       const oldSource = await this.#loadSource(state, oldVersion);
-      return await this.#compareSources(level, newSource, oldSource);
+      return await this.#compareSources(rules, newSource, oldSource);
     } catch (error) {
       if (!(error instanceof SchemaError)) throw error;
       // Anybody who may write to the topic can store a schema that is not valid.
@@ -180,7 +192,7 @@ export class Schemas {
   }
 
   async #compareSources(
-    level: string,
+    rules: LevelRules,
     newSource: SchemaSource,
     oldSource: SchemaSource,
   ): Promise<string[]> {
@@ -191,13 +203,12 @@ export class Schemas {
       ];
     }
 
-    // The FULL levels check both directions.
-    const forwardProblems = level.startsWith('BACKWARD')
-      ? []
-      : await this.worker.findIncompatibilities(oldSource, newSource, FORWARD_ROLES);
-    const backwardProblems = level.startsWith('FORWARD')
-      ? []
-      : await this.worker.findIncompatibilities(newSource, oldSource, BACKWARD_ROLES);
+    const forwardProblems = rules.checksForward
+      ? await this.worker.findIncompatibilities(oldSource, newSource, FORWARD_ROLES)
+      : [];
+    const backwardProblems = rules.checksBackward
+      ? await this.worker.findIncompatibilities(newSource, oldSource, BACKWARD_ROLES)
+      : [];
     return [...forwardProblems, ...backwardProblems].map(
       ({ errorType, path, reason }) =>
         `{errorType:'${errorType}', description:'${reason}', additionalInfo:'${path}'}`,
@@ -231,6 +242,15 @@ export class Schemas {
       return resolveReference(state, reference);
     });
   }
+}
+
+function parseLevel(level: string): LevelRules {
+  const [direction, suffix] = level.split('_');
+  return {
+    checksForward: direction === 'FORWARD' || direction === 'FULL',
+    checksBackward: direction === 'BACKWARD' || direction === 'FULL',
+    isTransitive: suffix === 'TRANSITIVE',
+  };
 }
 
 /** Compares everything that needs no parser. */

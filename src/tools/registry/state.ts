@@ -173,6 +173,7 @@ export class State {
     }
   }
 
+  /** Also rejects a well-formed record if its id belongs to another schema. */
   #parseVersion(target: SubjectVersion, value: JsonFields, timestampMs: number): Version {
     const { id, schema, ruleSet } = value;
     if (!isInt32AtLeast(id, 0)) throw new BadRecordError('bad id');
@@ -266,6 +267,7 @@ export class State {
     return this.#sizeInBytes >= CAPACITY_FACTORS[writer] * this.maxBytes;
   }
 
+  /** This and `#removeFromIndexes` also count the version's memory in `#sizeInBytes`. */
   #addToIndexes(version: Version): void {
     this.#sizeInBytes += estimateVersionBytes(version);
     if (!this.byId.has(version.id)) this.#sizeInBytes += estimateBytes(version.schema);
@@ -304,9 +306,11 @@ function parseVersionKey(scope: Scope, { version }: JsonFields): SubjectVersion 
 /** Validates only the level, and keeps the other fields as their writer has stored them. */
 function parseConfig(value: JsonFields | null): Config | undefined {
   if (value === null) return undefined;
+  // A `subject` in the value is not a setting. The key decides the scope.
   const { subject, ...config } = value;
-  const isKnownLevel = COMPATIBILITY_LEVELS.some((level) => level === config.compatibilityLevel);
-  if (config.compatibilityLevel != null && !isKnownLevel) throw new BadRecordError('unknown level');
+  const level = config.compatibilityLevel ?? undefined;
+  const isKnownLevel = COMPATIBILITY_LEVELS.some((name) => name === level);
+  if (level !== undefined && !isKnownLevel) throw new BadRecordError('unknown level');
   return config;
 }
 

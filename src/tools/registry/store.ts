@@ -196,7 +196,7 @@ export class Store {
       maxId: base.state.maxId,
       timestampMs: clientWallMs(clock),
     });
-    // The replay would skip it, even if the topic accepts it.
+    // The replay skips a larger record even if the topic accepts it. No record exceeds its batch.
     if (records.length > MAX_RECORD_BYTES) {
       throw new RegistryError(
         'tooLarge',
@@ -209,6 +209,7 @@ export class Store {
     this.#sentBatch = sentBatch;
     await this.#retry(() => this.#produceAndReadBack(records, base));
     if (sentBatch.isApplied) return true;
+    // A replay that is still the same has seen every record. A new one may have missed the receipt.
     if (this.cachedState === base.state) return false;
     throw new RegistryError(
       'storeFailed',
@@ -222,6 +223,7 @@ export class Store {
    * Rejects with a retriable error if nobody's was. The same batch must then be sent again.
    */
   async #produceAndReadBack(records: Buffer, base: WriteBase): Promise<void> {
+    // Between two attempts, another read may have found the winner. Nothing is sent then.
     const error = this.#isStillAt(base)
       ? await catchRequestError(() => this.#produce(records))
       : undefined;
@@ -239,6 +241,7 @@ export class Store {
       : new ApiError(Errors.REQUEST_TIMED_OUT, 'it is not readable');
   }
 
+  /** Whether the replay is the same as at `base`, and has read no batch of ottla since. */
   #isStillAt({ state, turnOffset }: WriteBase): boolean {
     return this.#replay.state === state && this.#replay.turnOffset === turnOffset;
   }

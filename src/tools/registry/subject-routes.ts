@@ -93,7 +93,8 @@ export async function getVersionByMetadata(call: Call): Promise<VersionResponse>
   const hasProperties = ({ metadata }: Version) =>
     metadata !== undefined &&
     properties.every(([key, value]) => metadata.properties?.[key] === value);
-  const version = versions.reverse().find(hasProperties);
+  const newestFirst = [...versions].reverse();
+  const version = newestFirst.find(hasProperties);
   if (version !== undefined) return formatVersion(call, state, version);
   throw new RegistryError('unknownSchema', `No version of '${subject}' has these properties.`);
 }
@@ -115,8 +116,8 @@ export async function listReferrerIds(call: Call): Promise<number[]> {
   const state = await call.store.read();
   const version = requireVersion(state, target, { includeDeleted: true });
   const ids = selectVisibleVersions(call, state.getReferrers(version)).map(({ id }) => id);
-  // A typed array sorts numerically, without a callback for each comparison.
-  const sortedIds = new Set(Int32Array.from(ids).sort());
+  // The list can be long, and a typed array sorts it without a callback for each comparison.
+  const sortedIds = Int32Array.from(new Set(ids)).sort();
   return paginate(call, [...sortedIds]);
 }
 
@@ -172,6 +173,7 @@ export async function testCompatibility(call: Call): Promise<CompatibilityRespon
     const messages = await schemas.findIncompatibilities(state, subject, candidate, versions);
     return { is_compatible: messages.length === 0, messages: isVerbose ? messages : undefined };
   } catch (error) {
+    // Only a verbose response can carry the reason, so otherwise an invalid schema is an error.
     if (!isVerbose || !(error instanceof SchemaError)) throw error;
     return { is_compatible: false, messages: [`Invalid schema: ${error.message}`] };
   }

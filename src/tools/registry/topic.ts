@@ -64,6 +64,7 @@ export async function ensureUsableTopic(
   const partitions = await fetchPartitionStates(client, topic);
   if (partitions.length === 1 && policy === 'compact') return;
 
+  // Further partitions do no harm while they are empty.
   const ranges = await fetchOffsetRanges(client, partitions);
   const usedRanges = [...ranges.values()].filter(({ start, end }) => start < end);
   if (usedRanges.some(({ partition }) => partition !== 0)) {
@@ -154,6 +155,7 @@ export async function findLeader(
   const brokers = metadata.brokers.filter(
     ({ nodeId }) => replicas.length === 0 || replicas.includes(nodeId),
   );
+  // With only one such broker, there is no second one that could contradict it.
   if (brokers.length <= 1) return leadership;
 
   const request = { topics: [{ name: topic }], allowAutoTopicCreation: false };

@@ -68,7 +68,7 @@ export interface Version extends SchemaBody {
   readonly metadata?: Readonly<Record<string, unknown>> | undefined;
 }
 
-/** The schema of an id. Older registries do not name its subject and its version. */
+/** The schema of an id. Older registries leave out `subject` and `version`. */
 export interface KnownSchema {
   readonly subject: string | undefined;
   readonly version: number | undefined;
@@ -80,10 +80,10 @@ interface UnpinnedReference extends Omit<Reference, 'version'> {
   readonly version?: number | undefined;
 }
 
-/** A request to the registry failed, or the registry is unreachable. */
+/** Any failure to use the registry. Catch the subclass RegistryError for only its responses. */
 export class RegistryFailure extends OperatorError {}
 
-/** The registry rejected a request. `code` is its `error_code`, or else the HTTP status. */
+/** A refusal or an unusable response. `code` is an `error_code`, or else an HTTP status. */
 export class RegistryError extends RegistryFailure {
   override readonly name = 'RegistryError';
 
@@ -137,11 +137,11 @@ export class RegistryClient {
     const post = (target: string) =>
       this.request<{ id?: unknown; version?: unknown } | null>('POST', target + query, body);
 
-    let registered = await post(`${path}/versions`);
+    let response = await post(`${path}/versions`);
     // Older registries respond only with the id, so a lookup has to find the version.
-    if (!registered?.version) registered = await post(path);
+    if (!response?.version) response = await post(path);
 
-    const { id, version } = registered ?? {};
+    const { id, version } = response ?? {};
     if (typeof id === 'number' && typeof version === 'number') return { id, version };
     throw new RegistryError(BAD_GATEWAY, 'The schema registry sent no id. Check its URL.');
   }

@@ -1,7 +1,7 @@
 /** What the state of a registry costs in work and in memory. */
 import { nodeClock } from '../../../src/platform/clock/node-clock';
 import type { Version } from '../../../src/tools/registry/model';
-import { Schemas } from '../../../src/tools/registry/schemas';
+import { SchemaService } from '../../../src/tools/registry/schemas';
 import { State } from '../../../src/tools/registry/state';
 import type { SchemaWorker } from '../../../src/tools/schemas/schema-worker';
 
@@ -73,7 +73,7 @@ test('a lookup ends at the newest version that has the schema', async () => {
   const [older, newer] = state.listVersions('s') as [Version, Version];
   const get = jest.fn();
   Object.defineProperty(older, 'guid', { get });
-  const schemas = new Schemas(nodeClock(), {} as SchemaWorker, 'NONE', () => {});
+  const schemas = new SchemaService(nodeClock(), {} as SchemaWorker, 'NONE', () => {});
   expect(await schemas.findMatchWithInheritance(state, 's', [older, newer], newer)).toBe(newer);
   expect(get).not.toHaveBeenCalled();
 });
@@ -83,14 +83,18 @@ test('a schema is parsed with the versions to which its references were pinned',
   Array.from(state.apply(keyOf(1), { id: 1, schema: '"int"' }, 0));
   const identify = jest.fn().mockResolvedValue({ text: '"a"', identity: 'a' });
   const worker = { identify } as unknown as SchemaWorker;
-  const candidate = new Schemas(nodeClock(), worker, 'NONE', () => {}).toCandidate(state, 't', {
-    schemaType: 'AVRO',
-    schema: '"a"',
-    references: ['a', 'b'].map((name) => ({ name, subject: 's', version: -1 })),
-    id: undefined,
-    version: undefined,
-    normalize: false,
-  });
+  const candidate = new SchemaService(nodeClock(), worker, 'NONE', () => {}).toCandidate(
+    state,
+    't',
+    {
+      schemaType: 'AVRO',
+      schema: '"a"',
+      references: ['a', 'b'].map((name) => ({ name, subject: 's', version: -1 })),
+      id: undefined,
+      version: undefined,
+      normalize: false,
+    },
+  );
   Array.from(state.apply(keyOf(2), { id: 2, schema: '"long"' }, 0));
   await candidate;
   expect(identify.mock.calls[0][0].references).toMatchObject([

@@ -36,7 +36,7 @@ const PROMOTIONS: Partial<Record<Type['kind'], readonly Type['kind'][]>> = {
 /** The place in the schemas at which two types are compared. */
 interface Location {
   /** What messages call the place, for example `The field id of Order`. */
-  readonly subject: string;
+  readonly label: string;
   readonly depth: number;
 }
 
@@ -46,7 +46,7 @@ interface Location {
  */
 export function findIncompatibilities(reader: Type, writer: Type, roles: Roles): Incompatibility[] {
   const problems = new Comparison(roles).compare(reader, writer, {
-    subject: 'The value',
+    label: 'The value',
     depth: 0,
   });
   return problems
@@ -93,30 +93,30 @@ class Comparison {
   #compareReaderUnion(reader: UnionType, writer: Type, location: Location): Incompatibility[] {
     let branchProblem: Incompatibility | undefined;
     for (const branch of reader.branches) {
-      if (!canPromote(branch, writer) && !matchesByName(branch, writer)) continue;
+      if (!canPromote(branch, writer) && !matchesKindAndName(branch, writer)) continue;
       branchProblem = this.compare(branch, writer, location)[0];
       if (branchProblem === undefined) return [];
     }
 
     const reason =
       branchProblem?.reason ??
-      `${location.subject} can be ${formatType(writer)} in ${this.roles.writer}, ` +
+      `${location.label} can be ${formatType(writer)} in ${this.roles.writer}, ` +
         `but not in ${this.roles.reader}.`;
     return [{ errorType: 'MISSING_UNION_BRANCH', path: '', reason }];
   }
 
-  #checkPromotion(reader: Type, writer: Type, { subject }: Location): Incompatibility[] {
+  #checkPromotion(reader: Type, writer: Type, { label }: Location): Incompatibility[] {
     if (canPromote(reader, writer)) return [];
     const reason =
-      `${subject} is ${formatType(reader)} in ${this.roles.reader}, ` +
+      `${label} is ${formatType(reader)} in ${this.roles.reader}, ` +
       `but ${formatType(writer)} in ${this.roles.writer}.`;
     return [{ errorType: 'TYPE_MISMATCH', path: '', reason }];
   }
 
-  #compareNames(reader: Type, writer: Type, { subject }: Location): Incompatibility[] {
-    if (matchesByName(reader, writer)) return [];
+  #compareNames(reader: Type, writer: Type, { label }: Location): Incompatibility[] {
+    if (matchesKindAndName(reader, writer)) return [];
     const reason =
-      `${subject} is ${reader.name} in ${this.roles.reader}, ` +
+      `${label} is ${reader.name} in ${this.roles.reader}, ` +
       `but ${writer.name} in ${this.roles.writer}. Add an alias.`;
     return [{ errorType: 'NAME_MISMATCH', path: '/name', reason }];
   }
@@ -143,30 +143,30 @@ class Comparison {
   #compareItems(
     reader: CollectionType,
     writer: CollectionType,
-    { subject, depth }: Location,
+    { label, depth }: Location,
   ): Incompatibility[] {
     const noun = reader.kind === 'array' ? 'item' : 'value';
-    const itemLocation = { subject: `Each ${noun} of ${uncapitalize(subject)}`, depth: depth + 1 };
+    const itemLocation = { label: `Each ${noun} of ${uncapitalize(label)}`, depth: depth + 1 };
     const problems = this.compare(reader.itemType, writer.itemType, itemLocation);
     return prefixPaths(`/${ITEM_KEYS[reader.kind]}`, problems);
   }
 
-  #compareSizes(reader: FixedType, writer: FixedType, { subject }: Location): Incompatibility[] {
+  #compareSizes(reader: FixedType, writer: FixedType, { label }: Location): Incompatibility[] {
     if (reader.size === writer.size) return [];
     const reason =
-      `${subject} is ${reader.size} bytes long in ${this.roles.reader}, ` +
+      `${label} is ${reader.size} bytes long in ${this.roles.reader}, ` +
       `but ${writer.size} in ${this.roles.writer}.`;
     return [{ errorType: 'FIXED_SIZE_MISMATCH', path: '/size', reason }];
   }
 
-  #compareSymbols(reader: EnumType, writer: EnumType, { subject }: Location): Incompatibility[] {
+  #compareSymbols(reader: EnumType, writer: EnumType, { label }: Location): Incompatibility[] {
     if (reader.default !== undefined) return [];
     const readerSymbols = new Set(reader.symbols);
     const missingSymbols = writer.symbols.filter((symbol) => !readerSymbols.has(symbol));
     if (missingSymbols.length === 0) return [];
 
     const reason =
-      `${subject} can be ${formatList(missingSymbols)} in ${this.roles.writer}, ` +
+      `${label} can be ${formatList(missingSymbols)} in ${this.roles.writer}, ` +
       `but not in ${this.roles.reader}, where the enum ${reader.name} has no default.`;
     return [{ errorType: 'MISSING_ENUM_SYMBOLS', path: '/symbols', reason }];
   }
@@ -174,30 +174,31 @@ class Comparison {
   /** A reader skips the fields that only the writer has, so those need no check. */
   #compareFields(reader: RecordType, writer: RecordType, depth: number): Incompatibility[] {
     const problems = [...reader.fields.values()].flatMap((field, index) => {
-      const location = { subject: `The field ${field.name} of ${reader.name}`, depth };
+      const location = { label: `The field ${field.name} of ${reader.name}`, depth };
       return prefixPaths(`/fields/${index}`, this.#compareField(field, writer, location));
     });
     return problems.slice(0, MAX_PROBLEMS);
   }
 
   #compareField(readerField: Field, writer: RecordType, location: Location): Incompatibility[] {
+    // An alias that repeats the field's own name also counts as a second match.
     const [writerField, secondMatch] = [readerField.name, ...readerField.aliases]
       .map((name) => writer.fields.get(name))
       .filter((field) => field !== undefined);
     if (writerField === undefined) return this.#checkReaderOnlyField(readerField, location);
     if (secondMatch !== undefined) {
       const reason =
-        `${location.subject} matches both ${writerField.name} and ${secondMatch.name} ` +
+        `${location.label} matches both ${writerField.name} and ${secondMatch.name} ` +
         `of ${this.roles.writer}. Remove an alias.`;
       return [{ errorType: 'NAME_MISMATCH', path: '', reason }];
     }
     return prefixPaths('/type', this.compare(readerField.type, writerField.type, location));
   }
 
-  #checkReaderOnlyField(field: Field, { subject }: Location): Incompatibility[] {
+  #checkReaderOnlyField(field: Field, { label }: Location): Incompatibility[] {
     if (field.default !== undefined) return [];
     const { reader, writer } = this.roles;
-    const reason = `${subject} has no default in ${reader}, and ${writer} lacks it.`;
+    const reason = `${label} has no default in ${reader}, and ${writer} lacks it.`;
     // The default of an enum does not replace that of the field, but it changes Java's error type.
     if (field.type.kind === 'enum' && field.type.default !== undefined) {
       return [{ errorType: 'TYPE_MISMATCH', path: '/type', reason }];
@@ -211,7 +212,7 @@ function canPromote(reader: Type, writer: Type): boolean {
 }
 
 /** Names match regardless of their namespaces, but an alias must be the writer's full name. */
-function matchesByName(reader: Type, writer: Type): boolean {
+function matchesKindAndName(reader: Type, writer: Type): boolean {
   if (reader.kind !== writer.kind) return false;
   if (stripNamespace(reader.name) === stripNamespace(writer.name)) return true;
   return isNamed(reader) && reader.aliases.includes(writer.name);

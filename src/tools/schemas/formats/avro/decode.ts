@@ -62,7 +62,7 @@ class Decoder {
   }
 
   /** What an error message calls the current value, for example `The field items[0].price`. */
-  get #subject(): string {
+  get #label(): string {
     return describeFieldPath(this.#path.reduce(appendPath, '').slice(0, MAX_QUOTED_PATH_LENGTH));
   }
 
@@ -103,8 +103,9 @@ class Decoder {
   #decodeMember(key: string | number, type: Type): void {
     if (typeof key === 'string') this.#append(`${JSON.stringify(key)}:`);
     this.#path.push(key);
+    // The root value is a level too, but has no entry in the path.
     if (this.#path.length >= MAX_DEPTH) {
-      throw new DataError(`${this.#subject} is nested more than ${MAX_DEPTH} levels deep.`);
+      throw new DataError(`${this.#label} is nested more than ${MAX_DEPTH} levels deep.`);
     }
     this.#decodeValue(type);
     this.#path.pop();
@@ -120,18 +121,18 @@ class Decoder {
       case 'long':
         return formatInteger(type, this.#readInteger(type.kind));
       case 'float':
-        return printJson(toFloatJson(shortestFloat(this.#readFixed(4).readFloatLE())));
+        return printJson(toFloatJson(shortestFloat(this.#readRaw(4).readFloatLE())));
       case 'double':
-        return printJson(toFloatJson(this.#readFixed(8).readDoubleLE()));
+        return printJson(toFloatJson(this.#readRaw(8).readDoubleLE()));
       case 'string':
         return JSON.stringify(this.#readString());
       case 'enum':
         return JSON.stringify(this.#readChoice(type.symbols, 'symbol'));
       case 'fixed':
-        return formatBytes(type, this.#readFixed(type.size));
+        return formatBytes(type, this.#readRaw(type.size));
       case 'bytes':
         // If the whole schema is `bytes`, Confluent's serializers write no length.
-        if (type === this.root) return formatBytes(type, this.#readFixed(this.payload.length));
+        if (type === this.root) return formatBytes(type, this.#readRaw(this.payload.length));
         return formatBytes(type, this.#readBytes());
     }
   }
@@ -147,19 +148,19 @@ class Decoder {
     const index = Number(this.#readInteger('int'));
     const choice = choices[index];
     if (choice !== undefined) return choice;
-    throw new DataError(`${this.#subject} has no ${noun} with the index ${index}.`);
+    throw new DataError(`${this.#label} has no ${noun} with the index ${index}.`);
   }
 
   #readBoolean(): boolean {
-    const byte = this.#readFixed(1).readUInt8();
-    if (byte > 1) throw new DataError(`${this.#subject} is neither true nor false.`);
+    const byte = this.#readRaw(1).readUInt8();
+    if (byte > 1) throw new DataError(`${this.#label} is neither true nor false.`);
     return byte === 1;
   }
 
   #readInteger(kind: IntegerKind): bigint {
     const varint = decodeVarint(this.payload, this.#position, kind);
     if (varint === undefined) {
-      throw new DataError(`${this.#subject} lacks a valid number at byte ${this.#position}.`);
+      throw new DataError(`${this.#label} lacks a valid number at byte ${this.#position}.`);
     }
     this.#position = varint.end;
     return varint.value;
@@ -167,20 +168,20 @@ class Decoder {
 
   #readString(): string {
     const bytes = this.#readBytes();
-    if (!isUtf8(bytes)) throw new DataError(`${this.#subject} is not valid UTF-8.`);
+    if (!isUtf8(bytes)) throw new DataError(`${this.#label} is not valid UTF-8.`);
     return bytes.toString();
   }
 
   #readBytes(): Buffer {
     const size = Number(this.#readInteger('long'));
-    return this.#readFixed(size);
+    return this.#readRaw(size);
   }
 
-  #readFixed(size: number): Buffer {
+  #readRaw(size: number): Buffer {
     const start = this.#position;
     const remainingBytes = this.payload.length - start;
     if (size < 0 || size > remainingBytes) {
-      throw new DataError(`${this.#subject} needs ${size} bytes, but ${remainingBytes} are left.`);
+      throw new DataError(`${this.#label} needs ${size} bytes, but ${remainingBytes} are left.`);
     }
     this.#position += size;
     return this.payload.subarray(start, this.#position);
@@ -190,7 +191,7 @@ class Decoder {
     this.#jsonLength += text.length;
     if (this.#jsonLength > this.#maxJsonLength) {
       throw new DataError(
-        `${this.#subject} makes the JSON longer than ${this.#maxJsonLength} characters.`,
+        `${this.#label} makes the JSON longer than ${this.#maxJsonLength} characters.`,
       );
     }
     this.#pendingChunks.push(text);

@@ -17,11 +17,12 @@ const KINDS_WITH_STRING_DEFAULT: readonly Type['kind'][] = ['string', 'bytes', '
 export function parseDefault(type: Type, json: Json | undefined): Json | undefined {
   if (typeof json !== 'string' || (type.kind !== 'float' && type.kind !== 'double')) return json;
   const literal = json.trim();
+  // The fraction marks the number as a floating-point one.
   if (JAVA_INTEGER_LITERAL.test(literal)) return new JsonNumber(`${literal}.0`);
   return JAVA_DOUBLE_LITERAL.test(literal) ? new JsonNumber(literal) : json;
 }
 
-/** Checks defaults against their types. Verdicts are cached, so discard it if a type changes. */
+/** Checks defaults against their types. It caches verdicts, so the types must not change. */
 export class DefaultValidator {
   /** A default that contains itself is infinite, and therefore invalid. */
   readonly #recordVerdicts = new PairCache<RecordType, Json, boolean>({ resultOnCycle: false });

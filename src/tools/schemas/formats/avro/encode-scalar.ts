@@ -7,8 +7,13 @@ import { findBytesLogicalType, findIntegerLogicalType, isUuidString } from './lo
 import { encodeVarint, type IntegerKind, isInRange, prefixWithLength } from './numbers';
 import type { ScalarType } from './types';
 
-/** Decoding prints large floats with an exponent, so this many plain digits suggest a long. */
+/**
+ * From 16 digits on, an integer can exceed 2^53. Decoding prints large floats with an exponent, so
+ * a union should prefer its long for such a literal.
+ */
 const LONG_LITERAL = /^-?\d{16,}$/;
+/** An integer is a decimal without digits after the point. */
+const INTEGER_SCALE = 0;
 
 /** The bytes of a value. */
 export interface Encoded {
@@ -82,7 +87,7 @@ function encodeInteger(type: ScalarType, kind: IntegerKind, json: Json): Encoded
   const isNumber = json instanceof JsonNumber;
   let integer = logicalType?.fromJson(json);
   // A long may have its digits in a string, because many JSON libraries round large numbers.
-  if (isNumber || kind === 'long') integer ??= readUnscaledJson(json, 0);
+  if (isNumber || kind === 'long') integer ??= readUnscaledJson(json, INTEGER_SCALE);
   if (integer === undefined || !isInRange(integer, kind)) return undefined;
 
   const bytes = encodeVarint(integer);
@@ -111,7 +116,7 @@ function parseDefaultFloat(json: Json): number | undefined {
 }
 
 function encodeBytes(type: ScalarType, json: Json, context: ScalarContext): Encoded | undefined {
-  const content = context.isDefault ? parseDefaultBytes(json) : parseBytes(type, json);
+  const content = context.isDefault ? encodeDefaultContent(json) : encodeContent(type, json);
   if (content === undefined) return undefined;
   if (type.kind === 'fixed') return content.bytes.length === type.size ? content : undefined;
   // If the whole schema is `bytes`, Confluent's serializers write no length.
@@ -120,12 +125,12 @@ function encodeBytes(type: ScalarType, json: Json, context: ScalarContext): Enco
 }
 
 /** In a default, each character of a string stands for one byte. */
-function parseDefaultBytes(json: Json): Encoded | undefined {
+function encodeDefaultContent(json: Json): Encoded | undefined {
   if (typeof json !== 'string') return undefined;
   return { bytes: Buffer.from(json, 'latin1'), isExact: false };
 }
 
-function parseBytes(type: ScalarType, json: Json): Encoded | undefined {
+function encodeContent(type: ScalarType, json: Json): Encoded | undefined {
   const logicalType = findBytesLogicalType(type);
   const logicalBytes = logicalType?.fromJson(json);
   if (logicalBytes !== undefined) {

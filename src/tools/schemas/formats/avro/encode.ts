@@ -61,7 +61,9 @@ export function encode(root: Type, json: Json): Buffer {
   return result.bytes;
 }
 
+/** Encodes one value, to which its caches and its limit of work apply. */
 class Encoder {
+  /** Without this cache, trying all branches of nested unions would take exponential time. */
   readonly #unionResults = new PairCache<UnionType, Json, Result>();
   /** Each default is encoded once, so an invalid one is reported with the path of its first use. */
   readonly #defaultResults = new Map<Field, Result>();
@@ -98,9 +100,10 @@ class Encoder {
   }
 
   #encodeRecord(record: RecordType, json: JsonObject, location: Location): Result {
-    for (const key of json.keys()) {
-      if (!location.isDefault && !record.fields.has(key)) {
-        return createUnknownFieldFailure(record, key, location);
+    // A valid default may have unknown fields, but in the user's value they are mistakes.
+    if (!location.isDefault) {
+      for (const key of json.keys()) {
+        if (!record.fields.has(key)) return createUnknownFieldFailure(record, key, location);
       }
     }
 
@@ -215,7 +218,7 @@ function findBranch({ branches }: UnionType, name: string): Type | undefined {
 }
 
 /**
- * Returns the first match, or a failure if another match would give the value a different meaning.
+ * Returns the first match, or a failure if several matches are records or inexact.
  * Returns undefined if `matches` is empty.
  */
 function chooseMatch(
@@ -223,7 +226,8 @@ function chooseMatch(
   json: Json,
   { path }: Location,
 ): Result | undefined {
-  // An int and a long mean the same, but two records may be different events.
+  // An exact int and long mean the same. But two records may be different events, and two inexact
+  // matches may convert the value differently.
   const ambiguousMatches = matches.filter(
     ({ isExact, branch }) => !isExact || branch.kind === 'record',
   );
