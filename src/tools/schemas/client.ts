@@ -115,7 +115,7 @@ export class RegistryClient {
    */
   async fetchSchema(id: SchemaId, subject?: string): Promise<KnownSchema> {
     const path = typeof id === 'number' ? `/schemas/ids/${id}` : `/schemas/guids/${id}`;
-    const query = subject === undefined ? '' : `?subject=${encodeURIComponent(subject)}`;
+    const query = subject === undefined ? '' : `?subject=${encodeSubject(subject)}`;
     const body = await this.request<SchemaBody & Partial<Version>>('GET', path + query);
     const source = await this.fetchSource(body);
     return { subject: body.subject, version: body.version, source };
@@ -177,9 +177,13 @@ export class RegistryClient {
 
 /** Returns the path of a subject in the API, such as `/subjects/orders-value`. */
 export function toSubjectPath(subject: string): string {
+  return `/subjects/${encodeSubject(subject)}`;
+}
+
+function encodeSubject(subject: string): string {
   // The round trip replaces lone surrogates, for which `encodeURIComponent` throws.
   const wellFormedSubject = Buffer.from(subject).toString();
-  return `/subjects/${encodeURIComponent(wellFormedSubject)}`;
+  return encodeURIComponent(wellFormedSubject);
 }
 
 /**

@@ -446,3 +446,9 @@ describe('modes', () => {
     expect(await ask('PUT /mode/s?force=true', { mode: 'IMPORT' })).toEqual({ mode: 'IMPORT' });
   });
 });
+
+test('the client can prefer a subject with a lone surrogate', async () => {
+  const send = jest.fn().mockResolvedValue({ value: A });
+  await new RegistryClient(send).fetchSchema(1, '\ud800');
+  expect(send).toHaveBeenCalledWith('GET', '/schemas/ids/1?subject=%EF%BF%BD', undefined);
+});
