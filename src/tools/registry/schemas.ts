@@ -98,7 +98,7 @@ export class SchemaService {
       if (isStored) return content;
     }
 
-    // The parser gets the references in the client's order, which normalization may have changed.
+    // The parser gets the references in the client's order, even if they are stored sorted.
     const source = await this.#loadSource(state, { ...content, references: pinnedReferences });
     const form = shouldNormalize ? 'normalized' : 'stored';
     const { text, ...parserResults } = await this.worker.identify(source, form);
@@ -158,6 +158,7 @@ export class SchemaService {
   ): Promise<string[]> {
     if (candidate.validationError !== undefined) throw new SchemaError(candidate.validationError);
     const level = resolveConfig(state, subject).compatibilityLevel ?? this.defaultLevel;
+    // The references must be usable even at the level NONE.
     const source = await this.#loadSource(state, candidate);
     checkReferencesAreLive(state, candidate);
     if (level === 'NONE') return [];
@@ -244,11 +245,12 @@ export class SchemaService {
   }
 }
 
+/** Parses any level but NONE. The FULL levels check both directions. */
 function parseLevel(level: string): LevelRules {
   const [direction, suffix] = level.split('_');
   return {
-    checksForward: direction === 'FORWARD' || direction === 'FULL',
-    checksBackward: direction === 'BACKWARD' || direction === 'FULL',
+    checksForward: direction !== 'BACKWARD',
+    checksBackward: direction !== 'FORWARD',
     isTransitive: suffix === 'TRANSITIVE',
   };
 }

@@ -99,7 +99,7 @@ export class State {
     return lists.bySubject.get(subject)?.slice() ?? [];
   }
 
-  /** Finds a version, even a soft-deleted one. Its number can be LATEST_VERSION. */
+  /** Finds a version by its number, even a soft-deleted one. LATEST_VERSION skips those. */
   find(target: SubjectVersion): Version | undefined {
     if (target.version === LATEST_VERSION) return this.findLatest(target.subject);
     return this.#allVersions.find(target);
@@ -139,12 +139,7 @@ export class State {
    * Applies a record, whose `value` is null for a tombstone. It ignores unknown types of keys.
    * Throws a BadRecordError if the record is malformed or does not fit.
    */
-  *apply(
-    key: JsonFields,
-    value: JsonFields | null,
-    timestampMs: number,
-    writer: Writer = 'registry',
-  ): Steps {
+  *apply(key: JsonFields, value: JsonFields | null, timestampMs: number, writer: Writer): Steps {
     const scope = parseScope(key);
     switch (key.keytype) {
       case 'SCHEMA': {

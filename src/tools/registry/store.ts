@@ -95,7 +95,7 @@ export class Store {
     return this.#leadership?.leader ?? NO_LEADER;
   }
 
-  /** Returns the state with all that any registry had acknowledged before this call. */
+  /** Returns the state with all writes acknowledged so far. Later reads update it in place. */
   async read(): Promise<State> {
     await this.#retry(() => this.#catchUp());
     return this.cachedState;
@@ -289,7 +289,7 @@ export class Store {
       if (!isSameTopic) this.#replay = replay.createSuccessor();
       return;
     }
-    // A known topic is checked again only if somebody has added partitions to it.
+    // A topic with extra partitions is checked at each read, because they must stay empty.
     if (!isSameTopic || leadership.partitionCount !== 1) {
       await ensureUsableTopic(client, topic, this.platform.log);
     }

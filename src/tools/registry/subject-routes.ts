@@ -195,9 +195,10 @@ function selectVersionsToCompare(
 
 /** Deletes all versions of a subject, and returns their numbers. */
 export function deleteSubject(call: Call): Promise<number[]> {
+  const subject = readSubject(call);
   const isPermanent = hasFlag(call, 'permanent');
   return call.store.write((state) =>
-    inTurns(call.clock, planSubjectDeletion(state, readSubject(call), { isPermanent })),
+    inTurns(call.clock, planSubjectDeletion(state, subject, { isPermanent })),
   );
 }
 

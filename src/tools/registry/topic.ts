@@ -155,7 +155,7 @@ export async function findLeader(
   const brokers = metadata.brokers.filter(
     ({ nodeId }) => replicas.length === 0 || replicas.includes(nodeId),
   );
-  // With only one such broker, there is no second one that could contradict it.
+  // With at most one running replica, no successor can be running beside the leader.
   if (brokers.length <= 1) return leadership;
 
   const request = { topics: [{ name: topic }], allowAutoTopicCreation: false };

@@ -80,7 +80,7 @@ interface UnpinnedReference extends Omit<Reference, 'version'> {
   readonly version?: number | undefined;
 }
 
-/** Any failure to use the registry. Catch the subclass RegistryError for only its responses. */
+/** The base class of this client's errors. It is thrown itself if no response arrives. */
 export class RegistryFailure extends OperatorError {}
 
 /** A refusal or an unusable response. `code` is an `error_code`, or else an HTTP status. */

@@ -8,7 +8,7 @@ import type { SchemaWorker } from '../../../src/tools/schemas/schema-worker';
 test.each(['DELETE_SUBJECT', 'CLEAR_SUBJECT'])('a repeated %s visits few versions', (keytype) => {
   const state = new State(0);
   const replay = (key: object, value: Record<string, unknown>) =>
-    Array.from(state.apply({ subject: 's', ...key }, value, 0));
+    Array.from(state.apply({ subject: 's', ...key }, value, 0, 'registry'));
   const put = (version: number, deleted: boolean) =>
     replay({ keytype: 'SCHEMA', version }, { id: 1, schema: '"int"', deleted });
   for (let version = 1; version <= 1000; version++) put(version, version <= 500);
@@ -38,9 +38,9 @@ const keyOf = (version: number) => ({ keytype: 'SCHEMA', subject: 's', version }
 test('the names of references count for the limit on memory, until they are removed', () => {
   const state = new State(0);
   const references = [{ name: 'n'.repeat(1000), subject: 't', version: 1 }];
-  Array.from(state.apply(keyOf(1), { id: 1, schema: '"int"', references }, 0));
+  Array.from(state.apply(keyOf(1), { id: 1, schema: '"int"', references }, 0, 'registry'));
   expect(state.sizeInBytes).toBeGreaterThan(1000);
-  Array.from(state.apply(keyOf(1), null, 0));
+  Array.from(state.apply(keyOf(1), null, 0, 'registry'));
   expect(state.sizeInBytes).toBe(0);
 });
 
@@ -54,22 +54,24 @@ test.each([
   ['a config', { keytype: 'CONFIG', subject: 's' }, { [LONG]: 1 }],
 ])('%s counts for the limit on memory, until it is removed', (_, key, value) => {
   const state = new State(0);
-  Array.from(state.apply(key, value, 0));
+  Array.from(state.apply(key, value, 0, 'registry'));
   expect(state.sizeInBytes).toBeGreaterThan(100_000);
-  Array.from(state.apply(key, null, 0));
+  Array.from(state.apply(key, null, 0, 'registry'));
   expect(state.sizeInBytes).toBe(0);
 });
 
 test('a schema counts once for all its versions', () => {
   const state = new State(0);
-  for (const at of [1, 2, 3]) Array.from(state.apply(keyOf(at), { id: 1, schema: LONG }, 0));
-  Array.from(state.apply(keyOf(1), null, 0));
+  for (const at of [1, 2, 3])
+    Array.from(state.apply(keyOf(at), { id: 1, schema: LONG }, 0, 'registry'));
+  Array.from(state.apply(keyOf(1), null, 0, 'registry'));
   expect(Math.round(state.sizeInBytes / LONG.length)).toBe(1);
 });
 
 test('a lookup ends at the newest version that has the schema', async () => {
   const state = new State(0);
-  for (const at of [1, 2]) Array.from(state.apply(keyOf(at), { id: 1, schema: '"int"' }, 0));
+  for (const at of [1, 2])
+    Array.from(state.apply(keyOf(at), { id: 1, schema: '"int"' }, 0, 'registry'));
   const [older, newer] = state.listVersions('s') as [Version, Version];
   const get = jest.fn();
   Object.defineProperty(older, 'guid', { get });
@@ -80,7 +82,7 @@ test('a lookup ends at the newest version that has the schema', async () => {
 
 test('a schema is parsed with the versions to which its references were pinned', async () => {
   const state = new State(0);
-  Array.from(state.apply(keyOf(1), { id: 1, schema: '"int"' }, 0));
+  Array.from(state.apply(keyOf(1), { id: 1, schema: '"int"' }, 0, 'registry'));
   const identify = jest.fn().mockResolvedValue({ text: '"a"', identity: 'a' });
   const worker = { identify } as unknown as SchemaWorker;
   const candidate = new SchemaService(nodeClock(), worker, 'NONE', () => {}).toCandidate(
@@ -95,7 +97,7 @@ test('a schema is parsed with the versions to which its references were pinned',
       normalize: false,
     },
   );
-  Array.from(state.apply(keyOf(2), { id: 2, schema: '"long"' }, 0));
+  Array.from(state.apply(keyOf(2), { id: 2, schema: '"long"' }, 0, 'registry'));
   await candidate;
   expect(identify.mock.calls[0][0].references).toMatchObject([
     { text: '"int"' },

@@ -164,6 +164,7 @@ class Encoder {
 
     const taggedResult = this.#encodeTagged(union, json, location);
     if (taggedResult !== undefined && !isFailure(taggedResult)) return taggedResult;
+    // If nothing fits, the failure of the branch that the user has named says the most.
     return chooseMatch(matches, json, location) ?? taggedResult ?? closestFailure;
   }
 
