@@ -94,8 +94,8 @@ export function setListParam(
 
 /** Adds a column for a field. If there are then too many, it drops the oldest. */
 export function addColumn(field: Field): void {
-  const columns = [...getListParam('columns'), fieldText(field)];
-  setListParam('columns', columns.slice(-MAX_COLUMNS));
+  const columns = new Set(getListParam('columns')).add(fieldText(field));
+  setListParam('columns', [...columns].slice(-MAX_COLUMNS));
 }
 
 /** Returns the format chosen for a field of a topic, or undefined for auto-detection. */
