@@ -62,7 +62,10 @@ export function listMessages(schema: string): ProtobufMessage[] {
   return messages;
 }
 
-/** Reads the path at the start of `bytes`: its length and then each index, as zigzag varints. */
+/**
+ * Reads the path at the start of `bytes`: its length and then each index, as zigzag varints. It
+ * assumes that none is negative, because it is for records that the server has already decoded.
+ */
 export function readMessagePath(bytes: Uint8Array): number[] {
   let position = 0;
   const readVarint = () => {

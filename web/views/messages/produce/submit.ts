@@ -52,13 +52,16 @@ export function buildProduceCommand(form: FormContent): string | undefined {
   const args = ['produce', form.target.topic, '--input', 'json'];
   if (form.partition !== '') args.push('-p', form.partition);
   args.push(...schemaEditors.flatMap(buildSchemaFlags));
+
+  let line: string;
   try {
-    const line = formatRecordLine(toRecordDraft(form));
-    return `${shellCommand(['printf', '%s', line])} | ${buildOttlaCommand(args)}`;
+    line = formatRecordLine(toRecordDraft(form));
   } catch {
-    // Drafts are often invalid while the user types. Submitting the form says what is wrong.
+    // Either the record mixes schema fields with raw bytes, which one line cannot express, or a
+    // draft is invalid, which submitting the form reports.
     return undefined;
   }
+  return `${shellCommand(['printf', '%s', line])} | ${buildOttlaCommand(args)}`;
 }
 
 function toRecordDraft(form: FormContent): RecordDraft {

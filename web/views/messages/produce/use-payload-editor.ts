@@ -75,7 +75,7 @@ export function usePayloadEditor(
 
   // After any edit, the bytes of the copied record no longer match the draft.
   const applyEdits = (changes: Edits) =>
-    setEdits({ ...edits, ...changes, originalBase64: undefined });
+    setEdits((previous) => ({ ...previous, ...changes, originalBase64: undefined }));
   const chooseSchema = (newChoice: SchemaChoice) => {
     // A version or message of the topic's own subject means nothing in another topic.
     const isTiedToTopic = copiedRecord === undefined && newChoice.subject === defaultSubject;
@@ -137,7 +137,7 @@ function useSample(choice: SchemaChoice | undefined, messageName: string | undef
   };
 }
 
-/** Pretty-prints the JSON of a value. The input for the key has only one line. */
+/** Pretty-prints the JSON of a value in the same layout as a schema. A key stays in one line. */
 function formatJsonForInput(json: string, source: KeyOrValue): string {
   return source === 'key' ? json : formatSchemaLines(json).join('\n');
 }

@@ -7,7 +7,7 @@ import { type ReadState, useRead } from '../../../lib/hooks';
 import { GroupLink, Unknown } from '../../../ui';
 import type { Row } from '../types';
 
-/** The committed offset of each group in a partition. `unknown` counts the unchecked groups. */
+/** The committed offset of each group in a partition, and how many groups were not checked. */
 type Commits = ResponseOf<typeof commits>;
 
 const POLL_INTERVAL_MS = 5000;

@@ -16,9 +16,9 @@ const MAX_LABEL_KEY_LENGTH = 100;
 
 /** What all lines of a viewer have in common. */
 export interface JsonDocument {
-  readonly source: string;
+  readonly text: string;
   readonly tree: JsonTree;
-  /** The matches of the search in `source`. */
+  /** The matches of the search in `text`. */
   readonly marks: readonly Mark[];
   /** The part of the record that contains this JSON. */
   readonly field: Field;
@@ -56,7 +56,7 @@ export function JsonLine({
   const indent = INDENT_CHARACTERS * Math.min(token.depth, MAX_INDENT_DEPTH);
   const memberCount = json.tree.closingBrackets.get(index)?.memberCount ?? 0;
   // `step` is the token's key or array index, which the root lacks.
-  const foldTarget = token.step?.slice(0, MAX_LABEL_KEY_LENGTH) ?? 'everything';
+  const memberName = token.step?.slice(0, MAX_LABEL_KEY_LENGTH) ?? 'everything';
   const isBracket = isOpening(token) || isClosing(token);
 
   return (
@@ -66,7 +66,7 @@ export function JsonLine({
           type="button"
           class="fold"
           aria-expanded={!isFolded}
-          aria-label={`Fold ${foldTarget}`}
+          aria-label={`Fold ${memberName}`}
           onClick={onToggleFold}
         >
           <Icon name="chevron" />
@@ -81,13 +81,13 @@ export function JsonLine({
             title="Use as a column or a filter"
             onClick={onToggleActions}
           >
-            <SourceText json={json} text={key} offset={findKeyOffset(json.source, key, token.at)} />
+            <TokenText json={json} text={key} offset={findKeyOffset(json.text, key, token.at)} />
           </button>
           {': '}
         </>
       )}
       <span class={isBracket ? undefined : 'json-value'}>
-        <SourceText json={json} text={token.text} offset={token.at} />
+        <TokenText json={json} text={token.text} offset={token.at} />
       </span>
       {isFolded && <FoldedMembers json={json} index={index} onUnfold={onToggleFold} />}
       {!isFolded && token.hasComma && ','}
@@ -97,18 +97,18 @@ export function JsonLine({
 }
 
 /** Searches backwards from a value, because a token does not record where its key starts. */
-function findKeyOffset(source: string, key: string, valueOffset: number): number {
-  return source.lastIndexOf(key, valueOffset - key.length);
+function findKeyOffset(jsonText: string, key: string, valueOffset: number): number {
+  return jsonText.lastIndexOf(key, valueOffset - key.length);
 }
 
-interface SourceTextProps {
+interface TokenTextProps {
   json: JsonDocument;
   text: string;
-  /** Where `text` starts in `json.source`. */
+  /** Where `text` starts in `json.text`. */
   offset: number;
 }
 
-function SourceText({ json, text, offset }: SourceTextProps) {
+function TokenText({ json, text, offset }: TokenTextProps) {
   const { marks, maxTokenLength } = json;
   const displayText = text.length > maxTokenLength ? `${text.slice(0, maxTokenLength)}…` : text;
   return <MarkedText text={displayText} marks={marks} offset={offset} />;

@@ -21,11 +21,11 @@ const EXCERPT_CONTEXT_CHARACTERS = 100;
 
 /** Shows a payload, below notices about a failed decoding or a match that is out of sight. */
 export function PayloadViewer({ record, field, payload }: PayloadProps) {
-  const [requestedPages, setRequestedPages] = useState(1);
+  const [requestedPageCount, setRequestedPageCount] = useState(1);
   const [firstMatch] = payload.marks;
   const matchPage = firstMatch ? findPageNumber(payload, firstMatch.start) : 1;
-  const initialPages = matchPage <= MAX_INITIAL_PAGES ? matchPage : 1;
-  const pageCount = Math.max(requestedPages, initialPages);
+  const minPageCount = matchPage <= MAX_INITIAL_PAGES ? matchPage : 1;
+  const pageCount = Math.max(requestedPageCount, minPageCount);
 
   return (
     <>
@@ -37,7 +37,7 @@ export function PayloadViewer({ record, field, payload }: PayloadProps) {
         field={field}
         payload={payload}
         pageCount={pageCount}
-        onShowMore={() => setRequestedPages(SHOW_MORE_FACTOR * pageCount)}
+        onShowMore={() => setRequestedPageCount(SHOW_MORE_FACTOR * pageCount)}
       />
     </>
   );
@@ -65,7 +65,7 @@ function Pages({ field, payload, pageCount, onShowMore }: PagesProps) {
   if (jsonTree) {
     return (
       <JsonViewer
-        json={{ source: text, tree: jsonTree, marks, field, maxTokenLength: maxCharacters }}
+        json={{ text, tree: jsonTree, marks, field, maxTokenLength: maxCharacters }}
         maxLines={pageCount * JSON_LINES_PER_PAGE}
         onShowMore={onShowMore}
       />
@@ -117,7 +117,10 @@ function DistantMatchNotice({ payload, match }: { payload: ParsedPayload; match:
   );
 }
 
-/** Returns the page that has the byte or character at `position`, counting from 1. */
+/**
+ * Returns the page that has the byte or character at `position`, counting from 1. For JSON, this is
+ * the page of its line, even if `position` is in the truncated part of a very long string.
+ */
 function findPageNumber(payload: ParsedPayload, position: number): number {
   if (payload.jsonTree) {
     const lineIndex = payload.jsonTree.tokens.findLastIndex((token) => token.at <= position);

@@ -149,10 +149,12 @@ function RegistryHint({ detail }: { detail: RecordDetail }) {
   );
 }
 
+/** Tells whether the record is in a transaction that has aborted or is not known to have ended. */
 function isUncommitted({ transaction }: LoadedRecord): boolean {
   return transaction !== undefined && transaction.outcome !== 'committed';
 }
 
 function scrollToFirstMatch(): void {
+  // Only payloads (`.content`) and headers (`dl`) count, because a tab's title can be marked too.
   document.querySelector('.detail :is(.content, dl) mark')?.scrollIntoView({ block: 'nearest' });
 }
