@@ -36,7 +36,7 @@ interface ReferenceDraft {
   readonly version: string;
 }
 
-interface Draft {
+interface SchemaDraft {
   readonly schema: string;
   readonly schemaType: SchemaType;
   readonly references: readonly ReferenceDraft[];
@@ -44,7 +44,7 @@ interface Draft {
 
 /** A response with the draft that it judges, so that any edit hides the verdict. */
 interface CompletedCheck {
-  readonly draft: Draft;
+  readonly draft: SchemaDraft;
   readonly response: CheckResponse;
 }
 
@@ -62,7 +62,8 @@ export function CompatibilityCheck({ baseVersion, level }: CompatibilityCheckPro
   const [draft, setDraft] = useState(() => createDraft(baseVersion));
   const [lastCheck, setLastCheck] = useState<CompletedCheck>();
 
-  const setReferences = (references: Draft['references']) => setDraft({ ...draft, references });
+  const setReferences = (references: readonly ReferenceDraft[]) =>
+    setDraft({ ...draft, references });
   const checkDraft = async () => {
     const response = await requestCheck(baseVersion.subject, draft);
     setLastCheck({ draft, response });
@@ -113,7 +114,7 @@ function describeCheck(level: string | undefined): string {
   return rule === undefined ? note : `${rule} ${note}`;
 }
 
-function createDraft(version: Version): Draft {
+function createDraft(version: Version): SchemaDraft {
   const { schema, references = [] } = version;
   return {
     schema: formatSchemaLines(schema).join('\n'),
@@ -125,7 +126,7 @@ function createDraft(version: Version): Draft {
   };
 }
 
-function requestCheck(subject: string, draft: Draft): Promise<CheckResponse> {
+function requestCheck(subject: string, draft: SchemaDraft): Promise<CheckResponse> {
   const references = draft.references.map((reference) => ({
     ...reference,
     version: Number(reference.version),

@@ -37,6 +37,19 @@ import { formatSchemaLines } from './text';
 
 type Reference = NonNullable<Version['references']>[number];
 
+interface VersionHistory {
+  /** All version numbers. They include soft-deleted ones, because records still link to those. */
+  readonly versionNumbers: readonly number[];
+  /** The newest live version, or else the newest deleted one. Undefined while that is unknown. */
+  readonly latestNumber: number | undefined;
+  readonly isDeleted: (versionNumber: number) => boolean;
+}
+
+interface VersionWithHistory {
+  version: Version;
+  history: VersionHistory;
+}
+
 const TABS = ['schema', 'changes', 'check'] as const;
 const TAB_TITLES = { schema: 'Schema', changes: 'Changes', check: 'Check a new schema' };
 const MAX_VISIBLE_REFERENCES = 6;
@@ -52,9 +65,11 @@ export function SubjectDetail({ subject, onClose }: SubjectDetailProps) {
   const configRead = useRegistry('config', { subject });
   const topic = useSubjectTopic(subject);
   const selectedNumber = getVersionParam('version') ?? history?.latestNumber;
-  const versionRead = useLastLoadedVersion(subject, selectedNumber);
-  // The content needs the history too, so until that arrives the pane shows its progress or error.
-  const contentRead = history ? versionRead : { data: undefined, error: historyError };
+  const { data: version, error: versionError } = useLastSettledVersion(subject, selectedNumber);
+  const contentRead: ReadState<VersionWithHistory> = {
+    data: history && version && { version, history },
+    error: history ? versionError : historyError,
+  };
   const level = configRead.data?.compatibilityLevel;
 
   const actions = history && (
@@ -68,7 +83,7 @@ export function SubjectDetail({ subject, onClose }: SubjectDetailProps) {
         label="Version"
         value={String(selectedNumber)}
         options={buildVersionOptions(history.versionNumbers, history)}
-        onChange={(version) => setParams({ version, with: undefined })}
+        onChange={(versionNumber) => setParams({ version: versionNumber, with: undefined })}
       />
     </>
   );
@@ -76,22 +91,20 @@ export function SubjectDetail({ subject, onClose }: SubjectDetailProps) {
   return (
     <Detail label="Subject" title={<Name text={subject} />} actions={actions} onClose={onClose}>
       <Loaded read={contentRead}>
-        {(version) =>
-          history && (
-            <>
-              <Facts
-                facts={{
-                  Format: SCHEMA_TYPE_TITLES[getSchemaType(version)],
-                  Version: <VersionNumber version={version} history={history} />,
-                  'Schema id': version.id,
-                  Compatibility: level ?? <Unknown reason={configRead.error?.message} />,
-                  Topic: topic && <TopicLink topic={topic} />,
-                }}
-              />
-              <SubjectTabs version={version} history={history} level={level} />
-            </>
-          )
-        }
+        {(content) => (
+          <>
+            <Facts
+              facts={{
+                Format: SCHEMA_TYPE_TITLES[getSchemaType(content.version)],
+                Version: <VersionNumber {...content} />,
+                'Schema id': content.version.id,
+                Compatibility: level ?? <Unknown reason={configRead.error?.message} />,
+                Topic: topic && <TopicLink topic={topic} />,
+              }}
+            />
+            <SubjectTabs {...content} level={level} />
+          </>
+        )}
       </Loaded>
     </Detail>
   );
@@ -100,14 +113,6 @@ export function SubjectDetail({ subject, onClose }: SubjectDetailProps) {
 /** Returns undefined if the URL parameter is missing, 0 or not a number. */
 function getVersionParam(name: 'version' | 'with'): number | undefined {
   return Number(getParam(name)) || undefined;
-}
-
-interface VersionHistory {
-  /** All version numbers. They include soft-deleted ones, because records still link to those. */
-  readonly versionNumbers: readonly number[];
-  /** The newest live version, or else the newest deleted one. Undefined while that is unknown. */
-  readonly latestNumber: number | undefined;
-  readonly isDeleted: (versionNumber: number) => boolean;
 }
 
 /** The registry does not mark deleted versions, so this reads the list with and without them. */
@@ -138,8 +143,8 @@ function useVersion(subject: string, version: number | undefined): ReadState<Ver
   return useRegistry('version', version !== undefined && { subject, version, deleted: true });
 }
 
-/** Keeps the last response while another version loads, so that the pane keeps the focus. */
-function useLastLoadedVersion(
+/** Keeps the last result while another version loads, so that the focused control stays mounted. */
+function useLastSettledVersion(
   subject: string,
   versionNumber: number | undefined,
 ): ReadState<Version> {
@@ -167,21 +172,17 @@ function formatVersionTitle(versionNumber: number, history: VersionHistory): str
   return `Version ${versionNumber}`;
 }
 
-interface VersionProps {
-  version: Version;
-  history: VersionHistory;
-}
-
-function VersionNumber({ version, history }: VersionProps) {
+function VersionNumber({ version, history }: VersionWithHistory) {
+  const versionNumber = version.version;
   return (
     <span class="cell">
-      {version.version}
-      {history.isDeleted(version.version) && <Badge>deleted</Badge>}
+      {versionNumber}
+      {history.isDeleted(versionNumber) && <Badge>deleted</Badge>}
     </span>
   );
 }
 
-interface SubjectTabsProps extends VersionProps {
+interface SubjectTabsProps extends VersionWithHistory {
   /** The subject's compatibility level, if it is known. */
   level: string | undefined;
 }
@@ -214,7 +215,7 @@ const REFERENCE_COLUMNS: Column<Reference>[] = [
 
 function SchemaTab({ version }: { version: Version }) {
   const { schema, references = [], metadata } = version;
-  const text = useMemo(() => `${formatSchemaLines(schema).join('\n')}\n`, [schema]);
+  const textToCopy = useMemo(() => `${formatSchemaLines(schema).join('\n')}\n`, [schema]);
   return (
     <>
       {references.length > 0 && (
@@ -233,28 +234,33 @@ function SchemaTab({ version }: { version: Version }) {
           <SchemaSource schema={JSON.stringify(metadata)} />
         </Section>
       )}
-      <Section title="Text" actions={<CopyButton text={text} label="Copy the schema" />}>
+      <Section title="Text" actions={<CopyButton text={textToCopy} label="Copy the schema" />}>
         <SchemaSource schema={schema} />
       </Section>
     </>
   );
 }
 
-/** Compares a version with another one: by default its predecessor, or else its successor. */
-function ChangesTab({ version, history }: VersionProps) {
+/** Prefers the version in the URL, then the predecessor of the selected one, then its successor. */
+function chooseNumberToCompare(
+  selectedNumber: number,
+  candidates: readonly number[],
+): number | undefined {
+  if (candidates.length === 0) return undefined;
+  const requestedNumber = getVersionParam('with');
+  // The numbers decide which version is the older one, so a negative number is of no use.
+  if (requestedNumber !== undefined && requestedNumber > 0) return requestedNumber;
+  return candidates.findLast((candidate) => candidate < selectedNumber) ?? candidates[0];
+}
+
+function ChangesTab({ version, history }: VersionWithHistory) {
   const { subject, version: selectedNumber } = version;
   const candidates = history.versionNumbers.filter(
     (versionNumber) => versionNumber !== selectedNumber,
   );
-  const defaultNumber =
-    candidates.findLast((versionNumber) => versionNumber < selectedNumber) ?? candidates[0];
-  const requestedNumber = getVersionParam('with');
-  const otherNumber =
-    requestedNumber !== undefined && requestedNumber > 0 ? requestedNumber : defaultNumber;
+  const otherNumber = chooseNumberToCompare(selectedNumber, candidates);
   const otherRead = useVersion(subject, otherNumber);
-  if (candidates.length === 0 || otherNumber === undefined) {
-    return <p class="muted">This subject has only one version.</p>;
-  }
+  if (otherNumber === undefined) return <p class="muted">This subject has only one version.</p>;
 
   const olderNumber = Math.min(otherNumber, selectedNumber);
   const newerNumber = Math.max(otherNumber, selectedNumber);

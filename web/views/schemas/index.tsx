@@ -1,7 +1,7 @@
 /** The Schemas view: a table of the registry's subjects, and beside it the selected subject. */
 import './schemas.css';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { asError } from '../../../src/base/system-error';
+import { errorMessage } from '../../../src/base/system-error';
 import { formatNumber, pluralize } from '../../lib/format';
 import { getServerInfo } from '../../lib/info';
 import {
@@ -30,6 +30,8 @@ import { SubjectDetail } from './detail';
 const SCROLL_DEBOUNCE_MS = 100;
 const MAX_CONCURRENT_SUMMARIES = 2;
 const MAX_SUMMARY_AGE_MS = 2 * REGISTRY_POLL_INTERVAL_MS;
+/** Unlike a new empty array, this does not invalidate the hooks that depend on the subjects. */
+const NO_SUBJECTS: readonly string[] = [];
 
 /** What the table shows about a subject and its latest version. */
 interface Summary {
@@ -41,7 +43,7 @@ interface Summary {
 
 interface CachedSummary {
   readonly fetchedAtMs: number;
-  readonly result: Summary | Error;
+  readonly result: Summary | { readonly failure: string };
 }
 
 type SummariesBySubject = ReadonlyMap<string, CachedSummary>;
@@ -66,12 +68,13 @@ function Subjects() {
   const selectedSubject = getParam('subject');
   const search = getParam('search') ?? '';
   const subjectsRead = useRegistry('subjects');
-  const subjects = subjectsRead.data ?? [];
-  const rows = useMemo(() => searchSubjects(subjects, search), [subjectsRead.data, search]);
+  const subjects = subjectsRead.data ?? NO_SUBJECTS;
+  const rows = useMemo(() => searchSubjects(subjects, search), [subjects, search]);
 
   const [renderedRange, setRenderedRange] = useState({ start: 0, end: 0 });
   const renderedRows = rows.slice(renderedRange.start, renderedRange.end);
-  const summaries = useSummaries(renderedRows, subjectsRead.data);
+  // Each poll brings a new array, so the summaries refresh and pause together with the list.
+  const summaries = useSummaries(renderedRows, { refreshTrigger: subjects });
 
   const openFirstMatch = () => {
     if (rows[0] !== undefined) selectSubject(rows[0]);
@@ -152,10 +155,9 @@ function buildColumns(summaries: SummariesBySubject): Column<string>[] {
   const createCellRenderer = (field: keyof Summary) => (subject: string) => {
     const result = summaries.get(subject)?.result;
     if (result === undefined) return null;
-    if (result instanceof Error) return <Unknown reason={result.message} />;
+    if ('failure' in result) return <Unknown reason={result.failure} />;
     return result[field] ?? <Unknown />;
   };
-  const optionalNumber = { isNumber: true, isOptional: true };
 
   return [
     {
@@ -175,10 +177,17 @@ function buildColumns(summaries: SummariesBySubject): Column<string>[] {
     {
       title: 'Latest version',
       width: 116,
-      ...optionalNumber,
+      isNumber: true,
+      isOptional: true,
       cell: createCellRenderer('latestVersion'),
     },
-    { title: 'Schema id', width: 100, ...optionalNumber, cell: createCellRenderer('schemaId') },
+    {
+      title: 'Schema id',
+      width: 100,
+      isNumber: true,
+      isOptional: true,
+      cell: createCellRenderer('schemaId'),
+    },
   ];
 }
 
@@ -187,7 +196,10 @@ function buildColumns(summaries: SummariesBySubject): Column<string>[] {
  * return all schemas, so this asks for each subject separately. Whenever `refreshTrigger` changes,
  * it fetches the expired summaries again. Summaries are small, so they stay until the view closes.
  */
-function useSummaries(subjects: readonly string[], refreshTrigger: unknown): SummariesBySubject {
+function useSummaries(
+  subjects: readonly string[],
+  { refreshTrigger }: { refreshTrigger: unknown },
+): SummariesBySubject {
   const [summaries, setSummaries] = useState<SummariesBySubject>(new Map());
   // Each render passes a new array, so the effect depends on its contents.
   const subjectsKey = JSON.stringify(subjects);
@@ -198,7 +210,9 @@ function useSummaries(subjects: readonly string[], refreshTrigger: unknown): Sum
     const queue = subjects.filter((subject) => !isFresh(summaries.get(subject))).values();
     const runWorker = async () => {
       for (const subject of queue) {
-        const result = await fetchSummary(subject, controller.signal).catch(asError);
+        const result = await fetchSummary(subject, controller.signal).catch((error: unknown) => ({
+          failure: errorMessage(error),
+        }));
         if (controller.signal.aborted) return;
         const entry = { fetchedAtMs: Date.now(), result };
         setSummaries((previous) => new Map(previous).set(subject, entry));
@@ -212,6 +226,7 @@ function useSummaries(subjects: readonly string[], refreshTrigger: unknown): Sum
       controller.abort();
       clearTimeout(timer);
     };
+    // If `summaries` were a dependency, each result would abort the other requests.
   }, [subjectsKey, refreshTrigger]);
 
   return summaries;

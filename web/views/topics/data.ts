@@ -23,15 +23,15 @@ type Sample = TopicsChunk['topics'][number] & Pick<TopicsChunk, 'atMs' | 'counte
 type Counter = 'messagesIn' | 'bytesIn' | 'bytesOut';
 
 /** A row in the table of topics. */
-export interface Topic extends Sample {
+export interface TopicRow extends Sample {
   readonly rates: Readonly<Record<Counter, RatePerSecond>>;
   /** The most recent message rates. */
-  readonly trend: readonly Point[];
+  readonly rateTrend: readonly Point[];
 }
 
 interface TopicList {
   /** All topics, sorted by name. */
-  readonly topics: readonly Topic[];
+  readonly topics: readonly TopicRow[];
   /** The nodes whose statistics are missing. */
   readonly failures: TopicsChunk['failures'];
 }
@@ -96,7 +96,11 @@ export function getRateValue(rate: RatePerSecond): number | null {
   return typeof rate === 'number' ? rate : null;
 }
 
-/** Calls `build` once for each response, and passes it the result for the previous response. */
+/**
+ * Calls `build` once for each response, and passes it the result for the previous response. It uses
+ * a memo, because with an effect each response would first render with the old result.
+ * `build` must be the same function on each render.
+ */
 function useAccumulated<Input, Result>(
   response: Input | undefined,
   build: (response: Input, previous: Result | undefined) => Result,
@@ -106,7 +110,7 @@ function useAccumulated<Input, Result>(
     if (response === undefined) return undefined;
     lastResult.current = build(response, lastResult.current);
     return lastResult.current;
-  }, [response]);
+  }, [response, build]);
 }
 
 function buildTopicList(
@@ -123,15 +127,15 @@ function buildTopicList(
   return { topics, failures: chunks.at(-1)?.failures ?? [] };
 }
 
-function buildTopicRow(sample: Sample, previous: Topic | undefined): Topic {
+function buildTopicRow(sample: Sample, previous: TopicRow | undefined): TopicRow {
   const rates = {
     messagesIn: computeRate('messagesIn', sample, previous),
     bytesIn: computeRate('bytesIn', sample, previous),
     bytesOut: computeRate('bytesOut', sample, previous),
   };
-  const trend =
-    previous === undefined ? [] : extendTrend(previous.trend, getRateValue(rates.messagesIn));
-  return { ...sample, rates, trend };
+  const rateTrend =
+    previous === undefined ? [] : extendTrend(previous.rateTrend, getRateValue(rates.messagesIn));
+  return { ...sample, rates, rateTrend };
 }
 
 function computeRate(
@@ -154,7 +158,7 @@ function computeRate(
 }
 
 function readCounter(sample: Sample, counter: Counter): number | null {
-  // Only ottla reports traffic. For other brokers, the end offsets approximate the message count.
+  // Only ottla reports traffic. Otherwise `end`, the sum of the end offsets, is the best estimate.
   if (counter === 'messagesIn' && sample.countedBy === null) return sample.end;
   return sample.traffic?.[counter] ?? null;
 }

@@ -26,7 +26,7 @@ import {
   Table,
   Tabs,
 } from '../../ui';
-import { getUnreadCount, type Reader, type Readers, type Topic, useReaders } from './data';
+import { getUnreadCount, type Reader, type Readers, type TopicRow, useReaders } from './data';
 import { AddPartitionsForm, DeleteTopicForm, EmptyTopicForm } from './forms';
 import { Settings } from './settings';
 import { HealthBadge, MessageCount, Rate } from './stats';
@@ -36,13 +36,15 @@ type Partition = TopicDescription['partitions'][number];
 
 const TABS = ['partitions', 'groups', 'settings'] as const;
 const TAB_TITLES = { partitions: 'Partitions', groups: 'Groups', settings: 'Settings' };
+/** The values of the URL parameter `do` that open a form in this pane. */
+const ACTIONS = { addPartitions: 'grow', empty: 'empty', delete: 'delete' } as const;
 const MAX_VISIBLE_ROWS = 14;
 const MAX_SUBJECT_LINKS = 6;
 
 interface TopicDetailProps {
   topic: string;
   /** The topic's row in the list, which has its rates. Undefined until the list contains it. */
-  listRow: Topic | undefined;
+  listRow: TopicRow | undefined;
   /** Runs when the user closes the pane or has deleted the topic. */
   onClose: () => void;
 }
@@ -95,17 +97,17 @@ export function TopicDetail({ topic, listRow, onClose }: TopicDetailProps) {
 }
 
 function useTopicSubjects(topic: string): ReadState<string[]> {
+  // Here `subject` is a prefix, and `orders-` also matches the subjects of the topic `orders-eu`.
   const { data, error } = useRegistry('subjects', { subject: `${topic}-` });
-  // The prefix `orders-` also matches the subjects of a topic such as `orders-eu`.
   return { data: data?.filter((subject) => guessSubjectTopic(subject) === topic), error };
 }
 
 function ActionButtons() {
   return (
     <IfWritable>
-      <Button onClick={() => setParams({ do: 'grow' })}>Add partitions</Button>
-      <Button onClick={() => setParams({ do: 'empty' })}>Empty</Button>
-      <Button onClick={() => setParams({ do: 'delete' })}>Delete</Button>
+      <Button onClick={() => setParams({ do: ACTIONS.addPartitions })}>Add partitions</Button>
+      <Button onClick={() => setParams({ do: ACTIONS.empty })}>Empty</Button>
+      <Button onClick={() => setParams({ do: ACTIONS.delete })}>Delete</Button>
     </IfWritable>
   );
 }
@@ -126,10 +128,10 @@ function ActionForm({ topic, description, readers, onDeleted }: ActionFormProps)
   const closeForm = () => setParams({ do: undefined });
   return (
     <IfWritable>
-      {action === 'grow' && (
+      {action === ACTIONS.addPartitions && (
         <AddPartitionsForm topic={topic} currentCount={summary.partitions} onClose={closeForm} />
       )}
-      {action === 'empty' && (
+      {action === ACTIONS.empty && (
         <EmptyTopicForm
           topic={topic}
           summary={summary}
@@ -137,7 +139,7 @@ function ActionForm({ topic, description, readers, onDeleted }: ActionFormProps)
           onClose={closeForm}
         />
       )}
-      {action === 'delete' && (
+      {action === ACTIONS.delete && (
         <DeleteTopicForm
           topic={topic}
           summary={summary}
@@ -151,15 +153,12 @@ function ActionForm({ topic, description, readers, onDeleted }: ActionFormProps)
 }
 
 interface TopicFactsProps extends TopicProps {
-  listRow: Topic | undefined;
+  listRow: TopicRow | undefined;
   subjectsRead: ReadState<string[]>;
 }
 
 function TopicFacts({ topic, description: { summary }, listRow, subjectsRead }: TopicFactsProps) {
   const hasTraffic = listRow !== undefined && listRow.traffic !== null;
-  const subjects = subjectsRead.data ?? [];
-  const subjectLinks = subjects.length > 0 && <SubjectLinks topic={topic} subjects={subjects} />;
-
   const facts = {
     Messages: <MessageCount {...summary} />,
     'Of which aborted': Boolean(summary.aborted) && <Num value={summary.aborted} />,
@@ -174,21 +173,16 @@ function TopicFacts({ topic, description: { summary }, listRow, subjectsRead }: 
     Rate: listRow && <Rate value={listRow.rates.messagesIn} />,
     Written: hasTraffic && <Rate value={listRow.rates.bytesIn} format={formatBytes} />,
     Read: hasTraffic && <Rate value={listRow.rates.bytesOut} format={formatBytes} />,
-    Schemas: subjectsRead.error ? (
-      <a href={buildHref('schemas')}>Cannot read the registry</a>
-    ) : (
-      subjectLinks
-    ),
+    Schemas: renderSubjectLinks(topic, subjectsRead),
   };
   return <Facts facts={facts} />;
 }
 
-interface SubjectLinksProps {
-  topic: string;
-  subjects: readonly string[];
-}
+/** Returns undefined if the topic has no subjects, so that `Facts` omits the entry. */
+function renderSubjectLinks(topic: string, { data: subjects = [], error }: ReadState<string[]>) {
+  if (error) return <a href={buildHref('schemas')}>Cannot read the registry</a>;
+  if (subjects.length === 0) return undefined;
 
-function SubjectLinks({ topic, subjects }: SubjectLinksProps) {
   const omittedCount = subjects.length - MAX_SUBJECT_LINKS;
   return (
     <span class="row">

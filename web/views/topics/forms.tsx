@@ -9,12 +9,11 @@ import { formatBytes, formatNumber, pluralize } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
 import { getServerInfo } from '../../lib/info';
 import { announce, buildOttlaCommand, Detail, Form, TextField } from '../../ui';
-import type { Readers, Topic } from './data';
+import type { Readers, TopicRow } from './data';
 import type { MessageCounts } from './stats';
 
 /** Matches `name=value`, with optional spaces around the equals sign. */
 const SETTING_LINE = /^(?<name>.+?)\s*=\s*(?<value>.*)$/;
-const EQUALS_WITH_SPACES = /\s*=\s*/;
 const UNKNOWN_COUNTS: MessageCounts = { messages: null, offsets: null };
 
 /** A new topic as the user typed it. An empty count leaves the choice to the broker. */
@@ -35,10 +34,15 @@ export function CreateTopicPane({ onClose, onCreated }: CreateTopicPaneProps) {
   const [name, setName] = useState('');
   const [partitions, setPartitions] = useState('');
   const [replicas, setReplicas] = useState('');
-  const [settings, setSettings] = useState('');
+  const [settingsText, setSettingsText] = useState('');
 
   const topic = name.trim();
-  const draft = { topic, partitions, replicas, settingLines: splitNonEmptyLines(settings) };
+  const draft: TopicDraft = {
+    topic,
+    partitions,
+    replicas,
+    settingLines: splitNonEmptyLines(settingsText),
+  };
   const submit = async () => {
     await createTopic(draft);
     announce(`Created the topic ${topic}.`);
@@ -78,8 +82,8 @@ export function CreateTopicPane({ onClose, onCreated }: CreateTopicPaneProps) {
         </div>
         <TextField
           label="Settings"
-          value={settings}
-          onInput={setSettings}
+          value={settingsText}
+          onInput={setSettingsText}
           rows={3}
           placeholder="cleanup.policy=compact"
           hint="One name=value on each line. You can change them later."
@@ -123,7 +127,10 @@ function buildCreateCommand(draft: TopicDraft): string | undefined {
   const args = ['topics', 'create', draft.topic];
   if (draft.partitions !== '') args.push('--partitions', draft.partitions);
   if (draft.replicas !== '') args.push('--replication-factor', draft.replicas);
-  for (const line of draft.settingLines) args.push('--set', line.replace(EQUALS_WITH_SPACES, '='));
+  for (const line of draft.settingLines) {
+    // This removes the spaces around `=`. A line that the user is still typing stays as it is.
+    args.push('--set', line.replace(SETTING_LINE, '$<name>=$<value>'));
+  }
   return buildOttlaCommand(args);
 }
 
@@ -168,7 +175,7 @@ export function AddPartitionsForm({ topic, currentCount, onClose }: AddPartition
 
 interface EmptyTopicFormProps {
   topic: string;
-  summary: MessageCounts & Pick<Topic, 'partitions'>;
+  summary: MessageCounts & Pick<TopicRow, 'partitions'>;
   /** The index is the partition. The server truncates this list for a very large topic. */
   countsByPartition: readonly MessageCounts[];
   /** Runs when the user cancels, and after success. */
@@ -187,7 +194,8 @@ export function EmptyTopicForm({
 
   const isWholeTopic = partition === '';
   const targetName = isWholeTopic ? `the topic ${topic}` : `partition ${partition} of ${topic}`;
-  const targetExists = isWholeTopic || Number(partition) < summary.partitions;
+  // The input itself rejects a negative or fractional partition when the user submits the form.
+  const isBeyondLastPartition = !isWholeTopic && Number(partition) >= summary.partitions;
   const counts = isWholeTopic ? summary : (countsByPartition[Number(partition)] ?? UNKNOWN_COUNTS);
   const commandArgs = ['topics', 'empty', topic];
   if (!isWholeTopic) commandArgs.push('--partition', partition);
@@ -216,9 +224,9 @@ export function EmptyTopicForm({
       submitLabel={isWholeTopic ? 'Empty topic' : 'Empty partition'}
       onSubmit={deleteMessages}
       onCancel={onClose}
-      effect={targetExists ? effect : `The last partition is ${summary.partitions - 1}.`}
+      effect={isBeyondLastPartition ? `The last partition is ${summary.partitions - 1}.` : effect}
       isDestructive
-      isDisabled={!targetExists}
+      isDisabled={isBeyondLastPartition}
       command={buildOttlaCommand(commandArgs)}
     >
       {summary.partitions > 1 && (
@@ -247,7 +255,7 @@ function useNeedsPolicyChange(topic: string): boolean {
 
 interface DeleteTopicFormProps {
   topic: string;
-  summary: MessageCounts & Pick<Topic, 'partitions' | 'bytes'>;
+  summary: MessageCounts & Pick<TopicRow, 'partitions' | 'bytes'>;
   /** The groups that read the topic. Undefined until they have loaded. */
   readers: Readers | undefined;
   onCancel: () => void;

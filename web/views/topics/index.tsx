@@ -33,7 +33,7 @@ import {
   getUnreadCount,
   type Reader,
   type Readers,
-  type Topic,
+  type TopicRow,
   useReaders,
   useTopics,
 } from './data';
@@ -56,20 +56,19 @@ export default function Topics() {
 
   const filter = readFilterFromUrl();
   const { search, showsInternal, showsOnlyProblems } = filter;
-  const listedTopics = topics.filter(({ isInternal }) => showsInternal || !isInternal);
-  const unhealthyTopics = topics.filter(isUnhealthy);
+  const listedCount = topics.filter((row) => isListed(row, showsInternal)).length;
+  const problemCount = topics.filter(isUnhealthy).length;
+  // The table caches its order for each array. It may be sorted by lag, so the readers are a
+  // dependency although the filter does not use them.
   const rows = useMemo(
-    () => searchTopics(showsOnlyProblems ? unhealthyTopics : listedTopics, search),
-    // The table may be sorted by lag, so new readers must give it a new array to sort.
-    [topicsRead.data, readersRead.data, search, showsInternal, showsOnlyProblems],
+    () => filterTopics(topics, { search, showsInternal, showsOnlyProblems }),
+    [topics, search, showsInternal, showsOnlyProblems, readersRead.data],
   );
 
   return (
     <Page
       title="Topics"
-      toolbar={
-        <Toolbar filter={filter} problemCount={unhealthyTopics.length} firstMatch={rows[0]} />
-      }
+      toolbar={<Toolbar filter={filter} problemCount={problemCount} firstMatch={rows[0]} />}
       detail={renderPane(topics)}
       footer={rows.length > 0 && <Footer rows={rows} readersRead={readersRead} />}
     >
@@ -81,7 +80,7 @@ export default function Topics() {
                 <strong>Statistics from node {nodeId} are missing.</strong> {escapeInvisible(error)}
               </Notice>
             ))}
-            {listedTopics.length === 0 && !showsOnlyProblems ? (
+            {listedCount === 0 && !showsOnlyProblems ? (
               <NoTopics />
             ) : (
               <Table
@@ -92,7 +91,7 @@ export default function Topics() {
                 selectedKey={getParam('topic')}
                 onOpen={(row) => selectTopic(row.topic)}
                 sortParam="sort"
-                empty={`None of the ${pluralize(listedTopics.length, 'topic')} matches the search.`}
+                empty={`None of the ${pluralize(listedCount, 'topic')} matches the search.`}
               />
             )}
           </>
@@ -110,13 +109,21 @@ function readFilterFromUrl(): TopicFilter {
   };
 }
 
-function isUnhealthy({ offline, underReplicated }: Topic): boolean {
+function isUnhealthy({ offline, underReplicated }: TopicRow): boolean {
   return offline > 0 || underReplicated > 0;
 }
 
-function searchTopics(topics: readonly Topic[], search: string): Topic[] {
-  const searchTerm = search.trim().toLowerCase();
-  return topics.filter(({ topic }) => topic.toLowerCase().includes(searchTerm));
+/** Tells whether the table shows a topic before the user searches or asks for problems. */
+function isListed({ isInternal }: TopicRow, showsInternal: boolean): boolean {
+  return showsInternal || !isInternal;
+}
+
+function filterTopics(topics: readonly TopicRow[], filter: TopicFilter): TopicRow[] {
+  const candidates = filter.showsOnlyProblems
+    ? topics.filter(isUnhealthy)
+    : topics.filter((row) => isListed(row, filter.showsInternal));
+  const searchTerm = filter.search.trim().toLowerCase();
+  return candidates.filter(({ topic }) => topic.toLowerCase().includes(searchTerm));
 }
 
 /** Returns the URL parameters that select a topic and close any open form or setting. */
@@ -129,7 +136,7 @@ function selectTopic(topic: string | undefined): void {
 }
 
 /** Returns the pane that the URL asks for, or undefined if the list has the page to itself. */
-function renderPane(topics: readonly Topic[]) {
+function renderPane(topics: readonly TopicRow[]) {
   const closePane = () => selectTopic(undefined);
   if (getParam('do') === 'create' && !getServerInfo().isReadOnly) {
     return <CreateTopicPane onClose={closePane} onCreated={selectTopic} />;
@@ -145,7 +152,7 @@ interface ToolbarProps {
   filter: TopicFilter;
   problemCount: number;
   /** The topic that Enter in the search box opens. */
-  firstMatch: Topic | undefined;
+  firstMatch: TopicRow | undefined;
 }
 
 function Toolbar({ filter, problemCount, firstMatch }: ToolbarProps) {
@@ -185,7 +192,7 @@ function Toolbar({ filter, problemCount, firstMatch }: ToolbarProps) {
 }
 
 interface FooterProps {
-  rows: readonly Topic[];
+  rows: readonly TopicRow[];
   readersRead: ReadState<Readers>;
 }
 
@@ -217,10 +224,14 @@ function NoTopics() {
 
 const OPTIONAL_NUMBER_COLUMN = { isNumber: true, isOptional: true };
 
-function buildColumns(topics: readonly Topic[], readers: Readers | undefined): Column<Topic>[] {
-  // Only ottla's brokers count traffic. With others, `countedBy` is null for every topic.
+function buildColumns(
+  topics: readonly TopicRow[],
+  readers: Readers | undefined,
+): Column<TopicRow>[] {
+  // Only ottla's brokers count traffic. With others, `countedBy` is null for every topic. An empty
+  // list does not tell which broker it is, and gets all columns.
   const hasTraffic = topics.length === 0 || topics.some(({ countedBy }) => countedBy !== null);
-  const columns: Column<Topic>[] = [
+  const columns: Column<TopicRow>[] = [
     {
       title: 'Topic',
       minWidth: 240,
@@ -248,9 +259,9 @@ function buildColumns(topics: readonly Topic[], readers: Readers | undefined): C
       title: 'Rate',
       hint: hasTraffic ? 'New messages per second' : 'New offsets per second',
       width: 136,
-      cell: ({ rates, trend }) => (
+      cell: ({ rates, rateTrend }) => (
         <span class="cell">
-          <Sparkline points={trend} />
+          <Sparkline points={rateTrend} />
           <Rate value={rates.messagesIn} />
         </span>
       ),
@@ -288,7 +299,7 @@ function buildColumns(topics: readonly Topic[], readers: Readers | undefined): C
   return columns;
 }
 
-function buildByteRateColumn(title: string, counter: 'bytesIn' | 'bytesOut'): Column<Topic> {
+function buildByteRateColumn(title: string, counter: 'bytesIn' | 'bytesOut'): Column<TopicRow> {
   return {
     ...OPTIONAL_NUMBER_COLUMN,
     title,
@@ -298,7 +309,7 @@ function buildByteRateColumn(title: string, counter: 'bytesIn' | 'bytesOut'): Co
   };
 }
 
-function NameCell({ row }: { row: Topic }) {
+function NameCell({ row }: { row: TopicRow }) {
   return (
     <span class="cell">
       <NameLink text={row.topic} to={buildHrefWith(buildSelectionParams(row.topic))} />

@@ -23,6 +23,7 @@ import {
 
 type Setting = ResponseOf<typeof topicSettings>[number];
 
+/** To a topic, it makes no difference whether the broker got its value at startup or later. */
 const SOURCE_LABELS: Partial<Record<Setting['source'], string>> = {
   topic: 'this topic',
   broker: 'broker',
@@ -206,19 +207,15 @@ function describeDataLoss({ name, value }: Setting, newValue: string | null): st
     return 'The new policy also applies to existing messages, and may delete some.';
   }
 
+  // Only the two retention limits remain. `Number` would read an empty input as a limit of 0.
   if (value === null || newValue === '') return undefined;
   const newLimit = Number(newValue);
   if (Number.isNaN(newLimit) || !isStricterLimit(newLimit, Number(value))) return undefined;
-  if (name === 'retention.ms') {
-    return (
-      'Unless the topic is only compacted, this deletes messages that are older than ' +
-      `${formatDuration(newLimit)}.`
-    );
-  }
-  return (
-    'Unless the topic is only compacted, this deletes the oldest messages of partitions above ' +
-    `${formatBytes(newLimit)}.`
-  );
+  const lostMessages =
+    name === 'retention.ms'
+      ? `messages that are older than ${formatDuration(newLimit)}`
+      : `the oldest messages of partitions above ${formatBytes(newLimit)}`;
+  return `Unless the topic is only compacted, this deletes ${lostMessages}.`;
 }
 
 /** Compares two retention limits. A negative limit means unlimited. */

@@ -1,14 +1,14 @@
 /** The statistics that both the list and the detail of a topic show. */
 import { formatNumber, formatRounded } from '../../lib/format';
 import { Badge, Num, Unknown } from '../../ui';
-import type { RatePerSecond, Topic } from './data';
+import type { RatePerSecond, TopicRow } from './data';
 
 const OFFSETS_HINT =
   'The records were not counted. There may be fewer, because transaction markers and the gaps ' +
   'of compaction have offsets too.';
 
 /** The size of a topic or partition. A count is null if it is unknown. */
-export type MessageCounts = Pick<Topic, 'messages' | 'offsets'>;
+export type MessageCounts = Pick<TopicRow, 'messages' | 'offsets'>;
 
 /** The number of messages or, if the server has not counted them, the number of offsets. */
 export function MessageCount({ messages, offsets }: MessageCounts) {
@@ -44,7 +44,7 @@ export function Rate({ value, format = formatRounded }: RateProps) {
 export function HealthBadge({
   offline,
   underReplicated,
-}: Pick<Topic, 'offline' | 'underReplicated'>) {
+}: Pick<TopicRow, 'offline' | 'underReplicated'>) {
   if (offline > 0) return <Badge tone="danger">{formatNumber(offline)} offline</Badge>;
   if (underReplicated === 0) return null;
   return <Badge tone="warning">{formatNumber(underReplicated)} under-replicated</Badge>;
