@@ -4,6 +4,7 @@
  */
 
 import { existsSync, readFileSync } from 'node:fs';
+import { isIPv6 } from 'node:net';
 import { invariant } from '../../../base/invariant';
 import { OperatorError } from '../../../base/operator-error';
 import { splitList } from '../../../base/split-list';
@@ -140,11 +141,13 @@ export function parseYamlAddresses(
 function formatAsFlag(entry: unknown): string {
   // An entry of `seed_servers` can have its address under `host`.
   const fields = toMapping(toMapping(entry).host ?? entry);
-  const scheme = fields.name && `${fields.name}://`;
-  const port = fields.port && `:${fields.port}`;
-  const authentication = fields.authentication_method && `|${fields.authentication_method}`;
-  // `join` leaves out the parts that are undefined or null.
-  return [scheme, fields.address, port, authentication].join('');
+  const address = String(fields.address ?? '');
+  const port = String(fields.port ?? '');
+  let text = isIPv6(address) ? `[${address}]` : address;
+  if (fields.name) text = `${fields.name}://${text}`;
+  if (port !== '') text += `:${port}`;
+  if (fields.authentication_method) text += `|${fields.authentication_method}`;
+  return text;
 }
 
 function parseAddress(label: string, text: string, defaultPort: number): RedpandaListener {

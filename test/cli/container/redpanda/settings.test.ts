@@ -119,3 +119,11 @@ test.each([
   expect(registries).toEqual([]);
   expect(notes.join()).toContain('The schema registry is off');
 });
+
+test.each([
+  ['address: "::", port: 1', 'PLAINTEXT://[::]:1'],
+  ['address: a, port: 0', 'PLAINTEXT://a:0'],
+])('redpanda.yaml can have the listener { %s }', (fields, listener) => {
+  const { properties } = nodeOf('', {}, `redpanda: { kafka_api: [{ ${fields} }] }`);
+  expect(properties.get('listeners')).toBe(listener);
+});
