@@ -148,8 +148,9 @@ function takeClientAuth(properties: Map<string, string>, plan: NodePlan): Proper
     if (value !== undefined) settings.set(`${prefix}ssl.client.auth`, value);
   };
 
+  const brokerListener = properties.get('inter.broker.listener.name')?.trim() ?? 'INTERNAL';
   moveSetting('tls.client.auth');
-  moveSetting('tls.inter.broker.auth', properties.get('inter.broker.listener.name') ?? 'INTERNAL');
+  moveSetting('tls.inter.broker.auth', brokerListener);
   moveSetting('tls.controller.auth', plan.controllerNames[0] ?? 'CONTROLLER');
   for (const listener of listenerNames(plan)) {
     moveSetting(`tls.${listener.toLowerCase().replaceAll('_', '.')}.client.auth`, listener);

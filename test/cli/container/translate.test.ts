@@ -385,3 +385,12 @@ test.each([
     expect(translate({ variables: {}, locate, ...source }, log).isZooKeeperSecured).toBe(expected);
   }
 });
+
+test("KAFKA_TLS_INTER_BROKER_AUTH applies although a space follows the listener's name", () => {
+  const settings = read({
+    KAFKA_CFG_LISTENERS: 'SSL://:9093',
+    KAFKA_CFG_INTER_BROKER_LISTENER_NAME: 'SSL ',
+    KAFKA_TLS_INTER_BROKER_AUTH: 'required',
+  });
+  expect(settings['listener.name.ssl.ssl.client.auth']).toBe('required');
+});

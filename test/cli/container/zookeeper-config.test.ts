@@ -107,3 +107,7 @@ skipOnWindows('volumes have POSIX paths').test.each([
     dir,
   );
 });
+
+test('the AdminServer is off although a space follows false', () => {
+  expect(readZooKeeperConfig({ ZOO_ADMINSERVER_ENABLED: 'false ' }).adminPort).toBeUndefined();
+});

@@ -41,7 +41,7 @@ const SECURITY_SETTINGS = [
 const BROKER_SECURITY = /^KAFKA_.*(SASL|AUTHORIZER|CLIENT_AUTH)/s;
 /** Matches entries of a protocol map such as `SASL_SSL:SASL_SSL`, which many files have unused. */
 const DEFAULT_SASL_MAPPINGS = /(SASL_\w+):\1/g;
-const DISABLED = /^(false|no)$/i;
+const DISABLED = /^\s*(false|no)\s*$/i;
 
 /** Matches `[server.ID=]host:quorumPort:electionPort`. */
 const SERVER_ADDRESS = /(?:server\.(?<id>\d+)=)?(?<host>[\w.-]+):(?<quorum>\d+):(?<election>\d+)/;
@@ -120,7 +120,7 @@ export function findZooKeeperSecurity(
 }
 
 function enablesSecurity(name: string, value = ''): boolean {
-  if (value.trim() === '' || DISABLED.test(value.trim())) return false;
+  if (value.trim() === '' || DISABLED.test(value)) return false;
   return (
     SECURITY_VARIABLES.some((pattern) => pattern.test(name)) ||
     SECURITY_SETTINGS.some((pattern) => pattern.test(`${name}=${value}`))
