@@ -63,8 +63,8 @@ function planRegistry(
   nodes: readonly PlacedNode[],
 ): { broker: PlacedNode; settings: RegistrySettings; notes: string[] } {
   const registry = readRegistryService(service.variables);
-  const { client, listeners, compatibility, topic } = registry;
-  const servers = client.get('bootstrap.servers') ?? client.get('connection.url');
+  const { clientSettings, listeners, compatibility, topic } = registry;
+  const servers = clientSettings.get('bootstrap.servers') ?? clientSettings.get('connection.url');
   invariant(servers !== undefined, 'validated settings name the brokers or ZooKeeper');
   const broker = findBroker(service, servers, nodes);
   if (broker === undefined) throw new OperatorError(`No broker of the file is at ${servers}.`);

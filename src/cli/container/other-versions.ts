@@ -37,7 +37,7 @@ export function translateOtherVersions(
   raiseSegmentBytes(properties, log);
   allowUnverifiedClaims(properties);
   replaceConfluentAuthorizer(properties, variables);
-  dropRemovedSettings(properties);
+  dropRemovedAndConfluentSettings(properties);
 }
 
 /** Returns `zookeeper.connect`, or undefined unless the broker is in ZooKeeper mode. */
@@ -90,6 +90,7 @@ function allowUnverifiedClaims(properties: Map<string, string>): void {
  */
 function replaceConfluentAuthorizer(properties: Map<string, string>, variables: Variables): void {
   if (properties.get('authorizer.class.name')?.trim() !== CONFLUENT_AUTHORIZER) return;
+  // `KAFKA_CONFLUENT_*` variables never become settings, so this looks in both places.
   const ruleProviders =
     variables.KAFKA_CONFLUENT_AUTHORIZER_ACCESS_RULE_PROVIDERS ??
     properties.get('confluent.authorizer.access.rule.providers') ??
@@ -99,7 +100,7 @@ function replaceConfluentAuthorizer(properties: Map<string, string>, variables: 
   }
 }
 
-function dropRemovedSettings(properties: Map<string, string>): void {
+function dropRemovedAndConfluentSettings(properties: Map<string, string>): void {
   for (const name of properties.keys()) {
     const isRemoved = REMOVED_SETTINGS.some((pattern) => pattern.test(name));
     if (isRemoved || name.startsWith('confluent.')) properties.delete(name);

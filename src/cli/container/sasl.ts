@@ -33,7 +33,7 @@ interface User {
   readonly password: string;
 }
 
-/** The users in the variables of bitnami/kafka, by who logs in with them. */
+/** The users in bitnami/kafka's variables, by who logs in. Only clients can have several. */
 interface BitnamiUsers {
   readonly clients: readonly User[];
   readonly brokers: readonly User[];
@@ -94,22 +94,23 @@ export function translateSasl(
   const hasJaasConfig = [...properties.keys(), ...fileSettings.keys()].some((name) =>
     name.endsWith(JAAS_CONFIG),
   );
+  // The default users have a well-known password, so any JAAS configuration turns them off.
   const listenersWithoutUsers = usesBitnamiDefaults && !hasJaasConfig ? saslListeners : [];
   const controllerListener = plan.controllerNames[0] ?? 'CONTROLLER';
   const users = takeBitnamiUsers(properties, listenersWithoutUsers, controllerListener, log);
 
-  const userSettings = buildScramSettings(users);
+  const variableSettings = buildScramSettings(users);
   // A JAAS file replaces the users of the variables for PLAIN, but not for SCRAM.
   if (!fileSettings.has(JAAS_CONFIG)) {
     const brokerListener = properties.get('inter.broker.listener.name')?.trim();
-    applyDefaults(userSettings, buildPlainSettings(users, brokerListener, controllerListener));
+    applyDefaults(variableSettings, buildPlainSettings(users, brokerListener, controllerListener));
   }
-  if (usesBitnamiDefaults || userSettings.size > 0) {
-    userSettings.set('sasl.enabled.mechanisms', ['PLAIN', ...SCRAM_NAMES].join());
+  if (usesBitnamiDefaults || variableSettings.size > 0) {
+    variableSettings.set('sasl.enabled.mechanisms', ['PLAIN', ...SCRAM_NAMES].join());
   }
 
   // Where both have a setting, the JAAS file wins over the variables.
-  applyDefaults(properties, new Map([...providers.resolveAll(userSettings), ...fileSettings]));
+  applyDefaults(properties, new Map([...providers.resolveAll(variableSettings), ...fileSettings]));
   dropKerberos(properties, log);
 }
 
@@ -132,8 +133,8 @@ function readJaasFile(container: Container, saslListeners: readonly string[]): P
 }
 
 /**
- * Removes the users of bitnami/kafka from `properties`. Only `listenersWithoutUsers` get the
- * default users of that image.
+ * Removes the users of bitnami/kafka from `properties`, and returns them. Only
+ * `listenersWithoutUsers` get the default users of that image.
  */
 function takeBitnamiUsers(
   properties: Map<string, string>,
@@ -191,6 +192,7 @@ function buildScramSettings({ clients, brokers, controllers }: BitnamiUsers): Ma
   const passwords = new Map(users.map(({ name, password }) => [name, password]));
   if (passwords.size === 0) return new Map();
 
+  // This syntax has no escapes, so a password cannot contain a comma.
   const credentials = SCRAM_NAMES.flatMap((mechanism) =>
     [...passwords].map(([name, password]) => `${mechanism}=[name=${name},password="${password}"]`),
   );
@@ -205,9 +207,9 @@ function buildPlainSettings(
   const settings = new Map<string, string>();
   const [brokerUser] = brokers;
   const [controllerUser] = controllers;
-  const defaultUser = brokerUser ?? clients[0];
-  if (defaultUser !== undefined) {
-    settings.set(JAAS_CONFIG, formatPlainLogin(defaultUser, [...brokers, ...clients]));
+  const nodeUser = brokerUser ?? clients[0];
+  if (nodeUser !== undefined) {
+    settings.set(JAAS_CONFIG, formatPlainLogin(nodeUser, [...brokers, ...clients]));
   }
   if (brokerUser !== undefined && brokerListener !== undefined) {
     // On this listener, the broker's password wins over that of a client with the same name.

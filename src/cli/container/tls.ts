@@ -34,6 +34,7 @@ export function translateTls(
   plan: NodePlan,
   container: Container,
 ): void {
+  // Outside a container, a mounted store is at another path than the settings say.
   for (const [name, path] of properties) {
     if (STORE_LOCATION.test(name)) properties.set(name, findFile(container, path.trim()) ?? path);
   }

@@ -57,7 +57,7 @@ function parseTopic(entry: string, log: Logger): PlannedTopic {
 function parseTopicSettings(policyField: string): Record<string, string> {
   const [policy, ...assignments] = policyField.split(CONFIG_OPTION);
   if (policy) assignments.unshift(`cleanup.policy=${policy}`);
-  // Only the first `=` separates the name from the value.
+  // The group captures all after the first `=`. A name without `=` gets no value.
   return Object.fromEntries(assignments.map((assignment) => assignment.split(/=(.*)/s)));
 }
 

@@ -46,7 +46,7 @@ interface RunningContainer extends Pick<KafkaNode, 'stop' | 'failed'> {
  */
 export async function startInTopology(options: TopologyOptions): Promise<RunningContainer> {
   const { zookeeper, userPlan, start, platform } = options;
-  if (zookeeper !== undefined && userPlan.roles.length === 0) {
+  if (zookeeper !== undefined) {
     return ZooKeeperBroker.start({ ...options, connect: zookeeper });
   }
 

@@ -79,6 +79,7 @@ export function translate(
   correctSettingNames(properties, listenerPlan, variableSettings.keys());
   translateTls(properties, listenerPlan, container);
   translateSasl(properties, { plan: listenerPlan, container, providers, log });
+  // This must follow the steps above, which take out the images' own variables.
   dropUnknownVariables(properties, variables, log);
   warnOfIgnoredBitnamiVariables(variables, log);
 
@@ -93,6 +94,7 @@ export function translate(
 function mergeSources(container: Container, variableSettings: Properties): Properties {
   const { variables, file, overrides = new Map() } = container;
   if (file !== undefined || container.ignoresMountedSettings) {
+    // No mounted file counts here, because the caller has named its own file or wants none.
     return merge(file ?? new Map(), translateHttpVariables(variables), variableSettings, overrides);
   }
 
@@ -142,16 +144,17 @@ function translateClusterId(
   }
 }
 
+/** Repairs the names of listeners' settings, which a variable's name can spell ambiguously. */
 function correctSettingNames(
   properties: Map<string, string>,
   plan: NodePlan,
   names: Iterable<string>,
 ): void {
   for (const name of names) {
-    const correctName = correctListenerSetting(name, listenerNames(plan));
-    if (correctName === name) continue;
+    const correctedName = correctListenerSetting(name, listenerNames(plan));
+    if (correctedName === name) continue;
     const value = takeSetting(properties, name);
-    if (value !== undefined && !properties.has(correctName)) properties.set(correctName, value);
+    if (value !== undefined && !properties.has(correctedName)) properties.set(correctedName, value);
   }
 }
 

@@ -8,7 +8,7 @@ import { unescapeValue } from '../shared/properties-file';
 import { type Container, findFile, readVariableFile, type Variables } from './container';
 
 /** Variables for Java, for Confluent's additions and for the scripts of an image. */
-const NOT_SETTINGS = [
+const NON_SETTING_VARIABLES = [
   /_(OPTS|COMMAND)$/,
   /^KAFKA_(JMX|LOG4J|TOOLS|REST|CONFLUENT|CREATE_TOPICS)(_|$)/,
   /^KAFKA_(VERSION|HOME|DEBUG|LOG|ENABLE_KRAFT|SKIP_KRAFT_STORAGE_INIT|INITIAL_CONTROLLERS)$/,
@@ -38,7 +38,7 @@ const BITNAMI_ALIASES = new Map([
  * In a file for bitnami/kafka, these are left over from wurstmeister/kafka. Using them would
  * advertise a wrong address.
  */
-const NOT_IN_BITNAMI = /^KAFKA_(ADVERTISED_)?(HOST_NAME|PORT)$/;
+const WURSTMEISTER_ADDRESS = /^KAFKA_(ADVERTISED_)?(HOST_NAME|PORT)$/;
 
 /**
  * Only for these variables does an empty value count. Other empty values come from compose files
@@ -77,7 +77,7 @@ export function listSettingVariables(variables: Variables): SettingVariable[] {
   const isBitnami = isForBitnami(variables);
   const ignoredNames = listIgnoredBitnamiVariables(variables);
   const isForOtherImage = (name: string): boolean =>
-    isBitnami ? NOT_IN_BITNAMI.test(name) : ignoredNames.includes(name);
+    isBitnami ? WURSTMEISTER_ADDRESS.test(name) : ignoredNames.includes(name);
   const getPriority = (name: string): number => {
     if (name.startsWith('KAFKA_CFG_')) return PRIORITY.cfg;
     return isBitnami && !OVERRIDES_CFG_VARIABLE.test(name) ? PRIORITY.belowCfg : PRIORITY.aboveCfg;
@@ -97,7 +97,7 @@ function isSetting(name: string, value: string): boolean {
   if (value.trim() === '' && !MAY_BE_EMPTY.test(name)) return false;
   const isServiceLink =
     SERVICE_LINK.test(name) || (name.endsWith('_PORT') && value.includes('://'));
-  return !isServiceLink && !NOT_SETTINGS.some((pattern) => pattern.test(name));
+  return !isServiceLink && !NON_SETTING_VARIABLES.some((pattern) => pattern.test(name));
 }
 
 /** In the name of a variable, `_` means a dot, `__` an underscore, and `___` a dash. */
@@ -127,9 +127,11 @@ export function listIgnoredBitnamiVariables(variables: Variables): string[] {
 function listBitnamiCoreVariables(variables: Variables): CoreVariable[] {
   const isSet = (name: string): boolean => Boolean(variables[name]?.trim());
   const hasCluster = isSet('KAFKA_ZOOKEEPER_CONNECT') || isSet('KAFKA_PROCESS_ROLES');
-  // Files for bitnami/kafka often still have the host name of wurstmeister/kafka.
+  // Files for bitnami/kafka often still have the host name of wurstmeister/kafka. It does not
+  // count next to `ALLOW_PLAINTEXT_LISTENER`, which is a variable of bitnami/kafka.
   const hasHostName = isSet('KAFKA_ADVERTISED_HOST_NAME') && !variables.ALLOW_PLAINTEXT_LISTENER;
   const hasAddress = isSet('KAFKA_ADVERTISED_LISTENERS') || hasHostName;
+  // Without KRaft, the advertised address is enough to derive the listeners.
   const hasListeners = isSet('KAFKA_LISTENERS') || (hasAddress && !isSet('KAFKA_PROCESS_ROLES'));
 
   return [

@@ -30,7 +30,7 @@ test('the variables of applications and a shared env_file do not make a broker a
 });
 
 test('the variables name the listeners, the topic, the level and the login to Kafka', () => {
-  const { listeners, client, ...rest } = serviceOf({
+  const { listeners, clientSettings, ...rest } = serviceOf({
     HOST_NAME: 'registry',
     LISTENERS: 'http://registry:8085, http://0.0.0.0:8086',
     AUTHENTICATION_METHOD: '',
@@ -44,7 +44,7 @@ test('the variables name the listeners, the topic, the level and the login to Ka
     'registry:8085',
     '0.0.0.0:8086',
   ]);
-  expect(Object.fromEntries(client)).toEqual({
+  expect(Object.fromEntries(clientSettings)).toEqual({
     'bootstrap.servers': 'SASL_SSL://a:2,b:2',
     'security.protocol': 'SASL_SSL',
     'ssl.endpoint.identification.algorithm': '',

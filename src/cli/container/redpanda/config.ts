@@ -5,7 +5,6 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
-import { invariant } from '../../../base/invariant';
 import { OperatorError } from '../../../base/operator-error';
 import { splitList } from '../../../base/split-list';
 import { errorMessage } from '../../../base/system-error';
@@ -57,7 +56,8 @@ export function readConfig(flags: readonly string[], locate: Container['locate']
   const { redpanda, schema_registry: registry } = readYamlFile(path, locate);
 
   // Redpanda's default file has a registry. A file that replaces it must have that section too.
-  const hasRegistry = redpanda === undefined || registry !== undefined;
+  const usesDefaultFile = redpanda === undefined;
+  const hasRegistry = usesDefaultFile || registry !== undefined;
   const defaults = hasRegistry ? { schema_registry_api: { address: '0.0.0.0' } } : {};
   return {
     ...defaults,
@@ -117,7 +117,10 @@ function parseYaml(source: string, text: string): unknown {
   }
 }
 
-/** Reads addresses from the first place that has any. A malformed one is an OperatorError. */
+/**
+ * Reads addresses from the first place that has any. A malformed one is an OperatorError, which
+ * always names the flag.
+ */
 export function readAddresses(
   { flags, variables, config }: RedpandaInput,
   { flag, shortFlag, variable, property, defaultPort }: AddressSource,
@@ -151,11 +154,9 @@ function formatAsFlag(entry: unknown): string {
 }
 
 function parseAddress(label: string, text: string, defaultPort: number): RedpandaListener {
-  const match = ADDRESS.exec(text);
-  if (match === null) throw new OperatorError(`${label} has '${text}': use name://host:port.`);
-  const [, name, ipv6, hostName, port, authentication] = match;
+  const [, name, ipv6, hostName, port, authentication] = ADDRESS.exec(text) ?? [];
   const host = ipv6 ?? hostName;
-  invariant(host !== undefined, 'the pattern captures one of the two forms of a host');
+  if (host === undefined) throw new OperatorError(`${label} has '${text}': use name://host:port.`);
   return {
     name: name?.toUpperCase() ?? 'PLAINTEXT',
     host,

@@ -59,7 +59,7 @@ const DEFAULT_LISTENER: RedpandaListener = {
 /** Matches `name:password[:mechanism]`. The password can contain colons. */
 const BOOTSTRAP_USER = /^(?<user>[^:]+):(?<password>.+?)(?::(?<mechanism>SCRAM-SHA-\d+))?$/;
 
-/** Redpanda's properties that mean the same as a setting of Kafka. */
+/** Kafka's names for Redpanda's properties. If two map to one setting, the later one wins. */
 const EQUIVALENT_SETTINGS: Readonly<Record<string, string>> = {
   auto_create_topics_enabled: 'auto.create.topics.enable',
   default_topic_partitions: 'num.partitions',
@@ -150,8 +150,8 @@ export function readRedpandaNode(
   const notes = ["Redpanda's HTTP proxy and admin API are not served."];
 
   let registries = readAddresses(input, ADDRESS_SOURCES.registry);
-  const needsLogins = registries.some(({ authentication }) => authentication === 'http_basic');
-  if (hasTls(config.schema_registry_api_tls) || (needsLogins && !hasSasl(plan.protocols))) {
+  const usesHttpBasic = registries.some(({ authentication }) => authentication === 'http_basic');
+  if (hasTls(config.schema_registry_api_tls) || (usesHttpBasic && !hasSasl(plan.protocols))) {
     registries = [];
     notes.push('The schema registry is off: TLS is not supported, and HTTP Basic requires SASL.');
   }
@@ -179,19 +179,7 @@ export function readRedpandaNode(
 
 function buildPlan(input: RedpandaInput): NodePlan {
   const { config, variables } = input;
-  const [firstListener = DEFAULT_LISTENER, ...otherListeners] = readAddresses(
-    input,
-    ADDRESS_SOURCES.kafka,
-  );
-  const listeners = [firstListener, ...otherListeners];
-  let advertised = readAddresses(input, ADDRESS_SOURCES.advertisedKafka).filter(
-    ({ host }) => !isWildcardAddress(host),
-  );
-  // An advertised address belongs to the only listener, even if their names differ.
-  if (otherListeners.length === 0) {
-    advertised = advertised.map((endpoint) => ({ ...endpoint, name: firstListener.name }));
-  }
-
+  const { listeners, advertised } = readKafkaAddresses(input);
   if (hasTls(config.kafka_api_tls)) {
     throw new OperatorError(
       "kafka_api_tls is not supported: use Kafka's settings for TLS instead.",
@@ -207,6 +195,26 @@ function buildPlan(input: RedpandaInput): NodePlan {
     enableAcls(properties, config);
   }
   return { ...planOf(properties), listeners, advertised, protocols };
+}
+
+function readKafkaAddresses(input: RedpandaInput): {
+  listeners: RedpandaListener[];
+  advertised: Endpoint[];
+} {
+  const [firstListener = DEFAULT_LISTENER, ...otherListeners] = readAddresses(
+    input,
+    ADDRESS_SOURCES.kafka,
+  );
+  const listeners = [firstListener, ...otherListeners];
+  // Clients cannot connect to a wildcard address, so it counts as not set.
+  let advertised = readAddresses(input, ADDRESS_SOURCES.advertisedKafka).filter(
+    ({ host }) => !isWildcardAddress(host),
+  );
+  // An advertised address belongs to the only listener, even if their names differ.
+  if (otherListeners.length === 0) {
+    advertised = advertised.map((endpoint) => ({ ...endpoint, name: firstListener.name }));
+  }
+  return { listeners, advertised };
 }
 
 function translateEquivalentSettings(config: Config): Map<string, string> {
@@ -239,6 +247,7 @@ function enableScram(properties: Map<string, string>, variables: Variables): voi
   }
   const { user, password, mechanism } = firstUser;
   properties.set('sasl.enabled.mechanisms', 'SCRAM-SHA-256,SCRAM-SHA-512');
+  // This syntax has no escapes, so a password cannot contain a comma.
   properties.set('ottla.format.add.scram', `${mechanism}=[name=${user},password="${password}"]`);
 }
 

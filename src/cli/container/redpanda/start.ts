@@ -3,6 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ANY_FREE_PORT } from '../../../base/addresses';
 import { invariant } from '../../../base/invariant';
 import { OperatorError } from '../../../base/operator-error';
 import { errorMessage } from '../../../base/system-error';
@@ -29,6 +30,7 @@ import { extractStartFlags, hasSasl, type RedpandaNode, readRedpandaNode } from 
  * get this listener instead, on a port that the operating system chooses.
  */
 const REPLICATION_LISTENER = 'REPLICATION';
+const CONTROLLER_LISTENER = 'CONTROLLER';
 const CONTROLLER_ID = 0;
 /** The parameters of the hash for broker ids. Changing them changes the ids of existing nodes. */
 const HASH_MULTIPLIER = 31;
@@ -101,6 +103,7 @@ function printReadyLines({ plan, registries }: RedpandaNode): void {
 export function planClusterMember(node: RedpandaNode, containerHost: string): NodePlan {
   const [firstSeed] = node.seeds;
   const rpcHost = node.advertisedRpc?.host ?? containerHost;
+  // Ports are not compared, so each node of a cluster needs a host name of its own.
   const ownHosts = [rpcHost, containerHost, 'localhost', '127.0.0.1'];
   const isController = firstSeed === undefined || ownHosts.includes(firstSeed.host);
   return isController ? planController(node) : planBroker(node, rpcHost);
@@ -115,7 +118,7 @@ function planController(node: RedpandaNode): NodePlan {
   if (isStandalone) return plan;
 
   const memberPlan = addClusterSettings(plan, advertisedRpc.host);
-  const advertised = [...memberPlan.advertised, { ...advertisedRpc, name: 'CONTROLLER' }];
+  const advertised = [...memberPlan.advertised, { ...advertisedRpc, name: CONTROLLER_LISTENER }];
   // No node knows how many others there are, so each one is completed on its own.
   return completeSingleNode(
     { ...memberPlan, advertised },
@@ -143,13 +146,14 @@ function planBroker(node: RedpandaNode, rpcHost: string): NodePlan {
 }
 
 function addClusterSettings(plan: NodePlan, rpcHost: string): NodePlan {
+  const listener = { name: REPLICATION_LISTENER, port: ANY_FREE_PORT };
   let memberPlan: NodePlan = {
     ...plan,
-    listeners: [...plan.listeners, { name: REPLICATION_LISTENER, host: ALL_INTERFACES, port: 0 }],
-    advertised: [...plan.advertised, { name: REPLICATION_LISTENER, host: rpcHost, port: 0 }],
+    listeners: [...plan.listeners, { ...listener, host: ALL_INTERFACES }],
+    advertised: [...plan.advertised, { ...listener, host: rpcHost }],
   };
   memberPlan = withProtocol(memberPlan, REPLICATION_LISTENER, 'PLAINTEXT');
-  memberPlan = withProtocol(memberPlan, 'CONTROLLER', 'PLAINTEXT');
+  memberPlan = withProtocol(memberPlan, CONTROLLER_LISTENER, 'PLAINTEXT');
   return withSettings(memberPlan, [
     ['inter.broker.listener.name', REPLICATION_LISTENER],
     ['ottla.format.cluster.id', DEFAULT_CLUSTER_ID],
@@ -166,6 +170,6 @@ function isSecured({ protocols, settings }: NodePlan): boolean {
  */
 function deriveBrokerId(host: string): number {
   let hash = 0;
-  for (const letter of host) hash = (hash * HASH_MULTIPLIER + letter.charCodeAt(0)) % HASH_MODULUS;
+  for (const char of host) hash = (hash * HASH_MULTIPLIER + char.charCodeAt(0)) % HASH_MODULUS;
   return CONTROLLER_ID + 1 + hash;
 }

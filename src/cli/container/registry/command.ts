@@ -37,11 +37,13 @@ export async function runRegistry(variables: Variables): Promise<void> {
   const service = readRegistryService(variables);
   for (const note of service.notes) warn(note);
 
-  const bootstrapServer = await findBootstrapServers(service.client, variables, warn);
+  const servers = await findBootstrapServers(service.clientSettings, variables, warn);
   // The registry's image has its Java options, which name the JAAS file, in another variable.
-  const properties = addJaasLogin(service.client, { KAFKA_OPTS: variables.SCHEMA_REGISTRY_OPTS });
-  const client = createClusterClient({ bootstrapServer }, properties);
-  await waitForKafka(client, bootstrapServer, warn);
+  const properties = addJaasLogin(service.clientSettings, {
+    KAFKA_OPTS: variables.SCHEMA_REGISTRY_OPTS,
+  });
+  const client = createClusterClient({ bootstrapServer: servers }, properties);
+  await waitForKafka(client, servers, warn);
 
   // The ports open last, because many health checks only connect to them.
   const ports = await openPorts(service, client, variables, platform);
@@ -49,10 +51,7 @@ export async function runRegistry(variables: Variables): Promise<void> {
   exitOnFailure({ failed: new Promise(() => undefined) });
   for (const port of ports) {
     await requireReadableTopic(port);
-    printLogLine(
-      'info',
-      `ottla is the schema registry at ${port.url}, for Kafka at ${bootstrapServer}`,
-    );
+    printLogLine('info', `ottla is the schema registry at ${port.url}, for Kafka at ${servers}`);
   }
 
   // Testcontainers and many scripts wait for this line.
@@ -76,6 +75,7 @@ async function findBootstrapServers(
   // Before Confluent 7, the registry could find the brokers in ZooKeeper.
   const zookeeperConnect = clientSettings.get('connection.url');
   invariant(zookeeperConnect !== undefined, 'validated settings name the brokers or ZooKeeper');
+  // This check keeps `findBrokersViaZooKeeper` from guessing, which could hit another cluster.
   const substitute = await findSubstitute(zookeeperConnect);
   if (substitute !== undefined) return findBrokersViaZooKeeper(zookeeperConnect, variables, warn);
   throw new OperatorError(

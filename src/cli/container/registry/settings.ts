@@ -18,7 +18,7 @@ export interface RegistryService {
   /** Only the listeners without TLS. */
   readonly listeners: readonly Endpoint[];
   /** The settings of its Kafka client. Without `bootstrap.servers`, `connection.url` is set. */
-  readonly client: Properties;
+  readonly clientSettings: Properties;
   /** The topic that stores the schemas, or undefined for the default topic. */
   readonly topic: string | undefined;
   /** The compatibility level of subjects without their own, or undefined for the default. */
@@ -93,7 +93,7 @@ export function readRegistryService(variables: Variables): RegistryService {
     listeners,
     compatibility: readCompatibilityLevel(values),
     maxBytes: readMaxBytes(variables),
-    client: readClientSettings(values),
+    clientSettings: readClientSettings(values),
     topic: values.get('KAFKASTORE_TOPIC') || undefined,
     notes,
   };
@@ -155,7 +155,7 @@ function readClientSettings(values: RegistryVariables): Properties {
     throw new OperatorError(`The registry needs Kafka: set ${PREFIX}KAFKASTORE_BOOTSTRAP_SERVERS.`);
   }
 
-  // The list may name the brokers once for each protocol.
+  // The list may name the brokers once for each protocol. If none matches, all are kept.
   const protocol = settings.get('security.protocol')?.toUpperCase() ?? 'PLAINTEXT';
   const matchingServers = splitList(settings.get('bootstrap.servers')).filter(
     (server) => !server.includes('://') || server.startsWith(`${protocol}://`),

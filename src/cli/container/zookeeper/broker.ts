@@ -73,6 +73,7 @@ export class ZooKeeperBroker {
   readonly #options: Required<ZooKeeperBrokerOptions>;
   readonly #servers: readonly Address[];
   readonly #chroot: string;
+  /** A member of a cluster also starts from this plan, and keeps its directories. */
   readonly #standalonePlan: NodePlan;
   readonly #settings: Settings;
   readonly #dirs: LogDirs;
@@ -84,7 +85,7 @@ export class ZooKeeperBroker {
   #lastContactMs: MonotonicMs;
   readonly #failure = deferred<never>();
 
-  // Only `#start` writes the next four fields, which describe the latest startup.
+  // Only `#startNode` writes the next four fields, which describe the latest startup.
   #currentNode: KafkaNode | undefined;
   #properties: Properties = new Map();
   #isStandalone = false;
@@ -120,12 +121,12 @@ export class ZooKeeperBroker {
    * its settings or directories are unusable, or if its data needs a controller that is gone.
    */
   static async start(options: ZooKeeperBrokerOptions): Promise<ZooKeeperBroker> {
-    // The warnings apply only if the broker really runs standalone, and are logged then.
+    // The warnings apply only to a standalone broker, so `#prepareStandalone` repeats this call.
     const standalonePlan = await completeNode(options.userPlan, silentLogger, {
       hadZooKeeper: true,
     });
     const broker = new ZooKeeperBroker(options, standalonePlan);
-    await broker.#start();
+    await broker.#startNode();
     broker.#watch().catch(broker.#failure.reject);
     return broker;
   }
@@ -148,7 +149,7 @@ export class ZooKeeperBroker {
     await this.node.stop(progress);
   }
 
-  async #start(): Promise<void> {
+  async #startNode(): Promise<void> {
     const { start, platform } = this.#options;
     const storedData = readStoredData(platform.disk, this.#dirs);
     const admission = storedData?.mode === 'standalone' ? undefined : await this.#join(storedData);
@@ -180,7 +181,9 @@ export class ZooKeeperBroker {
 
     const level = this.#needsOtherBrokers ? 'error' : 'warn';
     const event = 'this broker runs without ZooKeeper, as a single-node cluster';
-    const fix = this.#lacksSecret() ? `${USE_IMAGE_HINT}. ${SET_SECRET_HINT}` : USE_IMAGE_HINT;
+    const fix = this.#lacksRequiredSecret()
+      ? `${USE_IMAGE_HINT}. ${SET_SECRET_HINT}`
+      : USE_IMAGE_HINT;
     platform.log.log(level, event, { zookeeper: connect, fix });
     return toSettings(await completeNode(userPlan, platform.log, { hadZooKeeper: true }));
   }
@@ -211,10 +214,11 @@ export class ZooKeeperBroker {
    * controller, or use it to bypass security. Before startup there are no bound listeners, so the
    * default for `node` has only the settings.
    */
-  #lacksSecret(node: NodeSecurity = { settings: this.#settings, listeners: [] }): boolean {
+  #lacksRequiredSecret(node: NodeSecurity = { settings: this.#settings, listeners: [] }): boolean {
     const { platform, isZooKeeperSecured } = this.#options;
     if (this.#readSecret() !== undefined) return false;
     if (findZooKeeperSecurity(Object.entries(platform.variables)).length > 0) return true;
+    // With an open ZooKeeper and ACLs that allow everyone, the original setup was open too.
     return isProtected(node) && (isZooKeeperSecured || !allowsEveryone(node));
   }
 
@@ -225,14 +229,13 @@ export class ZooKeeperBroker {
   async #join(storedData: StoredData | undefined): Promise<Admission | undefined> {
     const { platform, timeouts, connect } = this.#options;
     const { clock, log } = platform;
+    // One of several brokers must not take over, because their copies of the metadata can differ.
     const mayRunStandalone = storedData?.mode !== 'one-of-several';
     const startMs = clock.monotonicMs();
     let maxWaitMs = this.#needsOtherBrokers ? timeouts.replicatedBrokerMs : timeouts.missingHostMs;
 
     for (;;) {
-      const probes = await Promise.all(
-        this.#servers.map((server) => this.#probeAndRemember(server)),
-      );
+      const probes = await Promise.all(this.#servers.map((server) => this.#probeServer(server)));
       const substitutes = this.#servers.filter((_, index) => probes[index] === 'substitute');
       if (substitutes.length === 0 && probes.includes('zookeeper')) {
         if (mayRunStandalone) return undefined;
@@ -251,6 +254,7 @@ export class ZooKeeperBroker {
       if (probes.includes('silent')) maxWaitMs = Math.max(maxWaitMs, timeouts.silentHostMs);
       const waitedMs = clock.monotonicMs() - startMs;
       if (mayRunStandalone && waitedMs >= maxWaitMs) return undefined;
+      // A shorter wait is normal while the containers start, and needs no warning.
       if (waitedMs > timeouts.silentHostMs) {
         log.recurring('warn', 'waiting for the controller', { connect, reason: response.reason });
       }
@@ -280,7 +284,7 @@ export class ZooKeeperBroker {
     storedData: StoredData | undefined,
   ): Promise<JoinResponse | undefined> {
     const { userPlan, connect } = this.#options;
-    if (this.#lacksSecret()) {
+    if (this.#lacksRequiredSecret()) {
       throw new OperatorError(
         'With authentication or ACLs, a broker needs a shared secret to join the cluster at ' +
           `${connect}. ${SET_SECRET_HINT} A single broker also runs without the ZooKeeper service.`,
@@ -289,9 +293,10 @@ export class ZooKeeperBroker {
 
     const secret = this.#readSecret();
     const hasSecret = secret !== undefined;
+    const hasConfiguredId = idOf(userPlan) !== undefined;
     const request = {
       chroot: this.#chroot,
-      brokerId: idOf(userPlan) === undefined ? storedData?.nodeId : this.#settings.nodeId,
+      brokerId: hasConfiguredId ? this.#settings.nodeId : storedData?.nodeId,
       clusterId: storedData?.clusterId,
       address: this.#identity,
       settings: pickControllerSettings(this.#settings.properties, { hasSecret }),
@@ -299,7 +304,8 @@ export class ZooKeeperBroker {
     return sendRequest(server, 'join', request, secret);
   }
 
-  async #probeAndRemember(server: Address): Promise<ProbeResult> {
+  /** Also records a real ZooKeeper, which ends the loop in `#watch`. */
+  async #probeServer(server: Address): Promise<ProbeResult> {
     const result = await probe(server);
     if (result === 'zookeeper') this.#hasSeenRealZooKeeper = true;
     return result;
@@ -320,13 +326,13 @@ export class ZooKeeperBroker {
       const listings = await this.#tryAnnounce();
       if (this.#isStopped) return;
       // A dynamic setting can turn on authentication while the broker runs.
-      if (!this.#isStandalone && this.#lacksSecret(this.node)) {
+      if (!this.#isStandalone && this.#lacksRequiredSecret(this.node)) {
         const event = "anyone can bypass this broker's authentication through its controller";
         log.recurring('error', event, { fix: SET_SECRET_HINT });
       }
 
       const separatedBrokers = this.#findSeparatedBrokers(listings);
-      if (separatedBrokers.length > 0 && this.#isUnused) {
+      if (separatedBrokers.length > 0 && this.#isUnused()) {
         await this.#restart('restarting to join the other brokers');
         this.#lastContactMs = clock.monotonicMs();
         continue;
@@ -395,9 +401,9 @@ export class ZooKeeperBroker {
     const request = { chroot: this.#chroot, self: this.#buildAnnouncement() };
     const listings = await Promise.all(
       this.#servers.map(async (server) => {
-        const probeResult = await this.#probeAndRemember(server);
+        const probeResult = await this.#probeServer(server);
         if (probeResult !== 'substitute') return undefined;
-        if (this.#isStandalone && this.#lacksSecret(this.node)) {
+        if (this.#isStandalone && this.#lacksRequiredSecret(this.node)) {
           throw new OperatorError(`This secured broker has no shared secret. ${SET_SECRET_HINT}`);
         }
         return sendRequest(server, 'list', request, this.#readSecret());
@@ -427,7 +433,7 @@ export class ZooKeeperBroker {
   }
 
   /** Whether nothing was stored since this broker started standalone with new directories. */
-  get #isUnused(): boolean {
+  #isUnused(): boolean {
     const { endOffset } = this.node.quorum.raftClient;
     return endOffset === this.#initialMetadataOffset && !hasRecords(this.#dirs);
   }
@@ -439,13 +445,12 @@ export class ZooKeeperBroker {
   }
 
   async #replaceNode(): Promise<void> {
-    const offsetBeforeClose = this.node.quorum.raftClient.endOffset;
+    const hadNoNewMetadata = this.node.quorum.raftClient.endOffset === this.#initialMetadataOffset;
     await this.node.close();
-    // This checks again, because a client may have written data just before the close.
-    if (offsetBeforeClose === this.#initialMetadataOffset && this.#isUnused) {
-      discardData(this.#dirs);
-    }
-    await this.#start();
+    // A standalone broker can join only with empty directories. They are checked after the close,
+    // because a client can write until then.
+    if (hadNoNewMetadata && this.#isUnused()) discardData(this.#dirs);
+    await this.#startNode();
   }
 }
 

@@ -83,7 +83,7 @@ export class Clusters {
     return this.#syncedServers.size > this.#options.config.ensemble.length / 2;
   }
 
-  /** Whether this server leads the first cluster, or would create it. */
+  /** Whether this server leads the first cluster that has a controller, or would create one. */
   get isLeader(): boolean {
     const controller = this.records
       .map(({ chroot }) => this.#controllers.get(chroot))
@@ -115,6 +115,7 @@ export class Clusters {
     const isRegistered =
       cluster !== undefined && brokerId !== undefined && cluster.brokers[brokerId] !== undefined;
     if (!isRegistered || predatesSecret(cluster, this.#options.secret)) {
+      // Only the first server adds brokers and certificates, and its change has not arrived.
       const reason = `a new broker needs the first server, ${this.#firstServer.host}`;
       return { kind: 'wait', reason };
     }
@@ -136,15 +137,15 @@ export class Clusters {
     await Promise.all(peers.map((server) => this.#syncWith(server)));
   }
 
-  /** Adopts those records of another server that are newer. */
+  /** Adopts another server's newer records. Rejects with an OperatorError if one is unusable. */
   adopt(clusters: readonly Cluster[]): Promise<void> {
     return this.#enqueue(async () => {
       for (const cluster of clusters) {
-        const current = this.find(cluster.chroot);
         // An attacker must not plant a cluster that later looks protected by the secret.
         if (this.#options.secret === undefined && cluster.certificate) {
           throw new OperatorError(SET_SECRET_HINT);
         }
+        const current = this.find(cluster.chroot);
         if (current === undefined || isNewer(cluster, current)) await this.#applyRecord(cluster);
       }
     });
@@ -175,6 +176,7 @@ export class Clusters {
     const response = await sendRequest(address, 'sync', request, secret).catch((error: unknown) => {
       const reason = errorMessage(error);
       platform.log.recurring('error', 'cannot sync with another server', { reason });
+      return undefined;
     });
     if (response === undefined) return;
 
@@ -190,6 +192,7 @@ export class Clusters {
 
     const hasData = clusterId !== undefined;
     if (hasData && clusterId !== cluster?.id) return { kind: 'unknown-cluster' };
+    // Only a broker with data of the cluster shows that no attacker has created it.
     if (!hasData && cluster !== undefined && predatesSecret(cluster, this.#options.secret)) {
       return { kind: 'wait', reason: CREATED_WITHOUT_SECRET };
     }
@@ -232,6 +235,7 @@ export class Clusters {
       chroot,
       id: randomUuid(random),
       version: 0,
+      // Records are never removed, so no other cluster has this offset.
       portOffset: this.records.length * PORT_STEP,
       settings,
       brokers: {},
@@ -239,6 +243,7 @@ export class Clusters {
 
     const id = brokerId ?? chooseBrokerId(previous, address);
     const updated = { ...previous, settings, brokers: { ...previous.brokers, [id]: address } };
+    // This includes a new cluster, which has no certificate yet either.
     if (predatesSecret(previous, this.#options.secret)) {
       updated.certificate = generateCertificate([CONTROLLER_CERTIFICATE_NAME], clock.wallMs());
     }
@@ -282,10 +287,11 @@ function chooseBrokerId({ brokers }: Cluster, address: string): number {
   const ids = Object.keys(brokers).map(Number);
   // A new container at the address of a broker replaces that broker.
   const replacedId = ids.find((id) => brokers[id] === address);
-  return replacedId ?? Math.max(FIRST_GENERATED_ID - 1, ...ids) + 1;
+  return replacedId ?? Math.max(FIRST_GENERATED_ID, ...ids.map((id) => id + 1));
 }
 
 function isNewer(candidate: Cluster, current: Cluster): boolean {
+  // A different cluster at the same chroot path never replaces the one that brokers have joined.
   if (candidate.id !== current.id) return false;
   // Without a secret, anybody could choose the version. So a record with a certificate wins.
   const isCandidateSecured = candidate.certificate !== undefined;

@@ -35,6 +35,7 @@ const SECURITY_VARIABLES = [
 const SECURITY_SETTINGS = [
   /(auth\.login\.config|authProvider\.\w+|ClientAuthScheme|SASLAuth|enableSasl)=(?!false\b)/i,
   /(enforce\.auth\.enabled|secureClientPort|sslQuorum|portUnification)=(?!false\b)/i,
+  // The `S` matches SASL, SSL and SASL_SSL, but not PLAINTEXT.
   /^KAFKA_ZOOKEEPER_PROTOCOL=S/i,
 ];
 /** Matches `NAME=value` of a broker's variable that mentions authentication or an authorizer. */
@@ -147,7 +148,7 @@ export function readZooKeeperConfig(variables: Variables, path?: string): ZooKee
   const ownEntry = findOwnEntry(servers, readServerId(sources, dataDir));
   const clientPort =
     ownEntry?.clientPort ??
-    readNumber(sources, 'clientPort', ['ZOOKEEPER_CLIENT_PORT', 'ZOO_PORT_NUMBER', 'ZOO_PORT']) ??
+    readPortOrId(sources, 'clientPort', ['ZOOKEEPER_CLIENT_PORT', 'ZOO_PORT_NUMBER', 'ZOO_PORT']) ??
     DEFAULT_CLIENT_PORT;
 
   const isEnsemble = servers.length > 1 && ownEntry !== undefined;
@@ -169,7 +170,7 @@ function readConfigFile(path: string | undefined): Properties {
   return new Map();
 }
 
-function readNumber(
+function readPortOrId(
   { file, variables }: Sources,
   setting: string,
   variableNames: readonly string[],
@@ -181,7 +182,7 @@ function readNumber(
 }
 
 function readServerId(sources: Sources, dataDir: string | undefined): number {
-  const id = readNumber(sources, 'myid', ['ZOOKEEPER_SERVER_ID', 'ZOO_MY_ID', 'ZOO_SERVER_ID']);
+  const id = readPortOrId(sources, 'myid', ['ZOOKEEPER_SERVER_ID', 'ZOO_MY_ID', 'ZOO_SERVER_ID']);
   if (id !== undefined) return id;
   if (dataDir === undefined) return DEFAULT_SERVER_ID;
   const idFile = `${dataDir}/myid`;
@@ -191,7 +192,7 @@ function readServerId(sources: Sources, dataDir: string | undefined): number {
 
 function readAdminPort(sources: Sources): number | undefined {
   const { file, variables } = sources;
-  const port = readNumber(sources, 'admin.serverPort', [
+  const port = readPortOrId(sources, 'admin.serverPort', [
     'ZOOKEEPER_ADMIN_SERVER_PORT',
     'ZOO_ADMIN_SERVER_PORT_NUMBER',
   ]);
@@ -252,6 +253,8 @@ function describeSingleServer(clientPort: number): EnsembleServer {
 /**
  * Returns the directory for the substitute's metadata, inside ZooKeeper's. It is on a volume if
  * possible: brokers keep their data when Compose recreates them, and then need this metadata.
+ * If that volume is not writable, this warns and returns a fallback directory. Once the volume is
+ * writable, this copies the metadata there, provided that the fallback was an anonymous volume.
  */
 export function prepareSubstituteDir(
   { dataDir }: ZooKeeperConfig,

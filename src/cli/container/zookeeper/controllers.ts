@@ -22,6 +22,7 @@ import { deriveKey } from './secret';
 /** An id can come from another server and names a directory, so it must not contain a path. */
 const SAFE_CLUSTER_ID = /^[\w-]+$/;
 
+/** What all clusters of one substitute have in common. */
 export interface ClusterOptions {
   readonly config: ZooKeeperConfig;
   /** The directory for the records and for the controllers' data. */
@@ -85,6 +86,7 @@ export class Controllers {
       ...this.#pendingPasswords,
       ...passwords.map((password) => ({ chroot, password })),
     ];
+    // Without a secret anyone can add to the queue, so it holds no more than one request can.
     if (Buffer.byteLength(JSON.stringify(entries)) > MAX_REQUEST_BYTES) {
       throw new OperatorError('Too many passwords are pending: start a broker first.');
     }

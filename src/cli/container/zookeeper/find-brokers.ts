@@ -21,8 +21,14 @@ import { readSecret } from './secret';
 
 const RETRY_MS = 100;
 const BROKER_WAIT_MS = 60_000;
-/** What nearly all compose files call their broker. */
-const USUAL_BROKERS = ['kafka:9092', 'kafka:29092', 'broker:29092', 'broker:9092'];
+/** Kafka's default address, and what nearly all compose files call their broker. */
+const USUAL_BROKERS = [
+  'localhost:9092',
+  'kafka:9092',
+  'kafka:29092',
+  'broker:29092',
+  'broker:9092',
+];
 
 const LISTENER_VARIABLES = [
   'KAFKA_CFG_LISTENERS',
@@ -56,7 +62,7 @@ export async function findBrokersViaZooKeeper(
     throw new OperatorError(`${connect} does not know the brokers: use --bootstrap-server.`);
   }
 
-  const candidates = mustGuess ? ['localhost:9092', ...USUAL_BROKERS] : localServers;
+  const candidates = mustGuess ? USUAL_BROKERS : localServers;
   const servers = candidates.join(',');
   warn(`${connect} does not know the brokers. Trying ${servers}; use --bootstrap-server.`);
   return servers;

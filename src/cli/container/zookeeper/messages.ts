@@ -19,7 +19,7 @@ export const DEFAULT_CLIENT_PORT = 2181;
 export const CONTROLLER_ID_BASE = 1_000_000_000;
 /** How often a running broker tells the substitutes that it exists. */
 export const ANNOUNCE_INTERVAL_MS = 2_000;
-/** The limit for responses, and for requests between servers. */
+/** The limit for responses, and for `sync` requests. */
 export const MAX_MESSAGE_BYTES = 1024 * 1024;
 /** The limit for requests from brokers and tools. */
 export const MAX_REQUEST_BYTES = 32 * 1024;
@@ -66,7 +66,7 @@ export interface Cluster {
   readonly certificate?: GeneratedCertificate | undefined;
   /** The settings of the last broker that joined, as far as a controller uses them. */
   readonly settings: Readonly<Record<string, string>>;
-  /** The address of each broker that has ever joined, by its id. */
+  /** The `JoinRequest.address` of each broker that has ever joined, by its id. */
   readonly brokers: Readonly<Record<string, string>>;
 }
 
@@ -156,7 +156,13 @@ export type Request = {
 /** The response to any request that has succeeded. */
 export type Response = Exchanges[keyof Exchanges]['response'];
 
-/** `silent`: the host exists, but nothing responds. `missing`: its name does not resolve. */
+/** What a substitute sends back. If it has an `error`, the other fields are missing. */
+type Reply<Kind extends keyof Exchanges> = Exchanges[Kind]['response'] & { error?: string };
+
+/**
+ * A `silent` host exists, but refuses or closes the connection. A host is `missing` if its name
+ * does not resolve or the probe times out.
+ */
 export type ProbeResult = 'substitute' | 'zookeeper' | 'silent' | 'missing';
 
 /**
@@ -214,7 +220,7 @@ export async function sendRequest<Kind extends keyof Exchanges>(
 
   const waitsForController = kind === 'join' || kind === 'passwords';
   const timeoutMs = waitsForController ? SLOW_RESPONSE_TIMEOUT_MS : QUICK_RESPONSE_TIMEOUT_MS;
-  const response = await exchange(address, line, timeoutMs, secret)
+  const response: Reply<Kind> | undefined = await exchange(address, line, timeoutMs, secret)
     .then((text) => JSON.parse(text))
     .catch(toErrorResponse);
   if (response?.error === undefined) return response;

@@ -94,6 +94,7 @@ export function buildControllerProperties(
     ['node.id', String(self.id)],
     ['log.dirs', dataDir],
     ['sasl.enabled.mechanisms', 'PLAIN'],
+    // The authorizer skips an empty first entry.
     ['super.users', `${brokerSettings['super.users'] ?? ''};User:${NODE_USER}`],
   ]);
   if (certificate) {
@@ -163,8 +164,8 @@ function addQuorumAccess(
  * controllers would inherit its stores, which they cannot unset.
  */
 function moveTlsToListeners(properties: Map<string, string>, listeners: readonly Endpoint[]): void {
-  for (const [setting, value] of properties) {
-    if (!TLS_SETTING.test(setting)) continue;
+  const tlsSettings = [...properties].filter(([setting]) => TLS_SETTING.test(setting));
+  for (const [setting, value] of tlsSettings) {
     properties.delete(setting);
     for (const { name } of listeners) {
       const listenerSetting = listenerPrefix(name) + setting;
