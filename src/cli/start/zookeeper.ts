@@ -1,6 +1,7 @@
 /** Explains how to convert a `server.properties` file of a broker that used ZooKeeper. */
 
 import { readFileSync } from 'node:fs';
+import { decodeTextFile } from '../../settings/text-file';
 import { REMOVED_SETTINGS } from '../container/other-versions';
 
 /** Settings that `listeners` and `advertised.listeners` have replaced. */
@@ -10,7 +11,7 @@ const SETTING_LINE = /^\s*(?<name>[\w.]+)[\s=:]*(?<value>.*)$/;
 
 /** Returns a message that lists the lines to delete. It omits their values, which can be secret. */
 export function explainConversion(file: string): string {
-  const fileLines = readFileSync(file, 'utf8').split(/\r?\n/);
+  const fileLines = decodeTextFile(readFileSync(file)).split(/\r?\n/);
   const obsoleteLines: string[] = [];
   for (const [index, line] of fileLines.entries()) {
     const { name, value } = SETTING_LINE.exec(line)?.groups ?? {};
