@@ -36,8 +36,8 @@ async function dispatch(args: readonly string[], importYargs: ImportYargs): Prom
     return runWithYargs(yargsArgs, importYargs);
   };
 
-  if (command === 'start' && args.includes('--test')) {
-    if (args.includes('-h') || args.includes('--help')) return runYargs(args);
+  if (command === 'start' && commandArgs.includes('--test')) {
+    if (commandArgs.includes('-h') || commandArgs.includes('--help')) return runYargs(args);
     const { runStartTest }: typeof StartTest = require('./commands/start-test');
     return runStartTest(commandArgs);
   }
@@ -56,6 +56,7 @@ async function dispatch(args: readonly string[], importYargs: ImportYargs): Prom
     return runContainer(commandArgs);
   }
   if (command === 'rpk') {
+    // The commands of rpk that start no broker run as a tool below.
     const { startAsRedpanda }: typeof Redpanda = require('./container/redpanda/start');
     const isHandled = await startAsRedpanda(args);
     if (isHandled) return;

@@ -125,7 +125,7 @@ export class Supervisor {
     this.#watch(
       node,
       ({ pid }) => printError(`ottla: node ${node.nodeId} is ready, process ${pid}`),
-      // The node was able to start before, so the reason may be temporary. Keep trying.
+      // The reason may be temporary. `close` follows this error, and schedules the next attempt.
       (error) => printError(error.message),
     );
   }
@@ -137,6 +137,7 @@ export class Supervisor {
 
   #onNodeStopped(nodeId: NodeId): void {
     this.#nodes.delete(nodeId);
+    // Without an argument, this keeps the exit code of a failed start.
     if (this.#nodes.size === 0) process.exit();
   }
 }

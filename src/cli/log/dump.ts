@@ -18,6 +18,7 @@ import {
   describeReadError,
   disk,
   readBatches,
+  readJsonFile,
   readOffsetIndex,
   readProducerSnapshot,
   readTimeIndex,
@@ -30,7 +31,7 @@ export interface DumpOptions {
   readonly json?: boolean | undefined;
   /** Shows the headers of batches instead of their records. */
   readonly batches?: boolean | undefined;
-  /** The topic of a segment, which decides how to decode it. By default, its directory tells. */
+  /** The topic of a segment, which decides how to decode it. The default is from its path. */
   readonly topic?: string | undefined;
 }
 
@@ -58,11 +59,12 @@ const READERS: readonly FileReader[] = [
   },
   {
     namePattern: /^meta\.properties$/,
+    // The reader takes a directory, so for a temporary copy it shows the file in use.
     read: (path) => [{ ...readMetaProperties(disk, dirname(path)) }],
   },
   {
     namePattern: /^(quorum-state|\.kafka_cleanshutdown)$/,
-    read: (path) => [{ ...JSON.parse(disk.readFile(path).toString()) }],
+    read: (path) => [Object.assign({}, readJsonFile(path))],
   },
 ];
 
@@ -147,6 +149,7 @@ function* readSegment(path: string, options: DumpOptions, report: ReportProblem)
 
 /** Returns the topic that decides how records are decoded, or undefined if it is unknown. */
 function findTopic(path: string, options: DumpOptions): string | undefined {
+  // A temporary suffix can follow the extension.
   const isMetadataSnapshot = basename(path).includes('.checkpoint');
   if (isMetadataSnapshot) return METADATA_TOPIC;
   const dirName = basename(dirname(resolve(path)));
@@ -154,12 +157,12 @@ function findTopic(path: string, options: DumpOptions): string | undefined {
 }
 
 function readHeader(bytes: Buffer): { readonly lastOffset: Offset } & Record<string, unknown> {
-  const magic = batch.magic(bytes, 0);
   if (isLegacyBatch(bytes)) {
+    const magic = batch.magic(bytes, 0);
     // These formats store the last offset where the current one has the base offset.
     return { lastOffset: batch.baseOffset(bytes, 0), sizeInBytes: bytes.length, magic };
   }
-  // Other fields of the entry already show these three in a more readable form.
+  // The caller adds the position in the file. Decoded fields replace the attributes and the delta.
   const {
     position: _position,
     attributes: _attributes,

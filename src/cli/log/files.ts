@@ -37,8 +37,8 @@ export interface TimeIndexEntry {
   readonly offset: Offset;
 }
 
-/** CorruptLogError is an OperatorError. A SyntaxError comes from a file with invalid JSON. */
-const CORRUPTION_ERRORS = [OperatorError, CorruptRecordError, MalformedFrameError, SyntaxError];
+/** CorruptLogError is an OperatorError. */
+const CORRUPTION_ERRORS = [OperatorError, CorruptRecordError, MalformedFrameError];
 const TRANSACTION_ENTRY_VERSION = 0;
 const INT32_BYTES = 4;
 const INT64_BYTES = 8;
@@ -50,6 +50,16 @@ export function describeReadError(error: unknown): string {
   const isCorruption = CORRUPTION_ERRORS.some((errorClass) => error instanceof errorClass);
   if (!isCorruption && systemErrorCode(error) === undefined) throw error;
   return errorMessage(error);
+}
+
+/** Parses a JSON file. Throws CorruptLogError if its syntax is invalid. */
+export function readJsonFile(path: string): unknown {
+  const text = disk.readFile(path).toString();
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw new CorruptLogError(errorMessage(error));
+  }
 }
 
 /** Yields the complete batches of a file. Throws CorruptLogError if something else follows them. */
@@ -120,6 +130,7 @@ function* readIndex<Entry>(
 ): Generator<Entry> {
   const bytes = disk.readFile(path);
   const entries = new MemoryIndexEntries(entryBytes, bytes);
+  // The last entry can itself end with zeros, so the count is rounded up.
   entries.truncate(Math.ceil(findPaddingStart(bytes) / entryBytes));
   // A renamed file has no base offset in its name. Its offsets then stay relative.
   const baseOffset = Number.parseInt(basename(path), 10) || 0;
@@ -137,7 +148,7 @@ function findPaddingStart(bytes: Buffer): number {
   while (end >= ZERO_PAGE.length && ZERO_PAGE.compare(bytes, end - ZERO_PAGE.length, end) === 0) {
     end -= ZERO_PAGE.length;
   }
-  while (bytes[end - 1] === 0) end--;
+  while (end > 0 && bytes[end - 1] === 0) end--;
   return end;
 }
 

@@ -39,6 +39,8 @@ export interface DecodedBatch {
   readonly problem: string | undefined;
 }
 
+const CURRENT_MESSAGE_FORMAT = 2;
+
 type Decoder = (record: BatchRecord) => RecordContents;
 
 const keepBytes: Decoder = ({ key, value }) => ({ key, value });
@@ -74,7 +76,7 @@ const DECODERS_BY_TOPIC: ReadonlyMap<string, Decoder> = new Map([
 
 /** Whether a batch has message format 0 or 1, which Kafka wrote before 0.11 (KIP-98). */
 export function isLegacyBatch(bytes: Buffer): boolean {
-  return batch.magic(bytes, 0) < 2;
+  return batch.magic(bytes, 0) < CURRENT_MESSAGE_FORMAT;
 }
 
 /** Decodes as many records as possible, even with a wrong CRC. Corruption does not throw. */
@@ -89,6 +91,7 @@ export function decodeBatch(storedBytes: Buffer, topic: string | undefined): Dec
     let minOffsetDelta = 0;
     for (const record of readRecords(bytes)) {
       const { offset, offsetDelta, timestamp, headers } = record;
+      // A record that is out of order is kept, so that a dump shows it.
       records.push({ offset, timestamp, ...decode(record), headers });
       if (offsetDelta < minOffsetDelta || offsetDelta > batch.lastOffsetDelta(bytes, 0)) {
         throw new CorruptRecordError(`offset ${offset} is out of order`);

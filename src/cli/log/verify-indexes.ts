@@ -96,6 +96,7 @@ export class IndexCheck {
       return;
     }
     const timestamp = header.maxTimestamp(bytes, 0);
+    // A broker indexes only the greatest timestamp so far.
     if (timestamp < this.#maxTimestamp) return;
     this.#maxTimestamp = timestamp;
     const isInBatch = (offset: Offset) =>

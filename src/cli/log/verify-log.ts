@@ -20,7 +20,8 @@ import { ProducerCheck } from './verify-producers';
 interface LogToVerify {
   readonly path: string;
   readonly topic: string;
-  /** The recovery point; Infinity after a clean shutdown. Past it, indexes and epochs can lag. */
+  readonly hadCleanShutdown: boolean;
+  /** Past this offset, indexes and epochs can lag. It is infinite after a clean shutdown. */
   readonly recoveryPoint: Offset;
   readonly startOffset: Offset;
   /** A compacted log can have gaps in its offsets. */
@@ -36,7 +37,7 @@ export function verifyLog(findings: Findings, log: LogToVerify): Offset | undefi
 
 class LogCheck {
   readonly #files: readonly SegmentFileName[];
-  readonly #producers: ProducerCheck;
+  readonly #producerCheck: ProducerCheck;
   readonly #epochFile: string;
   /** The contents of the epoch file. Undefined once that file is known to be wrong. */
   #epochs: LeaderEpochCache | undefined;
@@ -54,7 +55,7 @@ class LogCheck {
       .list(log.path)
       .map(({ name }) => parseSegmentFile(name))
       .filter((file) => file !== undefined);
-    this.#producers = new ProducerCheck(findings, log.path, this.#listBaseOffsets('.snapshot'));
+    this.#producerCheck = new ProducerCheck(findings, log.path, this.#listBaseOffsets('.snapshot'));
     this.#mayHaveGaps = log.mayBeCompacted;
     this.#epochFile = join(log.path, EPOCH_FILE);
     this.#epochs = findings.readOrReport(this.#epochFile, (file) => this.#readEpochs(file));
@@ -65,28 +66,24 @@ class LogCheck {
     // The next startup finishes a compaction that was interrupted. Until then, files do not match.
     const isSwapping = this.#files.some(({ state }) => state === '.swap');
     for (const [index, baseOffset] of baseOffsets.entries()) {
-      const indexes = isSwapping
+      const indexCheck = isSwapping
         ? undefined
-        : this.#loadIndexes(baseOffset, baseOffsets[index + 1]);
-      this.#checkSegment(baseOffset, indexes);
+        : this.#createIndexCheck(baseOffset, baseOffsets[index + 1]);
+      this.#checkSegment(baseOffset, indexCheck);
     }
 
     const endOffset = baseOffsets.length === 0 ? 0 : this.#nextOffset;
-    this.#producers.finish(endOffset);
-    if (this.#hadCleanShutdown()) {
+    this.#producerCheck.finish(endOffset);
+    if (this.log.hadCleanShutdown) {
       this.#checkIndexesHaveSegments();
       if (endOffset !== undefined) this.#checkLastEpoch(endOffset);
     }
     return endOffset;
   }
 
-  #hadCleanShutdown(): boolean {
-    return this.log.recoveryPoint === Number.POSITIVE_INFINITY;
-  }
-
   /** Each startup recovers the metadata log, and Kafka can leave its last indexes incomplete. */
   #needsRecovery(): boolean {
-    return !this.#hadCleanShutdown() || this.log.topic === METADATA_TOPIC;
+    return !this.log.hadCleanShutdown || this.log.topic === METADATA_TOPIC;
   }
 
   #readEpochs(file: string): LeaderEpochCache | undefined {
@@ -99,7 +96,8 @@ class LogCheck {
     return undefined;
   }
 
-  #loadIndexes(baseOffset: Offset, nextBaseOffset: Offset | undefined): IndexCheck {
+  #createIndexCheck(baseOffset: Offset, nextBaseOffset: Offset | undefined): IndexCheck {
+    // If the next segment begins exactly at the recovery point, missing entries are tolerated.
     const isFlushed = nextBaseOffset !== undefined && nextBaseOffset < this.log.recoveryPoint;
     const hasCompleteIndexes = isFlushed || !this.#needsRecovery();
     return new IndexCheck(this.findings, {
@@ -134,26 +132,26 @@ class LogCheck {
       .sort((left, right) => left - right);
   }
 
-  #checkSegment(baseOffset: Offset, indexes: IndexCheck | undefined): void {
+  #checkSegment(baseOffset: Offset, indexCheck: IndexCheck | undefined): void {
     const { findings, log } = this;
     const file = segmentPath(log.path, baseOffset, '.log');
     findings.countChecked('segments');
     this.#advanceToOffset(baseOffset, (problem) => findings.add(file, `the segment ${problem}`));
     const isReadable = findings.readOrReport(file, () => {
       for (const batch of readBatches(file)) {
-        this.#checkBatch(file, batch, indexes);
+        this.#checkBatch(file, batch, indexCheck);
       }
       return true;
     });
     if (!isReadable) this.#skipCorruption();
     // If the segment is corrupt, mismatches with its indexes are expected.
-    if (!findings.hasProblem(file)) indexes?.finish();
+    if (!findings.hasProblem(file)) indexCheck?.finish();
   }
 
   #checkBatch(
     file: string,
     { position, bytes }: StoredBatch,
-    indexes: IndexCheck | undefined,
+    indexCheck: IndexCheck | undefined,
   ): void {
     const { findings, log } = this;
     const baseOffset = header.baseOffset(bytes, 0);
@@ -178,8 +176,8 @@ class LogCheck {
 
     records.forEach(log.onRecord);
     this.#checkEpoch(bytes, report);
-    const abort = this.#producers.checkBatch(bytes, report);
-    indexes?.checkBatch({ position, bytes }, abort);
+    const abort = this.#producerCheck.checkBatch(bytes, report);
+    indexCheck?.checkBatch({ position, bytes }, abort);
   }
 
   /** Continues at `offset`, and reports an overlap or an unexpected gap before it. */
@@ -187,7 +185,7 @@ class LogCheck {
     const expectedOffset = this.#nextOffset ?? offset;
     this.#nextOffset = offset;
     if (offset === expectedOffset) return;
-    this.#producers.reset();
+    this.#producerCheck.reset();
     if (offset < expectedOffset) {
       report(`is out of order: the next offset is ${expectedOffset}`);
     } else if (!this.#mayHaveGaps) {
@@ -197,7 +195,7 @@ class LogCheck {
 
   #skipCorruption(): void {
     this.#nextOffset = undefined;
-    this.#producers.reset();
+    this.#producerCheck.reset();
   }
 
   #checkEpoch(bytes: Buffer, report: (problem: string) => void): void {
@@ -208,8 +206,8 @@ class LogCheck {
     }
     this.#previousEpoch = epoch;
 
-    const isCheckpointed = offset >= this.log.startOffset && offset < this.log.recoveryPoint;
-    if (this.#epochs === undefined || epoch < 0 || !isCheckpointed) return;
+    const shouldBeInEpochFile = offset >= this.log.startOffset && offset < this.log.recoveryPoint;
+    if (this.#epochs === undefined || epoch < 0 || !shouldBeInEpochFile) return;
     const savedEpoch = this.#epochs.epochForOffset(offset);
     if (savedEpoch === epoch) return;
     // The file begins at the log start offset, whose checkpoint can lag until recovery.

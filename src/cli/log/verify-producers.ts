@@ -62,7 +62,8 @@ export class ProducerCheck {
     if (!header.hasProducerId(bytes, 0)) return undefined;
 
     const isEmpty = batch.recordCount(bytes, 0) === 0;
-    // Compaction has emptied such a batch, which may have begun a transaction.
+    // A batch that compaction has emptied may have begun a transaction, so it counts as a gap.
+    // Its header still has the epoch and the sequence, so the producers need no reset.
     if (isEmpty) this.#gapEndOffset = header.lastOffset(bytes, 0) + 1;
     const producerId = batch.producerId(bytes, 0);
     this.#checkAndUpdateProducer(producerId, bytes, report);
@@ -109,7 +110,7 @@ export class ProducerCheck {
       return;
     }
     const sequence = batch.baseSequence(bytes, 0);
-    // Coordinators always write 0, and a producer that has expired may start again.
+    // 0 is always valid: coordinators write it, expired producers restart, and sequences wrap.
     if (sequence > 0 && lastSequence !== undefined && sequence !== lastSequence + 1) {
       report(`has sequence ${sequence} of producer ${producerId} after ${lastSequence}`);
     }
@@ -139,7 +140,10 @@ export class ProducerCheck {
     }
   }
 
-  /** Describes how a producer in the log differs from its `state` in a snapshot, if it does. */
+  /**
+   * Describes how a producer in the log differs from its `state` in a snapshot, if it does. A
+   * transaction that is open only in the snapshot passes, because it can have begun before a gap.
+   */
   #findDifference(
     id: ProducerId,
     { epoch, lastSequence }: Producer,
@@ -150,6 +154,7 @@ export class ProducerCheck {
     if (offset !== undefined && !isOpenInSnapshot) {
       return `producer ${id} has an open transaction at offset ${offset} in the log, but none here`;
     }
+    // A snapshot omits the producers that have expired.
     if (state === undefined) return undefined;
     if (state.producerEpoch !== epoch) {
       return `producer ${id} has epoch ${epoch} in the log, but ${state.producerEpoch} here`;

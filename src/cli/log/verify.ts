@@ -8,6 +8,7 @@ import {
   type Uuid,
 } from '../../base/ids';
 import type { RecordValue } from '../../metadata/records/metadata-record';
+import { QUORUM_STATE_FILE } from '../../raft/log/quorum-state-file';
 import { parsePartitionDir, parseSegmentFile } from '../../storage/files/names';
 import {
   decodePartitionMetadata,
@@ -25,7 +26,7 @@ import {
   START_OFFSET_FILE,
 } from '../../storage/log-dir/offset-checkpoints';
 import { ExitError, USAGE } from '../shared/output';
-import { disk, readBatches } from './files';
+import { disk, readBatches, readJsonFile } from './files';
 import { Findings } from './findings';
 import { type DecodedRecord, decodeBatch } from './records';
 import { verifyLog } from './verify-log';
@@ -96,12 +97,12 @@ class LogDirCheck {
   #compactsByDefault = false;
 
   constructor(
-    private readonly path: string,
+    private readonly logDir: string,
     private readonly findings: Findings,
   ) {
-    this.#hadCleanShutdown = disk.exists(join(path, CLEAN_SHUTDOWN_FILE));
+    this.#hadCleanShutdown = disk.exists(join(logDir, CLEAN_SHUTDOWN_FILE));
     for (const name of CHECKPOINT_FILES) {
-      const file = join(path, name);
+      const file = join(logDir, name);
       if (!disk.exists(file)) continue;
       const checkpoint = findings.readOrReport(file, readCheckpoint);
       if (checkpoint !== undefined) this.#checkpoints.set(name, checkpoint);
@@ -109,21 +110,23 @@ class LogDirCheck {
   }
 
   checkAll(): void {
-    const { path, findings } = this;
-    findings.readOrReport(join(path, META_PROPERTIES_FILE), (file) => {
-      if (readMetaProperties(disk, path) === undefined) findings.add(file, 'the file is missing');
+    const { logDir, findings } = this;
+    findings.readOrReport(join(logDir, META_PROPERTIES_FILE), (file) => {
+      if (readMetaProperties(disk, logDir) === undefined) findings.add(file, 'the file is missing');
     });
 
-    const names = listSubdirs(path).filter((name) => parsePartitionDir(name)?.state === 'current');
+    const names = listSubdirs(logDir).filter(
+      (name) => parsePartitionDir(name)?.state === 'current',
+    );
     // The metadata log comes first, because it has the ids and the settings of the other topics.
     if (names.includes(METADATA_PARTITION)) this.checkPartition(METADATA_PARTITION);
-    const dataDirNames = names.filter((name) => name !== METADATA_PARTITION);
-    for (const name of dataDirNames) this.checkPartition(name);
-    if (this.#hadCleanShutdown) this.#checkNoPartitionIsMissing(dataDirNames);
+    const partitionDirNames = names.filter((name) => name !== METADATA_PARTITION);
+    for (const name of partitionDirNames) this.checkPartition(name);
+    if (this.#hadCleanShutdown) this.#checkNoPartitionIsMissing(partitionDirNames);
   }
 
   checkPartition(dirName: string): void {
-    const path = join(this.path, dirName);
+    const path = join(this.logDir, dirName);
     // A directory that the user has renamed matches no topic and no checkpoint.
     const partition = parsePartitionDir(dirName) ?? { topic: '', partition: 0 };
     const { topic } = partition;
@@ -133,6 +136,7 @@ class LogDirCheck {
     const endOffset = verifyLog(this.findings, {
       path,
       topic,
+      hadCleanShutdown: this.#hadCleanShutdown,
       recoveryPoint,
       startOffset: this.#findCheckpointedOffset(START_OFFSET_FILE, partition) ?? 0,
       mayBeCompacted: this.#mayBeCompacted(partition),
@@ -169,7 +173,7 @@ class LogDirCheck {
     for (const key of this.#checkpoints.get(RECOVERY_POINT_FILE)?.keys() ?? []) {
       if (existingKeys.has(key)) continue;
       // The key is `topic partition`, and the directory is `topic-partition`.
-      const missingDir = join(this.path, key.replace(' ', '-'));
+      const missingDir = join(this.logDir, key.replace(' ', '-'));
       this.findings.add(missingDir, "the partition's directory is missing");
     }
   }
@@ -197,11 +201,12 @@ class LogDirCheck {
 
   #checkQuorumFiles(path: string): void {
     for (const { name } of disk.list(path)) {
-      this.findings.readOrReport(join(path, name), (file) => {
-        // `readOrReport` reports the SyntaxError of a corrupt file.
-        if (name === 'quorum-state') JSON.parse(`${disk.readFile(file)}`);
-        if (name.endsWith('.checkpoint')) this.#checkMetadataSnapshot(file);
-      });
+      const file = join(path, name);
+      if (name === QUORUM_STATE_FILE) {
+        this.findings.readOrReport(file, readJsonFile);
+      } else if (name.endsWith('.checkpoint')) {
+        this.findings.readOrReport(file, () => this.#checkMetadataSnapshot(file));
+      }
     }
   }
 

@@ -35,6 +35,7 @@ const ADDRESS = /^(?:[\w-]+:\/\/)?(?:\[(?<ipv6>.+)\]|(?<host>[^:]+)|(?=:))(?::(?
 /**
  * Creates a client for the cluster that the options name. `settings` can contain the placeholders
  * of config providers. Throws ExitError or OperatorError for an invalid option or setting.
+ * `wrapTransport` lets the caller intercept the client's requests.
  */
 export function createClusterClient(
   args: CommonArgs,
@@ -43,8 +44,9 @@ export function createClusterClient(
   wrapTransport = (transport: Transport): Transport => transport,
 ): ClusterClient {
   const platform = nodePlatform({ keepsProcessAlive: false });
-  // The filter selects every setting, because the default one skips those that only clients have.
-  const properties = new ConfigProviders(settings, platform).resolveAll(settings, () => true);
+  // The default filter would skip the settings that only clients have.
+  const selectAll = () => true;
+  const properties = new ConfigProviders(settings, platform).resolveAll(settings, selectAll);
   const servers = splitBootstrapServers(chooseBootstrapServers(args, properties));
   const transport = createNetworkTransport(platform, {
     bootstrapServers: servers.map(parseAddress),

@@ -18,13 +18,17 @@ interface JaasSection {
 
 /** Captures the path, which can follow `==`, a quote or `file:`. */
 const JAAS_OPTION = /-Djava\.security\.auth\.login\.config=+["']?(?:file:)?([^\s"']+)/g;
+/** Matches a string in double quotes, in which a backslash escapes the next character. */
+const STRING = /"(?:\\.|[^"\\])*"/.source;
 /** Captures strings, so that `//` in a password or URL does not start a comment. */
-const STRING_OR_COMMENT = /("(?:\\.|[^"\\])*")|\/\/.*|\/\*[\s\S]*?\*\//g;
+const STRING_OR_COMMENT = new RegExp(String.raw`(${STRING})|//.*|/\*[\s\S]*?\*/`, 'g');
 /** The body of a section ends at the first `}` outside of a string. */
-const SECTION =
-  /(?:(?<listener>[\w-]+)\.)?(?<name>\w+)\s*\{(?<body>(?:"(?:\\.|[^"\\])*"|[^"}])*)\}/g;
+const SECTION = new RegExp(
+  String.raw`(?:(?<listener>[\w-]+)\.)?(?<name>\w+)\s*\{(?<body>(?:${STRING}|[^"}])*)\}`,
+  'g',
+);
 /** A login module ends at the first `;` outside of a string. */
-const LOGIN_MODULE = /(?:"(?:\\.|[^"\\])*"|[^";])+;/g;
+const LOGIN_MODULE = new RegExp(`(?:${STRING}|[^";])+;`, 'g');
 const SYSTEM_PROPERTY = /(?:^|\s)-D([^\s=]+)=(\S*)/g;
 const PLACEHOLDER = /\$\{([^{}:]+)\}/g;
 

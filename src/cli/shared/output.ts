@@ -18,7 +18,7 @@ export class ExitError extends LocalizedError {
   }
 }
 
-/** The exit code if an admin command or a running node's disk fails, or for an unknown error. */
+/** The exit code for a failure at run time, such as a refused request or a broken disk. */
 export const FAILED = 1;
 /** The exit code for an error that the user can fix, such as a wrong option. */
 export const USAGE = 2;
@@ -69,7 +69,10 @@ export function reportFailure(error: unknown, print = printError): number {
   return reportCrash(error);
 }
 
-/** Prints an error that stopped a running node, and returns the exit code. */
+/**
+ * Prints an error that is unexpected or has stopped a running node, and returns the exit code.
+ * An OperatorError gives FAILED here, not USAGE, because the node had accepted its options.
+ */
 export function reportCrash(error: unknown): number {
   if (error instanceof OperatorError) {
     printError(`ottla: ${error.message}`);

@@ -47,8 +47,8 @@ function handleSignal(signal: NodeJS.Signals): void {
     const clearRecentSignal = (): void => {
       recentSignal = undefined;
     };
-    // If shutdown blocks the event loop, timers run before a duplicate that arrived meanwhile.
-    // An immediate runs after it.
+    // If shutdown blocks the event loop, Node.js runs this timer before it delivers a duplicate
+    // that arrived meanwhile. `setImmediate` keeps the window open until after that delivery.
     setTimeout(() => setImmediate(clearRecentSignal), DUPLICATE_WINDOW_MS).unref();
   }
   currentListener?.(signal, isFirst);
@@ -57,7 +57,10 @@ function handleSignal(signal: NodeJS.Signals): void {
 /** Returns the exit code that a shell reports for a process that this signal has ended. */
 export const toExitCode = (signal: NodeJS.Signals): number => 128 + constants.signals[signal];
 
-/** Makes the first signal call `stop` with its exit code. The second one calls `kill` and exits. */
+/**
+ * Makes the first signal call `stop` with its exit code. The second one calls `kill` and exits.
+ * This replaces any earlier listener of `onStop` or `onStopSignal`.
+ */
 export function onStop(stop: (exitCode: number) => void, kill?: () => void): void {
   onStopSignal((signal, isFirst) => {
     if (isFirst) return stop(toExitCode(signal));
@@ -78,12 +81,12 @@ export function stopOnSignals(): StopController {
   let startedNode: StoppableNode | undefined;
   let exitTimer: NodeJS.Timeout | undefined;
   let isStopping = false;
-  const requestStop = (exitCode: number): void => {
+  const requestStop = (exitCodeDuringStartup: number): void => {
     if (isStopping) return;
     isStopping = true;
     if (startedNode === undefined) {
-      // The node has not accepted any data, so a crash loses nothing.
-      exitTimer = setTimeout(() => process.exit(exitCode), STARTUP_GRACE_MS).unref();
+      // The node has not accepted any data, so exiting in the middle of startup loses nothing.
+      exitTimer = setTimeout(() => process.exit(exitCodeDuringStartup), STARTUP_GRACE_MS).unref();
     } else {
       void stopAndExit(startedNode);
     }
@@ -120,7 +123,7 @@ export function stopAtEof(target: Pick<StopController, 'stop'>): void {
 /**
  * Calls `listener` repeatedly once the parent process has exited, even by SIGKILL. The end of a
  * pipe does not always show that, because forked children of the parent keep it open.
- * This keeps the process alive.
+ * The polling keeps this process alive.
  */
 export function onParentExit(listener: () => void): void {
   const parentPid = process.ppid;

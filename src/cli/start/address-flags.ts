@@ -20,8 +20,8 @@ interface AddressFlags {
   readonly advertisedHost: string | undefined;
   /** The listener that the flags change, if the caller knows it. */
   readonly mainListener: string | undefined;
-  /** False if the user has chosen another port for clients, for example that of a proxy. */
-  readonly advertisesPort: boolean;
+  /** Whether `--set` has `advertised.listeners`. */
+  readonly hasAdvertisedOverride: boolean;
 }
 
 /**
@@ -54,7 +54,8 @@ export function applyAddressFlags(plan: NodePlan, flags: AddressFlags): NodePlan
 
   const advertised = listAdvertisedEndpoints(plan, flags).map((endpoint) => {
     if (endpoint.name !== target.name) return movePortIfNeeded(endpoint);
-    const followsListener = flags.advertisesPort || endpoint.port === target.port;
+    // If `--set` advertises another port, such as that of a proxy, `--port` leaves it alone.
+    const followsListener = !flags.hasAdvertisedOverride || endpoint.port === target.port;
     return {
       name: endpoint.name,
       host: chooseAdvertisedHost(endpoint.host, flags),

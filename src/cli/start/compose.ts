@@ -49,8 +49,8 @@ interface PlannedCluster {
 }
 
 /**
- * A listener may need a free port, and its node one for an additional listener. The third is spare,
- * because a port that is free now can be one that the file names.
+ * A generous estimate: one port for the listener itself, one in case its node needs an additional
+ * listener, and one to make up for free ports that are discarded because the file names them.
  */
 const FREE_PORTS_PER_LISTENER = 3;
 
@@ -68,14 +68,14 @@ const SINGLE_NODE_FLAGS = [
 /** Reads the compose file of the options. Rejects with an ExitError that says what is wrong. */
 export function readComposeFile(
   options: StartOptions,
-  shell: NodeJS.ProcessEnv,
+  shellVariables: NodeJS.ProcessEnv,
   log: Logger,
 ): Promise<Compose> {
   invariant(options.file !== undefined, 'the options name a compose file');
   const topics = options.plannedTopics ?? parseTopicLists(options.topics);
   return readCompose(
     options.file,
-    { shellVariables: shell, variableOverrides: options.env ? shell : {}, topics },
+    { shellVariables, variableOverrides: options.env ? shellVariables : {}, topics },
     log,
   );
 }
@@ -128,7 +128,10 @@ export function readFirstBroker(
   return toSources({ ...node, plan: capReplicas(node.plan, brokerCount) }, options);
 }
 
-/** Drops a schema registry of the file that cannot work, because the brokers must still start. */
+/**
+ * Adapts the file's schema registry, unless a flag sets its port. It gets a free port with
+ * `--port 0`. If no login can work for it, it is dropped, because the brokers must still start.
+ */
 function planRegistry(plan: NodePlan, options: StartOptions): { plan: NodePlan; notes: string[] } {
   const isSetByFlag =
     options['registry-port'] !== undefined ||
@@ -226,8 +229,9 @@ function applyClusterFlags(compose: Compose, options: StartOptions, dir: string)
     const dirSetting = new Map([['log.dirs', join(dir, node.service.name)]]);
     const plan = withSettings(basePlan, merge(overrides, toFlagSettings(options), dirSetting));
     // A controller has no schema registry, so it must not take the port.
-    const { settings } = isBroker(plan) ? plan : withoutSettings(plan, [REGISTRY_PORT]);
-    return { ...node, plan: { ...plan, settings: withOwnHttpPort(settings, usedHttpPorts) } };
+    const rolePlan = isBroker(plan) ? plan : withoutSettings(plan, [REGISTRY_PORT]);
+    const settings = withOwnHttpPort(rolePlan.settings, usedHttpPorts);
+    return { ...node, plan: { ...plan, settings } };
   };
   return compose.clusters.map(({ nodes, brokerCount }) => ({
     nodes: nodes.map(applyFlags),
@@ -235,7 +239,10 @@ function applyClusterFlags(compose: Compose, options: StartOptions, dir: string)
   }));
 }
 
-/** The brokers get `--port` and the ports after it. All other listeners get free ports. */
+/**
+ * Gives a broker's main listener `--port` plus the node's index among all clusters. All other
+ * listeners get free ports, and with `--port 0` the main listener does too.
+ */
 function applyPortFlag(node: PlacedNode, nodeIndex: number, options: StartOptions): NodePlan {
   const { plan, mainListener } = node;
   if (options.port === undefined) return plan;

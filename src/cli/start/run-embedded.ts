@@ -68,6 +68,7 @@ export async function runEmbedded(
   const isForTests = testOptions !== undefined;
   const isSingleNode = setups.flat().length === 1;
   const hasHelpers = isForTests || control;
+  // `--control` alone leaves a single node's journal and address as they are in `ottla start`.
   const hasRequestJournal = isSingleNode ? isForTests : hasHelpers;
   const toNodeOptions = ({ plan }: NodeSetup) => ({
     plan: withDefaults(plan, hasRequestJournal ? [JOURNAL_SIZE_SETTING] : []),
@@ -118,7 +119,8 @@ async function startCluster(
   });
   await cluster.openHttpPorts(enablesHttpPort);
 
-  // `cluster.start` awaits the same starts, but these reject first and name the settings' source.
+  // `cluster.start` joins the starts that begin here, so no node starts twice. These promises
+  // reject before it does, with an error that names the source of the settings.
   const nodeStarts = members.map(({ node, setup }) =>
     node.start().catch((error: unknown) => {
       throw setup.explainError?.(error) ?? error;
@@ -158,7 +160,8 @@ function addHelpers(
   if (isSingleNode) {
     const broker = toRunningBroker(cluster, security);
     // Tests get only the address of the listener for applications.
-    return withHelpers(cluster, options, testOptions ? { ...broker, ...addresses } : broker);
+    const brokerInfo = testOptions ? { ...broker, ...addresses } : broker;
+    return withHelpers(cluster, options, brokerInfo);
   }
   const createTopics = cluster.createTopics.bind(cluster);
   const clusterInfo = { ...addresses, clusterId: cluster.clusterId, security, createTopics };

@@ -23,6 +23,9 @@ import { ExitError, USAGE } from '../shared/output';
 import type { Deployment } from './run-embedded';
 import type { NodeSetup } from './setup';
 
+/** These flags need all nodes of the cluster to be in this process. */
+const IN_PROCESS_FLAGS = ['memory', 'control'] as const;
+/** These flags generate secrets, which other nodes would not know. */
 const SECRET_FLAGS = ['user', 'users-file', 'tls'] as const;
 
 /** A single node without the test helpers starts faster without loading this code. */
@@ -41,6 +44,7 @@ export async function runNodes(
 ): Promise<Deployment> {
   const [firstSetup, ...otherSetups] = clusters.flat();
   invariant(firstSetup !== undefined, 'a command runs at least one node');
+  // The nodes share one platform, so all of them see the variables of the first.
   const platform = { ...basePlatform, variables: firstSetup.variables };
   if (otherSetups.length > 0) {
     return loadEmbedded().runEmbedded(clusters, options, platform, { testOptions });
@@ -104,7 +108,7 @@ async function runStandalone(
 
 /** Throws ExitError if the node belongs to a larger cluster, but a flag needs a single node. */
 function checkSingleNodeFlags(options: StartOptions, plan: NodePlan): void {
-  const flag = (['memory', 'control'] as const).find((name) => options[name]);
+  const flag = IN_PROCESS_FLAGS.find((name) => options[name]);
   const generatesSecrets = SECRET_FLAGS.some((name) => options[name] !== undefined);
   if (flag === undefined && !generatesSecrets) return;
   if (isSingleNodeCluster(new Settings(toSettings(plan)))) return;

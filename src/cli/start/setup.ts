@@ -32,7 +32,7 @@ import { ExitError, USAGE } from '../shared/output';
 import { readProperties } from '../shared/properties-file';
 import { DEFAULT_PORT, parseInteger, parsePort, parseSettingPairs } from '../shared/values';
 
-/** The path of the data on the disk in memory. */
+/** The log directory with `--memory`. It is never created on the real disk. */
 export const MEMORY_DIR = '/ottla';
 export const DEFAULT_DIR = 'ottla-data';
 /** Kafka's usual port for controllers. */
@@ -86,7 +86,8 @@ export function planNode(
   // A configuration is complete if it names the node's roles or other nodes. A complete file means
   // the same as it does for Kafka, so ottla adds nothing to it.
   const isComplete = fileSettings?.has('process.roles') || hasOtherNodes(basePlan);
-  if (!isComplete || fileSettings === undefined) {
+  const isCompleteFile = isComplete && fileSettings !== undefined;
+  if (!isCompleteFile) {
     plan = withDefaults(plan, [['log.dirs', resolve(DEFAULT_DIR)]]);
   }
   if (isComplete) return overrideAddresses(plan, options, sources);
@@ -113,6 +114,7 @@ function addSingleNodeDefaults(
   const port = options.port === undefined ? defaults.port : parsePort('--port', options.port);
   // On another port, the node may run next to a broker that has the usual port for controllers.
   const hasUsualPorts = plan.listeners.length === 0 && port === DEFAULT_PORT;
+  // The directory of `--data` can already belong to a node.
   const firstId = dataDir === undefined ? 1 : nodeIdOf(nodeDisk(), dataDir);
   return completeSingleNode(withDefaultListener(plan, { host, port }), {
     firstId,
@@ -131,7 +133,7 @@ function overrideAddresses(plan: NodePlan, options: StartOptions, sources: Sourc
     host,
     advertisedHost,
     mainListener: sources.mainListener,
-    advertisesPort: !sources.overrides.has('advertised.listeners'),
+    hasAdvertisedOverride: sources.overrides.has('advertised.listeners'),
   });
 }
 
@@ -161,9 +163,9 @@ export async function readSources(
 ): Promise<Sources> {
   const { file, env: readsEnvironment } = options;
   const topics = options.plannedTopics ?? parseTopicLists(options.topics);
-  const rawFileSettings = file === undefined ? new Map() : readServerProperties(file);
+  const rawFileSettings: Properties = file === undefined ? new Map() : readServerProperties(file);
   const rawOverrides = parseSettingPairs(options.set ?? []);
-  const rawEnvSettings = readsEnvironment ? readEnvironment(variables) : new Map();
+  const rawEnvSettings: Properties = readsEnvironment ? readEnvironment(variables) : new Map();
 
   // One source can define a provider that another one uses.
   const rawSettings = merge(rawFileSettings, rawEnvSettings, rawOverrides);
