@@ -32,9 +32,9 @@ export interface TestCluster {
   /** The metadata at startup, with the topics of the option `topics`. */
   readonly initialMetadata: SavedMetadata;
   /** All nodes, whether they are running or not. */
-  readonly nodes: readonly TestNode[];
+  readonly nodes: readonly NodeHandle[];
   /** The brokers that are neither stopped nor paused. */
-  readonly running: readonly TestableNode[];
+  readonly runningBrokers: readonly TestableNode[];
   /** The Raft state of each running node, including those that are only controllers. */
   readonly runningQuorums: readonly TestableNode['quorum'][];
   /** Whether `stop` has been called. */
@@ -47,8 +47,8 @@ export interface TestCluster {
   readonly registryUrl: string | undefined;
   /** The cluster's own schema registry. Undefined if it uses an external one, or none. */
   readonly ownRegistry: { deleteSubjects(): Promise<void> } | undefined;
-  /** Calls a method of the control port, for the console. That port sets it when it opens. */
-  controls: ((method: string, args: object) => Promise<unknown>) | undefined;
+  /** Lets the console call a method of the control API. Undefined until the control port opens. */
+  callControlMethod: ((method: string, args: object) => Promise<unknown>) | undefined;
   /** What a node's `restart()` awaits once it accepts clients. The helpers of a cluster set it. */
   afterRestart: ((nodeId: NodeId) => Promise<void>) | undefined;
   /**
@@ -57,16 +57,16 @@ export interface TestCluster {
    */
   getRegistrySender(): Send | undefined;
   /** Returns the node with this id, and throws if there is none. */
-  node(nodeId: NodeId): TestNode;
+  node(nodeId: NodeId): NodeHandle;
   /** Restarts, resumes and reconnects all nodes that need it. */
   repair(): Promise<void>;
   /** Stops all nodes for good. */
   stop(): Promise<void>;
 }
 
-/** A node with access to its internals. */
-export interface TestNode extends ClusterNode {
-  /** The running instance, or undefined while the node is stopped. A restart creates a new one. */
+/** Stands for a node across its restarts, and gives access to its internals. */
+export interface NodeHandle extends ClusterNode {
+  /** The current instance, even if it is only a controller. Undefined while the node is stopped. */
   readonly broker: TestableNode | undefined;
 }
 

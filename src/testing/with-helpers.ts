@@ -128,7 +128,7 @@ function attachHelpers(cluster: TestCluster, options: HelperOptions): LazyHelper
  * Keeping the node's settings object instead would keep that node in memory after a kill.
  */
 function readHelperSettings(cluster: TestCluster, options: HelperOptions): HelperSettings {
-  const node = cluster.running[0] ?? cluster.nodes[0]?.broker;
+  const node = cluster.runningBrokers[0] ?? cluster.nodes[0]?.broker;
   if (node === undefined) throw new OperatorError('All brokers have stopped during startup.');
   const { settings } = node.services;
   const defaultTimeoutMs = settings.get('ottla.strict') ? STRICT_WAIT_TIMEOUT_MS : WAIT_TIMEOUT_MS;

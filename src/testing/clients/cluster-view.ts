@@ -36,7 +36,10 @@ export class ClusterView implements Coordinators {
     return topic === undefined || topic.initialized.length === 0;
   }
 
-  /** Returns the group's offset, or undefined if it has none or its coordinator is not running. */
+  /**
+   * Returns the group's offset, or undefined if it has none or its coordinator is not running.
+   * An offset above 2^53, which no log reaches, is rounded.
+   */
   getCommittedOffset(groupId: string, topic: string, partition: number): Offset | undefined {
     const [coordinator] = findCoordinators(this.listRunningNodes(), groupId);
     const commit = coordinator?.decider.state.offsets.get(groupId, topic, partition);
@@ -46,7 +49,7 @@ export class ClusterView implements Coordinators {
 
 /**
  * Finds the coordinators of a group, which need not exist. There can be several, because a
- * disconnected node does not know that it was replaced.
+ * disconnected node does not know that it was replaced. The first one can therefore be outdated.
  */
 export function findCoordinators(
   nodes: readonly TestableNode[],

@@ -45,10 +45,10 @@ export class LeftoverTopics implements Stage {
   explain(name: string): string | undefined {
     for (const { services } of this.listRunningNodes()) {
       const topic = services.image().topicByName(name);
-      const readers = topic && this.#readerNamesByTopicId.get(topic.id);
-      if (readers !== undefined) {
+      const readerNames = topic && this.#readerNamesByTopicId.get(topic.id);
+      if (readerNames !== undefined) {
         return (
-          `It was not deleted between tests, because a consumer was still open (${readers}). ` +
+          `It was not deleted between tests, because a consumer was still open (${readerNames}). ` +
           'Close that consumer at the end of its test, or create the topic only once.'
         );
       }

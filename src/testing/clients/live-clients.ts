@@ -30,18 +30,21 @@ export interface MembershipRequest extends MemberIds {
 
 /** Beyond this number, the transactional id that was used first is forgotten. */
 const MAX_PRODUCERS = 10_000;
-/** How long a ShareFetch may delay an injected fault. Clients let it wait for 500 ms. */
+/** How long a ShareFetch may delay an injected fault. Clients usually ask for 500 ms. */
 const MAX_SHARE_FETCH_MS = 5000;
 
-/** The stage of `Traffic` that hides the effects of `reset()` and `advanceTime()` from clients. */
+/**
+ * The stage of `Traffic` that hides the effects of `reset()` and `advanceTime()` from clients. It
+ * also tracks the producers, group members and pending requests that the helpers must allow for.
+ */
 export class LiveClients implements Stage {
   readonly type = 'clients';
   /**
    * By group id, the topics of the members that were reconnecting when the last reset began. They
-   * are kept here because such a member may rejoin with a new id.
+   * are kept here because such a member may rejoin with a new id. Each reset sets this field.
    */
   reconnectingTopicsAtReset: ReadonlyMap<string, ReadonlySet<string>> = new Map();
-  /** Runs before each request to join a group. `removeReconnectingOnJoin` replaces it. */
+  /** Runs before each request to join a group. `state/coordinated-groups.ts` sets it. */
   onJoin: ((groupId: string) => void) | undefined;
   /** The latest connection of each transactional id to its coordinator. */
   readonly #producerConnections = new BoundedMap<string, Readonly<ConnectionStatus>>(MAX_PRODUCERS);
@@ -77,7 +80,7 @@ export class LiveClients implements Stage {
     this.#startOffsetsAtReset = startOffsets;
   }
 
-  /** Waits for the pending ShareFetch requests, which a fault that is injected now cannot hit. */
+  /** Waits a limited time for the pending ShareFetch requests, which a new fault would miss. */
   async waitForShareFetches(): Promise<void> {
     const { promise: timeout, resolve } = deferred();
     const timer = this.clock.setTimer(MAX_SHARE_FETCH_MS, resolve);
@@ -141,6 +144,7 @@ export class LiveClients implements Stage {
   }
 
   #trackWrite({ entry }: ClientRequest, result: unknown): unknown {
+    // A write with an immediate response has already ended.
     if (!types.isPromise(result)) return result;
     this.traffic.onWriteStarted(entry);
     return result.finally(() => this.traffic.onWriteEnded(entry));

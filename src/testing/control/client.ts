@@ -118,6 +118,7 @@ function parseEndpoint(url: string | undefined, options: ConnectOptions): Endpoi
   checkFields('connectBroker', 'options', options, { token: NAME, waitTimeout: MILLISECONDS });
   const token = options.token ?? environmentVariable('OTTLA_TOKEN');
   check('connectBroker', 'options.token', token, CONTROL_TOKEN);
+  // The checks have rejected undefined, but they do not narrow the types.
   return { url: String(url).replace(/\/$/, ''), token: String(token) };
 }
 
@@ -127,7 +128,8 @@ function createRemoteMethods(
 ): Omit<RemoteBroker, keyof Info> {
   const call: Dispatch = async (method, args) => {
     const fields = toFields(method, args);
-    // JSON drops `{ mistyped: undefined }`, and the filter would then match everything.
+    // The broker cannot check this: JSON drops a mistyped field whose value is undefined, and the
+    // filter would then match everything.
     if (method === 'requests' || method === 'inject' || method === 'hold') {
       checkFilter(method, fields);
     }
@@ -162,6 +164,10 @@ function createRemoteMethods(
   };
 }
 
+function toPublicName(method: MethodName): string {
+  return PUBLIC_NAMES[method] ?? method;
+}
+
 /** Names the arguments of a call, and merges them with its options. `toArguments` reverses it. */
 function toFields(method: MethodName, args: readonly unknown[]): Fields {
   const { parameters, hasOptions } = METHODS[method];
@@ -169,7 +175,7 @@ function toFields(method: MethodName, args: readonly unknown[]): Fields {
   const options = args[parameters.length];
   if (!hasOptions || options === undefined) return fields;
 
-  const publicName = PUBLIC_NAMES[method] ?? method;
+  const publicName = toPublicName(method);
   checkObject(publicName, 'options', options);
   // In the body, such an option would replace the argument with the same name.
   const clashingName = Object.keys(options).find((name) => Object.hasOwn(fields, name));
@@ -181,7 +187,7 @@ function toFields(method: MethodName, args: readonly unknown[]): Fields {
 
 /** Sends one request, and turns the status of a failure back into the helper's type of error. */
 async function send(endpoint: Endpoint, method: MethodName, fields: Fields): Promise<unknown> {
-  const publicName = PUBLIC_NAMES[method] ?? method;
+  const publicName = toPublicName(method);
   // Messages have been validated already, and can contain null and raw JSON.
   const json = method === 'produce' ? stringifyExactly(fields) : toJson(publicName, fields);
   const { status, body } = await postJson(endpoint, method, json);

@@ -16,7 +16,7 @@ export const LANGUAGE_HEADER = 'Ottla-Language';
 /** The HTTP status for each way in which a method can reject. */
 export const STATUS = { invalidArgument: 400, failed: 409, timedOut: 504 } as const;
 
-/** The parsed body of a request. Symbols are internal options that we add, such as KEEP_BYTES. */
+/** The parsed body of a request. Its symbol keys are internal options, such as KEEP_BYTES. */
 export type Fields = Record<string | symbol, unknown>;
 
 /** A client's error for `STATUS.failed`: the broker cannot do that in its current state. */

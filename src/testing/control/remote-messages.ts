@@ -43,7 +43,7 @@ type ReceivedMessage = Message<'base64'> & {
   readonly decoded?: { [Name in Part]?: CompactDecoded };
 };
 
-/** How the broker's error starts if the single attempt of `read` fails. */
+/** Matches the start of the broker's TimeoutError for `read`, which sends a timeout of 0. */
 const TIMEOUT_PREFIX = /^messages\(.*?\) timed out after 0 ms: /;
 
 /** Creates the helpers on top of `call`, which sends one request to the control port. */
@@ -73,7 +73,8 @@ async function produce(
     const contents = mapContents(message, (bytes: Buffer) => bytes.toString('base64'));
     const fields: Record<string, unknown> = { ...message, ...contents };
     for (const part of PARTS) {
-      // A part with a schema is JSON by now, or null, and the broker encodes it.
+      // The broker encodes a part that has a schema. `encodeMessages` has made it JSON text or
+      // null, and `String(null)` is valid JSON too.
       if (choices[part] !== undefined) fields[part] = new RawJson(String(message[part]));
     }
     return fields;
@@ -122,6 +123,7 @@ async function fetchMessages(
   const request = { ...options, as: 'base64', decoded: true };
   const response = (await call('messages', [topic, request])) as ReceivedMessage[];
 
+  // A response has each type table only once, and later messages refer to it by index.
   const tables: TypeTable[] = [];
   return response.map(({ decoded, ...fields }) => {
     const contents = mapContents(fields, (text: string) => Buffer.from(text, 'base64'));

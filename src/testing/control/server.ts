@@ -82,7 +82,7 @@ export async function openControlPort(
     : [rejectWebPages, requireToken(token, 'OTTLA_TOKEN or broker.controlToken')];
 
   const handler = new ControlHandler(cluster, broker);
-  cluster.controls = (method, args) => handler.handleConsoleCall(method, args);
+  cluster.callControlMethod = (method, args) => handler.handleConsoleCall(method, args);
   const routes = METHOD_NAMES.map((method) =>
     createRoute(method, async ({ body, headers }) =>
       createJsonResponse(await handler.handle(method, body, readLanguage(headers))),

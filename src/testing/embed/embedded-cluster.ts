@@ -54,12 +54,12 @@ export class EmbeddedCluster implements TestCluster {
   readonly nodes: readonly EmbeddedNode[];
   /** Rejects if a bug or a failed disk has stopped a node. Never resolves. */
   readonly failed: Promise<never>;
-  readonly traffic = new Traffic(new ClusterView(() => this.running));
+  readonly traffic = new Traffic(new ClusterView(() => this.runningBrokers));
   readonly time: BrokerTime;
   readonly clients: LiveClients;
-  readonly leftoverTopics = new LeftoverTopics(() => this.running);
+  readonly leftoverTopics = new LeftoverTopics(() => this.runningBrokers);
   // The control server and the helpers set these two hooks, as they are created later.
-  controls: TestCluster['controls'];
+  callControlMethod: TestCluster['callControlMethod'];
   afterRestart: TestCluster['afterRestart'];
   readonly #networkPartitions = new NetworkPartitions();
   readonly #memory: ClusterMemory | undefined;
@@ -170,11 +170,11 @@ export class EmbeddedCluster implements TestCluster {
       getRegistry: () => this.getRegistrySender(),
       embedded: {
         token: this.#ensureConsoleToken(),
-        listRunningNodes: () => this.running,
+        listRunningNodes: () => this.runningBrokers,
         describeOutage: () => node.outageMessage,
         getBootstrapServers: () => this.#bootstrapAddresses.join(','),
         now: () => this.time.clock.wallMs(),
-        getControls: () => this.controls,
+        getControls: () => this.callControlMethod,
       },
     };
   }
@@ -265,7 +265,7 @@ export class EmbeddedCluster implements TestCluster {
     return this.#stopping;
   }
 
-  get running(): KafkaNode[] {
+  get runningBrokers(): KafkaNode[] {
     return this.#runningInstances.filter(({ services }) => services.settings.hasRole('broker'));
   }
 
@@ -273,7 +273,7 @@ export class EmbeddedCluster implements TestCluster {
     return this.#runningInstances.map(({ quorum }) => quorum);
   }
 
-  /** Unlike `running`, this includes the nodes that are only controllers. */
+  /** Unlike `runningBrokers`, this includes the nodes that are only controllers. */
   get #runningInstances(): KafkaNode[] {
     const instances: KafkaNode[] = [];
     for (const { state, broker } of this.nodes) {

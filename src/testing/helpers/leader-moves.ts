@@ -181,7 +181,7 @@ export class LeaderMoves {
   /** The simulated error also fails share acknowledgements, whose records would stay locked. */
   async #releaseRecordLocks(topic: string): Promise<void> {
     await this.cluster.clients.waitForShareFetches();
-    for (const { brokerRole } of this.cluster.running) {
+    for (const { brokerRole } of this.cluster.runningBrokers) {
       for (const sharePartition of brokerRole.loadedShare?.leader.partitions ?? []) {
         if (sharePartition.partition.topic === topic) sharePartition.close(Errors.NONE);
       }

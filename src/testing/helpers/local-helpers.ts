@@ -128,7 +128,7 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
     this.#moves = new LeaderMoves(cluster, this.#nodes, this.#faults);
 
     // A node's clock includes `advanceTime`. The real clock stands in while no node is running.
-    const readBrokerTime = () => (cluster.running[0]?.services.clock ?? this.clock).wallMs();
+    const readBrokerTime = () => (cluster.runningBrokers[0]?.services.clock ?? this.clock).wallMs();
     this.#duplicates = new Duplicates(this.#faults, settings.duplicateOptions, readBrokerTime);
     // The cluster's traffic exists before the helpers are loaded, so it gets these hooks only now.
     traffic.attachHelpers({
@@ -327,17 +327,17 @@ export class LocalHelpers implements PlainHelpers, HelperCalls, MessageSource {
   }
 
   async startTest() {
-    const { traffic, running, leftoverTopics } = this.cluster;
+    const { traffic, runningBrokers, leftoverTopics } = this.cluster;
     this.#delivery?.onNextTest();
     traffic.onNextTest();
     // During an outage, we cannot tell which topics exist.
-    if (running.length === 0) return;
+    if (runningBrokers.length === 0) return;
 
     // A reset that deletes only new topics keeps these. Leftover topics of earlier tests are
     // omitted, so that it deletes them once their consumers close.
     const topics = [...this.#nodes.image.topics()].filter(({ id }) => !leftoverTopics.wasKept(id));
     const topicNames = new Set(topics.map(({ name }) => name));
-    const logs = new RunningNodes(() => running, this.clock).usedTopicLogs;
+    const logs = new RunningNodes(() => runningBrokers, this.clock).usedTopicLogs;
     const endOffsets = new Map(logs.map((log) => [toPartitionName(log), log.endOffset]));
     traffic.setStateBeforeTest(topicNames, endOffsets);
   }

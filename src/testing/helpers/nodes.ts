@@ -47,7 +47,7 @@ export class Nodes {
   /** The brokers that are neither stopped nor paused. Throws if there is none. */
   get running(): Services[] {
     if (this.cluster.isStopped) throw new OperatorError('The broker has been stopped with stop().');
-    const brokers = this.cluster.running.map(({ services }) => services);
+    const brokers = this.cluster.runningBrokers.map(({ services }) => services);
     if (brokers.length === 0) {
       throw new NotReadyError('no broker is running; call restart() or resume()');
     }

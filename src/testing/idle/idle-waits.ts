@@ -133,8 +133,8 @@ export class IdleWaits {
 
   /** Returns a string that changes with each commit that makes progress, and with each write. */
   #fingerprintActivity({ state, scope }: Progress): string {
-    const { running, platform } = this.cluster;
-    const nodes = new RunningNodes(() => running, platform.clock);
+    const { runningBrokers, platform } = this.cluster;
+    const nodes = new RunningNodes(() => runningBrokers, platform.clock);
     const endOffsets = nodes.usedTopicLogs
       .filter(({ topic }) => !scope.ignoresTopic(topic))
       .map(({ endOffset }) => endOffset);

@@ -96,7 +96,7 @@ function requireCoordinators(cluster: TestCluster, nodes: Nodes): RunningNodes {
   if (image.topicByName(OFFSETS_TOPIC) !== undefined) nodes.getLeaders(OFFSETS_TOPIC);
 
   // A node that is disconnected from the others may still have the groups that it has lost.
-  const unfencedNodes = cluster.running.filter(
+  const unfencedNodes = cluster.runningBrokers.filter(
     ({ nodeId }) => image.broker(nodeId)?.isFenced === false,
   );
   const areLoaded = unfencedNodes.every(

@@ -71,7 +71,7 @@ export class ClusterState implements StateHelpers {
     private readonly cluster: TestCluster,
     private readonly idle: Pick<IdleWaits, 'beforeReset'>,
   ) {
-    this.#nodes = new RunningNodes(() => cluster.running, cluster.platform.clock);
+    this.#nodes = new RunningNodes(() => cluster.runningBrokers, cluster.platform.clock);
     this.#parts = createParts(this.#nodes, cluster);
     this.#snapshots = new SnapshotStore(cluster.memory);
   }

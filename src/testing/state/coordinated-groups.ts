@@ -124,8 +124,8 @@ export function* listGroupsWithMembers(nodes: RunningNodes): Iterable<string> {
 
 /** Returns the group, or undefined if it does not exist or its coordinator is not running. */
 export function findGroup(cluster: TestCluster, groupId: string): CoordinatedGroup | undefined {
-  if (cluster.running.length === 0) return undefined;
-  const nodes = new RunningNodes(() => cluster.running, cluster.platform.clock);
+  if (cluster.runningBrokers.length === 0) return undefined;
+  const nodes = new RunningNodes(() => cluster.runningBrokers, cluster.platform.clock);
   return listCoordinatedGroups(nodes, cluster, [groupId])[0];
 }
 

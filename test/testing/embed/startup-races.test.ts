@@ -32,7 +32,7 @@ test('a call from the console fails with 409 until the helpers are attached', as
   const cluster = new EmbeddedCluster(platform, []);
   const port = await openControlPort(cluster, broker);
   try {
-    await expect(cluster.controls?.('reset', {})).rejects.toMatchObject({ status: 409 });
+    await expect(cluster.callControlMethod?.('reset', {})).rejects.toMatchObject({ status: 409 });
   } finally {
     await port.close();
   }
