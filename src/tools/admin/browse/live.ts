@@ -1,10 +1,13 @@
 /**
  * Tails partitions for the console's live list. It polls their end offsets instead of fetching from
  * all of them, so an idle partition costs little, and a flood can be skipped without being read.
- * One poll is called a round. Rows are matched to their batches by the batch checksum (`crc`).
+ * One poll is called a round. A full round covers all partitions, and the others only those with
+ * rows on the page. Rows are matched to their batches by the batch checksum (`crc`).
  */
 import { BoundedMap } from '../../../base/bounded-map';
+import type { Offset } from '../../../base/ids';
 import { eachInTurns } from '../../../base/steps';
+import { ApiError, Errors } from '../../../protocol/errors';
 import * as batch from '../../../protocol/records/batch';
 import { toPartitionName } from '../cluster-client';
 import { EARLIEST, LATEST } from '../partitions';
@@ -36,7 +39,7 @@ export interface LiveChanges {
   readonly gone: string[];
   /** Batches of earlier rows whose transaction outcome has changed. */
   readonly ended: { name: string; crc: number; outcome: Outcome }[];
-  /** The new rows, newest first. */
+  /** The new rows, newest first. After `MAX_ROUND_BYTES`, that holds only within a partition. */
   readonly rows: Row[];
   /** How many new offsets were skipped. */
   skipped: number;
@@ -49,13 +52,20 @@ export interface LiveChanges {
 /** A partition that has rows on the page. */
 interface VisiblePartition {
   newestRow: Pick<Row, 'offset' | 'crc'>;
-  /** A row of each batch whose outcome can still change, oldest first, by `crc`. */
-  readonly pendingRows: Map<number, Pick<Row, 'offset' | 'transaction'>>;
+  /** The batches whose outcome can still change, oldest first, by `crc`. */
+  readonly pendingBatches: Map<number, PendingBatch>;
+}
+
+interface PendingBatch {
+  /** The offset of one of its rows. */
+  readonly offset: Offset;
+  readonly producerId: bigint;
+  outcome: Outcome;
 }
 
 /** The time between two polls. */
 export const ROUND_MS = 200;
-/** Limits polling: 10,000 partitions take 3 s. Partitions with rows are polled in every round. */
+/** Full rounds are spaced to poll this many partitions per round on average: 10,000 in 3 s. */
 const PARTITIONS_PER_ROUND = 700;
 /** Checking an idle partition reads a whole batch, so most rounds skip it. */
 const ROUNDS_PER_IDLE_CHECK = 5;
@@ -77,7 +87,6 @@ export class LiveTail {
   /** The partitions on the page by name. The last entry has the latest rows. */
   readonly #visiblePartitions = new Map<string, VisiblePartition>();
   #roundCount = 0;
-  /** The next round that lists and polls all partitions, and not only the visible ones. */
   #nextFullRound = 0;
 
   /** Takes ownership of `sources`, and moves the `start` of each readable one to its `end`. */
@@ -99,16 +108,18 @@ export class LiveTail {
       const { offset, crc, transaction } = row;
       const partition: VisiblePartition = this.#visiblePartitions.get(name) ?? {
         newestRow: { offset, crc },
-        pendingRows: new BoundedMap(MAX_PENDING_BATCHES_PER_PARTITION),
+        pendingBatches: new BoundedMap(MAX_PENDING_BATCHES_PER_PARTITION),
       };
       if (offset > partition.newestRow.offset) partition.newestRow = { offset, crc };
-      if (isPending(transaction?.outcome)) partition.pendingRows.set(crc, { offset, transaction });
+      if (transaction && isPending(transaction.outcome)) {
+        partition.pendingBatches.set(crc, { offset, ...transaction });
+      }
       // Deleting the entry first moves it to the end of the map.
       this.#visiblePartitions.delete(name);
       this.#visiblePartitions.set(name, partition);
     }
 
-    // A BoundedMap could evict a partition, with its pending rows, just before its next row.
+    // Evicting inside the loop could lose the pending batches of a partition with a later row.
     const oldestNames = [...this.#visiblePartitions.keys()].slice(0, -MAX_VISIBLE_PARTITIONS);
     for (const name of oldestNames) this.#visiblePartitions.delete(name);
   }
@@ -221,33 +232,35 @@ export class LiveTail {
       return bytes.length > 0 && batch.crc(bytes, 0) === crc;
     } catch (error) {
       // Retention has removed the record.
-      if (describeRequestFailure(error) === 'OFFSET_OUT_OF_RANGE') return false;
+      if (error instanceof ApiError && error.code === Errors.OFFSET_OUT_OF_RANGE) return false;
       throw error;
     }
   }
 
   async #updateOutcomes(
     source: Source,
-    { pendingRows }: VisiblePartition,
+    { pendingBatches }: VisiblePartition,
     changes: LiveChanges,
   ): Promise<void> {
     // The later batches of a producer cannot end before its earlier ones.
     const pendingProducers = new Set<bigint>();
-    for (const [crc, { offset, transaction }] of pendingRows) {
-      if (transaction === undefined || pendingProducers.has(transaction.producerId)) continue;
+    for (const [crc, pendingBatch] of pendingBatches) {
+      const { offset, producerId } = pendingBatch;
+      if (pendingProducers.has(producerId)) continue;
       const row = await readRow(this.reader, source, offset);
       const outcome = row?.transaction?.outcome;
-      if (outcome !== undefined && outcome !== transaction.outcome) {
+      if (outcome !== undefined && outcome !== pendingBatch.outcome) {
         changes.ended.push({ name: source.name, crc, outcome });
-        transaction.outcome = outcome;
+        pendingBatch.outcome = outcome;
       }
-      if (isPending(outcome)) pendingProducers.add(transaction.producerId);
-      else pendingRows.delete(crc);
+      if (isPending(outcome)) pendingProducers.add(producerId);
+      else pendingBatches.delete(crc);
     }
   }
 
   /** Reads backward from the ends, so that a flood shows its newest records and skips the rest. */
   async #readNewRows(sources: readonly Source[], changes: LiveChanges): Promise<void> {
+    // The log can start after `source.start`, for example because of retention.
     await lookUpOffsets(this.reader.client, sources, EARLIEST, (source, start) => {
       source.start = Math.min(Math.max(source.start, start), source.end);
     });

@@ -77,8 +77,8 @@ function insertSorted(
     const middle = (low + high) >> 1;
     const pivot = queue[middle];
     invariant(pivot, 'a binary search stays inside the queue');
-    const comesFirst = direction === 'newer' ? isOlder(scanner, pivot) : isOlder(pivot, scanner);
-    if (comesFirst) low = middle + 1;
+    const isTakenSooner = direction === 'newer' ? isOlder(scanner, pivot) : isOlder(pivot, scanner);
+    if (isTakenSooner) low = middle + 1;
     else high = middle;
   }
   queue.splice(low, 0, scanner);
@@ -86,14 +86,14 @@ function insertSorted(
 
 function isOlder(left: PartitionScanner, right: PartitionScanner): boolean {
   if (left.nextTimestampMs === right.nextTimestampMs) {
-    return precedesOnTie(left.source, right.source);
+    return precedesOnTie(left.source.name, right.source.name);
   }
   return left.nextTimestampMs < right.nextTimestampMs;
 }
 
 /** Defines the order of partitions whose records have the same timestamp. */
-export function precedesOnTie(left: Source, right: Pick<Source, 'name'>): boolean {
-  return left.name < right.name;
+export function precedesOnTie(leftName: string, rightName: string): boolean {
+  return leftName < rightName;
 }
 
 /** Counts the records that the scanners could not decode, and names one of them. */
@@ -127,7 +127,7 @@ export class PartitionScanner {
   #fetchOffset: Offset;
   /** How many offsets the next step backward tries to cover. */
   #span = FIRST_SPAN_OFFSETS;
-  #maxBytes = FIRST_FETCH_BYTES;
+  #nextFetchBytes = FIRST_FETCH_BYTES;
   #rowsTaken = 0;
   #undecodedCount = 0;
   /** The offset of one undecoded record, as an example for the user. */
@@ -142,8 +142,8 @@ export class PartitionScanner {
     this.#stopOffset = stopOffset;
     this.#direction = direction;
     this.#fetchOffset = startOffset;
-    const frontOfQueueMs = direction === 'older' ? Infinity : -Infinity;
-    this.#expectedTimestampMs = expectedTimestampMs ?? frontOfQueueMs;
+    const beforeAnyRowMs = direction === 'older' ? Infinity : -Infinity;
+    this.#expectedTimestampMs = expectedTimestampMs ?? beforeAnyRowMs;
   }
 
   get undecoded(): UndecodedRecords {
@@ -189,8 +189,8 @@ export class PartitionScanner {
   async read(reader: Reader, rowsPerPartition: number): Promise<number> {
     invariant(this.#rows.length === 0, 'a scanner reads only after all its rows were taken');
     const limit = Math.min(MAX_PAGE_ROWS, Math.max(rowsPerPartition, this.#rowsTaken));
-    const maxBytes = this.#maxBytes;
-    this.#maxBytes = Math.min(MAX_FETCH_BYTES, FETCH_GROWTH_FACTOR * maxBytes);
+    const maxBytes = this.#nextFetchBytes;
+    this.#nextFetchBytes = Math.min(MAX_FETCH_BYTES, FETCH_GROWTH_FACTOR * maxBytes);
     try {
       if (this.#direction === 'newer') return await this.#readForward(reader, limit, maxBytes);
       return await this.#readBackward(reader, limit, maxBytes);
@@ -203,7 +203,6 @@ export class PartitionScanner {
   async #readForward(reader: Reader, limit: number, maxBytes: number): Promise<number> {
     const range = { from: this.#fetchOffset, to: this.#stopOffset, maxBytes };
     const result = await readRows(reader, this.source, range, { limit, keeps: 'first' });
-    result.rows.reverse();
     this.#advanceTo(result.nextOffset, result);
     return result.scannedBytes;
   }
@@ -220,11 +219,14 @@ export class PartitionScanner {
       return result.scannedBytes;
     }
 
-    // The next span grows or shrinks toward the size that fills one scan or the next Fetch,
-    // for which `read` has already raised `#maxBytes`.
-    const fill = Math.max(result.usedBytes / this.#maxBytes, result.scannedBytes / MAX_SCAN_BYTES);
+    // The next span grows or shrinks toward the size that fills one scan or the next Fetch.
+    const fetchFill = result.usedBytes / this.#nextFetchBytes;
+    const scanFill = result.scannedBytes / MAX_SCAN_BYTES;
+    const fill = Math.max(fetchFill, scanFill);
     const growthFactor = Math.min(MAX_SPAN_GROWTH_FACTOR, TARGET_FILL / fill);
     this.#span = Math.ceil((to - result.from) * growthFactor);
+
+    // The next step must read the matches that `limit` has left out.
     const [oldestRow] = result.rows;
     this.#advanceTo(result.hasEarlierMatches && oldestRow ? oldestRow.offset : result.from, result);
     return result.scannedBytes;
@@ -232,10 +234,11 @@ export class PartitionScanner {
 
   #advanceTo(fetchOffset: Offset, result: ReadResult): void {
     this.#fetchOffset = fetchOffset;
-    this.#rows = result.rows;
+    this.#rows = this.#direction === 'newer' ? [...result.rows].reverse() : result.rows;
     this.#undecodedCount += result.undecodedCount;
     this.#undecodedOffset ??= result.undecodedOffset;
-    const [furthestRow] = result.rows;
+    // The unread records are probably close in time to those that were read last.
+    const [furthestRow] = this.#rows;
     this.#expectedTimestampMs = Number(
       furthestRow?.timestamp ?? result.firstBatchTimestampMs ?? this.#expectedTimestampMs,
     );

@@ -76,8 +76,8 @@ interface TimedOffset {
 /** Asks ListOffsets for the record with the greatest timestamp (KIP-734). */
 const MAX_TIMESTAMP = -3;
 const PROGRESS_INTERVAL_MS = 100;
-/** Above this many partitions, their max timestamps are used to skip some of them. */
-const FEW_PARTITIONS = 16;
+/** With more partitions, a backward page reads each only when it reaches its max timestamp. */
+const MAX_EAGER_PARTITIONS = 16;
 /** A cursor has to fit into a URL. */
 const MAX_CURSOR_CHARACTERS = 4000;
 
@@ -172,13 +172,14 @@ async function createScanners(
   direction: Direction,
 ): Promise<PartitionScanner[]> {
   const isBackward = direction === 'older';
-  const needsMaxTimestamps = isBackward && sources.length > FEW_PARTITIONS;
+  const needsMaxTimestamps = isBackward && sources.length > MAX_EAGER_PARTITIONS;
   const maxTimestamps = needsMaxTimestamps ? await fetchMaxTimestamps(client, sources) : undefined;
   const timedOffsets = await lookUpCursorTime(client, sources, cursor);
 
   return eachInTurns(client.platform.clock, sources, (source) => {
     const { start, end } = source;
     const timedOffset = timedOffsets.get(source);
+    // Without either offset, the partition has only older records, or its lookup has failed.
     const offset = getExplicitOffset(cursor, source) ?? timedOffset?.offset ?? end;
     const startOffset = Math.min(Math.max(offset, start), end);
     const stopOffset = isBackward ? start : end;
@@ -223,8 +224,8 @@ async function lookUpCursorTime(
   if (cursor.kind === 'row') {
     // In the partitions that sort before the row's, records with its timestamp precede the cursor.
     const name = toPartitionName(cursor);
-    const earlierSources = sources.filter((source) => precedesOnTie(source, { name }));
-    const laterSources = sources.filter((source) => !precedesOnTie(source, { name }));
+    const earlierSources = sources.filter((source) => precedesOnTie(source.name, name));
+    const laterSources = sources.filter((source) => !precedesOnTie(source.name, name));
     const { timestamp } = cursor;
     await seek(earlierSources, timestamp < MAX_INT64 ? timestamp + 1n : timestamp);
     await seek(laterSources, timestamp);
@@ -252,6 +253,7 @@ function getExplicitOffset(cursor: Cursor, source: Source): Offset | undefined {
   }
 }
 
+// In either direction, a page covers the offsets [start, end) of each partition.
 const getPageStart = ({ startOffset, resumeOffset }: PartitionScanner): Offset =>
   Math.min(startOffset, resumeOffset);
 const getPageEnd = ({ startOffset, resumeOffset }: PartitionScanner): Offset =>
@@ -295,6 +297,7 @@ function toOffsetsCursor(
   return { kind: 'offsets', values };
 }
 
+/** Returns a short cursor, which can skip or repeat records whose timestamps are out of order. */
 function toRowCursor({ topic, partition, timestamp }: Row, offset: Offset): Cursor {
   return { kind: 'row', topic, partition, offset, timestamp };
 }

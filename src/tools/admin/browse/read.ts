@@ -70,7 +70,7 @@ export interface ReadResult extends ScannedRows {
 export const MAX_FETCH_BYTES = 1024 * 1024;
 /** The event loop reads this much itself, unless it is compressed. Most pages need no worker. */
 const MAX_INLINE_BYTES = 32 * 1024;
-/** Sending bytes to the worker thread copies their whole buffer in one turn. */
+/** Larger buffers go through shared memory, as sending one to a thread copies it in one turn. */
 const MAX_COPIED_BYTES = 2 * MAX_FETCH_BYTES;
 const NO_COMPRESSION = 0;
 /** The start offset that DescribeProducers reports for a producer without an open transaction. */
@@ -120,6 +120,7 @@ export async function readRow(
   offset: Offset,
   options: RowOptions = {},
 ): Promise<Row | undefined> {
+  // A response of this size can often be scanned without a worker.
   const range = { from: offset, to: offset + 1, maxBytes: MAX_INLINE_BYTES };
   const selection: RecordSelection = {
     ...options,
@@ -142,7 +143,7 @@ export async function fetchBatches(
   maxBytes: number,
 ): Promise<FetchedBatches> {
   const { topic, partition } = target;
-  const fetch = async (isolationLevel: number) => {
+  const sendFetch = async (isolationLevel: number) => {
     const partitions = [{ partition, fetchOffset: BigInt(from), partitionMaxBytes: maxBytes }];
     const request = { maxWaitMs: 0, minBytes: 1, isolationLevel, topics: [{ topic, partitions }] };
     const { responses } = await client.sendToBroker(target.leader, Fetch, request);
@@ -150,18 +151,18 @@ export async function fetchBatches(
   };
 
   // Only a `read_committed` Fetch lists the aborted transactions.
-  const stableData = await fetch(ISOLATION_LEVELS.committed).catch(async (error: unknown) => {
+  const stableData = await sendFetch(ISOLATION_LEVELS.committed).catch(async (error: unknown) => {
     if (!isRetriableError(error)) throw error;
     const [state] = await fetchPartitionStates(client, topic, partition);
     target.leader = state?.leader ?? NO_LEADER;
-    return fetch(ISOLATION_LEVELS.committed);
+    return sendFetch(ISOLATION_LEVELS.committed);
   });
   if (stableData.records?.length) {
     return { bytes: stableData.records, aborted: stableData.abortedTransactions ?? [] };
   }
 
   // Records after the last stable offset are visible only with `read_uncommitted`.
-  const { records } = await fetch(ISOLATION_LEVELS.uncommitted);
+  const { records } = await sendFetch(ISOLATION_LEVELS.uncommitted);
   return { bytes: records ?? NO_BYTES, aborted: undefined };
 }
 
@@ -182,10 +183,11 @@ async function runOnce<Input extends ScanInput, Output>(
 ): Promise<Output> {
   const { client, offload } = reader;
   await nextTurn(client.platform.clock);
-  let bytes = trimToRange(input);
-  if (canRunInline(reader, { ...input, bytes })) return task.work({ ...input, bytes });
+  const trimmedInput = { ...input, bytes: trimToRange(input) };
+  if (canRunInline(reader, trimmedInput)) return task.work(trimmedInput);
 
-  if (bytes.buffer.byteLength > MAX_COPIED_BYTES) bytes = await copyToSharedMemory(reader, bytes);
+  const isLarge = trimmedInput.bytes.buffer.byteLength > MAX_COPIED_BYTES;
+  const bytes = isLarge ? await copyToSharedMemory(reader, trimmedInput.bytes) : trimmedInput.bytes;
   const mutex = mutexes.get(offload) ?? new Mutex();
   mutexes.set(offload, mutex);
   return mutex.run(() => runOffloaded(offload, task, { ...input, bytes }));
@@ -195,6 +197,7 @@ async function runOnce<Input extends ScanInput, Output>(
 function trimToRange({ bytes, to, aborted }: ScanInput): Uint8Array {
   // Without a list of aborted transactions, the markers after the range show how they ended.
   if (aborted === undefined) return bytes;
+  // A batch that starts at `to` stays, so that the scan advances over a gap before it.
   const end = batchPositions(bytes).find((position) => batch.baseOffset(bytes, position) > to);
   return bytes.subarray(0, end);
 }
@@ -221,9 +224,10 @@ async function runOffloaded<Input extends ScanInput, Output>(
   input: Input,
 ): Promise<Output> {
   const schemas = [...(input.schemas?.byId ?? [])];
-  if (schemas.every(([, schema]) => 'problem' in schema)) return offload.run(task, input);
+  const hasUsableSchema = schemas.some(([, schema]) => !('problem' in schema));
+  if (!hasUsableSchema) return offload.run(task, input);
   try {
-    // Naming a client selects a worker process instead of a thread.
+    // The option `client`, which is unrelated to Kafka clients, selects a worker process.
     return await offload.run(task, input, { client: 'scans' });
   } catch (error) {
     const isTooSlow = error instanceof WorkerTimeoutError;
@@ -268,6 +272,7 @@ async function markOpenTransactions(
 
   for (const { transaction, offset } of rows) {
     if (transaction?.outcome !== 'unknown') continue;
+    // The response has its producer ids as numbers, so ids above 2^53 are not compared exactly.
     const startOffset = startOffsets.get(Number(transaction.producerId)) ?? NO_TRANSACTION;
     if (startOffset !== NO_TRANSACTION && startOffset <= offset) transaction.outcome = 'open';
   }

@@ -46,6 +46,7 @@ export interface Preview extends Omit<MarkedContent, 'marks'> {
   readonly text: string;
   /** Whether something comes before `text`. */
   readonly isExcerpt?: boolean;
+  /** The matches within the excerpt. For `bytes`, they count bytes and not digits. */
   readonly marks?: readonly Mark[];
 }
 
@@ -79,7 +80,7 @@ const CONTEXT_FRACTION = 1 / 16;
 const MAX_DETAIL_BYTES = 2 * 1024 * 1024;
 const MAX_DETAIL_DECODED_CHARACTERS = 2 * MAX_DETAIL_BYTES;
 const MAX_DETAIL_HEADERS = 1000;
-/** After this many marks, each further header gets only its first one. */
+/** After this many marks, each further name or value gets only its first one. */
 const MAX_DETAIL_MARKS = 1000;
 
 /** Describes a record, a transaction marker or an unreadable batch of `input`. */

@@ -41,7 +41,7 @@ export interface ScanOutput extends ScanProgress {
 export interface ScannedRows extends ScanOutput {
   /** The rows in the order of their offsets. */
   readonly rows: Row[];
-  /** Whether `limit` left out earlier matches. `undecodedCount` then starts at the first row. */
+  /** Whether `keeps: 'last'` left out matches. `undecodedCount` then omits their range too. */
   readonly hasEarlierMatches: boolean;
   /** The offset of the first record that `undecodedCount` counts. */
   readonly undecodedOffset: Offset | undefined;
@@ -71,6 +71,7 @@ export const exportTask = createTask('export records', exportRecords);
 
 function scanRows(input: ScanInput & RecordSelection, matcher: Matcher): ScannedRows {
   const { limit, keeps } = input;
+  // `findRecords` updates this in place, so it is also correct after leaving the loop early.
   const progress = { nextOffset: input.from, scannedBytes: 0 };
   const matches: RecordMatch[] = [];
   let matchCount = 0;

@@ -17,6 +17,7 @@ interface ListEntry {
 }
 
 interface TopicState {
+  readonly topic: string;
   /** The schemas that the topic needed last. */
   readonly schemas: Schemas['byId'];
   /** For how many ids of keys and of values the registry has returned an error. */
@@ -25,7 +26,7 @@ interface TopicState {
 
 /** Limits the requests, because binary keys that start with a zero can look like a million ids. */
 const MAX_FAILURES_PER_PART = 20;
-/** Limits the schemas of one scan, which the event loop copies to the worker process. */
+/** Limits the cache, and the schemas of one scan, which the event loop copies to a worker. */
 const MAX_SCHEMA_CHARACTERS = 8 * 1024 * 1024;
 /** Cached results expire after this time, because a live list outlasts a registry outage. */
 const CACHE_TTL_MS = 10_000;
@@ -51,6 +52,7 @@ export class SchemaLookup {
   ): Promise<Output> {
     this.#expireCache();
     const state = this.#topics.get(topic) ?? {
+      topic,
       schemas: new Map(),
       failureCounts: { key: 0, value: 0 },
     };
@@ -58,26 +60,19 @@ export class SchemaLookup {
     const output = await scan({ byId: state.schemas, fetchableParts });
     if (output.neededIds === undefined) return output;
 
-    const byId = await this.#loadSchemas(topic, state, output.neededIds);
+    const byId = await this.#loadSchemas(state, output.neededIds);
     // No part is fetchable now, so the second scan is the last.
     return scan({ byId, fetchableParts: [] });
   }
 
   /** Replaces the cached schemas of a topic with the needed ones, as far as the limits allow. */
-  async #loadSchemas(
-    topic: string,
-    state: TopicState,
-    neededIds: NeededIds,
-  ): Promise<Schemas['byId']> {
+  async #loadSchemas(state: TopicState, neededIds: NeededIds): Promise<Schemas['byId']> {
     const schemas = new Map<SchemaId, KnownSchema | NoSchema>();
     let characters = 0;
     for (const { part, ids } of neededIds) {
       for (const id of ids) {
-        let schema = schemas.get(id) ?? state.schemas.get(id) ?? this.#outage;
-        if (schema === undefined && canFetch(state, part)) {
-          schema = await this.#fetchSchema(id, `${topic}-${part}`);
-          if ('problem' in schema && schema !== this.#outage) state.failureCounts[part] += 1;
-        }
+        const cachedSchema = schemas.get(id) ?? state.schemas.get(id);
+        const schema = cachedSchema ?? (await this.#fetchIfAllowed(id, part, state));
         if (schema === undefined) continue;
         schemas.set(id, schema);
         characters += JSON.stringify(schema).length;
@@ -88,8 +83,21 @@ export class SchemaLookup {
 
     if (this.#cachedCharacters + characters > MAX_SCHEMA_CHARACTERS) this.#clearTopics();
     this.#cachedCharacters += characters;
-    this.#topics.set(topic, { ...state, schemas });
+    this.#topics.set(state.topic, { ...state, schemas });
     return schemas;
+  }
+
+  /** Returns undefined once the part has had too many failures. An outage does not count as one. */
+  async #fetchIfAllowed(
+    id: SchemaId,
+    part: Part,
+    state: TopicState,
+  ): Promise<KnownSchema | NoSchema | undefined> {
+    if (this.#outage !== undefined) return this.#outage;
+    if (!canFetch(state, part)) return undefined;
+    const schema = await this.#fetchSchema(id, `${state.topic}-${part}`);
+    if ('problem' in schema && schema !== this.#outage) state.failureCounts[part] += 1;
+    return schema;
   }
 
   #expireCache(): void {
@@ -117,6 +125,7 @@ export class SchemaLookup {
       if (!(error instanceof OperatorError)) throw error;
       if (error instanceof RegistryError) return explainMissingSchema(id, error);
       this.#outage = { problem: error.message };
+      // A request that timed out may have used up the TTL, which would end the outage at once.
       this.#expiresAtMs = this.clock.monotonicMs() + CACHE_TTL_MS;
       return this.#outage;
     }

@@ -62,7 +62,7 @@ const MISSING_TOPIC_ERRORS: readonly number[] = [
   Errors.TOPIC_AUTHORIZATION_FAILED,
   Errors.INVALID_TOPIC_EXCEPTION,
 ];
-const MAX_PARTITIONS_PER_END_LOOKUP = 250;
+const MAX_PARTITIONS_PER_LOOKUP = 250;
 /** A lookup by timestamp reads each log, so its requests are smaller. */
 const MAX_PARTITIONS_PER_TIME_LOOKUP = 50;
 
@@ -74,29 +74,37 @@ export async function listSources(
   client: ClusterClient,
   selection: Selection,
 ): Promise<{ sources: Source[]; listedCount: number }> {
-  const { topic = '*', partition, includesInternal } = selection;
-  const hasWildcard = topic.endsWith('*');
-  const prefix = hasWildcard ? topic.slice(0, -1) : topic;
-  const isSelected = ({ name, isInternal }: TopicMetadata): boolean => {
-    if (!name?.startsWith(prefix)) return false;
-    const isHiddenByDefault = isInternal || name === SCHEMAS_TOPIC;
-    return includesInternal || prefix !== '' || !isHiddenByDefault;
-  };
-
-  const exactTopic = hasWildcard ? undefined : (await client.fetchMetadata([topic])).topics[0];
-  const exists = exactTopic !== undefined && !MISSING_TOPIC_ERRORS.includes(exactTopic.errorCode);
-  const listedTopics = exists ? [exactTopic] : (await client.fetchMetadata(null)).topics;
-  const topics = listedTopics.filter(isSelected);
-
-  // An unknown topic gives an empty list. Other errors count unless the name works as a prefix.
-  const isUnknown = exactTopic?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION;
-  const isPrefix = !exists && topics.length > 0;
-  if (exactTopic && !isUnknown && !isPrefix) checkResult(exactTopic, `topic ${topic}`);
-
+  const { selectedTopics, listedTopics } = await findTopics(client, selection);
+  const steps = createSources(selectedTopics, selection.partition);
   return {
-    sources: await inTurns(client.platform.clock, createSources(topics, partition)),
+    sources: await inTurns(client.platform.clock, steps),
     listedCount: sumBy(listedTopics, ({ partitions }) => partitions.length),
   };
+}
+
+async function findTopics(
+  client: ClusterClient,
+  { topic = '*', includesInternal }: Selection,
+): Promise<{ selectedTopics: readonly TopicMetadata[]; listedTopics: readonly TopicMetadata[] }> {
+  const hasWildcard = topic.endsWith('*');
+  const exactTopic = hasWildcard ? undefined : (await client.fetchMetadata([topic])).topics[0];
+  if (exactTopic && !MISSING_TOPIC_ERRORS.includes(exactTopic.errorCode)) {
+    checkResult(exactTopic, `topic ${topic}`);
+    return { selectedTopics: [exactTopic], listedTopics: [exactTopic] };
+  }
+
+  const prefix = hasWildcard ? topic.slice(0, -1) : topic;
+  const { topics: listedTopics } = await client.fetchMetadata(null);
+  const selectedTopics = listedTopics.filter(({ name, isInternal }) => {
+    if (prefix !== '') return name?.startsWith(prefix);
+    const isHiddenByDefault = isInternal || name === SCHEMAS_TOPIC;
+    return includesInternal || !isHiddenByDefault;
+  });
+
+  // A forbidden or invalid name is an error unless it works as a prefix. An unknown one never is.
+  const isRefused = exactTopic && exactTopic.errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION;
+  if (isRefused && selectedTopics.length === 0) checkResult(exactTopic, `topic ${topic}`);
+  return { selectedTopics, listedTopics };
 }
 
 function* createSources(
@@ -127,7 +135,8 @@ function* createSources(
 
 /**
  * Sends ListOffsets for a timestamp, and calls `onOffset` for each partition that succeeds. The
- * offset is -1 if no record is that new. Sets or clears the `problem` of each partition.
+ * offset is -1 if no record is that new. Sets or clears the `problem` of each partition. A failed
+ * request sets it for all partitions of that leader, even those that `onOffset` has already got.
  */
 export async function lookUpOffsets(
   client: ClusterClient,
@@ -135,8 +144,8 @@ export async function lookUpOffsets(
   timestamp: number | bigint,
   onOffset: (source: Source, offset: Offset, timestamp: bigint) => void,
 ): Promise<void> {
-  const isLogEnd = timestamp === LATEST || timestamp === EARLIEST;
-  const chunkSize = isLogEnd ? MAX_PARTITIONS_PER_END_LOOKUP : MAX_PARTITIONS_PER_TIME_LOOKUP;
+  const isByTime = timestamp !== LATEST && timestamp !== EARLIEST;
+  const chunkSize = isByTime ? MAX_PARTITIONS_PER_TIME_LOOKUP : MAX_PARTITIONS_PER_LOOKUP;
 
   const sendRequest = async (leader: NodeId, chunk: readonly Source[]): Promise<void> => {
     await nextTurn(client.platform.clock);

@@ -1,6 +1,7 @@
 /**
  * Case-insensitive search for a string. `compileSearch` quickly tells whether raw bytes contain it,
- * and `findOccurrences` finds the positions that the console highlights.
+ * and `findOccurrences` finds the positions that the console highlights. They can disagree on
+ * letters with irregular cases: only the first finds `ß` in `SS`.
  */
 import { searchInChunks } from '../chunked-search';
 import type { Content } from './formats/formats';
@@ -10,7 +11,7 @@ export type Mark = readonly [start: number, end: number];
 
 /** The most marks that one search string or condition produces in one part of a record. */
 export const MAX_MARKS = 200;
-/** A RegExp can take this many steps for each byte, so it gets only the start of a long search. */
+/** A RegExp can take one step per letter at each byte, so it gets only the start of a search. */
 const MAX_REGEXP_LETTERS = 16;
 /** A value can have many megabytes, so it is lowercased in chunks of this length. */
 const CHUNK_CHARACTERS = 32 * 1024;

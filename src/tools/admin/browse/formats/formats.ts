@@ -27,7 +27,7 @@ import type { SchemaDecoder, SchemaName } from './schemas';
 
 /** The largest input that a format of `FORMATS` decodes. */
 const MAX_ENCODED_BYTES = 4 * 1024 * 1024;
-/** The longest JSON that a schema may produce, and the longest plain text that has fields. */
+/** The longest JSON that a schema may produce, and the longest plain text that filters parse. */
 export const MAX_DECODED_CHARACTERS = 4 * 1024 * 1024;
 /** The magic byte 0 and the schema id. */
 const SCHEMA_PREFIX_BYTES = 5;
@@ -135,7 +135,7 @@ export class TopicFormats {
     this.#topicFormat = TOPIC_FORMATS.get(topic);
   }
 
-  /** False if no format applies to the records in these bytes. */
+  /** Checks raw records without parsing them. False means that no format applies to any. */
   mayDecode(records: Buffer): boolean {
     if (this.schemas !== undefined) return true;
     if (this.#choices.length > 0 || this.#topicFormat !== undefined) return true;
@@ -153,6 +153,7 @@ export class TopicFormats {
     );
     if (userChoice !== undefined) return userChoice.format;
 
+    // Only a header has a name.
     if (name !== undefined) {
       const headerFormat = HEADER_FORMATS.get(name);
       // Other libraries use Spring's header names, but write the numbers as strings.
@@ -189,9 +190,10 @@ export class TopicFormats {
     });
     if (this.schemas === undefined) return readUndecoded({ decodeError: 'there is no registry' });
 
-    const canHaveSchema = isKeyOrValue(source);
-    const frame = canHaveSchema ? this.schemas.findFrame(record, source) : undefined;
-    if (!canHaveSchema || !frame) return readUndecoded({ decodeError: 'it has no schema id' });
+    const noSchemaId = { decodeError: 'it has no schema id' };
+    if (!isKeyOrValue(source)) return readUndecoded(noSchemaId);
+    const frame = this.schemas.findFrame(record, source);
+    if (frame === undefined) return readUndecoded(noSchemaId);
 
     const { schema, ...result } = this.schemas.decode(frame, source);
     if ('problem' in result) return readUndecoded({ schema, decodeError: result.problem });

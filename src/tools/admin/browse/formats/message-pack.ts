@@ -74,6 +74,7 @@ class MessagePackReader {
       case CODES.nil:
         return 'null';
       case CODES.neverUsed:
+        // The message counts bytes from 1.
         throw new FormatError(`byte ${this.#position} is c1, which is not a type`);
       case CODES.false:
         return 'false';
@@ -126,7 +127,7 @@ class MessagePackReader {
 
   #readMapEntry(depth: number): string {
     const key = this.#readValue(depth);
-    // A JSON key must be a string. Each level of keys inside keys would double its escapes.
+    // JSON needs quoted keys. Nested ones are refused, as each level would double the escapes.
     const isNested = key.startsWith('[') || (key.startsWith('{') && !BYTES_JSON.test(key));
     if (isNested) throw new FormatError('a map has a key that JSON cannot show');
     const quotedKey = key.startsWith('"') ? key : JSON.stringify(key);
@@ -168,7 +169,7 @@ class MessagePackReader {
   }
 }
 
-/** JSON has no numbers for NaN and the infinities. */
+/** Quotes a formatted NaN or infinity, because JSON has no numbers for them. */
 function quoteUnlessFinite(text: string): string {
   return Number.isFinite(Number(text)) ? text : `"${text}"`;
 }

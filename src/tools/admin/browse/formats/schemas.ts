@@ -64,6 +64,7 @@ export class SchemaDecoder {
    * without decoding.
    */
   runWithTimeLimit<Result>(scan: () => Result): Result {
+    // Without schemas, nothing is decoded, so the code of the formats need not be loaded.
     if (this.schemas.byId.size === 0) return scan();
     try {
       return loadJobs().withTimeLimit(scan);
@@ -79,11 +80,11 @@ export class SchemaDecoder {
   findFrame(record: SearchableRecord, part: Part): Frame | undefined {
     const headerName = getSchemaHeaderName(part);
     // A record can have millions of headers. Only the last one with this name counts.
-    let headers: BatchRecord['headers'] = [];
+    let lastHeader: BatchRecord['headers'][number] | undefined;
     for (const header of record.eachHeader()) {
-      if (header.key === headerName) headers = [header];
+      if (header.key === headerName) lastHeader = header;
     }
-    return parseFrame(record[part], headers, part);
+    return parseFrame(record[part], lastHeader ? [lastHeader] : [], part);
   }
 
   /** Decodes a payload to JSON, or returns why it cannot. An unknown id can set `needsSchemas`. */
