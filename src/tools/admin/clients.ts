@@ -69,6 +69,7 @@ const MIN_BATCHES_FOR_HINT = 100;
 export async function listClients(client: ClusterClient): Promise<Clients> {
   const inspection = await inspectAll(client, { kind: 'clients' });
   const queriedIds = [...inspection.reports, ...inspection.failures].map(({ nodeId }) => nodeId);
+  // Metadata omits fenced brokers, but the user should know that their clients are missing.
   const fencedIds = await listFencedBrokers(client);
   const fencedFailures = fencedIds
     .filter((nodeId) => !queriedIds.includes(nodeId))

@@ -124,7 +124,10 @@ export class ClusterClient {
     return metadata;
   }
 
-  /** Tries one broker after another. Rejects with the first error if none responds. */
+  /**
+   * Tries one broker after another, and rejects with the first error if none responds. A broker
+   * that is both a bootstrap server and in the metadata can be tried more than once.
+   */
   async sendToAny<A extends AnyApi>(api: A, body: Body<A>): Promise<ResponseOf<A>> {
     const candidates = [...this.transport.bootstrap, ...this.#brokers];
     if (this.#preferredBroker !== undefined) candidates.unshift(this.#preferredBroker);
@@ -152,6 +155,7 @@ export class ClusterClient {
   ): Promise<ResponseOf<A>> {
     const node = this.#brokers.find((broker) => broker.id === id);
     if (node !== undefined) return this.#send(node, api, body, maxVersion);
+    // LEADER_NOT_AVAILABLE is retriable, so `retry` waits for the broker or a new leader.
     const message = id < 0 ? 'a partition has no leader' : `broker ${id} is not running`;
     throw new ApiError(Errors.LEADER_NOT_AVAILABLE, message);
   }

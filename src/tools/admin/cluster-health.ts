@@ -37,7 +37,7 @@ export interface VoterHealth {
   readonly lag: number | null;
 }
 
-/** From worst to best. Without a quorum, an unreachable leader stays the leader. */
+/** From worst to best. `leader-unreachable` lasts until a controller replaces the leader. */
 const CONDITIONS = ['offline', 'leader-unreachable', 'under-replicated', 'healthy'] as const;
 export type Condition = (typeof CONDITIONS)[number];
 
@@ -108,6 +108,7 @@ export async function probeBrokers(
   const probedIds = new Set(brokers.map(({ id }) => id));
   for (const { brokerId: id, host, port, rack, isFenced } of cluster.brokers) {
     if (probedIds.has(id)) continue;
+    // A broker that is not fenced has joined since `metadata` was fetched.
     brokers.push({ id, address: `${host}:${port}`, rack, state: isFenced ? 'fenced' : 'running' });
   }
   return brokers;
@@ -171,10 +172,10 @@ export async function assessPartitions(
   const topics = await sortInTurns(clock, metadata.topics, (left, right) =>
     (left.name ?? '') < (right.name ?? '') ? -1 : 1,
   );
-  return inTurns(clock, countPartitions(topics, runningBrokers, query));
+  return inTurns(clock, assessInSteps(topics, runningBrokers, query));
 }
 
-function* countPartitions(
+function* assessInSteps(
   topics: ClusterMetadata['topics'],
   runningBrokers: ReadonlySet<NodeId>,
   { isWanted, limit }: PartitionQuery,

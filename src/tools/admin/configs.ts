@@ -41,6 +41,8 @@ const SOURCES = [
 ] as const;
 export type ConfigSource = (typeof SOURCES)[number];
 
+/** The name of the broker resource whose settings apply to all brokers. */
+const ALL_BROKERS = 'default';
 const CONFIG_OPERATIONS = { set: 0, delete: 1 };
 
 export interface ConfigValue {
@@ -126,7 +128,7 @@ const decodeSource = (code: number): ConfigSource => SOURCES[code] ?? 'unknown';
 const encodeResource = ({ type, name }: Resource) => ({
   resourceType: RESOURCE_TYPES[type],
   // In the protocol, the empty name stands for the defaults of all brokers.
-  resourceName: type === 'broker' && name === 'default' ? '' : name,
+  resourceName: type === 'broker' && name === ALL_BROKERS ? '' : name,
 });
 
 function checkConfigResult<Result extends { errorCode: number }>(
@@ -147,7 +149,7 @@ async function sendConfigRequest<A extends AnyApi>(
   api: A,
   request: RequestDraft<A>,
 ): Promise<ResponseOf<A>> {
-  const isSingleBroker = (type === 'broker' || type === 'broker-logger') && name !== 'default';
+  const isSingleBroker = (type === 'broker' || type === 'broker-logger') && name !== ALL_BROKERS;
   if (!isSingleBroker) return client.sendToAny(api, request);
 
   const { brokers } = await client.fetchMetadata([]);

@@ -18,6 +18,7 @@ type TopicOverrides = ReadonlyMap<string, string | null>;
 
 /** With these settings, Kafka accepts DeleteRecords, but still deletes nothing by itself. */
 const TEMPORARY_OVERRIDES: TopicOverrides = new Map([
+  // The undo command must restore this first, or the old retention could delete records.
   ['cleanup.policy', 'compact,delete'],
   ['retention.ms', '-1'],
   ['retention.bytes', '-1'],
@@ -28,9 +29,9 @@ const HIGH_WATERMARK = -1n;
 /**
  * Empties all partitions of a topic, or only `partition` (KIP-107). Waits for leaders.
  *
- * Brokers refuse to empty a compacted topic, except for ottla's own console. In that case this
- * function applies `TEMPORARY_OVERRIDES` in one request. If the old settings are never restored,
- * the topic still behaves as before. `onBeforeChange` gets the shell command that restores them.
+ * If the brokers refuse because the topic is compacted, this applies `TEMPORARY_OVERRIDES`, deletes
+ * the records, and restores the settings. An interruption leaves the overrides, which are harmless.
+ * `onBeforeChange` gets the shell command that undoes them.
  */
 export async function emptyTopic(
   client: ClusterClient,
@@ -115,7 +116,6 @@ async function restoreOverrides(
   }
 }
 
-/** The command restores the policy first. Otherwise the old retention could delete records. */
 function formatUndoCommand(topic: string, overrides: TopicOverrides): string {
   const commands = Array.from(TEMPORARY_OVERRIDES.keys(), (name) => {
     const value = overrides.get(name) ?? null;

@@ -19,6 +19,7 @@ import { ISOLATION_LEVELS, type PartitionState } from './partitions';
 /** The next offset to read in a partition, and where to stop. */
 export interface Cursor extends TopicPartition {
   offset: Offset;
+  /** The exclusive end. Without `stopsAtEnd`, the fetcher replaces it with Infinity. */
   readonly end: Offset;
 }
 
@@ -120,7 +121,7 @@ export class Fetcher {
 
   /**
    * Finishes the partitions whose remaining offsets compaction has removed. If an open transaction
-   * follows them, only a `read_uncommitted` Fetch shows that.
+   * follows the gap, a `read_committed` Fetch stays empty, so this uses `read_uncommitted`.
    */
   async skipFinalGaps(): Promise<void> {
     for (const result of await this.#fetchAll({ maxWaitMs: 0, isReadCommitted: false })) {

@@ -18,7 +18,7 @@ import { decodeAssignedPartitions } from './groups';
 import { commitOffsets, type PartitionOffset } from './offsets';
 import { fetchPartitionsOfTopics } from './partitions';
 
-export interface Membership {
+export interface GroupMemberOptions {
   readonly group: string;
   readonly sessionTimeoutMs: number;
   /**
@@ -34,6 +34,8 @@ interface MemberAssignment {
   readonly topics: readonly string[];
   readonly assignedPartitions: { topic: string; partitions: number[] }[];
 }
+
+type MemberStatus = 'ok' | 'rejoin';
 
 const HEARTBEAT_INTERVAL_MS = 1_000;
 /** The default of `max.poll.interval.ms`. */
@@ -64,7 +66,7 @@ export class GroupMember {
 
   constructor(
     private readonly client: ClusterClient,
-    private readonly membership: Membership,
+    private readonly options: GroupMemberOptions,
   ) {}
 
   /** Joins the group, waits for the rebalance, and returns the partitions of this member. */
@@ -83,13 +85,13 @@ export class GroupMember {
   }
 
   /** Sends a heartbeat if one is due. `rejoin` means that the assignment is no longer valid. */
-  async heartbeat(): Promise<'ok' | 'rejoin'> {
-    const { client, membership } = this;
+  async heartbeat(): Promise<MemberStatus> {
+    const { client, options } = this;
     const nowMs = client.platform.clock.monotonicMs();
     if (nowMs < this.#nextHeartbeatMs) return 'ok';
 
     const request = { ...this.#identity, generationId: this.#generationId };
-    const response = await client.sendToCoordinator('group', membership.group, Heartbeat, request);
+    const response = await client.sendToCoordinator('group', options.group, Heartbeat, request);
     const status = this.#handleResponse(response);
     if (status === 'rejoin' || (await this.#haveTopicsChanged())) return 'rejoin';
 
@@ -104,7 +106,7 @@ export class GroupMember {
 
     const member = { memberId: this.#memberId, generationIdOrMemberEpoch: this.#generationId };
     try {
-      await commitOffsets(this.client, this.membership.group, offsets, member);
+      await commitOffsets(this.client, this.options.group, offsets, member);
       return true;
     } catch (error) {
       if (error instanceof ApiError && REJOIN_ERRORS.includes(error.code)) return false;
@@ -123,12 +125,12 @@ export class GroupMember {
   }
 
   get #identity() {
-    return { groupId: this.membership.group, memberId: this.#memberId };
+    return { groupId: this.options.group, memberId: this.#memberId };
   }
 
   async #sendJoinGroup(): Promise<ResponseOf<typeof JoinGroup>> {
-    const { group, sessionTimeoutMs } = this.membership;
-    this.#subscribedTopics = await this.membership.listTopics();
+    const { group, sessionTimeoutMs } = this.options;
+    this.#subscribedTopics = await this.options.listTopics();
     const subscription = { topics: this.#subscribedTopics, userData: null };
     const metadata = encodeSubscription(subscription, CONSUMER_PROTOCOL_VERSION);
     return this.client.sendToCoordinator('group', group, JoinGroup, {
@@ -143,7 +145,7 @@ export class GroupMember {
   async #sendSyncGroup(
     joinResponse: ResponseOf<typeof JoinGroup>,
   ): Promise<ResponseOf<typeof SyncGroup>> {
-    return this.client.sendToCoordinator('group', this.membership.group, SyncGroup, {
+    return this.client.sendToCoordinator('group', this.options.group, SyncGroup, {
       ...this.#identity,
       generationId: joinResponse.generationId,
       protocolType: joinResponse.protocolType,
@@ -153,16 +155,16 @@ export class GroupMember {
   }
 
   /** Drops an expired member id, and throws the errors that rejoining does not fix. */
-  #handleResponse(response: { readonly errorCode: number }): 'ok' | 'rejoin' {
+  #handleResponse(response: { readonly errorCode: number }): MemberStatus {
     if (response.errorCode === Errors.UNKNOWN_MEMBER_ID) this.#memberId = NO_MEMBER_ID;
     if (REJOIN_ERRORS.includes(response.errorCode)) return 'rejoin';
-    checkResult(response, `group ${this.membership.group}`);
+    checkResult(response, `group ${this.options.group}`);
     return 'ok';
   }
 
   /** In the classic protocol, the members must notice new topics and partitions themselves. */
   async #haveTopicsChanged(): Promise<boolean> {
-    const topics = await this.membership.listTopics();
+    const topics = await this.options.listTopics();
     if (topics.join(',') !== this.#subscribedTopics.join(',')) return true;
     if (this.#groupTopics.length === 0) return false;
     const partitions = await fetchPartitionsOfTopics(this.client, this.#groupTopics);
