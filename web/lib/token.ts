@@ -1,5 +1,5 @@
 /** The access token that each request needs. It lives in session storage, never in a cookie. */
-import { signal } from '@preact/signals';
+import { batch, signal } from '@preact/signals';
 
 const STORAGE_KEY = 'ottla-token';
 const CHANNEL_NAME = 'ottla-token';
@@ -16,8 +16,11 @@ export const isTokenRejected = signal(false);
 /** Stores a new token, which counts as valid until the server rejects it. */
 export function setToken(value: string): void {
   sessionStorage.setItem(STORAGE_KEY, value);
-  token.value = value;
-  isTokenRejected.value = false;
+  // Subscribers must not see the new token together with the rejection of the old one.
+  batch(() => {
+    token.value = value;
+    isTokenRejected.value = false;
+  });
 }
 
 /** Tells whether the tab has a token that it can send and that the server has not rejected. */
