@@ -1,5 +1,6 @@
 /** Controls that copy text to the clipboard. */
 import { useEffect, useState } from 'preact/hooks';
+import { writeToClipboard } from '../lib/clipboard';
 import { Button, type IconName } from './controls';
 
 /** What a button shows, and tells screen readers, after a click. */
@@ -73,17 +74,4 @@ export function Code({ text, label = 'Copy' }: CodeProps) {
       <CopyButton text={text} label={label} />
     </div>
   );
-}
-
-async function writeToClipboard(text: string): Promise<void> {
-  if (isSecureContext) return navigator.clipboard.writeText(text);
-
-  // The Clipboard API requires HTTPS or localhost. Elsewhere, only `execCommand` can copy.
-  const handleCopy = (event: ClipboardEvent) => {
-    event.clipboardData?.setData('text/plain', text);
-    event.preventDefault();
-  };
-  document.addEventListener('copy', handleCopy, { once: true });
-  const isCopied = document.execCommand('copy');
-  if (!isCopied) throw new Error('the browser did not allow copying');
 }
