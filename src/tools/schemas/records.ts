@@ -5,6 +5,7 @@
 import { groupBy } from '../../base/group-by';
 import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
+import { sumBy } from '../../base/sum';
 import type { ValueType } from '../../base/value-types';
 import type { Offload } from '../../platform/platform';
 import { maxRecordMemoryBytes } from '../../platform/process/memory-limit';
@@ -13,8 +14,6 @@ import { measureSource, SchemaError, type SchemaSource } from './formats/format'
 import type { Decoded, Sample } from './formats/jobs';
 import { type Frame, prependSchemaId, type SchemaId } from './frame';
 import { SchemaWorker } from './schema-worker';
-
-export type { KnownSchema };
 
 /** Binary keys that only look as if they had an id can name any number of unknown schemas. */
 const MAX_REFUSED_IDS = 100;
@@ -44,14 +43,15 @@ export interface SchemaChoice {
 /** What all schemas share during one call of `decode`. */
 interface DecodeProgress {
   remainingJsonLength: number;
-  /** Once this is set, it is the result of all remaining records. */
+  /** Once this is set, it is the result of all remaining records that have a schema. */
   abortResult?: Decoded;
 }
 
-/** Decodes and encodes records. It caches schemas, as only an import changes what an id means. */
+/** Decodes and encodes records. It caches the schema of each id for decoding. */
 export class RecordCodec {
   readonly #worker: SchemaWorker;
   readonly #cache = new Map<SchemaId, KnownSchema>();
+  /** This is an upper bound, because concurrent fetches of one id each add its length. */
   #cachedLength = 0;
 
   constructor(
@@ -104,7 +104,7 @@ export class RecordCodec {
     return this.#worker.sample(source, choice.message);
   }
 
-  /** Empties the cache. Call it when ids may have changed their meaning. */
+  /** Empties the cache. Call it when ids may have new meanings, as after importing schemas. */
   clearCache(): void {
     this.#cache.clear();
     this.#cachedLength = 0;
@@ -133,6 +133,7 @@ export class RecordCodec {
       }
     } catch (error) {
       if (!(error instanceof SchemaError)) throw error;
+      // This also skips the other schemas, each of which could exhaust the worker again.
       const problem = `ottla gave up at the records with the id ${id}. ${error.message}`;
       progress.abortResult = { problem };
     }
@@ -145,10 +146,14 @@ export class RecordCodec {
     let refusedCount = 0;
     let abortResult: NoSchema | undefined;
     for (const id of ids) {
+      const knownResult = this.#cache.get(id) ?? abortResult;
+      if (knownResult !== undefined) {
+        schemas.set(id, knownResult);
+        continue;
+      }
+
       try {
-        let schema = this.#cache.get(id) ?? abortResult;
-        schema ??= await this.#fetchAndCache(id);
-        schemas.set(id, schema);
+        schemas.set(id, await this.#fetchAndCache(id));
       } catch (error) {
         if (!(error instanceof OperatorError)) throw error;
         schemas.set(id, explainMissingSchema(id, error));
@@ -157,7 +162,7 @@ export class RecordCodec {
         else abortResult = { problem: error.message };
       }
       if (refusedCount === MAX_REFUSED_IDS) {
-        abortResult ??= { problem: `ottla gave up after ${MAX_REFUSED_IDS} ids without a schema.` };
+        abortResult = { problem: `ottla gave up after ${MAX_REFUSED_IDS} ids without a schema.` };
       }
     }
     return schemas;
@@ -186,7 +191,7 @@ export function explainMissingSchema(id: SchemaId, error: OperatorError): NoSche
 }
 
 function computeJsonBudget(frames: readonly Frame[]): number {
-  const payloadBytes = frames.reduce((sum, { payload }) => sum + payload.length, 0);
+  const payloadBytes = sumBy(frames, ({ payload }) => payload.length);
   return Math.min(BASE_JSON_BUDGET + JSON_BUDGET_PER_BYTE * payloadBytes, maxRecordMemoryBytes());
 }
 

@@ -45,6 +45,7 @@ export const schemaTask: OffloadTask<JobRequest, JobReply> = {
   isLarge({ job, input: [source] }) {
     // Records come in many jobs, and only the process for small tasks caches their schema.
     if (job === 'decode' || job === 'encode') return false;
+    // Of two schemas that are compared, only the reader is measured.
     return measureSource(source) > MAX_SMALL_SCHEMA_LENGTH;
   },
 
@@ -52,6 +53,7 @@ export const schemaTask: OffloadTask<JobRequest, JobReply> = {
     // The parent process imports this file too, but does not need the formats.
     const { JOBS, withTimeLimit }: typeof Jobs = require('./formats/jobs');
     try {
+      // The compiler cannot tie `input` to `job`, so it would reject a direct call.
       return { output: withTimeLimit(() => Reflect.apply(JOBS[job], undefined, input)) };
     } catch (error) {
       if (error instanceof SchemaError) return { schemaError: error.message };
@@ -149,6 +151,7 @@ function translateWorkerError(error: unknown, source: SchemaSource): unknown {
   if (error instanceof WorkerTimeoutError) {
     return new SchemaError(`The schema is too complex: ${error.message}.${hint}`);
   }
+  // Whatever has ended the process, this assumes that it ran out of memory.
   if (error instanceof WorkerCrashError) {
     return new SchemaError(`The schema is too complex: it needs too much memory.${hint}`);
   }

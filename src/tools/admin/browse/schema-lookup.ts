@@ -4,9 +4,9 @@
  */
 import { OperatorError } from '../../../base/operator-error';
 import type { Clock } from '../../../platform/platform';
-import { type RegistryClient, RegistryError } from '../../schemas/client';
+import { type KnownSchema, type RegistryClient, RegistryError } from '../../schemas/client';
 import { PARTS, type Part, type SchemaId } from '../../schemas/frame';
-import { explainMissingSchema, type KnownSchema, type NoSchema } from '../../schemas/records';
+import { explainMissingSchema, type NoSchema } from '../../schemas/records';
 import type { NeededIds, Schemas } from './formats/schemas';
 
 /** An item of the registry's list of ids or versions. A missing or invalid field is undefined. */

@@ -1,4 +1,4 @@
-/** Parses schemas of any format, and keeps the latest ones, because many jobs use the same. */
+/** Parses schemas of any format, and caches them, because many jobs use the same schema. */
 import type * as Avro from './avro';
 import { type Schema, SchemaError, type SchemaSource } from './format';
 import type * as JsonSchema from './json-schema';
@@ -7,7 +7,7 @@ import type * as Protobuf from './protobuf';
 /** Limits the characters of all cached sources. Parsed schemas take far more memory than that. */
 const MAX_TOTAL_LENGTH = 512 * 1024;
 
-/** A cache that evicts its oldest schemas. It keeps the newest one, however large that is. */
+/** A first-in, first-out cache. It keeps the newest schema, however large that is. */
 export class SchemaCache {
   /** The keys are the sources as JSON, oldest first. */
   readonly #schemas = new Map<string, Schema>();

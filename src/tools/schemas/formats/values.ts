@@ -8,7 +8,7 @@ import { toDate } from '../../../platform/clock/to-date';
 import { abbreviate, DataError } from './format';
 import { isObject, type Json, JsonNumber, printJson } from './json';
 
-/** Matches base64 in the standard or the URL-safe alphabet. */
+/** Matches base64 in the standard or the URL-safe alphabet, without checking its length. */
 const BASE64 = /^[\w+/-]*={0,2}$/;
 /** With the flag `u`, a valid pair is one code point, so this matches only half of a pair. */
 const LONE_SURROGATE = /\p{Surrogate}/u;
@@ -19,9 +19,10 @@ const SIGNIFICANT_DIGITS = /[1-9](?:[\d.]*[1-9])?/;
 /** The most digits that `toPrecision` supports. */
 const MAX_PRECISION = 100;
 
-/** Captures an ISO 8601 time up to the minute, and then its optional second, fraction and zone. */
-const ISO_TIME =
-  /^((?:\d{4}|[+-]\d{6})-\d\d-\d\dT\d\d:\d\d)(?:(:\d\d)(?:\.(\d+))?)?(Z|[+-]\d\d:\d\d)?$/;
+const ISO_DATE = /(?<date>(?:\d{4}|[+-]\d{6})-\d\d-\d\d)/;
+const ISO_CLOCK = /(?<hour>\d\d):(?<minute>\d\d)(?::(?<second>\d\d)(?:\.(?<fraction>\d+))?)?/;
+const ISO_ZONE = /(?<zone>Z|[+-]\d\d:\d\d)?/;
+const ISO_TIME = new RegExp(`^${ISO_DATE.source}T${ISO_CLOCK.source}${ISO_ZONE.source}$`);
 /** A Date can be this far from 1970. */
 const MAX_TIME_MS = 8.64e15;
 
@@ -94,16 +95,16 @@ export function formatIsoTime(seconds: number): string | undefined {
 
 /** Reads a string in ISO 8601. Returns undefined for any other value, or an impossible date. */
 export function readTimeJson(value: Json): ParsedTime | undefined {
-  const match = typeof value === 'string' ? ISO_TIME.exec(value) : null;
-  if (match === null) return undefined;
+  const parts = typeof value === 'string' ? ISO_TIME.exec(value)?.groups : undefined;
+  if (parts === undefined) return undefined;
 
-  const [, upToMinute, second = ':00', fractionDigits = '0', zone = ''] = match;
-  const localTime = `${upToMinute}${second}`;
+  const { date, hour, minute, second = '00', fraction = '0', zone = '' } = parts;
+  const localTime = `${date}T${hour}:${minute}:${second}`;
   const seconds = Date.parse(localTime + (zone || 'Z')) / 1000;
   // Date.parse takes February 30 for a day in March.
   const isRealDate = formatIsoTime(Date.parse(`${localTime}Z`) / 1000) === localTime;
   if (Number.isNaN(seconds) || !isRealDate) return undefined;
-  return { seconds, fraction: `0.${fractionDigits}`, zone };
+  return { seconds, fraction: `0.${fraction}`, zone };
 }
 
 /** Appends a field's name or an index to a path such as `items[0].price`. The root's is empty. */

@@ -3,6 +3,7 @@
  * schemas from `SchemaLookup`, and reports the ids that it still needs.
  */
 import type { BatchRecord } from '../../../../protocol/records/record';
+import type { KnownSchema } from '../../../schemas/client';
 import { SchemaError, type SchemaType } from '../../../schemas/formats/format';
 import type * as Jobs from '../../../schemas/formats/jobs';
 import {
@@ -12,7 +13,7 @@ import {
   parseFrame,
   type SchemaId,
 } from '../../../schemas/frame';
-import type { KnownSchema, NoSchema } from '../../../schemas/records';
+import type { NoSchema } from '../../../schemas/records';
 import { type SearchableRecord, TOO_SLOW } from './format';
 
 export interface Schemas {

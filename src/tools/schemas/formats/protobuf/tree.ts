@@ -114,7 +114,7 @@ export function getSignature(rpc: Block): { request: Field; response: Field } {
   return { request, response };
 }
 
-/** Returns the value of an option. If it is set several times, the last value counts. */
+/** Returns the value of the last option that has `name` as the first part of its path. */
 export function findOption(options: readonly Option[], name: string): OptionValue | undefined {
   return options.filter(({ path }) => path[0] === name).at(-1)?.value;
 }
@@ -134,7 +134,7 @@ export function toList(value: OptionValue): OptionValue[] {
   return Array.isArray(value) ? value : [value];
 }
 
-/** Sets a key of the message. A key that is set again gets a list of all its values. */
+/** Sets a key. A repeated key gets a list of its values, and an existing list grows in place. */
 export function addValue(message: MessageValue, key: string, value: OptionValue): void {
   const earlierValue = message.get(key);
   if (earlierValue === undefined) {

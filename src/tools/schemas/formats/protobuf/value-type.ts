@@ -44,6 +44,7 @@ export function buildValueTypes(
 ): Map<DescMessage, ValueType> {
   const messages = listMessages(file);
   const table = tableOf<TypeNode>(messages, (node, getRow) => toForm(node, registry, getRow));
+  // `tableOf` gives the first rows to `messages`, in their order.
   return new Map(messages.map((message, row) => [message, { table, row }]));
 }
 
@@ -52,6 +53,7 @@ function toForm(node: TypeNode, registry: FileRegistry, getRow: GetRow): Form {
   if (node === 'envelope') {
     return { kind: 'record', fields: ENVELOPE_KEYS.map((key) => [key, getRow('untyped')]) };
   }
+  // `ScalarType` is a numeric enum. All remaining nodes are descriptors.
   if (typeof node === 'number') return toScalarForm(node);
   if (node.kind === 'field' || node.kind === 'extension') {
     return toFieldForm(node, registry, getRow);
@@ -91,10 +93,10 @@ function toAnyForm(registry: FileRegistry, getRow: GetRow): Form {
 function toMessageForm(message: DescMessage, registry: FileRegistry, getRow: GetRow): Form {
   const shortForm = SHORT_FORMS.get(message.typeName);
   if (shortForm?.kind !== undefined) return { kind: shortForm.kind };
-  // A wrapper has the type of its only field.
+  // A wrapper has the type of its only field, so this union has a single branch.
   if (shortForm !== undefined) return { kind: 'union', of: message.fields.map(getRow) };
 
-  // The table has each field under several keys.
+  // `getFieldTable` lists each field under several keys.
   const uniqueFields = new Set(getFieldTable(registry, message).values());
   const fields = Array.from(uniqueFields, (field) => [getJsonKey(field), getRow(field)] as const);
   fields.push([UNKNOWN_FIELDS_KEY, getRow(ScalarType.BYTES)]);

@@ -21,7 +21,7 @@ import { formatIsoTime, readBytesJson, readTimeJson, toBytesJson } from '../valu
  * so the usual fields can be missing or have other types.
  */
 interface ShortForm {
-  /** Tells searches what the short form means. A wrapper has the kind of its only field instead. */
+  /** Tells searches what the short form means. Only wrappers omit it, as their field decides. */
   readonly kind?: LogicalKind | 'string' | 'any';
   /** Names the valid values in an error message. */
   readonly description: string;
@@ -53,6 +53,7 @@ const TIMESTAMP: ShortForm = {
     const nanos = getNumber(fields, 'nanos');
     if (seconds === undefined || nanos === undefined) return undefined;
     if (!isInTimestampRange(seconds) || nanos < 0 || nanos >= NANOS_PER_SECOND) return undefined;
+    // A Date can hold every time in that range, so `formatIsoTime` has a result.
     return `${formatIsoTime(seconds)}${formatFraction(nanos)}Z`;
   },
   expand(json) {
