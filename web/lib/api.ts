@@ -9,7 +9,10 @@ import type { Failure } from '../../src/tools/console/failures';
 import { formatQuery, type Params } from './route';
 import { isTokenRejected, token } from './token';
 
-/** The type of a server value after JSON serialization, which turns bigints into strings. */
+/**
+ * The type of a server value after JSON serialization, which turns bigints into strings. Branded
+ * numbers and strings need their own branch, because they also extend `object`.
+ */
 export type Json<T> = T extends bigint
   ? string
   : T extends number | string
@@ -85,7 +88,8 @@ export async function post<T = unknown>(path: string, body: object): Promise<T> 
 
 /**
  * Yields the parsed lines of a stream in the chunks in which they arrive. Throws a RequestError if
- * the stream fails, after yielding all lines before the failure.
+ * the stream fails, after yielding all lines before the failure. A caller that stops reading early
+ * must abort `abortSignal` to close the connection.
  */
 export async function* streamLines<Line>(
   path: string,
@@ -119,7 +123,8 @@ async function sendRequest(path: string, query: Params, init: RequestInit): Prom
 
 /**
  * Awaits a network operation. If it fails or times out, sets `isOffline` and throws a RequestError.
- * If the caller cancelled it, rethrows the original error.
+ * Invalid JSON in a body counts as such a failure. If the caller cancelled the operation, rethrows
+ * the original error.
  */
 async function awaitOrMarkOffline<T>(
   operation: Promise<T>,
@@ -161,7 +166,7 @@ async function* parseLines<Line>(
     }
     const texts = (partialLine + chunk.slice(0, lastNewline)).split('\n');
     partialLine = chunk.slice(lastNewline + 1);
-    const lines = texts.filter((text) => text !== '').map((text) => JSON.parse(text));
+    const lines: Line[] = texts.filter((text) => text !== '').map((text) => JSON.parse(text));
 
     // The server sends the status before the first line, so a later failure is the last line.
     const lastLine: unknown = lines.at(-1);

@@ -20,7 +20,7 @@ export function formatNumber(value: number | string): string {
   return numericValue.toLocaleString('en-US');
 }
 
-/** Formats a count with its noun, for example `1 partition` or `1,204 records`. */
+/** Formats a count with thousands separators and its noun: `1 partition` or `1,204 records`. */
 export function pluralize(
   count: number,
   singularNoun: string,
@@ -88,6 +88,10 @@ export function formatTimeParts(timestampMs: number): TimeParts | undefined {
   };
 }
 
+function pad(value: number, digits = 2): string {
+  return String(value).padStart(digits, '0');
+}
+
 /**
  * Writes invisible characters as escapes, so that two different names cannot look the same because
  * of them. With `keepLines`, line feeds and tabs stay as they are.
@@ -98,10 +102,6 @@ export function escapeInvisible(text: string, { keepLines = false } = {}): strin
     if (character === '\t') return keepLines ? character : '\\t';
     return `\\u{${character.codePointAt(0)?.toString(16)}}`;
   });
-}
-
-function pad(value: number, digits = 2): string {
-  return String(value).padStart(digits, '0');
 }
 
 /** Names a partition as Kafka does: `orders-0`. The name is unique, so it can serve as a key. */

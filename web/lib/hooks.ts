@@ -39,7 +39,7 @@ export function useRead<T>(
   query: Params = {},
   intervalMs: number | typeof NO_POLLING = DEFAULT_POLL_INTERVAL_MS,
 ): ReadState<T> {
-  const url = `${path ?? ''}${formatQuery(query)}`;
+  const url = formatUrl(path, query);
   const [state, setState] = useState<WithUrl<ReadState<T>>>();
 
   const reportFailure = (error: Error) =>
@@ -48,6 +48,7 @@ export function useRead<T>(
       return { url, data: keepsData ? previous.data : undefined, error };
     });
 
+  // `actionCount` is a dependency only so that each action restarts the polling.
   useEffect(() => {
     if (path === undefined || !isTabVisible.value) return undefined;
     return startRepeating(async (stopSignal) => {
@@ -88,14 +89,15 @@ interface StreamHandle {
 
 /**
  * Passes the lines of a stream to `onLines` while `path` is defined. Connects again after a network
- * or server error, and when the tab becomes visible. Use at most one stream in a view.
+ * or server error, and when the tab becomes visible. It then sends the same query, so lines can
+ * repeat. Use at most one stream in a view.
  */
 export function useStream<Line>(
   path: string | undefined,
   query: Params,
   onLines: (lines: Line[]) => void,
 ): StreamHandle {
-  const url = `${path ?? ''}${formatQuery(query)}`;
+  const url = formatUrl(path, query);
   const latestOnLines = useLatest(onLines);
   const [lastOutcome, setLastOutcome] = useState<WithUrl<StreamOutcome>>();
   const outcome = lastOutcome?.url === url ? lastOutcome : undefined;
@@ -126,7 +128,7 @@ export function useStream<Line>(
 }
 
 interface ActionHandle<Args extends unknown[]> {
-  /** Runs the action unless `isBusy` is true. It never rejects, but sets `error`. */
+  /** Runs the action unless this render has `isBusy` set. It never rejects, but sets `error`. */
   readonly run: (...args: Args) => Promise<void>;
   readonly clearError: () => void;
   readonly isBusy: boolean;
@@ -170,6 +172,11 @@ export function isNotFoundError(error: unknown): boolean {
 function isServerError(error: unknown): boolean {
   if (!(error instanceof RequestError) || error.status === 'no-response') return false;
   return error.status >= MIN_SERVER_ERROR_STATUS;
+}
+
+/** Effects depend on this string instead of `query`, which is a new object on each render. */
+function formatUrl(path: string | undefined, query: Params): string {
+  return `${path ?? ''}${formatQuery(query)}`;
 }
 
 /**

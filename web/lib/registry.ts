@@ -58,7 +58,8 @@ export function getSchemaType({ schemaType }: Version): SchemaType {
 
 /**
  * Guesses the topic of a subject, which serializers name `TOPIC-key`, `TOPIC-value` or
- * `TOPIC-full.RecordName`. Returns undefined for any other name.
+ * `TOPIC-full.RecordName`. Any word after the last hyphen passes for a record name, so the topic
+ * may not exist. Returns undefined if the subject has no such suffix.
  */
 export function guessSubjectTopic(subject: string): string | undefined {
   return /^(?<topic>.+)-[\w.]+$/.exec(subject)?.groups?.topic;

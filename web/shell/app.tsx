@@ -57,6 +57,7 @@ function Console() {
 /** Lets the Down key focus the main list, unless the focus is already somewhere in the view. */
 function focusListOnArrowDown(event: KeyboardEvent): void {
   if (event.key !== 'ArrowDown' || isEventInside(event, 'main')) return;
+  // The main list is the table that fills its pane.
   const list = document.querySelector<HTMLElement>('.table.fills table');
   if (list === null) return;
   event.preventDefault();

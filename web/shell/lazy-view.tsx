@@ -17,6 +17,7 @@ export function LazyView({ view }: { view: View }) {
   }, []);
 
   // Browsers cache a failed import, so only a reload can retry it when the server is back.
+  // An import that failed while the server was up could fail again, and reload the page forever.
   useEffect(() => {
     if (loadError && wasOfflineOnMount && !isOffline.value) location.reload();
   }, [loadError, isOffline.value]);

@@ -26,7 +26,8 @@ export function Problems() {
   // If the cluster does not respond, the view already says so.
   if (report === undefined || error !== undefined) return null;
 
-  // The detail pane of a group explains that group's problem itself.
+  // The detail pane of a group explains that group's problem itself. A problem without a group has
+  // null, which never equals `openGroup`.
   const openGroup = route.value.view === 'groups' ? getParam('group') : undefined;
   const activeProblems = report.problems.filter(
     (problem) => problem.group !== openGroup && !dismissedKeys.includes(getProblemKey(problem)),

@@ -2,8 +2,17 @@
 import { useState } from 'preact/hooks';
 import { formatRounded, formatTimeParts } from '../lib/format';
 
-/** A sample, in the compact form in which the server sends it. A null value leaves a gap. */
+/** A value at a time, in the compact form that the server sends. A null value leaves a gap. */
 export type Point = readonly [timeMs: number, value: number | null];
+
+/** A `Point` with its position in the chart. */
+interface Sample {
+  readonly timeMs: number;
+  /** The position on the time axis, from 0 for the first sample to 1 for the last. */
+  readonly timeFraction: number;
+  /** Undefined for a gap. */
+  readonly value: number | undefined;
+}
 
 /** The width and height of the SVG coordinate system, which the styles stretch to fit. */
 const PLOT_SIZE = 100;
@@ -12,11 +21,11 @@ const MIN_SAMPLES_FOR_LINE = 2;
 interface ChartProps {
   /** The name of the value, for example `Unread`. */
   label: string;
-  /** The samples, oldest first. */
+  /** The points must be in order, oldest first. */
   points: readonly Point[];
 }
 
-/** A chart with axes. Its caption shows the value under the pointer, or else the latest value. */
+/** A chart with axes. Its caption shows the first value from the pointer on, or the latest. */
 export function Chart({ label, points }: ChartProps) {
   // The pointer's position in the plot, from 0 at the left edge to 1 at the right.
   const [pointerFraction, setPointerFraction] = useState<number>();
@@ -56,6 +65,7 @@ export function Chart({ label, points }: ChartProps) {
         {samples.length < MIN_SAMPLES_FOR_LINE && (
           <small>The chart grows over the next minutes.</small>
         )}
+        {/* The styles draw this element as a vertical line. */}
         {hoveredSample && <i style={{ left: `${100 * hoveredSample.timeFraction}%` }} />}
       </div>
       <div class="chart-times">
@@ -76,14 +86,6 @@ export function Sparkline({ points = [] }: { points: readonly Point[] | undefine
       <Plot samples={samples} axisMax={maxValue} />
     </span>
   );
-}
-
-interface Sample {
-  readonly timeMs: number;
-  /** The position on the time axis, from 0 for the first sample to 1 for the last. */
-  readonly timeFraction: number;
-  /** Undefined for a gap. */
-  readonly value: number | undefined;
 }
 
 function toSamples(points: readonly Point[]): Sample[] {

@@ -1,6 +1,11 @@
-/** The basic controls: icons, buttons, the search box, checkboxes and drop-down lists. */
-import type { ButtonHTMLAttributes, ComponentChildren, InputHTMLAttributes } from 'preact';
-import { useId, useRef } from 'preact/hooks';
+/** The basic controls, such as buttons and inputs, and `IfWritable`, which hides actions. */
+import type {
+  ButtonHTMLAttributes,
+  ComponentChildren,
+  InputHTMLAttributes,
+  TargetedKeyboardEvent,
+} from 'preact';
+import { useId } from 'preact/hooks';
 import { getServerInfo } from '../lib/info';
 import { useShortcut } from '../lib/keyboard';
 
@@ -66,10 +71,9 @@ interface SearchProps {
  * moves on to the table that it filters.
  */
 export function Search({ label, value, onInput, onEnter }: SearchProps) {
-  const inputRef = useRef<HTMLInputElement>(null);
   useShortcut('/', selectFirstSearchBox);
 
-  const handleKeyDown = (event: KeyboardEvent) => {
+  const handleKeyDown = (event: TargetedKeyboardEvent<HTMLInputElement>) => {
     if (event.key === 'Enter') {
       event.preventDefault();
       onEnter?.();
@@ -78,7 +82,8 @@ export function Search({ label, value, onInput, onEnter }: SearchProps) {
       onInput('');
     } else if (event.key === 'ArrowDown') {
       event.preventDefault();
-      const container = inputRef.current?.closest('.section, .detail, .page');
+      // These are the classes of `Section`, `Detail` and `Page` in `layout.tsx`.
+      const container = event.currentTarget.closest('.section, .detail, .page');
       container?.querySelector('table')?.focus();
     }
   };
@@ -87,7 +92,6 @@ export function Search({ label, value, onInput, onEnter }: SearchProps) {
     <div class="search">
       <Icon name="search" />
       <input
-        ref={inputRef}
         type="search"
         aria-label={label}
         placeholder={label}

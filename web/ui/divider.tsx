@@ -39,8 +39,8 @@ export function Divider() {
         event.currentTarget.setPointerCapture(event.pointerId);
       }}
       onPointerMove={({ currentTarget, pointerId, clientX }) => {
-        if (currentTarget.hasPointerCapture(pointerId))
-          saveDetailWidth(windowWidthPx.value - clientX);
+        const isDragging = currentTarget.hasPointerCapture(pointerId);
+        if (isDragging) saveDetailWidth(windowWidthPx.value - clientX);
       }}
     />
   );

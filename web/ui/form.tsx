@@ -44,6 +44,7 @@ export function Form({
 }: FormProps) {
   const action = useAction(onSubmit);
   const formRef = useRef<HTMLFormElement>(null);
+  const buttonRowRef = useRef<HTMLDivElement>(null);
 
   useLayoutEffect(() => {
     if (onCancel === undefined) return undefined;
@@ -55,8 +56,7 @@ export function Form({
 
   // An error pushes the buttons down, possibly out of sight.
   useLayoutEffect(() => {
-    const buttonRow = formRef.current?.lastElementChild;
-    if (action.error) buttonRow?.scrollIntoView({ block: 'nearest' });
+    if (action.error) buttonRowRef.current?.scrollIntoView({ block: 'nearest' });
   }, [action.error]);
 
   const handleSubmit = (event: Event) => {
@@ -76,7 +76,7 @@ export function Form({
       {children}
       {effect && <Notice tone={isDestructive ? 'warning' : 'neutral'}>{effect}</Notice>}
       <ErrorBox error={action.error} />
-      <div class="row">
+      <div ref={buttonRowRef} class="row">
         <Button
           type="submit"
           kind={isDestructive ? 'danger' : 'primary'}
@@ -157,6 +157,7 @@ export function TextField({
     return <input {...attributes} />;
   };
 
+  // Inside the label of a `Field`, the hint would become part of the accessible name.
   return (
     <div class="field">
       <label for={id}>{label}</label>

@@ -155,9 +155,10 @@ export function Tabs<Tab extends string>({ label, tabs, value, onChange }: TabsP
 
   const moveSelection = (step: -1 | 1) => {
     const index = (names.indexOf(value) + step + names.length) % names.length;
-    const button = listRef.current?.querySelectorAll('button')[index];
-    button?.focus();
-    button?.click();
+    const nextTab = names[index];
+    invariant(nextTab !== undefined, 'a row that receives keys has a tab');
+    listRef.current?.querySelectorAll('button')[index]?.focus();
+    onChange(nextTab);
   };
 
   const handleKeyDown = ({ key }: KeyboardEvent) => {

@@ -36,6 +36,7 @@ interface NameLinkProps {
   to: string;
 }
 
+/** A `Name` that is a link. */
 export function NameLink({ text, to }: NameLinkProps) {
   // Without a label, screen readers would read the head and the tail as two words.
   const label = text === '' ? undefined : formatName(text);

@@ -1,5 +1,6 @@
 /** Defines the columns of a `Table`, and decides which of them fit into the available width. */
 import type { ComponentChildren } from 'preact';
+import { sumBy } from '../../../src/base/sum';
 
 /** What a column sorts by. Strings sort in natural order, and null always comes last. */
 export type SortKey = number | string | null;
@@ -52,9 +53,8 @@ export function getMinTableWidthPx<Row>(columns: readonly Column<Row>[]): number
 
 /** Adds up the widths in pixels. A flexible column counts as `flexibleScale` times its minimum. */
 function sumWidths<Row>(columns: readonly Column<Row>[], flexibleScale = 1): number {
-  let totalPx = 0;
-  for (const { width, minWidth = DEFAULT_MIN_WIDTH_PX } of columns) {
-    totalPx += width ?? flexibleScale * minWidth;
-  }
-  return totalPx;
+  return sumBy(
+    columns,
+    ({ width, minWidth = DEFAULT_MIN_WIDTH_PX }) => width ?? flexibleScale * minWidth,
+  );
 }

@@ -46,6 +46,7 @@ export function useSortedRows<Row>(
   const lastRender = useRef({ rows, route: route.value });
 
   // `columns` and `getKey` are new on each render, so as dependencies they would defeat the memo.
+  // So if `sortBy` reads data outside its row, a change of that data alone does not sort again.
   const orderedRows = useMemo(() => {
     const sortedRows = order ? sortRows(rows, columns, order) : rows;
     if (!isFrozen) return sortedRows;
@@ -54,9 +55,9 @@ export function useSortedRows<Row>(
     const hasNavigated = lastRender.current.route !== route.value;
     // The response to a search can arrive long after the URL has changed. It shows as a
     // different number of rows while the search box has the focus.
-    const isSearchResult =
+    const looksLikeSearchResult =
       rows.length !== previousRows.length && document.activeElement?.matches('.search input');
-    if (hasNavigated || isSearchResult) return sortedRows;
+    if (hasNavigated || looksLikeSearchResult) return sortedRows;
     return restoreOrder(sortedRows, previousRows, getKey);
   }, [rows, order?.columnTitle, order?.direction, isFrozen]);
 
