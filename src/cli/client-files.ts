@@ -3,11 +3,11 @@
  * that clients connect with. The next start reads these files, so that passwords and certificates
  * stay the same.
  */
-import { X509Certificate } from 'node:crypto';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join, relative, resolve } from 'node:path';
+import { join, relative, resolve, sep } from 'node:path';
 import { invariant } from '../base/invariant';
 import { errorMessage } from '../base/system-error';
 import { UNITS_MS, wallMs } from '../base/times';
@@ -111,7 +111,8 @@ export function writeClientFiles(
 /** Makes a path relative to the current directory, unless it lies outside of that. */
 export function shortenPath(path: string): string {
   const relativePath = relative(process.cwd(), path);
-  return relativePath.startsWith('..') ? path : relativePath;
+  const [firstSegment] = relativePath.split(sep);
+  return firstSegment === '..' ? path : relativePath;
 }
 
 function checkNoStoreSettings(properties: Properties): void {
@@ -202,7 +203,10 @@ function chooseCertificate(
   );
 }
 
-/** Returns the certificate of an earlier start, unless it expires soon or lacks one of `hosts`. */
+/**
+ * Returns the certificate of an earlier start, unless it expires soon, lacks one of `hosts`, or
+ * does not match the stored key and CA.
+ */
 function readReusableCertificate(
   dir: string,
   hosts: readonly string[],
@@ -221,7 +225,8 @@ function readReusableCertificate(
     const isUsable =
       Date.parse(x509.validTo) > Date.now() + RENEWAL_MARGIN_MS &&
       hosts.every((host) => (isIP(host) ? x509.checkIP(host) : x509.checkHost(host))) &&
-      x509.checkIssued(new X509Certificate(authority));
+      x509.checkPrivateKey(createPrivateKey(key)) &&
+      x509.verify(new X509Certificate(authority).publicKey);
     return isUsable ? { key, certificate, authority } : undefined;
   } catch (error) {
     if (isSystemError(error)) throw new ExitError(USAGE, `ottla: ${error.message}`);

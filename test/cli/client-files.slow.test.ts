@@ -1,8 +1,12 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
+import { wallMs } from '../../src/base/times';
 import { passwordIn } from '../../src/broker/plan/client-access';
+import { shortenPath } from '../../src/cli/client-files';
 import { readProperties } from '../../src/cli/shared/properties-file';
+import { generateCertificate } from '../../src/platform/crypto/generate-certificate';
 import { readyOf, Sandbox } from './command';
 
 let place: Sandbox;
@@ -98,4 +102,18 @@ test.each([
   const { exitCode, stderr } = await place.run('start', '--port', '0', ...options);
   expect(exitCode).toBe(2);
   expect(stderr).toMatch(message);
+});
+
+test.each(['key', 'authority'] as const)('--tls replaces a mismatched %s', async (part) => {
+  const generate = () => generateCertificate(['localhost', '127.0.0.1', '::1'], wallMs(Date.now()));
+  const stored = { ...generate(), [part]: generate()[part] };
+  place.write('server.pem', stored.key + stored.certificate);
+  place.write('ca.pem', stored.authority);
+  await place.start('--memory', '--port=0', '--tls', '--client-files=.');
+  expect(readFileSync(place.path('ca.pem'), 'utf8')).not.toBe(stored.authority);
+});
+
+test('only paths in the current directory are shortened', () => {
+  expect(shortenPath(resolve('..data'))).toBe('..data');
+  expect(shortenPath(resolve('../data'))).toBe(resolve('../data'));
 });
