@@ -173,12 +173,16 @@ function inferSchemaType(file: string, schema: string): SchemaType {
   // An Avro schema is often in a .json file. Read as a JSON Schema, it could pass every check.
   const isAmbiguous = type === 'JSON' && AVRO_RECORD.test(schema);
   if (type !== undefined && !isAmbiguous) return type;
-  throw new ExitError(USAGE, `ottla: add --type ${SCHEMA_TYPES.join(', ')} for ${file}.`);
+
+  const problem = isAmbiguous ? 'could be Avro or JSON Schema' : 'has no known extension';
+  const types = SCHEMA_TYPES.join(', ');
+  throw new ExitError(USAGE, `ottla: ${file} ${problem}: add --type with one of ${types}.`);
 }
 
 function parseReference(text: string) {
   const [, name, subject, version] = REFERENCE.exec(text) ?? [];
-  if (name && subject) return { name, subject, version: parseOptionalInteger(text, version, 1) };
+  const label = 'the version in --reference';
+  if (name && subject) return { name, subject, version: parseOptionalInteger(label, version, 1) };
   throw new ExitError(USAGE, `ottla: --reference needs name=subject[:version], not '${text}'.`);
 }
 
