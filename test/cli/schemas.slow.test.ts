@@ -10,6 +10,7 @@ import { PRODUCE } from '../../src/cli/admin/produce';
 import type { RegistryArgs } from '../../src/cli/admin/registry';
 import { runAdmin } from '../../src/cli/admin/run';
 import { SCHEMAS } from '../../src/cli/admin/schemas';
+import { ApiError, Errors } from '../../src/protocol/errors';
 import { register } from '../tools/console/schemas-support';
 import { Sandbox } from './command';
 
@@ -238,4 +239,31 @@ test('produce names the line and the field that do not fit', async () => {
   expect(mistyped).toMatchObject(failure(1, /schema of order-value\./));
   await expect(broker.messages('order')).rejects.toThrow('does not exist');
   expect(await broker.messages('orders')).toHaveLength(2);
+});
+
+test('produce quotes text unless it is a JSON number', async () => {
+  await run(PRODUCE, { topic: 'texts', subject: 'orders-key', values: ['10.0.0.1', '007'] });
+  expect((await run(CONSUME, { topic: 'texts' })).output).toBe('"10.0.0.1"\n"007"\n');
+  await register(broker, 'numbers-value', '"double"');
+  await run(PRODUCE, { topic: 'numbers', schema: true, values: ['1e5'] });
+  expect(Number((await run(CONSUME, { topic: 'numbers' })).output)).toBe(100_000);
+});
+
+test('a schema needs UTF-8, and the encoding of a line overrides --encoding', async () => {
+  const args = { topic: 'utf8', subject: 'orders-key', input: 'json', encoding: 'hex' } as const;
+  expect(await run(PRODUCE, args, '{"value":"00"}')).toMatchObject(failure(2, /raw bytes/));
+  expect((await run(PRODUCE, args, '{"value":"a","encoding":"utf8"}')).exitCode).toBe(0);
+});
+
+test.each([{ input: 'json', keySeparator: ':' }, { encoding: 'hex' }] as const)(
+  'produce rejects %j, which has no effect',
+  async (args) => {
+    expect(await run(PRODUCE, { topic: 't', ...args })).toMatchObject(failure(2, /--input json/));
+  },
+);
+
+test('control characters in the error of a broker are escaped', async () => {
+  const error = new ApiError(Errors.INVALID_REQUEST, '\x1b[2J');
+  const command = { ...SCHEMAS.list, run: () => Promise.reject(error) };
+  expect((await run(command, {})).errors).toBe('ottla: \\x1b[2J.');
 });

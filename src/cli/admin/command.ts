@@ -70,13 +70,14 @@ export function alignCells(cells: readonly string[], widths: readonly number[]):
   return cells.map((text, index) => text.padEnd(widths[index] ?? 0)).join('  ');
 }
 
-/**
- * Formats a value on one line, or as `-` if it is empty. It escapes control characters, because
- * clients choose names freely, but must not control the user's terminal.
- */
+/** Formats a value on one line with control characters escaped, or as `-` if it is empty. */
 export function formatCell(value: unknown): string {
   const text = String(value ?? '');
-  if (text === '') return '-';
+  return text === '' ? '-' : escapeControlCharacters(text);
+}
+
+/** Keeps text that comes from a client or a server from controlling the user's terminal. */
+export function escapeControlCharacters(text: string): string {
   return text.replace(
     CONTROL_CHARACTER,
     (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`,

@@ -35,7 +35,7 @@ interface ProduceArgs extends RegistryArgs {
 /** Matches the colon in `subject:3`. A subject can contain other colons. */
 const VERSION_SEPARATOR = /:(?=\d+$)/;
 /** Matches the start of a JSON object, array or string, or a whole literal or number. */
-const LOOKS_LIKE_JSON = /^\s*([[{"]|(true|false|null|-?[\d.]+)\s*$)/;
+const LOOKS_LIKE_JSON = /^\s*([[{"]|(true|false|null|-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?)\s*$)/;
 
 export const PRODUCE: AdminCommand<ProduceArgs> = {
   usage: 'produce <topic> [values..]',
@@ -46,7 +46,7 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
     header: { ...defineList('a header, key=value; can be repeated'), alias: 'H' },
     partition: { ...defineOption('the partition (chosen by the key)'), alias: 'p' },
     input: {
-      ...defineOption('json: lines as from `consume --json` (lines)'),
+      ...defineOption('plain lines (the default), or JSON as from `consume --json`'),
       choices: ['lines', 'json'],
     },
     encoding: {
@@ -63,6 +63,7 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
   },
   async run(args, { client, input, print }) {
     const { topic, values = [] } = args;
+    checkInputOptions(args);
     const choices = parseSchemaChoices(args);
     const parse = createParser(args, choices);
     const encode = createEncoder(args, choices);
@@ -94,6 +95,15 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
     await printSummary();
   },
 };
+
+function checkInputOptions({ input, keySeparator, encoding }: ProduceArgs): void {
+  if (input === 'json' && keySeparator !== undefined) {
+    throw new ExitError(USAGE, 'ottla: remove either --key-separator or --input json.');
+  }
+  if (input !== 'json' && encoding !== undefined) {
+    throw new ExitError(USAGE, 'ottla: --encoding needs --input json.');
+  }
+}
 
 function parseSchemaChoices(args: ProduceArgs): SchemaChoices {
   const key = parseSchemaChoice(args, 'key');
@@ -154,6 +164,7 @@ function createParser(args: ProduceArgs, choices: SchemaChoices): (line: Buffer)
       if (input === 'json') {
         const jsonLine = line.toString();
         const parsedMessage = parseMessageJson(jsonLine, message, { defaultEncoding: encoding });
+        if (choices.key || choices.value) checkTextEncoding(jsonLine, encoding);
         return prepareForSchemas(parsedMessage, choices, jsonLine);
       }
       if (keySeparator === undefined) return prepareForSchemas(message, choices);
@@ -178,10 +189,6 @@ function prepareForSchemas(
   jsonLine?: string,
 ): NewMessage {
   const schemaParts = PARTS.filter((part) => choices[part] !== undefined);
-  if (schemaParts.length > 0 && jsonLine !== undefined && declaresEncoding(jsonLine)) {
-    throw new Error('it contains raw bytes, which a schema cannot encode');
-  }
-
   const result = { ...message };
   for (const part of schemaParts) {
     // A schema id in a header would override the new id.
@@ -192,9 +199,9 @@ function prepareForSchemas(
 }
 
 /** The line must have passed `parseMessageJson`, so that it is known to be a JSON object. */
-function declaresEncoding(jsonLine: string): boolean {
-  const { encoding }: { encoding?: unknown } = JSON.parse(jsonLine);
-  return encoding !== undefined;
+function checkTextEncoding(jsonLine: string, defaultEncoding: BufferEncoding): void {
+  const { encoding = defaultEncoding }: { encoding?: unknown } = JSON.parse(jsonLine);
+  if (encoding !== 'utf8') throw new Error('it contains raw bytes, which a schema cannot encode');
 }
 
 /** Returns the part as JSON. Plain text such as `abc` becomes a JSON string. */

@@ -14,7 +14,7 @@ import {
   type AdminContext,
   defineFlag,
   defineOption,
-  formatCell,
+  escapeControlCharacters,
 } from './command';
 
 /** The options that every admin command has. */
@@ -54,10 +54,11 @@ export async function runAdmin<Args>(
     // `ottla cluster` loads this file too, and does not need the registry's code.
     const { RegistryFailure }: typeof Registry = require('../../tools/schemas/client');
     if (error instanceof RegistryFailure) {
-      throw new ExitError(FAILED, `ottla: ${formatCell(error.message)}`);
+      throw new ExitError(FAILED, `ottla: ${escapeControlCharacters(error.message)}`);
     }
     const sentence = explainClientError(error, client, args);
-    throw sentence === undefined ? error : new ExitError(FAILED, `ottla: ${sentence}.`);
+    if (sentence === undefined) throw error;
+    throw new ExitError(FAILED, `ottla: ${escapeControlCharacters(sentence)}.`);
   } finally {
     client.close();
   }
