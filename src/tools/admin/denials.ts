@@ -8,7 +8,10 @@ import type { Acl } from './acls';
 export interface Remedy {
   /** The ACL to add. If its permission is `deny`, it exists and must be deleted. */
   readonly acl: Acl;
-  /** The command for that, as an argument list. Null if no command would do exactly this. */
+  /**
+   * The command for that, as an argument list, or null if none can name the ACL safely.
+   * `acls delete` ignores the permission, so it also deletes an otherwise identical `allow`.
+   */
   readonly args: readonly string[] | null;
   /** The same for a POSIX shell, for example `ottla acls allow User:alice read --topic orders`. */
   readonly command: string | null;
@@ -45,12 +48,22 @@ function findAclToChange(denial: DeniedOperation): Acl {
 }
 
 /** Returns whether a command can name the ACL safely. A hostile client can choose the names. */
-function canSuggestCommand({ resourceType, name, principal, permission }: Acl): boolean {
-  if (resourceType === 'delegationToken' || resourceType === 'user' || name === '') return false;
+function canSuggestCommand({
+  resourceType,
+  patternType,
+  name,
+  principal,
+  permission,
+}: Acl): boolean {
+  // `ottla acls` has no options for these two resource types.
+  if (resourceType === 'delegationToken' || resourceType === 'user') return false;
+  if (name === '') return false;
 
   // Control characters would reach the operator's terminal.
   const names = [name, principal];
   if (names.some((text) => UNPRINTABLE_CHARACTER.test(text))) return false;
+  // The command would read the literal name `app*` as the prefix `app`.
+  if (patternType === 'literal' && name !== WILDCARD && name.endsWith('*')) return false;
   if (permission === 'deny') return true;
 
   // A final `*` would trick the operator into allowing far more. `…` marks a truncated name.
