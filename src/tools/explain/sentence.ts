@@ -1,9 +1,11 @@
 /**
  * Builds the sentences of explanations. A sentence stays a list of text and names until it is
  * rendered, so that the console can turn the names into links.
+ * The `describe` functions return the subject that starts a sentence. The `format` functions return
+ * a part for use inside one.
  */
 import type { TopicPartition } from '../../base/ids';
-import { shellCommand } from '../../base/shell-command';
+import { INVISIBLE, shellCommand } from '../../base/shell-command';
 import type { GroupDescription, Member } from '../admin/groups';
 
 /** A name in a sentence. The kind `code` is for a setting, or another name that gets no link. */
@@ -22,8 +24,8 @@ export type Phrase = readonly Part[];
 
 const MAX_LISTED_ITEMS = 3;
 const MAX_NAME_LENGTH = 400;
+const MAX_COMMAND_LENGTH = 1000;
 const LINE_BREAK_AND_INDENT = /\n */g;
-const CONTROL_CHARACTERS = /\p{Cc}/gu;
 const FINAL_PERIOD = /\.$/;
 
 /**
@@ -54,21 +56,26 @@ export function joinSentences(...sentences: (Phrase | undefined)[]): Phrase {
 
 /**
  * Turns a phrase into one line of text. Clients choose names freely, so this shortens long names
- * and escapes control characters: a name must neither fill nor control a terminal.
+ * and escapes invisible characters: a name must neither fill nor control a terminal.
  */
 export function render(phrase: Phrase): string {
-  return phrase.map(renderPart).join('').replace(CONTROL_CHARACTERS, escapeCharacter);
+  return phrase.map(renderPart).join('').replace(INVISIBLE, escapeCharacter);
 }
 
 function renderPart(part: Part): string {
   if (typeof part === 'string') return part;
-  const { name } = part;
+  const { kind, name } = part;
+  if (kind === 'command') {
+    // A shortened command would do something else when it is pasted.
+    return name.length > MAX_COMMAND_LENGTH ? 'a command that is too long to show' : name;
+  }
   if (name === '') return '""';
   return name.length > MAX_NAME_LENGTH ? `${name.slice(0, MAX_NAME_LENGTH)}…` : name;
 }
 
 function escapeCharacter(character: string): string {
-  return `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
+  const hex = (character.codePointAt(0) ?? 0).toString(16).padStart(2, '0');
+  return hex.length === 2 ? `\\x${hex}` : `\\u{${hex}}`;
 }
 
 // These functions mark a name with its kind.

@@ -39,6 +39,16 @@ test('a hostile name can neither control a terminal, nor fill it, nor add a comm
   expect(render(formatList([...'abcde'], formatGroup))).toBe('a, b, c and 2 more');
 });
 
+test('a name can neither reorder nor break the line', () => {
+  expect(render([formatGroup('\u202e\u2028\u{e0001}')])).toBe('\\u{202e}\\u{2028}\\u{e0001}');
+});
+
+test('a command is shown whole or not at all', () => {
+  const command = formatCommand('txns', 'abort', 't'.repeat(500));
+  expect(render([command])).toBe(command.name);
+  expect(render([formatCommand('t'.repeat(30_000))])).toBe('a command that is too long to show');
+});
+
 function clientOf({ port }: { readonly port: number }, clientId: string) {
   const platform = nodePlatform();
   const options = { bootstrapServers: [{ host: '127.0.0.1', port }], clientId, timeoutMs: 60_000 };
