@@ -21,6 +21,15 @@ const [STRING, INTEGER, NUMBER] = [{ type: 'string' }, { type: 'integer' }, { ty
 const object = (properties: object, more = {}) => ({ type: 'object', properties, ...more });
 const CLOSED = { additionalProperties: false };
 
+test.each([
+  ['{"if":{"type":"string"},"then":{"enum":["a"]}}', 'any'],
+  ['{"if":{"type":"string"},"then":{"minLength":1},"else":{"enum":[5]}}', 'any'],
+  ['{"if":{"type":"string"},"then":{"enum":["a"]},"else":{"enum":[5]}}', 'union'],
+])('the value type of the conditional schema %s is %s', (schema, kind) => {
+  const { table, row } = parse(schema).getValueType(Buffer.from('5'));
+  expect(table[row]?.kind).toBe(kind);
+});
+
 describe('valid schemas', () => {
   test.each([
     [object({ a: { minimum: '1' } }), 'The value at #/properties/a/minimum must be a number.'],

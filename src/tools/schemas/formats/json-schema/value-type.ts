@@ -1,6 +1,7 @@
 /**
  * Derives the types of a record's fields from its JSON Schema, so that a search does not have to
  * guess them. The types allow more than the schema does, because they have no limits or patterns.
+ * They allow less where `properties` has no `type`: its author is taken to mean an object.
  *
  * The result is a table in which each row, a `Form`, describes one type. Rows refer to each other
  * by their numbers, so a type can be recursive.
@@ -8,7 +9,10 @@
 import { type Form, tableOf, type ValueType } from '../../../../base/value-types';
 import { listTypes, type SchemaNode, type Type } from './nodes';
 
-/** Matches JSON that `JSON.parse` reads exactly: a string, true, false, null or a short integer. */
+/**
+ * Matches JSON that `JSON.parse` reads exactly: a string, true, false, null or a short integer.
+ * The text must be valid JSON without leading space, so that its first character tells its type.
+ */
 const EXACT_SCALAR = /^("|[a-z]|-?\d{1,15}$)/;
 
 /** A schema, restricted to one of the types that it names. */
@@ -48,15 +52,21 @@ function listAlternatives(node: SchemaNode): RowSource[] {
 
   // The table has no intersections, so a union, which allows more, also stands for `allOf`.
   const { allOf = [] } = node;
-  for (const subschema of [node.$ref, ...allOf, node.then, node.else]) {
+  for (const subschema of [node.$ref, ...allOf]) {
     if (subschema && constrainsType(subschema)) alternatives.push(subschema);
   }
 
   // If a schema has both keywords, a value must fit both, so either one covers all values.
   const branches = node.anyOf ?? node.oneOf ?? [];
-  if (alternatives.length === 0) return branches;
+  const outcomes = [node.then, node.else]
+    .filter((outcome) => outcome !== undefined)
+    .filter(constrainsType);
+  // `then` and `else` cover all values only together. One alone can only add to other types.
+  if (alternatives.length === 0 && outcomes.length < 2) {
+    return branches.length === 0 ? [] : [...outcomes, ...branches];
+  }
   // Beside other types, a branch that names none only adds a condition.
-  return [...alternatives, ...branches.filter(constrainsType)];
+  return [...alternatives, ...outcomes, ...branches.filter(constrainsType)];
 }
 
 function constrainsType(node: SchemaNode): boolean {
