@@ -58,8 +58,8 @@ export interface Ownership {
   readonly consumer: ConsumerConnection;
   /** The connections that may have fetched the partition for this member. */
   readonly fetchers: Set<Fetcher>;
-  /** The member may have received the records below this offset. Earlier owners do not count. */
-  receivedUpTo: Offset;
+  /** How far the member has fetched or may have received records. Earlier owners do not count. */
+  reachedOffset: Offset;
 }
 
 /** One partition in one group. `GroupReads` updates the offsets. */
@@ -71,7 +71,10 @@ export interface GroupPartition extends PartitionId {
   startOffset: Offset | undefined;
   /** The offsets that no connection of the group can have received. */
   skipped: OffsetRanges;
-  /** The latest fetcher's `FetchPosition`, which responses update, or a copy: see `#onLeave`. */
+  /**
+   * The latest fetcher's own `FetchPosition`, so responses advance it. When any member leaves, a
+   * snapshot replaces it until an owner fetches again. It outlives the ownership.
+   */
   lastFetch?: { readonly receivedUpTo: Offset } | undefined;
 }
 
@@ -105,6 +108,7 @@ export class GroupAssignments {
   /** Indexes the owned partitions by key, because after many tests most groups are empty. */
   readonly #ownedByKey = new Map<string, Set<GroupPartition>>();
 
+  /** `mayHaveMember` asks the coordinator, and is false only if the member is known to be gone. */
   constructor(private readonly mayHaveMember: (groupId: string, memberId: string) => boolean) {}
 
   /** Records what a successful response of a coordinator says about members and assignments. */
@@ -297,7 +301,7 @@ export class GroupAssignments {
     this.#removeFormerMembers(groupId, subscriptions);
   }
 
-  /** Replaces a member's partitions. In those that it keeps, `receivedUpTo` carries over. */
+  /** Replaces a member's partitions. In those that it keeps, `reachedOffset` carries over. */
   #assign(assignment: Assignment, consumer: ConsumerConnection, image: MetadataImage): void {
     const { groupId, memberId, topics, isRejoin } = assignment;
     const revoked = new Map<GroupPartition, Ownership>();
@@ -313,8 +317,8 @@ export class GroupAssignments {
       const entry = this.getOrCreatePartition(groupId, id);
       const previous = revoked.get(entry);
       const fetchers = new Set(isRejoin ? [] : previous?.fetchers);
-      const receivedUpTo = previous?.receivedUpTo ?? 0;
-      this.#grant(entry, { memberId, consumer, fetchers, receivedUpTo });
+      const reachedOffset = previous?.reachedOffset ?? 0;
+      this.#grant(entry, { memberId, consumer, fetchers, reachedOffset });
     }
   }
 

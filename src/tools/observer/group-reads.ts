@@ -179,7 +179,7 @@ export class GroupReads {
     this.#assignments.prune();
     for (const entry of this.#assignments.listOwned()) {
       invariant(entry.ownership !== undefined, 'an owned partition has an ownership');
-      entry.ownership.receivedUpTo = 0;
+      entry.ownership.reachedOffset = 0;
       entry.startOffset = undefined;
       entry.skipped = [];
     }
@@ -235,10 +235,10 @@ export class GroupReads {
     const isAdditionalFetcher = ownership.fetchers.size > 0 && !ownership.fetchers.has(fetcher);
     ownership.fetchers.add(fetcher);
     mergeFetcherProgress(ownership);
-    if (offset <= ownership.receivedUpTo) return;
+    if (offset <= ownership.reachedOffset) return;
 
-    const expectedOffset = Math.max(ownership.receivedUpTo, log.startOffset);
-    ownership.receivedUpTo = offset;
+    const expectedOffset = Math.max(ownership.reachedOffset, log.startOffset);
+    ownership.reachedOffset = offset;
     if (!isAdditionalFetcher) this.#recordSkipped(entry, expectedOffset, offset);
   }
 
@@ -338,11 +338,11 @@ export class GroupReads {
   }
 }
 
-/** Raises the member's `receivedUpTo` to that of its fetchers, and drops the closed ones. */
+/** Raises the member's `reachedOffset` to what its fetchers received, and drops the closed ones. */
 function mergeFetcherProgress(ownership: Ownership): void {
   for (const fetcher of ownership.fetchers) {
     const receivedUpTo = fetcher.progress.fetch?.receivedUpTo ?? 0;
-    ownership.receivedUpTo = Math.max(ownership.receivedUpTo, receivedUpTo);
+    ownership.reachedOffset = Math.max(ownership.reachedOffset, receivedUpTo);
     if (!fetcher.consumer.isOpen) ownership.fetchers.delete(fetcher);
   }
 }

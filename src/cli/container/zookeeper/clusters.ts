@@ -1,6 +1,7 @@
 /**
  * The clusters of a substitute for ZooKeeper, one for each chroot path, and their controllers. A
  * cluster is created when its first broker joins, because only brokers know its settings.
+ * A cluster's record is the stored `Cluster` object, with its id, settings and brokers.
  *
  * In an ensemble, each server runs a voter of each cluster. Only the first server changes the
  * records of the clusters, so that no two brokers get the same id. The others copy them.
@@ -21,7 +22,7 @@ import {
   type ClusterOptions,
   Controllers,
   deriveNodePassword,
-  predatesSecret,
+  needsCertificate,
   toVoter,
 } from './controllers';
 import {
@@ -114,7 +115,7 @@ export class Clusters {
     const cluster = this.find(request.chroot);
     const isRegistered =
       cluster !== undefined && brokerId !== undefined && cluster.brokers[brokerId] !== undefined;
-    if (!isRegistered || predatesSecret(cluster, this.#options.secret)) {
+    if (!isRegistered || needsCertificate(cluster, this.#options.secret)) {
       // Only the first server adds brokers and certificates, and its change has not arrived.
       const reason = `a new broker needs the first server, ${this.#firstServer.host}`;
       return { kind: 'wait', reason };
@@ -130,7 +131,7 @@ export class Clusters {
     else await storePasswords(controller, this.#options.platform, passwords);
   }
 
-  /** Exchanges the records with those other servers that are running. */
+  /** Exchanges records with the other servers. Skips failed requests, but rejects like `adopt`. */
   async sync(): Promise<void> {
     const { ensemble, self } = this.#options.config;
     const peers = ensemble.filter((server) => server !== self);
@@ -193,7 +194,7 @@ export class Clusters {
     const hasData = clusterId !== undefined;
     if (hasData && clusterId !== cluster?.id) return { kind: 'unknown-cluster' };
     // Only a broker with data of the cluster shows that no attacker has created it.
-    if (!hasData && cluster !== undefined && predatesSecret(cluster, this.#options.secret)) {
+    if (!hasData && cluster !== undefined && needsCertificate(cluster, this.#options.secret)) {
       return { kind: 'wait', reason: CREATED_WITHOUT_SECRET };
     }
     return undefined;
@@ -216,8 +217,9 @@ export class Clusters {
   }
 
   /**
-   * Returns the id of the broker. If the first server is down, that is the id in the request, so
-   * that a broker that has registered before can still start.
+   * Returns the id of the broker. If the first server is down, or responds with `wait` or
+   * `unknown-cluster`, that is the id in the request. `join` accepts it only if the record has it,
+   * so a broker that has registered before can still start.
    */
   async #registerAtFirstServer(request: JoinRequest): Promise<number | undefined> {
     if (this.#firstServer === this.#options.config.self) {
@@ -243,8 +245,7 @@ export class Clusters {
 
     const id = brokerId ?? chooseBrokerId(previous, address);
     const updated = { ...previous, settings, brokers: { ...previous.brokers, [id]: address } };
-    // This includes a new cluster, which has no certificate yet either.
-    if (predatesSecret(previous, this.#options.secret)) {
+    if (needsCertificate(previous, this.#options.secret)) {
       updated.certificate = generateCertificate([CONTROLLER_CERTIFICATE_NAME], clock.wallMs());
     }
     if (!isDeepStrictEqual(updated, previous)) {

@@ -53,7 +53,7 @@ export class Controllers {
   async start(cluster: Cluster): Promise<void> {
     const { platform, config, dir, secret, onFailure } = this.#options;
     if (!SAFE_CLUSTER_ID.test(cluster.id)) throw new OperatorError('The cluster id is not valid.');
-    if (predatesSecret(cluster, secret)) return;
+    if (needsCertificate(cluster, secret)) return;
 
     mkdirSync(dir, { recursive: true });
     // The records contain passwords and keys.
@@ -109,8 +109,8 @@ export class Controllers {
   }
 }
 
-/** Whether the cluster was created before the secret was set. Its controller does not run. */
-export function predatesSecret({ certificate }: Cluster, secret: string | undefined): boolean {
+/** With a secret, a cluster that is new or predates it needs a certificate before it can run. */
+export function needsCertificate({ certificate }: Cluster, secret: string | undefined): boolean {
   return secret !== undefined && certificate === undefined;
 }
 
