@@ -6,8 +6,8 @@ const { setInterval, clearInterval } = timers;
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
 /**
- * Runs `work` and keeps the process alive until it is done. An embedded broker does not keep the
- * process alive, so Node would exit while the caller waits for the broker to start or stop.
+ * Calls `work` synchronously and keeps the process alive until it is done. An embedded broker does
+ * not keep it alive, so Node would exit while the caller waits for the broker to start or stop.
  */
 export async function keepProcessAlive<T>(work: () => Promise<T>): Promise<T> {
   const timer = setInterval(() => undefined, MAX_DELAY_MS);

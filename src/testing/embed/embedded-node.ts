@@ -76,6 +76,8 @@ export class EmbeddedNode implements ClusterNode {
   #lifecycle: Lifecycle = { phase: 'stopped' };
   /** The process that was last stopped or killed. Its ports may not be free yet. */
   #previousProcess: VirtualProcess | undefined;
+  /** Resolves when the processes before the latest start have released their ports. */
+  #portsReleased = Promise.resolve();
   /** Whether `#previousProcess` is in its controlled shutdown, during which it still votes. */
   #isHandingOver = false;
 
@@ -133,7 +135,7 @@ export class EmbeddedNode implements ClusterNode {
     return nodeProcess.isPaused ? 'This node is paused.' : undefined;
   }
 
-  /** The instance of the current run, also for a mere controller. Undefined unless started. */
+  /** The running `KafkaNode`, even if its only role is controller. Undefined unless started. */
   get broker(): KafkaNode | undefined {
     return this.#lifecycle.broker;
   }
@@ -221,7 +223,10 @@ export class EmbeddedNode implements ClusterNode {
    */
   start(): Promise<void> {
     if (this.#starting !== undefined) return this.#starting;
-    const starting = keepProcessAlive(() => this.#stopAndStart()).finally(() => {
+    // Without a process there is nothing to stop, but an earlier stop may still be in progress.
+    const stopping = this.#lifecycle.phase === 'stopped' ? this.#stopping : this.stop();
+    const startup = this.#startAfter(stopping);
+    const starting = keepProcessAlive(() => startup).finally(() => {
       if (this.#starting === starting) this.#starting = undefined;
     });
     this.#starting = starting;
@@ -238,11 +243,8 @@ export class EmbeddedNode implements ClusterNode {
     if (this.state === 'stopped') await this.start();
   }
 
-  /** Its own stop runs before `start` sets `#starting`, and so does not cancel this start. */
-  async #stopAndStart(): Promise<void> {
-    // Without a process there is nothing to stop, but an earlier stop may still be in progress.
-    const stopping = this.#lifecycle.phase === 'stopped' ? this.#stopping : this.stop();
-    // The count is read after our own stop, so that only a later one cancels this start.
+  /** Waits for `stopping` and starts a process, unless another stop or a kill comes first. */
+  async #startAfter(stopping: Promise<void> | undefined): Promise<void> {
     const stopCount = this.#stopCount;
     if (stopping !== undefined) await stopping;
 
@@ -260,12 +262,14 @@ export class EmbeddedNode implements ClusterNode {
   async #startProcess(): Promise<void> {
     const nodeProcess = new VirtualProcess(this.#context.platform.clock);
     // A variable for the old process would leak it, because the closure below retains this scope.
-    const portsReleased = this.#previousProcess?.waitForPendingListens();
+    const listensSettled = this.#previousProcess?.waitForPendingListens();
+    this.#portsReleased = this.#portsReleased.then(() => listensSettled);
     this.#lifecycle = { phase: 'starting', nodeProcess };
 
     try {
       const broker = await nodeProcess.runUntilKilled(async () => {
-        await portsReleased;
+        await this.#portsReleased;
+        if (nodeProcess.isKilled) throw new OperatorError(this.#cancelledStartMessage);
         return this.#startBroker(nodeProcess);
       }, this.#cancelledStartMessage);
       if (nodeProcess.isKilled) throw new OperatorError(this.#cancelledStartMessage);

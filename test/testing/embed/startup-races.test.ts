@@ -8,6 +8,7 @@ import { openControlPort } from '../../../src/testing/control/server';
 import { toClientSecurity } from '../../../src/testing/embed/client-security';
 import { EmbeddedCluster } from '../../../src/testing/embed/embedded-cluster';
 import { EmbeddedNode } from '../../../src/testing/embed/embedded-node';
+import { VirtualProcess } from '../../../src/testing/embed/process/virtual-process';
 import { withHelpers } from '../../../src/testing/with-helpers';
 
 const platform = nodePlatform({ level: 'error', write: () => undefined, workerFile });
@@ -21,6 +22,30 @@ test('a command names the node that is no longer running', async () => {
   const setup = { plan: planOf(new Map([['node.id', '2']])) } as NodeSetup;
   const starting = runEmbedded([[setup]], {} as never, platform, { testOptions: undefined });
   await expect(starting).rejects.toThrow('Node 2 has stopped during startup.');
+});
+
+test('a start waits for the pending listens of all killed processes', async () => {
+  const nextTurn = () => new Promise((resolve) => setImmediate(resolve));
+  const format = jest.fn(() => Promise.reject(new Error('The start got as far as formatting.')));
+  const setup = { plan: planOf(new Map([['node.id', '2']])), localHost: () => 'localhost', format };
+  const node = new EmbeddedCluster(platform, [setup]).node(2);
+  let finishListen = (): void => undefined;
+  const listening = new Promise<void>((resolve) => {
+    finishListen = resolve;
+  });
+  jest.spyOn(VirtualProcess.prototype, 'waitForPendingListens').mockReturnValueOnce(listening);
+  for (let kills = 0; kills < 2; kills++) {
+    const cancelledStart = node.start();
+    node.kill();
+    await expect(cancelledStart).rejects.toThrow('stopped before it had started');
+  }
+
+  const starting = node.start();
+  await nextTurn();
+  expect(format).not.toHaveBeenCalled();
+  finishListen();
+  await expect(starting).rejects.toThrow('as far as formatting');
+  expect(format).toHaveBeenCalledTimes(1);
 });
 
 test('the helpers need a running broker', async () => {
