@@ -155,7 +155,7 @@ export class CoordinatorRuntime<
   }
 
   /** The running machines by partition, for `reset` and `advanceTime`. */
-  get terms(): ReadonlyMap<number, Pick<Term<D, RecordOf<Table>, S, N>, 'decider' | 'runner'>> {
+  get terms(): ReadonlyMap<number, Omit<Term<D, RecordOf<Table>, S, N>, 'stopWatching'>> {
     return this.#terms;
   }
 

@@ -38,6 +38,7 @@ export class ClusterView implements Coordinators {
 
   /**
    * Returns the group's offset, or undefined if it has none or its coordinator is not running.
+   * A coordinator that is still loading answers from what it has replayed, which can be outdated.
    * An offset above 2^53, which no log reaches, is rounded.
    */
   getCommittedOffset(groupId: string, topic: string, partition: number): Offset | undefined {
@@ -48,8 +49,8 @@ export class ClusterView implements Coordinators {
 }
 
 /**
- * Finds the coordinators of a group, which need not exist. There can be several, because a
- * disconnected node does not know that it was replaced. The first one can therefore be outdated.
+ * Finds the coordinators for a group id, newest first, whether or not the group exists. There can
+ * be several, because a disconnected node does not know that it was replaced.
  */
 export function findCoordinators(
   nodes: readonly TestableNode[],
@@ -62,5 +63,5 @@ export function findCoordinators(
     const coordinator = brokerRole.groups.terms.get(partition);
     if (coordinator !== undefined) coordinators.push(coordinator);
   }
-  return coordinators;
+  return coordinators.sort((left, right) => right.leaderEpoch - left.leaderEpoch);
 }
