@@ -74,8 +74,8 @@ export class ActiveConsumers {
   }
 
   /**
-   * The connections that keep a topic in use to which no member is assigned, and whose close
-   * the broker would not notice yet.
+   * The connections that may have closed unnoticed, because the broker is not reading from them.
+   * Only those count that have a position in a topic which is assigned to no group member.
    *
    * librdkafka closes with a request queued behind its waiting Fetch, and the broker resumes
    * reading the socket only after that Fetch.
@@ -97,7 +97,8 @@ export class ActiveConsumers {
       topics: new Set(),
       memberKeys: new Set(),
     };
-    // A member may leave and never fetch again, so only its subscription may keep its topics.
+    // Topics that are read through a group are left out. Their member may leave and never fetch
+    // again, and then `onRequest` would never remove them.
     const isOutsideGroups = (progress: PartitionProgress) =>
       this.reads.getPossibleGroups(progress).length === 0;
     for (const topic of listTopicsWithPosition(connection, isOutsideGroups)) {
@@ -106,6 +107,7 @@ export class ActiveConsumers {
     for (const key of listMemberKeys(connection)) client.memberKeys.add(key);
 
     if (!isEmpty(client)) this.#reconnectingByClientId.setNewest(connection.clientId, client);
+    // This comes last, because a dropped connection lists no topics and no members.
     connection.status.wasDropped = true;
   }
 
