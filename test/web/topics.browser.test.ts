@@ -47,6 +47,16 @@ describeInBrowser('the Topics view', () => {
     await page.getByRole('button', { name: /cleanup.policy this topic compact/ }).waitFor();
   });
 
+  test('opens the first sorted row on Enter, and says that no topic has problems', async () => {
+    await using broker = await startBroker({ console: true, topics: ['audit', 'orders'] });
+    const page = await openPage(broker.consoleUrl, '#/topics?sort=-Topic&withProblems=true');
+    await page.getByText('No topic has problems.').waitFor();
+    await page.getByLabel('Only with problems').click();
+    await rowOf(page, 'orders').waitFor();
+    await page.getByLabel('Search topics').press('Enter');
+    await page.getByRole('row', { name: 'orders', selected: true }).waitFor();
+  });
+
   test('shows statistics and readers, changes a topic, and deletes it after showing the effect', async () => {
     const long = `${'very-long-name.'.repeat(16)}the-end-1`;
     const topics = ['orders:3', 'payments:6', 'orders.dead-letters', 'shipments:2', long];

@@ -11,5 +11,6 @@ export * from './names';
 export * from './registry';
 export * from './sentence';
 export type { Column } from './table/columns';
+export { getSortOrder, sortRows } from './table/sorting';
 export * from './table/table';
 export * from './values';

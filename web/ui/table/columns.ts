@@ -16,6 +16,8 @@ export interface Column<Row> {
   readonly minWidth?: number;
   /** Aligns the column to the right, and makes the first click sort it in descending order. */
   readonly isNumber?: boolean;
+  /** Whether the first click sorts in descending order. The default is `isNumber`. */
+  readonly startsDescending?: boolean;
   /** If space is short, optional columns disappear one by one, from right to left. */
   readonly isOptional?: boolean;
   /** If space is short, all minor columns disappear together, before any optional one. */

@@ -23,10 +23,11 @@ export function getSortOrder(sortParam: string | undefined): SortOrder | undefin
 }
 
 /** Sorts by a column, or reverses the order if the table is already sorted by it. */
-export function toggleSortOrder<Row>(sortParam: string, { title, isNumber }: Column<Row>): void {
+export function toggleSortOrder<Row>(sortParam: string, column: Column<Row>): void {
+  const { title, isNumber, startsDescending = isNumber } = column;
   const order = getSortOrder(sortParam);
   const isCurrentColumn = order?.columnTitle === title;
-  const sortsDescending = isCurrentColumn ? order.direction === 'ascending' : isNumber;
+  const sortsDescending = isCurrentColumn ? order.direction === 'ascending' : startsDescending;
   setParams({ [sortParam]: sortsDescending ? `-${title}` : title }, { replace: true });
 }
 
@@ -48,7 +49,7 @@ export function useSortedRows<Row>(
   // `columns` and `getKey` are new on each render, so as dependencies they would defeat the memo.
   // So if `sortBy` reads data outside its row, a change of that data alone does not sort again.
   const orderedRows = useMemo(() => {
-    const sortedRows = order ? sortRows(rows, columns, order) : rows;
+    const sortedRows = sortRows(rows, columns, order);
     if (!isFrozen) return sortedRows;
 
     const previousRows = lastRender.current.rows;
@@ -65,11 +66,13 @@ export function useSortedRows<Row>(
   return orderedRows;
 }
 
-function sortRows<Row>(
+/** Sorts by the column that `order` names. Without an order, the rows stay as they are. */
+export function sortRows<Row>(
   rows: readonly Row[],
   columns: readonly Column<Row>[],
-  order: SortOrder,
+  order: SortOrder | undefined,
 ): readonly Row[] {
+  if (order === undefined) return rows;
   const sortBy = columns.find(({ title }) => title === order.columnTitle)?.sortBy;
   // The URL can name a column that does not exist or is not sortable.
   if (sortBy === undefined) return rows;

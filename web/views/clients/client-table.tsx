@@ -34,8 +34,8 @@ const COLUMNS: Column<Client>[] = [
     title: 'Errors',
     width: 100,
     cell: (client) => <ErrorsLink client={client} />,
-    // Without `isNumber`, the first click sorts ascending. Negating puts the most errors first.
-    sortBy: ({ errors }) => -errors,
+    startsDescending: true,
+    sortBy: ({ errors }) => errors,
   },
   {
     title: 'Connections',

@@ -16,6 +16,7 @@ import {
   Code,
   type Column,
   Empty,
+  getSortOrder,
   IfWritable,
   Loaded,
   NameLink,
@@ -25,6 +26,7 @@ import {
   Page,
   Search,
   Sparkline,
+  sortRows,
   Table,
   Unknown,
 } from '../../ui';
@@ -40,6 +42,8 @@ import {
 import { TopicDetail } from './detail';
 import { CreateTopicPane } from './forms';
 import { HealthBadge, MessageCount, Rate } from './stats';
+
+const SORT_PARAM = 'sort';
 
 interface TopicFilter {
   readonly search: string;
@@ -64,11 +68,16 @@ export default function Topics() {
     () => filterTopics(topics, { search, showsInternal, showsOnlyProblems }),
     [topics, search, showsInternal, showsOnlyProblems, readersRead.data],
   );
+  const columns = buildColumns(topics, readersRead.data);
+  const openFirstRow = () => {
+    const [firstRow] = sortRows(rows, columns, getSortOrder(SORT_PARAM));
+    if (firstRow !== undefined) selectTopic(firstRow.topic);
+  };
 
   return (
     <Page
       title="Topics"
-      toolbar={<Toolbar filter={filter} problemCount={problemCount} firstMatch={rows[0]} />}
+      toolbar={<Toolbar filter={filter} problemCount={problemCount} onSearchEnter={openFirstRow} />}
       detail={renderPane(topics)}
       footer={rows.length > 0 && <Footer rows={rows} readersRead={readersRead} />}
     >
@@ -85,13 +94,13 @@ export default function Topics() {
             ) : (
               <Table
                 label="Topics"
-                columns={buildColumns(topics, readersRead.data)}
+                columns={columns}
                 rows={rows}
                 getKey={(row) => row.topic}
                 selectedKey={getParam('topic')}
                 onOpen={(row) => selectTopic(row.topic)}
-                sortParam="sort"
-                empty={`None of the ${pluralize(listedCount, 'topic')} matches the search.`}
+                sortParam={SORT_PARAM}
+                empty={describeEmptyTable(filter, listedCount, problemCount)}
               />
             )}
           </>
@@ -99,6 +108,16 @@ export default function Topics() {
       </Loaded>
     </Page>
   );
+}
+
+function describeEmptyTable(
+  filter: TopicFilter,
+  listedCount: number,
+  problemCount: number,
+): string {
+  if (filter.showsOnlyProblems && problemCount === 0) return 'No topic has problems.';
+  if (filter.showsOnlyProblems) return 'No topic with problems matches the search.';
+  return `None of the ${pluralize(listedCount, 'topic')} matches the search.`;
 }
 
 function readFilterFromUrl(): TopicFilter {
@@ -151,15 +170,11 @@ function renderPane(topics: readonly TopicRow[]) {
 interface ToolbarProps {
   filter: TopicFilter;
   problemCount: number;
-  /** The topic that Enter in the search box opens. */
-  firstMatch: TopicRow | undefined;
+  onSearchEnter: () => void;
 }
 
-function Toolbar({ filter, problemCount, firstMatch }: ToolbarProps) {
+function Toolbar({ filter, problemCount, onSearchEnter }: ToolbarProps) {
   const openCreatePane = () => setParams({ ...buildSelectionParams(undefined), do: 'create' });
-  const openFirstMatch = () => {
-    if (firstMatch !== undefined) selectTopic(firstMatch.topic);
-  };
 
   return (
     <>
@@ -167,7 +182,7 @@ function Toolbar({ filter, problemCount, firstMatch }: ToolbarProps) {
         label="Search topics"
         value={filter.search}
         onInput={(text) => setParams({ search: text || undefined }, { replace: true })}
-        onEnter={openFirstMatch}
+        onEnter={onSearchEnter}
       />
       <Checkbox
         label="Internal topics"
