@@ -95,8 +95,8 @@ function describeMove(
 
   if (newLeaderId === undefined) {
     return (
-      `${partitionName} has no other in-sync replica. A single broker imitates the move: ` +
-      'connected clients get NOT_LEADER_OR_FOLLOWER once.'
+      `${partitionName} has no other in-sync replica, which a cluster of several nodes needs ` +
+      'for a move. A single node imitates it: connected clients get NOT_LEADER_OR_FOLLOWER once.'
     );
   }
   return (
