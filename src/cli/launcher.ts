@@ -20,7 +20,7 @@ const args = process.argv.slice(2);
 // Cached code cannot call import(), so this file does it.
 void loadCommand().main(args, () => import('yargs'));
 
-/** The build bundles `main.ts` as `command.js`. */
+/** Loads the bundle that the build creates from `main.ts`. */
 function loadCommand(): MainModule {
   const name = chooseCacheName();
   if (name === undefined) return require('./command.js');

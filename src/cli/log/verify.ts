@@ -8,7 +8,6 @@ import {
   type Uuid,
 } from '../../base/ids';
 import type { RecordValue } from '../../metadata/records/metadata-record';
-import { QUORUM_STATE_FILE } from '../../raft/log/quorum-state-file';
 import { parsePartitionDir, parseSegmentFile } from '../../storage/files/names';
 import {
   decodePartitionMetadata,
@@ -202,7 +201,7 @@ class LogDirCheck {
   #checkQuorumFiles(path: string): void {
     for (const { name } of disk.list(path)) {
       const file = join(path, name);
-      if (name === QUORUM_STATE_FILE) {
+      if (name === 'quorum-state') {
         this.findings.readOrReport(file, readJsonFile);
       } else if (name.endsWith('.checkpoint')) {
         this.findings.readOrReport(file, () => this.#checkMetadataSnapshot(file));

@@ -336,8 +336,9 @@ export class RequestLog {
     lastNames: readonly string[],
   ): readonly string[] {
     const onlyTopic = topics.length === 1 && lastNames.length === 1 ? topics[0] : undefined;
-    if (onlyTopic && resolveTopicName(onlyTopic, this.getImage()) === lastNames[0])
+    if (onlyTopic && resolveTopicName(onlyTopic, this.getImage()) === lastNames[0]) {
       return lastNames;
+    }
     return topics
       .slice(0, MAX_TOPICS_PER_ENTRY)
       .map((topic) => shorten(resolveTopicName(topic, this.getImage())))

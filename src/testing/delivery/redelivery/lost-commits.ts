@@ -250,8 +250,9 @@ export class LostCommits implements Stage {
    */
   #trackFetchOffsets(call: ClientRequest): GroupTopic | undefined {
     let readerAhead: GroupTopic | undefined;
+    const { groupIds } = this.ranges;
     for (const fetch of listFetchedPartitions(call)) {
-      for (const groupId of this.ranges.groupIds) {
+      for (const groupId of groupIds) {
         const range = this.ranges.find(groupId, fetch);
         if (range === undefined || range.state === 'refetched') continue;
         const isFromGroup = isOnlyGroup(fetch.groupIds, groupId);
