@@ -219,8 +219,8 @@ function toMatcherError(callText: string, error: Error): Error {
 }
 
 function checkBroker(callText: string, broker: unknown): asserts broker is MessageHelpers {
-  if (typeof (broker as Partial<MessageHelpers> | undefined)?.waitForMessages === 'function')
-    return;
+  const helpers = broker as Partial<MessageHelpers> | undefined;
+  if (typeof helpers?.waitForMessages === 'function') return;
   throw new TypeError(
     `${callText}: expect() needs a broker, not ${inspect(broker, { depth: 0 })}.`,
   );
