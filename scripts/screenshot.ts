@@ -1,8 +1,8 @@
 /** Updates docs/console.png for the guide to the console: a real broker with a few records. */
 import { join } from 'node:path';
 import { chromium } from 'playwright-core';
+import { findChromium } from '../compat-tests/support/chromium';
 import { startBroker } from '../src';
-import { findChromium } from '../test/web/browser';
 
 const TOPICS = ['orders:3', 'payments:3', 'shipments:3'];
 const CUSTOMERS = ['amara', 'jonas', 'mei', 'priya', 'tomas'];

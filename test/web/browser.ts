@@ -1,8 +1,8 @@
 /** Opens the console in a real Chromium. `npm run test:browser` builds the page first. */
-import { existsSync } from 'node:fs';
-import { delimiter, join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import axe from 'axe-core';
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core';
+import { findChromium } from '../../compat-tests/support/chromium';
 import { ROOT } from '../support/root';
 import { skipIf } from '../support/skip';
 
@@ -13,13 +13,6 @@ const SCHEMES = ['light', 'dark'] as const;
 
 /** Breaks a page that takes text for HTML, in an element or in an attribute. */
 export const HOSTILE = `"'><script>alert(1)</script><img src=x onerror=alert(2)>`;
-
-export function findChromium(): string | undefined {
-  const names = ['chromium', 'chromium-browser', 'google-chrome'];
-  const dirs = process.env.PATH?.split(delimiter) ?? [];
-  const onPath = dirs.flatMap((dir) => names.map((name) => join(dir, name)));
-  return process.env.CHROMIUM ?? [...onPath, chromium.executablePath()].find(existsSync);
-}
 
 let browser: Browser;
 const contexts: BrowserContext[] = [];

@@ -1,10 +1,9 @@
 /** `ottla console -b` shows and changes a cluster of Apache Kafka. */
 import assert from 'node:assert/strict';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
-import type * as Playwright from 'playwright-core';
 import { extractToken } from '../../../src/tools/console/link';
-import type * as Browser from '../../../test/web/browser';
 import { missingKafka, withNewKafka } from '../../support/apache-kafka';
+import { findChromium, loadPlaywright } from '../../support/chromium';
 import { COMMAND } from '../../support/ottla';
 import { runOrThrow, Server } from '../../support/process';
 import type { OwnBrokersSuite } from '../../support/suite';
@@ -28,10 +27,6 @@ const VIEWS: Readonly<Record<string, readonly string[]>> = {
   '#/cluster?tab=acls': ['User:alice'],
   '#/cluster?tab=quotas': ['producer_byte_rate'],
 };
-
-/** Every suite's process imports this file, and Playwright needs over a second to load. */
-const playwright = (): typeof Playwright => require('playwright-core');
-const findChromium = () => (require('../../../test/web/browser') as typeof Browser).findChromium();
 
 export const suite: OwnBrokersSuite = {
   name: 'console',
@@ -115,7 +110,9 @@ async function fill(link: string, address: string): Promise<void> {
 }
 
 async function checkViews(link: string): Promise<void> {
-  const browser = await playwright().chromium.launch({ executablePath: String(findChromium()) });
+  const browser = await loadPlaywright().chromium.launch({
+    executablePath: String(findChromium()),
+  });
   try {
     const page = await browser.newPage();
     page.setDefaultTimeout(120_000);
