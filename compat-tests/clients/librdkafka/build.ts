@@ -217,6 +217,7 @@ async function buildTests(): Promise<void> {
     '-Wl,--wrap=test_sub_start,--wrap=SSL_connect,--wrap=sleep,--wrap=test_consumer_subscribe',
     '-Wl,--wrap=rd_kafka_topic_metadata_update2,--wrap=rd_kafka_destroy_flags',
     '-Wl,--wrap=rd_kafka_subscribe,--wrap=rd_kafka_unsubscribe',
+    '-Wl,--wrap=test_delete_topic,--wrap=rd_kafka_destroy',
   ];
   const libraries = ['-L../src-cpp', '-L../src', '-lrdkafka++', '-lrdkafka'];
   const system = ['-lssl', '-lcrypto', '-lz', '-lzstd', '-lm', '-ldl', '-lpthread', '-lrt'];

@@ -1,4 +1,4 @@
-// Leaves out the part of librdkafka's tests that needs Java, and removes six races.
+// Leaves out the part of librdkafka's tests that needs Java, and removes seven races.
 #include <cstdarg>
 #include <cstdio>
 #include <cstdlib>
@@ -7,6 +7,7 @@
 #include <rdkafka.h>
 #include <string>
 #include <unistd.h>
+#include <vector>
 
 // After a failure the runner can abort. A buffer would then lose the table of results.
 static const int line_buffered = setvbuf(stdout, nullptr, _IOLBF, 0);
@@ -121,6 +122,25 @@ extern "C" void __wrap_test_consumer_subscribe(rd_kafka_t *consumer, const char 
     waits = rd_kafka_consumer_group_metadata_generation_id(group) <= 0;
     rd_kafka_consumer_group_metadata_destroy(group);
   }
+}
+
+// 0033 deletes its topics with a consumer that has allow.auto.create.topics. If that consumer
+// refreshes its metadata before it is destroyed, it creates them again, and a pattern of the next
+// round matches them. So another client deletes them once the consumer is gone.
+static thread_local std::vector<std::string> topics_to_delete;
+extern "C" void __real_test_delete_topic(rd_kafka_t *, const char *);
+extern "C" void __wrap_test_delete_topic(rd_kafka_t *client, const char *topic) {
+  if (strstr(topic, "rdkafkatest_regex_subscribe_") != nullptr) topics_to_delete.push_back(topic);
+  else __real_test_delete_topic(client, topic);
+}
+
+extern "C" void __real_rd_kafka_destroy(rd_kafka_t *);
+extern "C" void __wrap_rd_kafka_destroy(rd_kafka_t *client) {
+  __real_rd_kafka_destroy(client);
+  // Each deletion destroys its own client, which must find an empty list here.
+  std::vector<std::string> topics;
+  topics.swap(topics_to_delete);
+  for (const std::string &topic : topics) __real_test_delete_topic(nullptr, topic.c_str());
 }
 
 // If the broker's certificate arrives during the first call of SSL_connect, librdkafka reports a
