@@ -33,8 +33,8 @@ const MAX_DETAILED_CONNECTIONS = 1_000;
 const MAX_CLOSED_CONNECTIONS = 100;
 const MAX_TOPICS_PER_ENTRY = 3;
 /**
- * How long a reading of the wall clock is reused. This is below `TOLERATED_LATENESS_MS` of
- * `platform/platform.ts`, so the clock is read again after the process has paused.
+ * How long a reading of the wall clock is reused. This is below `TOLERATED_LATENESS_MS`, so the
+ * clock is read again after the process has paused.
  */
 const MAX_WALL_AGE_MS = 100;
 
@@ -124,10 +124,10 @@ class ConnectionLog {
   }
 
   /** Records a transient error, and returns for how many milliseconds such errors have lasted. */
-  addRetry(monotonicMs: number): number {
-    if (monotonicMs - this.#lastRetryMs > MAX_RETRY_MS) this.#firstRetryMs = monotonicMs;
-    this.#lastRetryMs = monotonicMs;
-    return monotonicMs - this.#firstRetryMs;
+  addRetry(nowMs: number): number {
+    if (nowMs - this.#lastRetryMs > MAX_RETRY_MS) this.#firstRetryMs = nowMs;
+    this.#lastRetryMs = nowMs;
+    return nowMs - this.#firstRetryMs;
   }
 
   /** Makes an equal entry the newest failure, or else adds `entry`. Returns the stored entry. */
@@ -235,22 +235,23 @@ export class RequestLog {
     const log = this.#open.get(request.session);
     if (log === undefined) return;
 
-    const wallMs = this.#readWallMs(monotonicMs);
-    log.lastRequestMs = wallMs;
+    const nowMs = this.#readWallMs(monotonicMs);
+    log.lastRequestMs = nowMs;
     log.requests += 1;
     log.requestBytes += request.sizeInBytes;
     log.responseBytes += responseBytes;
-    const isFailure = error ? this.#trackError(log, request, error.code, monotonicMs) : false;
+    let isFailure = false;
+    if (error !== undefined) isFailure = this.#trackError(log, request, error.code, monotonicMs);
     if (isFailure) log.errors += 1;
     if (request.handler.api.name === 'Produce') {
       log.acks = (request.body as RequestOf<typeof Produce>).acks;
     }
     if (!log.isDetailed) return;
 
-    const entry = this.#findOrAddEntry(log, request, response, error, isFailure, wallMs);
+    const entry = this.#findOrAddEntry(log, request, response, error, isFailure, nowMs);
     entry.sequence = this.#nextSequence++;
     entry.count += 1;
-    entry.lastMs = wallMs;
+    entry.lastMs = nowMs;
     entry.durationMs = monotonicMs - request.receivedAtMs;
     entry.requestBytes = request.sizeInBytes;
     entry.responseBytes = responseBytes;
@@ -266,12 +267,7 @@ export class RequestLog {
   }
 
   /** Records a transient error as a retry. Returns whether the error counts as a failure. */
-  #trackError(
-    log: ConnectionLog,
-    request: ObservedRequest,
-    code: number,
-    monotonicMs: number,
-  ): boolean {
+  #trackError(log: ConnectionLog, request: ObservedRequest, code: number, nowMs: number): boolean {
     const { name } = request.handler.api;
     if (EXPECTED_ERRORS.has(code) || FALLBACK_ERRORS[name] === code) return false;
     const isCreatingTopic =
@@ -281,7 +277,7 @@ export class RequestLog {
       this.canAutoCreateTopics();
     if (!isCreatingTopic && !TRANSIENT_ERRORS.has(code)) return true;
 
-    const retryDurationMs = log.addRetry(monotonicMs);
+    const retryDurationMs = log.addRetry(nowMs);
     return retryDurationMs > MAX_RETRY_MS;
   }
 
@@ -295,16 +291,23 @@ export class RequestLog {
     response: unknown,
     error: FirstError | undefined,
     isFailure: boolean,
-    wallMs: number,
+    nowMs: number,
   ): LoggedRequest {
-    const activeTopics = error ? undefined : findActiveFetchTopics(api, body, response);
-    const isEmptyFetch = activeTopics?.length === 0;
-    const isIdle = isEmptyFetch || (!error && isHeartbeat(api));
-    const idleEntry = isEmptyFetch ? log.idleFetch : log.heartbeat;
+    const fetchTopics =
+      error === undefined ? findActiveFetchTopics(api, body, response) : undefined;
+    const isFetch = fetchTopics !== undefined;
+    const isIdle = isFetch ? fetchTopics.length === 0 : !error && isHeartbeat(api);
+    const idleEntry = isFetch ? log.idleFetch : log.heartbeat;
     if (isIdle && idleEntry !== undefined) return idleEntry;
 
-    const topics = activeTopics?.length ? activeTopics : selectTopics(api, body, error);
-    log.lastTopics = this.#resolveTopicNames(topics, log.lastTopics);
+    // Produce and Fetch bypass the general lookups, because reading absent fields is slow.
+    let topics: readonly NamedTopic[];
+    if (error?.topic !== undefined) topics = [error.topic as NamedTopic];
+    else if (api.name === 'Produce') topics = (body as RequestOf<typeof Produce>).topicData;
+    else if (fetchTopics?.length) topics = fetchTopics;
+    else topics = getRequestTopics(body as RequestNames);
+    const hasNoGroup = api.name === 'Fetch' || api.name === 'Produce';
+    const group = hasNoGroup ? undefined : getRequestGroups(body as RequestNames)[0];
 
     const entry: LoggedRequest = {
       connectionId: session.connectionId,
@@ -313,52 +316,39 @@ export class RequestLog {
       id: this.#nextSequence,
       sequence: 0,
       count: 0,
-      firstMs: wallMs,
-      lastMs: wallMs,
+      firstMs: nowMs,
+      lastMs: nowMs,
       durationMs: 0,
       requestBytes: 0,
       responseBytes: 0,
       error: error === undefined ? null : errorName(error.code),
       isFailure,
       isIdle,
-      topics: log.lastTopics,
+      topics: this.#resolveTopicNames(topics, log),
       moreTopics: Math.max(0, topics.length - MAX_TOPICS_PER_ENTRY),
-      group: findFirstGroup(api, body),
+      group: group === undefined ? null : shorten(group),
     };
     if (entry.isFailure) return log.addFailure(entry);
     log.add(entry, api);
     return entry;
   }
 
-  /** Names the first few topics, without unknown ids. Reuses `lastNames` for a repeated topic. */
-  #resolveTopicNames(
-    topics: readonly NamedTopic[],
-    lastNames: readonly string[],
-  ): readonly string[] {
-    const onlyTopic = topics.length === 1 && lastNames.length === 1 ? topics[0] : undefined;
-    if (onlyTopic && resolveTopicName(onlyTopic, this.getImage()) === lastNames[0]) {
-      return lastNames;
+  /** Returns the names of the first few topics, without the ids that belong to no topic. */
+  #resolveTopicNames(topics: readonly NamedTopic[], log: ConnectionLog): readonly string[] {
+    const { lastTopics } = log;
+    const isSingleTopic = topics.length === 1 && lastTopics.length === 1;
+    if (
+      isSingleTopic &&
+      resolveTopicName(topics[0] as NamedTopic, this.getImage()) === lastTopics[0]
+    ) {
+      return lastTopics;
     }
-    return topics
-      .slice(0, MAX_TOPICS_PER_ENTRY)
-      .map((topic) => shorten(resolveTopicName(topic, this.getImage())))
-      .filter((name) => name !== '');
+    const firstTopics =
+      topics.length > MAX_TOPICS_PER_ENTRY ? topics.slice(0, MAX_TOPICS_PER_ENTRY) : topics;
+    const names = firstTopics.map((topic) => shorten(resolveTopicName(topic, this.getImage())));
+    log.lastTopics = names.filter((name) => name !== '');
+    return log.lastTopics;
   }
-}
-
-/** Returns the topic to which the error belongs, or else the topics in the request. */
-function selectTopics(api: AnyApi, body: unknown, error?: FirstError): readonly NamedTopic[] {
-  if (error?.topic !== undefined) return [error.topic as NamedTopic];
-  // Produce bypasses the general lookup, because reading absent fields is slow.
-  if (api.name === 'Produce') return (body as RequestOf<typeof Produce>).topicData;
-  return getRequestTopics(body as RequestNames);
-}
-
-function findFirstGroup(api: AnyApi, body: unknown): string | null {
-  // The most frequent requests name no group, so they skip the lookup.
-  if (api.name === 'Fetch' || api.name === 'Produce') return null;
-  const group = getRequestGroups(body as RequestNames)[0];
-  return group === undefined ? null : shorten(group);
 }
 
 /**
