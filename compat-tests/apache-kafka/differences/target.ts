@@ -137,7 +137,8 @@ export class Target {
     const strict = this.kind === 'strict';
     const broker = await ottla().startBroker({
       settings,
-      port,
+      // ottla refuses a port next to `listeners`, which names the ports itself.
+      ...(settings.listeners === undefined && { port }),
       strict,
       process: true,
       logLevel: 'silent',
