@@ -239,8 +239,9 @@ export class LostCommits implements Stage {
   }
 
   #onFetch(call: ClientRequest, next: () => unknown): unknown {
-    if (this.ranges.groupIds.length === 0) return next();
-    const readerAhead = this.#trackFetchOffsets(call);
+    const { groupIds } = this.ranges;
+    if (groupIds.length === 0) return next();
+    const readerAhead = this.#trackFetchOffsets(call, groupIds);
     return readerAhead === undefined ? next() : this.#rejoinKafkaJsEarly(call, next, readerAhead);
   }
 
@@ -248,9 +249,8 @@ export class LostCommits implements Stage {
    * Learns from the fetch offsets whether each group has gone back to its lost records. Returns a
    * group that reads on past them because its session has not ended yet, if there is one.
    */
-  #trackFetchOffsets(call: ClientRequest): GroupTopic | undefined {
+  #trackFetchOffsets(call: ClientRequest, groupIds: readonly string[]): GroupTopic | undefined {
     let readerAhead: GroupTopic | undefined;
-    const { groupIds } = this.ranges;
     for (const fetch of listFetchedPartitions(call)) {
       for (const groupId of groupIds) {
         const range = this.ranges.find(groupId, fetch);
