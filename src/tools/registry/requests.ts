@@ -90,7 +90,7 @@ export function readString(body: JsonFields, name: string): string | undefined {
 function readInteger(body: JsonFields, name: string, absentValue: number): number | undefined {
   const text = readString(body, name);
   if (text === undefined || text.trim() === '') return undefined;
-  const value = parseDecimal(text);
+  const value = parseDecimalInteger(text);
   if (value === absentValue) return undefined;
   if (isInt32AtLeast(value, -1)) return value;
   throw new HttpError(400, `'${name}' must be an integer from -1 to ${MAX_INT32}.`);
@@ -112,7 +112,7 @@ function readReferences(body: JsonFields): Reference[] {
 function parseReference(json: unknown): Reference {
   const fields = isJsonObject(json) ? json : {};
   const version =
-    typeof fields.version === 'string' ? parseDecimal(fields.version) : fields.version;
+    typeof fields.version === 'string' ? parseDecimalInteger(fields.version) : fields.version;
   const reference: unknown = { name: fields.name, subject: fields.subject, version };
   if (isReference(reference)) return { ...reference, subject: stripContext(reference.subject) };
   throw new RegistryError('invalidSchema', 'Each reference needs a name, a subject and a version.');
@@ -159,7 +159,7 @@ export function parseVersionNumber(text: string): number {
   const word = text.trim().toLowerCase();
   if (word === 'latest') return LATEST_VERSION;
 
-  const version = parseDecimal(word);
+  const version = parseDecimalInteger(word);
   if (version === LATEST_VERSION || isInt32AtLeast(version, 1)) return version;
   throw new RegistryError(
     'invalidVersion',
@@ -167,7 +167,7 @@ export function parseVersionNumber(text: string): number {
   );
 }
 
-/** `Number` alone would also accept a blank text, `0x10` and `1e3`. */
-function parseDecimal(text: string): number | undefined {
+/** `Number` alone would also accept a blank string, `0x10` and `1e3`. */
+function parseDecimalInteger(text: string): number | undefined {
   return DECIMAL_INTEGER.test(text.trim()) ? Number(text) : undefined;
 }

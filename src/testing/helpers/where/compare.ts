@@ -106,11 +106,11 @@ function compareKeyOrValue(
 }
 
 /**
- * Whether a text pattern applies to the JSON text, because the parsed value is not a string.
+ * Whether a string pattern applies to the JSON text, because the parsed value is not a string.
  * `expect.any(String)` is an exception, since it would match every JSON text.
  */
-function isForJsonText(parsedValue: unknown, textPattern: unknown): boolean {
-  return typeof parsedValue !== 'string' && !isAnyMatcher(textPattern);
+function isForJsonText(parsedValue: unknown, stringPattern: unknown): boolean {
+  return typeof parsedValue !== 'string' && !isAnyMatcher(stringPattern);
 }
 
 function compareHeaders(
@@ -177,7 +177,7 @@ function compareContent(
   }
   if (comparison === 'text' && decoding !== 'json') return compareValue(path, text, expected);
 
-  // With `as: 'json'`, a text pattern gets here too, so that 'tea' matches the JSON `"tea"`.
+  // With `as: 'json'`, a string pattern gets here too, so that 'tea' matches the JSON `"tea"`.
   let parsedValue: unknown;
   try {
     const json = bytes.toString();
