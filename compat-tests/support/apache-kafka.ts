@@ -1,5 +1,5 @@
 /**
- * Apache Kafka 4.4 from Maven: its tools, clients and broker. The jars stay in the user's cache.
+ * Apache Kafka from Maven: its tools, clients and broker. The jars stay in the user's cache.
  */
 import { hash, randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -11,10 +11,11 @@ import { JavaTools } from './java-tools';
 import { temporaryDir } from './ottla';
 import { isInstalled, type RunOptions, requireSuccess, runOrThrow, Server } from './process';
 
-const VERSION = '4.4.0';
+/** The release of Apache Kafka that all tests and benchmarks use. */
+export const KAFKA_VERSION = '4.4.0';
 const ARTIFACTS = [
-  ['org.apache.kafka', 'kafka_2.13', VERSION],
-  ['org.apache.kafka', 'kafka-tools', VERSION],
+  ['org.apache.kafka', 'kafka_2.13', KAFKA_VERSION],
+  ['org.apache.kafka', 'kafka-tools', KAFKA_VERSION],
   ['org.apache.logging.log4j', 'log4j-core', '2.24.3'],
   ['org.apache.logging.log4j', 'log4j-slf4j-impl', '2.24.3'],
 ] as const;
@@ -22,7 +23,7 @@ const ARTIFACTS = [
  * The JVMs of tests exit too soon to gain from the optimizing compiler, which costs much CPU time.
  */
 export const QUICK_JVM = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
-const home = cacheDir(`kafka-${VERSION}`);
+const home = cacheDir(`kafka-${KAFKA_VERSION}`);
 /** The directory with the jars of the broker and its tools. */
 export const kafkaJars = join(home, 'libs');
 const extra = join(home, 'extra');
@@ -87,7 +88,7 @@ async function createArchives(): Promise<void> {
 
 /** The same for Kafka Streams. RocksDB makes it a large download. */
 export const missingExtraJars = (): Promise<string | undefined> =>
-  missingJars(extra, [['org.apache.kafka', 'kafka-streams', VERSION]]);
+  missingJars(extra, [['org.apache.kafka', 'kafka-streams', KAFKA_VERSION]]);
 
 /** Group, name and version of each. */
 type Artifacts = readonly (readonly string[])[];
