@@ -48,9 +48,11 @@ export class ClassicGroups implements GroupTypeHandler, ClassicProtocol {
   /** An unused group of another type becomes a classic group, and keeps its offsets. */
   join(request: JoinRequest, caller: Caller, ticket: Ticket, env: GroupEnv): GroupDecision {
     const { groupId, memberId } = request;
+    const errorCode = checkJoin(request, this.settings);
+    if (errorCode !== Errors.NONE) return respond(ticket, joinError(memberId, errorCode));
     const handler = this.handlerOf(groupId);
     if (handler !== this && !handler.isUnused(groupId)) {
-      return respond(ticket, joinError(memberId, Errors.INCONSISTENT_GROUP_PROTOCOL));
+      return respond(ticket, joinError('', Errors.INCONSISTENT_GROUP_PROTOCOL));
     }
     const joined = this.#join(request, caller, ticket, env);
     if (handler === this || joined.records.length === 0) return joined;
@@ -59,8 +61,6 @@ export class ClassicGroups implements GroupTypeHandler, ClassicProtocol {
 
   #join(request: JoinRequest, caller: Caller, ticket: Ticket, env: GroupEnv): GroupDecision {
     const { groupId, memberId } = request;
-    const errorCode = checkJoin(request, this.settings);
-    if (errorCode !== Errors.NONE) return respond(ticket, joinError(memberId, errorCode));
     const known = this.live.classicGroup(groupId);
     if (known === undefined && memberId !== '') {
       return respond(ticket, joinError(memberId, Errors.UNKNOWN_MEMBER_ID));

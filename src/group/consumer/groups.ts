@@ -3,6 +3,7 @@
 import { ConsumerGroupHeartbeat } from '../../protocol/apis/consumer-group-heartbeat';
 import { ApiError, Errors } from '../../protocol/errors';
 import { respond, type Ticket } from '../../state-machine/machine';
+import { checkJoin } from '../classic/join';
 import {
   type HeartbeatRequest,
   type JoinRequest,
@@ -76,8 +77,11 @@ export class ConsumerGroups extends RevokingGroups<ConsumerGroupUpdate> implemen
 
   join(request: JoinRequest, caller: Caller, ticket: Ticket, env: GroupEnv): GroupDecision {
     const { groupId, memberId } = request;
+    const errorCode = checkJoin(request, this.settings);
+    if (errorCode !== Errors.NONE) return respond(ticket, joinError(memberId, errorCode));
     const handle = (update: ConsumerGroupUpdate) => classicMembers.join(update, request, caller);
-    return this.request(groupId, ticket, env, handle, (code) => joinError(memberId, code));
+    // Unlike a classic group, Kafka's consumer group omits the id of a member that it refuses.
+    return this.request(groupId, ticket, env, handle, (code) => joinError('', code));
   }
 
   sync(request: SyncRequest, ticket: Ticket, env: GroupEnv): GroupDecision {

@@ -8,7 +8,7 @@ import { CONSUMER_PROTOCOL_TYPE } from '../../protocol/consumer-protocol';
 import { ApiError, type ErrorCode, Errors, MalformedFrameError } from '../../protocol/errors';
 import { joinWithSuffix } from '../../protocol/truncate';
 import { commonProtocols } from '../classic/group';
-import { checkJoin, timeoutsOf } from '../classic/join';
+import { timeoutsOf } from '../classic/join';
 import {
   type HeartbeatRequest,
   type HeartbeatResponse,
@@ -55,7 +55,9 @@ export function join(
       : admit(update, memberId, instanceId);
   if (!hasId && instanceId === null && caller.apiVersion >= 4)
     return joinError(memberId, Errors.MEMBER_ID_REQUIRED);
-  const { member, owned } = readMember(update, { ...request, memberId }, caller);
+  // As in Kafka, a static member stays static if it omits its instance id.
+  const groupInstanceId = instanceId ?? before.instanceId;
+  const { member, owned } = readMember(update, { ...request, memberId, groupInstanceId }, caller);
   // A member that was removed must learn that its partitions are lost. Otherwise it would commit
   // for them.
   if (hasId && !update.group.members.has(memberId) && keysOf(owned).length > 0) {
@@ -134,8 +136,6 @@ export function leave(
 
 /** The classic members need a protocol in common, so that the group can become classic again. */
 function checkClassicJoin({ group, settings }: ConsumerGroupUpdate, request: JoinRequest): void {
-  const errorCode = checkJoin(request, settings);
-  if (errorCode !== Errors.NONE) throw new ApiError(errorCode);
   if (!policyAllows(settings, 'upgrade') && !policyAllows(settings, 'downgrade')) {
     throw new ApiError(
       Errors.INCONSISTENT_GROUP_PROTOCOL,
