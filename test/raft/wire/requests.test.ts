@@ -78,6 +78,7 @@ describe('DescribeQuorum', () => {
       expect(wallMs - lastCaughtUpTimestamp).toBeLessThan(1000);
     }
     if (version < 2) return;
+    expect([answer.errorMessage, partition?.errorMessage]).toEqual(['', '']);
     expect(answer.nodes).toContainEqual({
       nodeId: 2,
       listeners: [{ name: 'CONTROLLER', host: 'host-2', port: 9093 }],
@@ -92,6 +93,10 @@ describe('DescribeQuorum', () => {
     const send = await connect(cluster);
     const other = await send(DescribeQuorum, 2, describing('other'));
     expect(other.topics[0]?.partitions[0]?.errorCode).toBe(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+    for (const { errorMessage, topics } of [elsewhere, other]) {
+      expect(errorMessage).toBe('');
+      expect(topics[0]?.partitions[0]?.errorMessage).toContain('quorum');
+    }
   });
 });
 

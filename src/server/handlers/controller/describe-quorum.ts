@@ -14,6 +14,9 @@ import type { Services } from '../../services';
 
 type Response = ResponseDraft<typeof DescribeQuorum>;
 
+/** In this API, Kafka sends an empty string instead of null. */
+const NO_ERROR_MESSAGE = '';
+
 export const describeQuorum = serve({
   api: DescribeQuorum,
   requires: { cluster: 'describe' },
@@ -21,26 +24,33 @@ export const describeQuorum = serve({
   handle(request, context, services) {
     const found = metadataPartition(request.topics, ({ partitionIndex }) => partitionIndex);
     if (found === undefined) {
-      return errorResponse(request, Errors.UNKNOWN_TOPIC_OR_PARTITION);
+      const message = `Only partition 0 of ${METADATA_TOPIC} has a quorum.`;
+      return errorResponse(request, Errors.UNKNOWN_TOPIC_OR_PARTITION, message);
     }
     const status = services.quorum.status();
     if (status !== undefined) return describe(status, context.apiVersion, services);
     if (context.session.listenerType === 'broker') {
       return services.controller.forward(DescribeQuorum, request, context, services);
     }
-    return errorResponse(request, Errors.NOT_LEADER_OR_FOLLOWER);
+    const message = 'This controller is not the leader of the quorum.';
+    return errorResponse(request, Errors.NOT_LEADER_OR_FOLLOWER, message);
   },
 });
 
-function errorResponse(request: RequestOf<typeof DescribeQuorum>, errorCode: ErrorCode): Response {
+function errorResponse(
+  request: RequestOf<typeof DescribeQuorum>,
+  errorCode: ErrorCode,
+  errorMessage: string,
+): Response {
   return {
     errorCode: Errors.NONE,
+    errorMessage: NO_ERROR_MESSAGE,
     topics: request.topics.map(({ topicName, partitions }) => ({
       topicName,
       partitions: partitions.map(({ partitionIndex }) => ({
         partitionIndex,
         errorCode,
-        errorMessage: null,
+        errorMessage,
         leaderId: -1,
         leaderEpoch: -1,
         highWatermark: -1,
@@ -70,7 +80,7 @@ function describe(status: QuorumStatus, apiVersion: number, services: Services):
   const partition = {
     partitionIndex: 0,
     errorCode: Errors.NONE,
-    errorMessage: null,
+    errorMessage: NO_ERROR_MESSAGE,
     leaderId: status.leaderId,
     leaderEpoch: status.epoch,
     highWatermark: status.highWatermark,
@@ -79,7 +89,7 @@ function describe(status: QuorumStatus, apiVersion: number, services: Services):
   };
   return {
     errorCode: Errors.NONE,
-    errorMessage: null,
+    errorMessage: NO_ERROR_MESSAGE,
     topics: [{ topicName: METADATA_TOPIC, partitions: [partition] }],
     ...(isDynamic ? { nodes: status.voters.map(nodeOf) } : {}),
   };
