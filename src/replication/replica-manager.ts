@@ -22,6 +22,7 @@ import {
 import type { Clock, Logger, Timer } from '../platform/platform';
 import { Errors } from '../protocol/errors';
 import { isTooManyOpenFiles, StorageError } from '../storage/errors';
+import { fitsFutureDirName } from '../storage/files/names';
 import { TOO_MANY_OPEN_FILES_RETRY_MS } from '../storage/files/sync';
 import type { Log } from '../storage/log/log';
 import type { LogDir } from '../storage/log-dir/log-dir';
@@ -181,6 +182,8 @@ export class ReplicaManager {
 
   /** Moves a replica to another log directory of this broker. Returns Kafka's error code. */
   moveToDir(topic: string, index: number, path: string): number {
+    // Kafka checks this first, even if the replica is in that directory already.
+    if (!fitsFutureDirName({ topic, partition: index })) return Errors.INVALID_TOPIC_EXCEPTION;
     const dir = this.dirs.find((candidate) => candidate.path === path);
     if (dir === undefined) return Errors.LOG_DIR_NOT_FOUND;
     if (dir.isOffline) return Errors.KAFKA_STORAGE_ERROR;

@@ -70,6 +70,10 @@ export function futureDirName(
   return name.length > MAX_NAME_LENGTH ? undefined : name;
 }
 
+/** Whether the topic's name is short enough for `futureDirName`, with the 32 digits of a UUID. */
+export const fitsFutureDirName = (partition: TopicPartition): boolean =>
+  futureDirName(partition, '0'.repeat(32)) !== undefined;
+
 /** The new name of a directory whose log was deleted or is stray. Shortens the topic if needed. */
 export function deletedDirName(
   { topic, partition }: TopicPartition,

@@ -163,6 +163,19 @@ test('a replica cannot move to an unknown directory, and an unknown one cannot m
   expect(await move(node, to, 'unknown')).toBe(Errors.UNKNOWN_TOPIC_OR_PARTITION);
 });
 
+test('a topic name that is too long for a move is refused before any other check', async () => {
+  const node = await WholeNode.start(TWO_DIRS);
+  const [longest, tooLong, unknown] = ['a'.repeat(213), 'b'.repeat(214), 'c'.repeat(214)];
+  await node.createTopic(longest);
+  await node.createTopic(tooLong);
+  for (const path of ['/data', '/other', '/nowhere']) {
+    expect(await move(node, path, tooLong)).toBe(Errors.INVALID_TOPIC_EXCEPTION);
+    expect(await move(node, path, unknown)).toBe(Errors.INVALID_TOPIC_EXCEPTION);
+  }
+  expect(await move(node, '/data', longest)).toBe(Errors.NONE);
+  expect(await move(node, '/other', longest)).toBe(Errors.NONE);
+});
+
 test.each(['/data', '/other'])('%s can be chosen before the topic exists', async (path) => {
   const node = await WholeNode.start(TWO_DIRS);
   expect(await move(node, path)).toBe(Errors.UNKNOWN_TOPIC_OR_PARTITION);
