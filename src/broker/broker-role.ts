@@ -274,6 +274,7 @@ export class BrokerRole {
 
   /** Prefetches ids, so that the first producer need not wait. */
   async #fetchProducerIds(): Promise<void> {
+    if (!this.#options.settings.isLenient('producer-ids-at-startup')) return;
     try {
       await this.producerIds.fetchFirstBlock();
     } catch (error) {

@@ -125,6 +125,12 @@ export const LENIENCIES = {
     kafka: 'After CreateTopics and other admin requests, some brokers may not know the change yet.',
     ottla: 'The response waits until all brokers know it.',
   },
+  'producer-ids-at-startup': {
+    kafka:
+      'A broker asks the controller for 1,000 producer ids when it first needs one. So the first ' +
+      'producer of a cluster gets the id 0.',
+    ottla: 'Each broker asks at startup, so the first producer need not wait. Its id can be 1000.',
+  },
   'crash-detection': {
     kafka: 'The partitions of a crashed broker get new leaders when its session ends, after 9 s.',
     ottla: 'They get new leaders after 0.5 s.',
@@ -142,6 +148,12 @@ export const LENIENCIES = {
   'static-member-rejoins': {
     kafka: 'A static member (KIP-848 or streams) that rejoins gets UNRELEASED_INSTANCE_ID.',
     ottla: 'The member can rejoin if it has the same member id.',
+  },
+  'lost-heartbeat-response': {
+    kafka:
+      'After a KIP-848 heartbeat has timed out, a member of librdkafka can miss its assignment ' +
+      'or be fenced.',
+    ottla: 'The first heartbeat on a connection gets the assignment, also with the previous epoch.',
   },
   'share-assignment-at-once': {
     kafka: 'A member of a new share group gets its partitions with a later heartbeat, after 5 s.',
@@ -312,13 +324,6 @@ export const PERMANENT_DIFFERENCES = {
       'starts at offset 0 regardless of `share.auto.offset.reset`.',
     ottla: 'The next heartbeat retries it, and the setting applies.',
     reason: 'This depends on a failure inside Kafka, which no test can rely on.',
-  },
-  'lost-heartbeat-response': {
-    kafka:
-      'After a KIP-848 heartbeat has timed out, a member of librdkafka can miss its assignment ' +
-      'or be fenced.',
-    ottla: 'The first heartbeat on a connection gets the assignment, also with the previous epoch.',
-    reason: 'This depends on a late response, which no test can rely on.',
   },
   'streams-faults': {
     kafka:

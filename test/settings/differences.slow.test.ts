@@ -1,5 +1,6 @@
 /** Each difference that `strict` turns off, in both modes. The compiler demands a case for each. */
 import { type RunningBroker, startBroker, startCluster } from '../../src';
+import { memoryDisk } from '../../src/platform/disk/memory-disk';
 import {
   AlterUserScramCredentials,
   ApiVersions,
@@ -8,6 +9,7 @@ import {
   DescribeConfigs,
   FindCoordinator,
   Heartbeat,
+  InitProducerId,
   JoinGroup,
   Metadata,
   OffsetFetch,
@@ -128,6 +130,22 @@ const CASES: Readonly<Record<Leniency, Case>> = {
     usual: ['NONE', true],
     strict: ['NONE', false],
   },
+  'producer-ids-at-startup': {
+    async observe(settings) {
+      const disk = memoryDisk();
+      const unused = await WholeNode.start(settings, disk);
+      await unused.world.outcome(unused.node.stop());
+      const node = await WholeNode.start(settings, disk);
+      await node.ask(FindCoordinator, 3, { key: 'tx', keyType: 1 });
+      const nextId = async (transactionalId: string | null) => {
+        const request = { transactionalId, transactionTimeoutMs: 60_000 };
+        return Number((await node.ask(InitProducerId, 4, request)).producerId);
+      };
+      return [await nextId('tx'), await nextId(null)];
+    },
+    usual: [1000, 1001],
+    strict: [0, 1],
+  },
   'crash-detection': {
     async observe(settings) {
       const cluster = await threeNodes({ ...settings, 'broker.session.timeout.ms': '9000' });
@@ -177,6 +195,24 @@ const CASES: Readonly<Record<Leniency, Case>> = {
     },
     usual: ['NONE', 'NONE'],
     strict: ['NONE', 'UNRELEASED_INSTANCE_ID'],
+  },
+  'lost-heartbeat-response': {
+    async observe(settings) {
+      const node = await withGroups(settings);
+      const heartbeatAfterReconnect = (memberEpoch: number) => {
+        node.reconnect();
+        return node.ask(ConsumerGroupHeartbeat, 1, { groupId, memberId: 'A', memberEpoch });
+      };
+      const { memberEpoch } = await node.ask(ConsumerGroupHeartbeat, 1, CONSUMER_JOIN);
+      const { assignment } = await heartbeatAfterReconnect(memberEpoch);
+      // A second member raises the epoch, and the first one ignores the response that says so.
+      await node.ask(ConsumerGroupHeartbeat, 1, { ...CONSUMER_JOIN, memberId: 'B' });
+      await heartbeatAfterReconnect(memberEpoch);
+      const withPreviousEpoch = nameOf(await heartbeatAfterReconnect(memberEpoch));
+      return { repeatsAssignment: assignment !== null, withPreviousEpoch };
+    },
+    usual: { repeatsAssignment: true, withPreviousEpoch: 'NONE' },
+    strict: { repeatsAssignment: false, withPreviousEpoch: 'FENCED_MEMBER_EPOCH' },
   },
   'share-assignment-at-once': {
     async observe(settings) {
@@ -398,6 +434,23 @@ describe.each(Object.entries(CASES))('%s', (_name, { observe, usual, strict }) =
   test('is as in Kafka on a strict node', async () => {
     expect(await observe({ 'ottla.strict': 'true' })).toEqual(strict);
   });
+});
+
+test('a new connection does not repeat the assignment of a share or streams group', async () => {
+  const share = await ShareGroupNode.start({ 'ottla.strict': 'true' });
+  const assigned = await share.heartbeat('A', (await share.join()).memberEpoch);
+  share.node.reconnect();
+  const shareResponse = await share.heartbeat('A', assigned.memberEpoch);
+  expect(shareResponse).toMatchObject({ errorCode: 0, assignment: null });
+
+  const node = await withGroups({
+    'ottla.strict': 'true',
+    'group.streams.initial.rebalance.delay.ms': '0',
+  });
+  const { memberId, memberEpoch } = await node.ask(StreamsGroupHeartbeat, 1, streamsJoin('t'));
+  node.reconnect();
+  const response = await node.ask(StreamsGroupHeartbeat, 1, { groupId, memberId, memberEpoch });
+  expect(response).toMatchObject({ errorCode: 0, activeTasks: null });
 });
 
 describe('the defaults that make tests fast', () => {

@@ -78,6 +78,23 @@ const afterCrash =
   };
 
 export const CLUSTER_CLAIMS: readonly Claim[] = [
+  // This probe comes first, because it needs a cluster that has had no producer.
+  {
+    row: 'producer-ids-at-startup',
+    claim: 'the only broker with producers gets the first two blocks of 1,000 ids',
+    observe: (target) =>
+      inTurn(target, async ([node]) => {
+        const connection = await node.connect();
+        const initProducer = async () => {
+          const response = await connection.ask(apis.InitProducerId, { transactionalId: null });
+          return response.errorCode === 0 ? response : undefined;
+        };
+        for (let count = 0; count < 1000; count++) await until(initProducer);
+        return Number((await until(initProducer)).producerId);
+      }),
+    kafka: 1000,
+    ottla: 3000,
+  },
   {
     row: 'replicas-fit-cluster',
     claim: 'on three nodes, a topic has one replica, and one must be in sync',

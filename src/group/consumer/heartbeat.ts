@@ -39,7 +39,9 @@ export function heartbeat(
   caller: HeartbeatCaller,
 ): ConsumerHeartbeatResponse {
   if (request.memberEpoch < JOIN_EPOCH) return leave(update, request);
-  const before = senderOf(update, request, caller);
+  const mayHaveLostResponse =
+    caller.isNewConnection === true && update.settings.isLenient('lost-heartbeat-response');
+  const before = senderOf(update, request, mayHaveLostResponse);
   const member = withChanges(update, before, request, caller);
   const { memberId } = member;
   extendSession(update, member);
@@ -52,7 +54,7 @@ export function heartbeat(
   const hasChanged = isBehind && reconcile(update, member, request.topicPartitions);
 
   const { memberEpoch, assigned } = update.group.assignmentOf(memberId);
-  const needsAssignment = hasChanged || isFullRequest(request) || caller.isNewConnection;
+  const needsAssignment = hasChanged || isFullRequest(request) || mayHaveLostResponse;
   return {
     errorCode: Errors.NONE,
     memberId,
@@ -105,7 +107,7 @@ const isFullRequest = (request: ConsumerHeartbeatRequest): boolean =>
 function senderOf(
   update: ConsumerGroupUpdate,
   request: ConsumerHeartbeatRequest,
-  { isNewConnection = false }: HeartbeatCaller,
+  mayHaveLostResponse: boolean,
 ): Member {
   const { memberId, instanceId, memberEpoch, topicPartitions: owned } = request;
   if (memberEpoch === JOIN_EPOCH) {
@@ -117,7 +119,7 @@ function senderOf(
   const isLost = (topicId: Uuid, partition: number) =>
     epochOf(current.assigned, topicId, partition) === undefined;
   // An omitted list is unchanged, and a member gets a new epoch only when it has nothing to revoke.
-  const ownsOnlyAssigned = () => (owned === null ? isNewConnection : !hasAny(owned, isLost));
+  const ownsOnlyAssigned = () => (owned === null ? mayHaveLostResponse : !hasAny(owned, isLost));
   checkEpoch(current, memberEpoch, ownsOnlyAssigned);
   return member;
 }
