@@ -353,6 +353,38 @@ export const PERMANENT_DIFFERENCES = {
     ottla: 'The group can be upgraded.',
     reason: 'Test a migration between group protocols against Kafka itself.',
   },
+  'error-messages': {
+    kafka: 'Some errors have no message, or only the standard one for their code.',
+    ottla: 'The code is the same, but the message can have other words, or name the cause.',
+    reason: 'Messages are not part of the protocol. Compare the code or the class of an error.',
+  },
+  'order-of-groups': {
+    kafka: 'ListGroups and ConsumerGroupDescribe list groups and members in hash table order.',
+    ottla: 'The order can be different.',
+    reason: 'Kafka does not guarantee an order. Sort the lists before you compare them.',
+  },
+  'whole-batches': {
+    kafka: 'A Fetch response can end with a part of a batch, which fills the limit of bytes.',
+    ottla: 'The response ends with the last whole batch.',
+    reason: 'Clients discard the incomplete batch.',
+  },
+  'additional-settings': {
+    kafka: "DescribeConfigs lists Kafka's settings of a broker.",
+    ottla: 'The list is longer. For example, it has the `ottla.*` settings.',
+    reason: 'Operators need to see these values too.',
+  },
+  'broker-loggers': {
+    kafka: 'Each Java class that logs has a log4j logger, whose level an admin client can change.',
+    ottla:
+      "There is no log4j. `root` and a few of Kafka's logger names set the levels of ottla's " +
+      'modules. Other names get INVALID_CONFIG.',
+    reason: 'ottla has no Java classes.',
+  },
+  'controller-fetch-versions': {
+    kafka: 'A controller advertises Fetch from version 4 on.',
+    ottla: 'A controller advertises Fetch from version 12 on.',
+    reason: 'Only nodes fetch from a controller, and they need the fields of version 12.',
+  },
   'formatting-and-keys': {
     kafka:
       'The broker needs formatted directories, and rejects the first token with a new OAuth key.',

@@ -272,6 +272,29 @@ export const BROKER_CLAIMS: readonly Claim[] = [
     ottla: 'NONE',
   },
   {
+    row: 'additional-settings',
+    claim: 'a broker does not list ottla.strict',
+    async observe(target) {
+      const node = await target.node();
+      return (await node.setting('ottla.strict')) !== undefined;
+    },
+    kafka: false,
+    ottla: true,
+  },
+  {
+    row: 'broker-loggers',
+    claim: 'the class BrokerServer has a logger',
+    async observe(target) {
+      const node = await target.node();
+      const configs = [{ name: 'kafka.server.BrokerServer', value: 'INFO', configOperation: 0 }];
+      const resources = [{ resourceType: 8, resourceName: `${node.id}`, configs }];
+      const request = { resources, validateOnly: true };
+      return errorNameOf((await node.ask(apis.IncrementalAlterConfigs, request)).responses[0]);
+    },
+    kafka: 'NONE',
+    ottla: 'INVALID_CONFIG',
+  },
+  {
     row: 'transactions-wait',
     claim: 'the first InitProducerId fails, because the broker has no ids yet',
     observe: async (target) => (await target.newNode()).producerId,

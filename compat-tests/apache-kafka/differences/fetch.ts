@@ -1,4 +1,4 @@
-/** Claims about how long a Fetch waits. */
+/** Claims about how long a Fetch waits, and what it returns. */
 import { Fetch } from '../../../src/protocol/apis';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { batchOf, type Draft, type Node, requireNoError, takesAtLeast, until } from './client';
@@ -64,6 +64,25 @@ export const FETCH_CLAIMS: readonly Claim[] = [
     },
     kafka: true,
     ottla: false,
+  },
+  {
+    row: 'whole-batches',
+    claim: 'a Fetch fills its limit with a part of a batch',
+    async observe(target, topic) {
+      const node = await target.node();
+      await node.createTopic(topic);
+      for (const size of FULL) await node.write(topic, batchOf(size));
+      const partitions = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1000 }];
+      const { responses } = await node.ask(Fetch, { topics: [{ topic, partitions }] }, 12);
+      return responses[0]?.partitions[0]?.records?.length;
+    },
+    kafka: 1000,
+    ottla: 800,
+  },
+  {
+    row: 'controller-fetch-versions',
+    claim: 'a controller advertises Fetch from version 4 on',
+    reason: "The probes connect only to brokers. Kafka's own ApiVersionsRequestTest shows it.",
   },
   withBacklog('waits', 'min bytes exceed the limit of its partition', [FULL], { minBytes: 1001 }),
   withBacklog('returns', 'min bytes equal that limit', [FULL], { minBytes: 1000 }),

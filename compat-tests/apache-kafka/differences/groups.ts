@@ -177,6 +177,21 @@ export const GROUP_CLAIMS: readonly Claim[] = [
     ottla: 1,
   },
   {
+    row: 'error-messages',
+    claim: 'an empty group id gets INVALID_REQUEST, and the message names the field GroupId',
+    async observe(target) {
+      const response = await new Consumer(await target.node(), '').tryHeartbeat();
+      return [errorNameOf(response), response.errorMessage?.includes('GroupId')];
+    },
+    kafka: ['INVALID_REQUEST', true],
+    ottla: ['INVALID_REQUEST', false],
+  },
+  {
+    row: 'order-of-groups',
+    claim: 'groups and members are listed in the order of a hash table',
+    reason: "Kafka's own ListGroupsRequestTest and ConsumerGroupDescribeRequestTest show it.",
+  },
+  {
     row: 'large-assignments',
     claim: 'SyncGroup fails with an assignment of 1.5 MB',
     async observe(target, groupId) {
