@@ -40,7 +40,6 @@ export class PendingRequests {
 
   respond(ticket: Ticket, response: QuorumResponse): void {
     const resolve = this.#waiting.get(ticket);
-    this.#waiting.delete(ticket);
     if (resolve === undefined) return;
     try {
       resolve(this.#withBytes(response));
@@ -50,6 +49,8 @@ export class PendingRequests {
       this.#logger.recurring('warn', event, { error });
       resolve({ kind: 'failed', error: 'KAFKA_STORAGE_ERROR' });
     }
+    // After any other error, the request must stay in the map, so that `close` responds to it.
+    this.#waiting.delete(ticket);
   }
 
   /** Responds to all waiting requests with this error. */
