@@ -67,10 +67,12 @@ export class MemoryIndexEntries implements IndexEntries {
   }
 
   setInt64(at: number, value: number): void {
-    // Clients can send timestamps up to the largest int64. They are rounded, but must stay
-    // positive.
-    const high = Math.min(Math.floor(value / 0x100000000), 0x7fffffff);
-    this.#bytes.writeInt32BE(high, at);
+    // Clients can send the largest int64 as a timestamp. As a number, it is rounded up to 2^63.
+    if (value >= 2 ** 63) {
+      this.#bytes.writeBigInt64BE(2n ** 63n - 1n, at);
+      return;
+    }
+    this.#bytes.writeInt32BE(Math.floor(value / 0x100000000), at);
     this.#bytes.writeUInt32BE(value >>> 0, at + 4);
   }
 

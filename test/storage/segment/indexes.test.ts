@@ -130,6 +130,16 @@ test('very large timestamps keep their order', () => {
   expect(index.bytes().readBigInt64BE(5 * TIME_ENTRY_BYTES)).toBeGreaterThan(2n ** 62n);
 });
 
+test.each([2 ** 32 - 1, 2 ** 53, 2 ** 63 - 1024, 2 ** 63])(
+  'the timestamp %d is indexed once, and keeps its value',
+  (timestamp) => {
+    const index = new MemoryIndexEntries(TIME_ENTRY_BYTES);
+    addTimeEntry(index, timestamp, 0);
+    addTimeEntry(index, timestamp, 1);
+    expect(lastTimeEntry(index)).toEqual({ timestamp, relativeOffset: 0 });
+  },
+);
+
 describe('the index cache', () => {
   function diskWith(files: Readonly<Record<string, number>>) {
     const disk = memoryDisk();
