@@ -98,8 +98,11 @@ export class RebalanceHistory {
     };
   }
 
-  #start(groupId: string, startMs: number, { kind, reason, member }: RebalanceCause): void {
-    const { memberId = '', clientId = '', clientHost = '' } = member ?? {};
+  #start(groupId: string, startMs: number, cause: RebalanceCause): void {
+    const { kind, member } = cause;
+    const reason = shortened(cause.reason);
+    const causedBy = member === undefined ? null : nameOf(member);
+    const { memberId = '', clientId = '', clientHost = '' } = causedBy ?? {};
     const last = { timestampMs: startMs, memberId, clientId, clientHost, reason };
     const { counts = {}, entries = [] }: Partial<History> = this.#groups.get(groupId) ?? {};
     this.#groups.set(groupId, { last, counts, entries });
@@ -111,8 +114,8 @@ export class RebalanceHistory {
       endMs: null,
       isInterrupted: false,
       kind,
-      reason: shortened(reason),
-      causedBy: member === undefined ? null : nameOf(member),
+      reason,
+      causedBy,
       result: null,
       joined: NO_MEMBERS,
       left: NO_MEMBERS,

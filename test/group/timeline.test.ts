@@ -149,6 +149,7 @@ test('the history has limits for each group, for all groups, and for names', () 
     causedBy: { memberId: expect.stringMatching(/^m{159}…m{36}-end$/) },
     joined: { count: 100, first: { length: 8 } },
   });
+  expect(JSON.stringify(history.lastOf('busy')).length).toBeLessThan(1000);
   const groupIds = Array.from({ length: 200 }, (_, index) => `g${index}`);
   for (const groupId of groupIds) rebalance(groupId);
   expect(timelineOf('busy')).toMatchObject({ total: 40, rebalances: [] });
