@@ -53,7 +53,7 @@ export function toRecordBatch(messageSet: Buffer, limitBytes: number): Buffer {
   const limit = { remainingBytes: limitBytes, remainingMessages: MAX_PRODUCED_MESSAGES };
   const outer = split(messageSet, limit);
   const records = outer
-    .flatMap((bytes) => readMessages(bytes, limit))
+    .flatMap((bytes) => readMessages(bytes, limit, 'producer'))
     .map(({ exactTimestamp, key, value }) => ({ timestamp: exactTimestamp, key, value }));
   const compression = outer.map(compressionOf).find((type) => type !== 'none') ?? 'none';
   return buildBatch(records, { compression });
@@ -64,7 +64,7 @@ export function toRecordBatch(messageSet: Buffer, limitBytes: number): Buffer {
  * CorruptRecordError.
  */
 export function storedMessageToBatch(bytes: Buffer): Buffer {
-  const records = readMessages(bytes, storedLimit()).map(
+  const records = readMessages(bytes, storedLimit(), 'log').map(
     ({ offset, exactTimestamp, key, value }) => ({ offset, timestamp: exactTimestamp, key, value }),
   );
   const [first] = records;
@@ -93,7 +93,7 @@ function split(messageSet: Buffer, limit: Limit): Buffer[] {
 }
 
 /** Returns the message, or those inside it if it is compressed. */
-function readMessages(bytes: Buffer, limit: Limit): Message[] {
+function readMessages(bytes: Buffer, limit: Limit, source: 'producer' | 'log'): Message[] {
   const outer = readMessage(bytes);
   const compression = compressionOf(bytes);
   if (compression === 'none') return [outer];
@@ -103,6 +103,10 @@ function readMessages(bytes: Buffer, limit: Limit): Message[] {
   const messageSet = decompress(compression, value, limit.remainingBytes);
   limit.remainingBytes -= messageSet.length;
   const inner = split(messageSet, limit).map((each) => {
+    // Like Kafka, this rejects only new messages, so that an old log stays readable.
+    if (source === 'producer' && batch.magic(each, 0) !== magic) {
+      throw new CorruptRecordError('a compressed message contains a message of another format');
+    }
     if (compressionOf(each) === 'none') return readMessage(each);
     throw new CorruptRecordError('a compressed message contains another compressed message');
   });
@@ -218,7 +222,7 @@ function* visibleRecords(bytes: Buffer, fetchOffset: Offset): Iterable<Message> 
 
 function recordsIn(bytes: Buffer): Iterable<Message> {
   if (batch.magic(bytes, 0) < 2) {
-    return readMessages(bytes, storedLimit());
+    return readMessages(bytes, storedLimit(), 'log');
   }
   // The messages get new checksums, which would hide the corruption from the consumer.
   if (!batch.hasValidCrc(bytes, 0)) throw new CorruptRecordError('a record batch is corrupt');

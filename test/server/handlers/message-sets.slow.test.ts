@@ -94,6 +94,8 @@ test('invalid messages are rejected with an error that old clients know', async 
   const invalid = {
     checksum: Buffer.concat([messages(1).subarray(0, -1), Buffer.of(0)]),
     nested: compressed(1, 'gzip', compressed(1, 'gzip', messages(1))),
+    olderInside: compressed(1, 'gzip', messages(0)),
+    newerInside: compressed(0, 'gzip', messages(1)),
     empty: compressed(1, 'gzip', Buffer.alloc(0)),
     notGzip: message(1, 0, 'text', 1),
     noValue: message(1, 0, null, 1),
