@@ -33,7 +33,7 @@ export interface MatcherOptions<As extends Decoding = Decoding>
 export interface BrokerMatchers {
   /**
    * Waits for a matching message. After `.not`, the topic must exist and must not get one. Without
-   * `.not`, the options `during`, `groups`, `ignoreGroups` and `ignoreTopics` have no effect.
+   * `.not`, the options `during`, `groups`, `ignoreGroups` and `ignoreTopics` are refused.
    *
    * @param where The fields that the message must have, or a predicate, as in `messages()`.
    * @example
@@ -105,6 +105,9 @@ const HELPER_PREFIX = /^(expectMessages|waitForMessages)(\('.*?', \d+\))?/;
 /** The matchers that are running, and that `checkAllAwaited` has not reported. */
 const pendingCalls = new Set<PendingCall>();
 
+/** The options that say how to rule out further messages. */
+const ABSENCE_OPTIONS = ['during', 'groups', 'ignoreGroups', 'ignoreTopics'];
+
 /** The implementation of `BrokerMatchers`, for `expect.extend`. */
 export const matchers = {
   toHaveMessage(
@@ -121,9 +124,14 @@ export const matchers = {
       return runMatcher(this, callText, () => broker.expectMessages(topic, 0, options));
     }
 
-    // One message is enough, so the options for ruling out further messages do not apply.
-    const { during, groups, ignoreGroups, ignoreTopics, ...waitOptions } = options;
-    return runMatcher(this, callText, () => broker.waitForMessages(topic, 1, waitOptions));
+    const unusedOption = ABSENCE_OPTIONS.find((name) => name in options);
+    if (unusedOption !== undefined) {
+      throw new TypeError(
+        `${callText} passes at the first match, so the option '${unusedOption}' does not apply. ` +
+          'Remove it, or use toHaveMessageCount.',
+      );
+    }
+    return runMatcher(this, callText, () => broker.waitForMessages(topic, 1, options));
   },
 
   toHaveMessageCount(

@@ -19,12 +19,21 @@ test('toHaveMessage waits for a message, also of a topic that is created later',
   await expect(broker).toHaveMessage('orders');
 });
 
+test.each([{ during: 0 }, { groups: [] }, { ignoreGroups: ['a'] }, { ignoreTopics: ['a'] }])(
+  'toHaveMessage without .not refuses %j',
+  (options) => {
+    const message = `the option '${Object.keys(options)[0]}' does not apply`;
+    expect(() => expect(broker).toHaveMessage('orders', {}, options)).toThrow(message);
+  },
+);
+
 test('a function can have a type for JSON values', async () => {
   type Order = { amount: number };
-  const json = { as: 'json', ...LONG_TIMEOUT, ...NOW } as const;
+  const json = { as: 'json', ...LONG_TIMEOUT } as const;
+  const now = { ...json, ...NOW };
   await expect(broker).toHaveMessage<Order>('orders', ({ value }) => value.amount === 6, json);
   // @ts-expect-error an order has no price
-  await expect(broker).toHaveMessageCount<Order>('orders', 0, ({ value }) => value.price > 0, json);
+  await expect(broker).toHaveMessageCount<Order>('orders', 0, ({ value }) => value.price > 0, now);
 });
 
 test('a failure shows how the closest message differs', async () => {
