@@ -8,6 +8,7 @@ import { execFileSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { suites as differences } from './apache-kafka/differences/suite';
+import { suite as facts } from './apache-kafka/facts/suite';
 import { suite as shareState } from './apache-kafka/kafka-log-dirs/share-state';
 import { suites as kafkaDirs } from './apache-kafka/kafka-log-dirs/suite';
 import { suite as mixed } from './apache-kafka/mixed/suite';
@@ -75,6 +76,7 @@ const SUITES: readonly AnySuite[] = [
   disks,
   embed,
   ...examples,
+  facts,
   falsePasses,
   ...groups,
   guarantees,

@@ -62,12 +62,15 @@ module.exports = {
   // A changed file in test/ also runs the slow tests of its own directory.
   'test/': 'tests',
   'test/fuzz/': 'fuzzer',
+  'test/protocol/facts/': 'facts',
   'test/simulation/': 'slow simulation',
   'test/support/': 'slow simulation fuzzer',
+  'test/support/kafka-facts.ts': 'facts',
   'test/web/': 'browser',
 
   // These suites run with their long tests too, and fail if their tools are missing.
   'compat-tests/apache-kafka/differences/': 'differences differences-kafka',
+  'compat-tests/apache-kafka/facts/': 'facts',
   'compat-tests/apache-kafka/kafka-log-dirs/': 'kafka-log-dirs kafka-log-dirs-and-back share-state',
   'compat-tests/apache-kafka/mixed/': 'mixed',
   'compat-tests/apache-kafka/moving/': 'moving moving-clusters',

@@ -49,11 +49,16 @@ export const BROKER_JVM = ['-Xmx512m', ...quickKafkaJvm('broker')];
 /**
  * Returns why Apache Kafka is not available here. Returns undefined when its jars are downloaded.
  */
-export async function missingKafka(): Promise<string | undefined> {
+export async function missingKafkaJars(): Promise<string | undefined> {
   if (!(await isInstalled('java')) || !(await isInstalled('javac'))) {
     return 'no JDK (17 or newer) is installed';
   }
-  const reason = await missingJars(home, ARTIFACTS);
+  return missingJars(home, ARTIFACTS);
+}
+
+/** Like `missingKafkaJars`, but also prepares what Kafka's broker and tools need to start. */
+export async function missingKafka(): Promise<string | undefined> {
+  const reason = await missingKafkaJars();
   // Suites run in parallel after `--prepare`, and must then only read the cache.
   if (reason !== undefined) return reason;
   if (!existsSync(join(classes, 'complete'))) {

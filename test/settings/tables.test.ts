@@ -2,11 +2,6 @@ import {
   CLIENT_METRICS_SETTINGS,
   validateClientMetricsSettings,
 } from '../../src/settings/client-metrics-settings';
-import {
-  defaultText,
-  describeValidValues,
-  type SettingsTable,
-} from '../../src/settings/definition';
 import { GROUP_SETTINGS, validateGroupSettings } from '../../src/settings/group-settings';
 import { TOPIC_SETTINGS, validateTopicSettings } from '../../src/settings/topic-settings';
 
@@ -195,32 +190,5 @@ describe('client-metrics settings', () => {
   test('a subscription needs a name', () => {
     expect(check({}, '')).toMatchObject({ error: 'INVALID_REQUEST' });
     expect(check({ match: 'client_id=a.*, client_software_name=Java' })).toBeUndefined();
-  });
-});
-
-/** The definitions in Kafka's own classes, one config per line. */
-describe('the definitions are those of Kafka 4.4', () => {
-  const facts = (table: SettingsTable): string[] =>
-    table.definitions
-      .map((definition) => {
-        const shown = defaultText(definition);
-        const synonyms = definition.synonyms?.map((synonym) => synonym.name).join(' ');
-        return [
-          definition.name,
-          definition.type,
-          shown === '' ? "''" : (shown ?? 'null'),
-          describeValidValues(definition.valid) || '-',
-          definition.importance,
-          ...(definition.isInternal ? ['internal'] : []),
-          ...(synonyms === undefined ? [] : [`broker: ${synonyms}`]),
-        ].join(' | ');
-      })
-      .sort();
-
-  test('topics', () => {
-    expect(facts(TOPIC_SETTINGS)).toMatchSnapshot();
-  });
-  test('groups', () => {
-    expect(facts(GROUP_SETTINGS)).toMatchSnapshot();
   });
 });

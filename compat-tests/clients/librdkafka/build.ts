@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, homedir } from 'node:os';
 import { join, parse, resolve } from 'node:path';
+import { KAFKA_VERSION } from '../../support/apache-kafka';
 import { neededSettings } from '../../support/docs';
 import { type Finished, isInstalled, run, runOrThrow } from '../../support/process';
 import type { Counts } from '../../support/suite';
@@ -109,7 +110,7 @@ export async function runTests(
     timeoutMs: TEST_TIMEOUT_MS,
     env: {
       TESTS: numbers.join(','),
-      TEST_KAFKA_VERSION: '4.4.0',
+      TEST_KAFKA_VERSION: KAFKA_VERSION,
       RDKAFKA_TEST_CONF: configuration,
       // The tests run $KAFKA_PATH/bin/kafka-acls.sh and kafka-topics.sh for these brokers.
       KAFKA_PATH: __dirname,

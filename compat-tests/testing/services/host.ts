@@ -5,7 +5,7 @@ import { EventEmitter } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { missingJars, QUICK_JVM } from '../../support/apache-kafka';
+import { KAFKA_VERSION, missingJars, QUICK_JVM } from '../../support/apache-kafka';
 import { cacheDir, installOnce } from '../../support/cache';
 import { confluentPython, missingConfluentKafka } from '../../support/confluent-kafka';
 import { isInstalled, killOnExit, runOrThrow } from '../../support/process';
@@ -49,9 +49,11 @@ export interface ConsumerOptions {
 }
 
 const TIMEOUT_MS = 180_000;
-const [KAFKA, SPRING, LOG4J] = ['4.4.0', '4.2.0', '2.24.3'];
+const [SPRING, LOG4J] = ['4.2.0', '2.24.3'];
 const [SPRING_JDBC, PGJDBC] = ['7.1.0', '42.7.8'];
-const JARS_DIR = cacheDir(`services-jars-${[KAFKA, SPRING, LOG4J, SPRING_JDBC, PGJDBC].join('-')}`);
+const JARS_DIR = cacheDir(
+  `services-jars-${[KAFKA_VERSION, SPRING, LOG4J, SPRING_JDBC, PGJDBC].join('-')}`,
+);
 const JARS = join(JARS_DIR, 'libs', '*');
 const javaSources = () => listSources('java');
 
@@ -64,8 +66,8 @@ function classesDir(): string {
 async function missingJava(): Promise<string | undefined> {
   if (!(await isInstalled('javac'))) return 'no JDK (17 or newer) is installed';
   const missing = await missingJars(JARS_DIR, [
-    ['org.apache.kafka', 'kafka-clients', KAFKA],
-    ['org.apache.kafka', 'kafka-streams', KAFKA],
+    ['org.apache.kafka', 'kafka-clients', KAFKA_VERSION],
+    ['org.apache.kafka', 'kafka-streams', KAFKA_VERSION],
     ['org.springframework.kafka', 'spring-kafka', SPRING],
     ['org.springframework', 'spring-jdbc', SPRING_JDBC],
     ['org.postgresql', 'postgresql', PGJDBC],
