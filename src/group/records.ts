@@ -31,7 +31,7 @@ const MemberMetadata = {
 const TopicPartitions = {
   topicId: uuid,
   partitions: array(int32),
-  assignmentEpochs: array(int32).nullable().tag(0).default(null),
+  assignmentEpochs: array(int32).nullable().tag(0),
 };
 
 const ShareGroupCurrentMemberAssignmentTopicPartitions = {
@@ -66,7 +66,7 @@ const TaskIds = {
 const StreamsGroupCurrentMemberAssignmentTaskIds = {
   subtopologyId: string,
   partitions: array(int32),
-  assignmentEpochs: array(int32).nullable().tag(0).default(null),
+  assignmentEpochs: array(int32).nullable().tag(0),
 };
 
 const StreamsGroupTopologyTopicInfo = {
@@ -265,7 +265,7 @@ export const GROUP_RECORDS = recordTable({
       epoch: int32,
       metadataHash: bigint64,
       validatedTopologyEpoch: int32.tag(0).default(-1),
-      lastAssignmentConfigs: array(KeyValue).nullable().tag(1).default(null),
+      lastAssignmentConfigs: array(KeyValue).nullable().tag(1),
       storedDescriptionTopologyEpoch: int32.tag(2).default(-1),
       failedDescriptionTopologyEpoch: int32.tag(3).default(-1),
     },

@@ -112,4 +112,4 @@ const activeList = ({ active }: Tasks): ListWithEpochs =>
   }));
 
 const standbyList = ({ standby }: Tasks): ListWithEpochs =>
-  listOf(standby).map((tasks) => ({ ...tasks, assignmentEpochs: null }));
+  listOf(standby).map((tasks) => ({ ...tasks, assignmentEpochs: [] }));
