@@ -33,5 +33,8 @@ module.exports = {
   testTimeout: 300_000,
   // More than there are cores, because some tests wait for processes, timers and clients.
   maxWorkers: Math.ceil(availableParallelism() * 1.5),
+  // For `npm run test:coverage`.
+  collectCoverageFrom: ['src/**/*.ts'],
+  coverageReporters: ['text-summary', 'html'],
   reporters: ['default', '<rootDir>/test/support/reporter.js'],
 };

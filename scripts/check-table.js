@@ -134,6 +134,7 @@ module.exports = {
   'bench/': 'tests',
   'scripts/': 'package test/compat test/testing/embed embed install',
   'scripts/linked-licenses.txt': 'packages',
+  'scripts/mutation/': 'test/compat',
   'scripts/package.js': 'packages',
   'scripts/package-archive.js': 'packages',
   'scripts/package-files.js': 'packages',
