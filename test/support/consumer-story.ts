@@ -103,6 +103,7 @@ export class ConsumerStory {
     const words = wordsOf(input);
     const [who = '', verb = '', rest = ''] = words.plain;
     if (['time', 'set', 'log', 'coordinator'].includes(who)) await this.#base.runInput(input);
+    else if (who === 'timers') this.#lines.push(...(await this.#base.runInput(input)).slice(0, 1));
     else if (who === 'topic') this.#changeTopic(verb, rest);
     else if (who === 'show') this.#showsRecords = true;
     else if (who === 'worker') this.#finishJob(verb);
@@ -196,6 +197,7 @@ export class ConsumerStory {
         const subscription = {
           topics: topicNames(named.topics ?? 't'),
           ownedPartitions: this.#parse(named.owns),
+          rackId: named.rack ?? null,
         };
         const metadata = named.metadata
           ? Buffer.from(named.metadata)
@@ -205,7 +207,7 @@ export class ConsumerStory {
           sessionTimeoutMs: Number(named.session ?? 10_000),
           rebalanceTimeoutMs: 15_000,
           protocolType: named.type ?? 'consumer',
-          protocols: [{ name: named.protocol ?? 'range', metadata }],
+          protocols: list(named.protocol ?? 'range').map((name) => ({ name, metadata })),
           reason: named.reason ?? null,
         };
         send<JoinResponse>(

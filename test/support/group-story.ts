@@ -17,7 +17,7 @@ import {
   settled,
 } from './manual-context';
 import { testSettings } from './settings';
-import type { StoryRunner } from './stories';
+import { formatTimers, type StoryRunner } from './stories';
 
 type Decide = (groups: Groups, ticket: Ticket, env: GroupEnv) => GroupDecision;
 
@@ -96,6 +96,9 @@ export class GroupStory {
       case 'time':
         await this.clock.advance(durationMs(verb));
         return;
+      case 'timers':
+        this.#lines.push(formatTimers(this.runner.timers, this.clock.nowMs));
+        return;
       case 'set':
         this.set(words.named);
         return;
@@ -104,6 +107,15 @@ export class GroupStory {
         return;
       case 'coordinator':
         this.#changeCoordinator(verb);
+        return;
+      case 'transaction':
+        void this.runner.completeTransaction({
+          producerId: Number(verb),
+          producerEpoch: 0,
+          outcome: words.plain[2] === 'commits' ? 'commit' : 'abort',
+          coordinatorEpoch: 0,
+          transactionVersion: 0,
+        });
         return;
       case 'topic':
         this.#send(`${who} ${verb} deleted`, (groups, ticket, now) =>
@@ -198,7 +210,7 @@ export class GroupStory {
         const members = (named.members?.split(',') ?? [undefined]).map((instance) => ({
           memberId: instance === undefined ? memberId : '',
           groupInstanceId: instance ?? groupInstanceId,
-          reason: null,
+          reason: named.reason ?? null,
         }));
         this.#send(label, (groups, ticket, now) =>
           groups.classicProtocolOf(groupId).leave(groupId, members, ticket, now),
@@ -214,8 +226,11 @@ export class GroupStory {
           retentionTimeMs: BigInt(named.retention ?? -1),
           topics: offsetsOf(words.plain.slice(2), named),
         };
+        const producer = named.transaction
+          ? { producerId: Number(named.transaction), producerEpoch: 0 }
+          : undefined;
         this.#send(label, (groups, ticket, now) =>
-          groups.commitOffsets(request, caller, ticket, now),
+          groups.commitOffsets(request, caller, ticket, now, producer),
         );
         break;
       }

@@ -2,9 +2,12 @@
  * Runs stories: text files with inputs (lines that start with `> `) and the expected results of
  * each input. With `STORIES=write` the results replace the expected ones. Review the difference
  * before you commit it.
+ *
+ * `> given A; B` runs several inputs that prepare a story, and shows only their last result.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import type { NamedTimers } from '../../src/state-machine/timers';
 
 /** Executes one input and returns its results, one per line. */
 export type StoryRunner = (input: string) => Promise<readonly string[]>;
@@ -33,9 +36,33 @@ async function run(story: string, runInput: StoryRunner): Promise<string> {
   for (const line of story.split('\n')) {
     const isInput = line.startsWith('> ');
     if (isInput || line.startsWith('#') || line === '') lines.push(line);
-    if (isInput) lines.push(...(await runInput(line.slice(2))).map((result) => `  ${result}`));
+    if (!isInput) continue;
+    for (const result of await runLine(line.slice(2), runInput)) lines.push(`  ${result}`);
   }
   return lines.join('\n');
+}
+
+async function runLine(line: string, runInput: StoryRunner): Promise<readonly string[]> {
+  const inputs = /^given (.+)/.exec(line)?.[1]?.split('; ');
+  if (inputs === undefined) return await runInput(line);
+  return (await runInputs(runInput, ...inputs)).slice(-1);
+}
+
+/** Returns the results of all inputs. Fails if one of them reports a bug. */
+export async function runInputs(runInput: StoryRunner, ...inputs: string[]): Promise<string[]> {
+  const results: string[] = [];
+  for (const input of inputs) results.push(...(await runInput(input)));
+  expect(results.join('\n')).not.toContain('BUG');
+  return results;
+}
+
+/** The timers of a coordinator, without the one for expiration, which always runs. */
+export function formatTimers(timers: NamedTimers, nowMs: number): string {
+  const texts = timers
+    .deadlines()
+    .map(([name, atMs]) => `${JSON.parse(name).join(' ')} in ${atMs - nowMs} ms`)
+    .filter((text) => !text.startsWith('expiration'));
+  return texts.sort().join(', ') || 'none';
 }
 
 function titleOf(story: string): string {

@@ -29,7 +29,7 @@ import {
   settled,
 } from './manual-context';
 import { testSettings } from './settings';
-import type { StoryRunner } from './stories';
+import { formatTimers, type StoryRunner } from './stories';
 
 type TransactionDecide = (
   ids: Transactions,
@@ -129,6 +129,9 @@ export class TransactionStory {
         return;
       case 'wall':
         this.clock.shiftWall(Number(verb[0] === '-' ? -1 : 1) * durationMs(verb.slice(1)));
+        return;
+      case 'timers':
+        this.#lines.push(formatTimers(this.runner.timers, this.clock.nowMs));
         return;
       case 'set':
         if (verb === 'producer') this.#useUpEpochs();
