@@ -83,3 +83,31 @@
   A adds: ok
   A describes: Ongoing 1000/0 [t-0] timeout 60000, began once
   A lists: T=Ongoing(1000)
+
+# ListTransactions finds a transaction only under its current state
+> given A inits; A adds t-0; B inits id=U; B adds t-1 id=U; A aborts; partitions answer
+  + T CompleteAbort 1000/1 [] client 2
+> A lists state=Ongoing,PrepareAbort
+  A lists: U=Ongoing(1001)
+> A lists state=CompleteAbort
+  A lists: T=CompleteAbort(1000)
+> A lists state=Ongoing,CompleteAbort
+  A lists: T=CompleteAbort(1000) U=Ongoing(1001)
+
+# a duration of 0 is a filter too
+> given A inits; A adds t-0
+  + T Ongoing 1000/0 [t-0] client 2
+> A lists longer=0
+  A lists: nothing
+> time 1ms
+> A lists longer=0
+  A lists: T=Ongoing(1000)
+> wall -1s
+> A lists
+  A lists: T=Ongoing(1000)
+
+# DescribeTransactions includes the partitions whose marker has failed
+> given A inits; A adds t-0 t-1 t-2; A commits; partition t-0 answers; partition t-2 fails
+  info: transaction marker failed, it will be sent again t/2: closed
+> A describes
+  A describes: PrepareCommit 1000/1 [t-1 t-2] timeout 60000, began once

@@ -188,3 +188,47 @@
   + T PrepareAbort 1000/32767 [t-0] next 3000 client 2
   marker to t-0: abort 1000/32767 of term 0, version 2
   info: transaction state changed, Ongoing to PrepareAbort: it was open for longer than its timeout of 60000 ms
+
+# InitProducerId with the last epoch must be retried while no producer id is available
+> given A inits; set producer epochs-used-up
+  + T Empty 1000/32766 []
+> A inits as=1000/32765
+  A inits: PRODUCER_FENCED
+> A inits as=1000/32767
+  A inits: PRODUCER_FENCED
+> ids none
+> A inits again=yes
+  A inits: COORDINATOR_LOAD_IN_PROGRESS
+> B inits
+  B inits: COORDINATOR_LOAD_IN_PROGRESS
+
+# the previous producer id is valid only together with its last epoch
+> given A inits; set producer epochs-used-up; A inits again=yes; A describes
+  A describes: Empty 1001/0 [] timeout 60000, began never
+> A inits as=1000/0
+  A inits: PRODUCER_FENCED
+> A inits as=999/32766
+  A inits: PRODUCER_FENCED
+> A inits as=1002/32766
+  A inits: PRODUCER_FENCED
+> A inits as=1000/32766
+  A inits: ok 1001/0
+  + T Empty 1001/0 []
+
+# a producer cannot get the new producer id of its successor
+> given A inits; set producer epochs-used-up; B inits; B describes
+  B describes: Empty 1001/0 [] timeout 60000, began never
+> A inits again=yes
+  A inits: PRODUCER_FENCED
+> A aborts
+  A aborts: PRODUCER_FENCED
+
+# with the last epoch, an abort without an open transaction is no retry of the earlier commit
+> given A inits; A adds t-0; A commits; partitions answer; set producer epochs-used-up
+  + T CompleteCommit 1000/32766 [] client 2
+> A commits
+  A commits: INVALID_TXN_STATE
+> A aborts
+  A aborts: ok 1001/0
+  + T PrepareAbort 1000/32767 [] next 1001 client 2
+  + T CompleteAbort 1001/0 [] before 1000 client 2

@@ -103,3 +103,18 @@
   A describes: TRANSACTIONAL_ID_NOT_FOUND
 > A describes id=U
   A describes: Empty 1001/0 [] timeout 60000, began never
+
+# an id expires exactly after the expiration time, and is reported missing once that is committed
+> given set transactional.id.expiration.ms=3600000; coordinator restarts; A inits; A aborts
+  + T CompleteAbort 1000/1 [] client 2
+> given time 1ms; B inits id=U; B aborts id=U
+  + U CompleteAbort 1001/1 [] client 2
+> log holds
+> time 3599999ms
+  - T
+  info: transaction state changed, CompleteAbort to Dead: the transactional id expired
+> A describes
+> log commits
+  A describes: TRANSACTIONAL_ID_NOT_FOUND
+> A lists
+  A lists: U=CompleteAbort(1001)

@@ -243,3 +243,58 @@
   A inits: ok 500/0
   + T Empty 500/0 []
   info: transaction state changed: a producer was initialized
+
+# InitProducerId accepts only the current epoch, and the previous one as a retry
+> given A inits; A inits again=yes; A inits again=yes; A describes
+  A describes: Empty 1000/2 [] timeout 60000, began never
+> A inits as=1000/0
+  A inits: PRODUCER_FENCED
+> A inits as=1000/3
+  A inits: PRODUCER_FENCED
+> A inits as=1001/2
+  A inits: PRODUCER_FENCED
+> A inits as=1000/1
+  A inits: ok 1000/2
+  + T Empty 1000/2 []
+
+# a producer that was fenced with transaction.version 1 cannot repeat an earlier InitProducerId
+> given feature 1; A inits; A inits again=yes; A adds t-0 version=0; B inits; partitions answer
+  + T CompleteAbort 1000/2 []
+> A inits as=1000/0
+  A inits: PRODUCER_FENCED
+> A inits as=1000/1
+  A inits: PRODUCER_FENCED
+
+# another producer id can neither extend nor end a transaction
+> given A inits; A adds t-0
+  + T Ongoing 1000/0 [t-0] client 2
+> B adds t-1 as=999/0
+  B adds: INVALID_PRODUCER_ID_MAPPING
+> B adds t-1 as=1001/0
+  B adds: INVALID_PRODUCER_ID_MAPPING
+> B commits as=1001/0
+  B commits: INVALID_PRODUCER_ID_MAPPING
+> B commits as=1001/0 version=0
+  B commits: INVALID_PRODUCER_ID_MAPPING
+> B inits as=999/0
+  B inits: PRODUCER_FENCED
+> B inits as=1001/0
+  B inits: PRODUCER_FENCED
+> B inits as=999/32766
+  B inits: PRODUCER_FENCED
+
+# a producer learns that it is fenced only once that is committed
+> given A inits; C inits id=other; log holds; B inits
+  info: transaction state changed: a producer was initialized
+> A adds t-0
+> A verifies t-0
+> A commits
+> A inits again=yes
+> C describes id=other
+  C describes: Empty 1001/0 [] timeout 60000, began never
+> log commits
+  B inits: ok 1000/1
+  A adds: PRODUCER_FENCED
+  A verifies: PRODUCER_FENCED
+  A commits: PRODUCER_FENCED
+  A inits: PRODUCER_FENCED

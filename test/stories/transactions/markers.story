@@ -251,3 +251,22 @@
   marker to t-0: commit 1000/1 of term 0, version 2
 > coordinator resigns
 > partitions answer
+
+# a second failure does not postpone the retry, and the next transaction starts with the shortest delay
+> given A inits; A adds t-0 t-1; A commits
+  marker to t-1: commit 1000/1 of term 0, version 2
+> partition t-0 fails
+  info: transaction marker failed, it will be sent again t/0: closed
+> time 30ms
+> partition t-1 fails
+  info: transaction marker failed, it will be sent again t/1: closed
+> time 20ms
+  marker to t-0: commit 1000/1 of term 0, version 2
+  marker to t-1: commit 1000/1 of term 0, version 2
+> given partitions answer; A adds t-0; A commits
+  marker to t-0: commit 1000/2 of term 0, version 2
+> partition t-0 fails
+  info: transaction marker failed, it will be sent again t/0: closed
+> time 49ms
+> time 1ms
+  marker to t-0: commit 1000/2 of term 0, version 2

@@ -142,6 +142,8 @@
 > partitions answer
   + T CompleteCommit 1000/1 [] client 2
 > time 1h
+> timers
+  none
 
 # a transaction that ends in time is not aborted
 > A inits timeout=30s
@@ -266,3 +268,54 @@
   marker to t-0: abort 1000/1 of term 0, version 2
 > partitions answer
   + T CompleteAbort 1000/1 [] client 2
+
+# a transaction times out although it and others keep adding partitions
+> given A inits timeout=9s; B inits id=U; A adds t-0; time 8s; A adds t-1; B adds t-2 id=U
+  + U Ongoing 1001/0 [t-2] client 2
+> time 2s
+  + T PrepareAbort 1000/1 [t-0 t-1] client 2
+  marker to t-0: abort 1000/1 of term 0, version 2
+  marker to t-1: abort 1000/1 of term 0, version 2
+  info: transaction state changed, Ongoing to PrepareAbort: it was open for longer than its timeout of 9000 ms
+> timers
+  timeouts in 10000 ms
+
+# the check for timeouts stops after the last abort, and starts again with the next transaction
+> given A inits timeout=5s; A adds t-0; time 10s; partitions answer
+  + T CompleteAbort 1000/1 [] client 2
+> timers
+  none
+> given A inits timeout=5s; A adds t-0
+  + T Ongoing 1000/2 [t-0] client 2
+> time 10s
+  + T PrepareAbort 1000/3 [t-0] client 2
+  marker to t-0: abort 1000/3 of term 0, version 2
+  info: transaction state changed, Ongoing to PrepareAbort: it was open for longer than its timeout of 5000 ms
+
+# a change of the wall clock does not change a running timeout
+> given A inits timeout=30s; A adds t-0; wall +1h; A adds t-1
+  + T Ongoing 1000/0 [t-0 t-1] client 2
+> time 30s
+> time 10s
+  + T PrepareAbort 1000/1 [t-0 t-1] client 2
+  marker to t-0: abort 1000/1 of term 0, version 2
+  marker to t-1: abort 1000/1 of term 0, version 2
+  info: transaction state changed, Ongoing to PrepareAbort: it was open for longer than its timeout of 30000 ms
+
+# a new coordinator starts no timeout for a transaction that is not open
+> given A inits; B inits id=U; B adds t-0 id=U; B commits id=U
+  marker to t-0: commit 1001/1 of term 0, version 2
+> coordinator restarts
+  marker to t-0: commit 1001/1 of term 1, version 2
+> timers
+  none
+
+# a producer that is initialized again gets its new timeout
+> given A inits timeout=30s; A adds t-0; A commits; partitions answer
+  + T CompleteCommit 1000/1 [] client 2
+> A inits timeout=5s
+  A inits: ok 1000/2
+  + T Empty 1000/2 [] client 2
+  info: transaction state changed, CompleteCommit to Empty: a producer was initialized
+> A describes
+  A describes: Empty 1000/2 [] timeout 5000, began never
