@@ -1,5 +1,4 @@
 import { ZERO_UUID } from '../../src/base/ids';
-import { wallMs } from '../../src/base/times';
 import type { ClassicGroup } from '../../src/group/classic/group';
 import { groupTombstone } from '../../src/group/classic/record';
 import type { CommittedOffset } from '../../src/group/committed-offsets';
@@ -24,7 +23,7 @@ function stateOf(...records: readonly (GroupRecord | 'commit' | 'abort')[]): Gro
   return state;
 }
 
-/** `commit` and `abort` stand for the marker of producer 7. */
+/** `commit` and `abort` stand for the producer's marker. */
 function replay(
   state: GroupState,
   records: readonly (GroupRecord | 'commit' | 'abort')[],
@@ -32,7 +31,8 @@ function replay(
 ): void {
   for (const record of records) {
     const at = state.lastOffset + 1;
-    if (record === 'commit' || record === 'abort') state.replayMarker(7, 0, record, at);
+    if (record === 'commit' || record === 'abort')
+      state.replayMarker(producerId ?? -1, 0, record, at);
     else state.replay(record, { offset: at, ...(producerId === undefined ? {} : { producerId }) });
   }
 }
@@ -60,12 +60,40 @@ describe('offsets in a transaction', () => {
     expect(state.offsets.hasPending('g')).toBe(false);
   });
 
-  test('do not replace an offset that was written later', () => {
-    const state = stateOf();
+  describe.each([
+    ['higher', 9],
+    ['lower', 2],
+  ])('if a later record has a %s offset', (_, later) => {
+    test.each([
+      ['replace an earlier commit', undefined, 7, [7]],
+      ['do not replace a later commit', 7, undefined, [7]],
+      ['replace their own earlier offset', 7, 7, [7]],
+      ['follow the order of the records if the markers do', 7, 8, [7, 8]],
+      ['follow the order of the records if the markers do not', 7, 8, [8, 7]],
+    ])('%s', (_rule, firstProducer, secondProducer, markers) => {
+      const state = stateOf();
+      replay(state, [offsetRecord('g', 't', 0, offset(5))], firstProducer);
+      replay(state, [offsetRecord('g', 't', 0, offset(later))], secondProducer);
+      for (const producerId of markers) replay(state, ['commit'], producerId);
+      expect(committed(state)).toBe(BigInt(later));
+      expect(state.lastOffset).toBe(1 + markers.length);
+    });
+  });
+
+  test('are not affected by the tombstone of another topic', () => {
+    const state = stateOf(offsetRecord('g', 't', 0, offset(1)));
     replay(state, [offsetRecord('g', 't', 0, offset(2))], 7);
-    replay(state, [offsetRecord('g', 't', 0, offset(9))], undefined);
-    replay(state, ['commit'], 7);
-    expect(committed(state)).toBe(9n);
+    replay(state, [offsetTombstone('g', 'u', 0)], undefined);
+    expect([committed(state), state.offsets.isPending('g', 't', 0)]).toEqual([1n, true]);
+  });
+
+  test('let their group be found once, and only by its topics', () => {
+    const state = stateOf(
+      offsetRecord('g', 't', 0, offset(1)),
+      offsetRecord('h', 'u', 0, offset(1)),
+    );
+    replay(state, [offsetRecord('g', 't', 0, offset(2)), offsetRecord('i', 'u', 0, offset(2))], 7);
+    expect([...state.offsets.groupsWithOffsetsOf((topic) => topic === 't')]).toEqual(['g']);
   });
 
   test('are removed by a tombstone, even if the transaction is committed later', () => {
@@ -117,11 +145,30 @@ describe('the state that a coordinator reads from its log', () => {
         },
       },
     );
-    expect(committed(state)).toBe(5n);
+    expect(state.offsets.get('g', 't', 0)).toEqual({
+      ...offset(5),
+      metadata: 'm',
+      recordOffset: 0,
+    });
     const group = state.group('g') as ClassicGroup;
     expect(group.members.get('A-1')?.rebalanceTimeoutMs).toBe(10_000);
     expect(group.stateSinceMs).toBe(-1);
     expect(group.subscribedTopics).toBeUndefined();
+  });
+
+  test('has no offset after a tombstone of the earliest releases', () => {
+    const key = { group: 'g', topic: 't', partition: 0 };
+    const tombstone = { type: 'LegacyOffsetCommit', key, value: null } as const;
+    expect(committed(stateOf(offsetRecord('g', 't', 0, offset(1)), tombstone))).toBeUndefined();
+  });
+
+  test('keeps a group if compaction has left a tombstone of another group type', () => {
+    const key = { groupId: 'g' };
+    const state = stateOf(
+      { type: 'ConsumerGroupMetadata', key, value: { epoch: 7, metadataHash: 0n } },
+      { type: 'StreamsGroupMetadata', key, value: null },
+    );
+    expect(state.group('g')).toMatchObject({ type: 'consumer', epoch: 7 });
   });
 
   test('includes the last offset of each group, and of the last removal', () => {
@@ -165,6 +212,5 @@ describe('the state that a coordinator reads from its log', () => {
   test('has no state timestamp for a group that only stores offsets', () => {
     const state = stateOf(offsetRecord('g', 't', 0, offset(1)));
     expect(state.group('g')).toMatchObject({ protocolType: null, stateSinceMs: -1 });
-    expect(wallMs(1)).toBe(1);
   });
 });

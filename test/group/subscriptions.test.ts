@@ -12,8 +12,13 @@ import { MalformedFrameError } from '../../src/protocol/errors';
 const names = (length: number): string[] => Array.from({ length }, (_, index) => String(index));
 
 function topicsOf(...subscriptions: readonly (readonly string[])[]) {
-  const members = subscriptions.map((topics, index) => {
-    const metadata = encodeSubscription({ topics, generationId: index });
+  return readTopics(
+    subscriptions.map((topics, generationId) => encodeSubscription({ topics, generationId })),
+  );
+}
+
+function readTopics(subscriptions: readonly Buffer[]) {
+  const members = subscriptions.map((metadata, index) => {
     return [String(index), { protocols: [{ name: 'range', metadata }] }] as const;
   });
   const group = { protocolType: 'consumer', protocolName: 'range', members: new Map(members) };
@@ -22,6 +27,25 @@ function topicsOf(...subscriptions: readonly (readonly string[])[]) {
 
 test('a group subscribes to the topics of all members, without impossible names', () => {
   expect(topicsOf(['a'], ['a', 'b'], ['c'], ['x'.repeat(250)])).toEqual(new Set(['a', 'b', 'c']));
+});
+
+test('a name of the greatest valid length counts as a topic', () => {
+  expect(topicsOf(['x'.repeat(249)])?.size).toBe(1);
+});
+
+test.each([
+  ['no topics', [], '0000 00000000'],
+  ['an empty name', [''], '0000 00000001 0000'],
+  ['nothing after its topics', ['a'], '0009 00000001 0001 61'],
+  ['a negative version', undefined, 'ffff 00000000'],
+  ['a truncated count', undefined, '0000 000000'],
+  ['a negative count', undefined, '0000 ffffffff'],
+  ['a truncated length', undefined, '0000 00000001 00'],
+  ['a negative length', undefined, '0000 00000001 ffff'],
+  ['a truncated name', undefined, '0000 00000001 0002 61'],
+])('the topics of a subscription with %s are %j', (_, topics, hex) => {
+  const subscription = Buffer.from(hex.replaceAll(' ', ''), 'hex');
+  expect(readTopics([subscription])).toEqual(topics && new Set(topics));
 });
 
 test('many members can have the same long subscription', () => {

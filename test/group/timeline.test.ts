@@ -64,6 +64,39 @@ describe('a classic group', () => {
     ]);
   });
 
+  test.each([
+    ['a single member', ['A joins version=3', 'time 1s', 'A syncs']],
+    ['members that respond at once', [...B_JOINS, 'A joins', 'A syncs']],
+    ['a leader that is still computing', [...B_JOINS, 'A joins', 'time 1s', 'B syncs']],
+    [
+      'the leader of the previous rebalance',
+      [...B_JOINS, 'A joins', 'time 1s', 'C joins version=3'],
+    ],
+  ])('records no wait for %s', async (_, inputs) => {
+    expect((await play(new GroupStory(), ...inputs)).last.waitedFor).toBeNull();
+  });
+
+  test('does not change a rebalance after its end', async () => {
+    const { last } = await play(
+      new GroupStory(),
+      ...B_JOINS,
+      'A joins',
+      'A syncs',
+      'time 1s',
+      'B syncs',
+    );
+    expect(last.ms).toBe(0);
+  });
+
+  test.each([
+    ['member_changed', ['A joins protocols=range:u']],
+    ['member_left', ['X leaves members=a']],
+    ['member_timed_out', ['time 9s', 'A beats', 'time 1s']],
+  ])('names the member for the cause %s', async (kind, inputs) => {
+    const { last } = await play(new GroupStory(), 'A joins instance=a rebalance=1', ...inputs);
+    expect(last).toMatchObject({ kind, causedBy: { memberId: 'a-1', clientId: 'A' } });
+  });
+
   test('counts the causes, and drops the history when the group is deleted', async () => {
     const story = new GroupStory();
     const { last } = await play(
@@ -155,4 +188,19 @@ test('the history has limits for each group, for all groups, and for names', () 
   expect(timelineOf('busy')).toMatchObject({ total: 40, rebalances: [] });
   expect(timelineOf('g199').rebalances).toHaveLength(1);
   expect(JSON.stringify(groupIds.map(timelineOf)).length).toBeLessThan(300_000);
+});
+
+test('neither updates nor removed groups displace the history of another group', () => {
+  const history = new RebalanceHistory();
+  const member = { memberId: 'm'.repeat(200), clientId: 'c', clientHost: '/::1' };
+  const cause = { kind: 'other', reason: 'test', member } as const;
+  history.apply('kept', 0, { cause });
+  for (let count = 0; count < 1000; count++) {
+    history.apply('kept', 0, { joined: [member] });
+    history.apply('removed', 0, { cause });
+    history.remove('removed');
+  }
+  expect(history.timelineOf('kept', undefined).rebalances).toMatchObject([
+    { causedBy: member, joined: { count: 1000, first: { length: 8 } } },
+  ]);
 });

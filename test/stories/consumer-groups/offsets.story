@@ -126,3 +126,11 @@
   g is Empty 3/3 []
 > time 10min
   g is gone
+
+# offsets of other topics also expire during a rebalance
+> set offsets.retention.minutes=1 group.consumer.session.timeout.ms=900000
+> given topic u 1; A enters; A commits t:0,u:0; B enters
+  g is Reconciling 3/3 [A@2 t:0+1+2+3 -> t:0+1; B@3 nothing waits -> t:2+3]
+> time 10min
+> A fetches
+  A: topics [t]

@@ -45,6 +45,8 @@
   X lists: [groupId g, protocolType consumer, groupState Stable, groupType classic]
 > X lists states=" Empty "
   X lists: [groupId h, groupState Empty, groupType classic]
+> X lists states=Dead,Empty
+  X lists: [groupId h, groupState Empty, groupType classic]
 > X lists types=Classic
   X lists: [groupId g, protocolType consumer, groupState Stable, groupType classic; groupId h, groupState Empty, groupType classic]
 > X lists types=consumer

@@ -214,3 +214,52 @@
   A joins: generationId 3, protocolType consumer, protocolName range, leader A-1, memberId A-1, members [memberId A-1, metadata <t>]
   B joins: GROUP_MAX_SIZE_REACHED
   g is CompletingRebalance 3 [A-1]
+
+# a follower gets its assignment only once it is committed
+> given A joins version=3; B joins version=3; A joins; log holds; A syncs assigns=B:t-0
+  g is Stable 2 [A-1 B-2]
+> B syncs
+> log commits
+  A syncs: protocolType consumer, protocolName range
+  B syncs: protocolType consumer, protocolName range, assignment t-0
+
+# a group is reported missing only once its deletion is committed
+> given A commits t-0=1; log holds; A deletes
+  g is gone
+> X deletes
+> X forgets t-0
+> X fetches
+> X lists
+> X describes
+> log commits
+  A deletes: 0
+  X deletes: 69
+  X forgets: GROUP_ID_NOT_FOUND
+  X fetches: groupId g
+  X lists: []
+  X describes: GROUP_ID_NOT_FOUND, groupId g, groupState Dead, errorMessage Group g not found.
+
+# an offset is reported missing only once its deletion is committed
+> given A commits t-0=1; log holds; A forgets t-0
+  - offset g t-0
+> X forgets t-0
+> X fetches
+> X describes
+  X describes: groupId g, groupState Empty
+> log commits
+  A forgets: topics [name t, partitions [partitionIndex 0]]
+  X forgets: topics [name t, partitions [partitionIndex 0]]
+  X fetches: groupId g
+
+# a new coordinator continues with the generation of an empty group
+> given A joins version=3; A syncs; A leaves; coordinator restarts
+  g is Empty 2 []
+> B joins version=3
+  B joins: generationId 3, protocolType consumer, protocolName range, leader B-2, memberId B-2, members [memberId B-2, metadata <t>]
+  g is CompletingRebalance 3 [B-2]
+
+# a JoinGroup that is rejected creates no group
+> A joins protocols=
+  A joins: INCONSISTENT_GROUP_PROTOCOL
+> A describes
+  A describes: GROUP_ID_NOT_FOUND, groupId g, groupState Dead, errorMessage Group g not found.

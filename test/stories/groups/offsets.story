@@ -321,3 +321,69 @@
   g is gone
 > A lists
   A lists: []
+
+# the newest commit wins, even if its offset is lower
+> given A commits t-0=9; A commits t-0=2
+  + offset g t-0 2
+> A fetches
+  A fetches: groupId g, topics [name t, partitions [partitionIndex 0, committedOffset 2, committedLeaderEpoch -1]]
+
+# metadata may be as long as the limit
+> set offset.metadata.max.bytes=4
+> A commits t-0=1 metadata=x*5
+  A commits: topics [name t, partitions [OFFSET_METADATA_TOO_LARGE, partitionIndex 0]]
+> A commits t-0=1 metadata=x*4
+  A commits: topics [name t, partitions [partitionIndex 0]]
+  + offset g t-0 1 "xxxx"
+  g is Empty 0 []
+
+# an offset without a topic id is returned for any topic of that name
+> given A commits t-0=1
+  g is Empty 0 []
+> A fetches t-0 topicId=AAAAAAAAAAAAAAAAAAAAAQ
+  A fetches: groupId g, topics [name t, topicId AAAAAAAAAAAAAAAAAAAAAQ, partitions [partitionIndex 0, committedOffset 1, committedLeaderEpoch -1]]
+
+# consumers count as subscribed to every topic until they have chosen a protocol
+> given set group.initial.rebalance.delay.ms=3000; X commits u-0=1; A joins version=3
+  g is PreparingRebalance 0 [A-1(joining)]
+> X forgets u-0
+  X forgets: topics [name u, partitions [GROUP_SUBSCRIBED_TO_TOPIC, partitionIndex 0]]
+
+# the retention time of an old offset starts when its group becomes empty, also for a new coordinator
+> given set offsets.retention.minutes=20; A joins version=3 session=1800000; A syncs; A commits t-0=1
+  + offset g t-0 1
+> given time 20min; A leaves; coordinator restarts
+  g is Empty 2 []
+> time 10min
+> time 10min
+  - offset g t-0
+  - group g
+  g is gone
+
+# no offset expires during a rebalance
+> given set offsets.retention.minutes=1; X commits u-0=1; A joins version=3 session=1800000
+  g is CompletingRebalance 1 [A-1]
+> time 10min
+> A syncs
+  A syncs: protocolType consumer, protocolName range
+  + group g generation 1, range [A-1=]
+  g is Stable 1 [A-1]
+> time 10min
+  - offset g u-0
+
+# a group without offsets is not removed while a client is about to join
+> A joins session=900000
+  A joins: MEMBER_ID_REQUIRED, memberId A-1
+  + group g generation 0 []
+  g is Empty 0 [A-1?]
+> time 10min
+> time 10min
+  - group g
+  g is gone
+
+# a new coordinator knows the topics to which the members are subscribed
+> given A joins version=3; A syncs; A commits t-0=1 u-0=1; coordinator restarts
+  g is Stable 1 [A-1]
+> X forgets t-0 u-0
+  X forgets: topics [name t, partitions [GROUP_SUBSCRIBED_TO_TOPIC, partitionIndex 0]; name u, partitions [partitionIndex 0]]
+  - offset g u-0
