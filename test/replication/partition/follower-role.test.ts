@@ -6,6 +6,7 @@ import {
   FollowerRole,
 } from '../../../src/replication/partition/follower-role';
 import { Change } from '../../../src/replication/purgatory';
+import { FaultyDisk } from '../../storage/faulty-disk';
 import { StorageFixture } from '../../storage/support';
 
 const batchAt = (baseOffset: number, leaderEpoch: number): Buffer => {
@@ -25,8 +26,8 @@ const fetched = (more: Partial<FetchedPartition> = {}): FetchedPartition => ({
 });
 
 /** A follower in epoch 5. Its log has three records of epoch 1 and two of epoch 3. */
-function setUp() {
-  const fixture = new StorageFixture();
+function setUp(disk?: FaultyDisk) {
+  const fixture = new StorageFixture(disk);
   const log = fixture.create();
   for (const [offset, epoch] of [1, 1, 1, 3, 3].entries()) {
     log.appendAsFollower(batchAt(offset, epoch));
@@ -181,4 +182,102 @@ test('if the log directory has failed, every response gives offline', () => {
   if (position === undefined) throw new Error('there is no fetch position');
   fixture.dir.fail('writing', new Error('no space'));
   expect(role.applyFetch(position, fetched())).toEqual({ kind: 'offline' });
+});
+
+const POSITION = {
+  leaderEpoch: 5,
+  fetchOffset: 5,
+  lastFetchedEpoch: 3,
+  startOffset: 0,
+  highWatermark: 0,
+};
+
+test.each([{ leaderEpoch: 6 }, { fetchOffset: 6 }])('a response for %j is stale too', (other) => {
+  const { role } = setUp();
+  expect(role.applyFetch({ ...POSITION, ...other }, fetched())).toEqual({ kind: 'stale' });
+});
+
+test('a response without news notifies nobody', () => {
+  const { apply, changes } = setUp();
+  expect(apply(fetched())).toEqual({ kind: 'appended', bytes: 0, lag: 0 });
+  expect(changes).toEqual([]);
+});
+
+test.each([
+  [4, 4],
+  [5, 0],
+])(
+  "with four committed records, the leader's log start %i moves ours to %i",
+  (startOffset, expected) => {
+    const { log, apply } = setUp();
+    apply(fetched({ highWatermark: 4, startOffset }));
+    expect(log.startOffset).toBe(expected);
+  },
+);
+
+test.each([
+  [3, ['warn'], [Change.highWatermark | Change.lastStable]],
+  [4, ['info'], []],
+  [5, [], []],
+])(
+  'with four committed records, a divergence at %i logs %j',
+  (endOffset, levels, expectedChanges) => {
+    const { fixture, log, apply, changes } = setUp();
+    log.setHighWatermark(4);
+    const { kind } = apply(fetched({ divergingEpoch: { epoch: 3, endOffset }, highWatermark: 9 }));
+    expect(kind).toBe(endOffset < 5 ? 'truncated' : 'failed');
+    expect(log).toMatchObject({ endOffset, highWatermark: Math.min(4, endOffset) });
+    const lines = fixture.machine.lines.filter(({ fields }) => fields.leaderId === 2);
+    expect([lines.map(({ level }) => level), changes]).toEqual([levels, expectedChanges]);
+  },
+);
+
+test.each([
+  [5, 0, []],
+  [6, 6, [Change.logStart]],
+])(
+  "if the leader's range starts at %i, ours starts at %i",
+  (leaderStart, startOffset, expectedChanges) => {
+    const { log, role, changes } = setUp();
+    role.applyLeaderRange(POSITION, leaderStart, 9);
+    expect([log.startOffset, changes]).toEqual([startOffset, expectedChanges]);
+  },
+);
+
+test('a gap before the first batch does not move the start of an empty log', () => {
+  const { log, apply } = setUp();
+  log.truncateFullyAndStartAt(7);
+  apply(fetched({ records: batchAt(9, 5) }));
+  expect(log).toMatchObject({ startOffset: 7, endOffset: 10 });
+});
+
+test.each([
+  ['corrupt', Buffer.alloc(100)],
+  ['below the log start', batchAt(1, 5)],
+])('records that are %s change nothing', (_, records) => {
+  const { log, apply } = setUp();
+  apply(fetched({ highWatermark: 3, startOffset: 2 }));
+  expect(apply(fetched({ records, highWatermark: 5 }))).toMatchObject({
+    kind: 'failed',
+    errorCode: Errors.CORRUPT_MESSAGE,
+  });
+  expect(log).toMatchObject({ startOffset: 2, highWatermark: 3, endOffset: 5 });
+});
+
+test('a full disk gives offline', () => {
+  const disk = new FaultyDisk();
+  const { apply } = setUp(disk);
+  disk.writableBytes = 0;
+  expect(apply(fetched({ records: batchAt(5, 5) }))).toEqual({ kind: 'offline' });
+});
+
+test('a log without leader epochs keeps only its committed records', () => {
+  const fixture = new StorageFixture();
+  const log = fixture.create();
+  for (const offset of [0, 1]) log.appendAsFollower(batchAt(offset, -1));
+  log.setHighWatermark(1);
+  const watchers = { changed: () => undefined };
+  const logger = fixture.machine.log;
+  const role = new FollowerRole({ log, leaderId: 2, leaderEpoch: 5, watchers, logger });
+  expect(role.fetchPosition()).toMatchObject({ fetchOffset: 1, lastFetchedEpoch: -1 });
 });

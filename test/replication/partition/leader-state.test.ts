@@ -191,3 +191,23 @@ test('a follower of an idle partition counts as caught up until the next append'
   leader.appended(11, at(510_000));
   expect(leader.outOfSync(12, LAG_MS, at(500_001 + LAG_MS))).toEqual([2]);
 });
+
+test('a follower that keeps fetching but never catches up falls out of sync', () => {
+  const leader = lead([1, 2, 3], [1, 2, 3]);
+  fetched(leader, 3, 20, 20);
+  fetched(leader, 2, 5, 10, 1000);
+  fetched(leader, 2, 9, 20, 2000);
+  expect(leader.outOfSync(20, LAG_MS, at(LAG_MS))).toEqual([]);
+  expect(leader.outOfSync(20, LAG_MS, at(LAG_MS + 1))).toEqual([2]);
+});
+
+test('a fetch reports whether the end offset of the follower has changed', () => {
+  const leader = lead([1, 2], [1, 2]);
+  expect([5, 5, 4].map((offset) => fetched(leader, 2, offset, 10))).toEqual([true, false, true]);
+});
+
+test('a broker without a replica can neither join the ISR nor stay in it', () => {
+  const leader = lead([1], [1, 2]);
+  expect(leader.canJoinIsr(3, 0, allWell)).toBe(false);
+  expect(leader.outOfSync(0, LAG_MS, at(0))).toEqual([2]);
+});

@@ -1,120 +1,13 @@
 import { wallMs } from '../../../src/base/times';
-import type { PartitionRegistration as Registration } from '../../../src/metadata/image/topics';
-import { memoryDisk } from '../../../src/platform/disk/memory-disk';
-import type { Disk } from '../../../src/platform/platform';
 import { Errors } from '../../../src/protocol/errors';
-import { buildBatch } from '../../../src/protocol/records/builder';
-import type { AlterPartitionItem } from '../../../src/replication/alter-partition-manager';
-import { type BrokerLiveness, LeaderState } from '../../../src/replication/partition/leader-state';
-import { Partition } from '../../../src/replication/partition/partition';
-import type { ReadRequest, WaitingRead } from '../../../src/replication/partition/reads';
 import { partitionSettings } from '../../../src/replication/partition/settings';
-import { Change, Purgatory } from '../../../src/replication/purgatory';
-import { ReplicationQuotaManager } from '../../../src/replication/quota-manager';
-import { StorageContext } from '../../../src/storage/context';
-import { createLog } from '../../../src/storage/log/open';
-import { LogDir } from '../../../src/storage/log-dir/log-dir';
+import { appendTransactionMarker } from '../../../src/replication/partition/transaction-marker';
+import { Change } from '../../../src/replication/purgatory';
+import { CorruptLogError, StorageError } from '../../../src/storage/errors';
 import { FaultyDisk } from '../../storage/faulty-disk';
+import { batchBy } from '../../storage/support';
 import { topicSettings } from '../../support/settings';
-import { TestWorld } from '../../support/world';
-
-const SELF = 1;
-const TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAABQ';
-
-function registration(more: Partial<Registration> = {}): Registration {
-  return {
-    replicas: [SELF],
-    directories: [],
-    isr: [SELF],
-    removingReplicas: [],
-    addingReplicas: [],
-    elr: [],
-    lastKnownElr: [],
-    leader: SELF,
-    isRecovering: false,
-    leaderEpoch: 0,
-    partitionEpoch: 0,
-    ...more,
-  };
-}
-
-function setUp(texts: Readonly<Record<string, string>> = {}, disk: Disk = memoryDisk()) {
-  const world = new TestWorld();
-  const machine = world.machine('node', disk);
-  const waiting = new Purgatory(machine.clock);
-  const context = new StorageContext(machine, { producerIdExpirationMs: 86_400_000 });
-  const dir = new LogDir('/data', 'AAAAAAAAAAAAAAAAAAAAZA');
-  const settings = partitionSettings(topicSettings(texts));
-  const at = { topic: 't', partition: 0 };
-  const log = createLog(context, dir, at, '/data/t-0', TOPIC_ID, settings.log);
-  const staleIds = new Set<number>();
-  const isrChanges: AlterPartitionItem[] = [];
-  const quota = { bytesPerSecond: Number.POSITIVE_INFINITY };
-  const brokers: BrokerLiveness = {
-    isAlive: () => true,
-    isEligible: (_, brokerEpoch) => brokerEpoch !== undefined,
-    isStale: (id) => staleIds.has(id),
-  };
-  const partition = new Partition(
-    {
-      nodeId: SELF,
-      clock: machine.clock,
-      logger: machine.log,
-      purgatory: waiting,
-      brokers,
-      replicaLagTimeMaxMs: 30_000,
-      brokerEpoch: () => 1,
-      alterPartitionManager: { submit: (item) => void isrChanges.push(item) },
-      readyToFetch: () => undefined,
-      leaderQuota: new ReplicationQuotaManager({
-        clock: machine.clock,
-        windowCount: 11,
-        windowMs: 1000,
-        bytesPerSecond: () => quota.bytesPerSecond,
-      }),
-    },
-    't',
-    TOPIC_ID,
-    0,
-    settings,
-    log,
-  );
-  const changes: number[] = [];
-  partition.watchers.addListener((change) => void changes.push(change));
-  const applyRegistration = (more: Partial<Registration> = {}) =>
-    partition.applyRegistration(registration(more), machine.clock.monotonicMs());
-  return {
-    world,
-    machine,
-    partition,
-    log,
-    dir,
-    changes,
-    applyRegistration,
-    staleIds,
-    isrChanges,
-    quota,
-  };
-}
-
-const batch = (count: number, timestamp = 1000): Buffer =>
-  buildBatch(
-    Array.from({ length: count }, (_, index) => ({
-      timestamp: timestamp + index,
-      value: `v${index}`,
-    })),
-  );
-
-const reading = (more: Partial<ReadRequest> = {}): ReadRequest => ({
-  fetchOffset: 0n,
-  leaderEpoch: -1,
-  lastFetchedEpoch: -1,
-  isLeaderRequired: true,
-  maxBytes: 1_000_000,
-  isAtLeastOneBatch: true,
-  upTo: 'high-watermark',
-  ...more,
-});
+import { batch, reading, SELF, setUp } from './support';
 
 test('a single replica appends and commits records in one step', () => {
   const { partition, applyRegistration } = setUp();
@@ -494,90 +387,164 @@ describe('a failing disk', () => {
   });
 });
 
-describe('a read that waits', () => {
-  const waiting = (more: Partial<WaitingRead> = {}): WaitingRead => ({
-    ...reading(),
-    minBytes: 1000,
-    ...more,
+describe('roles', () => {
+  const FOLLOWING = { replicas: [SELF, 2], isr: [SELF, 2], leader: 2 };
+
+  test('a partition has no leader before its first registration', () => {
+    expect(setUp().partition).toMatchObject({
+      leaderId: -1,
+      leaderEpoch: -1,
+      isLeader: false,
+      isOffline: false,
+      isUnderMinIsr: false,
+      lacksRole: false,
+    });
   });
 
-  test('counts the bytes after its offset, but no more than it needs', () => {
+  test.each([0, 3])('a follower keeps its role within leader epoch %i', (leaderEpoch) => {
     const { partition, applyRegistration } = setUp();
-    applyRegistration();
-    partition.appendAsLeader(batch(3), true);
-    partition.appendAsLeader(batch(1), true);
-    expect(partition.readableBytes(waiting())).toBe(batch(3).length + batch(1).length);
-    expect(partition.readableBytes(waiting({ fetchOffset: 3n }))).toBe(batch(1).length);
-    expect(partition.readableBytes(waiting({ fetchOffset: 4n }))).toBe(0);
-    expect(partition.readableBytes(waiting({ minBytes: 1 }))).toBe(1);
+    applyRegistration({ ...FOLLOWING, leaderEpoch });
+    const { followerRole } = partition;
+    applyRegistration({ ...FOLLOWING, leaderEpoch, isr: [2], partitionEpoch: 1 });
+    expect(followerRole?.fetchPosition()).toMatchObject({ leaderEpoch });
+    expect(partition).toMatchObject({ leaderId: 2, lacksRole: false, lowWatermark: 0 });
   });
 
-  test('keeps waiting if compaction left nothing between it and an open transaction', () => {
-    const { partition, log, applyRegistration } = setUp({ 'cleanup.policy': 'compact' });
-    const open = { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true };
-    log.appendAsFollower(batch(1));
-    log.appendAsFollower(buildBatch([{ timestamp: 1, key: 'k' }], { ...open, baseOffset: 5 }));
-    applyRegistration();
-    const from = (fetchOffset: bigint) =>
-      waiting({ fetchOffset, minBytes: 1, upTo: 'last-stable' });
-    expect([0n, 1n].map((offset) => partition.readableBytes(from(offset)))).toEqual([1, 0]);
+  test.each([
+    [2, 2],
+    [3, 3],
+    [SELF, undefined],
+    [-1, undefined],
+  ])('a new epoch with leader %i ends the old follower role', (leader, followedId) => {
+    const { partition, applyRegistration, changesOf } = setUp();
+    applyRegistration(FOLLOWING);
+    const { followerRole } = partition;
+    const next = { ...FOLLOWING, leader, leaderEpoch: 1, partitionEpoch: 1 };
+    expect(changesOf(() => applyRegistration(next))).toEqual([Change.role]);
+    expect(followerRole?.fetchPosition()).toBeUndefined();
+    expect(partition.followerRole?.leaderId).toBe(followedId);
+    expect(partition.isLeader).toBe(leader === SELF);
   });
 
-  test('completes with the rest of a segment once the next one has begun', () => {
-    const { partition, applyRegistration } = setUp();
+  test('an offline partition has no offsets and takes no role', () => {
+    const { partition, applyRegistration, changesOf } = setUp();
     applyRegistration();
-    partition.appendAsLeader(batch(1), true);
-    const atStart = waiting();
-    expect(partition.readableBytes(atStart)).toBe(batch(1).length);
-    partition.log?.roll();
-    partition.appendAsLeader(batch(1), true);
-    expect(partition.readableBytes(atStart)).toBe(1000);
-    expect(partition.readableBytes(waiting({ fetchOffset: 1n }))).toBe(batch(1).length);
+    expect(changesOf(() => partition.goOffline())).toEqual([Change.role]);
+    applyRegistration({ leaderEpoch: 1, partitionEpoch: 1 });
+    expect(partition).toMatchObject({
+      isLeader: false,
+      startOffset: -1,
+      lastStableOffset: -1,
+      highWatermark: -1,
+      endOffset: -1,
+    });
+    expect(partition.leaderAckResult(0)).toBe(Errors.KAFKA_STORAGE_ERROR);
   });
 
-  test('completes at once if the read would return an error', () => {
-    const { partition, applyRegistration } = setUp();
-    applyRegistration();
-    partition.appendAsLeader(batch(3), true);
-    const measured = (more: Partial<WaitingRead>) => partition.readableBytes(waiting(more));
-    expect(measured({ leaderEpoch: 9 })).toBe(Number.POSITIVE_INFINITY);
-    expect(measured({ fetchOffset: 4n })).toBe(Number.POSITIVE_INFINITY);
-    expect(measured({ fetchOffset: 3n, lastFetchedEpoch: 9 })).toBe(Number.POSITIVE_INFINITY);
-    partition.deleteRecords(2n);
-    expect(measured({ fetchOffset: 1n })).toBe(Number.POSITIVE_INFINITY);
-    partition.goOffline();
-    expect(measured({ fetchOffset: 3n })).toBe(Number.POSITIVE_INFINITY);
+  test.each([new StorageError('EIO'), new CorruptLogError('no batch')])(
+    'a leader that cannot start its next epoch stops leading: %s',
+    (error) => {
+      const { partition, log, applyRegistration } = setUp();
+      applyRegistration();
+      log.startEpoch = () => {
+        throw error;
+      };
+      applyRegistration({ leaderEpoch: 1, partitionEpoch: 1 });
+      expect(partition).toMatchObject({ isLeader: false, lacksRole: false });
+    },
+  );
+
+  test('a bug is not mistaken for a failed disk', () => {
+    const { log, applyRegistration } = setUp();
+    log.startEpoch = () => {
+      throw new TypeError('a bug');
+    };
+    expect(() => applyRegistration()).toThrow('a bug');
   });
 });
 
-describe('an invariant stops a leader before a bug in its rules', () => {
-  afterEach(() => jest.restoreAllMocks());
+describe('appends', () => {
+  test.each([
+    ['CreateTime', -1],
+    ['LogAppendTime', 1000],
+  ])('with %s return the time %i, and a duplicate changes nothing', (type, logAppendTimeMs) => {
+    const { partition, applyRegistration, changesOf } = setUp({ 'message.timestamp.type': type });
+    applyRegistration({ replicas: [SELF, 2], isr: [SELF, 2] });
+    const append = (sequence: number) => partition.appendAsLeader(batchBy(7, 0, sequence), true);
+    expect(append(0)).toMatchObject({ baseOffset: 0, logAppendTimeMs });
+    expect(append(0)).toMatchObject({ baseOffset: 0, logAppendTimeMs: 1000 });
+    expect(append(2)).toMatchObject({ errorCode: Errors.OUT_OF_ORDER_SEQUENCE_NUMBER });
+    expect(changesOf(() => append(0))).toEqual([]);
+    expect(changesOf(() => append(1))).toEqual([Change.end]);
+  });
 
-  function leading(isr: readonly number[], texts = {}) {
-    const { partition, applyRegistration, isrChanges } = setUp(texts);
-    applyRegistration({ replicas: [SELF, 2], isr });
-    const append = () => partition.appendAsLeader(batch(3), false);
-    return { partition, append, isrChanges };
-  }
+  test('of a coordinator need enough in-sync replicas', () => {
+    const { partition, applyRegistration } = setUp({ 'min.insync.replicas': '2' });
+    applyRegistration({ replicas: [SELF, 2] });
+    expect(partition.appendAsCoordinator(batch(1))).toMatchObject({
+      errorCode: Errors.NOT_ENOUGH_REPLICAS,
+    });
+  });
+
+  test('get KAFKA_STORAGE_ERROR if the disk is full', () => {
+    const disk = new FaultyDisk();
+    const { partition, applyRegistration } = setUp({}, disk);
+    applyRegistration();
+    disk.writableBytes = 0;
+    expect(partition.appendAsLeader(batch(1), true)).toMatchObject({
+      errorCode: Errors.KAFKA_STORAGE_ERROR,
+    });
+  });
+
+  test('with acks=1 wait for a flush only while the topic requires it', () => {
+    const { partition, applyRegistration, changesOf } = setUp({ 'flush.messages': '1' });
+    applyRegistration();
+    partition.appendAsLeader(batch(1), false);
+    expect(partition.leaderAckResult(0)).toBeUndefined();
+    const settings = partitionSettings(topicSettings());
+    expect(changesOf(() => partition.applySettings(settings))).toEqual([Change.flushed]);
+    partition.log?.updateSettings(settings.log);
+    expect(partition.leaderAckResult(0)).toBe(Errors.NONE);
+  });
+
+  test('that start a transaction need a verification with the current producer epoch', () => {
+    const { partition, applyRegistration } = setUp({ 'min.insync.replicas': '2' });
+    applyRegistration({ replicas: [SELF, 2] });
+    const begin = (producerEpoch: number) =>
+      partition.beginVerification({
+        producerId: 7,
+        producerEpoch,
+        baseSequence: 0,
+        supportsEpochBump: true,
+      });
+    const records = batchBy(7, 1, 0, 1, 1000, { isTransactional: true });
+    expect(partition.appendAsLeader(records, false)).toMatchObject({
+      errorCode: Errors.INVALID_TXN_STATE,
+    });
+    const verification = begin(1);
+    if (verification === 'open' || 'errorCode' in verification) throw new Error('no guard');
+    expect(partition.appendAsLeader(records, false, { verification }).kind).toBe('appended');
+    expect(begin(1)).toBe('open');
+    expect(begin(0)).toMatchObject({ kind: 'rejected', errorCode: Errors.INVALID_PRODUCER_EPOCH });
+  });
 
   test.each([
-    ['records that a follower lacks', [SELF, 2], '1', 3, 'each replica'],
-    ['records that it lacks itself', [SELF], '1', 4, 'the leader has written'],
-    ['with too few replicas', [SELF], '2', 3, 'too small'],
-  ])('commits %s', (_, isr, minIsr, highWatermark, sentence) => {
-    const { partition, append } = leading(isr, { 'min.insync.replicas': minIsr });
-    jest.spyOn(LeaderState.prototype, 'highWatermark').mockReturnValue(highWatermark);
-    expect(append).toThrow(sentence);
-    expect(partition.highWatermark).toBe(0);
-  });
-
-  test('adds a follower to the ISR that lacks committed records', () => {
-    const { partition, append, isrChanges } = leading([SELF]);
-    append();
-    jest.spyOn(LeaderState.prototype, 'canJoinIsr').mockReturnValue(true);
-    const read = reading({ upTo: 'end', leaderEpoch: 0 });
-    const fetch = { ...read, startOffset: 0, brokerEpoch: 5, isFirstRead: true };
-    expect(() => partition.readForFollower(2, fetch)).toThrow('a new ISR member');
-    expect(isrChanges).toEqual([]);
-  });
+    [1, 0, 'appended'],
+    [2, 0, 'rejected'],
+    [2, 1, 'appended'],
+  ])(
+    'with transaction.version %i, a marker with epoch %i is %s',
+    (transactionVersion, producerEpoch, kind) => {
+      const { partition, log, applyRegistration } = setUp();
+      log.appendAsFollower(batchBy(7, 0, 0, 1, 1000, { isTransactional: true }));
+      applyRegistration();
+      const marker = { producerId: 7, producerEpoch, coordinatorEpoch: 0, transactionVersion };
+      const result = appendTransactionMarker(
+        partition,
+        { ...marker, outcome: 'commit' },
+        wallMs(1),
+      );
+      expect(result.kind).toBe(kind);
+    },
+  );
 });

@@ -4,6 +4,7 @@ import { setBaseOffset, setLeaderEpoch } from '../../../src/protocol/records/bat
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { checkRecords, truncationOffset } from '../../../src/replication/partition/follower-role';
 import { type EpochEntry, LeaderEpochCache } from '../../../src/storage/log/leader-epochs';
+import { message } from '../../support/message-sets';
 
 /** The part of a log that truncation reads. */
 const logOf = (starts: readonly EpochEntry[], endOffset: number) => {
@@ -29,6 +30,9 @@ test.each([
   ['our log ends the epoch earlier', starts([1, 0], [2, 5]), 9, [1, 7], 5],
   ['we do not have the epoch: the end of the next lower one', starts([1, 0], [4, 5]), 9, [3, 8], 5],
   ['the epoch is lower than all of ours: the start of our first one', starts([4, 5]), 9, [3, 8], 5],
+  ['the end of an epoch that we lack does not count', starts([1, 0], [4, 5]), 9, [3, 2], 5],
+  ['the epoch is higher than all of ours', starts([1, 0]), 9, [3, 6], 6],
+  ['a higher epoch ends after our log', starts([1, 0]), 3, [3, 6], 3],
   ['only the end offset differs', starts([1, 0]), 9, [1, 6], 6],
   ['our log ends before that offset', starts([1, 0]), 3, [1, 6], 3],
 ] as const)('truncation offset: %s', (_, epochs, end, [epoch, endOffset], expected) => {
@@ -106,3 +110,13 @@ test('nothing is appended from a response with a wrong checksum', () => {
   });
   expect(checkRecords(Buffer.alloc(100), 1)).toMatchObject({ kind: 'corrupt' });
 });
+
+test.each([0, 1])(
+  'messages with magic %i have their own checksum, and no leader epoch',
+  (magic) => {
+    const bytes = Buffer.concat([...'abcd'].map((value, offset) => message(magic, offset, value)));
+    expect(checkRecords(bytes, 0)).toEqual({ kind: 'valid', bytes });
+    bytes.write('x', bytes.length - 1);
+    expect(checkRecords(bytes, 0).kind).toBe('corrupt');
+  },
+);
