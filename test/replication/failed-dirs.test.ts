@@ -1,138 +1,24 @@
 /** Replicas on a broker with two log directories, one of which has failed. */
 import type { Uuid } from '../../src/base/ids';
-import { MetadataImage } from '../../src/metadata/image/image';
-import { ImageBuilder } from '../../src/metadata/image/image-builder';
-import { DIRECTORY_UNASSIGNED } from '../../src/metadata/image/topics';
-import { type MetadataRecord, metadataRecord } from '../../src/metadata/records/metadata-record';
+import { DIRECTORY_MIGRATING, DIRECTORY_UNASSIGNED } from '../../src/metadata/image/topics';
+import { metadataRecord } from '../../src/metadata/records/metadata-record';
 import { diskError } from '../../src/platform/disk/disk-error';
 import { memoryDisk } from '../../src/platform/disk/memory-disk';
-import type { Disk } from '../../src/platform/platform';
 import { Errors } from '../../src/protocol/errors';
-import { buildBatch } from '../../src/protocol/records/builder';
-import type { Partition } from '../../src/replication/partition/partition';
-import { partitionSettings } from '../../src/replication/partition/settings';
-import { Purgatory } from '../../src/replication/purgatory';
-import { ReplicaManager } from '../../src/replication/replica-manager';
-import type { LogDir } from '../../src/storage/log-dir/log-dir';
-import { writeMetaProperties } from '../../src/storage/log-dir/meta-properties';
-import { LogManager } from '../../src/storage/log-manager';
-import { topicSettings } from '../support/settings';
-import { type TestMachine, TestWorld } from '../support/world';
+import {
+  A,
+  B,
+  created,
+  deleted,
+  NEW,
+  OLD,
+  partitionRecord,
+  SELF,
+  TwoDirs,
+  versionRecord,
+} from './two-dirs';
 
-const SELF = 1;
-const DIRS = ['/a', '/b'] as const;
-const [A, B] = ['AAAAAAAAAAAAAAAAAAAAZA', 'AAAAAAAAAAAAAAAAAAAAZQ'] as const;
-const [OLD, NEW] = ['AAAAAAAAAAAAAAAAAAAABQ', 'AAAAAAAAAAAAAAAAAAAABg'] as const;
-const DAY_MS = 86_400_000;
 const LEADING = { leaderEpoch: -1, isLeaderRequired: true };
-
-/** A single broker that can restart on the same disk. The test creates the metadata images. */
-class TwoDirs {
-  readonly world = new TestWorld();
-  readonly machine: TestMachine;
-  logs!: LogManager;
-  replicas!: ReplicaManager;
-  #image = MetadataImage.empty;
-  #offset = 0;
-
-  constructor(disk: Disk = memoryDisk()) {
-    this.machine = this.world.machine('node', disk);
-  }
-
-  static async start(disk?: Disk): Promise<TwoDirs> {
-    const broker = new TwoDirs(disk);
-    for (const [index, path] of DIRS.entries()) {
-      broker.machine.disk.makeDir(path);
-      const directoryId = index === 0 ? A : B;
-      const properties = { clusterId: 'c', nodeId: SELF, directoryId };
-      await broker.world.outcome(writeMetaProperties(broker.machine.disk, path, properties));
-    }
-    await broker.open();
-    return broker;
-  }
-
-  async open(): Promise<void> {
-    const { clock, log: logger } = this.machine;
-    this.logs = new LogManager(this.machine, {
-      dirs: DIRS,
-      settingsOf: () => partitionSettings(topicSettings()).log,
-      producerIdExpirationMs: DAY_MS,
-      retentionCheckIntervalMs: DAY_MS,
-      recoveryPointCheckpointIntervalMs: DAY_MS,
-      startOffsetCheckpointIntervalMs: DAY_MS,
-      highWatermarkCheckpointIntervalMs: DAY_MS,
-      producerIdExpirationCheckIntervalMs: DAY_MS,
-    });
-    this.logs.onDirOffline(({ path }) => this.replicas.dirFailed(path));
-    this.logs.lock();
-    await this.world.outcome(this.logs.open());
-    this.replicas = new ReplicaManager({
-      nodeId: SELF,
-      logs: this.logs,
-      clock,
-      logger,
-      purgatory: new Purgatory(clock),
-      replicaLagTimeMaxMs: 30_000,
-      settingsOf: () => partitionSettings(topicSettings()),
-    });
-    this.#image = MetadataImage.empty;
-  }
-
-  async restart(): Promise<void> {
-    this.replicas.close();
-    await this.world.outcome(this.logs.close(1));
-    await this.open();
-  }
-
-  async publish(records: readonly MetadataRecord[]): Promise<void> {
-    const builder = new ImageBuilder(this.#image);
-    for (const record of records) builder.apply(record);
-    this.#offset += records.length;
-    const built = builder.build({ offset: this.#offset, epoch: 1, timestampMs: 0 });
-    this.#image = built.image;
-    this.replicas.apply(built.image, built.delta);
-    await this.world.settle();
-  }
-
-  dir(path: string): LogDir {
-    const dir = this.logs.dirs.find((one) => one.path === path);
-    if (dir === undefined) throw new Error(`there is no ${path}`);
-    return dir;
-  }
-
-  async fail(path: string): Promise<void> {
-    this.dir(path).fail('trying it out', new Error('EIO'));
-    await this.world.settle();
-  }
-
-  get partition(): Partition {
-    const partition = this.replicas.get('t', 0);
-    if (partition === undefined) throw new Error('this broker has no replica of t-0');
-    return partition;
-  }
-
-  append(): unknown {
-    return this.partition.appendAsLeader(buildBatch([{ timestamp: 1, value: 'v' }]), true);
-  }
-}
-
-const created = (topicId: Uuid, directory: Uuid, leaderEpoch = 0): MetadataRecord[] => [
-  metadataRecord('TopicRecord', 0, { name: 't', topicId }),
-  metadataRecord('PartitionRecord', 1, {
-    partitionId: 0,
-    topicId,
-    replicas: [SELF],
-    isr: [SELF],
-    removingReplicas: [],
-    addingReplicas: [],
-    leader: SELF,
-    leaderEpoch,
-    partitionEpoch: 0,
-    directories: [directory],
-  }),
-];
-
-const deleted = (topicId: Uuid) => [metadataRecord('RemoveTopicRecord', 0, { topicId })];
 
 const moved = (topicId: Uuid, replica: number) => [
   metadataRecord('PartitionChangeRecord', 1, {
@@ -277,4 +163,31 @@ test('if a stray log cannot be renamed, its directory goes offline and the node 
   expect(broker.dir('/a').isOffline).toBe(true);
   expect(broker.append()).toMatchObject({ kind: 'appended', baseOffset: 0 });
   expect(broker.partition.log?.path).toBe('/b/t-0');
+});
+
+test.each([
+  ['the failed directory', 'first', undefined, A],
+  ['the failed directory', 'second', undefined, A],
+  ['the other directory', 'first', '/b/t-0', B],
+  ['an unknown directory', 'second', undefined, NEW],
+  ['no directory by an old version', 'first', undefined, DIRECTORY_MIGRATING],
+  ['no directory by an old version', 'second', '/b/t-0', DIRECTORY_MIGRATING],
+])(
+  'a replica that is assigned to %s in the %s image gets the log %s',
+  async (_, image, path, directory) => {
+    const broker = await TwoDirs.start();
+    await broker.fail('/a');
+    if (image === 'second') broker.apply([versionRecord(29)]);
+    broker.apply(created(OLD, directory));
+    expect(broker.partition.log?.path).toBe(path);
+  },
+);
+
+test('listeners learn which partitions failed with a directory', async () => {
+  const broker = await TwoDirs.start();
+  await broker.publish([...created(OLD, A), partitionRecord({ partitionId: 1, directories: [B] })]);
+  const events = broker.recordEvents();
+  await broker.fail('/a');
+  expect([...broker.replicas.all()].map(({ isOffline }) => isOffline)).toEqual([true, false]);
+  expect(events).toEqual(['removed t-0']);
 });
