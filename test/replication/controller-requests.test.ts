@@ -1,3 +1,4 @@
+import { InvariantError } from '../../src/base/invariant';
 import type { AnyApi, RequestDraft, RequestOf, ResponseOf } from '../../src/protocol/api';
 import { AlterPartition } from '../../src/protocol/apis/alter-partition';
 import { AssignReplicasToDirs } from '../../src/protocol/apis/assign-replicas-to-dirs';
@@ -8,6 +9,7 @@ import {
   AlterPartitionManager,
 } from '../../src/replication/alter-partition-manager';
 import { AssignmentsManager } from '../../src/replication/assignments-manager';
+import type { ControllerSenderOptions } from '../../src/replication/controller-requests';
 import { TestWorld } from '../support/world';
 
 const TOPICS = ['AAAAAAAAAAAAAAAAAAAABQ', 'AAAAAAAAAAAAAAAAAAAABg'] as const;
@@ -209,4 +211,144 @@ test('log directories are reported in one request, which is retried until it suc
   await world.advance(30);
   expect(asked).toHaveLength(3);
   directories.stop();
+});
+
+test.each([
+  ['OPERATION_NOT_ATTEMPTED', true],
+  ['UNKNOWN_TOPIC_OR_PARTITION', true],
+  ['UNKNOWN_TOPIC_ID', true],
+  ['FENCED_LEADER_EPOCH', true],
+  ['INVALID_UPDATE_VERSION', true],
+  ['INVALID_REQUEST', true],
+  ['NEW_LEADER_ELECTED', true],
+  ['NOT_CONTROLLER', false],
+  ['UNKNOWN_SERVER_ERROR', false],
+] as const)('%s ends the retries of an ISR change: %s', async (error, isFinal) => {
+  const { world, asked, options } = setUp();
+  const { made, told } = proposal(0);
+  new AlterPartitionManager(options).submit(made);
+  await world.settle();
+  const partitions = [{ leaderEpoch: 3, partitionEpoch: 7, newIsrWithEpochs: made.isr }];
+  expect(asked[0]?.request).toMatchObject({ topics: [{ partitions }] });
+  asked[0]?.answer(answered([{ partition: 0, errorCode: Errors[error] }]));
+  await world.advance(49);
+  expect(asked).toHaveLength(1);
+  await world.advance(11);
+  expect(asked).toHaveLength(isFinal ? 1 : 2);
+  expect(told).toEqual(isFinal ? [[Errors[error], 8]] : []);
+});
+
+test.each([Errors.INELIGIBLE_REPLICA, Errors.NOT_CONTROLLER])(
+  'a change that became outdated in flight gets neither the error %i nor a retry',
+  async (errorCode) => {
+    const { world, asked, options } = setUp();
+    const { made, told, state } = proposal(0);
+    new AlterPartitionManager(options).submit(made);
+    await world.settle();
+    state.isCurrent = false;
+    asked[0]?.answer(answered([{ partition: 0, errorCode }]));
+    await world.advance(1000);
+    expect([told, asked.length]).toEqual([[], 1]);
+  },
+);
+
+describe('the log directory of a replica', () => {
+  const [ONE, OTHER] = ['R4mbT3ckSRyR4mbT3ckSRw', 'R4mbT3ckSRyR4mbT3ckSRg'] as const;
+  const ACCEPTED = { errorCode: 0, directories: [{ id: ONE, ...answered([{ partition: 0 }]) }] };
+
+  test('is reported only when the broker has registered', async () => {
+    const { world, asked, options } = setUp();
+    let brokerEpoch = -1;
+    new AssignmentsManager({ ...options, brokerEpoch: () => brokerEpoch }).assign(
+      TOPICS[0],
+      0,
+      ONE,
+    );
+    await world.settle();
+    brokerEpoch = 0;
+    await world.advance(110);
+    expect(asked.map(({ request }) => request)).toMatchObject([{ brokerEpoch: 0 }]);
+  });
+
+  test('is reported again if it changed in flight, but not once it was cancelled', async () => {
+    const { world, asked, options } = setUp();
+    const manager = new AssignmentsManager(options);
+    manager.assign(TOPICS[0], 0, ONE);
+    await world.settle();
+    manager.assign(TOPICS[0], 0, OTHER);
+    asked[0]?.answer(ACCEPTED);
+    await world.settle();
+    expect(asked[1]?.request).toMatchObject({ directories: [{ id: OTHER }] });
+    asked[1]?.fail();
+    manager.cancel(TOPICS[0], 0);
+    await world.advance(1000);
+    expect(asked).toHaveLength(2);
+  });
+
+  test.each([
+    ['an error', { ...ACCEPTED, errorCode: Errors.STALE_BROKER_EPOCH }],
+    ['a response without it', { errorCode: 0, directories: [] }],
+  ])('is reported again after %s, and a success resets the backoff', async (_, response) => {
+    const { world, asked, options, lines } = setUp();
+    const manager = new AssignmentsManager(options);
+    for (const first of [0, 2]) {
+      manager.assign(TOPICS[0], 0, ONE);
+      await world.settle();
+      asked[first]?.answer(response);
+      await world.advance(99);
+      expect(asked).toHaveLength(first + 1);
+      await world.advance(11);
+      expect(asked).toHaveLength(first + 2);
+      asked[first + 1]?.answer(ACCEPTED);
+      await world.settle();
+    }
+    expect(lines[0]).toMatchObject({ level: 'warn', fields: { replicas: 1 } });
+  });
+});
+
+describe.each([
+  [
+    'ISR changes',
+    (options: ControllerSenderOptions) => {
+      const manager = new AlterPartitionManager(options);
+      return { manager, add: (partition: number) => manager.submit(proposal(partition).made) };
+    },
+  ],
+  [
+    'log directories',
+    (options: ControllerSenderOptions) => {
+      const manager = new AssignmentsManager(options);
+      return {
+        manager,
+        add: (partition: number) => manager.assign(TOPICS[0], partition, TOPICS[1]),
+      };
+    },
+  ],
+])('the sender of %s', (_, create) => {
+  test('neither logs nor sends anything after stop', async () => {
+    const { world, asked, options, lines } = setUp();
+    const { manager, add } = create(options);
+    add(0);
+    await world.settle();
+    manager.stop();
+    asked[0]?.answer({ errorCode: Errors.NOT_CONTROLLER, topics: [], directories: [] });
+    add(1);
+    await world.advance(1000);
+    expect([asked.length, lines]).toEqual([1, []]);
+  });
+
+  test('stops the node after a failed invariant', async () => {
+    const { world, options } = setUp();
+    const controller = { sendAsNode: () => Promise.reject(new InvariantError('a bug')) };
+    create({ ...options, controller }).add(0);
+    await expect(world.settle()).rejects.toThrow('a bug');
+  });
+
+  test('does not put all of many partitions into one request', async () => {
+    const { world, asked, options } = setUp();
+    const { add } = create(options);
+    for (let partition = 0; partition < 2500; partition++) add(partition);
+    await world.settle();
+    expect(JSON.stringify(asked[0]?.request).match(/partitionIndex/g)?.length).toBeLessThan(2500);
+  });
 });

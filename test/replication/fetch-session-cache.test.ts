@@ -10,6 +10,7 @@ import {
   FetchSessionCache,
   type FetchSessionRequest,
 } from '../../src/replication/fetch-session-cache';
+import { nextEpoch } from '../../src/replication/fetch-session-epochs';
 import { ANY_CHANGE, Change, Purgatory } from '../../src/replication/purgatory';
 
 /** Changes are reported when the test calls `drain`. */
@@ -442,4 +443,99 @@ test.each([
     errorCode: Errors.FETCH_SESSION_ID_NOT_FOUND,
   });
   expect(cache.partitionCount).toBe(0);
+});
+
+const begin = (cache: FetchSessionCache, ...fields: Parameters<typeof request>) =>
+  cache.newContext(request(...fields), noName, at(0));
+
+test('an epoch is valid only once, and 1 follows the highest one', () => {
+  const cache = newCache();
+  const id = open(cache, 1);
+  begin(cache, id, 1, []);
+  expect(begin(cache, id, 1, [])).toMatchObject({ errorCode: Errors.INVALID_FETCH_SESSION_EPOCH });
+  expect(nextEpoch(2 ** 31 - 1)).toBe(1);
+});
+
+test.each([0, -1])('epoch %i closes the session, and a throttled response opens none', (epoch) => {
+  const cache = newCache();
+  const context = opened(begin(cache, open(cache, 1), epoch, [wanted(0)]));
+  expect(context.finishEmpty()).toEqual({ errorCode: 0, sessionId: 0 });
+  expect([context.idleCount(), cache.sessionCount]).toEqual([0, 0]);
+});
+
+test('a late response leaves its news to the next one', () => {
+  const cache = newCache();
+  const id = open(cache, 1);
+  const contexts = [1, 2].map((epoch) => opened(begin(cache, id, epoch, [])));
+  const results = [result({ highWatermark: 6 })];
+  expect(contexts.map((each) => each.finish(results, at(0)).included(0))).toEqual([false, true]);
+});
+
+test('a response contains each change of the log start offset once', () => {
+  const cache = newCache();
+  const id = open(cache, 1);
+  const included = [2, 2, 1].map((logStartOffset, index) => {
+    const context = opened(begin(cache, id, index + 1, []));
+    return context.finish([result({ logStartOffset })], at(0)).included(0);
+  });
+  expect(included).toEqual([true, false, true]);
+});
+
+test.each([
+  ['names', ['a', 'b'].map((topic) => wanted(0, 0n, topic)), false],
+  ['unknown ids', ['a', 'b'].map((topicId) => ({ ...wanted(0, 0n, ''), topicId })), true],
+])('a session distinguishes topics by their %s', (_, partitions, usesTopicIds) => {
+  const cache = newCache();
+  opened(begin(cache, 0, 0, partitions, { usesTopicIds })).finish([result(), result()], at(0));
+  expect(opened(begin(cache, 1, 1, [], { usesTopicIds })).partitions()).toEqual(partitions);
+  expect(cache.partitionCount).toBe(2);
+});
+
+test('a session may reach each limit', () => {
+  const cache = newCache({ maxPartitions: 2 });
+  const longest = wanted(0, 0n, 'x'.repeat(249));
+  const more = { maxPartitions: 2, forgotten: [wanted(0)] };
+  expect(begin(cache, open(cache, 2), 1, [longest], more).kind).toBe('fetch');
+});
+
+test('a follower that can never fit evicts nobody', () => {
+  const cache = newCache({ maxPartitions: 2 });
+  open(cache, 1);
+  expect([open(cache, 3, at(0), { isFromFollower: true }), cache.sessionCount]).toEqual([0, 1]);
+});
+
+test('a session id that is in use is not given out again', () => {
+  const draws = [4, 4, 6];
+  const cache = new FetchSessionCache(LIMITS, { below: () => draws.shift() ?? 0 }, purgatory);
+  expect([open(cache, 1), open(cache, 1)]).toEqual([5, 7]);
+});
+
+test('of the old sessions in use, that of the consumer with the lowest id is evicted', () => {
+  const cache = newCache();
+  open(cache, 1, at(1000), { isFromFollower: true });
+  open(cache, 2, at(1000));
+  open(cache, 2, at(1000));
+  for (const id of [1, 3, 2]) cache.newContext(request(id, 1, []), noName, at(5000));
+  expect(open(cache, 2, at(1000 + LIMITS.evictionMs))).toBe(0);
+  expect(open(cache, 2, at(1001 + LIMITS.evictionMs))).toBe(4);
+  expect([1, 2, 3].map((id) => begin(cache, id, 2, []).kind)).toEqual(['fetch', 'error', 'fetch']);
+});
+
+test('a waiting request reads an idle partition that changes, but not for its former replica', () => {
+  const cache = newCache();
+  const [former, current] = [purgatory.newWatchers(), purgatory.newWatchers()];
+  opened(begin(cache, 0, 0, [wanted(0)])).finish([result({ idleUntil: former })], at(0));
+  opened(begin(cache, 1, 1, [wanted(0)])).finish([result({ idleUntil: current })], at(0));
+  const context = opened(begin(cache, 1, 2, []));
+  former.changed(Change.end);
+  purgatory.drain();
+  expect(context.partitions()).toEqual([]);
+  current.changed(Change.end);
+  purgatory.drain();
+  expect(context.partitions()).toEqual([wanted(0)]);
+  context.watch?.listenTo([undefined]);
+  expect(context.watch?.takeChanged()).toEqual([]);
+  current.changed(Change.end);
+  purgatory.drain();
+  expect(context.watch?.takeChanged()[0]?.watchers).toBe(current);
 });

@@ -257,3 +257,51 @@ test('an operation that is cancelled before it starts never waits', () => {
   operation.start();
   expect([purgatory.count, watchers.size, clock.timerCount]).toEqual([0, 0, 0]);
 });
+
+test('cancelling operations twice leaves the others waiting', () => {
+  const { clock, purgatory } = setUp();
+  const watchers = purgatory.newWatchers();
+  const completed: number[] = [];
+  let available = 0;
+  const operations = [0, 1, 2, 3].map((index) => {
+    const operation = purgatory.newOperation(1, 500, () => completed.push(index));
+    operation.watch(watchers, Change.end, () => available);
+    operation.start();
+    return operation;
+  });
+  for (const index of [0, 3, 0]) operations[index]?.cancel();
+  expect([purgatory.count, watchers.size]).toEqual([2, 2]);
+  available = 1;
+  watchers.changed(Change.end);
+  clock.endTurn();
+  expect(completed.sort()).toEqual([1, 2]);
+});
+
+test('a change is reported only if a remaining listener is interested in it', () => {
+  const { clock, purgatory } = setUp();
+  const watchers = purgatory.newWatchers();
+  const notify = jest.fn();
+  const remove = watchers.addListener(jest.fn());
+  watchers.addListener(jest.fn(), () => false);
+  watchers.addListener(notify, (changes) => changes === Change.role);
+  remove();
+  remove();
+  watchers.changed(Change.end);
+  watchers.changed(Change.role);
+  clock.endTurn();
+  expect(notify.mock.calls).toEqual([[Change.role]]);
+});
+
+test('callbacks never run inside each other, and all run even if each one throws', () => {
+  const { clock, purgatory } = setUp();
+  for (let count = 0; count < 2; count++) {
+    const operation = purgatory.newOperation(1, 500, () => {
+      purgatory.drain();
+      throw new Error(`${purgatory.count} left`);
+    });
+    operation.watch(purgatory.newWatchers(), Change.end, () => 1);
+    operation.start();
+  }
+  expect(() => clock.endTurn()).toThrow('1 left');
+  expect(() => clock.endTurn()).toThrow('0 left');
+});

@@ -68,3 +68,36 @@ test('throttled replicas are a list of partition:broker, or all', () => {
   expect(isThrottled(parseThrottledReplicas(['*']), 7, 7)).toBe(true);
   expect(isThrottled(parseThrottledReplicas([]), 0, 1)).toBe(false);
 });
+
+test.each([
+  [999, false],
+  [1000, true],
+])('bytes from %i ms after the start of a window outlast it: %s', (delayMs, isExceeded) => {
+  const { state, throttle } = setUp(10);
+  state.nowMs = 50_000;
+  throttle.record(1);
+  state.nowMs += delayMs;
+  throttle.record(100);
+  expect(throttle.isQuotaExceeded).toBe(true);
+  state.nowMs = 53_000;
+  expect(throttle.isQuotaExceeded).toBe(isExceeded);
+});
+
+test('empty responses do not save up quota for a later burst', () => {
+  const { state, throttle } = setUp(1000);
+  throttle.record(0);
+  state.nowMs = 2000;
+  throttle.record(1500);
+  expect(throttle.isQuotaExceeded).toBe(true);
+});
+
+test.each([
+  [0, 1000],
+  [1, 1000],
+  [999, 10],
+  [Infinity, 0],
+])('with a quota of %d, 1,000 bytes cause a pause of %i ms', (bytesPerSecond, pauseMs) => {
+  const { throttle } = setUp(bytesPerSecond);
+  throttle.record(1000);
+  expect(throttle.throttleTimeMs()).toBe(pauseMs);
+});

@@ -83,3 +83,39 @@ test('if the leader opens no session, each request is a full one', () => {
     expect(session.handleResponse(Errors.NONE, 0)).toBe(true);
   }
 });
+
+test.each(['fetchOffset', 'leaderEpoch', 'lastFetchedEpoch', 'startOffset'])(
+  'a partition is sent again if only its %s rises or falls',
+  (field) => {
+    const session = opened(item(0));
+    const raised = { ...item(0), position: { ...item(0).position, [field]: 9 } };
+    expect(request(session, raised).changed).toEqual([raised]);
+    expect(request(session, item(0)).changed).toEqual([item(0)]);
+  },
+);
+
+test('a partition is sent again with a new high watermark', () => {
+  const session = opened({ ...item(0), highWatermark: 1 });
+  expect(request(session, { ...item(0), highWatermark: 2 }).changed).toHaveLength(1);
+});
+
+test('a request has only the last change of each partition, and the next one has none', () => {
+  const session = opened(item(0), item(1));
+  session.forget('0');
+  session.set('1', item(1, 5));
+  expect(request(session, item(0))).toMatchObject({ changed: [item(0)], forgotten: [item(1, 5)] });
+  expect(session.nextRequest()).toMatchObject({ changed: [], forgotten: [] });
+});
+
+test.each([0, 76, 78])('a response with the other session id %i ends the session', (sessionId) => {
+  const session = opened(item(0), item(1));
+  session.handleResponse(Errors.NONE, sessionId);
+  session.forget('1');
+  session.moveLast('1');
+  expect(session.nextRequest()).toEqual({
+    sessionId: 0,
+    sessionEpoch: 0,
+    changed: [item(0)],
+    forgotten: [],
+  });
+});

@@ -48,3 +48,16 @@ test('a short lag is not logged, and removed replicas do not count', () => {
   catchUp.remove('b');
   expect(tell(9_000)).toMatchObject([['replicas have caught up with their leader', {}]]);
 });
+
+test('each line has the rate since the previous one, and each lag is measured anew', () => {
+  const { catchUp, tell } = setUp();
+  for (const startMs of [1000, 50_000]) {
+    catchUp.record('a', 5000, 1);
+    expect(tell(startMs)).toEqual([]);
+    expect(tell(startMs + 5000)[0]?.[1]).toMatchObject({ bytesPerSecond: 1000 });
+    catchUp.record('a', 20_000, 1);
+    expect(tell(startMs + 15_000)[0]?.[1]).toMatchObject({ bytesPerSecond: 2000 });
+    catchUp.remove('a');
+    expect(tell(startMs + 16_000)[0]?.[1]).toMatchObject({ bytes: 25_000, tookMs: 16_000 });
+  }
+});
