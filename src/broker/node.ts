@@ -158,6 +158,7 @@ export class KafkaNode implements TestableNode {
       clock,
       network: platform.network,
       logger: platform.log.with({ module: 'server' }),
+      getDefaultUser: platform.getDefaultUser,
       registry: REGISTRY,
       limits: serverLimits(settings),
       connectionQuotas: this.#connectionQuotas,

@@ -19,6 +19,11 @@ export interface Platform {
   readonly network: Network;
   readonly offload: Offload;
   readonly log: Logger;
+  /**
+   * Returns the user that a new connection to this listener has instead of ANONYMOUS. Only the
+   * harness for Apache Kafka's tests sets it, in place of their `principal.builder.class`.
+   */
+  readonly getDefaultUser?: ((listener: string) => string | undefined) | undefined;
 }
 
 /** A delay up to this long is normal on a busy machine and not a gap. */

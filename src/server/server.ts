@@ -3,7 +3,15 @@
  * idle ones, and closes all of them when the node stops.
  */
 import type { MonotonicMs } from '../base/times';
-import type { Clock, Link, ListeningSocket, Logger, Network, Timer } from '../platform/platform';
+import type {
+  Clock,
+  Link,
+  ListeningSocket,
+  Logger,
+  Network,
+  Platform,
+  Timer,
+} from '../platform/platform';
 import type { ApiListener } from '../protocol/api';
 import { BufferPool } from '../protocol/buffer-pool';
 import { SharedBuffer } from '../protocol/frame-assembler';
@@ -53,7 +61,7 @@ export interface ServerLimits {
   readonly minZeroCopyBytes?: number | undefined;
 }
 
-export interface ServerOptions {
+export interface ServerOptions extends Pick<Platform, 'getDefaultUser'> {
   readonly clock: Clock;
   readonly network: Network;
   readonly logger: Logger;
@@ -225,6 +233,8 @@ export class Server {
       observer: this.options.observer,
     });
     this.#nextConnectionId += 1;
+    const defaultUser = this.options.getDefaultUser?.(name);
+    if (defaultUser !== undefined) session.principal = { type: 'User', name: defaultUser };
     if (sasl !== undefined) {
       const { clock, logger } = this.options;
       session.authenticator = new SaslAuthenticator({ clock, logger, listener: sasl });

@@ -24,6 +24,11 @@ export class NodeHost {
   #registries: readonly RegistryPort[] = [];
   #latestNode: KafkaNode | undefined;
 
+  /** The node that `startNode` has created last. */
+  get node(): KafkaNode | undefined {
+    return this.#latestNode;
+  }
+
   /** Undefined until `openHttpPort` has succeeded. */
   get httpPort(): HttpPort | undefined {
     return this.#httpPort;
